@@ -10,10 +10,16 @@ import { FaultyTransport } from "../robots/faults/faulty_transport.ts";
 import { RedisStreamsTransport } from "../robots/transport/redis/redis_streams.ts";
 import type { Transport } from "../robots/transport/transport.ts";
 
-/** Inbox limit, high enough that no benchmark has messages rejected. */
+/**
+ * Maximum number of entries in an inbox. It is high enough that no messages are rejected during a
+ * benchmark.
+ */
 const INBOX_ENTRIES_MAX = 10_000_000;
 
-/** Opens a transport for `self`. `namespace` separates benchmarks that share a Redis server. */
+/**
+ * Opens a transport for the robot named `self`. Benchmarks that share a Redis server must use
+ * different namespaces.
+ */
 export async function openTransport(options: {
   redisUrl: string;
   self: RobotId;

@@ -1,16 +1,16 @@
 /**
- * Benchmark types. Each result is paired with a baseline measured in the same run.
+ * Types shared by the benchmarks. Each result is paired with a baseline measured in the same run.
  *
  * @module
  */
 
 export interface BenchContext {
-  /** URL of the private Redis server. */
+  /** URL of the Redis server that was started for the benchmarks. */
   readonly redisUrl: string;
   /** PID of the Redis server, for measuring its CPU usage. */
   readonly redisPid: number;
   /**
-   * Whether to take fewer and shorter measurements, as a smoke test. The results are then
+   * Whether to run as a smoke test, with fewer and shorter measurements. Results in this mode are
    * unreliable.
    */
   readonly quick: boolean;
@@ -35,7 +35,10 @@ export interface Row {
   readonly ours: string;
   /** Baseline result with its unit, or an empty string if there is none. */
   readonly baseline: string;
-  /** Value compared with the target, usually the ratio of our result to the baseline. */
+  /**
+   * The number that is checked against the performance target. Usually the ratio of hearsay's
+   * result to the baseline.
+   */
   readonly value: number;
   /** Unit of `value`. @default "x" */
   readonly unit?:

@@ -1,6 +1,6 @@
 /**
- * Benchmarks chat moderation and storage. Moderation is compared with calling the word-matching
- * library directly, and storing 100,000 messages is compared with a JSON Lines file.
+ * Benchmarks chat moderation and storage. The baseline for moderation is a direct call to the
+ * word-matching library, and the baseline for storage is a JSON Lines file with 100,000 messages.
  *
  * @module
  */
@@ -25,13 +25,15 @@ import { interleave, ratio } from "./rounds.ts";
 import { median, quantile, range } from "../tools/statistics.ts";
 import { cpuMs, inThousands, perSecond, wallMs } from "./timing.ts";
 
-const MESSAGES = 100_000;
+const MESSAGE_COUNT = 100_000;
 
-/** Concurrent writers. Each appends a message once its previous one is durable. */
-const WRITERS = 100;
+/**
+ * Number of concurrent writers. Each waits until its message is on disk before appending the next.
+ */
+const WRITER_COUNT = 100;
 
 /** Number of lines the baseline writes, with one fsync per line. */
-const LINES = 200;
+const BASELINE_LINE_COUNT = 200;
 
 const AUTHORS = ["ann", "bob", "carol", "dave"];
 
@@ -83,36 +85,40 @@ async function storage({ quick, progress }: BenchContext): Promise<Row[]> {
   // Avoid /tmp, which may be an in-memory file system and would hide the cost of disk writes.
   const directory = mkdtempSync(join(import.meta.dirname, "bench-chat-"));
   const lines = join(directory, "lines");
-  const events = Array.from({ length: MESSAGES }, (_, i) => messageOf(i));
+  const events = Array.from({ length: MESSAGE_COUNT }, (_, i) => messageOf(i));
   try {
     const rounds = quick ? 1 : 5;
     progress("acknowledged messages");
     const appended = await interleave(rounds, {
-      ours: () => perSecond(MESSAGES, wallMs, () => appendAll(join(directory, "journal"), events)),
-      lines: () => perSecond(LINES, wallMs, () => writeLines(lines, events.slice(0, LINES), 1)),
+      ours: () =>
+        perSecond(MESSAGE_COUNT, wallMs, () => appendAll(join(directory, "journal"), events)),
+      lines: () =>
+        perSecond(BASELINE_LINE_COUNT, wallMs, () =>
+          writeLines(lines, events.slice(0, BASELINE_LINE_COUNT), 1),
+        ),
     });
-    writeLines(lines, events, MESSAGES);
+    writeLines(lines, events, MESSAGE_COUNT);
     progress("start");
     const started = await interleave(rounds, {
-      ours: () => cpuOf(() => start(readJournal(join(directory, "journal")))),
-      lines: () => cpuOf(() => start(readLines(lines))),
+      ours: () => measureCpuMs(() => start(readJournal(join(directory, "journal")))),
+      lines: () => measureCpuMs(() => start(readLines(lines))),
     });
     progress("search");
     const found = await interleave(rounds, {
-      ours: () => cpuOf(() => search(readJournal(join(directory, "journal")))),
-      lines: () => cpuOf(() => search(readLines(lines))),
+      ours: () => measureCpuMs(() => search(readJournal(join(directory, "journal")))),
+      lines: () => measureCpuMs(() => search(readLines(lines))),
     });
     progress("rewind");
     return [
       {
-        label: `acknowledged, ${WRITERS} writers`,
+        label: `acknowledged, ${WRITER_COUNT} writers`,
         ours: inThousands(appended.ours),
         baseline: `${inThousands(appended.lines)} JSON Lines, one fsync each`,
         ...ratio(appended.ours, appended.lines),
       },
-      timeRow(`startup with ${MESSAGES} messages`, started, "JSON Lines"),
-      timeRow(`search of ${MESSAGES} messages on disk`, found, "JSON Lines"),
-      rewindRow(events, quick ? 20 : 200),
+      timeRow(`startup with ${MESSAGE_COUNT} messages`, started, "JSON Lines"),
+      timeRow(`search of ${MESSAGE_COUNT} messages on disk`, found, "JSON Lines"),
+      measureRewind(events, quick ? 20 : 200),
     ];
   } finally {
     rmSync(directory, { recursive: true });
@@ -129,14 +135,14 @@ async function appendAll(directory: string, events: readonly ChatEvent[]): Promi
       await journal.flush();
     }
   };
-  await Promise.all(Array.from({ length: WRITERS }, write));
+  await Promise.all(Array.from({ length: WRITER_COUNT }, write));
   await journal.close();
 }
 
 function start(events: Iterable<ChatEvent>): void {
   const conversation = new Conversation();
   for (const event of events) conversation.receive(event, 0);
-  expectCount(conversation.events.length, MESSAGES);
+  expectCount(conversation.events.length, MESSAGE_COUNT);
 }
 
 function search(events: Iterable<ChatEvent>): void {
@@ -147,12 +153,12 @@ function search(events: Iterable<ChatEvent>): void {
 }
 
 /** Measures how long it takes to rebuild the chat's state as of an arbitrary earlier message. */
-function rewindRow(events: readonly ChatEvent[], count: number): Row {
+function measureRewind(events: readonly ChatEvent[], count: number): Row {
   const conversation = new Conversation();
   for (const event of events) conversation.receive(event, 0);
   const times = Array.from({ length: count }, (_, i) => {
     const startMs = wallMs();
-    conversation.at((i * 7919) % MESSAGES);
+    conversation.at((i * 7919) % MESSAGE_COUNT);
     return wallMs() - startMs;
   });
   return {
@@ -185,7 +191,7 @@ function messageOf(i: number): Message {
     i === 0
       ? {}
       : { [AUTHORS[(i - 1) % AUTHORS.length]!]: Math.floor((i - 1) / AUTHORS.length) + 1 };
-  const text = i === MESSAGES / 2 ? `a ${RARE}` : `${TEXTS[i % TEXTS.length]} ${i}`;
+  const text = i === MESSAGE_COUNT / 2 ? `a ${RARE}` : `${TEXTS[i % TEXTS.length]} ${i}`;
   const signature = "s".repeat(86);
   return { kind: "message", author, seq, seen, orderMs: i + 1, wallMs: i + 1, signature, text };
 }
@@ -215,7 +221,7 @@ function expectCount(actual: number, expected: number): void {
 }
 
 /** Returns the CPU time of `action` in milliseconds. */
-function cpuOf(action: () => void): number {
+function measureCpuMs(action: () => void): number {
   const startMs = cpuMs();
   action();
   return cpuMs() - startMs;

@@ -10,12 +10,12 @@ import type { CheckerReply, CheckerRequest } from "./checkers_peer.ts";
 import { Peer } from "./peer.ts";
 import { median, range } from "../tools/statistics.ts";
 
-const OPERATIONS = 10_000;
+const OPERATION_COUNT = 10_000;
 const OPERATIONS_MS_MAX = 100;
 /** Number of random histories measured per configuration, not counting one warm-up history. */
-const SEEDS = 7;
+const HISTORY_COUNT = 7;
 
-const TRANSACTIONS = 1_000_000;
+const TRANSACTION_COUNT = 1_000_000;
 const TRANSACTIONS_S_MAX = 10;
 
 /** Timeout for generating, checking and parsing a million transactions on a busy machine. */
@@ -45,7 +45,8 @@ const DATABASES: readonly (readonly [write: DatabaseShape["write"], fault: Datab
 
 export const checkers: Benchmark = {
   name: "checkers",
-  description: "linearizability and transaction checkers vs. parsing the history",
+  description:
+    "time to check a history for linearizability or transaction anomalies vs. time to parse it",
   run,
 };
 
@@ -53,11 +54,11 @@ async function run({ quick, progress }: BenchContext): Promise<Row[]> {
   const rows: Row[] = [];
   for (const [unique, infoRate, fault] of REGISTERS) {
     progress(`register, ${fault}`);
-    rows.push(await registerRow({ operations: OPERATIONS, unique, infoRate, fault }, quick));
+    rows.push(await registerRow({ operations: OPERATION_COUNT, unique, infoRate, fault }, quick));
   }
   for (const [write, fault] of DATABASES) {
     progress(`${write}, ${fault}`);
-    const transactions = quick ? TRANSACTIONS / 20 : TRANSACTIONS;
+    const transactions = quick ? TRANSACTION_COUNT / 20 : TRANSACTION_COUNT;
     rows.push(await databaseRow({ transactions, write, fault }, !quick));
   }
   return rows;
@@ -68,7 +69,7 @@ async function registerRow(register: RegisterShape, quick: boolean): Promise<Row
   const replies: CheckerReply[] = [];
   const peer = new Peer("checkers_peer.ts", {});
   try {
-    for (let seed = 0; seed <= (quick ? 2 : SEEDS); seed++) {
+    for (let seed = 0; seed <= (quick ? 2 : HISTORY_COUNT); seed++) {
       const reply = await sendRequest(peer, { register, seed });
       if (seed > 0) replies.push(reply);
     }

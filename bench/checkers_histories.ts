@@ -6,15 +6,20 @@
 import type { Completion, HistoryEvent, Json } from "../coordinator/workbench/checkers/history.ts";
 import { type Random, randomBelow, seededRandom } from "../robots/engine/random.ts";
 
-const CLIENTS = 10;
+const CLIENT_COUNT = 10;
 
-/** Number of distinct values when writes are not unique. */
-const FEW_VALUES = 5;
+/**
+ * Number of distinct values to choose from in histories where the same value can be written more
+ * than once.
+ */
+const DISTINCT_VALUE_COUNT = 5;
 
-/** These workload parameters match Maelstrom's defaults. */
+/** Number of keys in use at any one time (Maelstrom's default). */
 const ACTIVE_KEYS = 10;
+/** Number of writes to a key before it is replaced by a new key (Maelstrom's default). */
 const WRITES_PER_KEY = 16;
-const MICROS_MAX = 4;
+/** Maximum number of reads and writes in a transaction (Maelstrom's default). */
+const TRANSACTION_LENGTH_MAX = 4;
 
 /** Injected anomalies: none, one stale read near the end, or 10% stale reads. */
 export type Fault = "valid" | "one bad read" | "many bad reads";
@@ -22,7 +27,7 @@ export type Fault = "valid" | "one bad read" | "many bad reads";
 export interface RegisterShape {
   readonly operations: number;
   readonly unique: boolean;
-  /** Fraction of operations reported as indeterminate (`info`). */
+  /** Fraction of operations whose outcome is reported as unknown (type `info`). */
   readonly infoRate: number;
   readonly fault: Fault;
 }
@@ -33,7 +38,7 @@ export function registerHistory(shape: RegisterShape, seed: string): HistoryEven
   const random = seededRandom(seed);
   const history: HistoryEvent[] = [];
   const writtenValues: Json[] = [];
-  const clients = Array.from({ length: CLIENTS }, (_, process) => ({
+  const clients = Array.from({ length: CLIENT_COUNT }, (_, process) => ({
     process,
     f: "",
     argument: null as Json,
@@ -46,12 +51,12 @@ export function registerHistory(shape: RegisterShape, seed: string): HistoryEven
   let state: Json = null;
   let invoked = 0;
   let written = 0;
-  let processes = CLIENTS;
-  const fresh = (): number => (unique ? ++written : randomBelow(random, FEW_VALUES));
+  let processes = CLIENT_COUNT;
+  const fresh = (): number => (unique ? ++written : randomBelow(random, DISTINCT_VALUE_COUNT));
   /** The first read after this many operations returns a stale value. */
   let badReadAfter = fault === "one bad read" ? Math.floor(operations * 0.9) : Infinity;
   while (invoked < operations || clients.some(({ step }) => step > 0)) {
-    const client = clients[randomBelow(random, CLIENTS)]!;
+    const client = clients[randomBelow(random, CLIENT_COUNT)]!;
     const { process } = client;
     if (client.step === 0) {
       if (invoked >= operations) continue;
@@ -76,10 +81,11 @@ export function registerHistory(shape: RegisterShape, seed: string): HistoryEven
     client.step = 0;
     let { result } = client;
     const isUnknown = random() < infoRate;
-    if (client.f === "read" && writtenValues.length > 2 * CLIENTS && !isUnknown) {
+    if (client.f === "read" && writtenValues.length > 2 * CLIENT_COUNT && !isUnknown) {
       const isBad = invoked > badReadAfter || (fault === "many bad reads" && random() < 0.1);
-      // Pick a value too old to have been written by a concurrent operation.
-      if (isBad) result = writtenValues[randomBelow(random, writtenValues.length - 2 * CLIENTS)]!;
+      // Pick an old value, so that the stale read cannot be explained by a concurrent write.
+      if (isBad)
+        result = writtenValues[randomBelow(random, writtenValues.length - 2 * CLIENT_COUNT)]!;
       if (invoked > badReadAfter) badReadAfter = Infinity;
     }
     const type: Completion = isUnknown ? "info" : result === undefined ? "fail" : "ok";
@@ -118,14 +124,17 @@ interface Session {
   readonly view: Map<number, Json>;
 }
 
-/** Generates a history of transactions with one to four reads and writes each, like Maelstrom's. */
+/**
+ * Generates a transaction history. As in Maelstrom, each transaction has one to four read or write
+ * operations.
+ */
 export function databaseHistory(
   { transactions, write, fault }: DatabaseShape,
   seed: string,
 ): HistoryEvent[] {
   const random = seededRandom(seed);
   const history: HistoryEvent[] = [];
-  const sessions: (Session | undefined)[] = Array.from({ length: CLIENTS });
+  const sessions: (Session | undefined)[] = Array.from({ length: CLIENT_COUNT });
   const states = new Map<number, Json[]>();
   const keys = Array.from({ length: ACTIVE_KEYS }, (_, key) => ({ key, writes: 0 }));
   let fresh = ACTIVE_KEYS;
@@ -136,7 +145,7 @@ export function databaseHistory(
     if (random() < 0.5) return ["r", at.key, null];
     const { key } = at;
     if (++at.writes === WRITES_PER_KEY) {
-      states.delete(key - CLIENTS * ACTIVE_KEYS);
+      states.delete(key - CLIENT_COUNT * ACTIVE_KEYS);
       Object.assign(at, { key: fresh++, writes: 0 });
     }
     return [write, key, write === "w" ? ++value : at.writes || WRITES_PER_KEY];
@@ -162,11 +171,11 @@ export function databaseHistory(
     done.push([f, key, stale ? oldState(states.get(key), random) : now()]);
   };
   while (invoked < transactions || sessions.some((session) => session !== undefined)) {
-    const process = randomBelow(random, CLIENTS);
+    const process = randomBelow(random, CLIENT_COUNT);
     const session = sessions[process];
     if (session === undefined) {
       if (invoked++ >= transactions) continue;
-      const micros = Array.from({ length: 1 + randomBelow(random, MICROS_MAX) }, draw);
+      const micros = Array.from({ length: 1 + randomBelow(random, TRANSACTION_LENGTH_MAX) }, draw);
       history.push({ process, type: "invoke", f: "txn", value: micros });
       const view = new Map<number, Json>();
       if (fault === "overwrites") for (const [, key] of micros) view.set(key, last(key));

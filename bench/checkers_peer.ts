@@ -30,8 +30,11 @@ export interface CheckerReply {
   readonly peakMb: number;
 }
 
-/** Lines parsed per batch, to avoid holding the entire serialized history in memory. */
-const LINES = 10_000;
+/**
+ * Number of lines to parse at a time. Batching avoids holding the entire serialized history in
+ * memory.
+ */
+const LINES_PER_BATCH = 10_000;
 
 serve((request: CheckerRequest): CheckerReply => {
   const seed = String(request.seed);
@@ -43,7 +46,7 @@ serve((request: CheckerRequest): CheckerReply => {
   const { valid } = check(request, history);
   const checkMs = performance.now() - startedMs;
   const peakMb = process.resourceUsage().maxRSS / 1024;
-  return { valid, checkMs, peakMb, parsedMs: parsedMsOf(history) };
+  return { valid, checkMs, peakMb, parsedMs: measureParseMs(history) };
 });
 
 function check(
@@ -54,10 +57,10 @@ function check(
   return request.database.write === "append" ? checkListAppend(history) : checkRwRegister(history);
 }
 
-function parsedMsOf(history: readonly HistoryEvent[]): number {
+function measureParseMs(history: readonly HistoryEvent[]): number {
   let parsedMs = 0;
-  for (let from = 0; from < history.length; from += LINES) {
-    const lines = history.slice(from, from + LINES).map((event) => JSON.stringify(event));
+  for (let from = 0; from < history.length; from += LINES_PER_BATCH) {
+    const lines = history.slice(from, from + LINES_PER_BATCH).map((event) => JSON.stringify(event));
     const startedMs = performance.now();
     for (const line of lines) JSON.parse(line);
     parsedMs += performance.now() - startedMs;

@@ -1,5 +1,6 @@
 /**
- * Benchmarks encoding and decoding of robot messages against JSON, and measures summary sizes.
+ * Compares the speed of the robots' message codec with JSON, and measures the size of summary
+ * messages.
  *
  * @module
  */
@@ -13,10 +14,10 @@ import { interleave, ratio } from "./rounds.ts";
 import { median } from "../tools/statistics.ts";
 
 /** Number of messages per measurement round, chosen so that a round takes about 100 ms. */
-const MESSAGES = 60_000;
+const MESSAGES_PER_ROUND = 60_000;
 
-/** Number of words in the secret, which gives a 64-byte bitset. */
-const WORDS = 512;
+/** Number of words in the secret. At one bit per word, a summary's bitset is 64 bytes. */
+const WORD_COUNT = 512;
 
 const SUMMARY_WORDS = [64, 512, 4096, 100_000];
 
@@ -25,7 +26,7 @@ const SUMMARY_OVERHEAD_BYTES = 20;
 
 export const codec: Benchmark = {
   name: "codec",
-  description: "message encoding and decoding vs. JSON; summary size",
+  description: "message encoding and decoding speed vs. JSON, and the size of summary messages",
   run,
 };
 
@@ -33,14 +34,14 @@ async function run({ quick, progress }: BenchContext): Promise<Row[]> {
   const rows: Row[] = [];
   for (const [label, wire] of messages()) {
     progress(label);
-    const message = engineMessage(wire, WORDS);
+    const message = engineMessage(wire, WORD_COUNT);
     const contenders = {
-      ours: contender(protobuf, wire),
-      json: contender(json, wire),
-      robots: contender(robotsProtobuf(WORDS), message),
-      robotsJson: contender(robotsJson(WORDS), message),
+      ours: prepareCodec(protobuf, wire),
+      json: prepareCodec(json, wire),
+      robots: prepareCodec(robotsProtobuf(WORD_COUNT), message),
+      robotsJson: prepareCodec(robotsJson(WORD_COUNT), message),
     };
-    const count = quick ? MESSAGES / 6 : MESSAGES;
+    const count = quick ? MESSAGES_PER_ROUND / 6 : MESSAGES_PER_ROUND;
     const rates = await interleave(quick ? 3 : 9, {
       ours: () => contenders.ours.rate(count),
       json: () => contenders.json.rate(count),
@@ -63,15 +64,15 @@ async function run({ quick, progress }: BenchContext): Promise<Row[]> {
 
 function messages(): [string, WireMessage][] {
   const head = { from: "r7", generation: 1, seq: 1234, lamport: 5678 };
-  const known = new Uint8Array(WORDS / 8).fill(0b1010_0110);
+  const known = new Uint8Array(WORD_COUNT / 8).fill(0b1010_0110);
   const update = Array.from({ length: 8 }, (_, i) => ({
     index: 60 * i + 1,
     value: Uint8Array.from({ length: 8 }, (_unused, j) => 97 + i + j),
   }));
   return [
     [
-      `summary of ${WORDS} words`,
-      { ...head, wantsUpdate: true, offersUpdate: true, summary: { wordCount: WORDS, known } },
+      `summary of ${WORD_COUNT} words`,
+      { ...head, wantsUpdate: true, offersUpdate: true, summary: { wordCount: WORD_COUNT, known } },
     ],
     ["update with 8 words", { ...head, wantsUpdate: false, offersUpdate: false, update }],
   ];
@@ -83,7 +84,7 @@ function messages(): [string, WireMessage][] {
  * @throws Error if the message does not round-trip, since a lossy codec would have an unfair
  *   advantage.
  */
-function contender<Message extends { readonly seq: number }>(
+function prepareCodec<Message extends { readonly seq: number }>(
   candidate: {
     readonly encode: (message: Message) => Uint8Array;
     readonly decode: (bytes: Uint8Array) => Message;
@@ -92,7 +93,10 @@ function contender<Message extends { readonly seq: number }>(
 ): { readonly bytes: number; readonly rate: (count: number) => number } {
   // Copy the bytes, as if they had arrived from the network.
   const received = new Uint8Array(candidate.encode(message));
-  deepStrictEqual(comparable(candidate.decode(received)), comparable(message));
+  deepStrictEqual(
+    normalizeForComparison(candidate.decode(received)),
+    normalizeForComparison(message),
+  );
   return {
     bytes: received.length,
     rate(count) {
@@ -111,20 +115,20 @@ function contender<Message extends { readonly seq: number }>(
 }
 
 /** Normalizes byte arrays, bitsets and objects for deep comparison. */
-function comparable(value: unknown): unknown {
+function normalizeForComparison(value: unknown): unknown {
   if (value instanceof Bitset) return [...value.values()];
   if (value instanceof Uint8Array) return Buffer.from(value).toString("hex");
-  if (Array.isArray(value)) return value.map(comparable);
+  if (Array.isArray(value)) return value.map(normalizeForComparison);
   if (typeof value !== "object" || value === null) return value;
   const present = Object.entries(value).filter(([, each]) => each !== undefined);
-  return Object.fromEntries(present.map(([name, each]) => [name, comparable(each)]));
+  return Object.fromEntries(present.map(([name, each]) => [name, normalizeForComparison(each)]));
 }
 
 function millions(rates: readonly number[]): string {
   return `${(median(rates) / 1e6).toFixed(2)} M/s`;
 }
 
-/** Measures the worst case: a summary that contains every word. */
+/** Measures the size of a summary message in the worst case, when the robot knows every word. */
 function summarySize(words: number): Row {
   const full = new Bitset(words);
   for (let index = 0; index < words; index++) full.add(index);

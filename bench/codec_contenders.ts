@@ -20,7 +20,7 @@ export interface WireMessage {
 
 export interface WireSummary {
   readonly wordCount: number;
-  /** Bitset of known word indexes. */
+  /** Bitset that indicates which words of the secret the sender knows. */
   readonly known: Uint8Array;
 }
 
@@ -34,7 +34,10 @@ export interface WireCodec {
   readonly decode: (bytes: Uint8Array) => WireMessage;
 }
 
-/** The generated codec that robots use: an envelope containing a summary or an update. */
+/**
+ * The generated protobuf codec that robots use. It encodes each message as an envelope containing a
+ * summary or an update.
+ */
 export const protobuf: WireCodec = {
   encode({ from, generation, seq, lamport, wantsUpdate, offersUpdate, summary, update }) {
     return Envelope.encode({

@@ -72,8 +72,9 @@ export async function fullRunRows(robots: number, context: BenchContext): Promis
     };
     const [inRobots, inRedis, host] = await measure();
     const total = inRobots + inRedis + host;
-    // The live page adds load only to Redis, not to the robots or the host. Interleave the
-    // measurements because machine speed drifts.
+    // Measure the overhead of the live web page, which adds load to Redis but not to the robots or
+    // the host. Alternate between measuring with and without the page, because machine speed varies
+    // over time.
     const costs: number[] = [];
     for (let round = 0; round < (context.quick ? 1 : WATCHED_ROUNDS); round++) {
       const [, unwatched] = await measure();

@@ -1,8 +1,8 @@
 /**
- * Benchmarks the one-way latency of the Redis transport, including the envelope, against PING,
- * which also makes one round trip to Redis. Both endpoints run in this process on separate
- * connections, because a third process on two cores would mostly measure the OS scheduler. Half the
- * round-trip time to another process is reported as well.
+ * Benchmarks the one-way latency of the Redis transport, including message encoding. The baseline
+ * is PING, which also makes one round trip to Redis. The sender and receiver both run in this
+ * process, because with a third process on two cores, OS scheduling would dominate the result. The
+ * latency to a separate process is also reported, as half the round-trip time.
  *
  * @module
  */
@@ -22,12 +22,12 @@ import { median, quantile } from "../tools/statistics.ts";
 /** Timeout that keeps a lost message from hanging the benchmark. */
 const ROUND_TRIP_TIMEOUT_MS = 10_000;
 
-/** Number of round trips per measurement, which takes 100 to 200 ms in total. */
+/** Number of round trips per measurement. One measurement takes 100 to 200 ms. */
 const ROUND_TRIPS = 1000;
 
 export const hop: Benchmark = {
   name: "hop",
-  description: "single-message latency vs. PING",
+  description: "latency of a single message vs. a Redis PING",
   run,
 };
 
@@ -41,13 +41,13 @@ async function run({ redisUrl, quick, progress }: BenchContext): Promise<Row[]> 
     openTransport({ redisUrl, self: SENDER, namespace: "bench-hop", packing: true }),
   ]);
   try {
-    const nearTrip = await trips(near.transport, far.transport);
-    const farTrip = await trips(sender.transport, sender.transport);
+    const nearTrip = await createRoundTrip(near.transport, far.transport);
+    const farTrip = await createRoundTrip(sender.transport, sender.transport);
     await near.transport.start(noopHandlers);
     await peer.request({ do: "start" });
     await Promise.all([whenReady(pinging), whenReady(reading)]);
     progress("one message at a time");
-    const bareTrip = bareTrips(pinging, reading);
+    const bareTrip = createBaselineRoundTrip(pinging, reading);
     const p99 = {
       near: [] as number[],
       far: [] as number[],
@@ -55,10 +55,10 @@ async function run({ redisUrl, quick, progress }: BenchContext): Promise<Row[]> 
       bare: [] as number[],
     };
     const p50 = await interleave(quick ? 3 : 15, {
-      near: () => latencyUs(nearTrip, 1, p99.near),
-      ping: () => latencyUs(() => pinging.ping(), 1, p99.ping),
-      far: () => latencyUs(farTrip, 2, p99.far),
-      bare: () => latencyUs(bareTrip, 1, p99.bare),
+      near: () => measureLatencyUs(nearTrip, 1, p99.near),
+      ping: () => measureLatencyUs(() => pinging.ping(), 1, p99.ping),
+      far: () => measureLatencyUs(farTrip, 2, p99.far),
+      bare: () => measureLatencyUs(bareTrip, 1, p99.bare),
     });
     const row = (
       label: string,
@@ -67,8 +67,8 @@ async function run({ redisUrl, quick, progress }: BenchContext): Promise<Row[]> 
       name = "PING",
     ): Row => ({
       label,
-      ours: us(ours),
-      baseline: `${us(baseline)} ${name}`,
+      ours: formatMicroseconds(ours),
+      baseline: `${formatMicroseconds(baseline)} ${name}`,
       ...ratio(ours, baseline),
     });
     return [
@@ -88,8 +88,11 @@ async function run({ redisUrl, quick, progress }: BenchContext): Promise<Row[]> 
 
 const noopHandlers: TransportHandlers = { message() {}, malformed() {}, lost() {} };
 
-/** Returns a function that sends one message on `from` and waits for a message on `to`. */
-async function trips(from: Transport, to: Transport): Promise<() => Promise<void>> {
+/**
+ * Returns a function that sends one message through the `from` transport and waits until the `to`
+ * transport receives a message.
+ */
+async function createRoundTrip(from: Transport, to: Transport): Promise<() => Promise<void>> {
   let arrived: (() => void) | undefined;
   await to.start({
     ...noopHandlers,
@@ -111,7 +114,7 @@ async function trips(from: Transport, to: Transport): Promise<() => Promise<void
 }
 
 /** Baseline: sends a raw stream entry with no envelope, inbox limit or trimming. */
-function bareTrips(writing: Redis, reading: Redis): () => Promise<unknown> {
+function createBaselineRoundTrip(writing: Redis, reading: Redis): () => Promise<unknown> {
   const key = "hearsay:bench-hop-bare:inbox";
   const payload = Buffer.alloc(PAYLOAD_BYTES, 7);
   let lastId = "0-0";
@@ -131,12 +134,12 @@ function bareTrips(writing: Redis, reading: Redis): () => Promise<unknown> {
   };
 }
 
-function us(samples: readonly number[]): string {
+function formatMicroseconds(samples: readonly number[]): string {
   return `${Math.round(median(samples))} us`;
 }
 
 /** Returns the median latency in microseconds and appends the 99th percentile to `p99`. */
-async function latencyUs(
+async function measureLatencyUs(
   trip: () => Promise<unknown>,
   hops: number,
   p99: number[],

@@ -10,12 +10,12 @@ import { connect } from "node:net";
 const CONNECTIONS = 16;
 
 /** Maximum number of pipelined requests per connection. */
-const WINDOW = 16;
+const PIPELINE_DEPTH = 16;
 
 const OK_STATUS_LINE = "HTTP/1.1 200";
 
 /** Sends `count` requests and waits for a 200 response to each. */
-export async function load(
+export async function sendRequests(
   url: string,
   count: number,
   pathOf: (i: number) => string,
@@ -37,7 +37,7 @@ async function runConnection(
   let [sent, answered] = [0, 0];
   const send = (): void => {
     let text = "";
-    for (; sent < count && sent < answered + WINDOW; sent++)
+    for (; sent < count && sent < answered + PIPELINE_DEPTH; sent++)
       text += `GET ${pathOf(sent)} HTTP/1.1\r\nhost: ${host}\r\n\r\n`;
     if (text !== "") socket.write(text);
   };

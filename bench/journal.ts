@@ -18,19 +18,21 @@ import type { BenchContext, Benchmark, Row } from "./benchmark.ts";
 import { interleave, ratio } from "./rounds.ts";
 import { cpuMs, inThousands, perSecond, wallMs } from "./timing.ts";
 
-const RECORDS = 100_000;
+const RECORD_COUNT = 100_000;
 const RECORD = Buffer.alloc(100, "record");
 
-/** Concurrent writers. Each appends a record once its previous one is durable. */
-const WRITERS = 100;
+/**
+ * Number of concurrent writers. Each waits until its record is on disk before appending the next.
+ */
+const WRITER_COUNT = 100;
 const ACKNOWLEDGED = 10_000;
 
 /** Number of lines the baseline writes, with one fsync per line. */
-const LINES = 200;
+const BASELINE_LINE_COUNT = 200;
 
 export const journal: Benchmark = {
   name: "journal",
-  description: "durable journal vs. a text file",
+  description: "write and read speed of the journal vs. a plain text file",
   run,
 };
 
@@ -44,21 +46,23 @@ async function run({ quick, progress }: BenchContext): Promise<Row[]> {
     const acknowledged = await interleave(rounds, {
       ours: () =>
         perSecond(ACKNOWLEDGED, wallMs, () => acknowledge(join(directory, "acknowledged"))),
-      lines: () => perSecond(LINES, wallMs, () => writeLines(lines, LINES, 1)),
+      lines: () =>
+        perSecond(BASELINE_LINE_COUNT, wallMs, () => writeLines(lines, BASELINE_LINE_COUNT, 1)),
     });
-    progress(`${RECORDS} records`);
+    progress(`${RECORD_COUNT} records`);
     const written = await interleave(rounds, {
-      ours: () => perSecond(RECORDS, cpuMs, () => append(join(directory, "appended"))),
-      lines: () => perSecond(RECORDS, cpuMs, () => writeLines(lines, RECORDS, RECORDS)),
+      ours: () => perSecond(RECORD_COUNT, cpuMs, () => append(join(directory, "appended"))),
+      lines: () =>
+        perSecond(RECORD_COUNT, cpuMs, () => writeLines(lines, RECORD_COUNT, RECORD_COUNT)),
     });
     const read = await interleave(rounds, {
-      ours: () => perSecond(RECORDS, cpuMs, () => readAll(join(directory, "appended"))),
-      lines: () => perSecond(RECORDS, cpuMs, () => readLines(lines)),
+      ours: () => perSecond(RECORD_COUNT, cpuMs, () => readAll(join(directory, "appended"))),
+      lines: () => perSecond(RECORD_COUNT, cpuMs, () => readLines(lines)),
     });
     return [
-      row(`acknowledged, ${WRITERS} writers`, acknowledged, "one fsync each"),
-      row(`${RECORDS} appended, then flushed`, written, "lines, one fsync"),
-      row(`${RECORDS} read after a restart`, read, "lines"),
+      row(`acknowledged, ${WRITER_COUNT} writers`, acknowledged, "one fsync each"),
+      row(`${RECORD_COUNT} appended, then flushed`, written, "lines, one fsync"),
+      row(`${RECORD_COUNT} read after a restart`, read, "lines"),
     ];
   } finally {
     rmSync(directory, { recursive: true });
@@ -69,19 +73,19 @@ async function acknowledge(directory: string): Promise<void> {
   rmSync(directory, { recursive: true, force: true });
   const opened = await openJournal(directory);
   const write = async (): Promise<void> => {
-    for (let i = 0; i < ACKNOWLEDGED / WRITERS; i++) {
+    for (let i = 0; i < ACKNOWLEDGED / WRITER_COUNT; i++) {
       opened.append(RECORD);
       await opened.flush();
     }
   };
-  await Promise.all(Array.from({ length: WRITERS }, write));
+  await Promise.all(Array.from({ length: WRITER_COUNT }, write));
   await opened.close();
 }
 
 async function append(directory: string): Promise<void> {
   rmSync(directory, { recursive: true, force: true });
   const opened = await openJournal(directory);
-  for (let i = 0; i < RECORDS; i++) opened.append(RECORD);
+  for (let i = 0; i < RECORD_COUNT; i++) opened.append(RECORD);
   await opened.close();
 }
 
@@ -112,7 +116,7 @@ function readLines(path: string): void {
 }
 
 function expectAll(count: number): void {
-  if (count !== RECORDS) throw new Error(`expected ${RECORDS} records, got ${count}`);
+  if (count !== RECORD_COUNT) throw new Error(`expected ${RECORD_COUNT} records, got ${count}`);
 }
 
 function row(

@@ -6,14 +6,21 @@
 import { atMost, type BenchContext, type Benchmark, type Row } from "./benchmark.ts";
 import type { ClusterOptions } from "./mesh_cluster.ts";
 import { loadRows } from "./mesh_load.ts";
-import { type Cost, healingMs, measureIdle, visibleMs, measureWrites } from "./mesh_measures.ts";
+import {
+  type ResourceUsage,
+  measureRecoveryMs,
+  measureIdle,
+  measureReplicationMs,
+  measureWrites,
+} from "./mesh_measures.ts";
 import { median, quantile, range } from "../tools/statistics.ts";
 
-/** Cluster size and packet loss rate for which the performance targets are defined. */
-const NODES = 5;
-const LOSS = 0.3;
+/** Cluster size for which the performance targets are defined. */
+const NODE_COUNT = 5;
+/** Packet loss rate for which the performance targets are defined. */
+const LOSS_RATE = 0.3;
 
-/** Number of partition-and-heal trials. */
+/** Number of times to measure recovery from a network partition. */
 const PARTITION_TRIALS = 3;
 
 export const mesh: Benchmark = {
@@ -34,25 +41,31 @@ async function measureBoth<T>(
   measure: (options: ClusterOptions) => Promise<T>,
 ): Promise<[ours: T, full: T]> {
   return Promise.all([
-    measure({ name: "mesh", size: NODES, loss }),
-    measure({ name: "full_state", size: NODES, loss }),
+    measure({ name: "mesh", size: NODE_COUNT, loss }),
+    measure({ name: "full_state", size: NODE_COUNT, loss }),
   ]);
 }
 
 async function latencyRows({ quick, progress }: BenchContext): Promise<Row[]> {
   progress("writes under loss");
   const count = quick ? 200 : 1000;
-  const [ours, full] = await measureBoth(LOSS, (options) => visibleMs(options, count));
+  const [ours, full] = await measureBoth(LOSS_RATE, (options) =>
+    measureReplicationMs(options, count),
+  );
   progress("partitions");
-  const [firstMs, fullMs] = await measureBoth(LOSS, (options) => healingMs(options, 200));
+  const [firstMs, fullMs] = await measureBoth(LOSS_RATE, (options) =>
+    measureRecoveryMs(options, 200),
+  );
   const healedS = [firstMs / 1000];
   const healings = quick ? 1 : PARTITION_TRIALS;
   while (healedS.length < healings)
-    healedS.push((await healingMs({ name: "mesh", size: NODES, loss: LOSS }, 200)) / 1000);
+    healedS.push(
+      (await measureRecoveryMs({ name: "mesh", size: NODE_COUNT, loss: LOSS_RATE }, 200)) / 1000,
+    );
   return [
     ...[0.5, 0.99].map((p): Row => {
       return {
-        label: `write replicated to ${NODES} nodes, ${100 * LOSS}% loss, p${100 * p}`,
+        label: `write replicated to ${NODE_COUNT} nodes, ${100 * LOSS_RATE}% loss, p${100 * p}`,
         ours: `${Math.round(quantile(ours, p))} ms`,
         baseline: `${(quantile(full, p) / 1000).toFixed(1)} s full state`,
         value: quantile(ours, p) / 1000,
@@ -61,7 +74,7 @@ async function latencyRows({ quick, progress }: BenchContext): Promise<Row[]> {
       };
     }),
     {
-      label: `convergence after a partition, ${100 * LOSS}% loss`,
+      label: `convergence after a partition, ${100 * LOSS_RATE}% loss`,
       ours: `${median(healedS).toFixed(1)} s`,
       baseline: `${(fullMs / 1000).toFixed(1)} s full state`,
       value: median(healedS),
@@ -82,36 +95,36 @@ async function trafficRows({ quick, progress }: BenchContext): Promise<Row[]> {
   );
   return [
     {
-      label: `idle traffic per node per minute, ${NODES} nodes, 1,000 keys`,
-      ours: `${kilobytesOf(ours).toFixed(1)} kB`,
-      baseline: `${kilobytesOf(full).toFixed(1)} kB full state`,
-      value: kilobytesOf(ours),
+      label: `idle traffic per node per minute, ${NODE_COUNT} nodes, 1,000 keys`,
+      ours: `${kilobytesPerNodeMinute(ours).toFixed(1)} kB`,
+      baseline: `${kilobytesPerNodeMinute(full).toFixed(1)} kB full state`,
+      value: kilobytesPerNodeMinute(ours),
       unit: "kB",
       target: atMost(15),
     },
     {
       label: "  CPU, % of one core",
-      ours: `${percentOf(ours).toFixed(2)}%`,
-      baseline: `${percentOf(full).toFixed(2)}% full state`,
-      value: percentOf(ours),
+      ours: `${cpuPercent(ours).toFixed(2)}%`,
+      baseline: `${cpuPercent(full).toFixed(2)}% full state`,
+      value: cpuPercent(ours),
       unit: "%",
       target: atMost(1),
     },
     {
       label: "traffic per node per minute, 20 writes/s of 100 bytes each",
-      ours: `${Math.round(kilobytesOf(busy))} kB`,
-      baseline: `${Math.round(kilobytesOf(fullBusy))} kB full state`,
-      value: kilobytesOf(busy),
+      ours: `${Math.round(kilobytesPerNodeMinute(busy))} kB`,
+      baseline: `${Math.round(kilobytesPerNodeMinute(fullBusy))} kB full state`,
+      value: kilobytesPerNodeMinute(busy),
       unit: "kB",
     },
   ];
 }
 
 /** Returns the kilobytes sent per node per minute. */
-function kilobytesOf({ sentBytes, forMs }: Cost): number {
-  return ((sentBytes / NODES) * 60) / forMs;
+function kilobytesPerNodeMinute({ sentBytes, forMs }: ResourceUsage): number {
+  return ((sentBytes / NODE_COUNT) * 60) / forMs;
 }
 
-function percentOf({ cpuMs, forMs }: Cost): number {
-  return (100 * cpuMs) / NODES / forMs;
+function cpuPercent({ cpuMs, forMs }: ResourceUsage): number {
+  return (100 * cpuMs) / NODE_COUNT / forMs;
 }

@@ -84,18 +84,16 @@ export class MeshCluster {
     await this.#broadcast(() => ({ do: "watch", count }));
   }
 
-  /** Returns the time at which each watched key reached the last node. */
+  /** Returns, for each tracked key, the time by which all nodes had received it. */
   async arrivals(): Promise<readonly number[]> {
     const nodes = (await this.#broadcast(() => ({ do: "meter" }))).map(({ timesMs }) => timesMs!);
     return nodes[0]!.map((_, key) => Math.max(...nodes.map((times) => times[key]!)));
   }
 
-  /**
-   * Partitions the nodes whose index is below `first` from the rest. Pass 0 to heal the partition.
-   */
-  async partition(first: number): Promise<void> {
+  /** Disconnects the first `groupSize` nodes from the rest. Pass 0 to reconnect them. */
+  async partition(groupSize: number): Promise<void> {
     await this.#broadcast((_, node) => {
-      const isOtherSide = (__: string, i: number): boolean => node < first !== i < first;
+      const isOtherSide = (__: string, i: number): boolean => node < groupSize !== i < groupSize;
       return {
         do: "partition",
         from: [...this.#ids.filter(isOtherSide), ...this.#addresses.filter(isOtherSide)],

@@ -1,6 +1,7 @@
 /**
- * Node implementations for the mesh benchmark: the mesh, a baseline that compares state with a peer
- * every 10 seconds and sends the full state on a mismatch, and Yjs (mesh_yjs.ts).
+ * The implementations that the mesh benchmark compares: hearsay's mesh, Yjs (see mesh_yjs.ts) and a
+ * full-state baseline. The baseline compares its state with a peer's every 10 seconds and sends all
+ * of it if they differ.
  *
  * @module
  */
@@ -13,7 +14,7 @@ import type { OpenNode } from "./mesh_node.ts";
 import { openYjs } from "./mesh_yjs.ts";
 
 /** Anti-entropy interval of the full-state baseline, which does not push writes. */
-const COMPARE_MS = 10_000;
+const ANTI_ENTROPY_INTERVAL_MS = 10_000;
 const NEVER_MS = 2 ** 31 - 1;
 
 const openMesh: OpenNode = async ({ id, addresses }, wire, changed) => {
@@ -40,7 +41,11 @@ const openFullState: OpenNode = async ({ id, ids, addresses }, wire, changed) =>
   const transport = await openUdpTransport({ self: id, through: wire.wrap });
   for (const [i, address] of addresses.entries()) transport.setAddress(ids[i]!, address);
   const state = new KvMap(id);
-  const options = { strategy: "full_state", periodMs: COMPARE_MS, pushMs: NEVER_MS } as const;
+  const options = {
+    strategy: "full_state",
+    periodMs: ANTI_ENTROPY_INTERVAL_MS,
+    pushMs: NEVER_MS,
+  } as const;
   replicate(state, transport, ids, { ...options, changed });
   return {
     address: transport.address,
@@ -54,8 +59,8 @@ const openFullState: OpenNode = async ({ id, ids, addresses }, wire, changed) =>
 };
 
 /**
- * Treats peers that are suspected of having failed as present, because no event is emitted when
- * such a peer turns out to be alive.
+ * Returns whether a peer counts as a cluster member. Peers suspected of having failed are included,
+ * because no event is emitted when they turn out to be alive.
  */
 function isPresent({ status }: MeshPeer): boolean {
   return status === "alive" || status === "suspect";

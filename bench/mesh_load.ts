@@ -20,8 +20,8 @@ const EXISTING_NODES = 4;
 const LARGE = { count: 10_000, valueBytes: 1000 };
 const SMALL = { count: 100_000, valueBytes: 20 };
 
-/** Total number of unthrottled writes across all nodes. */
-const WRITES = 20_000;
+/** Total number of writes in the throughput benchmark, across all nodes. */
+const WRITE_COUNT = 20_000;
 
 export async function loadRows(context: BenchContext): Promise<Row[]> {
   const { quick, progress } = context;
@@ -57,7 +57,7 @@ export async function loadRows(context: BenchContext): Promise<Row[]> {
     },
     ...(await manyKeys(context)),
     ...(await manyWrites(context)),
-    await startRow(context),
+    await measureStartup(context),
   ];
 }
 
@@ -103,7 +103,7 @@ async function manyKeys({ progress }: BenchContext): Promise<Row[]> {
 
 async function manyWrites({ quick, progress }: BenchContext): Promise<Row[]> {
   progress("writes at full speed");
-  const count = WRITES / (quick ? 10 : 1);
+  const count = WRITE_COUNT / (quick ? 10 : 1);
   const bytes = { mesh: 0, yjs: 0 };
   const perSecond = async (name: "mesh" | "yjs"): Promise<number> => {
     const { sentBytes, forMs } = await measureWrites({ name, size: EXISTING_NODES + 1 }, count, 0);
@@ -131,7 +131,7 @@ async function manyWrites({ quick, progress }: BenchContext): Promise<Row[]> {
 }
 
 /** Measures the time to start a process, open a node and exit. */
-async function startRow({ quick, progress }: BenchContext): Promise<Row> {
+async function measureStartup({ quick, progress }: BenchContext): Promise<Row> {
   progress("starts");
   const plain = writePlainJavascript();
   const { href } = pathToFileURL(join(plain.directory, "robots/mesh/mod.js"));

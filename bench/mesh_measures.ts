@@ -1,5 +1,6 @@
 /**
- * Measurements for the mesh benchmark. mesh.ts and mesh_load.ts format the results.
+ * Takes the measurements for the mesh benchmark. The results are formatted in mesh.ts and
+ * mesh_load.ts.
  *
  * @module
  */
@@ -17,14 +18,17 @@ const SETTLE_MS = 10_000;
 const VALUE_BYTES = 100;
 
 /** Resource usage summed over all nodes. */
-export interface Cost {
+export interface ResourceUsage {
   readonly forMs: number;
   readonly sentBytes: number;
   readonly cpuMs: number;
 }
 
 /** Returns the time each write takes to reach all nodes, in milliseconds. */
-export function visibleMs(options: ClusterOptions, count: number): Promise<readonly number[]> {
+export function measureReplicationMs(
+  options: ClusterOptions,
+  count: number,
+): Promise<readonly number[]> {
   return withCluster(options, async (cluster) => {
     await cluster.grow();
     await cluster.watch(count);
@@ -36,10 +40,10 @@ export function visibleMs(options: ClusterOptions, count: number): Promise<reado
 }
 
 /**
- * Partitions two nodes from the rest, writes on both sides, and returns the time from healing to
- * convergence.
+ * Disconnects two nodes from the rest and writes to both groups. Returns how long the cluster takes
+ * to converge after they are reconnected.
  */
-export function healingMs(options: ClusterOptions, count: number): Promise<number> {
+export function measureRecoveryMs(options: ClusterOptions, count: number): Promise<number> {
   return withCluster(options, async (cluster) => {
     await cluster.grow();
     await cluster.partition(2);
@@ -55,7 +59,11 @@ export function healingMs(options: ClusterOptions, count: number): Promise<numbe
 }
 
 /** Measures the resource usage of idle nodes that hold `count` keys. */
-export function measureIdle(options: ClusterOptions, count: number, forMs: number): Promise<Cost> {
+export function measureIdle(
+  options: ClusterOptions,
+  count: number,
+  forMs: number,
+): Promise<ResourceUsage> {
   return withCluster(options, async (cluster) => {
     await cluster.grow();
     await cluster.until(count, () =>
@@ -71,7 +79,7 @@ export function measureWrites(
   options: ClusterOptions,
   count: number,
   everyMs: number,
-): Promise<Cost> {
+): Promise<ResourceUsage> {
   return withCluster(options, async (cluster) => {
     await cluster.grow();
     return costOf(cluster, () =>
@@ -83,14 +91,15 @@ export function measureWrites(
 }
 
 export interface JoinResult {
-  /** Time until membership converged; `keysMs` is the time until the new node had all keys. */
+  /** Time until all nodes had discovered each other. */
   readonly nodesMs: number;
+  /** Time until the new node had received all keys. */
   readonly keysMs: number;
-  readonly cost: Cost;
+  readonly cost: ResourceUsage;
   /** Memory usage (proportional set size) of the new node after the initial sync. */
   readonly memoryMb: number;
-  /** Cost of one additional write per node. */
-  readonly write: Cost;
+  /** Resources used when each node makes one more write after the initial sync. */
+  readonly write: ResourceUsage;
 }
 
 /** Measures the initial sync of an empty node that joins a populated cluster. */
@@ -132,7 +141,10 @@ async function withCluster<T>(
   }
 }
 
-async function costOf(cluster: MeshCluster, action: () => Promise<unknown>): Promise<Cost> {
+async function costOf(
+  cluster: MeshCluster,
+  action: () => Promise<unknown>,
+): Promise<ResourceUsage> {
   const usedMs = (): number => cluster.pids.reduce((sum, pid) => sum + cpuMs(pid), 0);
   const sentBytes = await cluster.sentBytes();
   const startedMs = monotonicNowMs();

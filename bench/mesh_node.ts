@@ -27,7 +27,7 @@ export interface BenchNode {
 /** Opens a node, which calls `changed` whenever its data or membership changes. */
 export type OpenNode = (
   settings: NodeSettings,
-  wire: Wire,
+  wire: InstrumentedNetwork,
   changed: () => void,
 ) => Promise<BenchNode>;
 
@@ -37,7 +37,7 @@ const HEADER_BYTES = 28;
 const SENT = Promise.resolve();
 
 /** Counts a node's outgoing bytes and injects packet loss and partitions. */
-export class Wire {
+export class InstrumentedNetwork {
   sentBytes = 0;
   loss = 0;
   /** IDs and addresses of unreachable nodes. */

@@ -7,7 +7,7 @@ import { randomBytes } from "node:crypto";
 import { monotonicNowMs } from "../robots/platform/clock.ts";
 import { sleep } from "../robots/platform/deadline.ts";
 import { MESH_CONTENDERS, type MeshContenderName } from "./mesh_contender.ts";
-import { type NodeSettings, type BenchNode, Wire } from "./mesh_node.ts";
+import { type NodeSettings, type BenchNode, InstrumentedNetwork } from "./mesh_node.ts";
 import { serve } from "./peer.ts";
 
 export interface Writes {
@@ -37,13 +37,17 @@ export type MeshRequest =
   | { readonly do: "partition"; readonly from: readonly string[] }
   | { readonly do: "meter" };
 
-/** Timestamps are in milliseconds, on a clock shared by all processes on the machine. */
+/**
+ * Reply to the parent process. All timestamps are in milliseconds and come from a clock shared by
+ * all processes on the machine.
+ */
 export interface MeshReply {
   readonly address?: string;
   /** Time at which each key was written or received. */
   readonly timesMs?: readonly number[];
-  /** Time at which the expected node count was reached; `keysAtMs` is the same for keys. */
+  /** Time at which the expected number of nodes was reached. */
   readonly nodesAtMs?: number;
+  /** Time at which the expected number of keys was reached. */
   readonly keysAtMs?: number;
   readonly sentBytes?: number;
 }
@@ -57,9 +61,9 @@ interface Expectation extends PromiseWithResolvers<MeshReply> {
 }
 
 /** Number of writes before yielding to the event loop so that replication can proceed. */
-const BLOCK_WRITES = 100;
+const WRITES_PER_BATCH = 100;
 
-const wire = new Wire();
+const wire = new InstrumentedNetwork();
 const arrivedMs: number[] = [];
 let watched = 0;
 let expected: Expectation | undefined;
@@ -101,7 +105,7 @@ async function write({ first, count, valueBytes, everyMs }: Writes): Promise<num
     timesMs.push(monotonicNowMs());
     node!.set(keyOf(first + i), value);
     if (everyMs > 0) await sleep(everyMs);
-    else if (i % BLOCK_WRITES === 0) await new Promise(setImmediate);
+    else if (i % WRITES_PER_BATCH === 0) await new Promise(setImmediate);
   }
   checkProgress();
   return timesMs;

@@ -1,6 +1,6 @@
 /**
- * Benchmarks pages in a browser without a GPU: playground load time, frame rate with 1,000 robots,
- * and a report with a million events.
+ * Benchmarks the web pages in a browser without a GPU. Measures the playground's load time, its
+ * frame rate with 1,000 robots, and the time to render a report with a million events.
  *
  * @module
  */
@@ -20,12 +20,12 @@ import { median } from "../tools/statistics.ts";
 
 const PLAYGROUND = pathToFileURL(join(import.meta.dirname, "../docs/playground.html")).href;
 
-/** Each message produces two events: sent and received. */
-const MESSAGES = 500_000;
+/** Number of messages in the generated report. Each produces a send event and a receive event. */
+const MESSAGE_COUNT = 500_000;
 const ROBOTS = 100;
 
 /** Mean interval between messages in the generated report. */
-const STEP_US = 100;
+const MESSAGE_INTERVAL_US = 100;
 const IN_FLIGHT = 20;
 
 const FRAMES = 300;
@@ -38,7 +38,7 @@ const waitForTextScript = (selector: string): string =>
 const COUNT_FRAMES = `new Promise((done) => { let count = 0; let first; const frame = (now) => { first ??= now; if (count++ === ${FRAMES}) done((1000 * ${FRAMES}) / (now - first)); else requestAnimationFrame(frame); }; requestAnimationFrame(frame); })`;
 
 /** Browser script that drags along the timeline and returns the render time of each step. */
-const SCRUB = `(async () => { const axis = document.querySelector("#axis"); const { left, top, width } = axis.getBoundingClientRect(); const took = []; for (let i = 1; i <= ${STEPS}; i++) { const began = performance.now(); axis.dispatchEvent(new PointerEvent("pointermove", { buttons: 1, clientX: left + (width * i) / ${STEPS + 1}, clientY: top + 20 })); await new Promise(requestAnimationFrame); await new Promise((done) => setTimeout(done)); took.push(performance.now() - began); } return took; })()`;
+const DRAG_TIMELINE_SCRIPT = `(async () => { const axis = document.querySelector("#axis"); const { left, top, width } = axis.getBoundingClientRect(); const took = []; for (let i = 1; i <= ${STEPS}; i++) { const began = performance.now(); axis.dispatchEvent(new PointerEvent("pointermove", { buttons: 1, clientX: left + (width * i) / ${STEPS + 1}, clientY: top + 20 })); await new Promise(requestAnimationFrame); await new Promise((done) => setTimeout(done)); took.push(performance.now() - began); } return took; })()`;
 
 export const pages: Benchmark = {
   name: "pages",
@@ -133,7 +133,7 @@ async function scrub(browser: Browser, url: string): Promise<number> {
   const { page } = await openWatched(browser);
   await page.goto(url);
   await page.evaluate(waitForTextScript("#window"));
-  const took = await page.evaluate<number[]>(SCRUB);
+  const took = await page.evaluate<number[]>(DRAG_TIMELINE_SCRIPT);
   await page.close();
   return median(took);
 }
@@ -143,18 +143,18 @@ function millionEvents(): Promise<string> {
   const writer = new BlockWriter();
   const blocks: RunBlock[] = [];
   for (const robot of nodes.keys()) writer.robot(0, robot, "up", 1);
-  // Randomize the events so that they compress no better than real ones.
+  // Randomize the events so that they are as hard to compress as real ones.
   const random = seededRandom("a million events");
   let atUs = 0;
-  for (let i = 0; i < MESSAGES + IN_FLIGHT; i++) {
-    const facts = {
+  for (let i = 0; i < MESSAGE_COUNT + IN_FLIGHT; i++) {
+    const metadata = {
       src: nodes[randomBelow(random, ROBOTS)]!,
       dest: nodes[randomBelow(random, ROBOTS)]!,
       body: () => `{"type":"words","words":"${randomBelow(random, 64)}-64","id":"r1-1-${i}"}`,
     };
-    atUs += randomBelow(random, 2 * STEP_US);
-    if (i < MESSAGES) writer.message(atUs, "sent", i, facts);
-    if (i >= IN_FLIGHT) writer.message(atUs, "received", i - IN_FLIGHT, facts);
+    atUs += randomBelow(random, 2 * MESSAGE_INTERVAL_US);
+    if (i < MESSAGE_COUNT) writer.message(atUs, "sent", i, metadata);
+    if (i >= IN_FLIGHT) writer.message(atUs, "received", i - IN_FLIGHT, metadata);
     if (writer.isFull) blocks.push(writer.take());
   }
   blocks.push(writer.take());
@@ -165,7 +165,7 @@ function millionEvents(): Promise<string> {
     remarks: [],
     figures: [],
     command: "npm run bench -- pages",
-    facts: {
+    metadata: {
       endS: atUs / 1e6,
       nodes,
       services: [],

@@ -1,5 +1,6 @@
 /**
- * Writes a type-stripped copy of the sources, used as the baseline for startup time.
+ * Writes a plain JavaScript copy of the TypeScript sources. The copy is the baseline for the
+ * startup benchmark.
  *
  * @module
  */

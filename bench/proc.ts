@@ -16,7 +16,7 @@ export function cpuMs(pid: number): number {
   return (Number(fields[11]) + Number(fields[12])) * TICK_MS;
 }
 
-/** Measures the CPU usage of a set of processes, starting at construction. */
+/** Measures the CPU usage of a set of processes from the moment the meter is created. */
 export class CpuMeter {
   readonly #startedMs = performance.now();
   readonly #beforeMs: ReadonlyMap<number, number>;

@@ -27,18 +27,21 @@ import { median, range } from "../tools/statistics.ts";
  */
 const TARGET_DIFFERENCES_MIN = 100;
 /**
- * Bytes of overhead that the delta strategy may send for each node that wrote entries, on top of a
- * 10% allowance on the size of the missing data.
+ * Number of overhead bytes that the `delta` strategy is allowed for each node that wrote entries.
  */
-const ORIGIN_BYTES = 16;
-const MISSING_SHARE_MAX = 1.1;
-const FLOORS_MAX = 2.5;
+const OVERHEAD_BYTES_PER_ORIGIN = 16;
+/**
+ * Maximum ratio of bytes sent to bytes missing for the `delta` strategy, excluding the per-node
+ * overhead.
+ */
+const DELTA_SIZE_RATIO_MAX = 1.1;
+const LOWER_BOUND_RATIO_MAX = 2.5;
 /**
  * Set size at which RIBLT is required to send less data than the Merkle tree strategy. Smaller
  * trees are cheap to send in full.
  */
-const BELOW_MERKLE_ENTRIES = 1_000_000;
-const BELOW_MERKLE = 10;
+const MERKLE_COMPARISON_ENTRIES = 1_000_000;
+const MERKLE_SAVINGS_MIN = 10;
 const ENCODE_ENTRIES = 1_000_000;
 const ENCODE_MS_MAX = 300;
 const ENCODED_DIFFERENCES = 1000;
@@ -46,12 +49,13 @@ const ENCODE_ROUNDS = 7;
 
 export const reconcile: Benchmark = {
   name: "reconcile",
-  description: "bytes and round trips per reconciliation strategy vs. 8 bytes per difference",
+  description:
+    "bytes and round trips used by each reconciliation strategy vs. the theoretical minimum",
   run: ({ quick, progress }: BenchContext) => {
     const plan = quick ? QUICK_PLAN : FULL_PLAN;
     const findings = [...measureStrategies(plan, progress)];
     progress("riblt encoding");
-    return Promise.resolve([...rowsOf(findings), encodeRow(plan.sizes.at(-1)!)]);
+    return Promise.resolve([...rowsOf(findings), measureEncoding(plan.sizes.at(-1)!)]);
   },
 };
 
@@ -89,7 +93,7 @@ function targetRows(finding: StrategyCost, findings: readonly StrategyCost[]): R
         ours,
         baseline: `${floor} bytes floor`,
         value: discoveryBytes / floor,
-        target: atMost(FLOORS_MAX),
+        target: atMost(LOWER_BOUND_RATIO_MAX),
       },
       {
         label: "  finding the difference: round trips",
@@ -104,7 +108,7 @@ function targetRows(finding: StrategyCost, findings: readonly StrategyCost[]): R
         ours,
         baseline: `${tree.discoveryBytes} bytes, ${tree.discoveryTrips} round trips`,
         value: tree.discoveryBytes / discoveryBytes,
-        ...(entries === BELOW_MERKLE_ENTRIES ? { target: atLeast(BELOW_MERKLE) } : {}),
+        ...(entries === MERKLE_COMPARISON_ENTRIES ? { target: atLeast(MERKLE_SAVINGS_MIN) } : {}),
       },
     );
   }
@@ -113,13 +117,13 @@ function targetRows(finding: StrategyCost, findings: readonly StrategyCost[]): R
 }
 
 function deltaTargetRow({ missingBytes, overheadBytes }: StrategyCost): Row {
-  const sent = missingBytes + overheadBytes - ORIGIN_BYTES * ORIGINS.length;
+  const sent = missingBytes + overheadBytes - OVERHEAD_BYTES_PER_ORIGIN * ORIGINS.length;
   return {
-    label: `  total sent, minus ${ORIGIN_BYTES} bytes for each of ${ORIGINS.length} origins`,
+    label: `  total sent, minus ${OVERHEAD_BYTES_PER_ORIGIN} bytes for each of ${ORIGINS.length} origins`,
     ours: `${sent} bytes`,
     baseline: `${missingBytes} bytes missing`,
     value: sent / missingBytes,
-    target: atMost(MISSING_SHARE_MAX),
+    target: atMost(DELTA_SIZE_RATIO_MAX),
   };
 }
 
@@ -127,7 +131,7 @@ function deltaTargetRow({ missingBytes, overheadBytes }: StrategyCost): Row {
  * Measures the time to encode enough symbols for {@linkcode ENCODED_DIFFERENCES} differences with
  * no cache. The baseline is a single pass over all IDs.
  */
-function encodeRow(entries: number): Row {
+function measureEncoding(entries: number): Row {
   const counts = new Map([["r000", entries]]);
   const { index } = new Reconcilable(new NumberedEntries(counts, false));
   const symbols = symbolsFor(ENCODED_DIFFERENCES);
@@ -135,7 +139,7 @@ function encodeRow(entries: number): Row {
   const ratios: number[] = [];
   for (let round = 0; round < ENCODE_ROUNDS; round++) {
     const ours = elapsedMs(() => new CodedSymbols(index).below(symbols));
-    const baseline = elapsedMs(() => digestOf(index));
+    const baseline = elapsedMs(() => xorAllIds(index));
     timesMs.push(ours);
     ratios.push(ours / baseline);
   }
@@ -156,8 +160,11 @@ function elapsedMs(action: () => unknown): number {
   return performance.now() - fromMs;
 }
 
-/** XORs all IDs, as a lower bound on the cost of indexing them. */
-function digestOf({ high, low, slotsEnd }: EntryIndex): number {
+/**
+ * XORs all entry IDs together. This serves as a baseline, because any encoder must read every ID at
+ * least once.
+ */
+function xorAllIds({ high, low, slotsEnd }: EntryIndex): number {
   let digest = 0;
   for (let slot = 0; slot < slotsEnd; slot++) digest ^= high[slot]! ^ low[slot]!;
   return digest;

@@ -26,7 +26,9 @@ export interface Program {
   readonly env: Readonly<Record<string, string>>;
 }
 
-/** Startup timeout per robot, allowing for 100 robots on one machine. */
+/**
+ * How long to wait for a robot to start. It is long enough even when 100 robots share one machine.
+ */
 const START_TIMEOUT_MS = 30_000;
 
 const DAY_MS = 86_400_000;

@@ -1,5 +1,6 @@
 /**
- * Interleaves measurements so that background load affects all contenders equally.
+ * Interleaves measurements so that background load affects all of the compared implementations
+ * equally.
  *
  * @module
  */
@@ -11,7 +12,7 @@ export type Measure = () => number | Promise<number>;
 export type Rounds<Name extends string> = Readonly<Record<Name, readonly number[]>>;
 
 /**
- * Measures each contender once per round, in a fixed order, after one warm-up round.
+ * Runs a warm-up round and then measures each implementation once per round, in a fixed order.
  *
  * @param count Number of rounds, excluding the warm-up.
  */

@@ -9,7 +9,7 @@ import { FaultyTransport } from "../robots/faults/faulty_transport.ts";
 import { withDeadline } from "../robots/platform/deadline.ts";
 import type { Transport } from "../robots/transport/transport.ts";
 import { atLeast, atMost, type BenchContext, type Benchmark, type Row } from "./benchmark.ts";
-import { load } from "./http_load.ts";
+import { sendRequests } from "./http_load.ts";
 import { Peer } from "./peer.ts";
 import { cpuMs } from "./proc.ts";
 import { interleave, ratio } from "./rounds.ts";
@@ -26,16 +26,17 @@ const REPLICATION_TIMEOUT_MS = 30_000;
 
 export const scores: Benchmark = {
   name: "scores",
-  description: "leaderboard with 100,000 players vs. bare Hono",
+  description: "leaderboard server with 100,000 players vs. a minimal Hono server",
   async run(context) {
     return [...(await rates(context)), ...(await delays(context)), ...(await trafficRows(context))];
   },
 };
 
 /**
- * Formats requests per second of server CPU time, which approximates throughput on an idle machine.
+ * Formats the number of requests handled per second of server CPU time. This approximates the
+ * throughput on an otherwise idle machine.
  */
-function perSecond(perMs: readonly number[]): string {
+function formatRequestRate(perMs: readonly number[]): string {
   return `${median(perMs).toFixed(1)} k/s`;
 }
 
@@ -54,7 +55,7 @@ async function rates({ quick, progress }: BenchContext): Promise<Row[]> {
       progress(label);
       const rate = async (peer: Peer, { url }: ScoresReply): Promise<number> => {
         const beforeMs = cpuMs(peer.pid);
-        await load(url, count, pathOf);
+        await sendRequests(url, count, pathOf);
         return count / (cpuMs(peer.pid) - beforeMs);
       };
       const measured = await interleave(quick ? 1 : 15, {
@@ -63,8 +64,8 @@ async function rates({ quick, progress }: BenchContext): Promise<Row[]> {
       });
       return {
         label,
-        ours: perSecond(measured.ours),
-        baseline: `${perSecond(measured.hono)} bare hono`,
+        ours: formatRequestRate(measured.ours),
+        baseline: `${formatRequestRate(measured.hono)} bare hono`,
         ...ratio(measured.ours, measured.hono),
         target: atLeast(0.6),
       };
@@ -73,15 +74,15 @@ async function rates({ quick, progress }: BenchContext): Promise<Row[]> {
     return [
       await measure("updates", (i) => `/update?playerId=${playerOf(i)}&score=${i}`),
       await measure("player and rank lookups", (i) => `/players/${playerOf(i)}`),
-      await pageRow(peers[0]!, quick ? 200 : 5000),
+      await measurePageLatency(peers[0]!, quick ? 200 : 5000),
     ];
   } finally {
     await Promise.all(peers.map((peer) => peer.end()));
   }
 }
 
-/** Measures the server-side latency of a leaderboard page. */
-async function pageRow(peer: Peer, count: number): Promise<Row> {
+/** Measures how long the server takes to produce one page of the leaderboard. */
+async function measurePageLatency(peer: Peer, count: number): Promise<Row> {
   const { pagesMs = [] } = await peer.request<ScoresReply>({ pages: count });
   return {
     label: "page of ten around a player, server time, p99",

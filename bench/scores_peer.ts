@@ -13,7 +13,10 @@ export interface ScoresPeerSettings {
   readonly players: number;
 }
 
-/** Starts the server or, if `pages` is set, times that many in-process leaderboard requests. */
+/**
+ * Request from the parent process. If `pages` is set, the child times that many leaderboard
+ * requests. Otherwise, it starts the server.
+ */
 export interface ScoresRequest {
   readonly pages?: number;
 }
@@ -29,7 +32,7 @@ const { name, players } = peerSettings() as ScoresPeerSettings;
 let server: ScoresServer;
 
 serve(async ({ pages }: ScoresRequest): Promise<ScoresReply> => {
-  if (pages !== undefined) return { url: server.url, pagesMs: await timesOf(pages) };
+  if (pages !== undefined) return { url: server.url, pagesMs: await timePageRequests(pages) };
   return name === "scores" ? openScores() : openHono();
 });
 
@@ -37,7 +40,7 @@ serve(async ({ pages }: ScoresRequest): Promise<ScoresReply> => {
  * Times each leaderboard page request three times and keeps the fastest, to exclude delays caused
  * by other processes.
  */
-async function timesOf(pages: number): Promise<number[]> {
+async function timePageRequests(pages: number): Promise<number[]> {
   const timesMs: number[] = [];
   for (let i = 0; i < pages; i++) {
     const path = `leaderboard?around=player${(i * 7919) % players}`;

@@ -20,7 +20,7 @@ const WRITES_PER_SECOND = 50;
 const LENGTH_BYTES = 2;
 
 /** Two in-process nodes with traffic counters. */
-class Pair {
+class NodePair {
   /** Total size of request and response bodies. */
   bytes = 0;
   /** Number of HTTP requests. */
@@ -30,8 +30,8 @@ class Pair {
   readonly nodes: ScoresServer[] = [];
   readonly #count = (): void => void (this.exchanges += 1);
 
-  static async open(): Promise<Pair> {
-    const pair = new Pair();
+  static async open(): Promise<NodePair> {
+    const pair = new NodePair();
     for (const id of ["node1", "node2"]) {
       const peers = pair.nodes.map(({ url }) => new URL(url).host);
       const address = { host: "127.0.0.1", port: 0, intervalMs: 2000 };
@@ -73,7 +73,7 @@ async function stateOf(node: ScoresServer): Promise<string> {
 }
 
 export async function trafficRows({ quick, progress }: BenchContext): Promise<Row[]> {
-  const pair = await Pair.open();
+  const pair = await NodePair.open();
   const [first] = pair.nodes as [ScoresServer];
   for (let i = 0; i < PLAYERS; i++) {
     first.mesh.set(`player${i}`, [i, Date.now()]);

@@ -1,6 +1,7 @@
 /**
- * Benchmarks the simulator. Measures its event rate against a typed-array baseline, and times a run
- * with a million robots, the vectorized model, and swarm testing with all checkers enabled.
+ * Benchmarks the simulator. Compares its event rate with a minimal implementation based on typed
+ * arrays. Also measures a simulation of a million robots, the vectorized model, and randomized
+ * (swarm) testing with all checkers enabled.
  *
  * @module
  */
@@ -10,13 +11,13 @@ import { interleave, ratio } from "./rounds.ts";
 import type { SimulatorReply, SimulatorRequest } from "./simulator_peer.ts";
 import { median, range } from "../tools/statistics.ts";
 
-const MANY = 100_000;
+const LARGE_ROBOT_COUNT = 100_000;
 
 const MILLION = 1_000_000;
 
 /**
- * A million robots need gigabytes of long-lived heap. A large young generation reduces repeated
- * copying by the garbage collector.
+ * Heap settings for simulating a million robots, which takes several gigabytes. Enlarging V8's
+ * young generation reduces copying by the garbage collector.
  */
 const LARGE_HEAP_ENV = { NODE_OPTIONS: "--max-old-space-size=12000 --max-semi-space-size=64" };
 
@@ -31,7 +32,8 @@ const SWARM_PROCESSES = 2;
 
 export const simulator: Benchmark = {
   name: "simulator",
-  description: "simulator event rate vs. typed arrays; a million robots; swarm testing",
+  description:
+    "simulator speed vs. a minimal typed-array implementation, with up to a million robots",
   run,
 };
 
@@ -45,11 +47,15 @@ async function run({ quick, progress }: BenchContext): Promise<Row[]> {
 }
 
 async function eventRows(quick: boolean, progress: BenchContext["progress"]): Promise<Row[]> {
-  progress(`${MANY} robots`);
+  progress(`${LARGE_ROBOT_COUNT} robots`);
   const peer = new Peer("simulator_peer.ts", {}, LARGE_HEAP_ENV);
   let seed = 0;
   const rate = (model: "engine" | "ceiling") => async (): Promise<number> => {
-    const { count, elapsedMs } = await sendRequest(peer, { do: model, robots: MANY, seed: ++seed });
+    const { count, elapsedMs } = await sendRequest(peer, {
+      do: model,
+      robots: LARGE_ROBOT_COUNT,
+      seed: ++seed,
+    });
     return count / elapsedMs / 1000;
   };
   try {

@@ -1,14 +1,15 @@
 /**
- * Upper bound on simulator speed: asynchronous gossip implemented directly on typed arrays. Like
- * the simulator, it has ticks, summaries, updates, loss, jittered latency and an exact timing
- * wheel. It has no objects, engine, traces or other faults, and represents each word as one bit.
+ * A minimal gossip simulation built on typed arrays, which gives an upper bound on the simulator's
+ * speed. Like the simulator, it models ticks, summaries, updates, message loss and variable
+ * latency, and schedules events on a timing wheel. It omits the engine, tracing and all other
+ * faults, and represents each word as one bit.
  *
  * @module
  */
 
 export interface CeilingSettings {
   readonly robots: number;
-  /** Number of words, at most 64. */
+  /** Number of words in the secret (at most 64). */
   readonly words: number;
   readonly loss: number;
   readonly gossipUs: number;
@@ -24,25 +25,29 @@ export interface CeilingOutcome {
 }
 
 /**
- * Timing wheel size, at one slot per microsecond. Every event is due within one rotation (131 ms).
+ * Number of slots in the timing wheel. Each slot is one microsecond, and no event is scheduled more
+ * than one rotation (131 ms) ahead.
  */
-const SLOTS = 1 << 17;
+const WHEEL_SLOT_COUNT = 1 << 17;
 const NONE = -1;
 
-/**
- * Event kinds. Events are stored in parallel arrays, with summaries and updates split into 32-bit
- * halves.
- */
+/** Event type for the start of a robot's gossip round. */
 const TICK = 0;
+/** Event type for the first message of a push-pull exchange. */
 const SUMMARY = 1;
+/** Event type for the second message of a push-pull exchange. */
 const REPLY = 2;
+/** Event type for the final message of a push-pull exchange. */
 const LAST = 3;
 
-/** Runs push-pull until every robot knows every word. */
-export class Ceiling {
+/**
+ * Simulates push-pull gossip until every robot knows every word. Events are stored in parallel
+ * arrays, and each 64-bit summary or update is split into two 32-bit halves.
+ */
+export class BaselineSimulator {
   readonly #settings: CeilingSettings;
-  readonly #heads = new Int32Array(SLOTS).fill(NONE);
-  readonly #tails = new Int32Array(SLOTS);
+  readonly #heads = new Int32Array(WHEEL_SLOT_COUNT).fill(NONE);
+  readonly #tails = new Int32Array(WHEEL_SLOT_COUNT);
   readonly #next: Int32Array;
   readonly #kinds: Uint8Array;
   readonly #from: Int32Array;
@@ -94,7 +99,7 @@ export class Ceiling {
   run(): CeilingOutcome {
     const { robots } = this.#settings;
     while (this.#complete < robots) {
-      const bucket = this.#nowUs & (SLOTS - 1);
+      const bucket = this.#nowUs & (WHEEL_SLOT_COUNT - 1);
       const slot = this.#heads[bucket]!;
       if (slot < 0) {
         this.#nowUs += 1;
@@ -140,7 +145,7 @@ export class Ceiling {
   }
 
   #send(kind: number, from: number, to: number, updateLow: number, updateHigh: number): void {
-    if (this.#draw() < this.#lossBelow) return;
+    if (this.#nextRandom() < this.#lossBelow) return;
     const slot = this.#allocate();
     this.#kinds[slot] = kind;
     this.#from[slot] = from;
@@ -167,7 +172,7 @@ export class Ceiling {
   }
 
   #schedule(slot: number, inUs: number): void {
-    const bucket = (this.#nowUs + inUs) & (SLOTS - 1);
+    const bucket = (this.#nowUs + inUs) & (WHEEL_SLOT_COUNT - 1);
     this.#next[slot] = NONE;
     if (this.#heads[bucket]! < 0) this.#heads[bucket] = slot;
     else this.#next[this.#tails[bucket]!] = slot;
@@ -186,11 +191,11 @@ export class Ceiling {
   }
 
   #below(bound: number): number {
-    return Math.floor((this.#draw() / 2 ** 32) * bound);
+    return Math.floor((this.#nextRandom() / 2 ** 32) * bound);
   }
 
   /** Returns 32 random bits (xorshift32, Marsaglia 2003). */
-  #draw(): number {
+  #nextRandom(): number {
     let state = this.#state;
     state ^= state << 13;
     state ^= state >>> 17;

@@ -1,6 +1,6 @@
 /**
- * Child process that runs simulations on request. A million robots need a large heap, and their
- * garbage must not slow down the next benchmark.
+ * Child process that runs simulations on request. A separate process is used because a million
+ * robots need a large heap, and garbage-collecting it would slow down the next benchmark.
  *
  * @module
  */
@@ -11,7 +11,7 @@ import { TimingWheel } from "../coordinator/simulator/world/timing_wheel.ts";
 import { simulateVector } from "../coordinator/simulator/world/secret/vector.ts";
 import type { LossOf } from "../coordinator/simulator/world/secret/vector_loss.ts";
 import { serve } from "./peer.ts";
-import { Ceiling } from "./simulator_ceiling.ts";
+import { BaselineSimulator } from "./simulator_ceiling.ts";
 
 export type SimulatorRequest =
   /** Runs the real engine or the typed-array baseline until convergence. */
@@ -23,7 +23,10 @@ export type SimulatorRequest =
       readonly lossOf: LossOf;
       readonly seed: number;
     }
-  /** Runs small simulations with random faults and all checkers for `forMs`, starting at `seed`. */
+  /**
+   * Runs small simulations for `forMs` milliseconds, with random faults and all checkers enabled.
+   * The first simulation uses `seed`.
+   */
   | { readonly do: "swarm"; readonly seed: number; readonly forMs: number };
 
 export interface SimulatorReply {
@@ -91,7 +94,7 @@ function ceiling(robots: number, seed: number): number {
     jitterUs: latencyJitterMs * 1000,
     seed,
   };
-  return new Ceiling(settings).run().events;
+  return new BaselineSimulator(settings).run().events;
 }
 
 function swarm(first: number, forMs: number): Pick<SimulatorReply, "count" | "violated"> {

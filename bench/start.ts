@@ -1,6 +1,6 @@
 /**
- * Benchmarks a robot's startup time (spawn to first inbox read) and memory against the same program
- * as plain JavaScript with no compile cache.
+ * Benchmarks a robot's memory usage and its startup time, measured until it first reads its inbox.
+ * The baseline is the same program in plain JavaScript, without a compile cache.
  *
  * @module
  */
@@ -18,14 +18,14 @@ import { mean, median } from "../tools/statistics.ts";
 const ROOT = join(import.meta.dirname, "..");
 
 /** Number of robots in a typical run. */
-const FEW = 12;
+const TYPICAL_ROBOT_COUNT = 12;
 
-const MANY = 100;
+const LARGE_ROBOT_COUNT = 100;
 
 /** Number of robots started concurrently, the same as in `hearsay host`. */
 const START_CONCURRENCY = 4;
 
-const MANY_GB_MAX = 4;
+const LARGE_RUN_GB_MAX = 4;
 
 /** How long robots gossip before their memory is measured. */
 const SETTLE_MS = 3000;
@@ -50,7 +50,7 @@ async function run({ redisUrl, quick, progress }: BenchContext): Promise<Row[]> 
   } satisfies Record<string, Program>;
   const pool = new RobotPool(redisUrl, "bench-start");
   try {
-    await pool.prepare(MANY);
+    await pool.prepare(LARGE_ROBOT_COUNT);
     progress("one robot at a time");
     // Node stores its compile cache only when a process exits normally.
     for (const program of Object.values(programs)) {
@@ -67,10 +67,10 @@ async function run({ redisUrl, quick, progress }: BenchContext): Promise<Row[]> 
       plain: oneStart(programs.plain),
       source: oneStart(programs.source),
     });
-    progress(`${FEW} robots`);
+    progress(`${TYPICAL_ROBOT_COUNT} robots`);
     const mb = {
-      ours: await measureMemory(pool, programs.ours, FEW),
-      plain: await measureMemory(pool, programs.plain, FEW),
+      ours: await measureMemory(pool, programs.ours, TYPICAL_ROBOT_COUNT),
+      plain: await measureMemory(pool, programs.plain, TYPICAL_ROBOT_COUNT),
     };
     const rows: Row[] = [
       {
@@ -87,24 +87,24 @@ async function run({ redisUrl, quick, progress }: BenchContext): Promise<Row[]> 
         ...ratio(ms.source, ms.plain),
       },
       {
-        label: `mean PSS of ${FEW} robots`,
+        label: `mean PSS of ${TYPICAL_ROBOT_COUNT} robots`,
         ours: `${mb.ours.toFixed(1)} MB`,
         baseline: `${mb.plain.toFixed(1)} MB plain JavaScript`,
         value: mb.ours / mb.plain,
       },
     ];
     if (quick) return rows;
-    progress(`${MANY} robots`);
-    const manyMb = await measureMemory(pool, programs.ours, MANY);
+    progress(`${LARGE_ROBOT_COUNT} robots`);
+    const manyMb = await measureMemory(pool, programs.ours, LARGE_ROBOT_COUNT);
     return [
       ...rows,
       {
-        label: `PSS of ${MANY} gossiping robots`,
+        label: `PSS of ${LARGE_ROBOT_COUNT} gossiping robots`,
         ours: `${manyMb.toFixed(1)} MB each`,
         baseline: "",
-        value: (manyMb * MANY) / 1024,
+        value: (manyMb * LARGE_ROBOT_COUNT) / 1024,
         unit: "GB",
-        target: atMost(MANY_GB_MAX),
+        target: atMost(LARGE_RUN_GB_MAX),
       },
     ];
   } finally {

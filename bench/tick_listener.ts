@@ -5,7 +5,10 @@
  */
 import type { ChildCommand } from "../robots/process/host_protocol.ts";
 
-/** `begin` clears the recorded ticks; `end` returns the ticks recorded since `begin`. */
+/**
+ * Request from the parent process. `begin` starts a new recording of tick times, and `end` returns
+ * the recording.
+ */
 export type TickRequest =
   | { readonly do: "begin"; readonly timerMs?: number }
   | { readonly do: "end" };

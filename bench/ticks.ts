@@ -1,7 +1,8 @@
 /**
- * Benchmarks 10 Hz ticks along the real path: BullMQ scheduler, host worker, relay and IPC. The
- * child processes only record ticks, which isolates the CPU cost of tick delivery. The baseline is
- * a local timer in each process. Also reports the CPU usage of a full run.
+ * Benchmarks the delivery of ten gossip ticks per second from the BullMQ scheduler, through the
+ * host process, to its child processes. The children do nothing but record the ticks, so only the
+ * cost of delivery is measured. The baseline is a local timer in each process. Also reports the CPU
+ * usage of a full run.
  *
  * @module
  */
@@ -22,12 +23,15 @@ const ROBOTS = [1, 20, 100];
 
 const MANY = 100;
 
-/** Warm-up period, because the first ticks arrive while BullMQ is still connecting. */
-const SETTLE_MS = 1000;
+/**
+ * How long to wait before measuring. The first ticks are ignored because they arrive while BullMQ
+ * is still connecting.
+ */
+const WARM_UP_MS = 1000;
 
 export const ticks: Benchmark = {
   name: "ticks",
-  description: "tick rate, jitter and CPU for 1, 20 and 100 robots vs. local timers",
+  description: "rate, jitter and CPU cost of gossip scheduling with BullMQ vs. local timers",
   run,
 };
 
@@ -73,8 +77,8 @@ async function bullmqTicks(peers: readonly Peer[], context: BenchContext): Promi
   });
   await source.start();
   try {
-    await sleep(SETTLE_MS);
-    return await listen(peers, {}, [process.pid, redisPid], context.quick);
+    await sleep(WARM_UP_MS);
+    return await recordTicks(peers, {}, [process.pid, redisPid], context.quick);
   } finally {
     relay.close();
     await source.close();
@@ -82,19 +86,20 @@ async function bullmqTicks(peers: readonly Peer[], context: BenchContext): Promi
 }
 
 function timerTicks(peers: readonly Peer[], { quick }: BenchContext): Promise<TickStats> {
-  return listen(peers, { timerMs: PERIOD_MS }, [], quick);
+  return recordTicks(peers, { timerMs: PERIOD_MS }, [], quick);
 }
 
 /**
- * Records ticks for a few seconds and measures the CPU usage of the peers and the PIDs in `others`.
+ * Records ticks for a few seconds while measuring the CPU usage of the child processes and of the
+ * processes listed in `otherPids`.
  */
-async function listen(
+async function recordTicks(
   peers: readonly Peer[],
   source: { timerMs?: number },
-  others: readonly number[],
+  otherPids: readonly number[],
   quick: boolean,
 ): Promise<TickStats> {
-  const pids = [...peers.map(({ pid }) => pid), ...others];
+  const pids = [...peers.map(({ pid }) => pid), ...otherPids];
   await requestAll(peers, { do: "begin", ...source });
   const meter = new CpuMeter(pids);
   await sleep(quick ? 2000 : 4000);

@@ -1,6 +1,7 @@
 /**
- * Benchmarks Redis transport throughput, including the envelope and an idle fault layer, against
- * bare ioredis with 64-byte entries.
+ * Benchmarks the throughput of the Redis transport, including message encoding and a fault
+ * injection layer with no faults enabled. The baseline writes 64-byte entries directly with
+ * ioredis.
  *
  * @module
  */
@@ -13,7 +14,7 @@ import type { ContenderName } from "./transport_contender.ts";
 import type { TransportPeerSettings, TransportReply, TransportRequest } from "./transport_peer.ts";
 
 /** Number of messages per measurement round, chosen so that a round takes about 500 ms. */
-const MESSAGES: Readonly<Record<ContenderName, number>> = {
+const MESSAGES_PER_ROUND: Readonly<Record<ContenderName, number>> = {
   unpacked: 60_000,
   packed: 300_000,
   bare: 60_000,
@@ -21,22 +22,22 @@ const MESSAGES: Readonly<Record<ContenderName, number>> = {
 
 export const transport: Benchmark = {
   name: "transport",
-  description: "Redis Streams throughput, unpacked and packed, vs. bare ioredis",
+  description: "Redis transport throughput, with and without message batching, vs. plain ioredis",
   run,
 };
 
 async function run({ redisUrl, quick, progress }: BenchContext): Promise<Row[]> {
   const streams = {
-    unpacked: new Stream("unpacked", redisUrl),
-    packed: new Stream("packed", redisUrl),
-    bare: new Stream("bare", redisUrl),
+    unpacked: new ProcessPair("unpacked", redisUrl),
+    packed: new ProcessPair("packed", redisUrl),
+    bare: new ProcessPair("bare", redisUrl),
   };
   try {
     progress("messages from one process to another");
     const rates = await interleave(quick ? 2 : 9, {
-      unpacked: () => streams.unpacked.rate(MESSAGES.unpacked / (quick ? 4 : 1)),
-      bare: () => streams.bare.rate(MESSAGES.bare / (quick ? 4 : 1)),
-      packed: () => streams.packed.rate(MESSAGES.packed / (quick ? 4 : 1)),
+      unpacked: () => streams.unpacked.rate(MESSAGES_PER_ROUND.unpacked / (quick ? 4 : 1)),
+      bare: () => streams.bare.rate(MESSAGES_PER_ROUND.bare / (quick ? 4 : 1)),
+      packed: () => streams.packed.rate(MESSAGES_PER_ROUND.packed / (quick ? 4 : 1)),
     });
     const row = (label: string, name: "unpacked" | "packed", target: number): Row => ({
       label: `${label}, ${PAYLOAD_BYTES} bytes each`,
@@ -55,7 +56,7 @@ async function run({ redisUrl, quick, progress }: BenchContext): Promise<Row[]> 
 }
 
 /** A sender and a receiver in separate processes. */
-class Stream {
+class ProcessPair {
   readonly #sender: Peer;
   readonly #receiver: Peer;
 

@@ -1,5 +1,5 @@
 /**
- * Senders and receivers for the transport benchmark. All contenders share the same send loop.
+ * Senders and receivers for the transport benchmark. All implementations use the same send loop.
  *
  * @module
  */
@@ -10,10 +10,13 @@ import { decodeMessage, encodeMessage } from "../robots/runtime/envelope.ts";
 import { openTransport } from "./bench_transport.ts";
 import { bytesCodec, PAYLOAD_BYTES, payloadMessage, RECEIVER, SENDER } from "./payload.ts";
 
-/** `packed` and `unpacked` use our transport; `bare` uses ioredis with auto-pipelining. */
+/**
+ * Implementation to benchmark. `packed` and `unpacked` are hearsay's transport with and without
+ * message batching. `bare` is plain ioredis with auto-pipelining.
+ */
 export type ContenderName = "unpacked" | "packed" | "bare";
 
-/** XREAD batch size, matching our transport. */
+/** Number of entries to read per XREAD call. The Redis transport uses the same value. */
 const READ_ENTRIES = 512;
 
 /**
@@ -37,7 +40,10 @@ export async function contender(
   return name === "bare" ? bare(redisUrl) : ours(name, redisUrl, end);
 }
 
-/** Sends `count` messages numbered from `first`. Returns the start time in epoch milliseconds. */
+/**
+ * Sends `count` messages with sequence numbers starting at `first`. Returns the time at which
+ * sending began, in milliseconds since the Unix epoch.
+ */
 export async function sendAll(to: Contender, first: number, count: number): Promise<number> {
   const startedAtMs = monotonicNowMs();
   let earlier: Promise<unknown> = Promise.resolve();

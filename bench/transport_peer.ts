@@ -14,14 +14,19 @@ export interface TransportPeerSettings {
 }
 
 /**
- * `listen` expects `count` messages, `send` sends them, and `wait` waits until all have arrived.
+ * Request from the parent process. `listen` prepares the receiver for `count` messages, `send`
+ * makes the sender send them, and `wait` completes once all of them have arrived.
  */
 export type TransportRequest =
   | { readonly do: "listen" | "send"; readonly count: number }
   | { readonly do: "wait" };
 
-/** Time of the first send or the last arrival, in epoch milliseconds. */
+/** Reply to the parent process. */
 export interface TransportReply {
+  /**
+   * Time at which the sender sent its first message or the receiver got its last, in milliseconds
+   * since the Unix epoch.
+   */
   readonly atMs: number;
 }
 

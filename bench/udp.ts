@@ -1,6 +1,6 @@
 /**
- * Benchmarks the reliable UDP transport with small and large messages against raw datagrams and
- * TCP.
+ * Compares the reliable UDP transport with raw UDP and with TCP, using both small and large
+ * messages.
  *
  * @module
  */
@@ -25,8 +25,13 @@ export const udp: Benchmark = {
 };
 
 async function run({ quick, progress }: BenchContext): Promise<Row[]> {
-  const streams = await Promise.all(NAMES.map((name) => Stream.open(name)));
-  const [plain, sealed, datagrams, tcp] = streams as [Stream, Stream, Stream, Stream];
+  const streams = await Promise.all(NAMES.map((name) => ProcessPair.open(name)));
+  const [plain, sealed, datagrams, tcp] = streams as [
+    ProcessPair,
+    ProcessPair,
+    ProcessPair,
+    ProcessPair,
+  ];
   const rates = (messageBytes: number, fullCount: number) => {
     const count = fullCount / (quick ? 5 : 1);
     return interleave(quick ? 2 : 9, {
@@ -62,7 +67,7 @@ async function run({ quick, progress }: BenchContext): Promise<Row[]> {
 }
 
 /** A sender and a receiver in separate processes. */
-class Stream {
+class ProcessPair {
   readonly #sender: Peer;
   readonly #receiver: Peer;
 
@@ -71,14 +76,17 @@ class Stream {
     this.#receiver = new Peer("udp_peer.ts", settings);
   }
 
-  static async open(name: UdpContenderName): Promise<Stream> {
-    const stream = new Stream({ name });
+  static async open(name: UdpContenderName): Promise<ProcessPair> {
+    const stream = new ProcessPair({ name });
     const { port = 0 } = await sendRequest(stream.#receiver, { do: "listen" });
     await sendRequest(stream.#sender, { do: "connect", port });
     return stream;
   }
 
-  /** Returns the throughput from the first send to the last arrival. */
+  /**
+   * Measures throughput in bytes per millisecond, from when the first message is sent until the
+   * last one arrives.
+   */
   async bytesPerMs(count: number, messageBytes: number): Promise<number> {
     const [{ atMs: startMs = 0 }, { atMs: endMs = 0, bytes = 0 }] = await Promise.all([
       sendRequest(this.#sender, { do: "send", count, messageBytes }),

@@ -12,7 +12,9 @@ import { RECEIVER, SENDER } from "./payload.ts";
 
 export type UdpContenderName = "plain" | "sealed" | "datagrams" | "tcp";
 
-/** Datagram size, matching our transport. Larger messages are fragmented. */
+/**
+ * Maximum datagram size, the same as in hearsay's UDP transport. Larger messages are fragmented.
+ */
 const DATAGRAM_BYTES = 1200;
 
 const KEY = new Uint8Array(32).fill(7);
@@ -42,7 +44,11 @@ export async function listen(
         generation: "1",
         ...keysOf(name),
       });
-      await transport.start({ message: ({ length }) => arrived(length), malformed: lost, lost });
+      await transport.start({
+        message: ({ length }) => arrived(length),
+        malformed: throwMessageLost,
+        lost: throwMessageLost,
+      });
       return Number(transport.address.split(":")[1]);
     }
   }
@@ -52,7 +58,7 @@ export async function listen(
  * Connects to `port` and returns a send function, which may return a promise to signal
  * backpressure.
  */
-export async function sender(
+export async function connectSender(
   name: UdpContenderName,
   port: number,
 ): Promise<(message: Uint8Array) => Promise<unknown> | undefined> {
@@ -90,7 +96,7 @@ export async function sender(
   }
 }
 
-function lost(): never {
+function throwMessageLost(): never {
   throw new Error("message lost during the benchmark");
 }
 

@@ -7,7 +7,7 @@ import { randomBytes } from "node:crypto";
 import { monotonicNowMs } from "../robots/platform/clock.ts";
 import { sleep } from "../robots/platform/deadline.ts";
 import { serve, peerSettings } from "./peer.ts";
-import { listen, sender, type UdpContenderName } from "./udp_contender.ts";
+import { listen, connectSender, type UdpContenderName } from "./udp_contender.ts";
 
 export interface UdpPeerSettings {
   readonly name: UdpContenderName;
@@ -23,18 +23,19 @@ export type UdpRequest =
   | { readonly do: "connect"; readonly port: number }
   | { readonly do: "send"; readonly count: number; readonly messageBytes: number };
 
-/** `atMs` is the time of the first send or the last arrival. */
+/** Reply to the parent process. */
 export interface UdpReply {
   readonly port?: number;
+  /** Time at which the sender sent its first message or the receiver got its last. */
   readonly atMs?: number;
   readonly bytes?: number;
 }
 
 /** Idle time after which the remaining messages are considered lost. */
-const SILENCE_MS = 500;
+const IDLE_TIMEOUT_MS = 500;
 
 /** Number of messages between backpressure checks. */
-const BLOCK_MESSAGES = 64;
+const MESSAGES_PER_BATCH = 64;
 
 const { name } = peerSettings() as UdpPeerSettings;
 let arrivedBytes = 0;
@@ -44,9 +45,9 @@ let send: (message: Uint8Array) => Promise<unknown> | undefined;
 serve(async (request: UdpRequest): Promise<UdpReply> => {
   switch (request.do) {
     case "listen":
-      return { port: await listen(name, arrive) };
+      return { port: await listen(name, recordArrival) };
     case "connect":
-      send = await sender(name, request.port);
+      send = await connectSender(name, request.port);
       return {};
     case "send":
       return { atMs: await sendAll(request.count, request.messageBytes) };
@@ -55,7 +56,7 @@ serve(async (request: UdpRequest): Promise<UdpReply> => {
   }
 });
 
-function arrive(bytes: number): void {
+function recordArrival(bytes: number): void {
   arrivedBytes += bytes;
   arrivedAtMs = monotonicNowMs();
 }
@@ -64,7 +65,7 @@ async function wait(expectedBytes: number): Promise<UdpReply> {
   const startedAtMs = monotonicNowMs();
   const isOver = (): boolean =>
     arrivedBytes >= expectedBytes ||
-    monotonicNowMs() - Math.max(startedAtMs, arrivedAtMs) > SILENCE_MS;
+    monotonicNowMs() - Math.max(startedAtMs, arrivedAtMs) > IDLE_TIMEOUT_MS;
   while (!isOver()) await sleep(1);
   const reply = { atMs: arrivedAtMs, bytes: arrivedBytes };
   arrivedBytes = 0;
@@ -76,7 +77,7 @@ async function sendAll(count: number, messageBytes: number): Promise<number> {
   const startedAtMs = monotonicNowMs();
   for (let sent = 1; sent <= count; sent++) {
     const pause = send(message);
-    if (sent % BLOCK_MESSAGES === 0) await pause;
+    if (sent % MESSAGES_PER_BATCH === 0) await pause;
   }
   return startedAtMs;
 }

@@ -1,6 +1,6 @@
 /**
- * Benchmarks the workbench's message throughput over stdio and the latency it adds. The baseline is
- * the same programs with their pipes connected directly.
+ * Benchmarks how fast `hearsay test` routes messages between node processes and how much latency it
+ * adds. In the baseline, the same processes are connected directly by pipes.
  *
  * @module
  */
@@ -25,23 +25,24 @@ const PROGRAM = join(import.meta.dirname, "workbench_node.mjs");
 const NODES = ["n0", "n1"];
 
 /** Number of messages kept in flight, chosen so that neither node is ever idle. */
-const WINDOW = 1000;
+const MESSAGES_IN_FLIGHT = 1000;
 
 /** Number of clients. The same number was used to measure the Maelstrom baseline. */
-const CLIENTS = 40;
+const CLIENT_COUNT = 40;
 
-/** Configured network latency, and the maximum pause between latency probes. */
+/** Simulated network latency. */
 const LATENCY_MS = 10;
+/** Maximum pause between two latency measurements. */
 const PAUSE_MS = 10;
 
 const REPLY_TIMEOUT_MS = 30_000;
 
 /** Maelstrom's results on comparable hardware. */
-const MAELSTROM = { messagesPerS: 11_400, echoesPerS: 5700 };
+const MAELSTROM_BASELINE = { messagesPerS: 11_400, echoesPerS: 5700 };
 
 export const workbench: Benchmark = {
   name: "workbench",
-  description: "stdio message throughput and added latency vs. direct pipes",
+  description: "message throughput and latency of 'hearsay test' vs. directly connected pipes",
   run,
 };
 
@@ -49,14 +50,14 @@ async function run({ quick, progress }: BenchContext): Promise<Row[]> {
   const ms = quick ? 500 : 3000;
   progress("messages");
   const rates = await interleave(quick ? 1 : 3, {
-    ours: () => routedRate(ms),
-    direct: () => directRate(ms),
-    echoes: () => echoes(ms),
+    ours: () => measureRoutedRate(ms),
+    direct: () => measureDirectRate(ms),
+    echoes: () => measureEchoRate(ms),
   });
   progress("latency");
   const trips = quick ? 50 : 600;
-  const zero = await addedMs(0, trips);
-  const ten = await addedMs(LATENCY_MS, trips);
+  const zero = await measureOverheadMs(0, trips);
+  const ten = await measureOverheadMs(LATENCY_MS, trips);
   return [
     {
       label: "throughput between two nodes",
@@ -70,14 +71,14 @@ async function run({ quick, progress }: BenchContext): Promise<Row[]> {
     {
       label: "vs. Maelstrom on comparable hardware",
       ours: `${perSecond(rates.ours)}/s`,
-      baseline: `${MAELSTROM.messagesPerS}/s`,
-      value: median(rates.ours) / MAELSTROM.messagesPerS,
+      baseline: `${MAELSTROM_BASELINE.messagesPerS}/s`,
+      value: median(rates.ours) / MAELSTROM_BASELINE.messagesPerS,
     },
     {
-      label: `echo on one node, ${CLIENTS} closed-loop clients`,
+      label: `echo on one node, ${CLIENT_COUNT} closed-loop clients`,
       ours: `${perSecond(rates.echoes)}/s`,
-      baseline: `${MAELSTROM.echoesPerS}/s Maelstrom`,
-      value: median(rates.echoes) / MAELSTROM.echoesPerS,
+      baseline: `${MAELSTROM_BASELINE.echoesPerS}/s Maelstrom`,
+      value: median(rates.echoes) / MAELSTROM_BASELINE.echoesPerS,
     },
     latencyRow("one-way latency, p50", zero, 0.5),
     latencyRow("one-way latency, p99", zero, 0.99),
@@ -95,7 +96,7 @@ function perSecond(samples: readonly number[]): number {
   return Math.round(median(samples) / 100) * 100;
 }
 
-/** Two nodes in the workbench, and their clients. */
+/** Benchmark setup consisting of two node processes and their clients on a simulated network. */
 class Bench {
   readonly network: Network;
   readonly #clock = new WallClock();
@@ -162,17 +163,17 @@ async function withBench<T>(latencyMs: number, measure: (bench: Bench) => Promis
   }
 }
 
-/** Returns messages per second between two nodes that keep a full window in flight. */
-function routedRate(ms: number): Promise<number> {
+/** Measures how many messages per second the workbench routes between two nodes under full load. */
+function measureRoutedRate(ms: number): Promise<number> {
   return withBench(0, async (bench) => {
-    const body = { type: "flood", to: "n1", window: WINDOW };
+    const body = { type: "flood", to: "n1", window: MESSAGES_IN_FLIGHT };
     bench.network.send({ src: "c0", dest: "n0", body });
-    return await rate(ms, () => bench.received);
+    return await measureRate(ms, () => bench.received);
   });
 }
 
 /** Returns messages per second with each node's stdout piped directly to the other's stdin. */
-async function directRate(ms: number): Promise<number> {
+async function measureDirectRate(ms: number): Promise<number> {
   const [n0, n1] = NODES.map((node) => {
     const child = spawn(PROGRAM, { stdio: ["pipe", "pipe", "pipe"] });
     child.stdin.write(asLine("c0", node, { type: "init", node_id: node }));
@@ -184,7 +185,7 @@ async function directRate(ms: number): Promise<number> {
     await Promise.all([once(n0.stdout!, "data"), once(n1.stdout!, "data")]);
     n0.stdout!.pipe(n1.stdin!);
     n1.stdout!.pipe(n0.stdin!);
-    n0.stdin!.write(asLine("c0", "n0", { type: "flood", to: "n1", window: WINDOW }));
+    n0.stdin!.write(asLine("c0", "n0", { type: "flood", to: "n1", window: MESSAGES_IN_FLIGHT }));
     const startedMs = performance.now();
     await sleep(ms);
     const counts = [n0, n1].map((node) => once(node.stderr!, "data"));
@@ -204,10 +205,10 @@ function asLine(src: string, dest: string, body: object): string {
  * Returns the number of echo requests completed per second when each client sends its next request
  * as soon as it gets a reply.
  */
-function echoes(ms: number): Promise<number> {
+function measureEchoRate(ms: number): Promise<number> {
   return withBench(0, async ({ network }) => {
     let answered = 0;
-    for (let i = 0; i < CLIENTS; i++) {
+    for (let i = 0; i < CLIENT_COUNT; i++) {
       const name = `c${i}`;
       const sendRequest = (): void => {
         const body = { type: "echo", echo: `please echo ${answered}`, msg_id: answered };
@@ -220,14 +221,15 @@ function echoes(ms: number): Promise<number> {
       network.attach(name, { kind: "client", deliver });
       sendRequest();
     }
-    return await rate(ms, () => answered);
+    return await measureRate(ms, () => answered);
   });
 }
 
 /**
- * Returns the increase in `count` per second over `ms`, after warming up for a third of that time.
+ * Measures how much `count()` increases per second over a period of `ms` milliseconds. A warm-up
+ * one third as long precedes the measurement.
  */
-async function rate(ms: number, count: () => number): Promise<number> {
+async function measureRate(ms: number, count: () => number): Promise<number> {
   await sleep(ms / 3);
   const startedMs = performance.now();
   const before = count();
@@ -235,8 +237,11 @@ async function rate(ms: number, count: () => number): Promise<number> {
   return ((count() - before) * 1000) / (performance.now() - startedMs);
 }
 
-/** Returns samples of one-way overhead: half the round-trip time minus the configured latency. */
-function addedMs(latencyMs: number, count: number): Promise<number[]> {
+/**
+ * Measures the latency that the workbench adds to a message. Each sample is half the round-trip
+ * time minus the configured latency.
+ */
+function measureOverheadMs(latencyMs: number, count: number): Promise<number[]> {
   return withBench(latencyMs, async (bench) => {
     const body = { type: "trips", to: "n1", count, pauseMs: PAUSE_MS };
     const { body: reply } = await bench.request("c2", "n0", body);

@@ -10,7 +10,8 @@ import { VERSION } from "../robots/platform/version.ts";
 import { printable } from "../coordinator/ui/terminal/printable.ts";
 
 /**
- * Command loaders. Only the invoked command is loaded, except for `--help`, which needs them all.
+ * Functions that import each command on demand. Normally only the invoked command is loaded, but
+ * `--help` loads all of them.
  */
 const COMMANDS: Readonly<Record<string, () => Promise<Command>>> = {
   run: async () => (await import("./run/run.ts")).runCommand(),
@@ -35,7 +36,8 @@ const COMMANDS: Readonly<Record<string, () => Promise<Command>>> = {
 
 /** Runs a command and sets the exit code: 0 for success, 1 for failure, 2 for a usage error. */
 export async function main(args: string[]): Promise<void> {
-  // Treat empty variables as unset, because Compose and CI cannot omit a variable conditionally.
+  // Treat empty environment variables as unset, because Docker Compose and CI configurations cannot
+  // omit a variable conditionally.
   for (const [name, value] of Object.entries(process.env)) {
     if (name.startsWith("HEARSAY_") && value === "") delete process.env[name];
   }
@@ -55,7 +57,9 @@ export async function main(args: string[]): Promise<void> {
     ...program.commands.flatMap((each) => each.commands),
   ];
   for (const command of commands) {
-    command.exitOverride().configureOutput({ outputError: (text, write) => write(oneLine(text)) });
+    command
+      .exitOverride()
+      .configureOutput({ outputError: (text, write) => write(joinErrorLines(text)) });
   }
   try {
     await program.parseAsync(args, { from: "user" });
@@ -73,14 +77,16 @@ function reportError(error: unknown): number {
   const text = error instanceof Error ? error.message : String(error);
   const refusal = rejectionReason(error);
   const message =
-    refusal === undefined ? `unexpected error: ${text}` : `cannot use this Redis: ${refusal}`;
+    refusal === undefined
+      ? `unexpected error: ${text}`
+      : `cannot use this Redis server: ${refusal}`;
   process.stderr.write(`hearsay: ${printable(message)}\n`);
   if (process.env["HEARSAY_DEBUG"]) console.error(error);
   return 1;
 }
 
 /** Joins Commander's multi-line error message and hint into one line. */
-function oneLine(text: string): string {
+function joinErrorLines(text: string): string {
   return `${text
     .replace(/^error: /, "hearsay: ")
     .trim()

@@ -119,16 +119,16 @@ describe("import rules", () => {
   it.each([
     ["apps/scores/core", "coordinator/ui"],
     ["coordinator/simulator/invariants", "coordinator/run/policy"],
-  ])("forbids %s from importing %s even though it is a lower layer", (from, to) => {
+  ])("forbids %s from importing %s even though the imported layer is lower", (from, to) => {
     expect(allowsImport(from, to)).toBe(false);
   });
 
-  it("rejects imports from a coordinator file that belongs to no layer", () => {
+  it("does not allow a coordinator file that is not assigned to a layer to import other modules", () => {
     const files = { "coordinator/a.ts": `import "./run/b.ts";`, "coordinator/run/b.ts": "" };
     expect(check(files)).toEqual(["coordinator/a.ts: must not import coordinator/run/b.ts"]);
   });
 
-  it("allows only impure modules in the transport layer or above to import the protobuf code", () => {
+  it("allows the protobuf code to be imported only by impure modules in the transport layer or above", () => {
     const gen = { "proto/gen/hearsay.js": "" };
     const source = `import { hearsay } from "../../proto/gen/hearsay.js";`;
     expect(check({ ...gen, "robots/engine/a.ts": source })).toEqual([
@@ -207,7 +207,7 @@ describe("pure modules", () => {
     ["performance", "const x = (performance as Clock).now();"],
     ["performance", "function f(now = performance) {}"],
     ["Math.random", "const text = `${Math.random()}`;"],
-  ])("rejects use of %s: %s", (name, source) => {
+  ])("rejects a pure module that uses %s: %s", (name, source) => {
     expect(check({ [path]: source })).toEqual([`${path}: a pure module must not use ${name}`]);
     expect(check({ "robots/runtime/a.ts": source })).toEqual([]);
   });
@@ -225,19 +225,22 @@ describe("pure modules", () => {
     expect(check({ [path]: source, "robots/engine/clock.ts": "" })).toEqual([]);
   });
 
-  it.each(["node:fs", "node:crypto", "ioredis", "pino"])("rejects an import of %s", (specifier) => {
-    for (const directory of [
-      "robots/crdt",
-      "robots/reconcile",
-      "robots/engine",
-      "coordinator/workbench/checkers",
-    ]) {
-      const source = `import type { x } from "${specifier}";`;
-      expect(check({ [`${directory}/a.ts`]: source })).toEqual([
-        `${directory}/a.ts: a pure module must not import ${specifier}`,
-      ]);
-    }
-  });
+  it.each(["node:fs", "node:crypto", "ioredis", "pino"])(
+    "rejects a pure module that imports %s",
+    (specifier) => {
+      for (const directory of [
+        "robots/crdt",
+        "robots/reconcile",
+        "robots/engine",
+        "coordinator/workbench/checkers",
+      ]) {
+        const source = `import type { x } from "${specifier}";`;
+        expect(check({ [`${directory}/a.ts`]: source })).toEqual([
+          `${directory}/a.ts: a pure module must not import ${specifier}`,
+        ]);
+      }
+    },
+  );
 
   it("allows imports of side-effect-free packages and rejects imports with a computed path", () => {
     expect(check({ [path]: 'import { x } from "pure-rand/generator/x";' })).toEqual([]);

@@ -1,6 +1,6 @@
 /**
- * Tests the documentation against the code: links, commands, options, environment variables,
- * scripts and examples.
+ * Tests that the links, commands, options, environment variables, scripts and examples in the
+ * documentation match the code.
  */
 import { execFile } from "node:child_process";
 import { existsSync, globSync, readFileSync, writeFileSync } from "node:fs";
@@ -27,17 +27,20 @@ async function helpOf(...command: string[]): Promise<string> {
   return (await promisify(execFile)(process.execPath, args)).stdout;
 }
 
-/** Returns the names in a command list, stopping at the blank line before the examples. */
-function commandsIn(help: string): string[] {
+/** Extracts the command names from the "Commands:" section of the help text. */
+function parseCommandNames(help: string): string[] {
   return [...help.split("\n\n")[0]!.matchAll(/^ {2}([a-z]+) /gm)].map(([, name]) => name!);
 }
 
-/** Returns the help text after "Commands:", or an empty string. */
-function listIn(help: string): string {
+/**
+ * Returns the part of the help text that follows "Commands:", or an empty string if there is no
+ * such heading.
+ */
+function commandsSection(help: string): string {
   return help.split("Commands:")[1] ?? "";
 }
 
-function optionsIn(help: string): string[] {
+function parseOptionNames(help: string): string[] {
   return flagsOf(help.split("Options:")[1]!.split("Examples")[0]!);
 }
 
@@ -94,13 +97,13 @@ describe("CLI documentation", () => {
   const flags = new Map<string, string[]>();
 
   beforeAll(async () => {
-    const names = commandsIn(listIn(await helpOf()));
+    const names = parseCommandNames(commandsSection(await helpOf()));
     const helps = await Promise.all(names.map((name) => helpOf(name)));
     for (const [i, name] of names.entries()) {
       const subcommandHelps = await Promise.all(
-        commandsIn(listIn(helps[i]!)).map((each) => helpOf(name, each)),
+        parseCommandNames(commandsSection(helps[i]!)).map((each) => helpOf(name, each)),
       );
-      flags.set(name, [helps[i]!, ...subcommandHelps].flatMap(optionsIn));
+      flags.set(name, [helps[i]!, ...subcommandHelps].flatMap(parseOptionNames));
     }
   });
 

@@ -17,8 +17,11 @@ import { tmpdir } from "node:os";
 import { join, posix } from "node:path";
 import { ENTRY_SOURCES, MANIFEST, ROOT, withPublicImports } from "./entries.ts";
 
-/** Provides `deno doc`. Fetched on demand because it is larger than all dependencies combined. */
-const DENO = "deno@2.9.6";
+/**
+ * npm package that provides `deno doc`. It is downloaded on demand because it is larger than all of
+ * the project's dependencies combined.
+ */
+const DENO_PACKAGE = "deno@2.9.6";
 
 const directory = mkdtempSync(join(tmpdir(), "hearsay-api-"));
 try {
@@ -39,7 +42,7 @@ try {
   const output = join(ROOT, "docs/api");
   rmSync(output, { recursive: true, force: true });
   const args = ["doc", "--quiet", "--html", `--name=${name}`, `--output=${output}`];
-  execFileSync("npx", ["--yes", DENO, ...args, ...Object.values(exports)], {
+  execFileSync("npx", ["--yes", DENO_PACKAGE, ...args, ...Object.values(exports)], {
     cwd: directory,
     stdio: "inherit",
   });

@@ -11,10 +11,13 @@ import { ROOT, withPublicImports } from "./entries.ts";
 
 const DIST = join(ROOT, "dist");
 
-/** Runtime files that the compiler does not emit. */
+/** Files that are needed at runtime but that the compiler does not copy to dist/. */
 const ASSETS = ["{apps,coordinator}/**/*.css", "proto/gen/*"];
 
-/** Extensions that the compiler does not rewrite: in `new URL()` and in declaration files. */
+/**
+ * Matches the `.ts` extensions that the compiler does not rewrite, namely those in `new URL()`
+ * calls and in declaration files.
+ */
 const TS_EXTENSIONS = /(?<=new URL\(\s*"[^"]+|(?:from |import\()"\.[^"]+)\.ts(?=")/g;
 
 rmSync(DIST, { recursive: true, force: true });

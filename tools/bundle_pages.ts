@@ -13,7 +13,10 @@ import { bundleScript, prebuiltPath } from "../coordinator/ui/web/page_script.ts
 
 const ROOT = join(import.meta.dirname, "..");
 
-/** Every module that is passed to `loadPageScript`. */
+/**
+ * Entry points of the browser scripts. This list must include every module that is passed to
+ * `loadPageScript`.
+ */
 const PAGE_ENTRIES = [
   "apps/chat/client.ts",
   "apps/scores/client/main.ts",
@@ -22,7 +25,10 @@ const PAGE_ENTRIES = [
   "coordinator/workbench/page/client/main.ts",
 ];
 
-/** Bundles each page script from this clone into `outRoot`, which mirrors the source tree. */
+/**
+ * Bundles each browser script and writes it under `outRoot`, using the same directory layout as the
+ * source tree.
+ */
 export async function bundlePages(outRoot: string): Promise<void> {
   for (const entry of PAGE_ENTRIES) {
     const target = join(outRoot, prebuiltPath(entry));

@@ -23,7 +23,7 @@ function fontConfig(root: string): string {
   return `<?xml version="1.0"?><!DOCTYPE fontconfig SYSTEM "fonts.dtd"><fontconfig>${directories}</fontconfig>`;
 }
 
-/** A page with its console errors and uncaught exceptions. */
+/** A browser page, together with the console errors and uncaught exceptions collected from it. */
 export interface WatchedPage {
   readonly page: Page;
   readonly errors: readonly string[];
@@ -75,7 +75,8 @@ async function unpackChromium(): Promise<void> {
 }
 
 function libraryEnvironment(root: string): NodeJS.ProcessEnv {
-  // libpulse loads its helper library from an absolute path that exists only when installed.
+  // Add libpulse's helper library to the search path. By default, it is loaded from an absolute
+  // path that exists only after a system-wide installation.
   const directories = libraryDirectories(root).flatMap((directory) => [
     directory,
     join(directory, "pulseaudio"),

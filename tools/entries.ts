@@ -17,32 +17,42 @@ interface Manifest {
 
 export const MANIFEST: Manifest = JSON.parse(read("package.json")) as Manifest;
 
-/** Source module by entry point, for example `./robots/mod.ts` for `.`. */
+/**
+ * Maps each package entry point to its source module. For example, `.` maps to `./robots/mod.ts`.
+ */
 export const ENTRY_SOURCES: Readonly<Record<string, string>> = Object.fromEntries(
   Object.entries(MANIFEST.exports).map(([entry, targets]) => [entry, targets["hearsay-source"]]),
 );
 
-/** Matches the specifiers of re-exports, and of imports in doc comment examples. */
-const FROM = /(?<=^(?:export|\}| *\*) .*from )"(\.[^"]+)"/gm;
+/**
+ * Matches the relative module path in a re-export, or in an import inside a doc comment example.
+ */
+const RELATIVE_SPECIFIER_PATTERN = /(?<=^(?:export|\}| *\*) .*from )"(\.[^"]+)"/gm;
 
-/** Public import name, such as `hearsay/node`, by module path. */
-const NAMES = new Map<string, string>();
+/** Maps each module path to its public import name, such as `hearsay/node`. */
+const PUBLIC_IMPORT_NAMES = new Map<string, string>();
 
 for (const [entry, path] of Object.entries(ENTRY_SOURCES)) {
   const module = posix.normalize(path);
   const name = posix.join(MANIFEST.name, entry);
-  const exported = [...read(module).matchAll(FROM)].map(([, from]) => targetOf(module, from!));
-  for (const each of [module, ...exported]) if (!NAMES.has(each)) NAMES.set(each, name);
+  const exported = [...read(module).matchAll(RELATIVE_SPECIFIER_PATTERN)].map(([, from]) =>
+    targetOf(module, from!),
+  );
+  for (const each of [module, ...exported])
+    if (!PUBLIC_IMPORT_NAMES.has(each)) PUBLIC_IMPORT_NAMES.set(each, name);
 }
 
 /** Modules that are exported through an entry point. */
-export const PUBLIC_MODULES: readonly string[] = [...NAMES.keys()];
+export const PUBLIC_MODULES: readonly string[] = [...PUBLIC_IMPORT_NAMES.keys()];
 
-/** Rewrites relative imports in the doc comment examples of `module` to public import names. */
+/**
+ * Rewrites the examples in a module's doc comments to import from the package instead of from
+ * relative paths.
+ */
 export function withPublicImports(module: string, source: string): string {
   return source.replaceAll(/^ *\* .*$/gm, (line) =>
-    line.replace(FROM, (specifier, from: string) => {
-      const name = NAMES.get(targetOf(module, from));
+    line.replace(RELATIVE_SPECIFIER_PATTERN, (specifier, from: string) => {
+      const name = PUBLIC_IMPORT_NAMES.get(targetOf(module, from));
       return name === undefined ? specifier : JSON.stringify(name);
     }),
   );

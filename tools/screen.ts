@@ -12,7 +12,10 @@ export interface Cell {
   readonly style: string;
 }
 
-/** The public `write` is asynchronous, but callers inspect the screen right after writing. */
+/**
+ * Private xterm.js API for synchronous writes. The public `write` method is asynchronous, but
+ * callers need to inspect the screen immediately.
+ */
 interface TerminalInternals {
   readonly _core: { writeSync(data: string): void };
 }
@@ -29,7 +32,10 @@ export class Screen {
   cursorVisible = true;
   /** Number of completed lines that wrapped because they were wider than the screen. */
   wraps = 0;
-  /** Called at the end of each synchronized update. */
+  /**
+   * Called whenever the program finishes drawing a frame in the terminal's synchronized output
+   * mode.
+   */
   onUpdate: () => void = () => {};
   readonly #terminal: Terminal;
   #output = "";
@@ -92,7 +98,10 @@ export class Screen {
     this.write("\u001b[H\u001b[J");
   }
 
-  /** Returns a row relative to the top of the screen. Negative rows are in the scrollback buffer. */
+  /**
+   * Returns the line at the given row, where row 0 is the top of the screen. Negative rows are in
+   * the scrollback buffer.
+   */
   #line(row: number): IBufferLine | undefined {
     const buffer = this.#terminal.buffer.active;
     return buffer.getLine(buffer.baseY + row);

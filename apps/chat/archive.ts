@@ -1,5 +1,6 @@
 /**
- * A participant's data directory: its private key and the journal of received events.
+ * Manages a participant's data directory, which holds its private key and the journal of received
+ * events.
  *
  * @module
  */

@@ -23,7 +23,7 @@ export interface ChatSimNode extends SystemNode<Uint8Array, Command> {
 
 type ChatInvariant = Invariant<ChatSimNode, Command>;
 
-/** Checks that a referenced event is reported as missing until it arrives, and not afterward. */
+/** Checks that a referenced event is reported as a gap if and only if it has not arrived yet. */
 export function gapsAreAccurate(): ChatInvariant {
   return {
     name: "gaps_are_true",

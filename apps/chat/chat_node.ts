@@ -28,7 +28,10 @@ export interface ChatNodeOptions {
   readonly open: OpenTransport;
   /** Creates a moderator. Called again if the moderator throws. */
   readonly moderator: () => Pick<Moderator, "check">;
-  /** Directory for the identity and event history. @default in memory */
+  /**
+   * Directory in which to store the identity and event history. If omitted, both are kept in
+   * memory.
+   */
   readonly dir?: string | undefined;
   /** Receives one-line notices, such as worker failures. */
   readonly onNotice: (line: string) => void;
@@ -42,7 +45,7 @@ const COMMANDS_MAX = 1000;
 /** Delay before retrying persistence after all attempts have failed. */
 const DISK_RETRY_MS = 10_000;
 
-/** Maximum wait for the initial sync before stored events are republished. */
+/** Maximum time to wait for the initial sync before republishing stored events. */
 const REPUBLISH_WAIT_MS = 2000;
 
 /**
@@ -67,7 +70,7 @@ export class ChatNode implements AsyncDisposable {
   /** All events in arrival order. */
   readonly #events: ChatEvent[] = [];
   /** Number of events applied to the projections. */
-  #projected = 0;
+  #projectedCount = 0;
   readonly #commands = new BoundedQueue<PendingCommand>(COMMANDS_MAX);
   readonly #moderated = new BoundedQueue<PendingCommand>(COMMANDS_MAX);
   readonly #moderation: Worker<PendingCommand>;
@@ -76,7 +79,7 @@ export class ChatNode implements AsyncDisposable {
   readonly #archive: Archive | undefined;
   readonly #persistence: Worker<number> | undefined;
   /** Number of events on disk. */
-  #persisted = 0;
+  #persistedCount = 0;
   #retryPersistAtMs = 0;
 
   private constructor(
@@ -109,11 +112,11 @@ export class ChatNode implements AsyncDisposable {
     this.#persistence = archive && this.#createPersistenceWorker(archive);
     this.#projections = new Worker({
       name: "projections",
-      take: () => this.#events[this.#projected],
+      take: () => this.#events[this.#projectedCount],
       createHandler: () => this.#project(),
       onError,
       onGiveUp: (event, reason) => {
-        this.#projected += 1;
+        this.#projectedCount += 1;
         onError(`cannot display event ${eventKey(event)}: ${reason}`);
       },
     });
@@ -139,7 +142,7 @@ export class ChatNode implements AsyncDisposable {
     const node = new ChatNode(mesh, chat, transport, archive, options);
     log.subscribe((event) => node.#onEvent(event));
     for (const event of stored) log.deliver(event);
-    // Republishing fails harmlessly if the node closes first.
+    // Ignore errors, which are expected if the node closes before republishing finishes.
     republish(stored, log, mesh).catch(() => {});
     mesh.setProbePayload(() => chat.probePayload);
     mesh.on("probePayload", ({ id: from, bytes }) => {
@@ -219,18 +222,20 @@ export class ChatNode implements AsyncDisposable {
       name: "persistence",
       take: () => {
         const { length } = this.#events;
-        return this.#persisted < length && monotonicNowMs() >= this.#retryPersistAtMs
+        return this.#persistedCount < length && monotonicNowMs() >= this.#retryPersistAtMs
           ? length
           : undefined;
       },
       createHandler: () => async (count) => {
-        await archive.persist(this.#events.slice(this.#persisted, count));
-        this.#persisted = count;
+        await archive.persist(this.#events.slice(this.#persistedCount, count));
+        this.#persistedCount = count;
       },
       onError: onNotice,
       onGiveUp: (count, reason) => {
         this.#retryPersistAtMs = monotonicNowMs() + DISK_RETRY_MS;
-        onNotice(`cannot persist ${pluralize(count - this.#persisted, "event")} yet: ${reason}`);
+        onNotice(
+          `cannot persist ${pluralize(count - this.#persistedCount, "event")} yet: ${reason}`,
+        );
       },
     });
   }
@@ -248,10 +253,10 @@ export class ChatNode implements AsyncDisposable {
    * Rebuilds the projections from the events applied so far and returns the handler for new events.
    */
   #project(): Handler<ChatEvent> {
-    this.chat.rebuild(this.#events.slice(0, this.#projected));
+    this.chat.rebuild(this.#events.slice(0, this.#projectedCount));
     return (event) => {
       this.chat.receive(event);
-      this.#projected += 1;
+      this.#projectedCount += 1;
       this.#options.onChange();
     };
   }

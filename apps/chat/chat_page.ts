@@ -17,12 +17,12 @@ import type { ChatNode } from "./chat_node.ts";
 import { contentOf, gapText, stateText } from "./screen.ts";
 
 /**
- * Maximum number of table rows. The limit keeps the table readable and lets the browser lay it out
- * within one frame.
+ * Maximum number of rows in the message table. A longer table would be hard to read and slow to
+ * render.
  */
 const ROWS_MAX = 200;
 
-/** Interval between snapshots. */
+/** Interval between updates of the page. */
 const REFRESH_MS = 200;
 
 const TIME_CHARACTERS = 8;

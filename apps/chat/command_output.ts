@@ -4,7 +4,10 @@
  * @module
  */
 
-/** Lines entered within this interval are treated as one paste, and their output accumulates. */
+/**
+ * Lines entered within this interval are treated as a single paste, so their output is shown
+ * together.
+ */
 const PASTE_WINDOW_MS = 1000;
 
 export class CommandOutput {

@@ -18,8 +18,8 @@ import type { OpenTransport } from "./transports.ts";
 const LEASE_MS = 30_000;
 
 /**
- * Returns a Redis transport factory. Redis itself does not drop messages, so the transport injects
- * the configured faults into each message.
+ * Returns a factory for Redis transports. Redis never drops messages, so the transport simulates
+ * the configured network faults itself.
  */
 export function overRedis(url: string, chat: RunName): OpenTransport {
   return async (id, generation) => {

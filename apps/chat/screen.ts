@@ -1,6 +1,6 @@
 /**
- * Pure rendering of a chat view as terminal lines. Control characters in untrusted text are
- * neutralized.
+ * Pure functions that render a chat view as terminal lines and sanitize control characters in
+ * untrusted text.
  *
  * @module
  */

@@ -14,16 +14,19 @@ const LEAVE = `${ESC}?1049l`;
 const BEGIN_UPDATE = `${ESC}?2026h`;
 const END_UPDATE = `${ESC}?2026l`;
 
-/** Ten frames per second is responsive and uses little CPU. */
+/**
+ * Minimum interval between repaints. Ten frames per second feels responsive and uses little CPU.
+ */
 const FRAME_MS = 100;
 
-const CLOCK_MS = 1000;
+const REPAINT_INTERVAL_MS = 1000;
 
 const PROMPT = " > ";
 
-/** Fallback size for terminals that do not report one. */
-const COLUMNS = 80;
-const ROWS = 24;
+/** Width to assume if the terminal does not report its size. */
+const DEFAULT_COLUMNS = 80;
+/** Height to assume if the terminal does not report its size. */
+const DEFAULT_ROWS = 24;
 
 export interface ChatTerminalOptions {
   readonly color: boolean;
@@ -42,7 +45,7 @@ export class ChatTerminal {
    * Timer that repaints periodically, because messages change from provisional to stable as time
    * passes.
    */
-  readonly #clock = setInterval(() => this.invalidate(), CLOCK_MS);
+  readonly #repaintTimer = setInterval(() => this.invalidate(), REPAINT_INTERVAL_MS);
   #isClosed = false;
 
   constructor(options: ChatTerminalOptions) {
@@ -83,7 +86,7 @@ export class ChatTerminal {
     if (this.#isClosed) return;
     this.#isClosed = true;
     clearTimeout(this.#timer);
-    clearInterval(this.#clock);
+    clearInterval(this.#repaintTimer);
     process.stdout.off("resize", this.#repaintAll);
     this.#lines.close();
     process.off("exit", this.#restore);
@@ -100,8 +103,8 @@ export class ChatTerminal {
   };
 
   #paint(): void {
-    const columns = process.stdout.columns || COLUMNS;
-    const rows = process.stdout.rows || ROWS;
+    const columns = process.stdout.columns || DEFAULT_COLUMNS;
+    const rows = process.stdout.rows || DEFAULT_ROWS;
     const inputWidth = Math.max(0, columns - PROMPT.length - 2);
     const drawn = this.#options.draw(columns, rows - 1);
     const lines = drawn.map((line) => renderLine(line, this.#options.color));

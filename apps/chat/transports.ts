@@ -14,7 +14,7 @@ export interface ChatTransport {
   readonly faults: FaultyTransport;
   /** Seed peers. */
   readonly peers: readonly string[];
-  /** Releases resources that closing the transport leaves open. */
+  /** Releases any resources that remain open after the transport is closed. */
   readonly close?: () => Promise<void>;
 }
 

@@ -9,7 +9,10 @@ import { type ModerationVerdict, Moderator } from "./core/moderation/moderator.t
 import { readWords } from "./core/moderation/words.ts";
 import { UserError } from "../../robots/platform/user_error.ts";
 
-/** Polling a small file is cheap and detects changes regardless of how an editor saves it. */
+/**
+ * Interval between checks of the word list file. Polling is cheap and detects changes regardless of
+ * how an editor saves the file.
+ */
 const POLL_INTERVAL_MS = 500;
 
 export class WordList implements Disposable {

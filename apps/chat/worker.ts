@@ -1,6 +1,6 @@
 /**
- * Supervised queue workers. A worker restarts after an error, and reports and skips items that keep
- * failing.
+ * Supervised queue workers. A worker restarts after an error. If an item keeps failing, the worker
+ * reports it and moves on.
  *
  * @module
  */
@@ -26,7 +26,9 @@ export type Handler<Item> = (item: Item) => void | Promise<void>;
  */
 const ATTEMPTS_MAX = 3;
 
-/** Number of items to process before yielding to the event loop; a few milliseconds of work. */
+/**
+ * Number of items to process before yielding to the event loop. This many take a few milliseconds.
+ */
 const ITEMS_PER_YIELD = 500;
 
 /** Retry delay, multiplied by the attempt number. */

@@ -49,7 +49,8 @@ export default (node: Node): void => {
       return { type: "read_ok", value: local.sum! + sum };
     } catch (error) {
       if (!isRpcError(error)) throw error;
-      // Reads have no side effects, so any seq-kv error is a definite failure.
+      // A read does not change the counter, so any seq-kv error can be reported as a definite
+      // failure.
       throw node.error("temporarily-unavailable", `seq-kv: ${error.message}`);
     }
   });

@@ -18,7 +18,8 @@ export default (node: Node): void => {
   const set = new GSet();
   const gossip = startGossip(node, set, { ...gossipOptions(node.args), isPersistent: true });
   node.on("add", ({ body: { element } }) => {
-    if (element === undefined) throw node.error("malformed-request", "add must have an element");
+    if (element === undefined)
+      throw node.error("malformed-request", 'add request must have an "element" field');
     // `GSet` stores strings, so serialize the element.
     set.add(stringifyJson(element));
     gossip.push();

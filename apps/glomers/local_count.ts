@@ -20,8 +20,8 @@ import type { KeyValue } from "../../robots/node/node.ts";
 const RETRY_MS = 100;
 
 /**
- * Maximum pending additions. At 1,000 per second, a longer queue would exceed the five-second
- * client timeout.
+ * Maximum number of pending additions. At 1,000 additions per second, any beyond this limit would
+ * wait longer than the five-second client timeout.
  */
 const WAITING_MAX = 10_000;
 
@@ -101,10 +101,10 @@ export class LocalCount {
   }
 
   /**
-   * Replaces the token so that no earlier write can take effect.
+   * Replaces the stored token so that any write still in flight fails its compare-and-set.
    *
    * @param pendingToken Token of a write whose outcome is unknown.
-   * @returns Whether that write took effect.
+   * @returns Whether that write had already taken effect.
    */
   async #fence(pendingToken?: string): Promise<boolean> {
     const { store, key, token, refresh, sleep } = this.#options;

@@ -1,6 +1,7 @@
 /**
- * The pn-counter workload, as a state-based CRDT with separate increment and decrement totals per
- * node generation. Availability and durability are the same as in g_counter.ts.
+ * Implements the pn-counter workload as a state-based CRDT. Each node keeps separate increment and
+ * decrement totals and starts a new pair after every restart. Availability and durability are the
+ * same as in g_counter.ts.
  *
  * @module
  */
@@ -29,10 +30,10 @@ function addTo(counter: PnCounter, delta: number, node: Node): void {
     counter.add(delta);
   } catch (error) {
     if (!(error instanceof RangeError)) throw error;
-    const limit = "2^52 - 1 per node and 2^53 - 1 overall";
+    const limit = "2^52 - 1 per node or 2^53 - 1 overall";
     throw node.error(
       "malformed-request",
-      `delta must keep total increments and decrements within ${limit}`,
+      `delta must not raise the total increments or decrements above ${limit}`,
     );
   }
 }

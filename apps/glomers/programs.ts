@@ -40,7 +40,7 @@ export const PROGRAMS: Readonly<Record<string, NamedProgram>> = {
     () => import("./kafka/lin_kv.ts"),
   ),
   "kafka-single": defineProgram(
-    "challenge 5a: logs on one node",
+    "challenge 5a: Kafka-style logs on a single node",
     () => import("./kafka/single.ts"),
   ),
   "lin-kv-raft": defineProgram("linearizable registers on Raft", () => import("./raft/lin_kv.ts")),
@@ -57,7 +57,7 @@ export const PROGRAMS: Readonly<Record<string, NamedProgram>> = {
     () => import("./txn/read_committed.ts"),
   ),
   "txn-read-uncommitted": defineProgram(
-    "challenge 6b: the same program as 6c",
+    "challenge 6b: read uncommitted transactions (same program as 6c)",
     () => import("./txn/read_uncommitted.ts"),
   ),
   "txn-single": defineProgram(
@@ -65,7 +65,7 @@ export const PROGRAMS: Readonly<Record<string, NamedProgram>> = {
     () => import("./txn/single.ts"),
   ),
   "unique-ids": defineProgram(
-    "challenge 2: ids from node name, generation and counter",
+    "challenge 2: generates unique ids without coordination",
     () => import("./unique_ids.ts"),
   ),
 };

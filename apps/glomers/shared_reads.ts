@@ -19,7 +19,7 @@ export class SharedReads<T> {
   }
 
   async #readNext(): Promise<T> {
-    // The previous read's own callers handle its error.
+    // Ignore an error from the previous read, which is reported to that read's callers.
     await this.#inFlight.catch(() => {});
     const reading = this.#read();
     this.#inFlight = reading;

@@ -50,22 +50,26 @@ export interface ApiDependencies {
 export interface ApiOptions {
   /** Whether `GET /update` may write, for compatibility with the reference server. @default true */
   readonly getUpdates?: boolean;
-  /** Maximum number of players before this node rejects new ones. @default 1,000,000 */
+  /**
+   * Maximum number of players. Once it is reached, this node rejects new players.
+   *
+   * @default 1,000,000
+   */
   readonly playersMax?: number;
-  /** If set, `POST /gossip` rejects JSON state with this message. */
+  /** If set, `POST /gossip` is disabled and responds with this error message. */
   readonly gossipDisabledReason?: string | undefined;
 }
 
 const JSON_TYPE = { "content-type": "application/json" };
 
-/** Maximum body size of `POST /gossip`; about 250,000 players. */
+/** Maximum body size of `POST /gossip`, enough for about 250,000 players. */
 const STATE_BYTES_MAX = 16 * 1024 * 1024;
 
 /**
- * Body limit that leaves room for JSON escapes (\u00e9 is three times the size of é). The metadata
- * limit applies after decoding.
+ * Maximum size of a request body that contains metadata. It exceeds the metadata limit, which
+ * applies after decoding, because JSON escapes can triple the size of the text.
  */
-const METADATA_SENT_BYTES_MAX = 4 * METADATA_BYTES_MAX;
+const METADATA_BODY_BYTES_MAX = 4 * METADATA_BYTES_MAX;
 
 /** `/state` is streamed once there are this many players. */
 const STREAM_THRESHOLD_PLAYERS = 1000;
@@ -74,8 +78,8 @@ const STREAM_THRESHOLD_PLAYERS = 1000;
 const PLAYERS_PER_YIELD = 500;
 
 /** Default leaderboard page size. */
-const PAGE_PLAYERS = 10;
-const PAGE_PLAYERS_MAX = 1000;
+const DEFAULT_PAGE_SIZE = 10;
+const PAGE_SIZE_MAX = 1000;
 
 /** Dependencies and options of the route handlers, with defaults applied. */
 type Api = ApiDependencies & Required<ApiOptions>;
@@ -130,7 +134,7 @@ function addGossipRoutes(app: Hono, api: Api): void {
     if (state === undefined)
       throw new HttpError(
         400,
-        'body must be {"PLAYER":{"score":INTEGER,"timestamp":NANOSECONDS},…}',
+        'body must have the form {"PLAYER":{"score":INTEGER,"timestamp":NANOSECONDS},…}',
       );
     const { players, leftOut } = state;
     for (const [i, [id, entry]] of players.entries()) {
@@ -149,7 +153,7 @@ function addPlayerRoutes(app: Hono, api: Api): void {
     c.body(playerJson(api, requirePlayer(api, idInPath(c))), 200, JSON_TYPE),
   );
 
-  app.put("/players/:id", limitBody(METADATA_SENT_BYTES_MAX), async (c) => {
+  app.put("/players/:id", limitBody(METADATA_BODY_BYTES_MAX), async (c) => {
     guard.check(c);
     const id = idInPath(c);
     const update = parsePlayerUpdate(await c.req.text());
@@ -173,11 +177,11 @@ function addPlayerRoutes(app: Hono, api: Api): void {
 function addLeaderboardRoute(app: Hono, api: Api): void {
   const { board } = api;
   app.get("/leaderboard", async (c) => {
-    const limit = parseCount(parameter(c, "limit"), "limit", PAGE_PLAYERS, PAGE_PLAYERS_MAX);
+    const limit = parseCount(parameter(c, "limit"), "limit", DEFAULT_PAGE_SIZE, PAGE_SIZE_MAX);
     const around = parameter(c, "around");
     const search = parameter(c, "search")?.toLowerCase() ?? "";
-    // Center the page on the player, but shift it near the top or bottom of the ranking so that it
-    // is still full.
+    // Center the page on the player. If the player is near the top or bottom of the ranking, shift
+    // the page so that it is still full.
     const middle =
       around === undefined ? 0 : board.rankOf(requirePlayer(api, around)) - Math.trunc(limit / 2);
     const first = Math.max(0, Math.min(middle, board.size - limit));

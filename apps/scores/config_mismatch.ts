@@ -11,7 +11,10 @@ import type { ScoreRule } from "./core/shared_scores.ts";
  */
 const JOIN_GRACE_MS = 15_000;
 
-/** Calls `warn` if a peer or the stored data uses a different merge rule, or if no peer joins. */
+/**
+ * Calls `warn` if no peer joins, or if this node's merge rule differs from that of a peer or of the
+ * stored data.
+ */
 export function warnOnConfigMismatch(
   mesh: Mesh,
   rule: ScoreRule,

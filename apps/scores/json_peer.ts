@@ -1,5 +1,5 @@
 /**
- * Pushes changed players to a peer that is not a mesh member and only exchanges JSON state. The
+ * Pushes score changes to a peer that is not a mesh member and only exchanges state as JSON. The
  * peer sends its own changes to `POST /gossip`.
  *
  * @module
@@ -68,7 +68,8 @@ export class JsonPeer {
   }
 
   async #send(): Promise<void> {
-    // Mesh members replicate through the mesh instead.
+    // Stop pushing JSON if the peer turns out to be a mesh member, since the mesh already
+    // replicates to it.
     if (this.#isMember(this.#url)) return this.close();
     const nowMs = performance.now();
     if (nowMs >= this.#nextFullSyncMs) {

@@ -1,5 +1,6 @@
 /**
- * Readiness: a node is ready once its initial sync completes, or if no peer is reachable.
+ * Determines when a node is ready to serve clients: after its initial sync, or as soon as it finds
+ * that no peer is reachable.
  *
  * @module
  */
@@ -18,8 +19,8 @@ const CONNECT_TIMEOUT_MS = 1000;
 const PROBE_INTERVAL_MS = 5000;
 
 /**
- * Time to wait for a peer that accepts connections but never joins, such as a JSON peer or a node
- * with another key.
+ * Time to wait for a peer that accepts connections but never joins the mesh, for example because it
+ * only gossips JSON or uses a different cluster key.
  */
 const JOIN_TIMEOUT_MS = 15_000;
 

@@ -59,8 +59,8 @@ export function parseScore(value: unknown): number {
 }
 
 /**
- * Converts a decimal integer string to a number. Other input is returned unchanged for the error
- * message.
+ * Converts a decimal integer string to a number. Any other input is returned unchanged so that an
+ * error message can quote it.
  */
 export function coerceInteger(text: string | undefined): number | string | undefined {
   return text !== undefined && INTEGER.test(text) ? Number(text) : text;
@@ -97,7 +97,7 @@ export function parsePlayerUpdate(text: string): PlayerUpdate {
   if (!isObject(body) || hasUnknownFields || Object.keys(body).length === 0)
     throw new HttpError(
       400,
-      'body must be {"score":INTEGER,"metadata":ANY} with at least one of the two fields',
+      'body must be a JSON object with a "score" field, a "metadata" field, or both',
     );
   const metadata = body["metadata"] as Json | undefined;
   if (metadata !== undefined && bytesOf(metadata) > METADATA_BYTES_MAX)
@@ -130,8 +130,8 @@ function preview(value: unknown): string {
 }
 
 /**
- * Rejects invalid percent-encoding. Hono passes it through undecoded, which would address a
- * different player.
+ * Rejects a URL with invalid percent-encoding. Hono would leave it undecoded, so the request would
+ * refer to the wrong player.
  */
 function checkEncoding({ req }: Context): void {
   if (!req.url.includes("%")) return;

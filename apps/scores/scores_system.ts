@@ -26,8 +26,8 @@ import type {
   SystemNode,
 } from "../../coordinator/simulator/world/system/system.ts";
 
-/** Kept small so that writes often conflict. */
-const PLAYERS = 4;
+/** Number of players. It is small so that writes often conflict. */
+const PLAYER_COUNT = 4;
 
 const SCORE_MAX = 20;
 
@@ -43,7 +43,7 @@ interface Write extends ScoresOperation {
 
 interface ScoresNode extends SystemNode<Uint8Array, ScoresOperation> {
   readonly boards: Readonly<Record<ScoreRule, Scoreboard>>;
-  /** Writes made in the current generation. */
+  /** Writes that the node has made since it last started. */
   readonly writes: readonly Write[];
 }
 
@@ -72,7 +72,7 @@ const scoresSystem: System<Uint8Array, ScoresOperation, ScoresNode> = {
   },
   operation: (random) => ({
     rule: SCORE_RULES[randomBelow(random, SCORE_RULES.length)]!,
-    player: `p${randomBelow(random, PLAYERS)}`,
+    player: `p${randomBelow(random, PLAYER_COUNT)}`,
     score: 1 + randomBelow(random, SCORE_MAX),
   }),
   invariants: () => [noScoreLost(), ranksInOrder()],
@@ -86,7 +86,7 @@ const scoresSystem: System<Uint8Array, ScoresOperation, ScoresNode> = {
 
 export default scoresSystem;
 
-/** Adapts a simulated generation to the collection API of `Mesh`. */
+/** Wraps a simulated mesh node in the subset of the `Mesh` API that score storage uses. */
 function meshOf(generation: MeshInstance): ScoresMesh {
   const map = (name: string, options?: { readonly merge?: "sum" }): unknown =>
     options?.merge === undefined
@@ -110,7 +110,7 @@ function noScoreLost(): Invariant<ScoresNode, ScoresOperation> {
     },
     atEnd([first]) {
       const writes = [...generations].flat();
-      for (let i = 0; i < PLAYERS; i++) {
+      for (let i = 0; i < PLAYER_COUNT; i++) {
         for (const rule of ["max", "sum"] as const) {
           const playerWrites = writes.filter(
             (each) => each.rule === rule && each.player === `p${i}`,

@@ -45,8 +45,8 @@ export interface ScoresOptions extends ScoresServiceOptions {
 type Listener = (request: IncomingMessage, response: ServerResponse) => void;
 
 /**
- * Maximum length of the base name, which leaves room for a port or random suffix within the limit
- * on node names.
+ * Maximum length of a node name before a port or random suffix is appended. It keeps the full name
+ * within the length limit.
  */
 const NAME_CHARACTERS_MAX = 58;
 
@@ -62,7 +62,7 @@ export class ScoresServer {
   readonly #server: Server;
   #listener: Listener = respondUnavailable;
   #parts!: { readonly mesh: Mesh; readonly service: ScoresService };
-  /** Resolves when startup, or a restart after a name conflict, completes. */
+  /** Resolves when the node has started, or has restarted after a name conflict. */
   #started: Promise<void>;
 
   private constructor(url: string, id: string, server: Server, options: ScoresOptions) {

@@ -20,11 +20,11 @@ import { type WriteGuardOptions, WriteGuard } from "./write_guard.ts";
 
 export interface ScoresServiceOptions
   extends WriteGuardOptions, Omit<ApiOptions, "gossipDisabledReason"> {
-  /** `host:port` of other nodes. */
+  /** Addresses of other nodes, each as `host:port`. */
   readonly peers: readonly string[];
   /** Merge rule for concurrent writes. Must be the same on all nodes. @default "last" */
   readonly merge?: ScoreRule;
-  /** Directory in which scores are persisted. @default in memory */
+  /** Directory in which to persist scores. If omitted, scores are kept in memory. */
   readonly dir?: string;
   /** Cluster encryption keys. Without a key, gossip is unauthenticated. */
   readonly keys?: readonly string[];
@@ -54,8 +54,8 @@ export class ScoresService {
     const feed = new ChangeFeed(`${mesh.id}.${Date.now().toString(36)}`, textOf);
     board.onChange((id, player) => {
       feed.add(id);
-      // Every node deletes the metadata, because some may have been written concurrently with the
-      // deletion.
+      // Delete the metadata on every node, because a node may have written metadata while the
+      // player was being deleted on another.
       if (player === undefined) metadata.delete(id);
     });
     metadata.onChange(({ key }) => feed.add(key));

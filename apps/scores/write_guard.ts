@@ -15,7 +15,10 @@ export interface WriteGuardOptions {
   readonly writesPerSecond?: number;
 }
 
-/** Maximum number of addresses tracked per second. Beyond that, clients share one counter. */
+/**
+ * Maximum number of client addresses that the rate limiter tracks in any one second. Additional
+ * clients share a single counter.
+ */
 const ADDRESSES_MAX = 10_000;
 
 export class WriteGuard {

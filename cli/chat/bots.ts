@@ -11,7 +11,7 @@ import { type ChatFlags, printWarning, leaveChat, openChat } from "./open.ts";
 import { onSignals } from "../shared/signals.ts";
 
 export interface BotFlags extends ChatFlags {
-  /** Messages per second across all bots. */
+  /** Total number of messages that the bots send per second. */
   readonly rate: number;
 }
 
@@ -22,7 +22,10 @@ export async function runBots(count: number, flags: BotFlags): Promise<void> {
   const bots: ChatNode[] = [];
   for (let i = 1; i <= count; i++)
     bots.push(
-      await openChat(flagsOf(i, flags, bots[0]), { onNotice: printWarning, onChange: () => {} }),
+      await openChat(flagsForBot(i, flags, bots[0]), {
+        onNotice: printWarning,
+        onChange: () => {},
+      }),
     );
   process.stdout.write(`${pluralize(count, "bot")} running; press Ctrl-C to stop\n`);
   let sent = 0;
@@ -39,10 +42,10 @@ export async function runBots(count: number, flags: BotFlags): Promise<void> {
 }
 
 /**
- * Gives each bot its own name, directory and port. With `--bind`, the other bots join the chat
- * through the first bot.
+ * Returns the flags for one bot, which gets its own name, directory and port. If `--bind` is set,
+ * the first bot is the seed peer for all the others.
  */
-function flagsOf(number: number, flags: BotFlags, first: ChatNode | undefined): BotFlags {
+function flagsForBot(number: number, flags: BotFlags, first: ChatNode | undefined): BotFlags {
   const { bind, dir, peer } = flags;
   const as = `${flags.as}${number}`;
   return {
@@ -58,12 +61,15 @@ function flagsOf(number: number, flags: BotFlags, first: ChatNode | undefined): 
 }
 
 async function sendMessage(bot: ChatNode, number: number): Promise<void> {
-  const decision = await bot.execute({ kind: "say", text: textOf(bot, number) });
+  const decision = await bot.execute({ kind: "say", text: generateMessageText(bot, number) });
   if (decision.kind === "refused") printWarning(decision.reason);
 }
 
-/** Generates a new topic or a reply to the latest message. */
-function textOf({ chat }: ChatNode, number: number): string {
+/**
+ * Generates the text of a bot's next message, which either starts a new topic or replies to the
+ * latest message.
+ */
+function generateMessageText({ chat }: ChatNode, number: number): string {
   const last = chat.conversation.now.timeline.findLast(({ kind }) => kind === "message");
   const topic = TOPICS[number % TOPICS.length]!;
   if (last?.kind !== "message" || number % 3 === 0) return `${number}: what about ${topic}?`;

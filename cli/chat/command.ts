@@ -25,7 +25,7 @@ import {
 import { onSignals } from "../shared/signals.ts";
 import { numberInRange, integerInRange } from "../shared/values.ts";
 
-/** Maximum number of bots, set to what one machine can reasonably run. */
+/** Maximum number of bots. A single machine cannot reasonably run more. */
 const BOTS_MAX = 200;
 
 export function chatCommand(): Command {
@@ -57,7 +57,7 @@ Type /help in the chat to list commands.`,
         .description("Run bots that generate chat traffic.")
         .argument("<count>", "number of bots to run", integerInRange(1, BOTS_MAX))
         .addOption(
-          new Option("--rate <n>", "messages per second across all bots")
+          new Option("--rate <n>", "total number of messages that the bots send per second")
             .argParser(numberInRange(0.01, 1000))
             .default(1),
         )
@@ -70,7 +70,7 @@ Type /help in the chat to list commands.`,
 async function runInteractive(flags: ChatFlags): Promise<void> {
   if (!canRedraw(process.stdout, process.env) || !process.stdin.isTTY)
     throw new UserError(
-      "cannot start chat: an interactive terminal is required; use hearsay chat say in scripts",
+      "cannot start chat: an interactive terminal is required; to send a message from a script, use 'hearsay chat say'",
       2,
     );
   const output = new CommandOutput();

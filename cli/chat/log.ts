@@ -12,10 +12,13 @@ import { nodeOf } from "../../robots/crdt/generations.ts";
 import { printable } from "../../coordinator/ui/terminal/printable.ts";
 import { exitOnClosedPipe } from "../shared/signals.ts";
 
-/** Formats local time as 2026-03-01 17:05:09. */
+/** Formatter for local timestamps, such as `2026-03-01 17:05:09`. */
 const TIME_FORMAT = new Intl.DateTimeFormat("sv", { dateStyle: "short", timeStyle: "medium" });
 
-/** Largest timestamp that `Date` supports. Event timestamps are untrusted. */
+/**
+ * Largest timestamp that `Date` supports. Event timestamps come from untrusted peers, so they are
+ * clamped to this value.
+ */
 const DATE_MS_MAX = 8.64e15;
 
 interface Flags {
@@ -26,9 +29,12 @@ interface Flags {
 export function chatLogCommand(): Command {
   return new Command("log")
     .description(
-      "Print the saved chat history in the order it was received. Works while the chat is running.",
+      "Print the saved chat messages in the order they were received. Can be used while the chat is running.",
     )
-    .argument("<directory>", "directory that was passed to hearsay chat --dir")
+    .argument(
+      "<directory>",
+      "directory containing the chat history (the value of 'hearsay chat --dir')",
+    )
     .addOption(
       new Option(
         "--search <text>",
@@ -50,7 +56,9 @@ function printLog(directory: string, { search = "", json = false }: Flags): void
   }
   const labels = labelsOf(all);
   for (const event of found) {
-    const line = json ? JSON.stringify(event) : lineOf(event, labels.get(nodeOf(event.author))!);
+    const line = json
+      ? JSON.stringify(event)
+      : formatLogLine(event, labels.get(nodeOf(event.author))!);
     process.stdout.write(`${line}\n`);
   }
 }
@@ -59,7 +67,7 @@ function printLog(directory: string, { search = "", json = false }: Flags): void
  * Formats an event as one line. Names cannot contain a colon, so a chat message can never be
  * mistaken for a "joined" notice.
  */
-function lineOf(event: ChatEvent, label: string): string {
+function formatLogLine(event: ChatEvent, label: string): string {
   const time = TIME_FORMAT.format(Math.min(event.wallMs, DATE_MS_MAX));
   return printable(`${time}  ${label}${describeEvent(event)}`);
 }

@@ -19,14 +19,14 @@ import { findRedisWith } from "../shared/shared_options.ts";
 import { address, type Address, runName } from "../shared/values.ts";
 
 /** Ports used to discover local peers when no address is given. */
-const PORTS = Array.from({ length: 8 }, (_, i) => 7400 + i);
+const DISCOVERY_PORTS = Array.from({ length: 8 }, (_, i) => 7400 + i);
 
 const HOST = "127.0.0.1";
 
-/** Timeout for a peer's response, which normally takes milliseconds. */
+/** How long to wait for a peer to respond. A response normally takes only milliseconds. */
 const RESPONSE_TIMEOUT_MS = 5000;
 
-/** Nominal gossip interval, which determines how long the reorder fault delays a message. */
+/** Approximate gossip interval. Used to calculate how long the `reorder` fault delays a message. */
 export const GOSSIP_MS = 500;
 
 /** Options that select the transport and peers. */
@@ -57,11 +57,10 @@ export function withTransportOptions(command: Command): Command {
     )
     .addOption(new Option("--key-file <file>", "file containing the encryption keys, one per line"))
     .addOption(
-      new Option("--redis <url>", "use Redis Streams at this URL instead of UDP").conflicts([
-        "bind",
-        "peer",
-        "keyFile",
-      ]),
+      new Option(
+        "--redis <url>",
+        "exchange messages through the Redis server at this URL instead of over UDP",
+      ).conflicts(["bind", "peer", "keyFile"]),
     );
 }
 
@@ -77,7 +76,9 @@ export function withChatOptions(command: Command, name: string): Command {
         "directory in which to store your identity and message history",
       ),
     )
-    .addOption(new Option("--words <file>", "file containing the list of words to moderate"))
+    .addOption(
+      new Option("--words <file>", "file containing the word list used to moderate messages"),
+    )
     .addOption(new Option("--faults <file>", "JSON file describing the faults to inject"));
   for (const option of faultOptions()) command.addOption(option);
   return command;
@@ -105,7 +106,7 @@ export async function openChat(
   throw new UserError(decision.reason, 2);
 }
 
-/** Prints a warning to stderr, for non-interactive commands. */
+/** Prints a warning to stderr. Used by the non-interactive commands. */
 export function printWarning(line: string): void {
   process.stderr.write(`hearsay: ${line}\n`);
 }
@@ -137,7 +138,7 @@ function hasUndeliveredMessage({ author, conversation }: Chat, self: string): bo
   });
 }
 
-/** Waits for a peer to connect. Closes the node and throws on timeout. */
+/** Waits for a peer to connect. If none connects in time, closes the node and throws. */
 export async function waitForPeer(node: ChatNode): Promise<void> {
   const connected = new Promise<void>((resolve) => {
     node.mesh.on("peer", () => resolve());
@@ -146,7 +147,7 @@ export async function waitForPeer(node: ChatNode): Promise<void> {
   await withDeadline(connected, RESPONSE_TIMEOUT_MS, "joining").catch(async () => {
     await node.close();
     throw new UserError(
-      "cannot send message: no peers found; start one with hearsay chat --as alice",
+      "cannot send message: no peers found; start a peer with 'hearsay chat --as alice'",
     );
   });
 }
@@ -169,9 +170,9 @@ export function transportOf({ bind, peer, keyFile, redis }: TransportFlags): Ope
         throw listenProblem(error, `${bind.host}:${bind.port}`);
       });
   }
-  const peers = peer.length > 0 ? peer : PORTS.map((port) => `${HOST}:${port}`);
+  const peers = peer.length > 0 ? peer : DISCOVERY_PORTS.map((port) => `${HOST}:${port}`);
   return async (id, generation) => {
-    for (const port of [...PORTS, 0]) {
+    for (const port of [...DISCOVERY_PORTS, 0]) {
       try {
         const others = peers.filter((each) => each !== `${HOST}:${port}`);
         return await overUdp({ host: HOST, port }, others, keys)(id, generation);

@@ -23,7 +23,7 @@ import { GOSSIP_MS } from "./open.ts";
 interface ShellCommand {
   readonly usage: string;
   readonly description: string;
-  /** Executes the input and returns the output lines. */
+  /** Executes the user's input and returns the lines to display. */
   readonly execute: (args: readonly string[], shell: ChatShell) => string[] | Promise<string[]>;
 }
 
@@ -63,7 +63,7 @@ export const CHAT_COMMANDS: Readonly<Record<string, ShellCommand>> = {
   faults: {
     usage: "/faults loss 0.3",
     description:
-      'set faults (loss, duplicate, delay-ms, corrupt, reorder), load a plan file, or clear with "none"',
+      'inject faults (loss, duplicate, delay-ms, corrupt or reorder), load them from a file, or clear them with "none"',
     async execute(words, shell) {
       const [first] = words;
       if (first === undefined)
@@ -71,7 +71,7 @@ export const CHAT_COMMANDS: Readonly<Record<string, ShellCommand>> = {
       const isPlan = words.length === 1 && first !== "none";
       const plan = isPlan
         ? await readPlan(first)
-        : checkPlan({ rules: rulesOf(flagsOf(words), GOSSIP_MS) }, "cannot apply faults");
+        : checkPlan({ rules: rulesOf(parseFaultFlags(words), GOSSIP_MS) }, "cannot apply faults");
       shell.node.setFaults(plan);
       return [];
     },
@@ -81,7 +81,7 @@ export const CHAT_COMMANDS: Readonly<Record<string, ShellCommand>> = {
     description: "disconnect from the named peers (default: all)",
     execute(words, shell) {
       const { node } = shell;
-      const targets = participantsIn(words, node.view().participants);
+      const targets = findParticipants(words, node.view().participants);
       if (targets.some(({ id }) => id === node.mesh.id))
         return ["cannot partition a node from itself"];
       node.mesh.partition(targets.length === 0 ? "all" : targets.map(({ id }) => id));
@@ -118,11 +118,11 @@ export const CHAT_COMMANDS: Readonly<Record<string, ShellCommand>> = {
 
 type GapRow = Extract<Row, { kind: "gap" }>;
 
-/** Executes input lines and holds the view settings. */
+/** Executes the lines that the user types and stores the user's display settings. */
 export class ChatShell {
   readonly node: ChatNode;
   order: Order = "causal";
-  /** Number of events to show while rewound; `undefined` shows all. */
+  /** Number of events to display after `/rewind`, or `undefined` to display all events. */
   until: number | undefined;
   partitioned: readonly string[] = [];
 
@@ -149,7 +149,9 @@ export class ChatShell {
     return this.node.faults.rules.map(describeRule);
   }
 
-  /** Status lines for non-default view settings, partitions and faults. */
+  /**
+   * Status lines that describe any changed display settings, active partitions and injected faults.
+   */
   get mode(): string[] {
     return [
       ...(this.order === "causal" ? [] : [`by ${this.order}`]),
@@ -163,7 +165,7 @@ export class ChatShell {
     ];
   }
 
-  /** Executes the input and returns the output lines. */
+  /** Executes the user's input and returns the lines to display. */
   async execute(line: string): Promise<string[]> {
     if (line.trim() === "") return [];
     if (!line.trimStart().startsWith("/")) return this.submit({ kind: "say", text: line });
@@ -185,10 +187,10 @@ export class ChatShell {
 }
 
 /**
- * Looks up the participants named in a command's arguments. Names can contain spaces, so the
- * longest match wins.
+ * Looks up the participants named in a command's arguments. Because names can contain spaces, the
+ * longest matching name is used.
  */
-function participantsIn(words: readonly string[], all: readonly Presence[]): Presence[] {
+function findParticipants(words: readonly string[], all: readonly Presence[]): Presence[] {
   const found: Presence[] = [];
   for (let rest = words; rest.length > 0;) {
     const matches = ({ label }: Presence): boolean => `${rest.join(" ")} `.startsWith(`${label} `);
@@ -201,8 +203,11 @@ function participantsIn(words: readonly string[], all: readonly Presence[]): Pre
   return found;
 }
 
-/** Parses words such as `loss 0.3 delay-ms 50` like the equivalent command-line flags. */
-function flagsOf(words: readonly string[]): FaultFlags {
+/**
+ * Parses arguments such as `loss 0.3 delay-ms 50` in the same way as the corresponding command-line
+ * flags.
+ */
+function parseFaultFlags(words: readonly string[]): FaultFlags {
   const flags: Record<string, unknown> = {};
   for (let i = 0; i < words.length && words[0] !== "none"; i += 2) {
     const [name, value = ""] = words.slice(i);

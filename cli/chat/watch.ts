@@ -8,7 +8,7 @@ import { Moderator } from "../../apps/chat/core/moderation/moderator.ts";
 import { ChatNode } from "../../apps/chat/chat_node.ts";
 import { serveChat } from "../../apps/chat/chat_page.ts";
 import { printWarning, type TransportFlags, transportOf, withTransportOptions } from "./open.ts";
-import { addressOption, portOption, untilSignal } from "../shared/serve.ts";
+import { addressOption, portOption, keepServingUntilSignal } from "../shared/serve.ts";
 
 interface Flags extends TransportFlags {
   readonly port: number;
@@ -24,7 +24,8 @@ export function chatWatchCommand(): Command {
 }
 
 async function watch(flags: Flags): Promise<void> {
-  // The watcher receives all events but never joins, so participants do not see it.
+  // This node receives all events but never announces itself, so it is invisible to the
+  // participants.
   const node = await ChatNode.open({
     open: transportOf(flags),
     moderator: () => new Moderator(),
@@ -32,7 +33,7 @@ async function watch(flags: Flags): Promise<void> {
     onChange: () => {},
   });
   try {
-    await untilSignal(await serveChat(node, flags.port, flags.host), "live");
+    await keepServingUntilSignal(await serveChat(node, flags.port, flags.host), "live");
   } finally {
     await node.close();
   }

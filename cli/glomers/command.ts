@@ -11,7 +11,7 @@ import { jsonOption } from "../shared/shared_options.ts";
 import { deliveryOption, parseFaultList, seconds, strictOption } from "../workbench/command.ts";
 import { rate, integerInRange } from "../shared/values.ts";
 
-/** Options that do not apply to the official Maelstrom commands. */
+/** Options that cannot be combined with `--print-maelstrom`. */
 const WORKBENCH_ONLY_OPTIONS = [
   "virtual",
   "strict",

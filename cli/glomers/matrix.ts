@@ -19,7 +19,7 @@ import { RECOVERY_MS } from "../../coordinator/workbench/run/execute.ts";
 import { testInVirtualTime } from "../../coordinator/workbench/run/run_test.ts";
 import type { TestPlan } from "../../coordinator/workbench/plan.ts";
 import { workloadOf } from "../../coordinator/workbench/workloads/registry.ts";
-import { planOfRow } from "./plan.ts";
+import { planForChallenge } from "./plan.ts";
 import { rerunCommand, type SeededFlags } from "./report.ts";
 import {
   runWithoutSaving,
@@ -28,7 +28,7 @@ import {
   type SingleRunOptions,
   withProgress,
 } from "../workbench/single_run.ts";
-import { type Target, targetOf } from "../workbench/target.ts";
+import { type Target, resolveTarget } from "../workbench/target.ts";
 
 const HEARSAY = join(PACKAGE_ROOT, "bin/hearsay.mjs");
 
@@ -44,7 +44,7 @@ export class Matrix {
   readonly #startedMs = performance.now();
   #totalS = 0;
   /** Total planned duration of the tests completed so far, in seconds. */
-  #doneS = 0;
+  #completedSeconds = 0;
   /** Result of the most recent test. */
   last: SingleRunResult | undefined;
 
@@ -57,9 +57,12 @@ export class Matrix {
 
   async run(rows: readonly Challenge[]): Promise<ChallengeResult[]> {
     const { seed, seeds } = this.#flags;
-    const planned = rows.map((row) => ({ row, plan: planOfRow(row, String(seed), this.#flags) }));
+    const planned = rows.map((row) => ({
+      row,
+      plan: planForChallenge(row, String(seed), this.#flags),
+    }));
     for (const { row, plan } of planned)
-      if (this.#has(row)) this.#totalS += secondsOf(plan) * seeds;
+      if (this.#has(row)) this.#totalS += plannedSeconds(plan) * seeds;
     const results: ChallengeResult[] = [];
     for (const { row, plan } of planned) results.push(await this.#runRow(row, plan));
     return results;
@@ -73,7 +76,7 @@ export class Matrix {
     if (this.#signal.aborted) return result;
     let target: Target;
     try {
-      target = await this.#target(row.program);
+      target = await this.#createTarget(row.program);
     } catch (error) {
       return { ...result, missing: `${row.program} cannot be loaded: ${(error as Error).message}` };
     }
@@ -82,7 +85,7 @@ export class Matrix {
       const seed = String(first + n);
       const run = await this.#runSeed(row, target, { ...plan, seed });
       if (this.#signal.aborted) break;
-      this.#doneS += secondsOf(plan);
+      this.#completedSeconds += plannedSeconds(plan);
       done.push(seedResult(run.tested.outcome, run.directory));
       this.last = run;
     }
@@ -90,13 +93,13 @@ export class Matrix {
   }
 
   /**
-   * Creates the test target: in-process for virtual time, or `hearsay node` processes for real
-   * time.
+   * Creates the system under test. Nodes run in this process for virtual-time tests, and as
+   * `hearsay node` child processes for real-time tests.
    */
-  async #target(name: string): Promise<Target> {
+  async #createTarget(name: string): Promise<Target> {
     // Pass the path of the current Node.js binary so that each child process does not have to
     // search for one at startup.
-    if (this.#flags.virtual !== true) return targetOf({ bin: process.execPath });
+    if (this.#flags.virtual !== true) return resolveTarget({ bin: process.execPath });
     // Redirect program output to stderr, since stdout is reserved for the table.
     globalThis.console = new Console(process.stderr);
     const program = await this.#programs[name]!.load();
@@ -115,7 +118,8 @@ export class Matrix {
       const runWithStore = (): Promise<SingleRunResult> =>
         runAndSave(options, store, rerunCommand(this.#flags, row, plan.seed));
       if (isReal) return runWithStore();
-      // Virtual-time tests are deterministic, so rerun with storage enabled only after a failure.
+      // Run without saving results first. Virtual-time tests are deterministic, so a failed test
+      // can be run again to save its results.
       const run = await runWithoutSaving(options);
       return run.tested.outcome.valid === true || signal.aborted ? run : runWithStore();
     });
@@ -128,7 +132,7 @@ export class Matrix {
   #showProgress({ id }: Challenge, seed: string, seconds: number): void {
     const total = Math.ceil(this.#totalS);
     this.#progress.show({
-      done: Math.min(Math.floor(this.#doneS + seconds), total),
+      done: Math.min(Math.floor(this.#completedSeconds + seconds), total),
       total,
       elapsedMs: performance.now() - this.#startedMs,
       noun: "second",
@@ -137,8 +141,10 @@ export class Matrix {
   }
 }
 
-/** Returns a test's planned duration in seconds, excluding startup and final reads. */
-function secondsOf(plan: TestPlan): number {
+/**
+ * Returns a test's planned duration in seconds, excluding startup and the final verification reads.
+ */
+function plannedSeconds(plan: TestPlan): number {
   const recoveryMs = workloadOf(plan).finalSource === undefined ? 0 : RECOVERY_MS;
   return (plan.timeLimitMs + recoveryMs) / 1000;
 }

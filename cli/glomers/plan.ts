@@ -20,16 +20,16 @@ export interface RowRequest extends Omit<FaultScenario, "nemesisIntervalMs"> {
 }
 
 /** Returns the test plan for a challenge and seed, including any additional faults. */
-export function planOfRow(row: Challenge, seed: string, request: RowRequest): TestPlan {
+export function planForChallenge(row: Challenge, seed: string, request: RowRequest): TestPlan {
   const { strict = false, delivery, nemesisInterval } = request;
   const { args: defaultArgs = [], exactArgs = defaultArgs } = row;
   const args = delivery === "exact" ? exactArgs : defaultArgs;
-  const plan = planOf({ ...flagsOf(row), strict, delivery }, args, seed);
+  const plan = planOf({ ...parseChallengeFlags(row), strict, delivery }, args, seed);
   const nemesisIntervalMs = nemesisInterval && nemesisInterval * 1000;
   return addFaults(plan, row, { ...request, nemesisIntervalMs });
 }
 
-function flagsOf({ flags, target }: Challenge): TestFlags {
+function parseChallengeFlags({ flags, target }: Challenge): TestFlags {
   const expected = target === undefined ? [] : ["--expect", target];
   const command = testCommand().action(() => {});
   command.exitOverride((error) => {

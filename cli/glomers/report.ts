@@ -12,7 +12,7 @@ import {
 } from "../../coordinator/workbench/challenges/challenge_result.ts";
 import type { Challenge } from "../../coordinator/workbench/challenges/challenge.ts";
 import { pluralize, percent } from "../../robots/engine/format.ts";
-import { clip, formatMetric, msOf } from "../../coordinator/workbench/format.ts";
+import { clip, formatMetric, formatLatency } from "../../coordinator/workbench/format.ts";
 import type { RowRequest } from "./plan.ts";
 import {
   type Cell,
@@ -27,16 +27,19 @@ export interface GlomersFlags extends RowRequest {
   readonly seeds: number;
   readonly seed?: number;
   readonly only?: readonly string[];
-  /** Results directory, or `false` to store nothing. */
+  /** Directory in which to save results, or `false` to disable saving. */
   readonly store: string | false;
   readonly printMaelstrom?: boolean;
   readonly json?: boolean;
 }
 
-/** Command-line flags in which `seed` is always set, either by the user or at random. */
+/**
+ * Command-line flags with `seed` filled in. If the user did not provide a seed, a random one is
+ * used.
+ */
 export type SeededFlags = GlomersFlags & { readonly seed: number };
 
-/** Maximum width of a problem description. */
+/** Maximum length of a printed failure description, in terminal columns. */
 const PROBLEM_COLUMNS = 200;
 
 /** Returns the command that reruns a challenge with the given seed. */
@@ -126,8 +129,8 @@ function tableOf(
       verdictCell(result),
       ...(isSweep ? [`${countPassed(done)}/${flags.seeds}`] : []),
       formatOptional(msgsPerOp, formatMetric),
-      formatOptional(medianMs, msOf),
-      formatOptional(maxMs, msOf),
+      formatOptional(medianMs, formatLatency),
+      formatOptional(maxMs, formatLatency),
       formatOptional(availability, percent),
       faults,
     ];
@@ -178,8 +181,8 @@ function failureLines(result: ChallengeResult, flags: SeededFlags): string[] {
 }
 
 /**
- * Returns the first run with an invalid verdict or, if there is none, the first with an unknown
- * verdict.
+ * Returns the first run that failed its checks. If there is none, returns the first inconclusive
+ * run.
  */
 function firstFailure(done: readonly SeedResult[]): SeedResult | undefined {
   return done.find(({ valid }) => valid === false) ?? done.find(({ valid }) => valid !== true);

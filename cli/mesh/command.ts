@@ -18,7 +18,8 @@ import { onSignals } from "../shared/signals.ts";
 import { PORT_MAX, rate, integerInRange } from "../shared/values.ts";
 
 /**
- * Time to wait for a peer when joining or flushing. A running peer responds within milliseconds.
+ * How long to wait for a peer when joining the cluster or flushing writes. A running peer responds
+ * within milliseconds.
  */
 const PEER_TIMEOUT_MS = 5000;
 
@@ -53,7 +54,7 @@ export function meshCommand(): Command {
     .addOption(
       new Option("--loss <rate>", "fraction of outgoing datagrams to drop").argParser(rate),
     )
-    .option("--json", "print responses and events as JSON lines")
+    .option("--json", "print each command result and event as one line of JSON")
     .addHelpText(
       "after",
       `
@@ -70,7 +71,9 @@ to the file, move it to the first line, then remove the old key. Run "keys" on e
 
 function nodeId(text: string): string {
   if (isRobotId(text)) return text;
-  throw new InvalidArgumentError('The ID must be 1 to 64 letters, digits, "_", "." or "-".');
+  throw new InvalidArgumentError(
+    'The ID must be 1 to 64 characters long and contain only letters, digits, "_", "." or "-".',
+  );
 }
 
 async function runNode(
@@ -124,12 +127,14 @@ async function join(mesh: Mesh, address: string): Promise<void> {
   await withDeadline(mesh.joined(), PEER_TIMEOUT_MS, "joining").catch((error: unknown) => {
     if (error instanceof DeadlineExceededError && mesh.status().alive === 0)
       reportError(
-        `no response from ${address}: check that a node is running there with the same key`,
+        `no response from ${address}: check that a node is running there with the same encryption key`,
       );
   });
 }
 
-/** Flushes writes that may still be in flight before the process exits. */
+/**
+ * Waits for a peer to acknowledge pending writes so that they are not lost when the process exits.
+ */
 async function flushWrites(mesh: Mesh): Promise<void> {
   await withDeadline(mesh.flush(), PEER_TIMEOUT_MS, "flush").catch(() =>
     reportError("recent writes may be lost: no peer acknowledged them"),

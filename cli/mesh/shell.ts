@@ -24,13 +24,18 @@ export interface ShellEnvironment {
   readonly mesh: Mesh;
   /** Blocks traffic between this node and the given members, replacing any previous partition. */
   readonly partition: (ids: readonly string[]) => void;
-  /** Turns printing of changes on or off. */
+  /** Enables or disables printing a line whenever a key changes. */
   readonly watch: (isOn: boolean) => void;
   /** Path of the encryption key file. */
   readonly keyFile: string | undefined;
 }
 
-/** @param first The first argument, unquoted. @param rest The remainder of the line, verbatim. */
+/**
+ * Executes a shell command.
+ *
+ * @param first The first argument, with any quotes removed.
+ * @param rest The remainder of the line, unmodified.
+ */
 type CommandHandler = (first: string, rest: string, environment: ShellEnvironment) => CommandResult;
 
 interface ShellCommand {
@@ -108,7 +113,7 @@ const SHELL_COMMANDS: Readonly<Record<string, ShellCommand>> = {
             : []),
           ...(observers.length > 0 ? [`watched by ${formatList(observers)}`] : []),
           ...(skewedNodes.length > 0
-            ? [`clock skew of 1 s or more: ${formatList(skewedNodes)}`]
+            ? [`clock skew of 1 s or more detected on: ${formatList(skewedNodes)}`]
             : []),
         ],
         data: { ...status },
@@ -148,7 +153,8 @@ const SHELL_COMMANDS: Readonly<Record<string, ShellCommand>> = {
   },
   keys: {
     usage: "keys",
-    description: "reload the key file; the first key is used for encryption",
+    description:
+      "reload the encryption keys from the key file; the first key encrypts outgoing messages",
     argsMin: 0,
     execute(_first, _rest, { mesh, keyFile }) {
       if (keyFile === undefined)
@@ -166,15 +172,18 @@ const SHELL_COMMANDS: Readonly<Record<string, ShellCommand>> = {
   },
 };
 
-/** Captures the command, its optionally quoted first argument, and the rest of the line. */
-const LINE = /^(\S*)\s*("(?:[^"\\]|\\.)*"(?!\S)|\S*)\s*(.*)$/;
+/**
+ * Splits an input line into the command name, the first argument (which may be quoted) and the
+ * remainder.
+ */
+const COMMAND_LINE_PATTERN = /^(\S*)\s*("(?:[^"\\]|\\.)*"(?!\S)|\S*)\s*(.*)$/;
 
 /** Executes a command line. Returns `undefined` if the line is blank. */
 export function executeLine(
   line: string,
   environment: ShellEnvironment,
 ): CommandResult | undefined {
-  const [, name = "", first = "", rest = ""] = LINE.exec(line.trim())!;
+  const [, name = "", first = "", rest = ""] = COMMAND_LINE_PATTERN.exec(line.trim())!;
   if (name === "") return undefined;
   const command = Object.hasOwn(SHELL_COMMANDS, name) ? SHELL_COMMANDS[name] : undefined;
   if (command === undefined)

@@ -24,7 +24,7 @@ const SCAN_COUNT = 1000;
  * Maximum number of scans. More than one may be needed, because a process that is still shutting
  * down can write new keys during a scan.
  */
-const PASSES_MAX = 3;
+const SCAN_PASSES_MAX = 3;
 
 interface Flags extends RunFlags {
   readonly force?: boolean;
@@ -56,7 +56,10 @@ async function perform(run: RunName, flags: Flags): Promise<void> {
   else process.stdout.write(`removed ${keys} keys of ${run}\n`);
 }
 
-/** Ensures that the run has ended, because live robots and hosts would restore the deleted keys. */
+/**
+ * Ensures that the run has ended. Otherwise, its robots and hosts would re-create the keys after
+ * they were deleted.
+ */
 async function ensureEnded(store: RunStore, force: boolean): Promise<void> {
   const { run } = store;
   const description = await store.describe();
@@ -64,12 +67,12 @@ async function ensureEnded(store: RunStore, force: boolean): Promise<void> {
   if (description !== undefined && !hasEnded(description.state)) {
     if (held.size > 0 && !force) {
       throw new UserError(
-        `cannot clean ${run}: the run is still ${description.state} with robots ${describeHolders(held)}; stop it with ${ownCommand()} stop ${run}, or pass --force`,
+        `cannot clean ${run}: the run is still ${description.state} and has active robots: ${describeHolders(held)}; stop it with ${ownCommand()} stop ${run}, or pass --force`,
       );
     }
     await endRun(store, "stopped by hearsay clean");
-    // A host that runs no robots holds no lease to wait for, so sleep long enough for it to notice
-    // that the run has ended.
+    // Give idle hosts time to notice that the run has ended. They hold no leases, so waiting for
+    // leases to be released does not cover them.
     await sleep(RENEW_MS);
   }
   const left = held.size > 0 ? await waitForLeases(store) : held;
@@ -80,13 +83,13 @@ async function ensureEnded(store: RunStore, force: boolean): Promise<void> {
   }
 }
 
-/** Deletes all keys of a run except `kept`, and returns the number deleted. */
-export async function removeKeys({ redis, keys }: RunStore, kept?: string): Promise<number> {
+/** Deletes all of a run's Redis keys except `keyToKeep`, and returns the number of keys deleted. */
+export async function removeKeys({ redis, keys }: RunStore, keyToKeep?: string): Promise<number> {
   let removed = 0;
-  for (let pass = 0; pass < PASSES_MAX; pass++) {
+  for (let pass = 0; pass < SCAN_PASSES_MAX; pass++) {
     let removedInPass = 0;
     for (const prefix of [keys.prefix, `${keys.bull}:`]) {
-      removedInPass += await removePrefix(redis, prefix, kept);
+      removedInPass += await removePrefix(redis, prefix, keyToKeep);
     }
     removed += removedInPass;
     if (removedInPass === 0) break;
@@ -94,7 +97,7 @@ export async function removeKeys({ redis, keys }: RunStore, kept?: string): Prom
   return removed;
 }
 
-async function removePrefix(redis: Redis, prefix: string, kept?: string): Promise<number> {
+async function removePrefix(redis: Redis, prefix: string, keyToKeep?: string): Promise<number> {
   const pattern = `${prefix.replaceAll(/[\\*?[\]]/g, String.raw`\$&`)}*`;
   let removed = 0;
   let cursor = "0";
@@ -104,7 +107,7 @@ async function removePrefix(redis: Redis, prefix: string, kept?: string): Promis
     // Unlink keys one at a time, because they may be in different cluster hash slots.
     const pipeline = redis.pipeline();
     for (const key of found) {
-      if (key.startsWith(prefix) && key !== kept) pipeline.unlink(key);
+      if (key.startsWith(prefix) && key !== keyToKeep) pipeline.unlink(key);
     }
     const replies = (await pipeline.exec()) ?? [];
     for (const [error, count] of replies) {

@@ -34,7 +34,7 @@ interface Flags extends RunFlags, FaultFlags {
 }
 
 /** Function that computes the new fault plan from the current one. */
-type Change = Parameters<typeof changeFaults>[1];
+type FaultPlanUpdater = Parameters<typeof changeFaults>[1];
 
 export function faultsCommand(): Command {
   const command = commandOnRun("faults", "Show or change the faults that are injected into a run.")
@@ -85,31 +85,34 @@ async function perform(run: RunName, action: Action, args: string[], flags: Flag
   await withRun(run, flags, async ({ store }) => {
     const plan =
       change === undefined ? (await store.faults()).plan : await changeFaults(store, change);
-    print(run, plan ?? NO_FAULTS, flags);
+    printFaultPlan(run, plan ?? NO_FAULTS, flags);
   });
 }
 
-/** @throws UserError (exit 2) if an argument or flag does not apply to the action. */
+/** @throws UserError (exit code 2) if an argument or flag does not apply to the action. */
 function checkUsage(action: Action, args: readonly string[], flags: Flags): void {
   const given = givenFlags(flags);
-  const usageError = (reason: string): UserError => new UserError(`cannot ${action}: ${reason}`, 2);
+  const usageError = (reason: string): UserError =>
+    new UserError(`cannot run 'faults ${action}': ${reason}`, 2);
   if (action !== "set") {
     const [flag] = flags.add ? ["--add", ...given] : given;
-    if (flag !== undefined) throw usageError(`${flag} only applies to hearsay faults RUN set`);
+    if (flag !== undefined) throw usageError(`${flag} only applies to the 'set' action`);
   }
   if (action !== "partition" && flags.oneWay) {
-    throw usageError("--one-way only applies to hearsay faults RUN partition");
+    throw usageError("--one-way only applies to the 'partition' action");
   }
   if (action === "set") {
     if (args.length > 1) throw usageError(`expected at most one plan file, got ${args.length}`);
     if (args.length === 0 && given.length === 0) {
-      throw usageError("expected a plan file or flags such as --loss 0.3");
+      throw usageError("expected a fault plan file or at least one fault flag, such as --loss 0.3");
     }
   } else if (action === "partition") {
     if (flags.oneWay && args.length !== 2) {
-      throw usageError(`--one-way needs two groups (such as r1,r2 r3,r4), got ${args.length}`);
+      throw usageError(
+        `--one-way needs two groups of robots (such as 'r1,r2 r3,r4'), got ${args.length}`,
+      );
     }
-    if (args.length === 0) throw usageError("expected at least one group, such as r1,r2");
+    if (args.length === 0) throw usageError("expected at least one group of robots, such as r1,r2");
   } else if (args[0] !== undefined) {
     throw usageError(`unexpected argument ${args[0]}`);
   }
@@ -119,7 +122,7 @@ async function changeOf(
   action: Action,
   args: readonly string[],
   flags: Flags,
-): Promise<Change | undefined> {
+): Promise<FaultPlanUpdater | undefined> {
   switch (action) {
     case "show":
       return undefined;
@@ -152,7 +155,7 @@ function partitionRule(args: readonly string[], oneWay: boolean): Rule {
   return rule;
 }
 
-function print(run: RunName, plan: FaultPlan, { json }: Flags): void {
+function printFaultPlan(run: RunName, plan: FaultPlan, { json }: Flags): void {
   const inWords = plan.rules.map(describeRule);
   if (json) {
     process.stdout.write(`${JSON.stringify({ run, ...plan, inWords })}\n`);

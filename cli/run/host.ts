@@ -30,7 +30,7 @@ interface Flags {
 export function hostCommand(): Command {
   return new Command("host")
     .description(
-      "Run some of a run's robots on this machine, and take over the robots of hosts that fail.",
+      "Host robots for an existing run on this machine, and take over robots from other hosts that fail.",
     )
     .addArgument(new Argument("<run>", "name of the run").argParser(runName))
     .addOption(

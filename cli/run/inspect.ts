@@ -34,10 +34,10 @@ const STREAMS = ["events", "quarantine", "inbox", "all"] as const;
 const COUNT_MAX = 100_000;
 
 /**
- * Timeout for each blocking read. This is also the longest it can take to notice a new robot's
- * inbox.
+ * Timeout for each blocking Redis read with `--follow`. New inboxes are discovered between reads,
+ * so this also limits how long discovery takes.
  */
-const FOLLOW_MS = 500;
+const FOLLOW_TIMEOUT_MS = 500;
 
 interface Flags extends RunFlags {
   readonly stream: (typeof STREAMS)[number];
@@ -68,7 +68,7 @@ export function inspectCommand(): Command {
         .argParser(integerInRange(0, COUNT_MAX))
         .default(20),
     )
-    .addOption(new Option("--follow", "keep printing new entries until Ctrl-C"))
+    .addOption(new Option("--follow", "keep printing new entries until you press Ctrl-C"))
     .addOption(new Option("--json", "print one JSON object per line"))
     .addHelpText(
       "after",
@@ -94,7 +94,7 @@ async function perform(run: RunName, flags: Flags): Promise<void> {
     const after = new Map<string, string>();
     const sources = await sourcesOf(open, flags);
     for (const { key } of sources) after.set(key, await newestId(open.store.redis, key));
-    await showNewest(open, sources, flags);
+    await printNewestEntries(open, sources, flags);
     if (flags.follow) await follow(open, after, flags);
   });
 }
@@ -117,7 +117,7 @@ async function sourcesOf({ store, description }: OpenRun, flags: Flags): Promise
 }
 
 /** Prints the newest entries of all streams in chronological order. */
-async function showNewest(
+async function printNewestEntries(
   { store }: OpenRun,
   sources: readonly Source[],
   flags: Flags,
@@ -129,7 +129,7 @@ async function showNewest(
     const entries = await newestEntries(store.redis, key, flags.count, matches);
     records.push(...entries.map(record));
   }
-  for (const record of records.sort((a, b) => compareIds(a.id, b.id))) show(record, flags);
+  for (const record of records.sort((a, b) => compareIds(a.id, b.id))) printRecord(record, flags);
 }
 
 /** Prints new entries until SIGINT or SIGTERM. */
@@ -147,18 +147,18 @@ async function follow(open: OpenRun, after: Map<string, string>, flags: Flags): 
     while (!stopping.signal.aborted) {
       try {
         const sources = new Map((await sourcesOf(open, flags)).map((each) => [each.key, each]));
-        // Read the inbox of a newly joined robot from the start.
+        // If a robot has just joined, read its inbox from the first entry.
         for (const key of sources.keys()) if (!after.has(key)) after.set(key, "0-0");
-        for (const [key, entries] of await nextEntries(blocking, after, FOLLOW_MS)) {
+        for (const [key, entries] of await nextEntries(blocking, after, FOLLOW_TIMEOUT_MS)) {
           after.set(key, entries.at(-1)!.id);
           for (const entry of entries) {
             const record = sources.get(key)!.record(entry);
-            if (matchesFilter(record, flags)) show(record, flags);
+            if (matchesFilter(record, flags)) printRecord(record, flags);
           }
         }
       } catch {
         // Redis is temporarily unavailable, or a signal closed the connection.
-        if (!stopping.signal.aborted) await sleep(FOLLOW_MS);
+        if (!stopping.signal.aborted) await sleep(FOLLOW_TIMEOUT_MS);
       }
     }
   } finally {
@@ -170,7 +170,7 @@ function matchesFilter({ robot }: StreamRecord, flags: Flags): boolean {
   return flags.robot === undefined || robot === flags.robot;
 }
 
-function show(record: StreamRecord, flags: Flags): void {
+function printRecord(record: StreamRecord, flags: Flags): void {
   const lines = flags.json ? [JSON.stringify(record)] : describeRecord(record);
   process.stdout.write(`${lines.join("\n")}\n`);
 }

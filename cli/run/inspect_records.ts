@@ -1,6 +1,7 @@
 /**
- * Converts stream entries to the records printed by `--json`. UTF-8 words appear as text and raw
- * messages as base64. Decoding errors are reported in the record instead of thrown.
+ * Converts Redis stream entries to the records that `--json` prints. Words of the secret are shown
+ * as text if they are valid UTF-8, and raw messages are encoded as base64. Decoding errors are
+ * included in the record rather than thrown.
  *
  * @module
  */
@@ -39,7 +40,8 @@ export function quarantineRecord(entry: StreamEntry) {
 }
 
 /**
- * Decodes an inbox entry. `from`, `kinds` and `ids` are copied from the sender without validation.
+ * Decodes an inbox entry. The `from`, `kinds` and `ids` fields are set by the sender and are not
+ * validated.
  */
 export function inboxRecord(robot: string, entry: StreamEntry, codec: SecretCodec) {
   return {
@@ -85,7 +87,7 @@ function plainMessage(bytes: Uint8Array, codec: SecretCodec) {
   };
 }
 
-/** Converts an event to JSON form, omitting zero and empty fields. */
+/** Converts an event to a JSON-compatible object, omitting fields that are zero or empty. */
 function plainEvent({ violation, ...rest }: HearsayEvent) {
   const set = Object.entries(rest).filter(([, value]) =>
     Array.isArray(value) ? value.length > 0 : Boolean(value),

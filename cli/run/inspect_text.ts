@@ -9,10 +9,13 @@ import type { PlainEvent, PlainMessage, StreamRecord } from "./inspect_records.t
 
 const WORDS_MAX = 12;
 
-/** Maximum number of bytes shown for an invalid message, which fills four lines of a hex dump. */
-const EVIDENCE_BYTES_MAX = 64;
+/** Maximum number of bytes to show from an invalid message. This is four lines of a hex dump. */
+const HEX_DUMP_BYTES_MAX = 64;
 
-/** Formats a record. The first line has the time, stream and robot. */
+/**
+ * Formats a stream record as lines of text. The first line contains the time, the stream name and
+ * the robot name.
+ */
 export function describeRecord(record: StreamRecord): string[] {
   const { id, stream } = record;
   const head = `${formatTime(record.atMs)}  ${stream.padEnd(10)}  ${printable(record.robot)}`;
@@ -71,7 +74,7 @@ function describeEvent(event: PlainEvent): string {
 }
 
 function dump(evidence: string): string[] {
-  return hexdump(Buffer.from(evidence, "base64"), EVIDENCE_BYTES_MAX).map((line) => `    ${line}`);
+  return hexdump(Buffer.from(evidence, "base64"), HEX_DUMP_BYTES_MAX).map((line) => `    ${line}`);
 }
 
 /** Formats a Redis timestamp in the local time zone. */

@@ -20,8 +20,8 @@ import { jsonOption } from "../shared/shared_options.ts";
 import { robotId } from "../shared/values.ts";
 
 /**
- * How long to wait for the robot to exit. A standalone robot on another machine is only known to
- * have exited once its lease expires.
+ * How long to wait for the robot to exit. This must exceed the lease duration, because lease expiry
+ * is the only sign that a standalone robot on another machine has exited.
  */
 const KILL_TIMEOUT_MS = LEASE_MS + 1000;
 
@@ -90,7 +90,8 @@ async function kill(
   }
   const hasRestarted = (snapshot: RobotSnapshot): boolean =>
     hasExited(before, snapshot) && snapshot.entry?.state === "running";
-  // Wait only if a host is restarting the robot, because otherwise the robot may never come back.
+  // Wait for a restart only if one is in progress, since the robot may never be restarted
+  // otherwise.
   if (after.entry?.state !== "restarting") return { before, after };
   return { before, after: await pollUntil(RESTART_TIMEOUT_MS, poll, hasRestarted) };
 }
@@ -103,7 +104,7 @@ async function readSnapshot(store: RunStore, robot: RobotId): Promise<RobotSnaps
   return { entry: roster.get(robot), holder: holders.get(robot) };
 }
 
-/** Checks whether the process observed in `before` has exited. */
+/** Returns whether the robot's process has exited since the `before` snapshot was taken. */
 function hasExited(before: RobotSnapshot, { entry, holder }: RobotSnapshot): boolean {
   if (holder === undefined || entry === undefined) return true;
   if (isDeadLocalProcess(holder, hostname())) return true;

@@ -1,6 +1,6 @@
 /**
- * A lease on a run name, held by the run's coordinator. The name can only be reused once the lease
- * is free.
+ * Reserves a run's name with a lease held by its coordinator. The name cannot be reused until the
+ * lease is released or expires.
  *
  * @module
  */
@@ -17,10 +17,7 @@ import { removeKeys } from "./clean.ts";
 import { endRun } from "./stop.ts";
 import { describeHolders, waitForLeases } from "./wait_for_leases.ts";
 
-/**
- * Name that identifies the coordinator in its lease key, where a robot's name would normally
- * appear.
- */
+/** Placeholder robot name under which the coordinator holds its lease. */
 const COORDINATOR = robotId("coordinator");
 
 /** How long to wait for the lease of a dead coordinator to expire. */
@@ -69,7 +66,7 @@ export class NameLease {
 
   async release(): Promise<void> {
     clearInterval(this.#renewal);
-    // If Redis is unavailable, the lease simply expires.
+    // Ignore errors: if Redis is unavailable, the lease will expire on its own.
     await this.#leases.release(COORDINATOR, this.#holder).catch(() => {});
     await close(this.#client);
   }

@@ -34,7 +34,7 @@ export function commandOnRun(name: string, description: string): Command {
 }
 
 /**
- * Calls `work` with the run's store, whether or not the run exists.
+ * Connects to Redis and calls `work` with a `RunStore`, without checking that the run exists.
  *
  * @throws UserError if Redis is unreachable.
  */
@@ -54,7 +54,7 @@ export async function withStore<T>(
 }
 
 /**
- * Calls `work` with an existing run.
+ * Opens an existing run and passes it to `work`.
  *
  * @throws UserError if Redis is unreachable or the run does not exist.
  */

@@ -6,9 +6,10 @@
 import { UserError } from "../../robots/platform/user_error.ts";
 
 /**
- * Delay between attempts. It is fairly long because many robots on one machine may wait for days.
+ * Delay between attempts. It is fairly long to keep CPU usage low, since many robots on one machine
+ * may keep retrying for days.
  */
-const RETRY_MS = 500;
+const RETRY_DELAY_MS = 500;
 
 export class RetryUntil {
   readonly #endMs: number;
@@ -46,7 +47,7 @@ export class RetryUntil {
     void this.#stopped.promise.then(fn);
   }
 
-  /** Makes all later errors fatal instead of retrying them. */
+  /** Disables retries, so that any subsequent error is thrown immediately. */
   disableRetries(): void {
     this.#retriesDisabled = true;
   }
@@ -56,7 +57,7 @@ export class RetryUntil {
     if (reason !== this.#lastReason) this.#onWait((this.#lastReason = reason));
     if (this.#isStopped) return;
     await new Promise<void>((resolve) => {
-      const timer = setTimeout(resolve, RETRY_MS);
+      const timer = setTimeout(resolve, RETRY_DELAY_MS);
       this.#wake = () => {
         clearTimeout(timer);
         resolve();
@@ -65,8 +66,8 @@ export class RetryUntil {
   }
 
   /**
-   * Retries until `attempt` succeeds. Returns `undefined` if stopped, and throws the last error at
-   * the deadline.
+   * Calls `attempt` repeatedly until it succeeds. Returns `undefined` if the loop is stopped first.
+   * If the deadline passes, throws the most recent error.
    */
   async untilDone<T>(attempt: () => Promise<T>): Promise<T | undefined> {
     while (!this.#isStopped) {
@@ -74,7 +75,7 @@ export class RetryUntil {
         return await attempt();
       } catch (error) {
         const isUsageError = error instanceof UserError && error.exitCode === 2;
-        const timedOut = performance.now() + RETRY_MS > this.#endMs;
+        const timedOut = performance.now() + RETRY_DELAY_MS > this.#endMs;
         if (this.#retriesDisabled || isUsageError || timedOut) throw error;
         await this.pause(error instanceof Error ? error.message : String(error));
       }

@@ -54,7 +54,7 @@ export function robotCommand(): Command {
     .addOption(
       new Option(
         "--wait-ms <n>",
-        "milliseconds to wait for Redis, the run and the robot's name to become available",
+        "milliseconds to keep retrying if Redis is unreachable, the run does not exist or the robot name is in use",
       )
         .argParser(integerInRange(0, DAY_MS))
         .default(0)
@@ -80,8 +80,8 @@ Examples:
 
 The process takes over a robot that is not running, along with its part of the secret. If all robots
 are running, it joins as a new robot that starts with no words.
-Exit code: 0 run ended or robot stopped, 70 invariant violation, 1 other failure,
-2 usage error. With --again, an invalid Redis URL exits with 0 to avoid a restart loop.`,
+Exit codes: 0 (run ended or robot stopped), 70 (invariant violation), 1 (other failure),
+2 (usage error). With --again, the exit code for an invalid Redis URL is 0, to avoid a restart loop.`,
     )
     .action(perform);
 }
@@ -122,10 +122,10 @@ async function perform(run: RunName, flags: Flags): Promise<void> {
 }
 
 /**
- * Finds a run to join. Returns `undefined` if the run has ended.
+ * Looks up the run to join. Returns `undefined` if the run has ended.
  *
- * @param retry If set, waits for an active run.
- * @throws UserError if the run does not exist and `retry` is not set.
+ * @param retry If provided, the lookup is retried until the run is active.
+ * @throws UserError if the run does not exist and `retry` is not provided.
  */
 async function findRun(
   { redis: client, run }: RunStore,
@@ -158,7 +158,8 @@ async function runRobot(
 ): Promise<InstanceEnd> {
   const { hostName, dir } = flags;
   const ticks = description.config.ticks === "bullmq" ? CONNECTIONS.ticks : 0;
-  // The Redis connection for regular commands is already open, so it is not counted here.
+  // When checking that Redis has enough free connections, do not count the one that is already
+  // open.
   await checkRequirements(redis.url, {
     run: store.run,
     connections: CONNECTIONS.robot - 1 + ticks,
@@ -185,8 +186,10 @@ async function runRobot(
     retry.onStop(() => robot.stop());
     const end = await robot.run();
     if (end.kind === "superseded") {
-      // Exit immediately, so that two robots never act under the same name.
-      process.stderr.write(`hearsay: ${slot.robot} of ${store.run} was taken over by ${end.by}\n`);
+      // Exit immediately so that two processes never run under the same robot name.
+      process.stderr.write(
+        `hearsay: robot ${slot.robot} in run ${store.run} was taken over by ${end.by}\n`,
+      );
       process.exit(1);
     }
     return end;
@@ -202,7 +205,9 @@ async function findSlot(claimant: SlotClaimant, requested: RobotId | undefined):
   const slot = await claimSlot(claimant, requested);
   if (slot !== undefined) return slot;
   const holder = (await leases.holders([requested])).get(requested) ?? "another process";
-  throw new UserError(`cannot run ${requested} of ${store.run}: the slot is held by ${holder}`);
+  throw new UserError(
+    `cannot start robot ${requested} in run ${store.run}: the name is already in use by ${holder}`,
+  );
 }
 
 function failure(run: RunName, error: unknown): UserError {

@@ -31,7 +31,7 @@ import { NameLease } from "./name_lease.ts";
 import { readInput } from "../shared/read_input.ts";
 import { watchRun, type WatchedRun } from "../../coordinator/run/watch/watch_run.ts";
 import { controlOption } from "./watch.ts";
-import { untilSignal } from "../shared/serve.ts";
+import { keepServingUntilSignal } from "../shared/serve.ts";
 import { onSignals } from "../shared/signals.ts";
 import {
   commandLine,
@@ -54,8 +54,8 @@ const ROBOTS_MAX = 1000;
 const DAY_MS = 86_400_000;
 
 /**
- * How long to wait for a Redis server that is started at the same time as the run. Containers start
- * slowly on a busy machine.
+ * How long to wait for Redis to accept connections. Redis may be starting in a container at the
+ * same time, which is slow on a busy machine.
  */
 const REDIS_STARTUP_TIMEOUT_MS = 30_000;
 
@@ -103,11 +103,15 @@ export function runCommand(): Command {
       "split the secret into n-byte chunks instead of words",
       integerInRange(1, CHUNK_BYTES_MAX),
     )
-    .option("--copies <n>", `number of robots that start with each word (default: 2)`, robots)
+    .option(
+      "--copies <n>",
+      `number of robots that initially hold each word of the secret (default: 2)`,
+      robots,
+    )
     .option("--gossip-ms <n>", "milliseconds between gossip rounds", integerInRange(1, 60_000), 100)
     .option(
       "--quiet-ms <n>",
-      "milliseconds that a robot with the whole secret must go without updates before it can win",
+      "milliseconds without updates after which a robot that has the whole secret can declare itself the winner",
       integerInRange(0, DAY_MS),
       1000,
     )
@@ -122,7 +126,7 @@ export function runCommand(): Command {
     )
     .option(
       "--delay-ms <n>",
-      "delay each message by between n and 2n milliseconds",
+      "add a random delay of n to 2n milliseconds to each message",
       integerInRange(0, DELAY_MS_MAX),
       5,
     )
@@ -146,7 +150,7 @@ export function runCommand(): Command {
     )
     .option(
       "--seed <text>",
-      "random seed for word distribution, peer selection and faults (default: generated automatically)",
+      "random seed that controls how the secret is distributed, how peers are chosen and when faults occur (default: generated automatically)",
     )
     .addOption(
       choiceOption(
@@ -196,8 +200,8 @@ Examples:
   hearsay run --kill-every-ms 200 --json
   hearsay run --redis redis://10.0.0.5 --hosted 0    coordinate only; other machines run the robots
 
-Every option --some-name can also be set as HEARSAY_SOME_NAME.
-Exit code: 0 one winner and a correct file, 1 failure, 2 usage error.`,
+Every option --some-name can also be set with the environment variable HEARSAY_SOME_NAME.
+Exit codes: 0 (exactly one robot won and wrote the correct secret), 1 (failure), 2 (usage error).`,
     )
     .action(perform);
 }
@@ -206,7 +210,8 @@ Exit code: 0 one winner and a correct file, 1 failure, 2 usage error.`,
 class RunCommand extends Command {
   override addOption(option: Option): this {
     const variable = `HEARSAY_${option.name().replaceAll("-", "_").toUpperCase()}`;
-    // Commander only honors a variable that is bound before the option is added.
+    // Set the environment variable name before adding the option, because Commander ignores it
+    // otherwise.
     if (option.required) option.env(variable);
     return super.addOption(option);
   }
@@ -266,7 +271,7 @@ async function perform(flags: Flags, command: Command): Promise<void> {
       name = undefined;
       const server = page;
       page = undefined;
-      await untilSignal(server, "Still serving the page");
+      await keepServingUntilSignal(server, "Still serving the page");
     }
   } finally {
     await page?.close();
@@ -275,7 +280,10 @@ async function perform(flags: Flags, command: Command): Promise<void> {
   }
 }
 
-/** Checks for an interactive user, who can open the page and press Ctrl-C. */
+/**
+ * Returns whether the command is running in a terminal, where a user can open the web page and
+ * press Ctrl-C.
+ */
 function isInteractive(): boolean {
   return process.stdout.isTTY;
 }
@@ -294,7 +302,7 @@ async function openPage(
     watcher.note(`live at ${page.url}${waiting}`);
     return page;
   } catch (error) {
-    // The page is optional, so continue the run without it.
+    // The web page is optional, so continue the run if it cannot be served.
     watcher.note(`warning: ${(error as Error).message}`);
     return undefined;
   }
@@ -330,39 +338,44 @@ function warnOnFrequentKills({ killEveryMs, hosted, robots }: RunOptions): void 
   const minimumMs = killEveryMsMin(killed);
   if (killEveryMs === undefined || killEveryMs >= minimumMs) return;
   process.stderr.write(
-    `hearsay: warning: with --kill-every-ms ${killEveryMs} the ${killed} robots have an average uptime of ${killEveryMs * killed} ms; restarts back off below ${HEALTHY_MS} ms, so the run may never finish; use at least ${minimumMs}\n`,
+    `hearsay: warning: with --kill-every-ms ${killEveryMs}, the ${killed} robots have an average uptime of ${killEveryMs * killed} ms. Restarts are increasingly delayed when uptime is below ${HEALTHY_MS} ms, so the run may never finish. Set --kill-every-ms to at least ${minimumMs}\n`,
   );
 }
 
-function failUsage(problem: string): never {
+function throwUsageError(problem: string): never {
   throw new UserError(problem, 2);
 }
 
-/** Validates the flags and applies defaults. @throws UserError (exit 2) if they are invalid. */
+/** Validates the flags and applies defaults. @throws UserError (exit code 2) if they are invalid. */
 async function resolveOptions(flags: Flags & { readonly again: boolean }): Promise<RunOptions> {
   const { robots, copies = Math.min(COPIES_DEFAULT, robots), hosted = robots, gossipMs } = flags;
   if (copies > robots) {
-    failUsage(`--copies must not exceed --robots: got ${copies} copies, ${robots} robots`);
+    throwUsageError(`--copies must not exceed --robots, got ${copies} copies and ${robots} robots`);
   }
   if (hosted > robots) {
-    failUsage(`--hosted must not exceed --robots: got ${hosted} hosted, ${robots} robots`);
+    throwUsageError(
+      `--hosted must not exceed --robots, got --hosted ${hosted} and --robots ${robots}`,
+    );
   }
   if (flags.ticks === "bullmq" && gossipMs < BULLMQ_PERIOD_MS_MIN) {
-    failUsage(
-      `cannot tick every ${gossipMs} ms with BullMQ: --gossip-ms must be at least ${BULLMQ_PERIOD_MS_MIN}, or use --ticks timer`,
+    throwUsageError(
+      `cannot schedule gossip every ${gossipMs} ms with BullMQ: set --gossip-ms to at least ${BULLMQ_PERIOD_MS_MIN} or use --ticks timer`,
     );
   }
   if (flags.out !== undefined && hosted === 0) {
-    failUsage("cannot use --out with --hosted 0: a winner on another host writes to its own --dir");
+    throwUsageError(
+      "cannot use --out with --hosted 0: the winning robot would run on another host and write the secret to that host's --dir",
+    );
   }
-  const run = flags.run ?? (`run-${timeStamp()}-${randomBytes(2).toString("hex")}` as RunName);
+  const run =
+    flags.run ?? (`run-${currentTimestamp()}-${randomBytes(2).toString("hex")}` as RunName);
   return {
     ...flags,
     run,
     copies,
     hosted,
     // Add a timestamp so that a repeated run does not overwrite earlier results.
-    directory: flags.again ? `${run}-${timeStamp()}` : undefined,
+    directory: flags.again ? `${run}-${currentTimestamp()}` : undefined,
     seed: flags.seed ?? randomBytes(4).toString("hex"),
     secret: await readSecret(flags),
     faults: await plannedFaults(flags),
@@ -372,7 +385,7 @@ async function resolveOptions(flags: Flags & { readonly again: boolean }): Promi
 }
 
 /** Formats the current time for use in sortable names, such as `20261218T041733.123`. */
-function timeStamp(): string {
+function currentTimestamp(): string {
   return new Date().toISOString().replaceAll(/[-:Z]/g, "");
 }
 

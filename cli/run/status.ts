@@ -8,7 +8,7 @@ import type { Command } from "commander";
 import { pluralize } from "../../robots/engine/format.ts";
 import { monotonicNowMs } from "../../robots/platform/clock.ts";
 import { hasEnded } from "../../robots/redis/run_config.ts";
-import { seconds } from "../../coordinator/run/observe/footer.ts";
+import { formatSeconds } from "../../coordinator/run/observe/footer.ts";
 import { printable } from "../../coordinator/ui/terminal/printable.ts";
 import { type RobotStatus, type RunStatus, takeSnapshot } from "./status_snapshot.ts";
 import {
@@ -54,7 +54,7 @@ async function perform(run: RunName, flags: Flags): Promise<void> {
  * A robot is highlighted as late if it has not reported a gossip round for this long. Robots
  * normally report five times per second.
  */
-const LATE_MS = 2000;
+const LATE_THRESHOLD_MS = 2000;
 
 const COLUMNS: readonly Column[] = [
   { title: "robot" },
@@ -77,7 +77,7 @@ const STATE_STYLES: Readonly<Record<RobotStatus["state"], TableStyle>> = {
   failed: "red",
 };
 
-/** Formats the status, in color if `stream` is a terminal. */
+/** Formats a run's status as lines of text. Uses color if `stream` is a terminal. */
 function describeStatus(status: RunStatus, stream: NodeJS.WritableStream): string[] {
   const ended = hasEnded(status.state);
   const rows = status.robots.map((robot) => row(robot, ended));
@@ -118,13 +118,13 @@ function row(robot: RobotStatus, ended: boolean): Cell[] {
 
 function tickAge(ageMs: number | null, ended: boolean): Cell {
   if (ageMs === null) return "-";
-  const text = `${seconds(ageMs)} ago`;
-  return ageMs > LATE_MS && !ended ? { text, style: "red" } : text;
+  const text = `${formatSeconds(ageMs)} ago`;
+  return ageMs > LATE_THRESHOLD_MS && !ended ? { text, style: "red" } : text;
 }
 
 function stateText({ state, startedAtMs, reason }: RunStatus): string {
   if (state === "dealing") return "distributing shares";
-  const since = `started ${seconds(monotonicNowMs() - startedAtMs)} ago`;
+  const since = `started ${formatSeconds(monotonicNowMs() - startedAtMs)} ago`;
   return `${state}${reason === null ? "" : ` (${printable(reason)})`}, ${since}`;
 }
 
@@ -132,7 +132,7 @@ function configText({ config }: RunStatus): string {
   const { secret } = config;
   return [
     pluralize(config.robots, "slot"),
-    `${pluralize(secret.wordCount, "word")} (${pluralize(secret.bytes, "byte")}), ${config.copies} copies of each`,
+    `${pluralize(secret.wordCount, "word")} (${pluralize(secret.bytes, "byte")}), each given to ${pluralize(config.copies, "robot")}`,
     `${config.exchange} with fanout ${config.fanout} every ${config.gossipMs} ms (${config.ticks})`,
     `quiet ${config.quietMs} ms`,
     `timeout ${config.timeoutMs} ms`,

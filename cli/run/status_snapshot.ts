@@ -32,8 +32,8 @@ export interface RobotStatus {
   readonly pid: number | null;
   readonly generation: number;
   /**
-   * State of the robot. `waiting` means that it has never started; `gone` means that its lease
-   * expired without it reporting an exit.
+   * State of the robot. `waiting` means that it has never started. `gone` means that its lease
+   * expired although it never reported an exit.
    */
   readonly state: RosterEntry["state"] | "waiting" | "gone";
   readonly holder: string | null;
@@ -55,7 +55,7 @@ export interface RunStatus {
   readonly config: RunConfig;
   readonly reason: string | null;
   readonly robots: readonly RobotStatus[];
-  /** Robots of an active run that no process is currently running. */
+  /** Robots that should be running but currently have no process. */
   readonly unattended: readonly RobotId[];
   readonly winner: Claim | null;
   readonly file: string | null;
@@ -132,7 +132,9 @@ function stateOf(
   return ended ? "stopped" : "gone";
 }
 
-/** Replays the event stream to compute each robot's progress and last tick time. */
+/**
+ * Reads the event stream to determine each robot's progress and the time of its last gossip round.
+ */
 async function replayEvents(
   { redis, keys }: RunStore,
   slots: readonly string[],
@@ -149,7 +151,7 @@ async function replayEvents(
   return { tally, tickedAtMs };
 }
 
-/** Lists the robots without a lease, except those that a live host is about to restart. */
+/** Returns the robots that hold no lease, excluding any that a host is about to restart. */
 function findUnattendedRobots(robots: readonly RobotStatus[]): RobotId[] {
   const holders = robots.flatMap(({ holder }) => holder ?? []);
   const isRestartPending = ({ state, host }: RobotStatus): boolean =>

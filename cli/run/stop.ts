@@ -23,10 +23,10 @@ interface Flags extends RunFlags {
 }
 
 interface Stopped {
-  /** The final state, if the run had already ended. */
+  /** The run's final state if it ended before this command was issued, or `undefined` otherwise. */
   readonly before: RunState | undefined;
   readonly robots: number;
-  /** Robots that are still running, with their lease holders. */
+  /** Maps each robot that is still running to the process that holds its lease. */
   readonly left: ReadonlyMap<RobotId, string>;
 }
 

@@ -1,5 +1,5 @@
 /**
- * Waits until all robot leases of a run are released or expired.
+ * Waits until every robot's lease has been released or has expired.
  *
  * @module
  */
@@ -21,7 +21,10 @@ export async function heldRobots(store: RunStore): Promise<Map<RobotId, string>>
   return new Map([...holders].flatMap(([robot, holder]) => (holder ? [[robot, holder]] : [])));
 }
 
-/** Waits until no leases remain. Returns the leases still held at the timeout. */
+/**
+ * Waits until all robot leases have ended. If the wait times out, returns the leases that are still
+ * held.
+ */
 export function waitForLeases(store: RunStore): Promise<Map<RobotId, string>> {
   return pollUntil(
     LEASE_RELEASE_TIMEOUT_MS,

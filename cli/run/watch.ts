@@ -20,7 +20,12 @@ import { watchRun } from "../../coordinator/run/watch/watch_run.ts";
 import { UserError } from "../../robots/platform/user_error.ts";
 import { readKeys } from "../shared/key_file.ts";
 import { type RunFlags, withRun } from "./open_run.ts";
-import { addressOption, portOption, serveUntilSignal, untilSignal } from "../shared/serve.ts";
+import {
+  addressOption,
+  portOption,
+  serveUntilSignal,
+  keepServingUntilSignal,
+} from "../shared/serve.ts";
 import { dirOption, redisOption } from "../shared/shared_options.ts";
 import { PORT_MAX } from "../shared/values.ts";
 
@@ -32,7 +37,7 @@ interface Flags extends RunFlags {
 }
 
 /** Matches the HOST:PORT address of a mesh member. */
-const MEMBER = /^\[?[\w.:-]+\]?:\d{1,5}$/;
+const MEMBER_ADDRESS_PATTERN = /^\[?[\w.:-]+\]?:\d{1,5}$/;
 
 export function watchCommand(): Command {
   return new Command("watch")
@@ -77,7 +82,7 @@ export const controlOption = (): Option =>
 
 async function perform(target: string | undefined, flags: Flags): Promise<void> {
   if (target === undefined) return showRecorded(await newestIn(flags.dir), flags);
-  if (MEMBER.test(target)) return showMesh(target, flags);
+  if (MEMBER_ADDRESS_PATTERN.test(target)) return showMesh(target, flags);
   if (isRunName(target)) return showRun(target, flags);
   const recorded = await readRunRecord(target);
   return recorded === undefined ? serveUntilSignal(target, flags) : showRecorded(recorded, flags);
@@ -96,16 +101,22 @@ async function showRun(run: RunName, flags: Flags): Promise<void> {
   const { port, host, control = false } = flags;
   const directory = (await recordedRun(flags.dir, run))?.directory;
   await withRun(run, flags, async ({ redis: { url: redisUrl } }) =>
-    untilSignal(await watchRun({ run, redisUrl, port, host, control, directory }), "live"),
+    keepServingUntilSignal(
+      await watchRun({ run, redisUrl, port, host, control, directory }),
+      "live",
+    ),
   );
 }
 
-/** Serves the report of a finished run, or the live page of an active one. */
+/** Serves the run's report if the run has finished, or a live view if it is still active. */
 async function showRecorded(recorded: RecordedRun, flags: Flags): Promise<void> {
   const { run, directory, hasEnded } = recorded;
   if (!hasEnded) return showRun(run, { ...flags, dir: dirname(directory) });
   const { port, host } = flags;
-  await untilSignal(await serveReport(directory, port, host), `Serving the report of ${run}`);
+  await keepServingUntilSignal(
+    await serveReport(directory, port, host),
+    `Serving the report of ${run}`,
+  );
 }
 
 async function showMesh(member: string, { keyFile, port, host, control }: Flags): Promise<void> {
@@ -118,7 +129,7 @@ async function showMesh(member: string, { keyFile, port, host, control }: Flags)
   const keys = keyFile === undefined ? undefined : readKeys(keyFile);
   const { live, observer } = await watchMesh(feed, member, keys);
   try {
-    await untilSignal(await serveRun({ live, feed, shows: {}, port, host }), "live");
+    await keepServingUntilSignal(await serveRun({ live, feed, shows: {}, port, host }), "live");
   } finally {
     await observer.close();
   }

@@ -27,7 +27,7 @@ interface Flags extends Omit<ScoresOptions, keyof Address | "token" | "keys" | "
 export function scoresCommand(): Command {
   const count = integerInRange(1, Number.MAX_SAFE_INTEGER);
   return new Command("scores")
-    .description("Run a leaderboard server that replicates by gossip, without a database.")
+    .description("Run a leaderboard server that replicates scores by gossip and needs no database.")
     .addOption(
       new Option("--id <name>", "unique node name (default: hostname and port)").argParser(robotId),
     )
@@ -99,7 +99,7 @@ export function scoresCommand(): Command {
     .addOption(
       new Option(
         "--writes-per-second <n>",
-        "write rate limit per client address (default: no limit)",
+        "maximum number of writes per second from each client address (default: no limit)",
       ).argParser(count),
     )
     .addHelpText(
@@ -145,7 +145,9 @@ async function runServer(flags: Flags): Promise<void> {
 function warnIfExposed({ addr: { host, port }, tokenFile, keyFile }: Flags): void {
   const isOpen = { scores: tokenFile === undefined, gossip: keyFile === undefined };
   if (/^(localhost|127\..*|::1)$/.test(host) || !(isOpen.scores || isOpen.gossip)) return;
-  const risk = isOpen.scores ? "change scores: set --token-file" : "gossip: set --key-file";
+  const risk = isOpen.scores
+    ? "change scores: set --token-file"
+    : "send gossip messages: set --key-file";
   const more = isOpen.scores && isOpen.gossip ? " and --key-file" : "";
   printWarning(`any client that can reach ${host}:${port} can ${risk}${more}`);
 }

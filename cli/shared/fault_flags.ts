@@ -31,7 +31,7 @@ export interface FaultFlags {
  * Maximum delay of a reordered message, in gossip intervals. Long enough for newer messages to
  * overtake it.
  */
-const REORDER_PERIODS = 2;
+const REORDER_DELAY_INTERVALS = 2;
 
 export function faultOptions(): Option[] {
   const copies = integerInRange(2, DUPLICATE_COPIES_MAX + 1);
@@ -45,7 +45,7 @@ export function faultOptions(): Option[] {
     ),
     option(
       "--delay-ms <n>",
-      "delay each message by between n and 2n milliseconds",
+      "add a random delay of n to 2n milliseconds to each message",
       integerInRange(0, DELAY_MS_MAX),
     ),
     option("--corrupt <rate>", "fraction of messages to corrupt by changing one byte"),
@@ -72,16 +72,17 @@ export function givenFlags(flags: FaultFlags): string[] {
 /**
  * Converts fault flags to rules.
  *
- * @throws UserError (exit 2) if `--duplicate-count` is used without `--duplicate`.
+ * @throws UserError (exit code 2) if `--duplicate-count` is used without `--duplicate`.
  */
 export function rulesOf(flags: FaultFlags, gossipMs: number): Rule[] {
   const { loss = 0, duplicate = 0, duplicateCount = 2, delayMs = 0 } = flags;
   if (flags.duplicateCount !== undefined && flags.duplicate === undefined) {
     throw new UserError("cannot use --duplicate-count without --duplicate <rate>", 2);
   }
-  // `--duplicate-count 2`: a duplicated message arrives twice, so there is one extra copy.
+  // `--duplicate-count` includes the original message, so subtract one to get the number of extra
+  // copies.
   const rules = networkRules({ loss, duplicate, delayMs }, duplicateCount - 1);
-  const heldMs = Math.min(REORDER_PERIODS * gossipMs, DELAY_MS_MAX);
+  const heldMs = Math.min(REORDER_DELAY_INTERVALS * gossipMs, DELAY_MS_MAX);
   if (flags.reorder) rules.push({ kind: "reorder", rate: flags.reorder, delayMs: heldMs });
   if (flags.corrupt) rules.push({ kind: "corrupt", rate: flags.corrupt });
   if (flags.truncate) rules.push({ kind: "truncate", rate: flags.truncate });
@@ -92,7 +93,7 @@ export function rulesOf(flags: FaultFlags, gossipMs: number): Rule[] {
 /**
  * Builds a plan with the rules from the flags, followed by the rules from the plan file.
  *
- * @throws UserError (exit 2) if the flags or the file are invalid.
+ * @throws UserError (exit code 2) if the flags or the file are invalid.
  */
 export async function plannedFaults(
   flags: FaultFlags & { readonly faults?: string; readonly gossipMs: number },
@@ -106,8 +107,9 @@ export async function plannedFaults(
 /**
  * Reads a fault plan.
  *
- * @param path A file path, or inline JSON as used in commands that reproduce a test.
- * @throws UserError (exit 2) if the plan is unreadable or invalid.
+ * @param path Path of a JSON file, or the plan itself as a JSON string. Generated rerun commands
+ *   use the string form.
+ * @throws UserError (exit code 2) if the plan is unreadable or invalid.
  */
 export async function readPlan(path: string): Promise<FaultPlan> {
   const isPlan = path.startsWith("{");

@@ -1,5 +1,6 @@
 /**
- * Reads cluster key files, with one key per line. The first key encrypts; any key can decrypt.
+ * Reads encryption key files, which contain one key per line. The first key is used for encryption,
+ * and all keys are accepted for decryption.
  *
  * @module
  */
@@ -8,9 +9,10 @@ import { PASSPHRASE_LENGTH_MIN } from "../../robots/transport/datagrams/keyring.
 import { readInput } from "./read_input.ts";
 
 /**
- * Reads a key file.
+ * Reads the encryption keys from a file.
  *
- * @throws UserError (exit 2) if it is unreadable or empty, or a key is too short.
+ * @throws UserError (exit code 2) if the file is unreadable, is empty or contains a key that is too
+ *   short.
  */
 export function readKeys(path: string): string[] {
   const lines = readInput(path, "key file").toString("utf8").split("\n");

@@ -1,12 +1,15 @@
 /**
- * Converts a mesh node's listen errors to user-facing messages.
+ * Converts errors from opening a mesh node's socket into user-facing messages.
  *
  * @module
  */
 import { UserError } from "../../robots/platform/user_error.ts";
 import { KeyRequiredError } from "../../robots/transport/datagrams/datagram_transport.ts";
 
-/** Wraps a known listen error in a `UserError`. Other errors are returned unchanged. */
+/**
+ * Converts a recognized socket error, such as EADDRINUSE, to a `UserError`. Other errors are
+ * returned unchanged.
+ */
 export function listenProblem(error: unknown, address: string): unknown {
   const { code, message } = error as NodeJS.ErrnoException;
   if (error instanceof RangeError) return new UserError(message, 2);

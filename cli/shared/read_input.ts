@@ -19,8 +19,8 @@ const REASONS: Record<string, string> = {
 /**
  * Reads a file.
  *
- * @param description Names the file in error messages, such as `secret`.
- * @throws UserError (exit 2) if the file cannot be read.
+ * @param description Label for the file in error messages, such as `key file`.
+ * @throws UserError (exit code 2) if the file cannot be read.
  */
 export function readInput(path: string, description: string): Buffer {
   if (path === "") {
@@ -40,7 +40,7 @@ export function readInput(path: string, description: string): Buffer {
 /**
  * Reads a replay file.
  *
- * @throws UserError (exit 2) if it is unreadable or does not match `format`.
+ * @throws UserError (exit code 2) if it is unreadable or does not match `format`.
  */
 export function readReplay<T>(path: string, format: ReplayFormat<T>): T {
   const parsed = parseReplay(readInput(path, "replay file").toString("utf8"), format);

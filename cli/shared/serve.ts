@@ -45,18 +45,20 @@ export const portOption = (): Option =>
     .default(8080);
 
 export const addressOption = (): Option =>
-  new Option("-b, --host <name>", "address to listen on").argParser(address).default("127.0.0.1");
+  new Option("-b, --host <name>", "address to listen on")
+    .argParser(parseListenHost)
+    .default("127.0.0.1");
 
-/** Serves the test results in `store` until Ctrl-C. */
+/** Serves the test results in the `store` directory until the user presses Ctrl-C. */
 export async function serveUntilSignal(
   store: string,
   { port, host }: Pick<Flags, "port" | "host">,
 ): Promise<void> {
-  await untilSignal(await serveStore(store, port, host), `Serving ${store}`);
+  await keepServingUntilSignal(await serveStore(store, port, host), `Serving ${store}`);
 }
 
-/** Prints `label` and the server's URL, then closes the server on Ctrl-C. */
-export async function untilSignal(server: PageServer, label: string): Promise<void> {
+/** Prints `label` and the server's URL, waits for Ctrl-C, and then closes the server. */
+export async function keepServingUntilSignal(server: PageServer, label: string): Promise<void> {
   const interrupted = Promise.withResolvers<void>();
   const removeHandlers = onSignals(() => interrupted.resolve());
   process.stdout.write(`${label} at ${server.url} until Ctrl-C\n`);
@@ -65,8 +67,11 @@ export async function untilSignal(server: PageServer, label: string): Promise<vo
   removeHandlers();
 }
 
-/** Rejects an empty address, which Node would treat as all interfaces. */
-function address(text: string): string {
+/**
+ * Validates a listen address. An empty string is rejected because Node.js would then listen on all
+ * interfaces.
+ */
+function parseListenHost(text: string): string {
   if (text.trim() !== "") return text;
   throw new InvalidArgumentError("Expected a host name or IP address.");
 }

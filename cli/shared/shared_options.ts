@@ -61,10 +61,10 @@ export const jsonOption = (): Option =>
   new Option("--json", "print the result to stdout as a single JSON object");
 
 /**
- * Reads a boolean environment variable: `1` and `true` are true; unset, empty, `0` and `false` are
- * false.
+ * Reads a boolean environment variable. Returns true for `1` or `true`. Returns false for `0` or
+ * `false`, or if the variable is empty or unset.
  *
- * @throws UserError (exit 2) for any other value.
+ * @throws UserError (exit code 2) for any other value.
  */
 export function booleanFromEnv(name: string): boolean {
   const value = process.env[name] ?? "";
@@ -94,10 +94,12 @@ export async function redisOfRun(
       );
     }
     if (recorded?.hasEnded !== true) throw error;
-    // This usually means that the run started its own Redis server, which exited when the run
-    // ended.
-    const results = `its results are in ${recorded.directory}`;
-    throw new UserError(`run ${run} has ended and its Redis is no longer reachable: ${results}`);
+    // Redis is most likely unreachable because the run started its own server, which exited when
+    // the run ended.
+    const results = `the results are in ${recorded.directory}`;
+    throw new UserError(
+      `run ${run} has ended and its Redis server is no longer reachable; ${results}`,
+    );
   }
 }
 
@@ -114,20 +116,22 @@ export function findRedisWith(
  * Reconstructs the command line of `command` from the options set by flags or environment
  * variables.
  *
- * @param changed Overrides by option name, such as `seeds`. `undefined` omits the option.
+ * @param overrides Replacement values, keyed by option name. A value of `undefined` omits the
+ *   option.
  */
 export function commandLine(
   command: Command,
-  changed: Readonly<Record<string, string | undefined>>,
+  overrides: Readonly<Record<string, string | undefined>>,
 ): string {
   const words = ["hearsay", command.name()];
   for (const option of command.options) {
     const name = option.attributeName();
     const given = ["cli", "env"].includes(command.getOptionValueSource(name) ?? "");
     const value =
-      name in changed ? changed[name] : given ? command.getOptionValue(name) : undefined;
+      name in overrides ? overrides[name] : given ? command.getOptionValue(name) : undefined;
     if (value === undefined) continue;
-    // Boolean flags take no value. `--no-…` sets the same attribute to false.
+    // Boolean flags take no value. Include `--flag` if the option is true, or `--no-flag` if it is
+    // false.
     if (!option.required && !option.optional) {
       if (value === !option.negate) words.push(option.long!);
     } else {

@@ -6,8 +6,8 @@
 import { constants } from "node:os";
 
 /**
- * One Ctrl-C may arrive twice, from the terminal and from npm. Signals within this window count as
- * one.
+ * Signals that arrive within this interval are treated as one. A single Ctrl-C can be delivered
+ * twice: once by the terminal and once by npm.
  */
 const DEBOUNCE_MS = 500;
 
@@ -18,8 +18,8 @@ const DEBOUNCE_MS = 500;
 const exit = process.exit.bind(process);
 
 /**
- * Calls `interrupt` on the first termination signal, and exits immediately on a later one. Returns
- * a function that removes the handlers.
+ * Installs signal handlers that call `interrupt` on the first termination signal and exit
+ * immediately on the second. Returns a function that removes the handlers.
  */
 export function onSignals(interrupt: (signal: string) => void): () => void {
   const signals = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
@@ -40,7 +40,10 @@ export function onSignals(interrupt: (signal: string) => void): () => void {
   };
 }
 
-/** Turns the first Ctrl-C into an `AbortSignal`, so that long-running work can stop gracefully. */
+/**
+ * Provides an `AbortSignal` that is aborted on the first Ctrl-C, so that long-running work can stop
+ * gracefully.
+ */
 export class Interruption {
   readonly #abort = new AbortController();
   readonly #removeHandlers: () => void;
@@ -70,7 +73,10 @@ export class Interruption {
   }
 }
 
-/** Exits quietly when stdout is closed, as in `hearsay inspect demo | head`. Idempotent. */
+/**
+ * Makes the process exit without an error if stdout is closed, as in `hearsay inspect demo | head`.
+ * Safe to call more than once.
+ */
 export function exitOnClosedPipe(): void {
   process.stdout.off("error", onStdoutError).on("error", onStdoutError);
 }

@@ -31,7 +31,10 @@ export const rate = numberInRange(0, 1);
 export const PORT_MAX = 65_535;
 
 export interface Address {
-  /** Host without IPv6 brackets. Empty means all interfaces. */
+  /**
+   * Host name or IP address, without the brackets around an IPv6 address. An empty string means all
+   * interfaces.
+   */
   readonly host: string;
   readonly port: number;
 }
@@ -46,19 +49,24 @@ export function address(text: string): Address {
 export function runName(text: string): RunName {
   if (isRunName(text)) return text;
   throw new InvalidArgumentError(
-    'A run name must be 1 to 64 letters, digits, "_", "." or "-", and begin with a letter or a digit.',
+    'A run name must be 1 to 64 characters long and begin with a letter or digit. It may contain only letters, digits, "_", "." and "-".',
   );
 }
 
-/** Parses a host name, which appears in logs and in `<host name>/<process id>`. */
+/**
+ * Validates a host name. The name is used in logs and in process identifiers of the form
+ * `<host name>/<process id>`.
+ */
 export function hostName(text: string): string {
   if (/^[^/\p{Cc}]{1,255}$/u.test(text)) return text;
   throw new InvalidArgumentError(
-    'A host name must be 1 to 255 characters, without "/" or control characters.',
+    'A host name must be 1 to 255 characters long and must not contain "/" or control characters.',
   );
 }
 
 export function robotId(text: string): RobotId {
   if (isRobotId(text)) return text;
-  throw new InvalidArgumentError('A robot name must be 1 to 64 letters, digits, "_", "." or "-".');
+  throw new InvalidArgumentError(
+    'A robot name must be 1 to 64 characters long and contain only letters, digits, "_", "." or "-".',
+  );
 }

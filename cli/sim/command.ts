@@ -1,5 +1,6 @@
 /**
- * `hearsay sim`: deterministic simulation with fault injection, for one seed or a range.
+ * `hearsay sim`: runs deterministic simulations with fault injection, using either one seed or a
+ * range of seeds.
  *
  * @module
  */
@@ -35,7 +36,7 @@ export function simCommand(environment: SimEnvironment = {}): Command {
   const time = integerInRange(1, VIRTUAL_MS_MAX);
   const command = new Command("sim")
     .description(
-      "Simulate runs in virtual time and check invariants. Failures are minimized and saved for replay.",
+      "Simulate a cluster with a virtual clock and check its invariants. A failing simulation is reduced to a minimal case and saved for replay.",
     )
     .option(
       "--system <name>",
@@ -44,7 +45,11 @@ export function simCommand(environment: SimEnvironment = {}): Command {
     )
     .option("--robots <n>", "number of robots to simulate", count, robots)
     .option("--words <n>", "number of words in the secret", integerInRange(1, WORDS_MAX), words)
-    .option("--copies <n>", "number of robots that start with each word (default: 2)", count)
+    .option(
+      "--copies <n>",
+      "number of robots that initially hold each word of the secret (default: 2)",
+      count,
+    )
     .addOption(
       new Option("--seed <text>", "random seed; the same seed always produces the same run")
         .default(seed)
@@ -77,13 +82,13 @@ export function simCommand(environment: SimEnvironment = {}): Command {
     )
     .option(
       "--gossip-ms <n>",
-      "virtual milliseconds between gossip rounds",
+      "milliseconds of simulated time between gossip rounds",
       integerInRange(1, 60_000),
       gossipMs,
     )
     .option(
       "--quiet-ms <n>",
-      "milliseconds that a robot must go without learning a new word before it reports that it is done",
+      "milliseconds without new data after which a robot reports that it has finished",
       integerInRange(0, VIRTUAL_MS_MAX),
       quietMs,
     )
@@ -110,7 +115,7 @@ export function simCommand(environment: SimEnvironment = {}): Command {
       ),
     )
     .option("--replay <file>", "replay a saved failure step by step")
-    .option("--no-shrink", "save the first failing scenario as is, without minimizing it")
+    .option("--no-shrink", "save the first failing scenario without reducing it to a minimal case")
     .option(
       "--out <file>",
       "file in which to save a failing scenario for replay (default: runs/sim-<seed>.json)",
@@ -162,6 +167,6 @@ function seedRange(text: string): SeedRange {
   const range = parseSeeds(text);
   if (range !== undefined) return range;
   throw new InvalidArgumentError(
-    `Expected an integer or a range such as 1..60000, from 0 to ${SEED_MAX}.`,
+    `Expected an integer or a range such as 1..60000. Seeds must be between 0 and ${SEED_MAX}.`,
   );
 }

@@ -1,5 +1,5 @@
 /**
- * Shrinks a failing run of `hearsay sim` and saves it as a replay file.
+ * Reduces a failing simulation to a minimal case and saves it as a replay file.
  *
  * @module
  */
@@ -33,7 +33,10 @@ export interface FailureOptions extends SimThreadOptions {
   readonly shrink: boolean;
   /** Path of the replay file. @default `runs/sim-<seed>.json` */
   readonly out?: string | undefined;
-  /** Aborts shrinking; the smallest failure so far is saved. */
+  /**
+   * Signal that stops the search for a smaller failing scenario. The smallest one found so far is
+   * then saved.
+   */
   readonly signal: AbortSignal;
   readonly progress: ProgressView;
 }
@@ -45,7 +48,8 @@ export interface SavedFailure extends Pick<ScenarioReplay, "scenario" | "violati
 }
 
 /**
- * Shrinks a failing scenario, if enabled, and writes its replay file.
+ * Saves a failing scenario as a replay file. If shrinking is enabled, the scenario is first reduced
+ * to a minimal case.
  *
  * @throws UserError if the file cannot be written.
  */

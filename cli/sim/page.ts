@@ -5,7 +5,7 @@
  */
 import { formatThousands } from "../../robots/engine/format.ts";
 import { writeReplay } from "../../coordinator/simulator/experiment/replay_file.ts";
-import { factsOf } from "../../coordinator/ui/recording/run_facts.ts";
+import { buildRunMetadata } from "../../coordinator/ui/recording/run_metadata.ts";
 import { RunRecording } from "../../coordinator/simulator/experiment/run_recording.ts";
 import { type Simulate, trial } from "../../coordinator/simulator/experiment/trial.ts";
 import type { SimulationOutcome } from "../../coordinator/simulator/world/outcome.ts";
@@ -31,15 +31,15 @@ export async function writeSimulationPage(
   const recording = new RunRecording(scenario, (block) => blocks.push(block));
   const outcome = trial(scenario, run, { recorder: recording.step });
   recording.end();
-  const facts = factsOf(scenario, outcome.virtualMs);
-  const page = await reportPage({ ...reportOf(scenario, outcome), command, facts, blocks });
+  const metadata = buildRunMetadata(scenario, outcome.virtualMs);
+  const page = await reportPage({ ...reportOf(scenario, outcome), command, metadata, blocks });
   await writeReplay(path, page, "report");
 }
 
 function reportOf(
   scenario: Scenario,
   outcome: SimulationOutcome,
-): Omit<Report, "command" | "facts" | "blocks"> {
+): Omit<Report, "command" | "metadata" | "blocks"> {
   const { rounds, messages, payloads, generations, traceHash, violations } = outcome;
   const isSecret = scenario.system === SECRET;
   const agreed = isSecret ? "Every robot learned every word" : "All robots converged";

@@ -33,11 +33,14 @@ import {
   type Simulation,
 } from "./request.ts";
 
-/** Options allowed with --replay. All other settings come from the file. */
+/** Options that can be combined with `--replay`. All other settings come from the replay file. */
 const OPTIONS_ALLOWED_WITH_REPLAY = new Set(["replay", "json", "report"]);
 
-/** Output buffer size. A trace may have many thousands of lines. */
-const CHUNK_CHARS = 1 << 16;
+/**
+ * Size of the output buffer, in characters. Output is buffered because a trace may have many
+ * thousands of lines.
+ */
+const OUTPUT_BUFFER_CHARS = 1 << 16;
 
 /**
  * Replays a saved failure. Returns exit code 1 if the run still fails.
@@ -59,7 +62,7 @@ export async function replayFailure(
   }
   const replay = readReplay(path, SCENARIO_REPLAY);
   checkScenario(replay.scenario, `the replay file ${path}`, environment);
-  const print = new Printer(json);
+  const print = new BufferedPrinter(json);
   if (!json) print.line(`seed ${replay.scenario.seed}: ${describeSize(replay.scenario)}`);
   const { simulator = await resolveSystem(replay.scenario.system, dirname(path)) } = environment;
   const run = await loadSimulator(simulator?.href);
@@ -79,7 +82,7 @@ export async function traceRun(
   { json = false }: SimFlags,
   simulator: URL | undefined,
 ): Promise<number> {
-  const print = new Printer(json);
+  const print = new BufferedPrinter(json);
   const outcome = printRun(scenarioOf(series, 0), print, await loadSimulator(simulator?.href));
   const { traceHash, violations } = outcome;
   if (json) print.line(JSON.stringify({ kind: "end", traceHash, violations }));
@@ -91,13 +94,13 @@ export async function traceRun(
   return violations.length > 0 ? 1 : 0;
 }
 
-function printRun(scenario: Scenario, print: Printer, run: Simulate): SimulationOutcome {
+function printRun(scenario: Scenario, print: BufferedPrinter, run: Simulate): SimulationOutcome {
   const recorder = (step: SimulationStep): void => print.step(step, scenario);
   return trial(scenario, run, { recorder });
 }
 
 /** Buffered line writer for stdout. */
-class Printer {
+class BufferedPrinter {
   readonly #json: boolean;
   #text = "";
 
@@ -112,7 +115,7 @@ class Printer {
 
   line(text: string): void {
     this.#text += `${text}\n`;
-    if (this.#text.length >= CHUNK_CHARS) this.flush();
+    if (this.#text.length >= OUTPUT_BUFFER_CHARS) this.flush();
   }
 
   flush(): void {

@@ -12,7 +12,7 @@ import { robotName } from "../../robots/engine/ids.ts";
 import { scenarioOf } from "../../coordinator/simulator/experiment/series.ts";
 import type { SweepResult } from "../../coordinator/simulator/experiment/sweep.ts";
 import type { RuleCount, Tally } from "../../coordinator/simulator/experiment/tally.ts";
-import { seconds } from "../../coordinator/run/observe/footer.ts";
+import { formatSeconds } from "../../coordinator/run/observe/footer.ts";
 import { pluralize, formatThousands } from "../../robots/engine/format.ts";
 import { type SavedFailure, describeSize } from "./failure.ts";
 import { SECRET, type Simulation } from "./request.ts";
@@ -29,13 +29,15 @@ export function printReport(
   const { stdout, stderr } = process;
   if (json) {
     stdout.write(`${JSON.stringify(reportJson(simulation, result, failure))}\n`);
-    for (const line of warnings(simulation, result.tally)) stderr.write(`hearsay: ${line}\n`);
+    for (const line of unusedFaultWarnings(simulation, result.tally))
+      stderr.write(`hearsay: ${line}\n`);
     if (failure !== undefined) stderr.write(`${replayLine(failure)}\n`);
     return;
   }
   const lines = reportLines(simulation, result, failure, stdout);
   stdout.write(lines.map((line) => `${line}\n`).join(""));
-  for (const line of warnings(simulation, result.tally)) stderr.write(`hearsay: ${line}\n`);
+  for (const line of unusedFaultWarnings(simulation, result.tally))
+    stderr.write(`hearsay: ${line}\n`);
 }
 
 function reportJson(
@@ -44,8 +46,8 @@ function reportJson(
   failure: SavedFailure | undefined,
 ): unknown {
   const { base } = series;
-  // Do not round the rate to an integer: a large run takes minutes, so its rate per second would
-  // round to 0.
+  // Keep the fractional part of the rate. A large simulation takes minutes, so the number of seeds
+  // per second would otherwise round to 0.
   const perSecond = (count: number): number =>
     Number(((count * 1000) / Math.max(1, elapsedMs)).toPrecision(6));
   return {
@@ -92,7 +94,7 @@ function reportLines(
   ];
   return [
     ...field("simulated", [
-      `${describeRuns(simulation, tally)} in ${seconds(elapsedMs)}: ${speed.join(", ")}`,
+      `${describeRuns(simulation, tally)} in ${formatSeconds(elapsedMs)}: ${speed.join(", ")}`,
     ]),
     ...field("rounds", [roundsText(tally, goal)]),
     ...field("messages", [
@@ -186,8 +188,10 @@ function replayLine({ path }: SavedFailure): string {
   return `replay: ${ownCommand()} sim --replay ${path}`;
 }
 
-/** Returns warnings about faults that never fired, since those faults were not tested. */
-function warnings({ series }: Simulation, tally: Tally): string[] {
+/**
+ * Returns a warning for configured faults that were never injected and therefore were not tested.
+ */
+function unusedFaultWarnings({ series }: Simulation, tally: Tally): string[] {
   const plan = planOf(series);
   const never = neverFired(plan, tally);
   if (plan !== undefined) return never.map((rule) => `note: this fault never fired: ${rule}`);

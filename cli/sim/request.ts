@@ -49,7 +49,7 @@ export interface SimFlags
 
 /** Settings that tests can override. */
 export interface SimEnvironment {
-  /** A module that exports `simulate`. */
+  /** URL of an alternative simulator module, which must export a `simulate` function. */
   readonly simulator?: URL;
   /** Memory available to simulations, in bytes. */
   readonly memoryBytes?: number;
@@ -89,12 +89,13 @@ const FAULT_PERIODS_DEFAULT = 10;
 const MEMORY_FRACTION = 0.8;
 
 /** Multiplier applied to the estimated heap usage to leave headroom for the garbage collector. */
-const HEAP_FACTOR = 1.5;
+const HEAP_HEADROOM_FACTOR = 1.5;
 
 /**
- * Maps flags to scenario settings. --swarm does not randomize settings that were passed explicitly.
+ * Maps each flag to the scenario setting that it controls. `--swarm` randomizes a setting only if
+ * its flag was not passed.
  */
-const ADJUSTABLE: readonly (readonly [flag: keyof SimFlags, name: Adjustable])[] = [
+const SWARM_SETTING_FLAGS: readonly (readonly [flag: keyof SimFlags, name: Adjustable])[] = [
   ["copies", "copies"],
   ["exchange", "exchange"],
   ["fanout", "fanout"],
@@ -128,11 +129,13 @@ export async function checkSimulation(
   checkSystemFlags(command, flags);
   const base = scenarioOf(flags, await plannedFaults(flags));
   checkPlanFits(base, flags);
-  checkTime(base);
-  const jobs = jobsFor(base, flags, memoryBytes);
-  if (out !== undefined) await checkFile(out);
-  if (flags.report !== undefined) await checkFile(flags.report);
-  const explicit = ADJUSTABLE.filter(([flag]) => command.getOptionValueSource(flag) === "cli");
+  checkVirtualTimeLimit(base);
+  const jobs = chooseWorkerCount(base, flags, memoryBytes);
+  if (out !== undefined) await checkOutputPath(out);
+  if (flags.report !== undefined) await checkOutputPath(flags.report);
+  const explicit = SWARM_SETTING_FLAGS.filter(
+    ([flag]) => command.getOptionValueSource(flag) === "cli",
+  );
   const series: Series = {
     base,
     ...(seeds === undefined && { seed }),
@@ -143,7 +146,7 @@ export async function checkSimulation(
     seeds: seeds ?? { first: 1, last: 1 },
     seedsText: seeds === undefined ? seed : describeSeeds(seeds),
     jobs,
-    heapMb: Math.ceil((bytesNeeded(base) * HEAP_FACTOR) / 2 ** 20),
+    heapMb: Math.ceil((bytesNeeded(base) * HEAP_HEADROOM_FACTOR) / 2 ** 20),
   };
 }
 
@@ -160,7 +163,10 @@ function checkSystemFlags(command: Command, { system }: SimFlags): void {
   );
 }
 
-/** Returns the long flag of the first explicitly passed option that satisfies `matches`. */
+/**
+ * Finds the first option that the user passed and that satisfies `matches`, and returns its long
+ * name, such as `--words`.
+ */
 export function findExplicitOption(
   command: Command,
   matches: (name: string) => boolean,
@@ -172,7 +178,7 @@ export function findExplicitOption(
 }
 
 /** @throws UserError (exit code 2) if `path` is not writable. */
-async function checkFile(path: string): Promise<void> {
+async function checkOutputPath(path: string): Promise<void> {
   try {
     await checkOutput(resolve(path));
   } catch (error) {
@@ -181,7 +187,7 @@ async function checkFile(path: string): Promise<void> {
 }
 
 /**
- * Applies the command-line checks to a scenario read from a file.
+ * Validates a scenario read from a file, using the same rules as for command-line options.
  *
  * @param source Description of the file, for error messages.
  * @throws UserError (exit code 2) if the scenario cannot be run.
@@ -191,8 +197,8 @@ export function checkScenario(
   source: string,
   { memoryBytes = usableMemoryBytes() }: SimEnvironment,
 ): void {
-  checkNames(scenario, source);
-  checkTime(scenario);
+  checkRobotNames(scenario, source);
+  checkVirtualTimeLimit(scenario);
   checkMemory(scenario, memoryBytes);
 }
 
@@ -222,7 +228,10 @@ function scenarioOf(flags: SimFlags, plan: FaultPlan): Scenario {
   return { ...scenario, convergenceRoundsMax: roundsAllowed(scenario) };
 }
 
-/** Returns a rule's end time, or `defaultMs` after its start if it is open-ended. */
+/**
+ * Returns the time at which a fault rule ends. A rule with no end time is assumed to last for
+ * `defaultMs`.
+ */
 function ruleEndMs({ afterMs = 0, untilMs }: Rule, defaultMs: number): number {
   return untilMs ?? afterMs + defaultMs;
 }
@@ -231,11 +240,11 @@ function ruleEndMs({ afterMs = 0, untilMs }: Rule, defaultMs: number): number {
 function checkPlanFits({ plan, robots, faultsMs }: Scenario, flags: SimFlags): void {
   if (flags.faultMs !== undefined && faultsMs === 0) {
     throw usageError(
-      "cannot use --fault-ms without faults: add --swarm, --faults or a flag such as --loss",
+      "cannot use --fault-ms without faults: add --swarm, --faults, or a fault flag such as --loss",
     );
   }
   const source = flags.faults === undefined ? "this fault plan" : `the fault plan ${flags.faults}`;
-  checkNames({ plan, robots }, source);
+  checkRobotNames({ plan, robots }, source);
   const ruleBefore = givenFlags(flags).length > 0 ? rulesOf(flags, flags.gossipMs).length : 0;
   for (const [index, { afterMs = 0 }] of plan.rules.entries()) {
     if (afterMs < faultsMs) continue;
@@ -246,7 +255,7 @@ function checkPlanFits({ plan, robots, faultsMs }: Scenario, flags: SimFlags): v
 }
 
 /** @throws UserError (exit code 2) if a rule or skipped tick refers to an unknown robot. */
-function checkNames(
+function checkRobotNames(
   { plan, robots, skippedTicks = [] }: Pick<Scenario, "plan" | "robots" | "skippedTicks">,
   source: string,
 ): void {
@@ -264,7 +273,7 @@ function isRobot(name: string, robots: number): boolean {
 }
 
 /** @throws UserError (exit code 2) if the run could exceed the virtual time limit. */
-function checkTime(scenario: Scenario): void {
+function checkVirtualTimeLimit(scenario: Scenario): void {
   const slack = scenario.plan.rules.length > 0 ? DELAY_MS_MAX : 0;
   const neededMs = endMsMax(scenario) + slack;
   if (neededMs <= VIRTUAL_MS_MAX) return;
@@ -278,7 +287,7 @@ function checkTime(scenario: Scenario): void {
  *
  * @throws UserError (exit code 2) if there is not enough memory for even one simulation.
  */
-function jobsFor(base: Scenario, flags: SimFlags, memoryBytes: number): number {
+function chooseWorkerCount(base: Scenario, flags: SimFlags, memoryBytes: number): number {
   const requested = flags.jobs ?? availableParallelism();
   if (flags.model === "vector") return requested;
   checkMemory(base, memoryBytes);
@@ -290,11 +299,11 @@ function checkMemory(scenario: Scenario, memoryBytes: number): void {
   const needed = bytesNeeded(scenario);
   if (needed <= memoryBytes) return;
   throw usageError(
-    `cannot simulate ${formatThousands(scenario.robots)} robots with ${formatThousands(scenario.words)} words: about ${gigabytes(needed)} needed, ${gigabytes(memoryBytes)} available; reduce --robots or --words`,
+    `cannot simulate ${formatThousands(scenario.robots)} robots with ${formatThousands(scenario.words)} words: about ${gigabytes(needed)} of memory is needed, but only ${gigabytes(memoryBytes)} is available; reduce --robots or --words`,
   );
 }
 
-/** Returns the number of bytes that can be used without swapping. */
+/** Returns the amount of memory, in bytes, that simulations can use without causing swapping. */
 function usableMemoryBytes(): number {
   return Math.min(totalmem() * MEMORY_FRACTION, process.availableMemory());
 }

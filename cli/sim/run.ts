@@ -1,6 +1,6 @@
 /**
- * Default mode of `hearsay sim`: runs one simulation per seed, shrinks the first failure and prints
- * a report.
+ * Default mode of `hearsay sim`. Runs one simulation per seed, reduces the first failure to a
+ * minimal case and prints a report.
  *
  * @module
  */

@@ -10,16 +10,19 @@ import { UserError } from "../../robots/platform/user_error.ts";
 import { validateSystem } from "../../coordinator/simulator/world/system/check_system.ts";
 import { SECRET } from "./request.ts";
 
-/** Built-in systems by name. */
-const BUILT_IN: Readonly<Record<string, URL>> = {
+/** Module URLs of the built-in systems, keyed by their `--system` name. */
+const BUILT_IN_SYSTEMS: Readonly<Record<string, URL>> = {
   mesh: new URL("../../coordinator/simulator/world/system/mesh_system.ts", import.meta.url),
   chat: new URL("../../apps/chat/chat_system.ts", import.meta.url),
   scores: new URL("../../apps/scores/scores_system.ts", import.meta.url),
 };
 
-/** Returns a system's path relative to `directory`. Built-in names are returned unchanged. */
+/**
+ * Converts a `--system` module path to a path relative to `directory`. The name of a built-in
+ * system is returned unchanged.
+ */
 export function relativeSystemPath(directory: string, system: string): string {
-  if (system === SECRET || Object.hasOwn(BUILT_IN, system)) return system;
+  if (system === SECRET || Object.hasOwn(BUILT_IN_SYSTEMS, system)) return system;
   return relative(directory, resolve(system)).replaceAll(sep, "/");
 }
 
@@ -31,7 +34,7 @@ export function relativeSystemPath(directory: string, system: string): string {
  */
 export async function resolveSystem(system: string, directory = "."): Promise<URL | undefined> {
   if (system === SECRET) return undefined;
-  if (Object.hasOwn(BUILT_IN, system)) return BUILT_IN[system];
+  if (Object.hasOwn(BUILT_IN_SYSTEMS, system)) return BUILT_IN_SYSTEMS[system];
   const file = resolve(directory, system);
   const imported = await importDefault(file);
   const problem = imported.ok ? validateSystem(imported.value) : imported.problem;

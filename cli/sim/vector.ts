@@ -4,7 +4,7 @@
  * @module
  */
 import type { FaultPlan } from "../../robots/faults/plan.ts";
-import { seconds } from "../../coordinator/run/observe/footer.ts";
+import { formatSeconds } from "../../coordinator/run/observe/footer.ts";
 import { pluralize, formatThousands } from "../../robots/engine/format.ts";
 import {
   simulateVector,
@@ -58,14 +58,14 @@ export function simulateRounds({ series, seedsText }: Simulation, flags: SimFlag
   process.stdout.write(
     `seed ${seedsText}: ${pluralize(robots, "robot")}, ${pluralize(words, "word")}, ${exchange}: ${text}\n` +
       `messages    ${formatThousands(messages)}, ${formatThousands(payloads)} of which carried words\n` +
-      `time        ${seconds(elapsedMs)}\n` +
+      `time        ${formatSeconds(elapsedMs)}\n` +
       `trace       ${traceHash}\n`,
   );
   return 0;
 }
 
 const MODEL_LIMITS =
-  "the model supports only one seed, fanout 1 and a single loss rule for all messages or all updates";
+  "this model requires a single seed and a fanout of 1, and its only supported fault is uniform loss of messages or updates";
 
 /** Returns the first option that the vector model does not support, if any. */
 function findUnsupportedOption(flags: SimFlags): string | undefined {
@@ -80,7 +80,11 @@ function findUnsupportedOption(flags: SimFlags): string | undefined {
   return fanout === 1 ? undefined : `--fanout ${fanout}`;
 }
 
-/** @throws UserError (exit code 2) if the plan has anything other than one supported loss rule. */
+/**
+ * Extracts the message loss settings from a fault plan.
+ *
+ * @throws UserError (exit code 2) if the vector model does not support the plan.
+ */
 function lossOf({ rules }: FaultPlan): Pick<VectorOptions, "loss" | "lossOf"> {
   const [rule, ...more] = rules;
   if (rule === undefined) return {};

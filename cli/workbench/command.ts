@@ -1,5 +1,6 @@
 /**
- * `hearsay test`: tests nodes with a workload and prints the verdict.
+ * `hearsay test`: runs a workload against a cluster of nodes and reports whether they behaved
+ * correctly.
  *
  * @module
  */
@@ -18,7 +19,7 @@ import { choiceOption, jsonOption } from "../shared/shared_options.ts";
 import { NODES_MAX, type TestFlags } from "./request.ts";
 import { numberInRange, rate, integerInRange } from "../shared/values.ts";
 
-/** Parses a duration in seconds, up to one day. */
+/** Parses a duration given in seconds. The maximum is one day. */
 export const seconds = numberInRange(0.001, 86_400);
 const count = integerInRange(1, 1_000_000);
 
@@ -64,7 +65,7 @@ export function testCommand(): Command {
     )
     .option(
       "--concurrency <n>",
-      "number of concurrent clients; add the suffix 'n' for a per-node count, as in 4n",
+      "total number of concurrent clients, or clients per node if followed by 'n' (for example, 4n)",
       "1n",
     )
     .option(
@@ -158,7 +159,7 @@ Examples:
 
 --bin runs the nodes as processes in real time: a seed gives the same operations and faults, but not
 the same timing. --module runs a TypeScript module in virtual time: a seed gives the same run.
-Exit code: 0 test passed, 1 test failed, 2 inconclusive result or usage error, 130 interrupted.`,
+Exit codes: 0 (test passed), 1 (test failed), 2 (inconclusive result or usage error), 130 (interrupted).`,
     )
     .action(async (args: string[], flags: TestFlags) => {
       for (const line of ignoredOptionWarnings(command)) process.stderr.write(`${line}\n`);
@@ -177,7 +178,7 @@ export const strictOption = (): Option =>
 export const deliveryOption = (defaultMode: Delivery): Option =>
   choiceOption(
     "--delivery <mode>",
-    "'exact' delivers each message when it is due; 'maelstrom' imitates Maelstrom, where a slow message can delay later ones",
+    "message delivery mode: 'exact' delivers each message at its scheduled time; 'maelstrom' lets a slow message delay later ones, as Maelstrom does",
     DELIVERIES,
     defaultMode,
   );
@@ -186,13 +187,15 @@ export function parseFaultList(text: string): NemesisKind[] {
   return text.split(",").map((each) => {
     const fault = FAULT_KINDS.find((kind) => kind === each.trim());
     if (fault !== undefined) return fault;
-    throw new InvalidArgumentError(`Expected a comma-separated list of ${FAULT_KINDS.join(", ")}.`);
+    throw new InvalidArgumentError(
+      `Expected a comma-separated list of faults. Valid faults are: ${FAULT_KINDS.join(", ")}.`,
+    );
   });
 }
 
 /**
- * Jepsen options accepted for compatibility with Maelstrom command lines, and the reason each is
- * ignored.
+ * Jepsen options that are accepted but ignored, so that Maelstrom command lines work unchanged.
+ * Each is paired with the reason it is ignored.
  */
 const IGNORED_OPTIONS: readonly (readonly [flag: string, reason: string])[] = [
   ...["--no-ssh", "--username <user>", "--password <password>", "--ssh-private-key <file>"].map(

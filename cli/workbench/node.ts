@@ -1,6 +1,6 @@
 /**
- * `hearsay node`: runs a node program over stdin and stdout. Imports are lazy because a test may
- * start 25 of these processes at once.
+ * `hearsay node`: runs a node program that communicates over stdin and stdout. Modules are imported
+ * lazily to keep startup fast, because a test may start 25 of these processes at once.
  *
  * @module
  */
@@ -10,7 +10,7 @@ import { type NamedProgram, PROGRAMS } from "../../apps/glomers/programs.ts";
 import type { NodeProgram } from "../../robots/node/node.ts";
 import { UserError } from "../../robots/platform/user_error.ts";
 
-/** Built-in programs by name, loaded on demand. */
+/** Built-in programs, keyed by name. Each is loaded on demand. */
 export type NamedPrograms = Readonly<Record<string, NamedProgram>>;
 
 export function nodeCommand(named: NamedPrograms = PROGRAMS): Command {
@@ -21,7 +21,7 @@ export function nodeCommand(named: NamedPrograms = PROGRAMS): Command {
       )
       .argument(
         "<program>",
-        "built-in program name, or a TypeScript or JavaScript module with a default export",
+        "name of a built-in program, or path to a TypeScript or JavaScript module whose default export is the program",
       )
       .argument("[args...]", "arguments available to the program as node.args")
       // Options that follow the program name are passed through to the program.
@@ -31,7 +31,7 @@ export function nodeCommand(named: NamedPrograms = PROGRAMS): Command {
         "after",
         `
 Built-in programs, including the Gossip Glomers solutions:
-${namedLines(named)}
+${formatProgramList(named)}
 
 Examples:
   hearsay node echo
@@ -50,13 +50,13 @@ Send a message manually:
     hearsay node ./echo.ts
 
 stdout is reserved for messages. Console output goes to stderr.
-Exit code: 0 stdin closed or shutdown requested, 1 program error, 2 usage error.`,
+Exit codes: 0 (stdin closed or shutdown requested), 1 (program error), 2 (usage error).`,
       )
       .action((program: string, args: string[]) => runNode(program, args, named))
   );
 }
 
-function namedLines(named: NamedPrograms): string {
+function formatProgramList(named: NamedPrograms): string {
   const width = Math.max(...Object.keys(named).map((name) => name.length));
   return Object.entries(named)
     .map(([name, { description }]) => `  ${name.padEnd(width)}  ${description}`)
@@ -78,8 +78,8 @@ async function runNode(file: string, rawArgs: string[], named: NamedPrograms): P
     return;
   }
   const { runOnStdio } = await import("../../robots/node/stdio.ts");
-  // runOnStdio has already flushed what it could. Exit now rather than block on a pipe that may
-  // never be read.
+  // `runOnStdio` has already tried to flush the output. Exit now to avoid blocking on a pipe that
+  // may never be read.
   process.exit(await runOnStdio(program, { args }));
 }
 
@@ -98,9 +98,11 @@ async function programOf(file: string, named: NamedPrograms): Promise<NodeProgra
   if (loaded.ok) return loaded.program;
   if (process.env["HEARSAY_DEBUG"] && loaded.cause !== undefined) console.error(loaded.cause);
   const exitCode = loaded.cause === undefined ? 2 : 1;
-  const names = NAME.test(file) ? `; built-in programs are ${Object.keys(named).join(", ")}` : "";
+  const names = PROGRAM_NAME_PATTERN.test(file)
+    ? `; built-in programs are ${Object.keys(named).join(", ")}`
+    : "";
   throw new UserError(`cannot run ${file} as a node: ${loaded.problem}${names}`, exitCode);
 }
 
 /** Matches arguments that look like a program name rather than a file path. */
-const NAME = /^[\w-]+$/;
+const PROGRAM_NAME_PATTERN = /^[\w-]+$/;

@@ -53,7 +53,7 @@ export interface TestFlags extends Pick<
   readonly strict?: boolean;
   readonly runs: number;
   readonly testCount?: number;
-  /** Results directory, or `false` to save nothing. */
+  /** Directory in which to save results, or `false` to disable saving. */
   readonly store: string | false;
   readonly shrink: boolean;
   readonly replay?: string;
@@ -67,11 +67,14 @@ export const NODES_MAX = 1000;
 
 const CONCURRENCY_MAX = 10_000;
 
-/** Names reserved for services and clients (`c` followed by digits). */
+/**
+ * Matches names that nodes cannot use: the names of built-in services, and client names such as
+ * `c1`.
+ */
 const RESERVED_NAME = /^(lin-kv|seq-kv|lww-kv|lin-tso|c\d+)$/;
 
 export function planOf(flags: TestFlags, args: readonly string[], seed: string): TestPlan {
-  const nodes = nodesOf(flags);
+  const nodes = collectNodeNames(flags);
   return {
     workload: flags.workload,
     nodes,
@@ -79,14 +82,14 @@ export function planOf(flags: TestFlags, args: readonly string[], seed: string):
     seed,
     timeLimitMs: flags.timeLimit * 1000,
     rate: flags.rate,
-    concurrency: concurrencyOf(flags.concurrency, nodes.length),
+    concurrency: parseConcurrency(flags.concurrency, nodes.length),
     latency: { meanMs: flags.latency, distribution: flags.latencyDist },
     delivery: flags.delivery,
     faults: badLinks(flags.loss, flags.duplicate),
     nemesis: { faults: flags.nemesis ?? [], intervalMs: flags.nemesisInterval * 1000 },
     topology: flags.topology,
-    availability: availabilityOf(flags.availability),
-    consistencyModels: modelsOf(flags.consistencyModels),
+    availability: parseAvailability(flags.availability),
+    consistencyModels: parseConsistencyModels(flags.consistencyModels),
     keyCount: flags.keyCount,
     maxTxnLength: flags.maxTxnLength,
     maxWritesPerKey: flags.maxWritesPerKey,
@@ -96,9 +99,10 @@ export function planOf(flags: TestFlags, args: readonly string[], seed: string):
 }
 
 /**
- * Appends the rules from the `--faults` file to the plan.
+ * Adds the fault rules from the `--faults` file to the test plan.
  *
- * @throws UserError (exit 2) if the file is invalid or does not apply to these nodes.
+ * @throws UserError (exit code 2) if the file is invalid or its rules cannot be applied to the
+ *   nodes under test.
  */
 export async function withFaultFile(
   plan: TestPlan,
@@ -116,8 +120,15 @@ export async function withFaultFile(
   return { ...plan, faults: { ...faults, rules: [...plan.faults.rules, ...faults.rules] } };
 }
 
-/** Collects node names in Jepsen's order: `--nodes-file`, `--nodes`, then `--node`. */
-function nodesOf({ nodeCount, nodesFile, nodes, node = [] }: TestFlags): readonly string[] {
+/**
+ * Collects node names from `--nodes-file`, `--nodes` and `--node`, in that order, as Jepsen does.
+ */
+function collectNodeNames({
+  nodeCount,
+  nodesFile,
+  nodes,
+  node = [],
+}: TestFlags): readonly string[] {
   if (nodeCount !== undefined) return Array.from({ length: nodeCount }, (_, i) => `n${i}`);
   const given = nodes?.split(",").map((name) => name.trim()) ?? [];
   const names = [...(nodesFile === undefined ? [] : readNames(nodesFile)), ...given, ...node];
@@ -127,8 +138,9 @@ function nodesOf({ nodeCount, nodesFile, nodes, node = [] }: TestFlags): readonl
   );
   if (bad === undefined && names.length >= 1 && names.length <= NODES_MAX) return names;
   throw new UserError(
-    `node names must be 1 to ${NODES_MAX} unique names, excluding service names and ` +
-      `client names such as c0, got ${bad === undefined ? `${names.length} names` : `"${bad}"`}`,
+    bad === undefined
+      ? `the number of nodes must be from 1 to ${NODES_MAX}, got ${names.length}`
+      : `a node name must be unique, non-empty, and not reserved for a service or client (such as c0), got "${bad}"`,
     2,
   );
 }
@@ -145,8 +157,11 @@ function readNames(file: string): string[] {
   }
 }
 
-/** Parses an absolute count, or a multiple of the node count such as `4n`. */
-function concurrencyOf(text: string, nodeCount: number): number {
+/**
+ * Parses `--concurrency`, which is either a total number of clients or a number per node, such as
+ * `4n`.
+ */
+function parseConcurrency(text: string, nodeCount: number): number {
   const match = /^(\d+)(n?)$/.exec(text.trim());
   const value = match === null ? Number.NaN : Number(match[1]) * (match[2] === "n" ? nodeCount : 1);
   if (value >= 1 && value <= CONCURRENCY_MAX) return value;
@@ -157,19 +172,19 @@ function concurrencyOf(text: string, nodeCount: number): number {
   );
 }
 
-function availabilityOf(text: string | undefined): TestPlan["availability"] {
+function parseAvailability(text: string | undefined): TestPlan["availability"] {
   if (text === undefined || text === "total") return text;
   const value = text.trim() === "" ? Number.NaN : Number(text);
   if (value >= 0 && value <= 1) return value;
-  throw new UserError(`--availability must be total or a number from 0 to 1, got "${text}"`, 2);
+  throw new UserError(`--availability must be "total" or a number from 0 to 1, got "${text}"`, 2);
 }
 
-function modelsOf(text: string): ConsistencyModel[] {
+function parseConsistencyModels(text: string): ConsistencyModel[] {
   return text.split(",").map((each) => {
     const model = modelNamed(each.trim());
     if (model !== undefined) return model;
     throw new UserError(
-      `--consistency-models must be a list of ${MODELS.join(", ")}, got "${each}"`,
+      `unknown consistency model "${each}" in --consistency-models; valid models are: ${MODELS.join(", ")}`,
       2,
     );
   });
@@ -179,9 +194,12 @@ function modelsOf(text: string): ConsistencyModel[] {
  * Reads a test's replay file.
  *
  * @param module Overrides the module recorded in the file.
- * @throws UserError (exit 2) if the file is not a valid replay.
+ * @throws UserError (exit code 2) if the file is not a valid replay.
  */
-export async function replayOf(file: string, module: string | undefined): Promise<TestReplay> {
+export async function readTestReplay(
+  file: string,
+  module: string | undefined,
+): Promise<TestReplay> {
   const replay = readReplay(file, TEST_REPLAY);
   // Resolve the `latest` symlink first, since the module path is relative to the real directory.
   return { ...replay, module: module ?? join(dirname(await realpath(file)), replay.module) };

@@ -1,5 +1,6 @@
 /**
- * Implements `hearsay test`: a single test with a full report, or a sweep over many seeds.
+ * Implements `hearsay test`, which either runs one test and prints a full report or repeats the
+ * test with many seeds.
  *
  * @module
  */
@@ -28,9 +29,9 @@ import {
   type SingleRunOptions,
   withProgress,
 } from "./single_run.ts";
-import { planOf, replayOf, type TestFlags, withFaultFile } from "./request.ts";
+import { planOf, readTestReplay, type TestFlags, withFaultFile } from "./request.ts";
 import { reportSweep, type SweepRow, sweepRow } from "./sweep.ts";
-import { type Target, targetOf } from "./target.ts";
+import { type Target, resolveTarget } from "./target.ts";
 
 const SHRINK_TIMEOUT_MS = 20_000;
 
@@ -76,7 +77,7 @@ class TestCommand {
     if (flags.replay !== undefined) return this.#replay(flags.replay);
     const seed = flags.seed ?? String(randomSeed());
     const plan = await withFaultFile(planOf(flags, this.#args, seed), flags);
-    const target = await targetOf(flags);
+    const target = await resolveTarget(flags);
     return flags.runs === 1 ? this.#runSingle(target, plan) : this.#sweep(target, plan);
   }
 
@@ -91,9 +92,9 @@ class TestCommand {
   }
 
   async #replay(file: string): Promise<Verdict> {
-    const replayed = await replayOf(file, this.#flags.module);
+    const replayed = await readTestReplay(file, this.#flags.module);
     const { plan, script, module, trace } = replayed;
-    const target = await targetOf({ module });
+    const target = await resolveTarget({ module });
     const completed = await this.#runWithProgress(target, plan, (options) =>
       this.#runAndSave({ ...options, script }),
     );
@@ -110,7 +111,7 @@ class TestCommand {
     const { runs } = this.#flags;
     const rows: SweepRow[] = [];
     for (let run = 0; run < runs && !this.#signal.aborted; run++) {
-      const plan = { ...first, seed: seedAfter(first.seed, run) };
+      const plan = { ...first, seed: seedForRun(first.seed, run) };
       // Save results only for real-time runs, because a virtual-time run can be reproduced from its
       // seed.
       const work = (options: SingleRunOptions): Promise<SingleRunResult> =>
@@ -222,9 +223,10 @@ export function randomSeed(): number {
 }
 
 /**
- * Returns the seed for the given run. Numeric seeds are incremented, and other seeds get a suffix.
+ * Derives the seed for a repeated run from the initial seed. A numeric seed is incremented, and any
+ * other seed gets a suffix.
  */
-function seedAfter(seed: string, run: number): string {
+function seedForRun(seed: string, run: number): string {
   if (run === 0) return seed;
   return /^\d{1,15}$/.test(seed) ? String(Number(seed) + run) : `${seed}-${run}`;
 }
@@ -237,7 +239,10 @@ interface ShrunkWithMessages extends ShrunkCase {
   readonly messages: MessageLookup;
 }
 
-/** Reruns the shrunk test to capture its messages, which are few enough to hold in memory. */
+/**
+ * Reruns the minimal failing test and records its messages. The test is small, so they fit in
+ * memory.
+ */
 async function captureMessages(
   shrunk: ShrunkCase,
   program: NodeProgram,

@@ -1,6 +1,7 @@
 /**
  * Runs a single test and saves its artifacts: results.json, history.jsonl, messages.jsonl,
- * plan.json, node logs, results.html and, for a shrunk failure, case.json.
+ * plan.json, results.html and the node logs. If a failure is reduced to a minimal case, that case
+ * is saved as case.json.
  *
  * @module
  */
@@ -52,7 +53,7 @@ export interface SingleRunResult {
   readonly tested: TestResult;
   /** Results directory, if the run was saved. */
   readonly directory?: string;
-  /** Finds the messages that contain a value. */
+  /** Searches the recorded network messages for those that contain a given value. */
   readonly messages?: MessageLookup;
 }
 
@@ -131,7 +132,7 @@ export async function runAndSave(
   return { tested, directory, messages };
 }
 
-/** Writes the replay file for a shrunk failure to the results directory. */
+/** Saves a minimal failing test as a replay file in the results directory. */
 export async function saveCase(
   directory: string,
   module: string,

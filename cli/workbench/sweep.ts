@@ -11,16 +11,17 @@ import type { TestOutcome } from "../../coordinator/workbench/record/record.ts";
 import type { SingleRunResult } from "./single_run.ts";
 import { table } from "../../coordinator/ui/terminal/table.ts";
 
-const FAILED_SHOWN = 10;
+const LISTED_FAILURES_MAX = 10;
 
 export interface SweepRow {
   readonly seed: string;
   readonly valid: Verdict;
-  /** Name of the first anomaly found. `what` holds its description. */
+  /** Name of the first anomaly found. */
   readonly anomaly: string | undefined;
+  /** Description of the first anomaly found. */
   readonly what: string | undefined;
   readonly directory: string | undefined;
-  /** Metrics by name. A value is undefined if the run lacks that metric. */
+  /** Metric values, keyed by name. A value is `undefined` if the run did not measure it. */
   readonly figures: Readonly<Record<string, number | undefined>>;
 }
 
@@ -76,12 +77,12 @@ export function reportSweep(
 function failures(rows: readonly SweepRow[]): string[] {
   const failed = rows.filter(({ valid }) => valid !== true);
   const lines = failed
-    .slice(0, FAILED_SHOWN)
+    .slice(0, LISTED_FAILURES_MAX)
     .map(({ seed, valid, anomaly = "", what = "", directory }) => {
       const where = directory === undefined ? "" : ` (${directory})`;
       return `  seed ${seed}: ${valid === false ? "invalid" : "unknown"}, ${anomaly}: ${what}${where}`;
     });
-  const more = failed.length - FAILED_SHOWN;
+  const more = failed.length - LISTED_FAILURES_MAX;
   return more > 0 ? [...lines, `  and ${more} more`] : lines;
 }
 

@@ -1,6 +1,6 @@
 /**
- * Common interface for the system under test: an executable in real time or a module in virtual
- * time.
+ * Common interface for the system under test, which is either an executable that runs in real time
+ * or a module that runs in virtual time.
  *
  * @module
  */
@@ -13,7 +13,7 @@ import { runDeterministicallyAsync } from "../../coordinator/simulator/world/for
 import { fileSink } from "../../coordinator/workbench/record/message_log.ts";
 import { processHost } from "../../coordinator/workbench/nodes/process_host.ts";
 import {
-  test,
+  runTest,
   type TestResult,
   type TestOptions,
   testInVirtualTime,
@@ -35,17 +35,17 @@ export interface TargetRunOptions extends TestOptions {
 
 export interface Target {
   readonly name: string;
-  /** The loaded program for a module, or `undefined` for an executable. */
+  /** The program loaded from `--module`, or `undefined` when testing an executable. */
   readonly program: NodeProgram | undefined;
   run(options: TargetRunOptions): Promise<TestResult>;
 }
 
 /**
- * Resolves `--bin` or `--module` to a target.
+ * Creates the system under test from `--bin` or `--module`.
  *
- * @throws UserError if the target is missing or is not a node program.
+ * @throws UserError if the program is missing or is not a valid node program.
  */
-export async function targetOf(flags: { bin?: string; module?: string }): Promise<Target> {
+export async function resolveTarget(flags: { bin?: string; module?: string }): Promise<Target> {
   if (flags.module !== undefined) return moduleTarget(flags.module);
   if (flags.bin !== undefined) return programTarget(flags.bin);
   throw new UserError(
@@ -88,15 +88,15 @@ async function moduleTarget(file: string): Promise<Target> {
 }
 
 /** Matches unindented (module-level) declarations of mutable state. */
-const SHARED_STATE =
+const MODULE_STATE_PATTERN =
   /^(?:export\s+)?(?:let|var)\s+(\w+)|^(?:export\s+)?const\s+(\w+)[^=\n]*=\s*(?:new\s+(?:Map|Set|WeakMap|Array)\b|\[\s*\]|\{\s*\})/m;
 
 async function warnOfSharedState(file: string): Promise<void> {
-  const [, variable, collection] = SHARED_STATE.exec(await readFile(file, "utf8")) ?? [];
+  const [, variable, collection] = MODULE_STATE_PATTERN.exec(await readFile(file, "utf8")) ?? [];
   const name = variable ?? collection;
   if (name === undefined) return;
   process.stderr.write(
-    `hearsay: ${printable(file)} declares "${name}" at module level: unlike with real processes, it is shared by all nodes and survives kills\n`,
+    `hearsay: ${printable(file)} declares "${name}" at module level; in a simulation, this variable is shared by all nodes and is not reset when a node is killed\n`,
   );
 }
 
@@ -110,7 +110,7 @@ function programTarget(bin: string): Target {
         const { args } = options.plan;
         const { log, logDirectory } = options;
         const logOptions = logDirectory === undefined ? {} : { logDirectory };
-        return await test(options, clock, processHost({ clock, bin, args, log, ...logOptions }));
+        return await runTest(options, clock, processHost({ clock, bin, args, log, ...logOptions }));
       } finally {
         clock.stop();
       }

@@ -20,7 +20,7 @@ const POLL_MS = 100;
 /** How long to wait for the robots' final events after the run ends. */
 const DRAIN_TIMEOUT_MS = 3000;
 
-/** Mutable record of how a run ends, shared by monitoring and teardown. It starts out empty. */
+/** Records how a run ends. It starts out empty and is updated during monitoring and teardown. */
 export interface Termination {
   /** Why the run is ending early. Setting it makes {@linkcode RunMonitor.waitForEnd} return. */
   interruption?: string | undefined;
@@ -131,7 +131,10 @@ export class RunMonitor {
     }
   }
 
-  /** Restores the run after data loss, including the shares of robots that have not started yet. */
+  /**
+   * Writes the run back to Redis after data loss, including the secret shares of robots that have
+   * not started yet.
+   */
   async #restore(): Promise<void> {
     const { store, config, startedAtMs, shares } = this.#context;
     const { state = "running" } = this.#termination;
@@ -144,7 +147,10 @@ export class RunMonitor {
     watcher.update({ ...view, ...(this.#backlogs && { backlogs: this.#backlogs.sizes }) }, events);
   }
 
-  /** Explains a timeout using the events read so far. Does nothing if the run did not time out. */
+  /**
+   * Updates the timeout message based on the events read so far. Does nothing if the run did not
+   * time out.
+   */
   #updateTimeoutReason(): void {
     const { timeout } = this.#termination;
     if (timeout === undefined) return;

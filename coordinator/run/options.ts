@@ -12,7 +12,7 @@ export interface RunOptions extends Omit<RunConfig, "version" | "secret" | "copi
   readonly run: RunName;
   readonly copies: number;
   readonly secret: Uint8Array;
-  /** If set, the secret is split into chunks of this size instead of words. */
+  /** If set, the secret is split into chunks of this many bytes instead of into words. */
   readonly chunkBytes: number | undefined;
   /** Fault rules from the flags, followed by those from the plan file. */
   readonly faults: FaultPlan;

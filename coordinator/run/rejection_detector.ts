@@ -1,6 +1,6 @@
 /**
- * Detects when Redis persistently rejects connections, writes or credentials, so that the run fails
- * before its timeout. Outages are ignored because Redis may come back.
+ * Detects when Redis keeps rejecting connections, writes or credentials, so that the run can fail
+ * early instead of timing out. Outages are ignored because Redis may come back.
  *
  * @module
  */
@@ -15,7 +15,7 @@ import { RedisRejectedError } from "../../robots/redis/errors.ts";
  * How long a run must be stalled before Redis is probed. Rejected connections do not matter while
  * the run is making progress.
  */
-const IDLE_MS = 2000;
+const STALL_THRESHOLD_MS = 2000;
 
 const PROBE_INTERVAL_MS = 500;
 
@@ -23,7 +23,7 @@ const PROBE_INTERVAL_MS = 500;
  * How long Redis must keep rejecting requests before the run fails. This is longer than a typical
  * failover or connection spike.
  */
-const REJECTED_MS = 4000;
+const REJECTION_TIMEOUT_MS = 4000;
 
 export class RejectionDetector {
   readonly #url: string;
@@ -34,14 +34,14 @@ export class RejectionDetector {
   #rejectedSinceMs: number | undefined;
   #probing = false;
 
-  /** @param onRejected Called with the reason once rejections have persisted. */
+  /** @param onRejected Called with the reason if Redis keeps rejecting requests. */
   constructor(url: string, run: RunName, onRejected: (reason: string) => void) {
     this.#url = url;
     this.#run = run;
     this.#onRejected = onRejected;
   }
 
-  /** Starts a background probe if the run has stalled. Call it frequently. */
+  /** Probes Redis in the background if the run has stalled. Call this method frequently. */
   check(tally: RunTally): void {
     const nowMs = monotonicNowMs();
     const progress = progressOf(tally);
@@ -49,7 +49,7 @@ export class RejectionDetector {
       this.#progress = progress;
       this.#idleSinceMs = nowMs;
       this.#rejectedSinceMs = undefined;
-    } else if (!this.#probing && nowMs - this.#idleSinceMs >= IDLE_MS) {
+    } else if (!this.#probing && nowMs - this.#idleSinceMs >= STALL_THRESHOLD_MS) {
       this.#probing = true;
       void this.#probe();
     }
@@ -69,7 +69,7 @@ export class RejectionDetector {
 
   #recordRejection(reason: string): void {
     this.#rejectedSinceMs ??= monotonicNowMs();
-    if (monotonicNowMs() - this.#rejectedSinceMs >= REJECTED_MS) this.#onRejected(reason);
+    if (monotonicNowMs() - this.#rejectedSinceMs >= REJECTION_TIMEOUT_MS) this.#onRejected(reason);
   }
 }
 

@@ -6,7 +6,7 @@
 import { pluralize, formatThousands } from "../../robots/engine/format.ts";
 import { familyOf } from "../../robots/faults/plan.ts";
 import type { HearsayEvent } from "../../robots/runtime/events.ts";
-import { factsOfRun } from "../ui/recording/run_facts.ts";
+import { buildRealRunMetadata } from "../ui/recording/run_metadata.ts";
 import { EventRecording } from "../ui/recording/event_recording.ts";
 import { shellQuote } from "../ui/terminal/printable.ts";
 import type { RunResult } from "./observe/run_result.ts";
@@ -46,7 +46,7 @@ export class RunReport {
     const { config } = this.#options;
     const { winner, elapsedMs, convergedMs, messages, restarts } = result;
     const block = this.#recording.take();
-    const facts = factsOfRun(
+    const metadata = buildRealRunMetadata(
       config,
       this.#recording.plans,
       elapsedMs,
@@ -71,7 +71,7 @@ export class RunReport {
         ["restarts", formatThousands(restarts)],
       ],
       command: this.#command(result),
-      facts: { ...facts, nodes: this.#recording.names },
+      metadata: { ...metadata, nodes: this.#recording.names },
       blocks: [block],
     });
   }
@@ -97,7 +97,7 @@ export class RunReport {
     return [
       ...(interventions.length > 0
         ? [
-            `During the run, ${interventions.join(" and ")}. The command below does not reproduce that.`,
+            `During the run, ${interventions.join(" and ")}. The command below does not reproduce these events.`,
           ]
         : []),
       ...(hidesSecret && file === null

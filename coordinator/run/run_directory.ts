@@ -92,7 +92,8 @@ export async function checkOutput(path: string): Promise<void> {
   try {
     const existing = await stat(path).catch(() => undefined);
     if (existing?.isDirectory()) throw new Error("is a directory");
-    // The atomic rename would replace a device, and a pipe would block the winner.
+    // Accept only regular files. The atomic rename would replace a device file, and writing to a
+    // pipe would block the winning robot.
     if (existing !== undefined && !existing.isFile()) throw new Error("not a regular file");
     if ((await stat(dirname(path))).isFile()) throw new Error("the parent directory is a file");
     await access(dirname(path), constants.W_OK | constants.X_OK);
@@ -110,7 +111,7 @@ export interface RecordedRun {
   /** Start time in ISO 8601 format. */
   readonly startedAt: string;
   readonly directory: string;
-  /** The run's Redis URL, used by commands when `--redis` is not given. */
+  /** The run's Redis URL, which CLI commands use when `--redis` is not given. */
   readonly redis: string;
   readonly hasEnded: boolean;
 }

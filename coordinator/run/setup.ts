@@ -26,7 +26,7 @@ import type { RunOptions } from "./options.ts";
 import { RunDirectory } from "./run_directory.ts";
 import { createRunConfig, createShares, splitSecret } from "./shares.ts";
 
-/** How long setup retries while Redis is unavailable. */
+/** How long to keep retrying the setup while Redis is unavailable. */
 const SETUP_TIMEOUT_MS = 15_000;
 
 /** The options and dependencies that the caller provides for a run. */
@@ -141,7 +141,7 @@ export function createNemeses(context: RunContext, host: Host | undefined): Neme
   });
 }
 
-/** Enqueues a start job for each of the initial robots. Any host may process these jobs. */
+/** Enqueues a job to start each of the initial robots. Any host may process these jobs. */
 export async function enqueueStartJobs({
   store,
   slots,

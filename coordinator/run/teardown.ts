@@ -68,7 +68,10 @@ export async function closeRun(context: RunContext): Promise<void> {
   logFile?.close();
 }
 
-/** Hashes the winner's file. If it is unreadable, returns "missing" for a local winner and `undefined` for a remote one. */
+/**
+ * Returns the SHA-256 of the winner's file. If the file cannot be read, returns "missing" when the
+ * winner ran on this machine and `undefined` otherwise.
+ */
 async function hashWinnerFile(tally: RunTally, hostName: string): Promise<string | undefined> {
   const { written } = tally;
   if (written === undefined) return undefined;

@@ -111,9 +111,12 @@ const QUOTED_MAX = 60;
 function parseOne(part: string): Expectation {
   const [, metric, comparison, bound] = EXPECTATION_PATTERN.exec(part) ?? [];
   if (metric === undefined || !isComparison(comparison))
-    throw parseError("each entry must be a metric, an operator (< <= > >= =) and a number", part);
+    throw parseError(
+      "each entry must be a metric followed by an operator (<, <=, >, >= or =) and a number",
+      part,
+    );
   if (!METRICS.includes(metric) && !WORKLOAD_METRIC.test(metric))
-    throw parseError(`metric must be one of ${METRICS.join(" ")} workload.COUNT`, metric);
+    throw parseError(`metric must be one of ${METRICS.join(", ")} or workload.COUNT`, metric);
   return { metric, comparison, bound: Number(bound) };
 }
 

@@ -8,7 +8,7 @@ import { ERROR_CODES } from "../../robots/node/message.ts";
 import type { Json } from "./checkers/history.ts";
 import { isList } from "./checkers/json_values.ts";
 import { clipText, plainText } from "../ui/terminal/text.ts";
-import { secondsOf } from "./clock/clock.ts";
+import { formatTimestamp } from "./clock/clock.ts";
 import type { LateResponse } from "./record/record.ts";
 
 /** Default maximum width of a quoted value or output line. */
@@ -18,7 +18,7 @@ const QUOTED_MAX = 80;
  * Formats milliseconds. Values below 10 get up to two decimal places (`0.42`), and larger values
  * get none (`181`).
  */
-export function msOf(ms: number): string {
+export function formatLatency(ms: number): string {
   return ms < 10 ? String(Number(ms.toFixed(2))) : ms.toFixed(0);
 }
 
@@ -37,7 +37,7 @@ export function clip(text: string, columns: number = QUOTED_MAX): string {
  * Maelstrom would react.
  */
 export function formatLateResponse({ node, client, atNs }: LateResponse): string {
-  const summary = `${node} responded to closed client ${client} at ${secondsOf(atNs)}`;
+  const summary = `${node} responded to closed client ${client} at ${formatTimestamp(atNs)}`;
   return `${summary}: Maelstrom ignores all further output from ${node}`;
 }
 

@@ -53,7 +53,7 @@ export interface TestPlan {
   readonly rate: number;
   /** Number of concurrent clients. */
   readonly concurrency: number;
-  /** Latency of node-to-node and node-to-service links. Client links have none. */
+  /** Latency of node-to-node and node-to-service links. Links to clients have no latency. */
   readonly latency: { readonly meanMs: number; readonly distribution: LatencyDistribution };
   readonly delivery: Delivery;
   /**
@@ -73,7 +73,7 @@ export interface TestPlan {
   readonly expectations: readonly Expectation[];
 }
 
-/** Maelstrom's defaults. */
+/** The default test plan, which matches Maelstrom's defaults. */
 export const DEFAULT_PLAN: TestPlan = {
   workload: "lin-kv",
   nodes: ["n1", "n2", "n3", "n4", "n5"],

@@ -18,7 +18,7 @@ import type { TestPlan } from "./plan.ts";
 const SAME_NAME_MAX = 1000;
 
 /** Maximum seed length in a directory name. File systems limit names to 255 bytes. */
-const SEED_MAX = 80;
+const SEED_LENGTH_MAX = 80;
 
 /** Maximum size of a results file. Larger files are skipped when listing runs. */
 const RESULTS_BYTES_MAX = 64 * 2 ** 20;
@@ -26,7 +26,10 @@ const RESULTS_BYTES_MAX = 64 * 2 ** 20;
 /** Number of runs read concurrently. */
 const READ_CONCURRENCY = 16;
 
-/** A run's directory. File names may include one subdirectory, as in `node-logs/n0.log`. */
+/**
+ * The directory that holds a run's results. Files may be nested one level deep, as in
+ * `node-logs/n0.log`.
+ */
 export interface StoredRun {
   /** Absolute path of the directory. */
   readonly path: string;
@@ -57,7 +60,7 @@ export async function openStore(
   now: Date,
 ): Promise<StoredRun> {
   const time = now.toISOString().replaceAll(/[-:]/g, "");
-  const name = `${time}-${fileName(seed).slice(0, SEED_MAX)}`;
+  const name = `${time}-${fileName(seed).slice(0, SEED_LENGTH_MAX)}`;
   try {
     makeDirectories(join(dir, workload));
     const path = await createUniqueDirectory(resolve(dir, workload, name));
@@ -176,7 +179,8 @@ async function updateLatestLink(dir: string, path: string): Promise<void> {
     await symlink(relative(dir, path), link);
     await rename(link, join(dir, "latest"));
   } catch (error) {
-    // Creating symlinks requires privileges on Windows, and the link is optional.
+    // Ignore permission errors, because the link is optional and Windows requires special
+    // privileges to create symlinks.
     if ((error as NodeJS.ErrnoException).code !== "EPERM") throw error;
   }
 }

@@ -19,7 +19,7 @@ export interface Invocation {
   readonly hint?: Json;
 }
 
-/** The client that would perform the next operation. */
+/** Describes the client for which the next operation is being generated. */
 export interface Worker {
   /** Thread index, from 0 to concurrency - 1. */
   readonly thread: number;
@@ -43,8 +43,9 @@ export interface OperationGenerator {
 }
 
 /**
- * Coroutine for one operation. Yields requests, is resumed with their responses and returns the
- * completion. An error or timeout ends the operation without resuming the coroutine.
+ * A generator that performs one operation. It yields each request, receives the response, and
+ * finally returns the operation's outcome. After an error response or a timeout, the operation ends
+ * and the generator is not resumed.
  */
 export type ClientProtocol = Generator<Content, Completion, Body>;
 

@@ -18,8 +18,8 @@ import { VersionIndex } from "./version_index.ts";
 import { numberedKey, parseNumberedKey } from "./ordered_number.ts";
 
 /**
- * Largest offset: enough for nine years at a million records per second. Storage is sparse, so
- * large offsets from peers cost no extra memory.
+ * Largest allowed log offset, enough for nine years of appends at a million records per second.
+ * Records are stored sparsely, so a large offset from a peer uses no extra memory.
  */
 export const OFFSET_MAX = 2 ** 48;
 
@@ -42,8 +42,9 @@ type RecordOrCommit = Uint8Array | number;
  */
 export class AppendLog extends EntryMap<RecordOrCommit> {
   /**
-   * Version index. Each log has two origins, named by prefixing the log name with "r" (for records)
-   * or "c" (for commits). An entry's version is its offset plus 1.
+   * Index that tracks which records and commits this replica has seen. A log's records are indexed
+   * under its name prefixed with "r", and its commits under its name prefixed with "c". An entry's
+   * version is its offset plus 1.
    */
   readonly versions = new VersionIndex();
 
@@ -63,8 +64,8 @@ export class AppendLog extends EntryMap<RecordOrCommit> {
   /**
    * Writes a copy of `record` at `offset` in `log`.
    *
-   * @returns `added`, `known` if the same record is already there, or `conflict` if a different one
-   *   is.
+   * @returns `added` if the offset was empty, `known` if it already holds the same record, or
+   *   `conflict` if it holds a different record.
    * @throws InvalidValueError if `offset` is not an integer from 0 to 2^48.
    */
   putAt(log: string, offset: number, record: Uint8Array): JoinOutcome {

@@ -17,8 +17,8 @@ const INLINE_WORDS = 2;
 const NO_WORDS: number[] = [];
 
 /**
- * Returns an array of `count` zeros. This runs for every received summary, so it avoids
- * `Array.from()`, which is ten times slower.
+ * Returns an array of `count` zeros. This function is on a hot path, so it avoids `Array.from()`,
+ * which is ten times slower.
  */
 function zeros(count: number): number[] {
   const words: number[] = [];
@@ -46,8 +46,9 @@ function popcount32(value: number): number {
 export class Bitset {
   #size: number;
   #count = 0;
-  /** Bits 0 to 31 (`#first`) and 32 to 63 (`#second`), stored as signed 32-bit integers. */
+  /** Bits 0 to 31, stored as a signed 32-bit integer. */
   #first = 0;
+  /** Bits 32 to 63, stored as a signed 32-bit integer. */
   #second = 0;
   /**
    * The words that hold bits 64 and above. A plain array uses a third of the memory of a small
@@ -171,8 +172,8 @@ export class Bitset {
   }
 
   /**
-   * Restores the contents that a set of the same size saved to `words` at offset `at` with
-   * {@linkcode suspend}.
+   * Restores the set from `words`, starting at offset `at`. The data must have been saved by
+   * calling {@linkcode suspend} on a set of the same size.
    */
   resume(words: Int32Array, at: number): void {
     this.#unshare();
@@ -218,7 +219,7 @@ export class Bitset {
     return set;
   }
 
-  /** Returns word `i`, or 0 if `i` is out of range. */
+  /** Returns the 32-bit word at index `i`, or 0 if `i` is out of range. */
   #word(i: number): number {
     if (i === 0) return this.#first;
     return i === 1 ? this.#second : (this.#rest[i - INLINE_WORDS] ?? 0);
@@ -241,7 +242,7 @@ export class Bitset {
     return set;
   }
 
-  /** Copies the words before a write if a snapshot shares them. */
+  /** Makes a private copy of the backing array so that a write does not affect any snapshot. */
   #unshare(): void {
     if (this.#rest !== NO_WORDS) this.#rest = [...this.#rest];
     this.#shared = false;

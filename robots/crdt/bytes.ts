@@ -142,7 +142,7 @@ export class ByteWriter {
     return this;
   }
 
-  /** Resets the writer and reuses its buffer. */
+  /** Discards the written bytes but keeps the buffer for reuse. */
   clear(): this {
     this.#length = 0;
     return this;

@@ -11,9 +11,12 @@ import { type VersionVector, versionOf } from "./version_vector.ts";
 
 export interface Ordered {
   readonly author: string;
-  /** Per-author sequence number, consecutive from 1. */
+  /** Position of this event among its author's events, starting at 1. */
   readonly seq: number;
-  /** Dependencies: for each other author, the last event that must be delivered first. */
+  /**
+   * The event's dependencies. Maps each other author to the sequence number of the last event that
+   * must be delivered before this one.
+   */
   readonly after: VersionVector;
 }
 
@@ -34,7 +37,10 @@ export class CausalOrder<Event extends Ordered> {
    * the lowest name.
    */
   readonly #ready: string[] = [];
-  /** Blocked authors, keyed by the author of their missing dependency. */
+  /**
+   * Authors whose next event is waiting for another event, grouped by the author of the awaited
+   * event.
+   */
   readonly #waiting = new Map<string, Waiting[]>();
 
   constructor(find: (author: string, seq: number) => Event | undefined) {

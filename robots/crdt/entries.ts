@@ -37,9 +37,7 @@ export interface EntryWatcher {
   changed(key: string, before: Uint8Array | undefined, after: Uint8Array | undefined): void;
 }
 
-/**
- * An entry's key, together with its origin (the writer) and the version that the origin assigned.
- */
+/** An entry's key, together with the writer (origin) of the entry and its version number. */
 export interface Versioned {
   readonly origin: string;
   readonly version: number;
@@ -55,7 +53,10 @@ export interface VersionRun {
 
 /** Version index of a CRDT whose updates have per-origin sequence numbers. */
 export interface Versions {
-  /** Returns, per origin, the version up to which every update has been seen or superseded. */
+  /**
+   * Returns a version vector that gives, for each writer, the version up to which every update has
+   * been received or superseded.
+   */
   seen(): VersionVector;
   /**
    * Returns the ranges of stored versions that {@linkcode seen} does not cover because an earlier
@@ -65,8 +66,8 @@ export interface Versions {
   /** Returns the stored entries newer than `remote`, sorted by origin and version. */
   newer(remote: VersionVector): Iterable<Versioned>;
   /**
-   * Returns the highest version of `origin` that any joined entry references. If a peer reports a
-   * higher version, there is no local evidence that it exists.
+   * Returns the highest version of `origin` that any merged entry refers to. This replica cannot
+   * verify that any higher version exists.
    */
   highestReferenced(origin: string): number;
   /**
@@ -99,8 +100,8 @@ export interface CausalContext {
 }
 
 /**
- * Whether this replica stores every entry that the peer had when it sent its context, ignoring
- * entries that are obsolete locally.
+ * Describes whether this replica has every entry that a peer had when it sent its causal context.
+ * Entries that this replica considers obsolete are ignored.
  */
 export type LocalCoverage =
   /** This replica has exactly the peer's entries. */

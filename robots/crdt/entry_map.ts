@@ -8,8 +8,8 @@ import { ByteReader, ByteWriter, equalBytes } from "./bytes.ts";
 import type { Entries, EntryWatcher, JoinOutcome } from "./entries.ts";
 
 /**
- * The joined value, or the reason for rejection. The value is `undefined` if the key is absent and
- * the incoming entry is obsolete.
+ * Result of merging an incoming entry: either the merged value or the reason the entry was
+ * rejected. The value is `undefined` if the key is absent and the incoming entry is obsolete.
  */
 export type JoinResult<V> =
   | { readonly value: V | undefined }
@@ -31,7 +31,8 @@ interface Evaluation<V> {
 export abstract class EntryMap<V> implements Entries {
   readonly #values = new Map<string, V>();
   /**
-   * Reused for all entries, because allocating a buffer per entry would dominate the encoding cost.
+   * Encoding buffer that is reused for all entries, because allocating one per entry would dominate
+   * the encoding cost.
    */
   readonly #writer = new ByteWriter();
   #watcher: EntryWatcher | undefined;

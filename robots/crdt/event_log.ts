@@ -25,15 +25,16 @@ import { readVersions, type VersionVector, versionOf, writeVersions } from "./ve
 export interface EventId {
   /** Name of the replica that wrote the event. */
   readonly author: string;
-  /** Per-author sequence number, consecutive from 1. */
+  /** Position of this event among its author's events, starting at 1. */
   readonly seq: number;
 }
 
 /** An event with its causal dependencies. */
 export interface LoggedEvent extends EventId {
   /**
-   * Direct dependencies: for each other author, the last event that must be delivered first. Omits
-   * events implied by another dependency or by the author's previous event.
+   * The event's direct dependencies. Maps each other author to the sequence number of the last
+   * event that must be delivered before this one. Dependencies implied by another dependency or by
+   * the author's previous event are omitted.
    */
   readonly after: VersionVector;
   /** Application data. Do not modify. */
@@ -66,10 +67,13 @@ export interface LoggedEvent extends EventId {
 export class EventLog extends EntryMap<LoggedEvent> {
   /** Name of this replica. */
   readonly author: string;
-  /** Version index, with authors as origins and sequence numbers as versions. */
+  /** Index of the stored events by author and sequence number. */
   readonly versions = new VersionIndex();
   readonly #order = new CausalOrder<LoggedEvent>((author, seq) => this.event(author, seq));
-  /** Highest sequence number per author that is stored or referenced as a dependency. */
+  /**
+   * For each author, the highest sequence number of any event that is stored or listed as a
+   * dependency.
+   */
   readonly #highestKnown = new Map<string, number>();
   /** Dependencies already declared by the local author's events. */
   readonly #declaredDependencies = new Map<string, number>();
@@ -115,7 +119,10 @@ export class EventLog extends EntryMap<LoggedEvent> {
     return key === undefined ? undefined : this.valueAt(key);
   }
 
-  /** Returns, per author, the last sequence number returned by {@linkcode takeDelivered}. */
+  /**
+   * Returns the sequence number of the last event that {@linkcode takeDelivered} has delivered from
+   * each author.
+   */
   delivered(): VersionVector {
     return this.#order.delivered();
   }
@@ -136,8 +143,8 @@ export class EventLog extends EntryMap<LoggedEvent> {
   }
 
   /**
-   * Returns the ranges of events known to be missing because a stored event follows or depends on
-   * them, sorted by author and sequence number.
+   * Returns the ranges of events that are known to be missing, sorted by author and sequence
+   * number. An event is known to be missing if a stored event follows it or depends on it.
    */
   gaps(): VersionRun[] {
     const gaps: VersionRun[] = [];
@@ -166,10 +173,10 @@ export class EventLog extends EntryMap<LoggedEvent> {
     const { author, seq, after } = event;
     super.put(key, { ...event, payload: new Uint8Array(event.payload) });
     this.versions.add(author, seq, key);
-    raise(this.#highestKnown, author, seq);
+    updateMaximum(this.#highestKnown, author, seq);
     for (const [other, last] of after) {
-      raise(this.#highestKnown, other, last);
-      if (author === this.author) raise(this.#declaredDependencies, other, last);
+      updateMaximum(this.#highestKnown, other, last);
+      if (author === this.author) updateMaximum(this.#declaredDependencies, other, last);
     }
     this.#order.register(author, seq);
   }
@@ -187,7 +194,7 @@ export class EventLog extends EntryMap<LoggedEvent> {
   }
 }
 
-function raise(numbers: Map<string, number>, name: string, number: number): void {
+function updateMaximum(numbers: Map<string, number>, name: string, number: number): void {
   if (number > versionOf(numbers, name)) numbers.set(name, number);
 }
 

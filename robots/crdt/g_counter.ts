@@ -34,7 +34,7 @@ import { EntryMap, type JoinResult } from "./entry_map.ts";
 export class GCounter extends EntryMap<number> {
   /** Name of this replica. */
   readonly node: string;
-  /** Version index, with each node's count as its version. */
+  /** Version index used for syncing. Each node's count serves as its version number. */
   readonly versions: Versions = new CountVersions(() => new Map(this.values()));
 
   /**
@@ -52,21 +52,21 @@ export class GCounter extends EntryMap<number> {
   /**
    * Increments the counter.
    *
-   * @param by Amount to add. Defaults to 1; 0 is a no-op.
-   * @throws InvalidValueError if `by` is not a non-negative integer or the value would exceed 2^53
-   *   - 1.
+   * @param amount Amount to add. Defaults to 1. Adding 0 has no effect.
+   * @throws InvalidValueError if `amount` is not a non-negative integer or the counter's value
+   *   would exceed 2^53 - 1.
    */
-  increment(by = 1): void {
-    if (!Number.isSafeInteger(by) || by < 0) {
-      throw new InvalidValueError(`increment must be an integer from 0 to 2^53 - 1, got ${by}`);
+  increment(amount = 1): void {
+    if (!Number.isSafeInteger(amount) || amount < 0) {
+      throw new InvalidValueError(`increment must be an integer from 0 to 2^53 - 1, got ${amount}`);
     }
     const { value } = this;
-    if (by > Number.MAX_SAFE_INTEGER - value) {
+    if (amount > Number.MAX_SAFE_INTEGER - value) {
       throw new InvalidValueError(
-        `cannot increment counter: adding ${by} to ${value} would exceed 2^53 - 1`,
+        `cannot increment counter: adding ${amount} to ${value} would exceed 2^53 - 1`,
       );
     }
-    if (by > 0) this.put(this.node, this.countOf(this.node) + by);
+    if (amount > 0) this.put(this.node, this.countOf(this.node) + amount);
   }
 
   /**

@@ -13,7 +13,7 @@
  */
 
 const RADIX = 36;
-/** Length of 2^53 - 1 in base 36. */
+/** Number of base-36 digits needed to write the largest safe integer. */
 const DIGITS = 11;
 
 /**
@@ -41,8 +41,8 @@ export function parseGeneration(name: string): number {
 }
 
 /**
- * Returns the latest generation of node `id` that `vector` lists or marks as ended, ignoring
- * generations above `upTo`. Returns 0 if there is none.
+ * Returns the highest generation number of node `id` that appears in `vector`, including
+ * generations marked as ended. Generations above `upTo` are ignored. Returns 0 if there is none.
  */
 export function lastGenerationIn(
   vector: ReadonlyMap<string, number>,
@@ -71,7 +71,7 @@ export function isEndedGenerations(origin: string): boolean {
   return origin.endsWith(".");
 }
 
-/** Returns whether `vector` marks the generation `origin` as ended. */
+/** Returns whether `origin` names a previous run of a node that `vector` marks as ended. */
 export function hasEnded(vector: ReadonlyMap<string, number>, origin: string): boolean {
   const dot = origin.lastIndexOf(".");
   if (dot < 0 || dot === origin.length - 1) return false;

@@ -22,7 +22,10 @@ import type { ByteReader, ByteWriter } from "./bytes.ts";
  * then by counter.
  */
 export interface HlcTime {
-  /** Number of resets caused by clock skew. Stays 0 while clocks agree to within a minute. */
+  /**
+   * Number of times the clock has been reset because of clock skew. Stays 0 as long as the nodes'
+   * clocks are within a minute of each other.
+   */
   readonly era: number;
   /** Milliseconds since the Unix epoch, according to the fastest clock observed. */
   readonly wallMs: number;
@@ -158,5 +161,7 @@ function nextTime({ era, wallMs, counter }: HlcTime, nowMs: number): HlcTime {
     return { era, wallMs, counter: counter + 1 };
   }
   if (era < WALL_MS_MAX) return { era: era + 1, wallMs: nowMs, counter: 0 };
-  throw new InvalidValueError(`cannot issue timestamp: all ${WALL_MS_MAX} eras are exhausted`);
+  throw new InvalidValueError(
+    `cannot issue timestamp: the clock has reached its limit of ${WALL_MS_MAX} resets`,
+  );
 }

@@ -15,8 +15,8 @@ import { type VersionVector, versionOf } from "./version_vector.ts";
 
 export interface KvCausalContext {
   /**
-   * The sender's name and its latest clock time, which is at least as late as any tombstone it has
-   * garbage-collected.
+   * The sender's name and latest clock time. This time is at least as late as the timestamp of any
+   * tombstone that the sender has garbage-collected.
    */
   readonly stamp: HlcTimestamp;
   /** Versions up to which the sender has seen every write. */
@@ -42,8 +42,8 @@ export function encodeCausalContext({ stamp, seen, collected, cut }: KvCausalCon
   const origins = [...new Set([...seen.keys(), ...collected.keys(), ...cut.keys()])].sort();
   writer.number(origins.length);
   for (const origin of origins) {
-    // A node's previous generation may have been pruned from `seen` while it still appears in
-    // `collected` or `cut`.
+    // After a node restarts, its old name may be pruned from `seen` but still appear in `collected`
+    // or `cut`, so fall back to those vectors.
     const seenVersion = seen.get(origin) ?? collected.get(origin) ?? versionOf(cut, origin);
     const collectedVersion = Math.min(seenVersion, versionOf(collected, origin));
     const cutVersion = Math.min(collectedVersion, versionOf(cut, origin));

@@ -50,8 +50,8 @@ export interface KvHistory {
   /** Whether the write is a deletion. */
   readonly deleted: boolean;
   /**
-   * Whether a concurrent write lost to this one. May differ between replicas, because not every
-   * replica receives every write.
+   * Whether this write won a conflict with a concurrent write. The flag may differ between
+   * replicas, because not every replica receives every write.
    */
   readonly contested: boolean;
 }
@@ -90,8 +90,8 @@ export class KvMap extends EntryMap<KvWrite> {
   readonly #clock: HybridLogicalClock;
   readonly #tombstones = new Set<string>();
   /**
-   * For each key that has writes concurrent with its winning write, the merged vector clock of all
-   * known writes to that key.
+   * Maps each key that has concurrent writes to the merged vector clock of all known writes to that
+   * key.
    */
   readonly #concurrent = new Map<string, VectorClock>();
   readonly #collector = new TombstoneCollector();
@@ -207,7 +207,7 @@ export class KvMap extends EntryMap<KvWrite> {
     return this.valueAt(key)?.node;
   }
 
-  /** Returns whether a concurrent write to `key` lost to the winning write. */
+  /** Returns whether the current write to `key` won a conflict with a concurrent write. */
   isContested(key: string): boolean {
     return this.#concurrent.has(key.toWellFormed());
   }
@@ -287,7 +287,7 @@ export class KvMap extends EntryMap<KvWrite> {
   ): JoinResult<KvWrite> {
     const joined = local === undefined ? remote : joinWrites(local, remote);
     if (joined === local) return { value: local };
-    // Check this first so that a forged timestamp cannot advance the clock.
+    // Validate the timestamp first so that a forged one cannot advance the clock.
     if (isAhead(remote, nowMs)) return { refused: "ahead" };
     if (remote.value === undefined) {
       const isObsolete = local === undefined && this.#collector.isObsolete(clockOf(remote));
@@ -376,7 +376,10 @@ export class KvMap extends EntryMap<KvWrite> {
     return pruned;
   }
 
-  /** Records whether `write` or its causal history is concurrent with `winner`. */
+  /**
+   * Marks `key` as having a conflict if `write`, or any write in its causal history, is concurrent
+   * with `winner`.
+   */
   #trackConcurrent(key: string, write: KvWrite, winner: KvWrite): void {
     const known = this.#concurrent.get(key);
     if (known === undefined && isCoveredBy(write, winner)) return;

@@ -24,7 +24,7 @@ export type KvValue = Uint8Array | string;
  * writer.
  */
 export interface KvWrite extends HlcTimestamp {
-  /** Sequence number among all of the node's writes, across keys. */
+  /** Sequence number of this write. Each node uses a single sequence for all keys. */
   readonly number: number;
   /** For each other node, the latest write to this key that the writer had seen. */
   readonly others: VectorClock;
@@ -112,7 +112,8 @@ export function readKvWrite(reader: ByteReader): KvWrite {
   const kind = reader.number();
   const parts = splitClock(clock, stamp.node);
   if (stamp.node === "" || parts.number === 0 || kind > TEXT) reader.fail();
-  // Copy so that the state does not share memory with the message; `Buffer.slice` returns a view.
+  // Copy the bytes so that the stored value does not share memory with the message.
+  // `Buffer.slice()` would only return a view.
   const value =
     kind === TEXT ? reader.text() : kind === BYTES ? new Uint8Array(reader.bytes()) : undefined;
   return { ...stamp, ...parts, value };

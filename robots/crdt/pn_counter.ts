@@ -14,8 +14,8 @@ import type { Versions } from "./entries.ts";
 import { EntryMap, type JoinResult } from "./entry_map.ts";
 
 /**
- * Upper limit on a node's total increments, and separately on its total decrements. The sum of the
- * two totals serves as the node's version, so it must be a safe integer.
+ * Maximum value of a node's increment total or decrement total. The sum of the two totals serves as
+ * the node's version, so it must be a safe integer.
  */
 export const COUNT_MAX = 2 ** 52 - 1;
 
@@ -70,28 +70,28 @@ export class PnCounter extends EntryMap<SignedCounts> {
   }
 
   /**
-   * Adds `by`, which may be negative. Adding 0 is a no-op.
+   * Adds `delta`, which may be negative. Adding 0 has no effect.
    *
-   * @throws InvalidValueError if `by` is not a safe integer, or if the total in that direction
-   *   would exceed 2^52 - 1 for this node or 2^53 - 1 for all nodes.
+   * @throws InvalidValueError if `delta` is not a safe integer, or if the increment total or
+   *   decrement total would exceed 2^52 - 1 for this node or 2^53 - 1 for all nodes combined.
    */
-  add(by: number): void {
-    if (!Number.isSafeInteger(by)) {
-      throw new InvalidValueError(`counter delta must be a safe integer, got ${by}`);
+  add(delta: number): void {
+    if (!Number.isSafeInteger(delta)) {
+      throw new InvalidValueError(`counter delta must be a safe integer, got ${delta}`);
     }
-    if (by === 0) return;
+    if (delta === 0) return;
     const local = this.countsOf(this.node);
     const all = this.#sums();
-    const [own, total] = by > 0 ? [local.added, all.added] : [local.subtracted, all.subtracted];
+    const [own, total] = delta > 0 ? [local.added, all.added] : [local.subtracted, all.subtracted];
     const capacity = Math.min(COUNT_MAX - own, Number.MAX_SAFE_INTEGER - total);
-    if (Math.abs(by) > capacity) {
+    if (Math.abs(delta) > capacity) {
       throw new InvalidValueError(
-        `cannot add ${by} to counter: remaining capacity in that direction is ${capacity}`,
+        `cannot add ${delta} to counter: the change exceeds the remaining capacity of ${capacity}`,
       );
     }
     this.put(this.node, {
-      added: local.added + Math.max(by, 0),
-      subtracted: local.subtracted + Math.max(-by, 0),
+      added: local.added + Math.max(delta, 0),
+      subtracted: local.subtracted + Math.max(-delta, 0),
     });
   }
 

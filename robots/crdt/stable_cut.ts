@@ -23,8 +23,8 @@ export type SeenBy = ReadonlyMap<string, VersionVector>;
 
 export interface StableCut {
   /**
-   * The causally stable versions. Every replica has received these writes and all writes that lose
-   * to them, so any such write still in flight is a duplicate.
+   * The causally stable versions. Every replica has received these writes and all the writes that
+   * they override, so any such write that arrives later is a duplicate.
    */
   readonly cut: VersionVector;
   /** Versions that all replicas have now seen. Always includes {@linkcode cut}. */
@@ -45,7 +45,7 @@ export function seenByAll(seenBy: SeenBy): VersionVector {
 interface Snapshot {
   readonly nodes: readonly string[];
   readonly cut: VersionVector;
-  /** The version of each node's own latest write at the time it reported its version vector. */
+  /** For each node, the version of the last write it made before reporting its version vector. */
   readonly written: VersionVector;
 }
 

@@ -33,7 +33,7 @@ export abstract class StampedMap extends EntryMap<Stamped> {
     this.#clock = new HybridLogicalClock(node);
   }
 
-  /** Writes with a timestamp later than that of any stored write. */
+  /** Writes `bytes` to `key`, using a timestamp later than that of any stored write. */
   protected write(key: string, bytes: Uint8Array | undefined, nowMs: number): HlcTimestamp {
     const stamp = this.#clock.next(nowMs);
     this.put(key, { stamp, bytes });

@@ -55,10 +55,10 @@ export class TombstoneCollector implements CollectionProgress {
   #cut: VersionVector = new Map();
   #collected: VersionVector = new Map();
   /**
-   * For each key whose deleted value reappeared, the number of further garbage collection passes
-   * for which its tombstone is kept.
+   * Remaining grace period of each tombstone whose deleted value has reappeared, measured in
+   * garbage collection passes.
    */
-  readonly #resurrected = new Map<string, number>();
+  readonly #gracePeriods = new Map<string, number>();
 
   get cut(): VersionVector {
     return this.#cut;
@@ -79,7 +79,7 @@ export class TombstoneCollector implements CollectionProgress {
     const stable = this.#cuts.next(seenBy);
     if (stable !== undefined) this.#advance(stable.cut, stable.covered);
     return tombstones
-      .filter(({ key, known }) => isWithin(known, this.#cut) && !this.#survives(key))
+      .filter(({ key, known }) => isWithin(known, this.#cut) && !this.#consumeGracePeriod(key))
       .map(({ key }) => key);
   }
 
@@ -93,9 +93,9 @@ export class TombstoneCollector implements CollectionProgress {
   merge(remote: CollectionProgress, missing: readonly Tombstone[]): string[] {
     const before = this.#cut;
     this.#advance(remote.cut, remote.collected);
-    // If a tombstone was already causally stable on this replica, let `collect` remove it, so that
-    // its grace period is honored. The exception is a tombstone with a concurrent write that is not
-    // stable, which `collect` would never remove.
+    // Leave tombstones that were already causally stable on this replica for `collect` to remove,
+    // so that their grace period is honored. However, remove them here if the key has a concurrent
+    // write that is not stable, because `collect` would never do so.
     return missing
       .filter(({ clock }) => isWithin(clock, remote.cut))
       .filter(({ clock, known }) => !isWithin(clock, before) || !isWithin(known, this.#cut))
@@ -119,12 +119,12 @@ export class TombstoneCollector implements CollectionProgress {
 
   /** Starts a grace period for the tombstone at `key` after its deleted value reappears. */
   retain(key: string): void {
-    this.#resurrected.set(key, GRACE_PERIOD_PASSES);
+    this.#gracePeriods.set(key, GRACE_PERIOD_PASSES);
   }
 
   /** Cancels the grace period once `key` no longer has a tombstone. */
   release(key: string): void {
-    this.#resurrected.delete(key);
+    this.#gracePeriods.delete(key);
   }
 
   #advance(cut: VersionVector, collected: VersionVector): void {
@@ -136,10 +136,10 @@ export class TombstoneCollector implements CollectionProgress {
    * Counts down the grace period of the tombstone at `key` and returns whether the tombstone must
    * still be kept.
    */
-  #survives(key: string): boolean {
-    const left = this.#resurrected.get(key) ?? 0;
-    if (left > 1) this.#resurrected.set(key, left - 1);
-    else this.#resurrected.delete(key);
+  #consumeGracePeriod(key: string): boolean {
+    const left = this.#gracePeriods.get(key) ?? 0;
+    if (left > 1) this.#gracePeriods.set(key, left - 1);
+    else this.#gracePeriods.delete(key);
     return left > 0;
   }
 }

@@ -62,12 +62,12 @@ const WRITE_BYTES_MIN = 2;
 export class TxnRegister extends EntryMap<Transaction> {
   /** Name of this replica. */
   readonly node: string;
-  /** Version index, with nodes as origins and transaction sequence numbers as versions. */
+  /** Index of the stored transactions by node and sequence number. */
   readonly versions: SupersedingVersionIndex;
   readonly #clock: HybridLogicalClock;
   /** The latest transaction that wrote each register. */
   readonly #latest = new Map<string, Transaction>();
-  /** Reference counts: the number of registers for which each transaction is the latest. */
+  /** For each transaction, the number of registers that still hold a value it wrote. */
   readonly #refCounts = new Map<Transaction, number>();
 
   /**
@@ -185,7 +185,10 @@ export class TxnRegister extends EntryMap<Transaction> {
     return { stamp, number, writes };
   }
 
-  /** Decrements the reference count of `transaction` and drops the transaction at zero. */
+  /**
+   * Decrements the reference count of `transaction`, and removes the transaction when the count
+   * reaches zero.
+   */
   #release(transaction: Transaction): void {
     const left = this.#refCounts.get(transaction)! - 1;
     this.#refCounts.set(transaction, left);

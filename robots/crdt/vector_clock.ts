@@ -42,15 +42,15 @@ export function tick(clock: VectorClock, node: string): VectorClock {
   const writes = versionOf(clock, name);
   if (writes >= Number.MAX_SAFE_INTEGER) {
     throw new InvalidValueError(
-      `cannot tick vector clock: the count of "${node}" would exceed 2^53 - 1`,
+      `cannot increment vector clock: the counter for node "${node}" would exceed 2^53 - 1`,
     );
   }
   return new Map(clock).set(name, writes + 1);
 }
 
 /**
- * Compares two clocks. Returns `before` if `a` happened before `b`, `after` for the reverse, and
- * otherwise `equal` or `concurrent`.
+ * Compares two vector clocks. Returns `before` if `a` happened before `b`, `after` if `b` happened
+ * before `a`, and otherwise `equal` or `concurrent`.
  */
 export const compareClocks: (a: VectorClock, b: VectorClock) => VectorOrder = compareVersions;
 

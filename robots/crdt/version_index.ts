@@ -15,7 +15,7 @@ interface OriginIndex {
   last: number;
 }
 
-/** Version index for types whose updates are never superseded. */
+/** Version index for data types in which an update is never overwritten by a later one. */
 export class VersionIndex implements Versions {
   readonly #stored = new Map<string, OriginIndex>();
   readonly #seen = new Map<string, number>();
@@ -92,8 +92,8 @@ export class VersionIndex implements Versions {
       const key = keys.get(next);
       if (key !== undefined) yield [next, key];
       else if (++missing > keys.size) {
-        // Sort the remaining stored versions instead of counting up to them, because a forged, very
-        // large version would stall the loop.
+        // Sort the remaining stored versions instead of iterating over every version number,
+        // because a very large forged version would stall the loop.
         const far = [...keys].filter(([other]) => other > next);
         yield* far.sort(([x], [y]) => x - y);
         return;
@@ -142,8 +142,11 @@ export class VersionIndex implements Versions {
 
 /** Version index for types in which an update can be superseded and disappear from all replicas. */
 export class SupersedingVersionIndex extends VersionIndex {
-  readonly #own: string;
-  /** Highest referenced version per origin, including versions never stored locally. */
+  readonly #localNode: string;
+  /**
+   * The highest version known to exist for each writer, even if that update was never stored
+   * locally.
+   */
   readonly #referenced = new Map<string, number>();
 
   /**
@@ -153,7 +156,7 @@ export class SupersedingVersionIndex extends VersionIndex {
   constructor(own: string) {
     super();
     if (own === "") throw new InvalidValueError("node name must not be empty");
-    this.#own = own;
+    this.#localNode = own;
   }
 
   /**
@@ -162,14 +165,17 @@ export class SupersedingVersionIndex extends VersionIndex {
    * @throws InvalidValueError if it would exceed 2^53 - 1.
    */
   nextOwn(): number {
-    const last = this.lastOf(this.#own);
+    const last = this.lastOf(this.#localNode);
     if (last < Number.MAX_SAFE_INTEGER) return last + 1;
     throw new InvalidValueError(
-      `cannot write: node "${this.#own}" has reached the maximum version ${last}`,
+      `cannot write: node "${this.#localNode}" has reached the maximum version ${last}`,
     );
   }
 
-  /** Records that `version` exists, according to a joined entry or to `origin` itself. */
+  /**
+   * Records that `version` is known to exist, because a merged entry refers to it or its writer
+   * reported it.
+   */
   markReferenced(origin: string, version: number): void {
     if (version > versionOf(this.#referenced, origin)) this.#referenced.set(origin, version);
   }
@@ -200,12 +206,14 @@ export class SupersedingVersionIndex extends VersionIndex {
   override adopt(remote: VersionVector): void {
     for (const [origin, version] of remote) {
       if (isEndedGenerations(origin)) {
-        if (hasEnded(new Map([[origin, version]]), this.#own)) this.markReferenced(origin, version);
+        if (hasEnded(new Map([[origin, version]]), this.#localNode))
+          this.markReferenced(origin, version);
         else this.forget(origin, version);
         continue;
       }
       // A peer cannot have seen writes that this node has not made yet.
-      const limit = origin === this.#own ? this.lastOf(origin) : this.highestReferenced(origin);
+      const limit =
+        origin === this.#localNode ? this.lastOf(origin) : this.highestReferenced(origin);
       this.markSeenUpTo(origin, Math.min(version, limit));
     }
   }

@@ -14,8 +14,8 @@ import type { ByteReader, ByteWriter } from "./bytes.ts";
 import { pruneEnded, hasEnded, isEndedGenerations } from "./generations.ts";
 
 /**
- * The version up to which all updates have been seen, by origin. Absent origins count as 0, and
- * zeros are never stored.
+ * Maps each origin (writer) to the version up to which all of its updates have been seen. A missing
+ * origin has version 0, and zeros are never stored.
  */
 export type VersionVector = ReadonlyMap<string, number>;
 
@@ -60,8 +60,8 @@ export function meetVersions(a: VersionVector, b: VersionVector): VersionVector 
 }
 
 /**
- * Compares two vectors. Returns `before` if `b` strictly dominates `a`, `after` for the reverse,
- * and otherwise `equal` or `concurrent`.
+ * Compares two version vectors. Returns `before` if `b` strictly dominates `a`, `after` if `a`
+ * strictly dominates `b`, and otherwise `equal` or `concurrent`.
  */
 export function compareVersions(a: VersionVector, b: VersionVector): VectorOrder {
   const more = exceedsVersions(a, b);

@@ -29,7 +29,7 @@ export class WriteOnceMap {
    * Value pool shared between maps. Holds the first value that any of them stored at each index.
    */
   readonly #common: (IndexedValue | undefined)[];
-  /** Values that differ from the shared pool. */
+  /** This map's own values, for the indexes at which the shared pool holds a different value. */
   #own: Map<number, IndexedValue> | undefined;
 
   /**
@@ -67,7 +67,8 @@ export class WriteOnceMap {
    * Stores `entry` if its index is empty. The value is copied only if it is a view into a larger
    * buffer.
    *
-   * @returns `added`, `same` if an equal value is present, or `conflict` if a different value is.
+   * @returns `added` if the index was empty, `same` if it holds an equal value, or `conflict` if it
+   *   holds a different value.
    * @throws InvalidValueError if the index is out of range.
    */
   put(entry: IndexedValue): PutOutcome {
@@ -94,8 +95,8 @@ export class WriteOnceMap {
   }
 
   /**
-   * Restores the contents that a map with the same pool saved to `words` at offset `at` with
-   * {@linkcode suspend}.
+   * Restores the map from `words`, starting at offset `at`. The data must have been saved by
+   * calling {@linkcode suspend} on a map that shares the same value pool.
    */
   resume(words: Int32Array, at: number): void {
     this.#own = undefined;

@@ -14,8 +14,8 @@ export interface Environment {
   /** Returns a uniform random number in [0, 1). */
   readonly random: () => number;
   /**
-   * Schedules `action` after `delayMs`, never synchronously. The delay must be non-negative and may
-   * be `Infinity`.
+   * Schedules `action` to run after `delayMs` milliseconds. The action is never called
+   * synchronously. The delay must be non-negative and may be `Infinity`.
    */
   readonly after: (delayMs: number, action: () => void) => Cancel;
 }

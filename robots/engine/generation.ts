@@ -15,8 +15,8 @@ const GENERATIONS_PER_MS = 1024;
 /**
  * Returns a generation number for a process that starts at `wallMs`.
  *
- * @param supersededBy A known generation that the result must exceed. A random offset is added
- *   because the next number may belong to a generation this node has not seen.
+ * @param supersededBy A generation number that the result must exceed. The result exceeds it by a
+ *   random amount, because an earlier run may already have used the very next number.
  */
 export function newGeneration(wallMs: number, random: Random, supersededBy = 0): number {
   const candidate =

@@ -8,8 +8,8 @@ import { InvalidValueError } from "../errors.ts";
 declare const brand: unique symbol;
 
 /**
- * A robot's name, unique within a run: 1 to 64 letters, digits, `_`, `.` or `-`, not starting with
- * `-`.
+ * A robot's name, which is unique within a run. It has 1 to 64 characters (letters, digits, `_`,
+ * `.` or `-`) and does not start with `-`.
  */
 export type RobotId = string & { readonly [brand]: "RobotId" };
 
@@ -33,7 +33,7 @@ export function isRobotId(text: string): text is RobotId {
 export function robotId(text: string): RobotId {
   if (isRobotId(text)) return text;
   throw new InvalidValueError(
-    `robot name must be 1 to 64 letters, digits, "_", "." or "-", got ${JSON.stringify(text)}`,
+    `robot name must be 1 to 64 characters (letters, digits, "_", "." or "-") and must not start with "-", got ${JSON.stringify(text)}`,
   );
 }
 
@@ -48,7 +48,7 @@ export interface Origin {
   readonly from: RobotId;
   /** The sender's generation, which changes on every restart. */
   readonly generation: number;
-  /** Sequence number within the generation, starting at 1. */
+  /** Sequence number of the message. It starts at 1 each time the sender starts. */
   readonly seq: number;
 }
 

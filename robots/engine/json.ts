@@ -36,7 +36,7 @@ export type Json =
   | { readonly [key: string]: Json };
 
 /** Number of digits in the smallest unsafe integer. */
-const LONG_DIGITS = 16;
+const UNSAFE_INTEGER_DIGITS = 16;
 
 const INTEGER = /^-?\d+$/;
 
@@ -122,16 +122,16 @@ function replaceBigInt(_: string, value: unknown): unknown {
 }
 
 /**
- * Returns whether `text` has 16 consecutive digits. Sampling every 16th character finds any such
- * run.
+ * Returns whether `text` contains 16 consecutive digits. It is enough to look around every 16th
+ * character, because any such sequence must include one of them.
  */
 function hasLongNumber(text: string): boolean {
-  for (let at = LONG_DIGITS - 1; at < text.length; at += LONG_DIGITS) {
+  for (let at = UNSAFE_INTEGER_DIGITS - 1; at < text.length; at += UNSAFE_INTEGER_DIGITS) {
     if (!isDigit(text, at)) continue;
     let [first, last] = [at, at];
     while (isDigit(text, first - 1)) first -= 1;
     while (isDigit(text, last + 1)) last += 1;
-    if (last - first + 1 >= LONG_DIGITS) return true;
+    if (last - first + 1 >= UNSAFE_INTEGER_DIGITS) return true;
   }
   return false;
 }

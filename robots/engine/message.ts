@@ -12,7 +12,8 @@ export interface Message<Summary, Update> extends Origin {
   /** Whether the sender is requesting the items that are missing from its `summary`. */
   readonly wantsUpdate: boolean;
   /**
-   * Whether the sender offers its items. A receiver that lacks any replies with its own summary.
+   * Whether the sender is offering to send its items. A receiver that is missing any of them
+   * replies with its own summary.
    */
   readonly offersUpdate: boolean;
   /** Summary of the sender's state, if included. */

@@ -51,10 +51,10 @@ export function seededRandom(seed: string): Random {
 }
 
 /**
- * 2^32 divided by the golden ratio. As an odd increment, it visits every 32-bit integer with good
- * spacing.
+ * 2^32 divided by the golden ratio. Because it is odd, adding it repeatedly cycles through every
+ * 32-bit integer, with consecutive values far apart.
  */
-const GOLDEN = 0x9e3779b9;
+const GOLDEN_RATIO_32 = 0x9e3779b9;
 
 /**
  * Independent random streams addressed by key. Call {@linkcode select} with a key such as (robot,
@@ -81,23 +81,26 @@ export class KeyedRandom {
 
   /** Creates a generator. Equal seeds produce equal streams. */
   constructor(seed: string) {
-    this.#low = hash32(seed, GOLDEN);
-    this.#high = hash32(seed, ~GOLDEN);
+    this.#low = hash32(seed, GOLDEN_RATIO_32);
+    this.#high = hash32(seed, ~GOLDEN_RATIO_32);
   }
 
-  /** Starts the stream for a key of up to four 32-bit integers. Omitted parts default to 0. */
+  /**
+   * Selects and restarts the random number stream identified by a key of up to four 32-bit
+   * integers. Omitted integers default to 0.
+   */
   select(a: number, b = 0, c = 0, d = 0): void {
     let state = mix32(this.#low ^ a);
-    state = mix32((state + Math.imul(b, GOLDEN)) ^ this.#high);
-    state = mix32((state + Math.imul(c, GOLDEN)) | 0);
-    this.#state = mix32((state + Math.imul(d, GOLDEN)) | 0);
+    state = mix32((state + Math.imul(b, GOLDEN_RATIO_32)) ^ this.#high);
+    state = mix32((state + Math.imul(c, GOLDEN_RATIO_32)) | 0);
+    this.#state = mix32((state + Math.imul(d, GOLDEN_RATIO_32)) | 0);
   }
 
   /**
    * Returns the next number of the selected stream, uniform in [0, 1). Can be passed as a `Random`.
    */
   readonly next: Random = () => {
-    this.#state = (this.#state + GOLDEN) | 0;
+    this.#state = (this.#state + GOLDEN_RATIO_32) | 0;
     let mixed = Math.imul(this.#state ^ (this.#state >>> 16), 0x21f0aaad);
     mixed = Math.imul(mixed ^ (mixed >>> 15), 0x735a2d97);
     return ((mixed ^ (mixed >>> 15)) >>> 0) / 2 ** 32;

@@ -37,7 +37,10 @@ export class Ranking<T> {
   readonly #weigh: (item: T) => number;
   /** Sorted, non-empty blocks. */
   readonly #blocks: Block<T>[] = [];
-  /** The last item of each block, used to locate a block without loading the others. */
+  /**
+   * The last item of each block, used to find the right block without reading the blocks
+   * themselves.
+   */
   readonly #lastItems: Block<T> = { items: [], weights: [] };
   /**
    * Buffered changes, applied before the next query. Batching is faster than applying each change
@@ -47,9 +50,10 @@ export class Ranking<T> {
   #size = 0;
 
   /**
-   * @param compare A total order: must not return 0 for distinct items.
-   * @param weigh Primary sort key, ascending; `compare` only breaks ties. Weights are stored
-   *   contiguously, so most comparisons do not touch the items.
+   * @param compare Comparison function. It must not return 0 for distinct items.
+   * @param weigh Returns an item's numeric weight. Items are sorted by ascending weight, and
+   *   `compare` only breaks ties. Weights are stored contiguously, so most comparisons do not have
+   *   to read the items.
    */
   constructor(compare: (a: T, b: T) => number, weigh: (item: T) => number = () => 0) {
     this.#compare = compare;

@@ -38,7 +38,7 @@ export interface Progress {
  * @typeParam Update Items sent to a peer that lacks them.
  */
 export interface Replica<Summary, Update> {
-  /** Returns a summary of the current state that later merges do not modify. */
+  /** Returns a summary of the current state. Later merges do not affect the returned summary. */
   summarize(): Summary;
   /**
    * Returns up to one message's worth of items that `remote` lacks, or `undefined` if it lacks

@@ -47,8 +47,8 @@ export interface RobotOptions<Summary, Update> {
   /** Number of peers contacted per tick. @default 1 */
   readonly fanout?: number;
   /**
-   * Time in milliseconds that must pass without new items before a robot that has all items reports
-   * that it is done.
+   * Quiet period in milliseconds. A robot reports that it is done once it has all items and has
+   * received nothing new for this long.
    */
   readonly quietMs: number;
   /** Start time in milliseconds. */
@@ -97,8 +97,9 @@ const NO_PEERS = new Roster([]);
 /** Number of array elements that {@linkcode Robot.suspend} writes. */
 export const SUSPENDED_STATE_LENGTH = 4;
 
-/** `suspend` packs these two flags and the robot's generation into a single number. */
+/** Bit that is set in a robot's saved state if the robot has converged. */
 const CONVERGED_FLAG = 1;
+/** Bit that is set in a robot's saved state if the robot has reported that it is done. */
 const DONE_FLAG = 2;
 const GENERATION_UNIT = 4;
 
@@ -155,8 +156,9 @@ export class Robot<Summary, Update> {
   }
 
   /**
-   * Sets the peers to gossip with, ignoring this robot's own entry. Senders that are not listed get
-   * no reply, so a forged sender name cannot direct traffic at arbitrary targets.
+   * Sets the peers to gossip with. If the list includes this robot, that entry is ignored. The
+   * robot replies only to listed peers, so a forged sender name cannot direct traffic at arbitrary
+   * targets.
    */
   setPeers(roster: Roster): void {
     this.#roster = roster;

@@ -43,17 +43,25 @@ export class StateReplica<State extends Entries> implements Replica<undefined, U
     return items > 0 ? { kind: "applied", items, replies } : { kind: "known", replies };
   }
 
-  /** Always returns `undefined`, because sync sessions replace summaries. */
+  /**
+   * Always returns `undefined`, because this replica uses sync sessions instead of exchanging
+   * summaries.
+   */
   summarize(): undefined {
     return undefined;
   }
 
-  /** Always returns `undefined`, because sync sessions replace summaries. */
+  /**
+   * Always returns `undefined`, because this replica uses sync sessions instead of exchanging
+   * summaries.
+   */
   missing(): undefined {
     return undefined;
   }
 
-  /** Always returns false, because sync sessions replace summaries. */
+  /**
+   * Always returns false, because this replica uses sync sessions instead of exchanging summaries.
+   */
   lacks(): boolean {
     return false;
   }
@@ -66,7 +74,7 @@ export class StateReplica<State extends Entries> implements Replica<undefined, U
 
 /**
  * Pass-through codec for {@linkcode StateReplica}. Decoded updates share memory with the
- * transport's buffer; sessions copy what they retain.
+ * transport's buffer, so sync sessions copy any bytes that they keep.
  */
 export const SYNC_CODEC: ReplicaCodec<undefined, Uint8Array> = {
   encodeSummary: () => new Uint8Array(0),

@@ -15,7 +15,7 @@ import { DELAY_MS_MAX, type RuleOf } from "./plan.ts";
  */
 export const COPIES_MAX = 64;
 
-/** A rule that modifies a fraction of message copies or adds more copies. */
+/** A rule that duplicates, delays or corrupts a fraction of messages. */
 export type ChangeRule = RuleOf<
   | "duplicate"
   | "replay"
@@ -32,10 +32,11 @@ type CorruptionKind = "corrupt" | "truncate" | "pad" | "blank" | "garbage";
 export type MutableCopy = { -readonly [K in keyof Copy]: Copy[K] };
 
 /**
- * Applies a rule to each copy independently and returns the number of copies added or modified.
+ * Applies a rule to each copy of a message independently and returns the number of copies added or
+ * modified.
  *
- * @param drawn Random number for the first copy, which is affected if this is below the rule's
- *   rate.
+ * @param drawn Random number for the first copy. That copy is affected if the number is below the
+ *   rule's rate.
  * @param random Source of further random numbers for this rule and message.
  */
 export function applyChange(
@@ -48,23 +49,28 @@ export function applyChange(
   const { rate = 1 } = rule;
   switch (rule.kind) {
     case "duplicate":
-      return drawn < rate ? add(copies, rule.copies, {}) : 0;
+      return drawn < rate ? addDuplicates(copies, rule.copies, {}) : 0;
     case "replay":
-      return drawn < rate ? add(copies, 1, { delayMs: copies[0]!.delayMs + rule.delayMs }) : 0;
+      return drawn < rate
+        ? addDuplicates(copies, 1, { delayMs: copies[0]!.delayMs + rule.delayMs })
+        : 0;
     case "echo":
-      return drawn < rate ? add(copies, 1, { toSender: true }) : 0;
+      return drawn < rate ? addDuplicates(copies, 1, { toSender: true }) : 0;
     default:
   }
   let changed = 0;
   for (const [i, copy] of copies.entries()) {
     const hit = (i === 0 ? drawn : random()) < rate;
-    if (hit && changeOne(copy, rule, random, message)) changed += 1;
+    if (hit && applyToCopy(copy, rule, random, message)) changed += 1;
   }
   return changed;
 }
 
-/** Duplicates the first copy `count` times, up to `COPIES_MAX`. Returns the number added. */
-function add(copies: MutableCopy[], count: number, overrides: Partial<Copy>): number {
+/**
+ * Adds `count` duplicates of a message, without exceeding `COPIES_MAX` copies in total. Returns the
+ * number added.
+ */
+function addDuplicates(copies: MutableCopy[], count: number, overrides: Partial<Copy>): number {
   const extra = Math.min(count, COPIES_MAX - copies.length);
   for (let i = 0; i < extra; i++) copies.push({ ...copies[0]!, ...overrides });
   return extra;
@@ -72,8 +78,8 @@ function add(copies: MutableCopy[], count: number, overrides: Partial<Copy>): nu
 
 type CopyRule = Exclude<ChangeRule, { readonly kind: "duplicate" | "replay" | "echo" }>;
 
-/** Applies a rule to one copy; returns whether it changed anything. */
-function changeOne(
+/** Applies a rule to one copy of a message and returns whether the copy changed. */
+function applyToCopy(
   copy: MutableCopy,
   rule: CopyRule,
   random: Random,

@@ -29,7 +29,10 @@ interface Delayer {
   delayMs(message: MessageContext): number;
 }
 
-/** A rule's effect. With no dropper, delayer or change, the rule drops messages at its rate. */
+/**
+ * Describes what a rule does to messages. If `dropper`, `delayer` and `change` are all unset, the
+ * rule drops messages at its configured rate.
+ */
 interface Action {
   readonly dropper?: Dropper;
   readonly delayer?: Delayer;
@@ -166,7 +169,10 @@ function partitionDropper(
   }
 }
 
-/** Drops messages between groups. Unlisted robots form an implicit group, `undefined`. */
+/**
+ * Drops messages between different groups of robots. Robots that are not listed in any group form
+ * one additional group.
+ */
 class Groups {
   readonly #groups = new Map<string, number>();
 

@@ -5,11 +5,15 @@
  */
 import { type Random, randomBelow } from "../engine/random.ts";
 
-/** Flips at least one bit in each of `count` distinct bytes, or in all bytes if there are fewer. */
+/**
+ * Flips at least one bit in each of `count` distinct bytes, or in every byte if the message is
+ * shorter than that.
+ */
 export function flipBits(bytes: Uint8Array, count: number, random: Random): Uint8Array {
   const copy = new Uint8Array(bytes);
   const hit = new Set<number>();
-  // Floyd's sampling picks distinct positions, because two flips of one byte could cancel out.
+  // Use Floyd's sampling algorithm to pick distinct positions, because flipping the same byte twice
+  // could restore it.
   for (let bound = Math.max(1, copy.length - count + 1); bound <= copy.length; bound++) {
     const candidate = randomBelow(random, bound);
     const position = hit.has(candidate) ? bound - 1 : candidate;
@@ -19,7 +23,10 @@ export function flipBits(bytes: Uint8Array, count: number, random: Random): Uint
   return copy;
 }
 
-/** Returns a non-empty proper prefix. `bytes` must have at least two bytes. */
+/**
+ * Truncates `bytes` at a random position, keeping at least one byte and removing at least one. The
+ * input must be at least two bytes long.
+ */
 export function truncate(bytes: Uint8Array, random: Random): Uint8Array {
   return new Uint8Array(bytes.subarray(0, 1 + randomBelow(random, bytes.length - 1)));
 }
@@ -44,10 +51,13 @@ export function zeroRange(
   return isZero ? undefined : new Uint8Array(bytes).fill(0, start, start + length);
 }
 
-/** Returns random bytes of the same length that differ from the input, which must not be empty. */
+/**
+ * Returns a random array that has the same length as `bytes` but different content. `bytes` must
+ * not be empty.
+ */
 export function randomize(bytes: Uint8Array, random: Random): Uint8Array {
   const copy = bytes.map(() => randomBelow(random, 256));
   if (copy.every((byte, i) => byte === bytes[i])) copy[0] = copy[0]! ^ 1;
-  // Copy, because `map` on a Buffer returns a Buffer backed by Node's shared pool.
+  // Copy the result, because `map` on a Buffer returns a Buffer backed by Node's shared pool.
   return new Uint8Array(copy);
 }

@@ -1,7 +1,7 @@
 /**
- * Keys for fault randomness. Each random draw is keyed by rule, link and message, so it is
- * independent of other links and other rules. As a result, a plan can be shrunk one rule at a time,
- * and a higher rate affects a superset of the messages that a lower rate affects.
+ * Derives the keys from which fault rules generate their random numbers. Each number depends only
+ * on the rule, the link and the message. As a result, removing one rule from a plan does not affect
+ * the others, and raising a rule's rate only adds to the messages that it affects.
  *
  * @module
  */

@@ -14,7 +14,7 @@ import { RunRoster } from "./shapes.ts";
 export { COPIES_MAX } from "./changes.ts";
 export type { Copy, MessageOutcome, MessageContext } from "./outcome.ts";
 
-/** Applies one plan to any number of links. */
+/** Applies a fault plan to the messages on any number of network links. */
 export class FaultInjector {
   readonly plan: FaultPlan;
   /** Whether the plan has no message or partition rules, so callers may skip {@linkcode decide}. */
@@ -57,7 +57,7 @@ export class FaultInjector {
   }
 
   /**
-   * Returns the indexes of rules that have not fired, and which the run has therefore not tested.
+   * Returns the indexes of the rules that have never fired. The run has not tested these faults.
    */
   neverFired(): number[] {
     return this.#fired.flatMap((count, rule) => (count === 0 ? [rule] : []));
@@ -74,10 +74,11 @@ export class FaultInjector {
   }
 
   /**
-   * Decides the outcome of the next message from `from` to `to`, numbering messages per link.
+   * Decides what happens to the next message that robot `from` sends to robot `to`. Messages are
+   * numbered separately on each link.
    *
-   * @param bytes The message, which is not modified. A function is called only if a rule needs the
-   *   bytes.
+   * @param bytes The message, or a function that returns it. The function is called only if a rule
+   *   needs the bytes, which are never modified.
    */
   decide(
     from: string,
@@ -95,9 +96,9 @@ export class FaultInjector {
   }
 
   /**
-   * Applies the rules to a message in plan order. The first drop or rejection wins; otherwise
-   * effects accumulate on each copy. Allocates only for messages that are duplicated, delayed or
-   * corrupted.
+   * Applies the rules to a message in plan order. The first rule that drops or rejects the message
+   * determines the outcome. If none does, the effects of all rules are combined. Memory is
+   * allocated only for messages that are duplicated, delayed or corrupted.
    */
   evaluate(message: MessageContext): MessageOutcome {
     const { sinceStartMs } = message;

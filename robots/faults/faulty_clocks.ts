@@ -1,6 +1,6 @@
 /**
- * Clock faults. A reading depends only on the plan, the seed and the true time. Clocks return to
- * true time once no rule applies.
+ * Simulates faulty clocks. A clock's reading depends only on the fault plan, the seed and the true
+ * time. A clock shows the true time again once no rule applies to it.
  *
  * @module
  */
@@ -25,8 +25,8 @@ export class FaultyClocks {
   /** Whether all clocks always show true time. */
   readonly idle: boolean;
   readonly #offsets: readonly RobotRule<RuleOf<"clock-skew" | "clock-drift">>[];
-  readonly #jumps: readonly Episodes[];
-  readonly #freezes: readonly Episodes[];
+  readonly #jumps: readonly ClockFaultTimes[];
+  readonly #freezes: readonly ClockFaultTimes[];
   readonly #recordFiring: RecordFiring;
   /** Number of faults already recorded, by rule index and robot. */
   readonly #recorded = new Map<number, Map<number, number>>();
@@ -42,8 +42,9 @@ export class FaultyClocks {
     recordFiring: RecordFiring,
   ) {
     const draws = new KeyedRandom(plan.seed ?? seed);
-    const episodes = (robotRule: RobotRule<RuleOf<"clock-jump" | "clock-freeze">>): Episodes =>
-      new Episodes(robotRule, draws, robots);
+    const episodes = (
+      robotRule: RobotRule<RuleOf<"clock-jump" | "clock-freeze">>,
+    ): ClockFaultTimes => new ClockFaultTimes(robotRule, draws, robots);
     this.#offsets = robotRulesOf(plan, robots, "clock-skew", "clock-drift");
     this.#jumps = robotRulesOf(plan, robots, "clock-jump").map(episodes);
     this.#freezes = robotRulesOf(plan, robots, "clock-freeze").map(episodes);
@@ -52,8 +53,8 @@ export class FaultyClocks {
   }
 
   /**
-   * Reads the clock of `robot` in milliseconds; negative if it was set back far enough. Records
-   * each skew, drift, jump and freeze the first time it is observed.
+   * Returns the time on a robot's clock in milliseconds. The result can be negative if the clock
+   * was set back. Each skew, drift, jump or freeze is recorded the first time it is observed.
    *
    * @param trueMs True time since the run started.
    */
@@ -76,7 +77,7 @@ export class FaultyClocks {
     return readingMs;
   }
 
-  /** Returns the start of the current freeze, or `trueMs` if the clock is not frozen. */
+  /** Returns the time at which the robot's clock froze, or `trueMs` if it is not frozen. */
   #applyFreezes(robot: number, trueMs: number): number {
     let frozenMs = trueMs;
     for (let before = Infinity; frozenMs < before;) {
@@ -86,7 +87,7 @@ export class FaultyClocks {
     return frozenMs;
   }
 
-  #applyFreeze(freezes: Episodes, robot: number, nowMs: number): number {
+  #applyFreeze(freezes: ClockFaultTimes, robot: number, nowMs: number): number {
     if (!appliesAt(freezes.rule, nowMs)) return nowMs;
     const { forMs } = freezes.rule as RuleOf<"clock-freeze">;
     let frozenMs = nowMs;
@@ -118,16 +119,19 @@ function offsetOf(rule: RuleOf<"clock-skew" | "clock-drift">, nowMs: number): nu
   return (rule.rate - 1) * (nowMs - (rule.afterMs ?? 0));
 }
 
-/** Number of fault periods to precompute, so that most clock readings hit the cache. */
-const AHEAD_PERIODS = 16;
+/**
+ * Number of a rule's periods for which fault times are computed in advance, so that most clock
+ * readings hit the cache.
+ */
+const PRECOMPUTED_PERIODS = 16;
 
 /** Lazily computed times at which one rule fires on each robot. */
-class Episodes {
+class ClockFaultTimes {
   readonly rule: RuleOf<"clock-jump" | "clock-freeze">;
   readonly index: number;
   readonly #schedule: Schedule;
   readonly #byRobot = new Map<number, number[]>();
-  #listedMs = 0;
+  #computedUntilMs = 0;
 
   constructor(
     { rule, index, ruleKey }: RobotRule<RuleOf<"clock-jump" | "clock-freeze">>,
@@ -141,7 +145,8 @@ class Episodes {
 
   /** Counts the clock jumps or freezes that started on `robot` at or before `nowMs`. */
   countStarted(robot: number, nowMs: number): number {
-    if (nowMs >= this.#listedMs) this.#list(nowMs + AHEAD_PERIODS * this.rule.everyMs);
+    if (nowMs >= this.#computedUntilMs)
+      this.#computeUntil(nowMs + PRECOMPUTED_PERIODS * this.rule.everyMs);
     const times = this.#byRobot.get(robot) ?? [];
     let low = 0;
     for (let high = times.length; low < high;) {
@@ -157,12 +162,12 @@ class Episodes {
     return this.#byRobot.get(robot)![n - 1]!;
   }
 
-  #list(untilMs: number): void {
-    for (const { atMs, robot } of this.#schedule.between(this.#listedMs, untilMs)) {
+  #computeUntil(untilMs: number): void {
+    for (const { atMs, robot } of this.#schedule.between(this.#computedUntilMs, untilMs)) {
       const times = this.#byRobot.get(robot);
       if (times === undefined) this.#byRobot.set(robot, [atMs]);
       else times.push(atMs);
     }
-    this.#listedMs = untilMs;
+    this.#computedUntilMs = untilMs;
   }
 }

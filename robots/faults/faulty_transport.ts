@@ -152,7 +152,7 @@ export class FaultyTransport implements Transport {
     }
   }
 
-  /** Discards the received message identified by `source` in the underlying transport. */
+  /** Tells the underlying transport to discard the received message identified by `source`. */
   discard(source: MessageSource): Promise<void> {
     return this.#inner.discard(source);
   }
@@ -180,7 +180,7 @@ export class FaultyTransport implements Transport {
     for (const { delayMs, bytes, toSender } of copies) {
       const receiver = toSender ? this.self : to;
       if (delayMs <= 0) sent.push(this.#inner.send(receiver, bytes ?? original, options));
-      // The sender may reuse its array as soon as `send` returns.
+      // Copy the bytes, because the sender may reuse its array as soon as `send` returns.
       else this.#hold(receiver, bytes ?? new Uint8Array(original), delayMs, options);
     }
     return Promise.all(sent).then(ignore);
@@ -212,7 +212,7 @@ export class FaultyTransport implements Transport {
   }
 }
 
-/** Returns whether a message carries an update. Unlabeled messages are assumed not to. */
+/** Returns whether a message carries an update, or `false` if the message has no label. */
 function carriesUpdate(label: MessageLabel | undefined): boolean {
   return label !== undefined && label.kind.endsWith("update");
 }

@@ -1,6 +1,6 @@
 /**
- * Crashes and delays that occur when a robot starts, claims the win or writes the output file. See
- * `process_schedule.ts` for periodic crashes.
+ * Injects crashes and delays when a robot starts, tries to set the winner key, or writes the output
+ * file. See `process_schedule.ts` for periodic crashes.
  *
  * @module
  */
@@ -18,14 +18,17 @@ export interface PendingCrash {
   readonly downMs: number;
 }
 
-/** Upper bound for the start of a crash loop, because `Schedule.between` needs a finite end. */
-const LOOP_BEGINS_MS_MAX = Number.MAX_SAFE_INTEGER;
+/**
+ * Latest time at which a crash loop may start. It is finite because `Schedule.between` rejects an
+ * unbounded range.
+ */
+const CRASH_LOOP_START_MS_MAX = Number.MAX_SAFE_INTEGER;
 
 /**
- * Offset added to the keys of a crash loop's random draws, so that they do not collide with the
- * schedule's keys, which start at 0.
+ * Offset added to the keys from which a crash loop derives its random numbers. It keeps them
+ * distinct from the keys that `Schedule` uses, which start at 0.
  */
-const LOOP_DRAWS = 1_000_000;
+const CRASH_LOOP_KEY_OFFSET = 1_000_000;
 
 /** Applies process lifecycle rules. Robots are addressed by index. */
 export class LifecycleFaults {
@@ -35,11 +38,11 @@ export class LifecycleFaults {
   readonly #late: readonly RobotRule<RuleOf<"late-start">>[];
   readonly #atClaim: readonly RobotRule<RuleOf<"crash-at-claim">>[];
   readonly #atWrite: readonly RobotRule<RuleOf<"crash-at-write">>[];
-  readonly #loops: readonly Loop[];
+  readonly #loops: readonly CrashLoop[];
   readonly #draws: KeyedRandom;
   readonly #recordFiring: RecordFiring;
-  /** Crash counts by rule index. */
-  readonly #crashes: number[];
+  /** Number of crashes that each rule has caused, by rule index. */
+  readonly #crashCounts: number[];
 
   /**
    * @param seed Seed to use if the plan has none. Must be the same in all processes.
@@ -60,14 +63,17 @@ export class LifecycleFaults {
     this.#atWrite = robotRulesOf(plan, robots, "crash-at-write");
     this.#loops = robotRulesOf(plan, robots, "crash-loop").map((robotRule) => {
       const { rule, ruleKey } = robotRule;
-      const [first] = new Schedule(rule, ruleKey, draws, robots).between(0, LOOP_BEGINS_MS_MAX);
+      const [first] = new Schedule(rule, ruleKey, draws, robots).between(
+        0,
+        CRASH_LOOP_START_MS_MAX,
+      );
       return { robotRule, first };
     });
     const crashRuleCount = this.#atClaim.length + this.#atWrite.length + this.#loops.length;
     this.idle = crashRuleCount + this.#slow.length + this.#late.length === 0;
     this.#draws = draws;
     this.#recordFiring = recordFiring;
-    this.#crashes = plan.rules.map((_, index) => priorCrashes[index] ?? 0);
+    this.#crashCounts = plan.rules.map((_, index) => priorCrashes[index] ?? 0);
   }
 
   /** Returns the delay before the first start of `robot`. Call once per robot. */
@@ -81,28 +87,32 @@ export class LifecycleFaults {
   }
 
   /**
-   * Returns the next crash of a restarting robot that is in a crash loop. The first matching loop
-   * wins. The crash that starts a loop comes from the schedule instead.
+   * Returns the next crash for a robot that has just restarted, if it is in a crash loop. If
+   * several crash-loop rules match, the first is used. The initial crash of each loop is scheduled
+   * separately by `Schedule`.
    */
   crashAfterStart(robot: number, sinceStartMs: number): PendingCrash | undefined {
     for (const { robotRule, first } of this.#loops) {
       if (first === undefined || first.robot !== robot || sinceStartMs < first.atMs) continue;
       const { ruleKey, index, rule } = robotRule;
-      const start = this.#crashes[index]!;
+      const start = this.#crashCounts[index]!;
       if (start >= rule.times || !robotRule.applies(robot, sinceStartMs)) continue;
       this.#recordCrash(index);
-      this.#draws.select(ruleKey, LOOP_DRAWS + start);
+      this.#draws.select(ruleKey, CRASH_LOOP_KEY_OFFSET + start);
       return { afterMs: this.#draws.next() * rule.downMs, downMs: rule.downMs };
     }
     return undefined;
   }
 
-  /** Returns whether `robot` crashes after claiming the win but before receiving the response. */
+  /**
+   * Returns whether `robot` should crash between sending its request to set the winner key and
+   * receiving the response.
+   */
   crashesAtClaim(robot: number, sinceStartMs: number): boolean {
     return this.#shouldCrash(this.#atClaim, robot, sinceStartMs);
   }
 
-  /** Returns whether `robot` crashes halfway through writing the output file. */
+  /** Returns whether `robot` should crash halfway through writing the output file. */
   crashesAtWrite(robot: number, sinceStartMs: number): boolean {
     return this.#shouldCrash(this.#atWrite, robot, sinceStartMs);
   }
@@ -115,14 +125,14 @@ export class LifecycleFaults {
     const due = rules.find(
       (robotRule) =>
         robotRule.applies(robot, sinceStartMs) &&
-        this.#crashes[robotRule.index]! < robotRule.rule.times,
+        this.#crashCounts[robotRule.index]! < robotRule.rule.times,
     );
     if (due !== undefined) this.#recordCrash(due.index);
     return due !== undefined;
   }
 
   #recordCrash(index: number): void {
-    this.#crashes[index]! += 1;
+    this.#crashCounts[index]! += 1;
     this.#recordFiring(index);
   }
 
@@ -140,8 +150,11 @@ export class LifecycleFaults {
   }
 }
 
-/** A crash loop and its initial crash, which is absent if the time window ends first. */
-interface Loop {
+/**
+ * A crash-loop rule and its first crash. There is no first crash if the rule's time window ends too
+ * early.
+ */
+interface CrashLoop {
   readonly robotRule: RobotRule<RuleOf<"crash-loop">>;
   readonly first: ProcessFault | undefined;
 }

@@ -70,8 +70,8 @@ export class PeriodicLoss {
 }
 
 /**
- * Per-link rate limit. Each message uses one time slot, even if another rule drops or duplicates
- * it. The queue is released when the rule ends.
+ * Limits the message rate on each link. Each message counts once toward the limit, even if another
+ * rule drops or duplicates it. Queued messages are released when the rule's time window ends.
  */
 export class Throttle {
   readonly #rule: RuleOf<"throttle">;
@@ -91,7 +91,10 @@ export class Throttle {
   }
 }
 
-/** Periodic link stalls. Stateless, because each link's phase is derived from the seed. */
+/**
+ * Stalls each link periodically. No state is needed, because the timing of each link's stalls is
+ * derived from the seed.
+ */
 export class Clog {
   readonly #rule: RuleOf<"clog">;
   readonly #ruleKey: number;
@@ -103,7 +106,10 @@ export class Clog {
     this.#draws = draws;
   }
 
-  /** Returns the time until the stall or the rule ends, or 0 if the link is not stalled. */
+  /**
+   * Returns how long the link will remain stalled, or 0 if it is not stalled. A stall ends early if
+   * the rule's time window ends.
+   */
   delayMs({ fromKey, toKey, sinceStartMs }: MessageContext): number {
     const { everyMs, forMs, untilMs = Infinity } = this.#rule;
     this.#draws.select(this.#ruleKey, fromKey, toKey);

@@ -63,7 +63,7 @@ export const MESSAGE_RULES = {
 
   /** Drops every nth message on each link. */
   "periodic-loss": define({
-    // The upper limit for `every` is more than the number of messages that a link carries in a run.
+    // The upper limit for `every` exceeds the number of messages sent on any one link during a run.
     fields: { ...scope, every: integer(1, 1_000_000) },
     fault: "lost",
     describe: (rule) => `drop 1 in ${rule.every} ${messages(rule)} on each link`,
@@ -102,7 +102,8 @@ export const MESSAGE_RULES = {
   }),
 
   /**
-   * Delays messages by a uniform random time up to `delayMs`, which reorders them even at rate 1.
+   * Reorders messages by delaying each one by a uniformly random time of up to `delayMs`. This
+   * works even if every message is delayed.
    */
   reorder: define({
     fields: { ...scope, rate, delayMs },
@@ -121,7 +122,7 @@ export const MESSAGE_RULES = {
     example: { delayMs: 5, jitterMs: 10, rate: 0.5 },
   }),
 
-  /** Delays drawn from an exponential distribution, at most {@linkcode DELAY_MS_MAX}. */
+  /** Delays messages by an exponentially distributed time, capped at {@linkcode DELAY_MS_MAX}. */
   "exponential-delay": define({
     fields: { ...scope, meanMs: delayMs, rate: optional(rate) },
     fault: "delayed",
@@ -131,8 +132,9 @@ export const MESSAGE_RULES = {
   }),
 
   /**
-   * Heavy-tailed delays from a Pareto distribution, capped at {@linkcode DELAY_MS_MAX}. The mean is
-   * `shape / (shape - 1) * minMs` for a shape above 1; otherwise only the cap bounds it.
+   * Delays messages by a time drawn from a heavy-tailed Pareto distribution, capped at
+   * {@linkcode DELAY_MS_MAX}. If `shape` is above 1, the mean delay is
+   * `shape / (shape - 1) * minMs`. Otherwise, the mean would be infinite without the cap.
    */
   "pareto-delay": define({
     fields: {
@@ -151,7 +153,10 @@ export const MESSAGE_RULES = {
     example: { minMs: 5, shape: 1.5, rate: 0.5 },
   }),
 
-  /** Stalls each link periodically, at a random phase, then delivers the backlog at once. */
+  /**
+   * Stalls each link periodically, starting at a random offset. When a stall ends, all waiting
+   * messages are delivered together.
+   */
   clog: define({
     fields: { ...scope, everyMs, forMs },
     fault: "delayed",
@@ -171,7 +176,7 @@ export const MESSAGE_RULES = {
     example: { messagesPerSec: 10, to: ["r5"] },
   }),
 
-  /** Corrupts `bytes` bytes of a message (default 1). */
+  /** Corrupts part of a message. The `bytes` field sets how many bytes are changed (default: 1). */
   corrupt: define({
     fields: { ...scope, rate, bytes: optional(bytes) },
     fault: "corrupted",
@@ -195,7 +200,10 @@ export const MESSAGE_RULES = {
     example: { rate: 0.05, bytes: 16 },
   }),
 
-  /** Zeroes `bytes` consecutive bytes (default 1), like a page that was never written. */
+  /**
+   * Overwrites part of a message with zeros, like a page that was never written. The `bytes` field
+   * sets the length (default: 1).
+   */
   blank: define({
     fields: { ...scope, rate, bytes: optional(bytes) },
     fault: "corrupted",

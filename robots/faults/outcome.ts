@@ -8,10 +8,11 @@
 export interface MessageContext {
   readonly from: string;
   readonly to: string;
-  /** `hash32` of the sender's name. `toKey` is the same hash of the receiver's name. */
+  /** `hash32` of the sender's name. */
   readonly fromKey: number;
+  /** `hash32` of the receiver's name. */
   readonly toKey: number;
-  /** A 32-bit sequence number, unique per sender and receiver. */
+  /** A 32-bit sequence number that is unique for each sender-receiver pair. */
   readonly seq: number;
   readonly sinceStartMs: number;
   readonly carriesUpdate: boolean;
@@ -19,7 +20,7 @@ export interface MessageContext {
   bytes(): Uint8Array;
 }
 
-/** One delivery of a message. */
+/** One copy of a message that is to be delivered. */
 export interface Copy {
   readonly delayMs: number;
   /** The corrupted bytes in a new array, or `undefined` to deliver the original. */
@@ -28,7 +29,7 @@ export interface Copy {
   readonly toSender: boolean;
 }
 
-/** A rule that fired on a message, and the number of copies it affected. */
+/** Records that a rule fired on a message and how many copies of the message it affected. */
 export interface Firing {
   readonly rule: number;
   readonly count: number;

@@ -1,6 +1,6 @@
 /**
- * Network partition rules. Random partitions use the run's shared seed, so all robots agree on the
- * sides.
+ * Fault rules that partition the network. Random partitions use the run's shared seed, so all
+ * robots agree on which robot is on which side.
  *
  * @module
  */
@@ -8,11 +8,14 @@ import { define } from "./rule_definition.ts";
 import { everyMs, forMs, groups, links, optional, robots, window } from "./rule_fields.ts";
 import { targets, duration, list } from "./format.ts";
 
-/** Fields of a random partition of at least two robots. Unlisted robots are unaffected. */
-const amongTwo = { robots: optional({ ...robots, distinctMin: 2 }), ...window };
+/**
+ * Fields for random partition rules that need at least two robots. If `robots` is set, other robots
+ * are unaffected.
+ */
+const twoOrMoreRobots = { robots: optional({ ...robots, distinctMin: 2 }), ...window };
 
-/** Fields of a random partition that needs at least three robots. */
-const amongThree = { robots: optional({ ...robots, distinctMin: 3 }), ...window };
+/** Fields for random partition rules that need at least three robots. */
+const threeOrMoreRobots = { robots: optional({ ...robots, distinctMin: 3 }), ...window };
 
 /**
  * Interval at which robots are reassigned to the sides of the partition. If omitted, the sides
@@ -24,7 +27,7 @@ const reshuffle = { everyMs: optional(everyMs) };
 export const SHAPE_RULES = {
   /** Partitions the robots into two halves. With an odd count, the second half is larger. */
   halves: define({
-    fields: { ...amongTwo, ...reshuffle },
+    fields: { ...twoOrMoreRobots, ...reshuffle },
     describe: (rule) =>
       `drop messages between two halves of ${targets(rule)}${describeReshuffle(rule)}`,
     example: { everyMs: 500, afterMs: 3000, untilMs: 4000 },
@@ -32,33 +35,36 @@ export const SHAPE_RULES = {
 
   /** Isolates one robot from all others. */
   isolate: define({
-    fields: { ...amongTwo, ...reshuffle },
+    fields: { ...twoOrMoreRobots, ...reshuffle },
     describe: (rule) => `isolate one robot among ${targets(rule)}${describeReshuffle(rule)}`,
     example: { everyMs: 500, afterMs: 4000, untilMs: 5000 },
   }),
 
-  /** Asymmetric partition: drops messages from the first half to the second only. */
+  /**
+   * Splits the robots into two halves and drops messages in one direction only, from the first half
+   * to the second.
+   */
   "one-way": define({
-    fields: { ...amongTwo, ...reshuffle },
+    fields: { ...twoOrMoreRobots, ...reshuffle },
     describe: (rule) =>
       `drop messages from one half of ${targets(rule)} to the other${describeReshuffle(rule)}`,
     example: { robots: ["r1", "r2", "r3"], afterMs: 5000, untilMs: 6000 },
   }),
 
-  /** Two halves, connected only through one robot that belongs to both. */
+  /** Splits the robots into two halves that can communicate only through a single bridge robot. */
   bridge: define({
-    fields: { ...amongThree, ...reshuffle },
+    fields: { ...threeOrMoreRobots, ...reshuffle },
     describe: (rule) =>
       `drop messages between two halves of ${targets(rule)} except through one bridge robot${describeReshuffle(rule)}`,
     example: { afterMs: 6000, untilMs: 7000 },
   }),
 
   /**
-   * Jepsen's majorities ring: each robot receives only from its nearest neighbors in a ring, so
-   * each sees a different bare majority.
+   * Jepsen's "majorities ring" partition. The robots form a ring and receive messages only from
+   * their nearest neighbors, so each robot sees a different minimal majority.
    */
   "majorities-ring": define({
-    fields: { ...amongThree, ...reshuffle },
+    fields: { ...threeOrMoreRobots, ...reshuffle },
     describe: (rule) =>
       `partition ${targets(rule)} into a ring of overlapping majorities${describeReshuffle(rule)}`,
     example: { everyMs: 1000, afterMs: 7000, untilMs: 8000 },
@@ -69,7 +75,7 @@ export const SHAPE_RULES = {
    * `forMs`.
    */
   flapping: define({
-    fields: { ...amongTwo, everyMs, forMs },
+    fields: { ...twoOrMoreRobots, everyMs, forMs },
     describe: (rule) =>
       `drop messages between two halves of ${targets(rule)} for ${duration(rule.forMs)}${describeReshuffle(rule)}`,
     example: { everyMs: 200, forMs: 100, afterMs: 8000, untilMs: 9000 },
@@ -90,7 +96,10 @@ export const PARTITION_RULES = {
     example: { groups: [["r1", "r2"], ["r3"]], afterMs: 1000, untilMs: 2000 },
   }),
 
-  /** Drops all messages in one direction, from the `from` robots to the `to` robots. */
+  /**
+   * Drops all messages that the robots listed in `from` send to the robots listed in `to`. The
+   * reverse direction is unaffected.
+   */
   cut: define({
     fields: { ...links, from: robots, to: robots },
     describe: () => "drop all messages",

@@ -32,7 +32,10 @@ const rule = (anyRuleSchema as z.ZodType as z.ZodType<Rule>)
     error: (issue) => `at most everyMs (${(issue.input as { everyMs: number }).everyMs})`,
   });
 
-/** Describes the expected kind. For a typo, suggests the closest kind instead of listing all 50. */
+/**
+ * Describes the valid rule kinds for an error message. If the input looks like a typo, suggests the
+ * closest kind instead of listing all 50.
+ */
 function expectedKind(input: unknown): string {
   const { kind } = input as { kind?: unknown };
   const suggestion = typeof kind === "string" ? nearest(kind, RULE_KINDS) : undefined;
@@ -55,7 +58,9 @@ export const planSchema = z.strictObject(
 
 export type ParsedPlan =
   | { readonly ok: true; readonly plan: FaultPlan }
-  /** `problem` is one line with the field, the requirement and the actual value. */
+  /**
+   * `problem` is a one-line message that states the field, its requirement and its actual value.
+   */
   | { readonly ok: false; readonly problem: string };
 
 /**
@@ -83,7 +88,10 @@ function describeIssue(issue: z.core.$ZodIssue, input: unknown): string {
   return `${field} must be ${issue.message}, got ${quote(given, QUOTE_CHARS_MAX)}`;
 }
 
-/** Returns the field names of a rule of `kind`, or of the plan itself if there is no such kind. */
+/**
+ * Returns the field names that a rule of the given kind may have. If the kind is unknown, returns
+ * the plan's top-level field names.
+ */
 function fieldsOf(kind: unknown): string[] {
   const shape = RULE_SCHEMAS.find((candidate) => candidate.shape.kind.value === kind);
   return Object.keys(shape?.shape ?? planSchema.shape);

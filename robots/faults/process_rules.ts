@@ -44,7 +44,10 @@ export const PROCESS_RULES = {
     example: { everyMs: 5000, downMs: 100, robots: ["r1", "r2"] },
   }),
 
-  /** Kills one robot, and again shortly after each of its next `times` restarts. */
+  /**
+   * Kills one robot, then kills it again shortly after each restart. `times` sets the number of
+   * repeat kills.
+   */
   "crash-loop": define({
     fields: { ...victims, times, downMs },
     describe: (rule) =>
@@ -59,7 +62,10 @@ export const PROCESS_RULES = {
     example: { everyMs: 20_000, downMs: 300 },
   }),
 
-  /** Kills a robot after it claims the win but before the response arrives. */
+  /**
+   * Kills a robot after it sends its request to set the winner key but before it receives the
+   * response.
+   */
   "crash-at-claim": define({
     fields: { ...victims, times },
     describe: (rule) =>
@@ -105,7 +111,9 @@ export const PROCESS_RULES = {
     example: { skewMs: -3_600_000, robots: ["r1"] },
   }),
 
-  /** Steps one robot's clock by `jumpMs`. The offset lasts until the rule ends. */
+  /**
+   * Makes one robot's clock jump by `jumpMs`. The offset remains until the rule's time window ends.
+   */
   "clock-jump": define({
     fields: { ...victims, everyMs, jumpMs: clockMs },
     describe: (rule) =>

@@ -1,6 +1,6 @@
 /**
- * Schedules periodic faults. The time and target of the nth fault depend only on n and the seed,
- * not on earlier queries.
+ * Schedules periodic faults. The time and target of the nth fault depend only on n and the seed, so
+ * the schedule can be queried in any order.
  *
  * @module
  */
@@ -89,7 +89,8 @@ export class Schedule {
       throw new InvalidValueError(`untilMs must be finite, got ${untilMs}`);
     }
     const found: ProcessFault[] = [];
-    // Only the first crash of a loop is scheduled. Restarts trigger the rest.
+    // Only the first crash of a crash loop is scheduled. Each later crash is triggered by the robot
+    // restarting.
     const endsAt = this.#rule.kind === "crash-loop" ? 1 : Infinity;
     const everyMs = Math.max(periodMs(this.#rule), EVERY_MS_MIN);
     const first = Math.max(0, Math.floor((fromMs - afterMs) / everyMs) - 1);
@@ -117,7 +118,7 @@ export class Schedule {
   }
 }
 
-/** A scheduled rule with its plan index and schedule. */
+/** A scheduled rule, together with its index in the fault plan and its schedule. */
 export interface RuleSchedule {
   readonly rule: ScheduledRule;
   readonly index: number;

@@ -1,12 +1,12 @@
 /**
- * Lookup of rules that target robots. Robots are addressed by index.
+ * Finds the fault rules that apply to each robot. Robots are identified by index.
  *
  * @module
  */
 import { ruleKeys } from "./draws.ts";
 import { appliesAt, type FaultPlan, type Rule, type RuleKind, type Victims } from "./plan.ts";
 
-/** A rule with its plan index and target robots. */
+/** A rule, together with its index in the fault plan and the robots that it targets. */
 export class RobotRule<R extends Victims> {
   readonly rule: R;
   readonly index: number;

@@ -1,6 +1,6 @@
 /**
- * The definition of a rule kind, from which its type, validation, description and examples are
- * derived.
+ * Types for defining a kind of fault rule. A rule's TypeScript type, validator, description and
+ * example all come from its definition.
  *
  * @module
  */
@@ -19,9 +19,11 @@ export type FaultKind =
 export interface RuleDefinition<F extends Fields> {
   /** The rule's fields, in display order. */
   readonly fields: F;
-  /** The fault kind reported to observers. Message rules only. */
+  /** The kind of fault reported to observers. It is set only for rules that affect messages. */
   readonly fault?: FaultKind;
-  /** Describes a rule, excluding its links and time window. */
+  /**
+   * Returns a description of the rule, without its sender and receiver filters or its time window.
+   */
   readonly describe: (rule: ValuesOf<F>) => string;
   /** An example rule for robots r1 to r5. It must fire within a minute under heavy traffic. */
   readonly example: ValuesOf<F>;
@@ -34,7 +36,7 @@ export function define<F extends Fields>(definition: RuleDefinition<F>): RuleDef
 
 type Definitions = Readonly<Record<string, { readonly fields: Fields }>>;
 
-/** Any rule of the kinds that `D` defines. */
+/** Union of the rule types defined in `D`. */
 export type RuleIn<D extends Definitions> = {
   [K in keyof D]: Flat<{ readonly kind: K } & ValuesOf<D[K]["fields"]>>;
 }[keyof D];

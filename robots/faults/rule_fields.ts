@@ -1,6 +1,6 @@
 /**
- * Field descriptors for fault rules. Types are derived here and validators in `rule_schemas.ts`, so
- * that robots can use rules without loading the validation library.
+ * Describes the fields of fault rules. This module derives their TypeScript types. Validators are
+ * built separately in `rule_schemas.ts`, so that robots do not have to load the validation library.
  *
  * @module
  */
@@ -14,7 +14,7 @@ export interface NumberField {
 
 export interface RobotsField {
   readonly takes: "robots";
-  /** Minimum number of robots, which must be distinct. If omitted, any non-empty list is valid. */
+  /** Minimum number of distinct robots in the list. If omitted, any non-empty list is valid. */
   readonly distinctMin?: number;
 }
 
@@ -42,7 +42,8 @@ export type ValuesOf<F extends Fields> = {
 } & { readonly [K in OptionalKey<F>]?: Values[F[K]["takes"]] };
 
 /**
- * Maximum delay, outage or period of a rule. Ten minutes is longer than a run is expected to wait.
+ * Upper limit (ten minutes) for any delay, outage or period in a rule. No run is expected to wait
+ * that long.
  */
 export const DELAY_MS_MAX = 600_000;
 
@@ -53,7 +54,7 @@ export const EVERY_MS_MIN = 1;
 export const DUPLICATE_COPIES_MAX = 16;
 
 /**
- * Maximum number of event-triggered crashes per rule. It is higher than the supervisor's restart
+ * Upper limit for the `times` field of crash rules. It is higher than the supervisor's restart
  * limit.
  */
 const TIMES_MAX = 1000;

@@ -1,6 +1,6 @@
 /**
- * Partition shapes, defined over positions in a shuffled list of robots. A rule shuffles the list
- * once per period.
+ * Partition topologies. Each is defined in terms of positions in a list of robots, which is
+ * reshuffled once per period of the rule.
  *
  * @module
  */
@@ -26,14 +26,16 @@ export function isSeparated(shape: Shape, from: number, to: number, size: number
   if (shape === "majorities-ring") return !receivesInRing(to, from, size);
   const first = firstSideSize(shape, size);
   if (shape === "one-way") return from < first && to >= first;
-  // The bridge is the last robot of the second half, which is never the smaller half.
+  // The last robot of the second half acts as the bridge. The second half is always at least as
+  // large as the first.
   if (shape === "bridge" && Math.max(from, to) === size - 1) return false;
   return from < first !== to < first;
 }
 
 /**
- * Each robot receives from a different majority: its neighbors on both sides, plus the opposite
- * robots when a majority cannot be formed symmetrically.
+ * Returns whether `receiver` gets messages from `sender` in a ring partition. Each robot receives
+ * from a different majority, made up of its neighbors on both sides. If that majority cannot be
+ * symmetric, it also includes the robots on the opposite side of the ring.
  */
 function receivesInRing(receiver: number, sender: number, size: number): boolean {
   const after = (sender - receiver + size) % size;
@@ -58,7 +60,10 @@ export function indexRobots(robots: readonly string[]): RobotIndexes {
   return new Map([...new Set(robots)].map((robot, index) => [robot, index]));
 }
 
-/** All robots of a run. The index is built only when a partition rule needs it. */
+/**
+ * The list of all robots in a run. The map from name to index is built only when a partition rule
+ * needs it.
+ */
 export class RunRoster implements Roster {
   #robots: readonly string[];
   #indexes: RobotIndexes | undefined;
@@ -71,7 +76,7 @@ export class RunRoster implements Roster {
     return (this.#indexes ??= indexRobots(this.#robots));
   }
 
-  /** Replaces the robots, invalidating the index only if the list changed. */
+  /** Replaces the list of robots. The cached indexes are discarded only if the list has changed. */
   setRobots(robots: readonly string[]): void {
     const current = this.#robots;
     if (robots.length === current.length && robots.every((robot, i) => robot === current[i]))

@@ -1,6 +1,6 @@
 /**
- * Faults that affect claiming the win and writing the output file. Data loss in the store is
- * scheduled by `process_schedule.ts`.
+ * Injects faults when a robot tries to set the winner key or write the output file. Data loss in
+ * the store is scheduled by `process_schedule.ts`.
  *
  * @module
  */
@@ -10,22 +10,24 @@ import type { RecordFiring } from "./outcome.ts";
 import type { FaultPlan, RuleOf } from "./plan.ts";
 
 /**
- * The faults applied to the response when a robot claims the win. The request itself always reaches
- * the store.
+ * Faults applied to a request to set the winner key. The request always reaches the store; only its
+ * response is affected.
  */
 export interface ClaimFaults {
-  /** Whether the response is dropped. */
+  /** Whether the store's response to the request is dropped. */
   readonly replyLost: boolean;
-  /** Extra delay before the response. */
+  /** Extra delay before the store's response reaches the robot. */
   readonly delayMs: number;
 }
 
-/** Shared result for a winner claim that no fault affects. */
+/** Shared result for a request that is not affected by any fault. */
 export const CLAIM_UNAFFECTED: ClaimFaults = { replyLost: false, delayMs: 0 };
 
-/** Applies store rules. Robots are addressed by index. */
+/** Applies the fault rules for the store and the output file. Robots are identified by index. */
 export class StoreFaults {
-  /** Whether the plan has no rules for winner claims, store outages or file writes. */
+  /**
+   * Whether the plan has no rules that disrupt requests to the store or writes to the output file.
+   */
   readonly idle: boolean;
   readonly #replyLosses: readonly RobotRule<RuleOf<"claim-reply-loss">>[];
   readonly #delays: readonly RobotRule<RuleOf<"claim-delay">>[];
@@ -57,13 +59,13 @@ export class StoreFaults {
   }
 
   /**
-   * Decides which faults apply when a robot's claim to be the winner reaches the store.
+   * Decides which faults apply to a robot's request to set the winner key.
    *
    * @param attempt Attempt number, unique per robot.
    */
   claim(robot: number, attempt: number, sinceStartMs: number): ClaimFaults {
     if (this.idle) return CLAIM_UNAFFECTED;
-    const replyLost = this.#hits(this.#replyLosses, robot, attempt, sinceStartMs);
+    const replyLost = this.#anyRuleFires(this.#replyLosses, robot, attempt, sinceStartMs);
     let delayMs = 0;
     for (const { index, rule } of this.#delays.filter((each) =>
       each.applies(robot, sinceStartMs),
@@ -80,12 +82,12 @@ export class StoreFaults {
    * @param attempt Attempt number, unique per robot.
    */
   failsToWrite(robot: number, attempt: number, sinceStartMs: number): boolean {
-    return this.#hits(this.#writeErrors, robot, attempt, sinceStartMs);
+    return this.#anyRuleFires(this.#writeErrors, robot, attempt, sinceStartMs);
   }
 
   /**
-   * Returns the remaining time of the current store outage for `robot`, or 0 if the store is
-   * reachable. Another outage may follow. Each call during an outage counts as a firing.
+   * Returns how long the current store outage will last for `robot`, or 0 if the store is
+   * reachable. Another outage may follow it. Each call during an outage is recorded as one fault.
    */
   outageMs(robot: number, sinceStartMs: number): number {
     let outageMs = 0;
@@ -103,7 +105,7 @@ export class StoreFaults {
   }
 
   /** Returns whether any of the rules fires. Only the first to fire is recorded. */
-  #hits(
+  #anyRuleFires(
     rules: readonly RobotRule<RuleOf<"claim-reply-loss" | "write-error">>[],
     robot: number,
     attempt: number,

@@ -8,16 +8,18 @@ import { delayMs, everyMs, forMs, rate, type Victims, victims, window } from "./
 import { targets, duration, list, fraction } from "./format.ts";
 
 export const STORE_RULES = {
-  /** The store receives a robot's claim to be the winner, but the response is dropped. */
+  /** Lets a robot's request to set the winner key reach the store, but drops the response. */
   "claim-reply-loss": define({
     fields: { ...victims, rate },
-    describe: (rule) => `drop the responses to ${fraction(rule.rate, "claims")}${by(rule)}`,
+    describe: (rule) =>
+      `drop the responses to ${fraction(rule.rate, "claims")}${describeRobots(rule)}`,
     example: { rate: 0.5 },
   }),
 
   "claim-delay": define({
     fields: { ...victims, delayMs },
-    describe: (rule) => `delay the responses to claims${by(rule)} by ${duration(rule.delayMs)}`,
+    describe: (rule) =>
+      `delay the responses to claims${describeRobots(rule)} by ${duration(rule.delayMs)}`,
     example: { delayMs: 40 },
   }),
 
@@ -41,11 +43,11 @@ export const STORE_RULES = {
 
   "write-error": define({
     fields: { ...victims, rate },
-    describe: (rule) => `fail ${fraction(rule.rate, "file writes")}${by(rule)}`,
+    describe: (rule) => `fail ${fraction(rule.rate, "file writes")}${describeRobots(rule)}`,
     example: { rate: 0.5, robots: ["r1", "r2"] },
   }),
 };
 
-function by({ robots }: Victims): string {
+function describeRobots({ robots }: Victims): string {
   return robots === undefined ? "" : ` by ${list(robots)}`;
 }

@@ -52,7 +52,8 @@ export class TickFaults {
   }
 
   /**
-   * Decides the outcome of a tick. The first rule that skips it wins; otherwise effects accumulate.
+   * Decides whether a tick is skipped, repeated or delayed. If a rule skips the tick, no other
+   * rules apply. Otherwise, the effects of all rules are combined.
    *
    * @param tick Tick number, unique per robot.
    */

@@ -25,7 +25,8 @@ export class ClusterClock {
   }
 
   /**
-   * Advances the clock to a timestamp received from a peer. Ignores anything but finite numbers.
+   * Advances the clock to a timestamp received from a peer. Values that are not finite numbers are
+   * ignored.
    */
   observe(remoteMs: unknown): void {
     if (typeof remoteMs !== "number" || !Number.isFinite(remoteMs)) return;

@@ -17,22 +17,25 @@ import type { Journal } from "../storage/journal.ts";
  * The journal is compacted once it has grown by this many bytes plus twice the snapshot size, which
  * amortizes the cost. Without compaction, the journal would grow with every counter increment.
  */
-const REPLACED_BYTES_MAX = 64 * 1024;
+const COMPACTION_THRESHOLD_BYTES = 64 * 1024;
 
-/** Entries per snapshot record, so that snapshots are read and written in chunks. */
-const RECORD_ENTRIES = 1000;
+/**
+ * Maximum number of entries in each record of a snapshot. The limit lets snapshots be read and
+ * written in chunks.
+ */
+const ENTRIES_PER_RECORD = 1000;
 
 export class EntryJournal {
   readonly #journal: Journal;
   readonly #state: Reconcilable;
-  /** Storage slots of the CRDT entries that have not been written to the journal yet. */
-  readonly #unsaved = new Set<number>();
+  /** Slot indexes of the CRDT entries that have not been written to the journal yet. */
+  readonly #unsavedSlots = new Set<number>();
   /** Bytes appended since the last snapshot. */
   #addedBytes = 0;
   /** Size of the last snapshot in bytes. */
   #snapshotBytes = 0;
   /** Number of entries loaded at startup, including superseded ones. */
-  #loaded = 0;
+  #loadedCount = 0;
 
   /**
    * Replays the journal into `state`.
@@ -45,11 +48,11 @@ export class EntryJournal {
     for (const record of journal.records) this.#load(record);
     // Estimate the snapshot size, assuming that live and superseded entries have the same average
     // size.
-    this.#snapshotBytes = (this.#addedBytes * state.index.count) / Math.max(1, this.#loaded);
+    this.#snapshotBytes = (this.#addedBytes * state.index.count) / Math.max(1, this.#loadedCount);
     this.#addedBytes -= this.#snapshotBytes;
     state.index.subscribe({
-      filled: (slot) => void this.#unsaved.add(slot),
-      emptied: (slot) => void this.#unsaved.delete(slot),
+      filled: (slot) => void this.#unsavedSlots.add(slot),
+      emptied: (slot) => void this.#unsavedSlots.delete(slot),
     });
   }
 
@@ -60,13 +63,14 @@ export class EntryJournal {
    * @throws Error if the disk fails. The caller must then stop acknowledging writes.
    */
   save(): void {
-    if (this.#unsaved.size === 0) return;
-    const entries = Array.from(this.#unsaved, (slot) => this.#state.entryAt(slot));
+    if (this.#unsavedSlots.size === 0) return;
+    const entries = Array.from(this.#unsavedSlots, (slot) => this.#state.entryAt(slot));
     const record = encodeRecord(entries);
     this.#journal.append(record);
-    this.#unsaved.clear();
+    this.#unsavedSlots.clear();
     this.#addedBytes += record.length;
-    if (this.#addedBytes > REPLACED_BYTES_MAX + 2 * this.#snapshotBytes) void this.rewrite();
+    if (this.#addedBytes > COMPACTION_THRESHOLD_BYTES + 2 * this.#snapshotBytes)
+      void this.rewrite();
   }
 
   /** Replaces the journal with a snapshot of the state. This also repairs a failed journal. */
@@ -83,7 +87,7 @@ export class EntryJournal {
     for (const key of state.keys()) {
       const entry = state.entry(key);
       if (entry !== undefined) entries.push(entry);
-      if (entries.length < RECORD_ENTRIES) continue;
+      if (entries.length < ENTRIES_PER_RECORD) continue;
       yield this.#trackSize(encodeRecord(entries));
       entries = [];
     }
@@ -98,13 +102,14 @@ export class EntryJournal {
   #load(record: Uint8Array): void {
     const reader = new ByteReader(record);
     const entries = readEntries(reader);
-    // Disable the future-timestamp check, because these entries were already accepted once.
+    // Skip the check for timestamps in the future, because these entries were accepted before they
+    // were saved.
     const isValid = reader.end && this.#state.merge(entries, Infinity).kind === "merged";
     if (!isValid)
       throw new StorageCorruptError(
-        "cannot load journal: a record has invalid entries for this data type",
+        "cannot load journal: a record contains entries that are not valid for this data type",
       );
-    this.#loaded += entries.length;
+    this.#loadedCount += entries.length;
     this.#addedBytes += record.length;
   }
 }

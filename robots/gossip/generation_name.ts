@@ -14,10 +14,10 @@ const RADIX = 36;
  * Length of the random suffix. The probability of a collision is about 1 in 10^9 after 100 restarts
  * and 1 in 50,000 after 10,000.
  */
-const GENERATION_CHARS = 8;
+const SUFFIX_LENGTH = 8;
 
 /** Returns a new random generation name, such as `n0.4fzyo82m`. */
 export function generationName(node: Pick<Node, "id" | "random">): string {
-  const suffix = randomBelow(() => node.random(), RADIX ** GENERATION_CHARS).toString(RADIX);
-  return `${node.id}.${suffix.padStart(GENERATION_CHARS, "0")}`;
+  const suffix = randomBelow(() => node.random(), RADIX ** SUFFIX_LENGTH).toString(RADIX);
+  return `${node.id}.${suffix.padStart(SUFFIX_LENGTH, "0")}`;
 }

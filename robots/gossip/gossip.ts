@@ -29,18 +29,21 @@ import { GossipReplica } from "./gossip_replica.ts";
 import { NodeTransport, RobotNames } from "./node_transport.ts";
 
 /**
- * Default anti-entropy interval. With it, five nodes usually converge within half a second after a
- * partition heals.
+ * Default anti-entropy interval. At this interval, five nodes usually converge within half a second
+ * after a partition heals.
  */
 export const PERIOD_MS_DEFAULT = 500;
 
 /**
- * Default push delay. It batches writes that arrive at hundreds per second without adding
- * noticeable latency.
+ * Default delay before new writes are pushed. It is long enough to batch writes under load but adds
+ * no noticeable latency.
  */
 export const PUSH_MS_DEFAULT = 20;
 
-/** Upper bound of the random number that identifies a process start. The wire field is a uint32. */
+/**
+ * Upper bound of the random generation number that a node picks on startup. The number is sent as a
+ * uint32.
+ */
 const GENERATION_MAX = 2 ** 32 - 1;
 
 /** Maximum number of rejected messages to log. */
@@ -62,11 +65,16 @@ export interface GossipOptions {
    * @default all peers
    */
   readonly fanout?: number;
-  /** Reconciliation strategy. `auto` detects every kind of difference. @default "auto" */
+  /**
+   * Strategy for reconciling two replicas. The `auto` strategy can detect any difference between
+   * them.
+   *
+   * @default "auto"
+   */
   readonly strategy?: StrategyName;
   /**
-   * Persists the state on the node's disk: remote entries when they are merged, local entries when
-   * they are pushed.
+   * Whether to persist the state on the node's disk. Remote entries are saved when they are merged,
+   * and local entries are saved when they are pushed.
    *
    * @default false
    */
@@ -104,8 +112,9 @@ export interface Gossip {
 }
 
 /**
- * Replicates `state` across the cluster of `node`. The state must have no other watcher. If its
- * writes carry a writer name, each generation must use a unique one (see generation_name.ts).
+ * Replicates `state` across the cluster that `node` belongs to. No other code may call `watch()` on
+ * the state. If the data type identifies writers by name, the node must use a new name after each
+ * restart (see generation_name.ts).
  *
  * @throws InvalidValueError if an option is invalid or the strategy does not support this data
  *   type.
@@ -171,7 +180,8 @@ export function gossipOver(
   };
   const cancels: Cancel[] = [];
   if (peers > 0) {
-    // Sync immediately, since a restart may have lost the state. Stagger later rounds across nodes.
+    // Sync immediately, because the node may have lost its state in a restart. Later rounds are
+    // staggered across nodes.
     cancels.push(after(0, sync));
     cancels.push(after(random() * periodMs, () => void cancels.push(every(periodMs, sync))));
   }

@@ -29,10 +29,10 @@ const LIMITS = {
 };
 
 /** An update of at least this size is treated as part of a bulk transfer. */
-const BULK_BYTES = LIMITS.messageBytesMax / 2;
+const BULK_THRESHOLD_BYTES = LIMITS.messageBytesMax / 2;
 
 /** If a bulk transfer stalls for this long, syncing with other peers resumes. */
-const BULK_PAUSE_MS = 1000;
+const BULK_STALL_TIMEOUT_MS = 1000;
 
 export interface GossipReplicaOptions {
   /** Reconciliation strategy for sync sessions. @default "auto" */
@@ -67,13 +67,16 @@ export class GossipReplica extends StateReplica<Entries> {
   readonly #forwards: () => boolean;
   readonly #journal: EntryJournal | undefined;
   readonly #onMerged: (() => void) | undefined;
-  /** Storage slots of the CRDT entries waiting to be pushed. Overwritten entries are removed. */
+  /**
+   * Slot indexes of the CRDT entries waiting to be pushed. An entry leaves the queue if it is
+   * overwritten.
+   */
   readonly #pending = new Set<number>();
   #isMerging = false;
   #round: Round = { kind: "push", messages: [] };
   #peersVisited = 0;
   /** Sender of the current bulk transfer and the time of its last message. */
-  #bulk: { readonly from?: RobotId; readonly atMs: number } = { atMs: -Infinity };
+  #bulkTransfer: { readonly from?: RobotId; readonly atMs: number } = { atMs: -Infinity };
 
   /**
    * @param state Must have no other watcher. Its existing entries spread by anti-entropy only.
@@ -118,10 +121,10 @@ export class GossipReplica extends StateReplica<Entries> {
   }
 
   /**
-   * Journals new entries and makes the next tick push as many as fit in one burst. Anti-entropy
-   * delivers the rest.
+   * Writes new entries to the journal and prepares the next tick to push as many of them as fit in
+   * one burst of messages. Anti-entropy delivers the rest.
    *
-   * @param isAlone If true, clears the queue instead; future peers will catch up by anti-entropy.
+   * @param isAlone Whether the node has no peers, in which case the push queue is cleared instead.
    * @returns Whether there is anything to push.
    */
   pushNext(isAlone = false): boolean {
@@ -134,8 +137,8 @@ export class GossipReplica extends StateReplica<Entries> {
   }
 
   /**
-   * Appends unsaved entries to the journal. Call it before collecting tombstones: if one is removed
-   * unsaved, the journal restores the deleted value at the next start.
+   * Appends unsaved entries to the journal. Call it before garbage-collecting tombstones, because a
+   * deleted value reappears after a restart if its tombstone was never saved.
    */
   saveJournal(): void {
     this.#journal?.save();
@@ -156,11 +159,11 @@ export class GossipReplica extends StateReplica<Entries> {
     if (this.#round.kind === "push") return this.#round.messages;
     this.#peersVisited += 1;
     const isChosen = this.#peersVisited === this.#round.peerIndex + 1;
-    return isChosen && this.#provider(nowMs) === undefined ? super.begin(peer, nowMs) : [];
+    return isChosen && this.#bulkSender(nowMs) === undefined ? super.begin(peer, nowMs) : [];
   }
 
   override merge(update: Uint8Array, source: Origin, nowMs: number): MergeOutcome<Uint8Array> {
-    const provider = this.#provider(nowMs);
+    const provider = this.#bulkSender(nowMs);
     if (provider !== undefined && isOpening(update)) return { kind: "known" };
     // Save first, because merging a peer's causal context can garbage-collect unsaved tombstones.
     this.saveJournal();
@@ -169,9 +172,9 @@ export class GossipReplica extends StateReplica<Entries> {
       const outcome = super.merge(update, source, nowMs);
       this.#journal?.save();
       if (outcome.kind === "applied") this.#onMerged?.();
-      if (outcome.kind !== "applied" || update.length < BULK_BYTES) return outcome;
+      if (outcome.kind !== "applied" || update.length < BULK_THRESHOLD_BYTES) return outcome;
       if (provider !== undefined && provider !== source.from) return { ...outcome, replies: [] };
-      this.#bulk = { from: source.from, atMs: nowMs };
+      this.#bulkTransfer = { from: source.from, atMs: nowMs };
       return outcome;
     } finally {
       this.#isMerging = false;
@@ -182,7 +185,9 @@ export class GossipReplica extends StateReplica<Entries> {
    * Returns the peer that is sending a bulk transfer, if any. Syncing with other peers during the
    * transfer would only fetch duplicates.
    */
-  #provider(nowMs: number): RobotId | undefined {
-    return Math.abs(nowMs - this.#bulk.atMs) < BULK_PAUSE_MS ? this.#bulk.from : undefined;
+  #bulkSender(nowMs: number): RobotId | undefined {
+    return Math.abs(nowMs - this.#bulkTransfer.atMs) < BULK_STALL_TIMEOUT_MS
+      ? this.#bulkTransfer.from
+      : undefined;
   }
 }

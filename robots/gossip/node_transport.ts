@@ -24,8 +24,8 @@ import type { ClusterClock } from "./cluster_clock.ts";
 
 const GOSSIP_TYPE = "gossip";
 
-/** Base64 length of the largest message. */
-const TEXT_CHARS_MAX = 4 * Math.ceil(MESSAGE_BYTES_MAX / 3);
+/** Length of the largest allowed message after base64 encoding. */
+const BASE64_LENGTH_MAX = 4 * Math.ceil(MESSAGE_BYTES_MAX / 3);
 
 const BASE64 = /^(?:[A-Za-z0-9+/]{4})*(?:[A-Za-z0-9+/]{2}==|[A-Za-z0-9+/]{3}=)?$/;
 
@@ -35,12 +35,13 @@ export class RobotNames {
   readonly #nodes = new Map<RobotId, string>();
 
   /**
-   * @param nodes All node IDs. If any is not a valid robot ID, all nodes get numbered robot IDs.
+   * @param nodes IDs of all nodes. Unless all of them are valid robot IDs, every node is assigned a
+   *   numbered robot ID.
    */
   constructor(nodes: readonly string[]) {
-    const areNames = nodes.every(isRobotId);
+    const areValidRobotIds = nodes.every(isRobotId);
     for (const [position, node] of [...nodes].sort().entries()) {
-      const robot = robotId(areNames ? node : `node.${position}`);
+      const robot = robotId(areValidRobotIds ? node : `node.${position}`);
       this.#robots.set(node, robot);
       this.#nodes.set(robot, node);
     }
@@ -131,6 +132,6 @@ export class NodeTransport implements Transport {
 /** Returns the reason why `text` is not a valid base64 message, or `undefined` if it is valid. */
 function validatePayload(text: unknown): string | undefined {
   if (typeof text !== "string") return "bytes field is not a string";
-  if (text.length > TEXT_CHARS_MAX) return `message exceeds ${MESSAGE_BYTES_MAX} bytes`;
+  if (text.length > BASE64_LENGTH_MAX) return `message exceeds ${MESSAGE_BYTES_MAX} bytes`;
   return BASE64.test(text) ? undefined : "bytes field is not valid base64";
 }

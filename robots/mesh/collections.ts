@@ -30,7 +30,10 @@ export class MeshMap<V extends MeshInput = Value> {
     this.prefix = prefixOf(KIND.map, name);
   }
 
-  /** Number of keys, excluding ephemeral keys whose writer is no longer alive. */
+  /**
+   * Number of keys in the map. An ephemeral key is counted only while the node that wrote it is
+   * alive.
+   */
   get size(): number {
     return this.store.count(this.prefix);
   }
@@ -46,7 +49,7 @@ export class MeshMap<V extends MeshInput = Value> {
   }
 
   /**
-   * Returns the ID of the node that last wrote `key`, or an empty string if there is no such write.
+   * Returns the ID of the node that last wrote `key`, or an empty string if the writer is unknown.
    */
   writerOf(key: string): string {
     return nodeOf(this.store.writerOf(this.prefix + key));
@@ -72,13 +75,14 @@ export class MeshMap<V extends MeshInput = Value> {
    * @throws MeshClosedError if the key exists and the mesh is closed.
    */
   delete(key: string): boolean {
-    // Do not delete an ephemeral key that is hidden because its writer is presumed dead: the writer
-    // may return.
+    // An ephemeral key is hidden while the node that wrote it is presumed dead. Do not delete such
+    // a key, because that node may recover.
     return this.has(key) && this.store.delete(this.prefix + key);
   }
 
   /**
-   * Iterates over entries in ascending key order, optionally only keys that start with `prefix`.
+   * Iterates over the entries in ascending key order. If `prefix` is given, only keys that start
+   * with it are included.
    */
   entries({ prefix = "" }: { readonly prefix?: string } = {}): IterableIterator<[string, V]> {
     return this.store.entries(this.prefix, prefix) as IterableIterator<[string, V]>;
@@ -154,7 +158,10 @@ export class MeshSet<V extends Json> {
 export interface LogEntry<V extends MeshInput = Value> {
   /** The appended value. */
   readonly value: V;
-  /** Time of the append on the mesh's shared clock, in milliseconds since the Unix epoch. */
+  /**
+   * Time at which the entry was appended, in milliseconds since the Unix epoch, according to the
+   * mesh's shared clock.
+   */
   readonly atMs: number;
   /** ID of the node that appended the entry. */
   readonly origin: string;
@@ -199,7 +206,10 @@ export class MeshLog<V extends MeshInput = Value> {
     return cursor;
   }
 
-  /** Iterates over entries in order, optionally starting after the cursor `after`. */
+  /**
+   * Iterates over the entries in order. Pass a cursor as `after` to skip the entries up to and
+   * including that position.
+   */
   *entries({ after = "" }: { readonly after?: string } = {}): Generator<LogEntry<V>> {
     for (const [cursor, value] of this.#store.entries(this.#prefix)) {
       if (cursor > after) yield entryOf(cursor, value as V);

@@ -17,22 +17,28 @@ import type { Json } from "./values.ts";
 export type Merge<V extends Json> = (a: V, b: V) => V;
 
 /**
- * The amount that one generation (process start) added to a counter, optionally followed by the
- * names of the older generations whose amounts it includes.
+ * The amount that a node added to a counter during one generation (process start). In the array
+ * form, the amount also includes the additions of the older generations listed after it.
  */
 export type Count = number | readonly [count: number, ...included: string[]];
 
 /** Separates the application's key from the writer's generation name in a stored key. */
 export const SEPARATOR = "\0";
 
-/** Each writer's contribution to one merged value, keyed by the writer's generation name. */
+/**
+ * The contributions that make up one merged value, keyed by the name of the process that wrote each
+ * one.
+ */
 export type Contributions<V extends Json> = ReadonlyMap<string, V>;
 
 /** Rules for combining the contributions that a node made to a value across restarts. */
 export interface Compactor<S extends Json> {
   /** Combines the given contributions into a single one owned by `writer`. */
   join(contributions: Contributions<S>, writer: string): S;
-  /** Returns whether `combined` already includes the contribution of `generation`. */
+  /**
+   * Returns whether the contribution written by `generation` has already been merged into
+   * `combined`.
+   */
   includes(combined: S, generation: string, contribution: S): boolean;
 }
 
@@ -44,7 +50,7 @@ export interface Aggregator<V extends Json, S extends Json = V> extends Compacto
   total(contributions: Contributions<S>): V;
 }
 
-/** Aggregator for sums that count each addition exactly once. */
+/** Aggregator that computes a sum, counting each addition exactly once. */
 export const SUM: Aggregator<number, Count> = {
   add: (contribution = 0, delta) => addToCount(contribution, checkFinite(delta)),
   total: sumOf,

@@ -1,5 +1,6 @@
 /**
- * Replicates an in-memory node's state to a peer before shutdown, so that the state is not lost.
+ * Lets a node without persistent storage replicate its state to a peer before it shuts down, so
+ * that the state is not lost.
  *
  * @module
  */

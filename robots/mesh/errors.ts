@@ -1,10 +1,11 @@
 /**
- * Mesh errors. Match on the class or on `code`; messages may change between releases.
+ * Errors thrown by the mesh. Identify them by class or by `code`, because their messages may change
+ * between releases.
  *
  * @module
  */
 
-/** The mesh was closed before an operation could complete. */
+/** Thrown when the mesh is closed before an operation completes. */
 export class MeshClosedError extends Error {
   override readonly name = "MeshClosedError";
   /** Stable identifier of this error. */
@@ -16,7 +17,10 @@ export class MeshClosedError extends Error {
   }
 }
 
-/** A node left the mesh because another node has its ID. Emitted with the `nameConflict` event. */
+/**
+ * Emitted with the `nameConflict` event when a node leaves the mesh because another node has the
+ * same ID.
+ */
 export class NameConflictError extends Error {
   override readonly name = "NameConflictError";
   /** Stable identifier of this error. */

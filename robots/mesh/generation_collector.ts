@@ -29,14 +29,18 @@ export class GenerationCollector {
   readonly #membership: Membership;
   readonly #onInherit: InheritCallback;
   /**
-   * For each member, the hash of the member list when that member was last in sync with this node.
+   * Maps each member's ID to the hash that the member list had when the member last synced with
+   * this node.
    */
-  readonly #syncedRosters = new Map<string, number>();
+  readonly #syncedMemberListHashes = new Map<string, number>();
   /** Whether this node has received all surviving writes that it made before it restarted. */
   #hasAllWrites = false;
   #phase: "none" | "started" | "done" = "none";
-  /** Sequence number of the last write made while taking over the keys of previous generations. */
-  #lastWrite = 0;
+  /**
+   * Sequence number of the last write this node made to take over the keys it owned before
+   * restarting.
+   */
+  #lastWriteSeq = 0;
 
   constructor(state: KvMap, membership: Membership, onInherit: InheritCallback) {
     this.#state = state;
@@ -45,17 +49,17 @@ export class GenerationCollector {
   }
 
   /**
-   * Records that a member has the same state and member list as this node. Such a member rejects
-   * messages from this node's previous generations.
+   * Records that a member has the same state and member list as this node. From then on, the member
+   * rejects any message that this node sent before it restarted.
    */
   markInSync({ id }: Member): void {
-    this.#syncedRosters.set(id, this.#membership.roster);
+    this.#syncedMemberListHashes.set(id, this.#membership.roster);
   }
 
   /**
-   * The highest generation number of this node in the replicated state, if it exceeds the current
-   * one. This happens when the clock is set back. That generation may no longer be in any member
-   * list.
+   * The highest generation number recorded for this node in the replicated state, or `undefined` if
+   * none exceeds the current one. A higher number can exist after the clock is set back, even if no
+   * member list contains it anymore.
    */
   get newerGeneration(): number | undefined {
     const { id, generation } = this.#membership.self;
@@ -64,8 +68,8 @@ export class GenerationCollector {
   }
 
   /**
-   * Removes previous generations from the version vector if no member can have further writes from
-   * them. Returns whether anything was removed.
+   * Removes this node's previous generations from the version vector once it is certain to have
+   * received all of their surviving writes. Returns whether anything was removed.
    */
   collect(): boolean {
     const { self, members, roster, hasPendingSeeds } = this.#membership;
@@ -73,28 +77,32 @@ export class GenerationCollector {
     // An isolated node cannot know which writes other nodes have.
     if (hasPendingSeeds || others.length === 0) return false;
     // A member that was in sync before it died cannot have any writes that this node is missing.
-    this.#hasAllWrites = others.every(({ id }) => this.#syncedRosters.get(id) === roster);
+    this.#hasAllWrites = others.every(({ id }) => this.#syncedMemberListHashes.get(id) === roster);
     if (!this.#hasAllWrites) return false;
     return this.#state.forgetGenerations(self.id, self.generation - 1);
   }
 
-  /** Whether the writes that took over the keys of previous generations are still replicating. */
+  /**
+   * Whether this node has started taking over the keys it owned before restarting and is waiting
+   * for those writes to replicate.
+   */
   get isWaiting(): boolean {
     return this.#phase === "started";
   }
 
   /**
-   * Runs the next step of taking over the keys of previous generations, once all members have seen
-   * the writes that the step depends on.
+   * Runs the next step in taking over the keys that this node owned before it restarted. A step
+   * runs only after all members have seen the writes it depends on.
    */
   inherit(): void {
     const { collected, node, versions } = this.#state;
     const ended = endedGenerationsOf(this.#membership.self.id);
     const last = versions.seenOf(ended);
     if (!this.#hasAllWrites || this.#phase === "done" || last === 0) return;
-    if (versionOf(collected, ended) < last || versionOf(collected, node) < this.#lastWrite) return;
+    if (versionOf(collected, ended) < last || versionOf(collected, node) < this.#lastWriteSeq)
+      return;
     this.#onInherit(this.isWaiting);
     this.#phase = this.isWaiting ? "done" : "started";
-    this.#lastWrite = versions.lastOf(node);
+    this.#lastWriteSeq = versions.lastOf(node);
   }
 }

@@ -23,14 +23,14 @@ export class Listeners<Events extends object> {
     if (listeners === undefined || typeof listener !== "function") {
       const events = [...this.#byEvent.keys()].join(", ");
       throw new InvalidTypeError(
-        `cannot add listener: expected an event name (${events}) and a function`,
+        `cannot add listener: the listener must be a function and the event must be one of ${events}`,
       );
     }
     listeners.add(listener);
     return () => void listeners.delete(listener);
   }
 
-  /** Emits an event and returns whether it has any listeners. */
+  /** Emits an event. Returns true if the event had any listeners. */
   emit<K extends keyof Events>(event: K, payload: Events[K]): boolean {
     const listeners = this.#byEvent.get(event)! as Set<(payload: Events[K]) => void>;
     emitAll(listeners, payload);

@@ -41,7 +41,7 @@ export interface Member {
   readonly generation: number;
   /** SWIM incarnation number. Increases each time the member refutes a suspicion. */
   readonly incarnation: number;
-  /** State according to the failure detector. */
+  /** The member's status, as determined by the failure detector. */
   readonly status: MemberStatus;
   /** Transport address, or an empty string if the transport routes by node ID. */
   readonly address: string;
@@ -49,7 +49,10 @@ export interface Member {
   readonly accuser?: string;
 }
 
-/** Compares two records of one member: negative if `b` is newer, 0 if they are equivalent. */
+/**
+ * Compares two records of the same member. Returns a positive number if `a` is newer, a negative
+ * number if `b` is newer, and 0 if they are equivalent.
+ */
 export function compareMembers(a: Member, b: Member): number {
   return a.generation - b.generation || a.incarnation - b.incarnation || rankOf(a) - rankOf(b);
 }
@@ -70,7 +73,8 @@ export function writeMember(writer: ByteWriter, member: Member): void {
 }
 
 /**
- * Decodes a record written by {@linkcode writeMember}. Marks `reader` as failed if it is invalid.
+ * Decodes a record written by {@linkcode writeMember}. If the record is invalid, `reader` is marked
+ * as failed.
  */
 export function readMember(reader: ByteReader): Member {
   const id = reader.text();

@@ -36,7 +36,7 @@ import { Probes } from "./probes.ts";
 import { Rumors } from "./rumors.ts";
 import { Suspicions } from "./suspicions.ts";
 
-/** Failure detector timing. */
+/** Timing options for the failure detector. */
 export interface MembershipOptions {
   /** Interval between failure detection probes, in milliseconds. @default 1000 */
   readonly probeIntervalMs?: number;
@@ -47,9 +47,9 @@ export interface MembershipOptions {
    */
   readonly probeTimeoutMs?: number;
   /**
-   * Minimum time a suspected member has to refute the suspicion before it is declared dead, in
-   * milliseconds. The timeout is longer in large meshes and until other members confirm the
-   * suspicion.
+   * Minimum time, in milliseconds, that a suspected member is given to prove that it is alive
+   * before it is declared dead. The actual timeout grows with the size of the mesh and shrinks as
+   * other members confirm the suspicion.
    *
    * @default 4 * probeIntervalMs
    */
@@ -76,27 +76,31 @@ export interface MembershipEffects {
   nowMs(): number;
   /** Returns a small payload to piggyback on an outgoing ping or ack. */
   probePayload(): Uint8Array;
-  /** Called when a peer reports a newer generation of the local node. */
+  /** Called when a peer knows of a node that has this node's ID but a higher generation number. */
   superseded(newer: Member): void;
 }
 
 /** Number of members asked to send an indirect probe. */
-const INDIRECT_PROBES = 3;
+const INDIRECT_PROBE_COUNT = 3;
 /** Number of members that receive membership updates in each gossip round. */
 const RUMOR_FANOUT = 3;
 /** Maximum size of the updates in one message, chosen to fit in a datagram. */
 const RUMOR_BYTES_MAX = 900;
-/** Multiplied by log10 of the cluster size to give the number of times each update is gossiped. */
+/**
+ * Scales the number of times each update is gossiped, which is this value times log10 of the
+ * cluster size.
+ */
 const RETRANSMIT_MULTIPLIER = 4;
-/** Base interval between full member list exchanges. Grows in meshes larger than `SYNC_MEMBERS`. */
+/** Base interval between exchanges of the full member list. */
 const SYNC_INTERVAL_MS = 30_000;
-const SYNC_MEMBERS = 32;
+/** Mesh size above which full member lists are exchanged less often. */
+const SYNC_SCALING_THRESHOLD = 32;
 /** Number of members that a node notifies directly when it leaves the mesh. */
 const LEAVE_FANOUT = 6;
 /**
  * How long to keep gossiping to a member that was declared dead, so that it can prove it is alive.
  */
-const DEAD_RUMOR_MS = 30_000;
+const GOSSIP_TO_DEAD_MS = 30_000;
 
 /** The member list and failure detector of one node. */
 export class Membership {
@@ -140,9 +144,9 @@ export class Membership {
       this.#declareDead(id),
     );
     this.#probes = new Probes(environment, this.#options, {
-      ping: (to, seq) => this.#send(to, PING, seq, "", this.#accusationFor(to)),
+      ping: (to, seq) => this.#send(to, PING, seq, "", this.#pickSuspectFor(to)),
       pingRequest: (helper, target, seq) => this.#send(helper, PING_REQ, seq, target),
-      helpers: (target) => this.sample(INDIRECT_PROBES, (each) => each.id !== target),
+      helpers: (target) => this.sample(INDIRECT_PROBE_COUNT, (each) => each.id !== target),
       failed: (id) => this.#suspect(id),
     });
     this.#schedule(randomBelow(environment.random, probeIntervalMs), () => this.#probe());
@@ -170,7 +174,7 @@ export class Membership {
     return this.#roster;
   }
 
-  /** Whether any seed peer has not responded yet. */
+  /** Whether this node is still waiting for a response from at least one seed peer. */
   get hasPendingSeeds(): boolean {
     return this.#pendingSeeds.size > 0;
   }
@@ -227,7 +231,7 @@ export class Membership {
     if (this.#isStopped || ![sender, ...updates].every((member) => this.#ensureCapacity(member)))
       return true;
     for (const member of [sender, ...updates]) this.#merge(member);
-    this.#correct(sender, updates);
+    this.#sendCorrections(sender, updates);
     if (payload.length > 0) this.#effects.onProbePayload(sender, payload);
     this.#dispatch(kind, sender.id, seq, target);
     return true;
@@ -268,7 +272,7 @@ export class Membership {
     if (order > 0) this.#accept(current, update);
     if (update.status === "suspect") {
       const { id, accuser = "" } = update;
-      // Gossip the update if an additional member has confirmed the suspicion.
+      // Gossip the suspicion again whenever another member confirms it.
       if (this.#suspicions.add(id, accuser) && order === 0) this.#broadcast(update);
     }
   }
@@ -303,7 +307,7 @@ export class Membership {
    * its own record is sent so that it can refute the suspicion. Otherwise the suspicion closest to
    * expiry is sent, in case `id` has a newer record.
    */
-  #accusationFor(id: string): Member | undefined {
+  #pickSuspectFor(id: string): Member | undefined {
     const member = this.#members.get(id);
     if (member?.status === "suspect") return member;
     const next = this.#suspicions.next;
@@ -314,7 +318,7 @@ export class Membership {
    * Replies with newer records if the sender has outdated information about itself or about a
    * member that it reports as suspect or dead.
    */
-  #correct(sender: Member, updates: readonly Member[]): void {
+  #sendCorrections(sender: Member, updates: readonly Member[]): void {
     const accused = updates.filter(({ status }) => status === "suspect" || status === "dead");
     for (const member of [sender, ...accused]) {
       const known = this.memberOf(member.id)!;
@@ -336,8 +340,8 @@ export class Membership {
   }
 
   /**
-   * Picks the next member to probe. All members rotate through the list in lockstep, using the
-   * shared clock, so every member is probed once per interval.
+   * Picks the next member to probe. All nodes step through the member list at the same pace, using
+   * the shared clock, so that every member is probed once per interval.
    */
   #nextTarget(): string | undefined {
     const ids = [this.#self, ...this.#liveMembers()].map(({ id }) => id).sort();
@@ -379,7 +383,7 @@ export class Membership {
       ({ id, status }) =>
         status === "alive" ||
         status === "suspect" ||
-        nowMs - (this.#deadSinceMs.get(id) ?? -Infinity) < DEAD_RUMOR_MS,
+        nowMs - (this.#deadSinceMs.get(id) ?? -Infinity) < GOSSIP_TO_DEAD_MS,
     );
     const chosen = samplePeers(all.length, Math.min(RUMOR_FANOUT, all.length), this.#random);
     return chosen.map((position) => all[position]!);
@@ -391,7 +395,7 @@ export class Membership {
   }
 
   #syncMs(): number {
-    const scale = Math.max(1, Math.ceil(Math.log2(this.size / SYNC_MEMBERS)) + 1);
+    const scale = Math.max(1, Math.ceil(Math.log2(this.size / SYNC_SCALING_THRESHOLD)) + 1);
     return SYNC_INTERVAL_MS * scale * (0.5 + this.#random());
   }
 

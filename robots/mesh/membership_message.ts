@@ -10,13 +10,19 @@
 import { ByteReader, ByteWriter } from "../crdt/bytes.ts";
 import { type Member, readMember, writeMember } from "./member.ts";
 
-/** Message kinds. */
+/** Message kind that probes whether the recipient is alive. */
 export const PING = 1;
+/** Message kind that reports a successful probe. */
 export const ACK = 2;
+/** Message kind that asks the recipient to probe another member on the sender's behalf. */
 export const PING_REQ = 3;
+/** Message kind that reports a failed indirect probe. */
 export const NACK = 4;
+/** Message kind that carries only membership updates. */
 export const RUMORS = 5;
+/** Message kind that carries the sender's member list and requests the recipient's list. */
 export const SYNC = 6;
+/** Message kind that carries the sender's member list and needs no reply. */
 export const SYNC_REPLY = 7;
 
 /** Minimum encoded size of a member record. */
@@ -32,7 +38,7 @@ interface Header {
   readonly payload: Uint8Array;
 }
 
-/** @param updates Encoded member records. */
+/** Encodes a membership message. @param updates Member records that have already been encoded. */
 export function encodeMembership(header: Header, updates: readonly Uint8Array[]): Uint8Array {
   const { kind, sender, seq, target, payload } = header;
   const writer = new ByteWriter().number(kind);

@@ -30,7 +30,10 @@ export class MergedMap<V extends Json> {
   readonly #store: MeshStore;
   readonly #prefix: string;
   readonly #aggregator: Aggregator<V, Json>;
-  /** Contributions to each key, sorted by generation so that all nodes merge in the same order. */
+  /**
+   * The values that writers contributed to each key, sorted by writer so that all nodes merge them
+   * in the same order.
+   */
   readonly #contributions = new Map<string, ReadonlyMap<string, Json>>();
   readonly #listeners = new Set<(change: Change<V>) => void>();
 
@@ -83,7 +86,8 @@ export class MergedMap<V extends Json> {
   }
 
   /**
-   * Iterates over entries in ascending key order, optionally only keys that start with `prefix`.
+   * Iterates over the entries in ascending key order. If `prefix` is given, only keys that start
+   * with it are included.
    */
   *entries({ prefix = "" }: { readonly prefix?: string } = {}): Generator<[key: string, value: V]> {
     const keys = [...this.#contributions.keys()].filter((key) => key.startsWith(prefix));
@@ -101,7 +105,7 @@ export class MergedMap<V extends Json> {
     const before = this.get(key);
     this.#record(storedKey, contribution as Json | undefined);
     const value = this.get(key);
-    // Do not emit a change if the merged value is the same, as it is after compaction.
+    // Emit an event only if the merged value changed. Compaction, for example, leaves it unchanged.
     if (stringifyJson(value) === stringifyJson(before)) return;
     emitAll(this.#listeners, { key, value, origin });
   }

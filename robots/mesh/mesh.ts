@@ -38,11 +38,11 @@ import type { Json, Value, MeshInput } from "./values.ts";
 /**
  * How long a node counts as newly joined. If two nodes share an ID, the newly joined one leaves.
  */
-const NEWCOMER_MS = 5000;
+const NEWCOMER_PERIOD_MS = 5000;
 
 /**
- * Number of times a newly joined node may be displaced by a node with the same ID before it leaves.
- * If this limit were too low, both nodes could leave.
+ * Two nodes with the same ID keep displacing each other. The newly joined one leaves the mesh after
+ * being displaced this many times. If the limit were too low, both nodes could leave.
  */
 const SUPERSEDED_MAX = 10;
 
@@ -80,7 +80,10 @@ export class Mesh implements AsyncDisposable {
   ]);
   /** Time of the first contact with another member. */
   #firstContactMs: number | undefined;
-  /** Whether this node had just joined when it first saw a newer generation with the same ID. */
+  /**
+   * Whether this node had only recently joined when it was first displaced by a node with the same
+   * ID.
+   */
   #isNewcomer: boolean | undefined;
   readonly #joined = Promise.withResolvers<void>();
   readonly #timers = new TimerGroup();
@@ -265,7 +268,8 @@ export class Mesh implements AsyncDisposable {
   }
 
   /**
-   * Iterates over entries in ascending key order, optionally only keys that start with `prefix`.
+   * Iterates over the entries in ascending key order. If `prefix` is given, only keys that start
+   * with it are included.
    */
   entries(options?: { readonly prefix?: string }): IterableIterator<[string, Value]> {
     return this.#map.entries(options);
@@ -308,13 +312,17 @@ export class Mesh implements AsyncDisposable {
     name: string,
     { merge = "last" }: { readonly merge?: "last" | MergeRule<V> } = {},
   ): MeshMap | MergedMap<V> {
-    if (merge === "last") return this.#cached(`last ${name}`, () => new MeshMap(this.#store, name));
+    if (merge === "last")
+      return this.#getOrCreateCollection(`last ${name}`, () => new MeshMap(this.#store, name));
     if (typeof merge !== "function" && merge !== "max" && merge !== "sum")
       throw new InvalidValueError(
-        `merge must be last, max, sum or a function, got ${quote(merge)}`,
+        `merge must be "last", "max", "sum" or a function, got ${quote(merge)}`,
       );
     const rule = typeof merge === "string" ? merge : "own";
-    return this.#cached(`${rule} ${name}`, () => new MergedMap(this.#store, name, merge));
+    return this.#getOrCreateCollection(
+      `${rule} ${name}`,
+      () => new MergedMap(this.#store, name, merge),
+    );
   }
 
   /**
@@ -323,7 +331,7 @@ export class Mesh implements AsyncDisposable {
    * @throws InvalidValueError if `name` contains a NUL character.
    */
   counter(name: string): MeshCounter {
-    return this.#cached(`counter ${name}`, () => new MeshCounter(this.#store, name));
+    return this.#getOrCreateCollection(`counter ${name}`, () => new MeshCounter(this.#store, name));
   }
 
   /**
@@ -332,7 +340,7 @@ export class Mesh implements AsyncDisposable {
    * @throws InvalidValueError if `name` contains a NUL character.
    */
   valueSet<V extends Json>(name: string): MeshSet<V> {
-    return this.#cached(`set ${name}`, () => new MeshSet<V>(this.#store, name));
+    return this.#getOrCreateCollection(`set ${name}`, () => new MeshSet<V>(this.#store, name));
   }
 
   /**
@@ -341,7 +349,7 @@ export class Mesh implements AsyncDisposable {
    * @throws InvalidValueError if `name` contains a NUL character.
    */
   log<V extends MeshInput = Value>(name: string): MeshLog<V> {
-    return this.#cached(
+    return this.#getOrCreateCollection(
       `log ${name}`,
       () => new MeshLog<V>(this.#store, name, () => this.#core.nowMs()),
     );
@@ -414,7 +422,7 @@ export class Mesh implements AsyncDisposable {
   }
 
   /** Caches collections by name, because each instance subscribes to the store. */
-  #cached<C>(name: string, open: () => C): C {
+  #getOrCreateCollection<C>(name: string, open: () => C): C {
     const known = this.#collections.get(name) as C | undefined;
     const collection = known ?? open();
     this.#collections.set(name, collection);
@@ -465,16 +473,16 @@ export class Mesh implements AsyncDisposable {
   }
 
   /**
-   * Starts a new generation after learning of a newer generation with this node's ID. If the clock
-   * was set back, one restart is enough. Otherwise another node has the same ID, and connecting to
-   * its address lets the two determine which one started later and must leave.
+   * Restarts the protocol with a higher generation number after this node learns that its current
+   * number is outdated. If the clock was set back, one restart is enough. Otherwise another node
+   * has the same ID, so this node connects to it to determine which of the two must leave.
    */
   #startNewGeneration(generation: number, address = ""): void {
     if (address !== this.#transport.address)
       tryAdvertisedAddress(address, (at) => this.#transport.connect?.(at));
     this.#supersededCount += 1;
     const nowMs = REAL_TIME.nowMs();
-    this.#isNewcomer ??= nowMs - (this.#firstContactMs ?? nowMs) < NEWCOMER_MS;
+    this.#isNewcomer ??= nowMs - (this.#firstContactMs ?? nowMs) < NEWCOMER_PERIOD_MS;
     if (this.#isNewcomer && this.#supersededCount > SUPERSEDED_MAX)
       return this.#leaveOnNameConflict();
     const peers = this.#core.membership.members.map(({ id }) => id);

@@ -10,14 +10,17 @@
 export interface MeshTime {
   /** Time on the mesh's shared clock, in milliseconds since the Unix epoch. */
   readonly nowMs: number;
-  /** Time since this mesh clock started. When two meshes merge, the older clock wins. */
+  /**
+   * How long the node's shared clock has been running. When two meshes merge, both adopt the clock
+   * that has run longer.
+   */
   readonly ageMs: number;
   /** Offset of the node's wall clock from the shared clock; positive if the wall clock is ahead. */
   readonly skewMs: number;
 }
 
 /** Tolerance for network delay when deciding which of two clocks has been running longer. */
-const AGE_SLACK_MS = 1000;
+const AGE_TOLERANCE_MS = 1000;
 
 export class MeshClock {
   readonly #self: string;
@@ -54,7 +57,8 @@ export class MeshClock {
   }
 
   /**
-   * Returns a member's wall clock offset from mesh time, or `undefined` if it has not reported one.
+   * Returns the offset of a member's wall clock from the shared clock, or `undefined` if the member
+   * has not reported it.
    */
   skewMsOf(id: string): number | undefined {
     return id === this.#self ? this.time.skewMs : this.#skewsMs.get(id);
@@ -66,7 +70,7 @@ export class MeshClock {
   observe(id: string, { nowMs, ageMs, skewMs }: MeshTime): void {
     this.#skewsMs.set(id, skewMs);
     const localMs = this.#localMs();
-    if (ageMs <= localMs - this.#startedAtMs + AGE_SLACK_MS) return;
+    if (ageMs <= localMs - this.#startedAtMs + AGE_TOLERANCE_MS) return;
     this.#offsetMs = nowMs - localMs;
     this.#startedAtMs = localMs - ageMs;
   }
@@ -76,10 +80,10 @@ export class MeshClock {
 const SKEW_THRESHOLD_MS = 1000;
 
 /**
- * Returns the members whose wall clocks disagree with the majority, or with mesh time if there is
- * no majority.
+ * Returns the members whose wall clocks disagree with those of the majority. If no majority agrees,
+ * the mesh's shared clock is used as the reference.
  *
- * @param skewsMs Each member's wall clock offset from mesh time.
+ * @param skewsMs Offset of each member's wall clock from the shared clock.
  */
 export function findSkewedNodes(skewsMs: ReadonlyMap<string, number>): string[] {
   const sorted = [...skewsMs.values()].sort((a, b) => a - b);

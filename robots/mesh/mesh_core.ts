@@ -28,20 +28,24 @@ import { MeshClock, findSkewedNodes } from "./mesh_clock.ts";
 import { Observers } from "./observers.ts";
 import { Partners } from "./partners.ts";
 import { type Attachments, decodeProbePayload, encodeProbePayload } from "./probe_payload.ts";
-import { JoinGoal, lastSeenOf } from "./sync_progress.ts";
+import { InitialSyncTracker, lastReplicatedSeq } from "./sync_progress.ts";
 
 export interface MeshCoreOptions extends MembershipOptions {
   readonly id: string;
-  /** Identifies this start of the node. Must increase on restart; see {@linkcode newGeneration}. */
+  /** A number that must increase each time the node restarts; see {@linkcode newGeneration}. */
   readonly generation: number;
-  /** A stopped instance that this one replaces and whose state it takes over. */
+  /** The stopped instance being replaced. The new instance takes over its state. */
   readonly previous?: MeshCore | undefined;
   /** Persists the state across restarts. If omitted, the state is kept only in memory. */
   readonly journal?: Journal;
   readonly address?: string;
   /** IDs of the seed peers. */
   readonly peers?: readonly string[];
-  /** Number of members each write is pushed to. They forward it to others. @default 4 */
+  /**
+   * Number of members that each write is pushed to. Recipients forward the write to others.
+   *
+   * @default 4
+   */
   readonly fanout?: number;
   /** How long to batch writes before pushing them, in milliseconds. @default 5 */
   readonly pushMs?: number;
@@ -67,21 +71,21 @@ export interface MeshEnvironment extends Environment, Attachments {
   /** Called when this node has caught up with a peer. */
   readonly synced?: () => void;
   /**
-   * Called when a newer generation of this node is known, because the clock was set back or another
-   * node, possibly at `address`, has the same ID. The owner must stop this core and may replace it
-   * with one that has a higher generation.
+   * Called when this node learns of a higher generation number for its own ID. Either the clock was
+   * set back, or another node (possibly at `address`) has the same ID. The callback must stop this
+   * core and may replace it with one that has a higher generation number.
    */
   readonly superseded: (generation: number, address?: string) => void;
   readonly inherited?: InheritCallback;
 }
 
 /** How long the state must stay unchanged before anti-entropy slows to the idle interval. */
-const SETTLE_MS = 5000;
+const IDLE_AFTER_MS = 5000;
 
 /** Anti-entropy interval when idle. Idle rounds are still needed for tombstone collection. */
-const IDLE_SYNC_MS = 10_000;
+const IDLE_SYNC_INTERVAL_MS = 10_000;
 
-/** The protocol state of a mesh node for one generation (process start). */
+/** The protocol state of a mesh node. A new instance is created each time the node starts. */
 export class MeshCore {
   readonly state: KvMap;
   readonly membership: Membership;
@@ -94,12 +98,12 @@ export class MeshCore {
   readonly #effects: Effects<undefined, Uint8Array>;
   readonly #partners: Partners;
   readonly #collector: GenerationCollector;
-  #changedMs: number;
+  #lastChangedAtMs: number;
   #changedKeys: string[] = [];
   #flushes: { readonly number: number; readonly done: () => void }[] = [];
   readonly #isPersistent: boolean;
   #isPushing = false;
-  readonly #goal = new JoinGoal();
+  readonly #goal = new InitialSyncTracker();
   #isStopped = false;
 
   constructor(options: MeshCoreOptions, environment: MeshEnvironment) {
@@ -117,7 +121,7 @@ export class MeshCore {
     this.#options = { fanout, pushMs, syncIntervalMs };
     this.#isPersistent = journal !== undefined;
     this.#clock = new MeshClock(id, environment.nowMs, environment.wallMs);
-    this.#changedMs = environment.nowMs();
+    this.#lastChangedAtMs = environment.nowMs();
     this.state = new KvMap(generationName({ id, generation }));
     for (const key of previous?.state.keys() ?? []) {
       this.state.join(previous!.state.entry(key)!, Infinity);
@@ -170,7 +174,7 @@ export class MeshCore {
         superseded: ({ generation: newer, address: newerAddress }) =>
           environment.superseded(newer, newerAddress),
       },
-      // Pass only the remaining options, to avoid retaining the previous core and its state.
+      // Do not pass the whole options object, which would keep the previous core in memory.
       membershipOptions,
     );
     this.observers = new Observers({
@@ -187,11 +191,13 @@ export class MeshCore {
     );
     this.membership.join(peers);
     if (previous !== undefined) {
-      // Reissue the previous generation's writes, because peers may discard them as obsolete.
+      // Repeat the writes of the instance being replaced, because peers may discard the originals
+      // as obsolete.
       this.state.takeOver(previous.state.node);
       for (const { done } of previous.#flushes) this.flush(done);
     }
-    // Check the journaled state for a newer generation before exchanging data with peers.
+    // Before exchanging data with peers, check whether the journal contains a higher generation
+    // number for this node.
     this.#schedule(0, () => void this.#checkSuperseded());
     this.#schedule(randomBelow(environment.random, syncIntervalMs), () => this.#sync());
   }
@@ -202,7 +208,8 @@ export class MeshCore {
   }
 
   /**
-   * Returns a member's wall clock offset from mesh time in milliseconds; positive if it is ahead.
+   * Returns the offset of a member's wall clock from the shared clock, in milliseconds. The offset
+   * is positive if the member's clock is ahead.
    */
   skewMsOf(id: string): number {
     return this.#clock.skewMsOf(id) ?? 0;
@@ -230,7 +237,8 @@ export class MeshCore {
     const [targetGeneration, message] = decodeGossip(body) ?? [];
     if (message === undefined || targetGeneration !== this.#robot.generation) return;
     const { from } = message;
-    // Ignore messages sent before the peer restarted: their metadata may have been pruned.
+    // Ignore messages that the peer sent before it restarted, because the version metadata for
+    // their writes may have been pruned.
     const { generation = NaN } = this.membership.memberOf(from) ?? {};
     if (wireGenerationOf(generation) !== message.generation) return;
     this.#partners.markVerified(from);
@@ -254,8 +262,8 @@ export class MeshCore {
     }
     this.#flushes.push({ number: this.state.versions.lastOf(this.state.node), done });
     this.#push();
-    // The peer's response reports which writes it has seen.
-    this.#exchange();
+    // Start an anti-entropy round to find out which writes a peer has already seen.
+    this.#startAntiEntropyRound();
   }
 
   /**
@@ -272,7 +280,9 @@ export class MeshCore {
     this.#environment.keysChanged?.(keys);
   }
 
-  /** Returns whether `name` is the current generation of a live member. */
+  /**
+   * Returns whether the generation name `name` belongs to a process that is still a live member.
+   */
   isAlive(name: string): boolean {
     if (name === this.state.node) return true;
     const member = this.membership.memberOf(nodeOf(name));
@@ -304,7 +314,7 @@ export class MeshCore {
     // The newer node starts the initial sync, since it is the one missing data.
     const isFirst = kind === "joined" && this.membership.size === 2;
     if (isFirst && member.generation < this.membership.self.generation)
-      this.#schedule(0, () => this.#exchange());
+      this.#schedule(0, () => this.#startAntiEntropyRound());
     this.#environment.changed?.(kind, member);
   }
 
@@ -314,7 +324,7 @@ export class MeshCore {
   }
 
   #changed(): void {
-    this.#changedMs = this.#environment.nowMs();
+    this.#lastChangedAtMs = this.#environment.nowMs();
   }
 
   #pushSoon(): void {
@@ -330,14 +340,14 @@ export class MeshCore {
   }
 
   #resolveFlushes(): void {
-    const seen = lastSeenOf(this.state);
+    const seen = lastReplicatedSeq(this.state);
     const done = this.#flushes.filter(({ number }) => number <= seen);
     this.#flushes = this.#flushes.filter(({ number }) => number > seen);
     for (const flush of done) flush.done();
   }
 
   /** Starts an anti-entropy round with a random peer. */
-  #exchange(): void {
+  #startAntiEntropyRound(): void {
     const peers = this.membership.size - 1;
     this.#replica.syncNext(
       randomBelow(this.#environment.random, Math.min(this.#options.fanout, peers)),
@@ -347,16 +357,18 @@ export class MeshCore {
 
   #sync(): void {
     if (this.#checkSuperseded()) return;
-    this.#exchange();
+    this.#startAntiEntropyRound();
     if (this.#collector.collect()) this.#changed();
-    this.#collect();
+    this.#collectGarbage();
     this.#collector.inherit();
-    const isSettled = this.#environment.nowMs() - this.#changedMs > SETTLE_MS;
-    const periodMs = isSettled ? IDLE_SYNC_MS : this.#options.syncIntervalMs;
+    const isSettled = this.#environment.nowMs() - this.#lastChangedAtMs > IDLE_AFTER_MS;
+    const periodMs = isSettled ? IDLE_SYNC_INTERVAL_MS : this.#options.syncIntervalMs;
     this.#scheduleSync(periodMs * (0.5 + this.#environment.random()));
   }
 
-  /** Checks for a newer generation of this node and notifies the owner if there is one. */
+  /**
+   * Calls the `superseded` callback if the state contains a higher generation number for this node.
+   */
   #checkSuperseded(): boolean {
     const { newerGeneration: newer } = this.#collector;
     if (newer !== undefined) this.#environment.superseded(newer);
@@ -368,13 +380,13 @@ export class MeshCore {
     this.#schedule(Math.min(delayMs, this.#options.syncIntervalMs), () => {
       const remainingMs = delayMs - (this.#environment.nowMs() - startedAtMs);
       // Sync early if the state changed during the wait.
-      if (remainingMs < 1 || this.#changedMs > startedAtMs) this.#sync();
+      if (remainingMs < 1 || this.#lastChangedAtMs > startedAtMs) this.#sync();
       else this.#scheduleSync(remainingMs);
     });
   }
 
   /** Prunes tombstones and the metadata of old generations once every member has seen them. */
-  #collect(): void {
+  #collectGarbage(): void {
     if (this.state.isCollected && !this.#collector.isWaiting) return;
     const seenBy = new Map(
       this.membership.members
@@ -402,7 +414,7 @@ export class MeshCore {
     if (isEqual) this.#environment.synced?.();
     if (!isEqual) this.#changed();
     else if (payload.roster === this.membership.roster) this.#collector.markInSync(member);
-    // If the member lists differ, only the side with the lower hash starts a sync.
+    // If the member lists differ, only the node whose list has the lower hash starts a sync.
     if (payload.roster > this.membership.roster) this.membership.syncWith(member.id);
   }
 

@@ -31,8 +31,8 @@ export interface MeshObserverOptions extends Omit<UdpOptions, "id"> {
   /** Seed peers, in the same format as for {@linkcode Mesh.open}. */
   readonly peers: readonly string[];
   /**
-   * Called for each member's messages, writes and membership changes. Events from one member are
-   * delivered in order. `atMs` is in mesh time, which all members share.
+   * Called for every message, write and membership change that a member reports. Each member's
+   * events are delivered in order. `atMs` is measured on the mesh's shared clock.
    */
   readonly event: (event: HearsayEvent) => void;
 }

@@ -28,7 +28,8 @@ export interface MeshOptions extends UdpOptions, MembershipOptions {
    */
   readonly syncIntervalMs?: number;
   /**
-   * Number of members each write is pushed to, from 1 to 1000. They forward it to others.
+   * Number of members that each write is pushed to, from 1 to 1000. Recipients forward the write to
+   * others.
    *
    * @default 4
    */
@@ -43,46 +44,56 @@ type Limits = readonly [min: number, max: number];
 /**
  * Allowed range for durations. One hour is ample and well below the 24-day limit of Node timers.
  */
-const TIME_MS: Limits = [1, 3_600_000];
+const DURATION_LIMITS_MS: Limits = [1, 3_600_000];
 
-const NUMBERS: Readonly<Record<string, Limits>> = {
+const OPTION_LIMITS: Readonly<Record<string, Limits>> = {
   fanout: [1, 1000],
-  syncIntervalMs: TIME_MS,
-  probeIntervalMs: TIME_MS,
-  probeTimeoutMs: TIME_MS,
-  peerTimeoutMs: TIME_MS,
-  rumorIntervalMs: TIME_MS,
+  syncIntervalMs: DURATION_LIMITS_MS,
+  probeIntervalMs: DURATION_LIMITS_MS,
+  probeTimeoutMs: DURATION_LIMITS_MS,
+  peerTimeoutMs: DURATION_LIMITS_MS,
+  rumorIntervalMs: DURATION_LIMITS_MS,
 };
 
-const RETRY_NUMBERS: Readonly<Record<string, Limits>> = {
-  firstTimeoutMs: TIME_MS,
-  timeoutMsMax: TIME_MS,
-  timeoutMsMin: TIME_MS,
+const RETRY_OPTION_LIMITS: Readonly<Record<string, Limits>> = {
+  firstTimeoutMs: DURATION_LIMITS_MS,
+  timeoutMsMax: DURATION_LIMITS_MS,
+  timeoutMsMin: DURATION_LIMITS_MS,
   retriesMax: [0, 1000],
 };
 
-const NAMES = ["id", "dir", "transport", "peers", ...UDP_OPTIONS, ...Object.keys(NUMBERS)];
+const OPTION_NAMES = [
+  "id",
+  "dir",
+  "transport",
+  "peers",
+  ...UDP_OPTIONS,
+  ...Object.keys(OPTION_LIMITS),
+];
 
 /** Matches addresses such as `localhost:5001` and `[::1]:5001`. */
-const ADDRESS = /^[^\s/]+:\d{1,5}$/;
+const ADDRESS_PATTERN = /^[^\s/]+:\d{1,5}$/;
 
 /** Validates mesh options. @throws InvalidValueError if an option is unknown or invalid. */
 export function checkOptions(options: MeshOptions): void {
   const { id, transport, peers = [], keys = [], retry = {} } = options ?? {};
   if (typeof id !== "string" || !isRobotId(id))
-    throwInvalid(`id must be 1 to 64 letters, digits, "_", "." or "-"`, id);
+    throwInvalid(
+      `id must be 1 to 64 characters long and contain only letters, digits, "_", "." or "-"`,
+      id,
+    );
   const isPeer = (peer: unknown): boolean =>
-    typeof peer === "string" && (transport !== undefined || ADDRESS.test(peer));
+    typeof peer === "string" && (transport !== undefined || ADDRESS_PATTERN.test(peer));
   if (!Array.isArray(peers) || !peers.every(isPeer))
     throwInvalid(`peers must be an array of strings such as "localhost:5001"`, peers);
   if (!Array.isArray(keys) || keys.some((key) => !isKey(key)))
     throwInvalid("keys must be an array of strings or Uint8Arrays", typeof keys);
   if (typeof retry !== "object" || retry === null) throwInvalid("retry must be an object", retry);
-  checkNumbers(options, NUMBERS);
-  checkNumbers(retry, RETRY_NUMBERS);
-  const unknownOption = Object.keys(options).find((name) => !NAMES.includes(name));
+  checkNumbers(options, OPTION_LIMITS);
+  checkNumbers(retry, RETRY_OPTION_LIMITS);
+  const unknownOption = Object.keys(options).find((name) => !OPTION_NAMES.includes(name));
   if (unknownOption !== undefined)
-    throwInvalid(`option name must be one of ${NAMES.join(", ")}`, unknownOption);
+    throwInvalid(`option name must be one of ${OPTION_NAMES.join(", ")}`, unknownOption);
   if (transport === undefined) return;
   const udpOption = UDP_OPTIONS.find((name) => options[name] !== undefined);
   if (udpOption !== undefined)

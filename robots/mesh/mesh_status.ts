@@ -14,7 +14,7 @@ export interface MeshPeer {
   readonly id: string;
   /** Transport address, or an empty string if the transport routes by node ID. */
   readonly address: string;
-  /** State according to the failure detector. */
+  /** The peer's status, as determined by the failure detector. */
   readonly status: MemberStatus;
   /**
    * Offset of the peer's wall clock from the mesh's shared clock in milliseconds; positive if the
@@ -36,8 +36,9 @@ export interface MeshStatus {
   /** IDs of the observers subscribed to this node. */
   readonly observers: readonly string[];
   /**
-   * IDs of live members, possibly including this node, whose wall clocks differ by a second or more
-   * from the majority. Without a majority, mesh time is the reference.
+   * IDs of the live members whose wall clocks are off by a second or more, possibly including this
+   * node. Clocks are compared with those of the majority, or with the mesh's shared clock if no
+   * majority agrees.
    */
   readonly skewedNodes: readonly string[];
   /** IDs of the members blocked by `Mesh.partition()`. */
@@ -62,17 +63,22 @@ export interface ProbePayloadEvent {
 
 /** Event names and payload types for `Mesh.on()`. */
 export interface MeshEvents {
-  /** A key in the default map was set or removed, locally or remotely. */
+  /** Emitted when this node or a peer sets or removes a key in the default map. */
   readonly change: Change;
-  /** A member has joined, left, failed or returned. */
+  /** Emitted when a member joins, leaves, fails or returns. */
   readonly peer: PeerEvent;
-  /** A peer's probe carried a payload; see {@linkcode Mesh.setProbePayload}. */
+  /**
+   * Emitted when a ping or ack from a peer carries application data; see
+   * {@linkcode Mesh.setProbePayload}.
+   */
   readonly probePayload: ProbePayloadEvent;
-  /** Concurrent writes to a key in the default map were resolved. Carries the winning write. */
+  /**
+   * Emitted with the winning write when concurrent writes to a key in the default map are resolved.
+   */
   readonly conflict: Change;
   /**
-   * This node left the mesh because another node has the same ID. If there is no listener, a
-   * process warning is emitted instead.
+   * Emitted when this node leaves the mesh because another node has the same ID. If there is no
+   * listener, a process warning is issued instead.
    */
   readonly nameConflict: NameConflictError;
 }

@@ -30,7 +30,7 @@ export interface StoredChange {
   readonly origin: string;
   /** Whether this node made the change. */
   readonly isLocal: boolean;
-  /** Whether this write won over a concurrent write. */
+  /** Whether this write took precedence over a concurrent write to the same key. */
   readonly isContested: boolean;
 }
 
@@ -43,9 +43,9 @@ export class MeshStore {
   readonly #createdOrDeleted = new Set<string>();
   readonly #id: string;
   readonly #listeners = new Map<string, Set<ChangeListener>>();
-  /** Keys that are visible only while their writer is alive. */
-  readonly #ephemeral = new Set<string>();
-  /** Compactors for per-generation contributions, indexed by collection prefix. */
+  /** Keys that are visible only while the node that wrote them is alive. */
+  readonly #ephemeralKeys = new Set<string>();
+  /** Compaction rules for counters and merged maps, indexed by the collection's key prefix. */
   readonly #compactors = new Map<string, Compactor<never>>();
   #hasInherited = false;
   #core: MeshCore;
@@ -57,8 +57,8 @@ export class MeshStore {
   }
 
   /**
-   * Name that is unique to this start of the node. It is part of keys that must have a single
-   * writer.
+   * A name for this node that changes on every restart. Including it in a key ensures that no other
+   * process writes that key.
    */
   get writer(): string {
     return this.#core.state.node;
@@ -84,7 +84,10 @@ export class MeshStore {
     return isVisible ? decodeValue(value) : undefined;
   }
 
-  /** Returns the generation that last wrote `key`, or an empty string if there is no such write. */
+  /**
+   * Returns the generation name of the process that last wrote `key`, or an empty string if the
+   * writer is unknown.
+   */
   writerOf(key: string): string {
     return this.#core.state.writerOf(key) ?? "";
   }
@@ -109,7 +112,8 @@ export class MeshStore {
   }
 
   /**
-   * Yields a collection's entries whose keys begin with `start`, sorted and with `prefix` removed.
+   * Yields, in key order, the entries of a collection whose keys begin with `start`. The
+   * collection's `prefix` is removed from each key.
    */
   *entries(prefix: string, start = ""): Generator<[key: string, value: Value]> {
     for (const key of this.#keysFrom(prefix, prefix + start)) {
@@ -120,7 +124,7 @@ export class MeshStore {
 
   /** Returns the number of visible keys in a collection. */
   count(prefix: string): number {
-    const hidden = [...this.#ephemeral].filter(
+    const hidden = [...this.#ephemeralKeys].filter(
       (key) => key.startsWith(prefix) && this.get(key) === undefined,
     );
     return (this.#keys.get(prefix)?.size ?? 0) - hidden.length;
@@ -146,7 +150,7 @@ export class MeshStore {
    * Emits changes for a member's ephemeral keys, which are visible only while the member is alive.
    */
   memberChanged(id: string): void {
-    for (const key of this.#ephemeral) if (nodeOf(this.writerOf(key)) === id) this.#emit(key);
+    for (const key of this.#ephemeralKeys) if (nodeOf(this.writerOf(key)) === id) this.#emit(key);
   }
 
   /** Registers the rules for compacting a counter or merged map after this node restarts. */
@@ -161,7 +165,7 @@ export class MeshStore {
    */
   inherit(isReplicated: boolean): void {
     this.#hasInherited = true;
-    for (const key of this.#ephemeral) {
+    for (const key of this.#ephemeralKeys) {
       const writer = this.writerOf(key);
       if (writer !== this.writer && nodeOf(writer) === nodeOf(this.writer)) this.delete(key);
     }
@@ -200,8 +204,8 @@ export class MeshStore {
   /** Updates the set of ephemeral keys and returns whether `key` has a value. */
   #trackEphemeral(key: string): boolean {
     const value = this.#core.state.get(key);
-    if (value !== undefined && isEphemeral(value)) this.#ephemeral.add(key);
-    else this.#ephemeral.delete(key);
+    if (value !== undefined && isEphemeral(value)) this.#ephemeralKeys.add(key);
+    else this.#ephemeralKeys.delete(key);
     return value !== undefined;
   }
 

@@ -23,15 +23,18 @@ export interface MeshPeerInfo {
   readonly id: RobotId;
   /** The address the peer responded from. */
   readonly address: string;
-  /** Name that identifies the peer's current process start, if the transport knows it. */
+  /**
+   * A name that changes each time the peer restarts. Omitted if the transport does not track
+   * restarts.
+   */
   readonly generation?: string;
 }
 
 /** A transport for a mesh. Transports that route by node ID can omit all optional properties. */
 export interface MeshTransport extends Transport {
   /**
-   * Name that identifies this start of the node and sorts after earlier ones. It decides which node
-   * leaves when two have the same ID.
+   * A name that changes each time the node starts and sorts after its earlier names. If two nodes
+   * have the same ID, it determines which one leaves.
    */
   readonly generation?: string;
   /** Address advertised to peers. */
@@ -74,8 +77,9 @@ export interface UdpOptions {
 
 const PORT_MAX = 65_535;
 
-/** Intervals between connection attempts to seed peers, before and after joining. */
+/** Interval between attempts to connect to the seed peers until the node has joined the mesh. */
 const JOIN_INTERVAL_MS = 500;
+/** Interval between attempts to connect to the seed peers after the node has joined the mesh. */
 const REJOIN_INTERVAL_MS = 30_000;
 
 /**
@@ -94,7 +98,10 @@ export function connectPeriodically(
   after(delayMs, () => connectPeriodically(transport, addresses, isAlone, after));
 }
 
-/** Calls `use` with an address advertised by a peer. Ignores an address that is empty or that `use` rejects. */
+/**
+ * Calls `use` with an address that a peer advertised, unless the address is empty. Errors thrown by
+ * `use` are ignored.
+ */
 export function tryAdvertisedAddress(address: string, use: (address: string) => void): void {
   try {
     if (address !== "") use(address);
@@ -123,13 +130,13 @@ export function openUdp(options: UdpOptions, generation: string): Promise<MeshTr
   });
 }
 
-/** @throws InvalidValueError if the port is out of range. */
+/** Parses the `bind` option. @throws InvalidValueError if the port is out of range. */
 function parseBind(bind: NonNullable<UdpOptions["bind"]>): { host?: string; port?: number } {
   const address = typeof bind === "object" ? (bind ?? {}) : parseHostPort(String(bind));
   const { port = 0 } = address;
   if (Number.isInteger(port) && port >= 0 && port <= PORT_MAX) return address;
   throw new InvalidValueError(
-    `bind must be a port from 0 to ${PORT_MAX} or host:port, got ${quote(bind)}`,
+    `bind must be a port number (0 to ${PORT_MAX}) or a "host:port" string, got ${quote(bind)}`,
   );
 }
 

@@ -31,7 +31,8 @@ export function encodeGossip(message: Gossip, generation: number): Uint8Array {
 }
 
 /**
- * Decodes a gossip message and its target generation, or returns `undefined` if it is malformed.
+ * Decodes a gossip message along with the generation number of its intended recipient. Returns
+ * `undefined` if the message is malformed.
  */
 export function decodeGossip(
   body: Uint8Array,
@@ -42,7 +43,10 @@ export function decodeGossip(
   return decoded.ok ? [targetGeneration, decoded.message] : undefined;
 }
 
-/** Returns the ID of the member that sent a message, or `undefined` if it does not identify one. */
+/**
+ * Returns the ID of the member that sent a message, or `undefined` if the message does not name its
+ * sender.
+ */
 export function senderOf(message: Uint8Array): string | undefined {
   const body = message.subarray(1);
   if (message[0] === GOSSIP) return decodeGossip(body)?.[1].from;

@@ -28,7 +28,7 @@ const REPORTED_KEYS_MAX = 16;
 const LABEL_LENGTH_MAX = 64;
 
 /** The interface to the member being observed. */
-export interface Observed {
+export interface ObservedMember {
   readonly self: Pick<Origin, "generation"> & { readonly id: RobotId };
   /** Returns the time on the mesh's shared clock. */
   readonly nowMs: () => number;
@@ -37,15 +37,15 @@ export interface Observed {
   /** Returns the digest of the member's state. */
   readonly digest: () => StateDigest;
   /**
-   * Called when an observer subscribes or renews its subscription, which shows that `id` is not a
-   * member.
+   * Called when an observer subscribes or renews its subscription. The node can then stop treating
+   * `id` as a potential member.
    */
   readonly onSubscribe: (id: string) => void;
   readonly send: (to: string, report: Uint8Array) => void;
 }
 
 export class Observers {
-  readonly #observed: Observed;
+  readonly #observed: ObservedMember;
   readonly #events: EventBuffer;
   readonly #startedAtMs: number;
   /** Time at which each observer's subscription expires. */
@@ -54,7 +54,7 @@ export class Observers {
   /** Whether the next report must include the member list. */
   #membersChanged = false;
 
-  constructor(observed: Observed) {
+  constructor(observed: ObservedMember) {
     this.#observed = observed;
     this.#events = new EventBuffer(observed.self.id, observed.self.generation, "");
     this.#startedAtMs = observed.nowMs();
@@ -82,14 +82,18 @@ export class Observers {
   }
 
   sent(message: Origin & { readonly update: unknown }, to: RobotId): void {
-    if (this.#expiresAtMs.size > 0) this.#add("sent", { ...idOf(message), peer: to });
+    if (this.#expiresAtMs.size > 0) this.#add("sent", { ...describeMessage(message), peer: to });
   }
 
   received(message: Origin & { readonly update: unknown }): void {
-    if (this.#expiresAtMs.size > 0) this.#add("received", { ...idOf(message), peer: message.from });
+    if (this.#expiresAtMs.size > 0)
+      this.#add("received", { ...describeMessage(message), peer: message.from });
   }
 
-  /** Records changed keys. `peer` is the sender, or `undefined` for a local write. */
+  /**
+   * Records that keys have changed. `peer` is the node that sent the changes, or `undefined` for a
+   * local write.
+   */
   changed(keys: readonly string[], peer?: RobotId): void {
     if (this.#expiresAtMs.size === 0) return;
     const kind = peer === undefined ? "wrote" : "merged";
@@ -132,6 +136,6 @@ export class Observers {
   }
 }
 
-function idOf(message: Origin & { readonly update: unknown }): Occurrence {
+function describeMessage(message: Origin & { readonly update: unknown }): Occurrence {
   return { messageId: messageId(message), payload: message.update !== undefined };
 }

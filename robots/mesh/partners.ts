@@ -1,7 +1,7 @@
 /**
- * Selects the peers to exchange data with: all members of a small mesh, but in a large mesh only
- * those that have contacted this node directly. This stops a flood of forged members from crowding
- * out real ones.
+ * Selects the peers to exchange data with. In a small mesh, every member is eligible. In a large
+ * mesh, a member must first have contacted this node directly, which stops a flood of forged
+ * members from crowding out real ones.
  *
  * @module
  */
@@ -43,10 +43,10 @@ export class Partners {
   }
 
   get roster(): Roster {
-    return (this.#roster ??= this.#list());
+    return (this.#roster ??= this.#buildRoster());
   }
 
-  #list(): Roster {
+  #buildRoster(): Roster {
     const live = this.#members().filter(isLive);
     const ids = live.map(({ id }) => id as RobotId);
     const verified = ids.filter((id) => this.#verified.has(id));

@@ -7,7 +7,7 @@
 import type { Environment } from "../engine/environment.ts";
 
 /** Maximum local health score. Timeouts are multiplied by the score plus one. */
-const HEALTH_MAX = 8;
+const HEALTH_SCORE_MAX = 8;
 
 /** Lifeguard's local health multiplier. The score is 0 when healthy and rises with missed acks. */
 class LocalHealth {
@@ -22,7 +22,7 @@ class LocalHealth {
   }
 
   worsen(amount = 1): void {
-    this.#score = Math.min(HEALTH_MAX, this.#score + amount);
+    this.#score = Math.min(HEALTH_SCORE_MAX, this.#score + amount);
   }
 }
 
@@ -101,7 +101,7 @@ export class Probes {
     probe?.onAck();
   }
 
-  /** Records that an indirect probe also failed to reach the target. */
+  /** Records that a member asked to probe on this node's behalf could not reach the target. */
   onNack(seq: number): void {
     const probe = this.#pending.get(seq);
     if (probe !== undefined) probe.helpers -= 1;

@@ -21,8 +21,9 @@ export interface Report {
   readonly events: readonly HearsayEvent[];
 }
 
-/** Minimum encoded sizes of a member and an event. */
+/** Minimum encoded size of a member record. */
 const MEMBER_BYTES_MIN = 6;
+/** Minimum encoded size of an event. */
 const EVENT_BYTES_MIN = 2;
 
 export function encodeReport({ nowMs, members, events }: Report): Uint8Array {

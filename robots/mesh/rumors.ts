@@ -1,6 +1,6 @@
 /**
- * Queue of membership updates to gossip. Each is sent a limited number of times, and the least-sent
- * updates go first.
+ * Queue of membership updates to gossip. Each update is sent a limited number of times, and those
+ * that have been sent least often have priority.
  *
  * @module
  */
@@ -8,7 +8,7 @@ import type { Member } from "./member.ts";
 import { encodeMember } from "./membership_message.ts";
 
 /** Lower bound on the size of an encoded update. */
-const BYTES_MIN = 8;
+const UPDATE_BYTES_MIN = 8;
 
 export class Rumors {
   /** Encoded updates, indexed by transmit count and then by member ID. */
@@ -33,7 +33,7 @@ export class Rumors {
     const taken: (readonly [sent: number, id: string, rumor: Uint8Array])[] = [];
     for (const [sent, rumors] of this.#rumors.entries()) {
       for (const [id, rumor] of rumors) {
-        if (remaining < BYTES_MIN) break;
+        if (remaining < UPDATE_BYTES_MIN) break;
         if (rumor.length > remaining) continue;
         remaining -= rumor.length;
         taken.push([sent, id, rumor]);

@@ -7,7 +7,7 @@
  */
 import type { Cancel, Environment } from "../engine/environment.ts";
 
-/** Number of independent confirmations at which the timeout reaches its minimum. */
+/** Number of members that must confirm a suspicion for its timeout to shrink to the minimum. */
 const CONFIRMATIONS = 3;
 
 /** Maximum timeout as a multiple of the minimum. */
@@ -28,7 +28,7 @@ export class Suspicions {
   readonly #expired: (id: string) => void;
   readonly #suspicions = new Map<string, Suspicion>();
   /** Number of members able to confirm a suspicion, capped at `CONFIRMATIONS`. */
-  #confirmers = CONFIRMATIONS;
+  #confirmerCount = CONFIRMATIONS;
 
   /**
    * @param minTimeoutMs Returns the minimum timeout for the current cluster size.
@@ -53,7 +53,10 @@ export class Suspicions {
     return first?.[0];
   }
 
-  /** Records that `accuser` suspects `id`. Returns true if this is new and should be gossiped. */
+  /**
+   * Records that `accuser` suspects member `id` of having failed. Returns true if this is new
+   * information that should be gossiped.
+   */
   add(id: string, accuser: string): boolean {
     const known = this.#suspicions.get(id);
     if (known !== undefined && (known.accusers.has(accuser) || known.accusers.size > CONFIRMATIONS))
@@ -70,8 +73,8 @@ export class Suspicions {
     // The member that raised the suspicion cannot also confirm it. After a mass failure, there may
     // be no other member left to do so.
     const confirmers = Math.min(CONFIRMATIONS, this.#aliveCount() - 1);
-    const changed = confirmers === this.#confirmers ? [suspicion] : this.#suspicions.values();
-    this.#confirmers = confirmers;
+    const changed = confirmers === this.#confirmerCount ? [suspicion] : this.#suspicions.values();
+    this.#confirmerCount = confirmers;
     for (const each of changed) this.#scheduleExpiry(each);
     return true;
   }
@@ -98,8 +101,8 @@ export class Suspicions {
 
   #timeoutMs(confirmations: number): number {
     const minTimeoutMs = this.#minTimeoutMs();
-    if (this.#confirmers < 1) return minTimeoutMs;
-    const fraction = Math.log(confirmations + 1) / Math.log(this.#confirmers + 1);
+    if (this.#confirmerCount < 1) return minTimeoutMs;
+    const fraction = Math.log(confirmations + 1) / Math.log(this.#confirmerCount + 1);
     return (
       minTimeoutMs * Math.max(1, MAX_TIMEOUT_MULTIPLIER - (MAX_TIMEOUT_MULTIPLIER - 1) * fraction)
     );

@@ -28,8 +28,8 @@ export type Json =
 export type Value = Json | Uint8Array;
 
 /**
- * A value accepted by writes. Includes `object` because interface types are not assignable to
- * `Json`.
+ * A value that can be written to the mesh. The type includes `object` because interface types are
+ * not assignable to `Json`.
  */
 export type MeshInput = Value | object;
 
@@ -41,8 +41,8 @@ const KEY_LENGTH_MAX = 8000;
 
 const JSON_TYPES = new Set(["string", "boolean", "bigint"]);
 
-/** Marks ephemeral values. JSON parsers ignore the leading space. */
-const EPHEMERAL = " ";
+/** Prefix that marks a stored value as ephemeral. It is a space, which JSON parsers ignore. */
+const EPHEMERAL_PREFIX = " ";
 
 /**
  * Encodes a value for storage.
@@ -52,7 +52,7 @@ const EPHEMERAL = " ";
  */
 export function encodeValue(value: MeshInput, ephemeral = false): KvValue {
   const isBytes = value instanceof Uint8Array;
-  // Throws on circular references.
+  // Serialization throws if the value contains a circular reference.
   const text = isBytes ? "" : stringifyJson(value);
   // `text` is undefined if the value's `toJSON()` returns undefined.
   const nonJson = isBytes
@@ -63,7 +63,7 @@ export function encodeValue(value: MeshInput, ephemeral = false): KvValue {
   const length = isBytes ? value.length : lengthOf(text);
   if (length > VALUE_BYTES_MAX)
     throw new InvalidValueError(`value must be at most ${VALUE_BYTES_MAX} bytes, got ${length}`);
-  if (!isBytes) return ephemeral ? EPHEMERAL + text : text;
+  if (!isBytes) return ephemeral ? EPHEMERAL_PREFIX + text : text;
   const bytes = new Uint8Array(1 + length);
   bytes[0] = Number(ephemeral);
   bytes.set(value, 1);
@@ -71,8 +71,8 @@ export function encodeValue(value: MeshInput, ephemeral = false): KvValue {
 }
 
 /**
- * Returns the UTF-8 length of `text`. For strings too short to exceed the size limit, returns the
- * cheaper UTF-16 length instead.
+ * Returns the size of `text` in UTF-8 bytes. As a shortcut, returns `text.length` if the string is
+ * too short to exceed the size limit.
  */
 function lengthOf(text: string): number {
   // A UTF-16 code unit encodes to at most three bytes.
@@ -125,7 +125,7 @@ export function decodeValue(value: KvValue): Value | undefined {
 }
 
 export function isEphemeral(value: KvValue): boolean {
-  return typeof value === "string" ? value.startsWith(EPHEMERAL) : value[0] === 1;
+  return typeof value === "string" ? value.startsWith(EPHEMERAL_PREFIX) : value[0] === 1;
 }
 
 /** Key prefix for each kind of collection. */

@@ -10,13 +10,16 @@ import { isUtf8 } from "node:buffer";
 export interface LineHandlers {
   /** Receives a line without its terminator (`\n` or `\r\n`). */
   line(text: string, number: number): void;
-  /** Receives a line that is not valid UTF-8, or a prefix of a line that is too long. */
+  /**
+   * Called for a line that is too long or is not valid UTF-8. Only the beginning of an oversized
+   * line is passed.
+   */
   bad(text: string, number: number, reason: string): void;
 }
 
 const LINE_END = 0x0a;
 
-/** Size of the prefix reported for an oversized line. */
+/** Number of bytes reported from the beginning of a line that is too long. */
 const PREVIEW_BYTES = 1024;
 
 /** Initial size of the partial-line buffer, which doubles when full. */
@@ -35,8 +38,8 @@ export class LineReader {
   #isSkipping = false;
 
   /**
-   * @param bytesMax Size limit for lines that span chunks. A line within one chunk is already in
-   *   memory.
+   * @param bytesMax Maximum line size. It applies only to lines that span several chunks, because
+   *   other lines need no buffering.
    */
   constructor(handlers: LineHandlers, bytesMax: number) {
     this.#handlers = handlers;
@@ -56,7 +59,7 @@ export class LineReader {
     if (end < chunk.length) this.#append(chunk.subarray(end));
   }
 
-  /** A prefix of the current unterminated line. */
+  /** The beginning of the current line, whose newline has not arrived yet. */
   get unfinished(): string {
     return this.#partial.subarray(0, Math.min(this.#partialBytes, PREVIEW_BYTES)).toString();
   }

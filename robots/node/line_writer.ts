@@ -1,6 +1,6 @@
 /**
- * Writes lines to a stream in order, batching each event-loop turn into one write, with one write
- * in flight at a time.
+ * Writes lines to a stream in order. Lines from the same event loop turn are combined into one
+ * write, and only one write is in progress at a time.
  *
  * @module
  */
@@ -10,11 +10,11 @@ import type { Writable } from "node:stream";
  * Number of buffered characters that triggers backpressure. It is larger than a typical write but
  * uses little memory.
  */
-const PRESSURE_CHARS = 2 ** 20;
+const HIGH_WATER_MARK_CHARS = 2 ** 20;
 
 /**
- * Buffer limit, beyond which the reader is considered dead. A quarter of V8's maximum string
- * length.
+ * Maximum number of buffered characters before the reader is considered stalled. This is a quarter
+ * of V8's maximum string length.
  */
 const PENDING_CHARS_MAX = 2 ** 27;
 
@@ -52,7 +52,7 @@ export class LineWriter {
     } else if (this.#pending.length > PENDING_CHARS_MAX) {
       const waiting = `${this.#pending.length} characters buffered`;
       this.#fail(new Error(`cannot write output: the reader has stalled with ${waiting}`));
-    } else if (this.#pending.length > PRESSURE_CHARS && !this.#hasBackpressure) {
+    } else if (this.#pending.length > HIGH_WATER_MARK_CHARS && !this.#hasBackpressure) {
       this.#hasBackpressure = true;
       this.#events.onBackpressure();
     }

@@ -16,6 +16,9 @@ export async function loadProgram(path: string): Promise<LoadedProgram> {
   if (!imported.ok) return imported;
   const { value: program } = imported;
   if (typeof program === "function") return { ok: true, program: program as NodeProgram };
-  const got = program === undefined ? "none" : typeof program;
-  return { ok: false, problem: `the default export must be a function (node) => …, got ${got}` };
+  const actualType = program === undefined ? "none" : typeof program;
+  return {
+    ok: false,
+    problem: `the default export must be a function that takes a node, got ${actualType}`,
+  };
 }

@@ -51,32 +51,38 @@ export const ERROR_CODES = {
 export type ErrorName = keyof typeof ERROR_CODES;
 
 /**
- * Errors after which the request may or may not have taken effect. Unknown codes are also
- * indefinite.
+ * Error codes that leave it unknown whether the request took effect. Unrecognized codes are treated
+ * the same way.
  */
-const INDEFINITE: readonly number[] = [ERROR_CODES.timeout, ERROR_CODES.crash];
+const INDEFINITE_CODES: readonly number[] = [ERROR_CODES.timeout, ERROR_CODES.crash];
 
-const NAMES = new Map<number, string>(
+const NAMES_BY_CODE = new Map<number, string>(
   Object.entries(ERROR_CODES).map(([name, code]) => [code, name]),
 );
 
 /** Returns the protocol's name for an error code, or `unknown` for an application code. */
 export function errorName(code: number): string {
-  return NAMES.get(code) ?? "unknown";
+  return NAMES_BY_CODE.get(code) ?? "unknown";
 }
 
 /** Returns whether an error code guarantees that the request did not take effect. */
 export function isDefinite(code: number): boolean {
-  return NAMES.has(code) && !INDEFINITE.includes(code);
+  return NAMES_BY_CODE.has(code) && !INDEFINITE_CODES.includes(code);
 }
 
-/** A failed request. A handler throws it to send an error response, and `rpc` rejects with it. */
+/**
+ * The error for a failed request. A handler throws it to send an error response, and `rpc()`
+ * rejects with it.
+ */
 export class RpcError extends Error {
   override readonly name = "RpcError";
   /** A value from {@linkcode ERROR_CODES}, or an application code of 1000 or above. */
   readonly code: number;
 
-  /** Creates an error from a name or code. `text` is the message and defaults to `error`. */
+  /**
+   * Creates an error from a protocol error name or code. If `text` is omitted, that name or code is
+   * used as the message.
+   */
   constructor(error: ErrorName | number, text: string = String(error)) {
     super(text);
     this.code = codeOf(error);
@@ -89,8 +95,9 @@ export class RpcError extends Error {
 }
 
 /**
- * Returns whether `caught` is an {@linkcode RpcError}, with the code `error` if given. The check is
- * structural, because a program may have loaded another copy of this module.
+ * Returns whether `caught` is an {@linkcode RpcError}. If `error` is given, the code must also
+ * match. This avoids `instanceof RpcError`, because a program may have loaded another copy of this
+ * module.
  */
 export function isRpcError(caught: unknown, error?: ErrorName | number): caught is RpcError {
   if (!(caught instanceof Error) || caught.name !== "RpcError" || !("code" in caught)) return false;

@@ -57,7 +57,7 @@ export interface KeyValue {
   ): Promise<boolean>;
 }
 
-/** A program's access to messaging, timers, storage and services. */
+/** The interface through which a program uses messaging, timers, storage and services. */
 export interface Node {
   /** This node's ID, such as `n0`. */
   readonly id: string;
@@ -105,7 +105,7 @@ export interface Node {
    * `throw node.error("abort", "conflict")`.
    */
   error(error: ErrorName | number, text?: string): RpcError;
-  /** Returns whether `caught` is an `RpcError`, with the code `error` if given. */
+  /** Returns whether `caught` is an `RpcError`. If `error` is given, the code must also match. */
   isError(caught: unknown, error?: ErrorName | number): caught is RpcError;
   /**
    * Calls `action` every `periodMs` milliseconds, starting after one period, without waiting for
@@ -139,7 +139,8 @@ export interface Node {
    */
   kv(service: "lin-kv" | "seq-kv" | "lww-kv" | (string & {}), timeoutMs?: number): KeyValue;
   /**
-   * Requests a timestamp from `lin-tso`, greater than every timestamp issued before.
+   * Requests a timestamp from the `lin-tso` service. Each timestamp is greater than all earlier
+   * ones.
    *
    * @throws RpcError 0 (timeout) after 1000 ms.
    */

@@ -14,7 +14,7 @@ import type { Cancel, Content, Handler, KeyValue, Node, NodeProgram } from "./no
 import type { Disk } from "../storage/disk_contract.ts";
 import { Requests } from "./requests.ts";
 
-/** Default RPC timeout. Ample for a loaded network with 100 ms of latency per hop. */
+/** Default RPC timeout. It is long enough for a busy network with 100 ms of latency per hop. */
 const RPC_TIMEOUT_MS = 1000;
 
 /**
@@ -57,7 +57,10 @@ interface Identity {
   readonly peers: readonly string[];
 }
 
-/** Key for a request's arrival time, used to detect clients that have timed out. */
+/**
+ * Property key under which a request's arrival time is stored, so that the runtime can tell when
+ * the client has timed out.
+ */
 const RECEIVED_MS = Symbol("receivedMs");
 
 interface Request extends Message<object> {
@@ -81,7 +84,7 @@ export class NodeRuntime implements Node {
   readonly #loggedTypes = new Set<string>();
   #self = UNINITIALIZED;
   /** Messages received during initialization; `undefined` once the program is ready. */
-  #early: Message[] | undefined = [];
+  #earlyMessages: Message[] | undefined = [];
   #isStopped = false;
 
   /** Creates a node that calls `program` when it receives `init`. */
@@ -122,18 +125,18 @@ export class NodeRuntime implements Node {
     }
     (message as Request)[RECEIVED_MS] ??= this.now();
     if (type === "init" && this.#self === UNINITIALIZED) this.#initialize(message);
-    else if (this.#early !== undefined) this.#buffer(this.#early, message);
+    else if (this.#earlyMessages !== undefined) this.#buffer(this.#earlyMessages, message);
     else if (type === "init") this.#handleDuplicateInit(message);
     else this.#handle(message);
   }
 
-  /** Stops the node. It no longer handles messages, sends or runs timers. */
+  /** Stops the node, so that it no longer handles messages, sends messages or runs timers. */
   end(): void {
     this.#isStopped = true;
     this.#requests.end();
   }
 
-  /** Resolves when no initialization or handler is in progress. */
+  /** Resolves once initialization and all running handlers have finished. */
   async settled(): Promise<void> {
     while (this.#inFlight.size > 0) await Promise.all(this.#inFlight);
   }
@@ -146,7 +149,7 @@ export class NodeRuntime implements Node {
   /** Responds to `request`. See {@linkcode Node.reply}. */
   reply(request: Message<object>, response: Content): void {
     const { src, body } = request;
-    // The sender expects no response or has timed out.
+    // Do not reply if the sender expects no response or has already timed out.
     if (!isNumber(body.msg_id) || this.#hasExpired(request)) return;
     // Before `init`, the node has no ID, so use the request's destination as the source.
     this.#post(src, { ...response, in_reply_to: body.msg_id }, this.id || request.dest);
@@ -174,14 +177,18 @@ export class NodeRuntime implements Node {
     return new RpcError(error, text);
   }
 
-  /** Returns whether `caught` is an {@linkcode RpcError}, with the code `error` if given. */
+  /**
+   * Returns whether `caught` is an {@linkcode RpcError}. If `error` is given, the code must also
+   * match.
+   */
   isError(caught: unknown, error?: ErrorName | number): caught is RpcError {
     return isRpcError(caught, error);
   }
 
   /** Calls `action` every `periodMs` milliseconds. See {@linkcode Node.every}. */
   every(periodMs: number, action: () => void | Promise<void>): Cancel {
-    if (!(periodMs >= PERIOD_MS_MIN)) throw invalidDuration("periodMs", PERIOD_MS_MIN, periodMs);
+    if (!(periodMs >= PERIOD_MS_MIN))
+      throw invalidDurationError("periodMs", PERIOD_MS_MIN, periodMs);
     let dueMs = this.now() + periodMs;
     const next = (): Cancel =>
       this.after(Math.max(0, dueMs - this.now()), () => {
@@ -197,7 +204,7 @@ export class NodeRuntime implements Node {
   /** Calls `action` after `delayMs` milliseconds. See {@linkcode Node.after}. */
   after(delayMs: number, action: () => void | Promise<void>): Cancel {
     if (typeof delayMs !== "number" || Number.isNaN(delayMs))
-      throw invalidDuration("delayMs", 0, delayMs);
+      throw invalidDurationError("delayMs", 0, delayMs);
     return this.#environment.after(Math.max(0, delayMs), () => {
       if (!this.#isStopped) void this.#call(action, () => {}, this.#crash);
     });
@@ -236,13 +243,16 @@ export class NodeRuntime implements Node {
   #initialize(init: Message): void {
     const { node_id: id, node_ids: ids } = init.body;
     if (typeof id !== "string" || id === "" || !isStringArray(ids)) {
-      this.#replyWithError(init, malformed("init must have a node_id and node_ids"));
+      this.#replyWithError(
+        init,
+        malformedRequestError("the init message must have node_id and node_ids fields"),
+      );
       return;
     }
     if (!ids.includes(id) || new Set(ids).size < ids.length) {
       this.#replyWithError(
         init,
-        malformed("node_ids must include node_id and contain no duplicates"),
+        malformedRequestError("node_ids must include node_id and must not contain duplicates"),
       );
       return;
     }
@@ -253,8 +263,8 @@ export class NodeRuntime implements Node {
 
   #ready(init: Message): void {
     this.reply(init, { type: "init_ok" });
-    const early = this.#early ?? [];
-    this.#early = undefined;
+    const early = this.#earlyMessages ?? [];
+    this.#earlyMessages = undefined;
     for (const message of early) this.receive(message);
   }
 
@@ -268,7 +278,8 @@ export class NodeRuntime implements Node {
   #handleDuplicateInit(init: Message): void {
     const { node_id: id } = init.body;
     if (id === this.id) this.reply(init, { type: "init_ok" });
-    else this.#replyWithError(init, malformed(`cannot change the node ID of ${this.id}`));
+    else
+      this.#replyWithError(init, malformedRequestError(`cannot change the node ID of ${this.id}`));
   }
 
   /** Buffers a message until the program is ready, or drops it if the buffer is full. */
@@ -312,9 +323,10 @@ export class NodeRuntime implements Node {
   }
 
   /**
-   * Calls program code. A synchronous result is passed on immediately, without a microtask.
+   * Runs a callback of the node program. A synchronous result is handled immediately rather than in
+   * a microtask.
    *
-   * @returns A promise that never rejects if `action` is asynchronous, otherwise `undefined`.
+   * @returns `undefined` if `action` is synchronous, or otherwise a promise that never rejects.
    */
   #call<T>(
     action: () => T | Promise<T>,
@@ -346,19 +358,19 @@ export class NodeRuntime implements Node {
   #post(dest: string, body: Body, src: string = this.id): void {
     if (this.#isStopped) return;
     if (typeof dest !== "string" || typeof body.type !== "string") {
-      const got = `${stringifyJson(body)} to ${dest}`;
-      throw new InvalidTypeError(`message must have a destination and a type, got ${got}`);
+      const actual = `destination ${dest} and body ${stringifyJson(body)}`;
+      throw new InvalidTypeError(`message must have a destination and a type, got ${actual}`);
     }
     this.#environment.send({ src, dest, body });
   }
 }
 
-function malformed(text: string): RpcError {
+function malformedRequestError(text: string): RpcError {
   return new RpcError("malformed-request", text);
 }
 
-function invalidDuration(name: string, minMs: number, got: unknown): RangeError {
-  return new InvalidValueError(`${name} must be >= ${minMs}, got ${String(got)}`);
+function invalidDurationError(name: string, minMs: number, actual: unknown): RangeError {
+  return new InvalidValueError(`${name} must be at least ${minMs}, got ${String(actual)}`);
 }
 
 function isStringArray(value: unknown): value is string[] {

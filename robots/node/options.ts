@@ -10,7 +10,9 @@ import { HelpRequested, OptionsError } from "./options_error.ts";
 /** The definition of a command-line option. */
 export interface Option<T> {
   readonly defaultValue: T;
-  /** The accepted values, for help and errors: `an integer from 0 to 9`. */
+  /**
+   * Describes the accepted values in help and error messages, for example `an integer from 0 to 9`.
+   */
   readonly expected: string;
   /** One-line help text. */
   readonly description: string;
@@ -100,15 +102,15 @@ function rawValues(args: readonly string[], options: Options): Map<string, strin
   for (const token of tokens) {
     if (token.kind === "option" && Object.hasOwn(options, token.name))
       texts.set(token.name, token.value);
-    else throw unknownArgument(args[token.index] ?? "", names);
+    else throw unknownArgumentError(args[token.index] ?? "", names);
   }
   return texts;
 }
 
-function unknownArgument(got: string, names: readonly string[]): OptionsError {
+function unknownArgumentError(argument: string, names: readonly string[]): OptionsError {
   const known = names.map((name) => `--${name}`).join(" or ");
   const expected = known === "" ? "the program has no options" : `expected ${known}`;
-  return new OptionsError(`unknown argument ${quoteIfNeeded(got)}: ${expected}`);
+  return new OptionsError(`unknown argument ${quoteIfNeeded(argument)}: ${expected}`);
 }
 
 /** Quotes a value that is empty or contains whitespace or special characters. */
@@ -116,12 +118,16 @@ function quoteIfNeeded(text: string): string {
   return /^[\w.,:=+-]+$/.test(text) ? text : stringifyJson(text);
 }
 
-/** Formats help in two columns: the option, then its description, values and default. */
+/**
+ * Formats the help text with option names on the left. The right column has each option's
+ * description, accepted values and default.
+ */
 function formatHelp(options: Options): string {
   const rows = Object.entries(options).map(
     ([name, { description, expected, defaultValue, parse }]) => {
       const details = description === "" ? expected : `${description}: ${expected}`;
-      // Hide a default that is not a valid value: it is a sentinel that lets the program choose.
+      // Omit the default from the help if users cannot pass it. Such a default is a placeholder
+      // that lets the program choose the value.
       const showsDefault = parse(String(defaultValue)) !== undefined;
       return [
         `--${name} <value>`,

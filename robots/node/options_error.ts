@@ -4,7 +4,10 @@
  * @module
  */
 
-/** Invalid program arguments. The message is a single user-facing line. */
+/**
+ * Thrown when a program's arguments are invalid. The message is a single line intended for the
+ * user.
+ */
 export class OptionsError extends Error {
   override readonly name: string = "OptionsError";
 }

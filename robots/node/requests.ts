@@ -9,8 +9,8 @@ import { ERROR_CODES, RpcError } from "./message.ts";
 import type { Cancel } from "./node.ts";
 
 /**
- * Upper bound for the random first request ID. A random start keeps responses to requests from
- * before a restart from matching new requests.
+ * Upper bound for the first request ID. The ID is chosen at random so that a restarted node does
+ * not mistake an old response for the response to a new request.
  */
 const FIRST_ID_MAX = 1_000_000;
 
@@ -55,7 +55,10 @@ export class Requests {
     return { id, response };
   }
 
-  /** Settles a request with its response. Ignores late, duplicate and pre-restart responses. */
+  /**
+   * Settles a request with its response. Ignores responses that are late, duplicated or meant for a
+   * request made before a restart.
+   */
   settle(id: JsonNumber, body: Body): void {
     const waiting = this.#waiting.get(id);
     if (waiting === undefined) return;

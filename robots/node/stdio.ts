@@ -15,7 +15,10 @@ import type { NodeProgram } from "./node.ts";
 import { OptionsError } from "./options_error.ts";
 import { parseMessage } from "./parse_message.ts";
 
-/** Grace period after stdin closes. Matches the request timeout of Maelstrom's clients. */
+/**
+ * How long running handlers may take to finish after stdin closes. It matches the request timeout
+ * of Maelstrom's clients.
+ */
 const SHUTDOWN_TIMEOUT_MS = 5000;
 
 /** Timeout for flushing stdout and stderr on exit. */
@@ -30,7 +33,7 @@ const TIMER_DELAY_MS_MAX = 2 ** 31 - 1;
 /** Maximum line size, large enough for a full state transfer in one message. */
 const LINE_BYTES_MAX = 64 * 2 ** 20;
 
-/** Number of characters of an invalid line to log. */
+/** Maximum number of characters logged from an invalid input line. */
 const PREVIEW_CHARS = 80;
 
 const STOP_SIGNALS = ["SIGTERM", "SIGINT"] as const;
@@ -57,10 +60,11 @@ type ExitReason =
   | { readonly kind: "crashed"; readonly error: unknown };
 
 /**
- * Runs `program` until stdin closes and pending handlers finish (at most 5 s), the program crashes,
- * or SIGTERM or SIGINT arrives. Waits up to 1 s to flush output.
+ * Runs `program` until stdin closes, the program crashes, or the process receives SIGTERM or
+ * SIGINT. After stdin closes, running handlers have up to 5 s to finish. Flushing the output may
+ * take another second. Errors are written to stderr.
  *
- * @returns The exit code: 0 on success, 1 on a crash, 2 for invalid arguments. Errors go to stderr.
+ * @returns The exit code: 0 on success, 1 on a crash, or 2 for invalid arguments.
  */
 export async function runOnStdio(
   program: NodeProgram,
@@ -94,7 +98,7 @@ export async function runOnStdio(
   for (const signal of STOP_SIGNALS) process.on(signal, end);
   for (const event of CRASH_EVENTS) process.on(event, crash);
   let graceTimer: NodeJS.Timeout | undefined;
-  read(stdin, node, log, () => {
+  readMessages(stdin, node, log, () => {
     graceTimer = setTimeout(end, SHUTDOWN_TIMEOUT_MS);
     void node.settled().then(end);
   });
@@ -114,7 +118,7 @@ export async function runOnStdio(
 }
 
 /** Passes each message to the node and logs invalid lines. */
-function read(
+function readMessages(
   stdin: Readable,
   node: NodeRuntime,
   log: (text: string) => void,
@@ -143,7 +147,7 @@ function read(
   });
 }
 
-/** Starts an unreferenced timer, so that only stdin keeps the process alive. */
+/** Starts a timer that does not keep the process alive. */
 function after(delayMs: number, action: () => void): () => void {
   const timer = setTimeout(action, Math.min(delayMs, TIMER_DELAY_MS_MAX)).unref();
   return () => clearTimeout(timer);

@@ -5,7 +5,7 @@
  * @module
  */
 
-/** An operation timed out. It was not canceled and may still complete. */
+/** Thrown when an operation times out. The operation is not canceled and may still complete. */
 export class DeadlineExceededError extends Error {
   override readonly name = "DeadlineExceededError";
 
@@ -35,9 +35,9 @@ export function sleep(delayMs: number): Promise<void> {
 const RETRY_MS = 100;
 
 /**
- * Retries `attempt` until it succeeds, to ride out brief outages.
+ * Retries `attempt` until it succeeds, so that brief outages are tolerated.
  *
- * @param attempt Must be idempotent, because it may have succeeded with only its reply lost.
+ * @param attempt Must be idempotent, because an attempt that appears to fail may have taken effect.
  * @throws The last attempt's error, once `timeoutMs` has elapsed.
  */
 export async function retryFor<T>(timeoutMs: number, attempt: () => Promise<T>): Promise<T> {

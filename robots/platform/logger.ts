@@ -1,6 +1,6 @@
 /**
- * Structured logging to stderr: one JSON line with a constant event name and fields. Writes are
- * synchronous, so a crashing process does not lose its final lines.
+ * Structured logging to stderr. Each entry is one line of JSON with a fixed event name and
+ * additional fields. Writes are synchronous, so a crashing process does not lose its final lines.
  *
  * @module
  */

@@ -8,8 +8,8 @@
 const SCRIPTS = new Set(["hearsay", "start", "glomers"]);
 
 /**
- * Returns the prefix for suggested commands, such as `npx hearsay`, so that they can be pasted as
- * is.
+ * Returns the command that runs hearsay, such as `npx hearsay`, so that users can copy and paste
+ * suggested commands.
  */
 export function ownCommand(env: NodeJS.ProcessEnv = process.env): string {
   const script = env["npm_lifecycle_event"] ?? "";

@@ -17,8 +17,8 @@ export const PACKAGE_ROOT: string = join(
 );
 
 /**
- * Returns `.cache` in a checkout, or else the user's cache directory, since an installed package
- * may be read-only.
+ * Returns the directory for cached files. A source checkout uses its own `.cache` directory. An
+ * installed package may be read-only, so it uses the user's cache directory.
  */
 export function cacheDirectory(env: NodeJS.ProcessEnv = process.env): string {
   if (RUNS_FROM_SOURCE) return join(PACKAGE_ROOT, ".cache");

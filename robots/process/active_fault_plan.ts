@@ -1,5 +1,6 @@
 /**
- * A robot's active fault plan and the injector for its process and store faults.
+ * Holds a robot's active fault plan, along with the injector that applies the plan's process and
+ * store rules.
  *
  * @module
  */

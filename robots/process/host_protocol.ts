@@ -8,8 +8,8 @@ import type { LogLevel } from "../platform/logger.ts";
 import type { RunName } from "../redis/keys.ts";
 
 /**
- * Environment variable that holds {@linkcode ChildSettings} as JSON. Unlike arguments, it is hidden
- * from other users.
+ * Environment variable that holds {@linkcode ChildSettings} as JSON. Command-line arguments are not
+ * used because other users can see them.
  */
 export const SETTINGS_VARIABLE = "HEARSAY_ROBOT_SETTINGS";
 
@@ -32,13 +32,19 @@ export interface ChildSettings {
 
 export type ChildCommand = { readonly command: "tick" } | { readonly command: "stop" };
 
-/** The robot stopped normally. */
+/** Exit code when the robot stops normally. */
 export const EXIT_STOPPED = 0;
-/** The robot received SIGTERM, which hosts never send (128 + 15, by shell convention). */
+/**
+ * Exit code when the robot receives SIGTERM (128 + 15, by shell convention). Hosts never send this
+ * signal.
+ */
 export const EXIT_TERMINATED = 143;
-/** A newer instance of the robot has started in another process (sysexits.h: EX_TEMPFAIL). */
+/**
+ * Exit code when a newer instance of the robot has started in another process (EX_TEMPFAIL in
+ * sysexits.h).
+ */
 export const EXIT_SUPERSEDED = 75;
-/** An invariant was violated (sysexits.h: EX_SOFTWARE). */
+/** Exit code when an invariant is violated (EX_SOFTWARE in sysexits.h). */
 export const EXIT_PANIC = 70;
-/** The transport failed or the run does not exist (sysexits.h: EX_UNAVAILABLE). */
+/** Exit code when the transport fails or the run does not exist (EX_UNAVAILABLE in sysexits.h). */
 export const EXIT_FAILED = 69;

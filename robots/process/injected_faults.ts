@@ -19,16 +19,16 @@ import type { RunKeys } from "../redis/keys.ts";
 import type { PublishingFaults } from "./publish_result.ts";
 
 /**
- * Size of the range of sequence numbers reserved for each start of a robot. Each fault decision
- * uses one number, and a process never comes close to the limit.
+ * Number of sequence numbers reserved each time a robot starts. Each fault decision uses one, and a
+ * process never comes close to running out.
  */
 const SEQUENCES_PER_GENERATION = 1 << 20;
 
 /**
- * Maximum number of pending delayed ticks. With up to ten minutes of jitter they could otherwise
- * pile up.
+ * Maximum number of delayed ticks that may be pending. A tick can be delayed by up to ten minutes,
+ * so without a limit they could pile up.
  */
-const LATE_TICKS_MAX = 1000;
+const DELAYED_TICKS_MAX = 1000;
 
 export interface RobotFaultsOptions {
   readonly plan: FaultPlan;
@@ -57,7 +57,7 @@ export class RobotFaults implements PublishingFaults {
   readonly #ticks: TickFaults;
   readonly #lifecycle: LifecycleFaults;
   readonly #store: StoreFaults;
-  readonly #lateTicks = new Set<NodeJS.Timeout>();
+  readonly #delayedTicks = new Set<NodeJS.Timeout>();
   #sequence: number;
 
   constructor(options: RobotFaultsOptions) {
@@ -91,9 +91,13 @@ export class RobotFaults implements PublishingFaults {
     return this.#lifecycle.idle ? 0 : this.#lifecycle.slowMs(this.#self, this.#sinceStartMs());
   }
 
-  /** Calls `perform` for a tick, which the plan may drop, duplicate or delay. */
+  /** Runs a tick by calling `perform`. The fault plan may skip, repeat or delay the call. */
   tick(perform: () => void): void {
-    const { ticks, delayMs } = this.#ticks.decide(this.#self, this.#next(), this.#sinceStartMs());
+    const { ticks, delayMs } = this.#ticks.decide(
+      this.#self,
+      this.#nextSequence(),
+      this.#sinceStartMs(),
+    );
     for (let i = 0; i < ticks; i++) {
       if (delayMs <= 0) perform();
       else this.#tickLater(perform, delayMs);
@@ -102,8 +106,8 @@ export class RobotFaults implements PublishingFaults {
 
   /** Cancels all delayed ticks. */
   close(): void {
-    for (const timer of this.#lateTicks) clearTimeout(timer);
-    this.#lateTicks.clear();
+    for (const timer of this.#delayedTicks) clearTimeout(timer);
+    this.#delayedTicks.clear();
   }
 
   checkReachable(): void {
@@ -116,7 +120,7 @@ export class RobotFaults implements PublishingFaults {
     this.checkReachable();
     const { replyLost, delayMs } = this.#store.claim(
       this.#self,
-      this.#next(),
+      this.#nextSequence(),
       this.#sinceStartMs(),
     );
     const outcome = await send();
@@ -124,12 +128,13 @@ export class RobotFaults implements PublishingFaults {
       lifecycle.crashesAtClaim(this.#self, this.#sinceStartMs()),
     );
     if (delayMs > 0) await sleep(delayMs);
-    if (replyLost) throw new Error("the claim response was lost (injected fault)");
+    if (replyLost)
+      throw new Error("the response to setting the winner key was lost (injected fault)");
     return outcome;
   }
 
   openFile(): void {
-    if (!this.#store.failsToWrite(this.#self, this.#next(), this.#sinceStartMs())) return;
+    if (!this.#store.failsToWrite(this.#self, this.#nextSequence(), this.#sinceStartMs())) return;
     const error = new Error("ENOSPC: no space left on device (injected fault)");
     throw Object.assign(error, { code: "ENOSPC" });
   }
@@ -167,8 +172,8 @@ export class RobotFaults implements PublishingFaults {
       due === undefined
     )
       return;
-    // The same rule may fire on another robot concurrently. Only the first to increment the counter
-    // crashes.
+    // The same rule may fire on two robots at once. Only the robot that increments the counter
+    // first will crash.
     if ((await redis.hincrby(keys.faults, this.#crashCountField(due), 1)) !== before[due]! + 1)
       return;
     fired(due, 1);
@@ -182,12 +187,12 @@ export class RobotFaults implements PublishingFaults {
   }
 
   #tickLater(perform: () => void, delayMs: number): void {
-    if (this.#lateTicks.size >= LATE_TICKS_MAX) return;
+    if (this.#delayedTicks.size >= DELAYED_TICKS_MAX) return;
     const timer = setTimeout(() => {
-      this.#lateTicks.delete(timer);
+      this.#delayedTicks.delete(timer);
       perform();
     }, delayMs);
-    this.#lateTicks.add(timer);
+    this.#delayedTicks.add(timer);
   }
 
   #sinceStartMs(): number {
@@ -195,7 +200,7 @@ export class RobotFaults implements PublishingFaults {
   }
 
   /** Returns a unique sequence number for this robot's next fault decision. */
-  #next(): number {
+  #nextSequence(): number {
     this.#sequence += 1;
     return this.#sequence;
   }

@@ -1,7 +1,7 @@
 /**
- * Publishes a finished robot's result: claims the winner key and, on success, writes the file and
- * ends the run. Every step is idempotent, so a winner that crashes partway finishes after its
- * restart.
+ * Publishes the secret once a robot has reconstructed it. The robot tries to set the winner key in
+ * Redis and, if it succeeds, writes the result file and ends the run. Every step is idempotent, so
+ * a winner that crashes partway through can finish after it restarts.
  *
  * @module
  */
@@ -22,15 +22,20 @@ const ATTEMPTS_MAX = 300;
 
 /** Faults to inject while the result is published. */
 export interface PublishingFaults {
-  /** @throws Error during an injected store outage. */
+  /** Throws an error if a simulated store outage is in progress. */
   checkReachable(): void;
   /**
-   * Calls `send` to claim the winner key. May kill this process before the response is handled.
+   * Calls `send`, which sends the request to set the winner key. An injected crash may kill this
+   * process before it handles the response.
    *
    * @throws Error if the store is unavailable or the response is dropped.
    */
   claim(send: () => Promise<ClaimOutcome>): Promise<ClaimOutcome>;
-  /** @throws Error with a node:fs error code to simulate a write failure. */
+  /**
+   * Called before the result file is opened.
+   *
+   * @throws Error with a node:fs error code to simulate a write failure.
+   */
   openFile(): void;
   /** Called after half of the file is written. May kill this process. */
   halfWritten(): Promise<void>;
@@ -39,8 +44,8 @@ export interface PublishingFaults {
 export interface ResultPublisherOptions extends InstanceContext {
   readonly dir: string;
   /**
-   * Additional output file. Always configured locally, since a path from Redis could overwrite any
-   * file.
+   * Path of an additional output file. It is never read from Redis, because an untrusted path could
+   * be used to overwrite any file.
    */
   readonly out?: string | undefined;
   readonly read: () => Uint8Array;
@@ -93,7 +98,8 @@ export class ResultPublisher {
     const secret = read();
     const claim: Claim = { claimant: robot, generation, digest: sha256(secret) };
     if (claim.digest !== run.config.secret.sha256) {
-      // Some words were forged, which the robot can only detect from the final digest.
+      // A digest mismatch means that some words were forged. The robot cannot detect this until it
+      // has the whole secret.
       onDigestMismatch(
         `the assembled secret has sha256 ${claim.digest}, expected ${run.config.secret.sha256}`,
       );
@@ -121,8 +127,8 @@ export class ResultPublisher {
   }
 
   /**
-   * Writes the result unless the robot has lost the winner key in the meantime. Returns whether the
-   * result was written.
+   * Writes the result file unless another robot has become the winner in the meantime. Returns
+   * whether the file was written.
    */
   async #write(secret: Uint8Array, digest: string): Promise<boolean> {
     const { store, run, robot, dir, out, onFailure, reporter, logger } = this.#options;
@@ -153,7 +159,7 @@ export class ResultPublisher {
 
   async #announce(): Promise<void> {
     const { store, robot, faults } = this.#options;
-    // The robot may have lost the winner key since writing the file.
+    // Another robot may have become the winner since this robot wrote the file.
     if (this.#written === undefined || this.#steps.step !== "announce") return;
     faults?.()?.checkReachable();
     const { path, bytes, sha256: digest } = this.#written;

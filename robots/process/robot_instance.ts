@@ -1,7 +1,7 @@
 /**
- * A robot from process start to exit (one generation). It reads its share of the secret, gossips
- * until the run ends, and publishes the result once it has the whole secret. Both hosted and
- * standalone robots use this module.
+ * Runs a robot from process start to exit. The robot reads its share of the secret, gossips until
+ * the run ends, and publishes the result once it has the whole secret. Both hosted and standalone
+ * robots use this module.
  *
  * @module
  */
@@ -43,7 +43,7 @@ const DISCARD_RETRY_MS = 200;
 export type InstanceEnd =
   /** The run ended or the robot was asked to stop. */
   | { readonly kind: "stopped" }
-  /** Another process runs the robot now. */
+  /** Another process has taken over this robot. */
   | { readonly kind: "superseded"; readonly by: string }
   /** An invariant was violated, and the evidence has been reported. */
   | { readonly kind: "panic"; readonly reason: string }
@@ -119,7 +119,8 @@ export class RobotInstance {
     this.#robot = new Robot({ id, generation, replica, exchange, fanout, quietMs, nowMs: now() });
     if (share !== undefined) {
       const words = codec.decodeUpdate(share);
-      if (words === undefined) throw new Error(`cannot decode the share of ${id} stored in Redis`);
+      if (words === undefined)
+        throw new Error(`cannot decode robot ${id}'s share of the secret from Redis`);
       replica.merge(words, { from: id, generation, seq: 0 });
     }
     const inner = new RedisStreamsTransport({
@@ -175,7 +176,7 @@ export class RobotInstance {
     ]);
     if (run === undefined) throw new Error(`run ${store.run} not found`);
     if (share === undefined && options.hasShare) {
-      throw new Error(`the share of ${robot} is not in Redis`);
+      throw new Error(`cannot find robot ${robot}'s share of the secret in Redis`);
     }
     const slots = slotNames(run.config.robots);
     const reporter = new EventReporter(store, robot, generation, host);
@@ -230,7 +231,7 @@ export class RobotInstance {
     await this.#context.reporter.send().catch(() => {});
   }
 
-  /** Queues a tick, unless a slow robot has not processed the previous one yet. */
+  /** Queues a tick unless the previous one is still waiting to be processed. */
   #enqueueTick(): void {
     if (this.#tickPending) return;
     this.#tickPending = true;
@@ -362,8 +363,8 @@ export class RobotInstance {
   }
 
   /**
-   * Ends this instance after a digest mismatch. Only a restart from the original share discards the
-   * forged words.
+   * Stops this robot because the assembled secret has the wrong digest. The only way to discard the
+   * forged words is to restart from the robot's original share.
    */
   #onDigestMismatch(reason: string): void {
     this.#quarantine.reportDigestMismatch(reason);

@@ -41,16 +41,17 @@ export class AutoSession extends BaseSession {
   /** Lazily created sessions, by strategy code. */
   readonly #sessions = new Map<number, SyncSession>();
   /**
-   * Entries received since the last handshake, used to estimate the size of the next difference.
+   * Number of entries received since the last handshake. It is used to estimate how many entries
+   * will differ in the next exchange.
    */
   #receivedCount = 0;
   #choice: StrategyChoice | undefined;
   /**
-   * The local and remote state digests at the last handshake. `#tried` is cleared when either
-   * changes.
+   * The local and remote state digests at the last handshake, used to detect whether syncing is
+   * making progress.
    */
   #lastDigests = { local: EMPTY_DIGEST, remote: EMPTY_DIGEST };
-  readonly #tried = new Set<StrategyName>();
+  readonly #triedStrategies = new Set<StrategyName>();
 
   constructor(
     state: Reconcilable,
@@ -116,9 +117,9 @@ export class AutoSession extends BaseSession {
       expected: Math.max(1, this.#receivedCount),
       origins: entries.versions?.seen().size,
     };
-    this.#choice = chooseStrategy(inputs, this.#tried);
-    if (this.#tried.has(this.#choice.strategy)) this.#tried.clear();
-    this.#tried.add(this.#choice.strategy);
+    this.#choice = chooseStrategy(inputs, this.#triedStrategies);
+    if (this.#triedStrategies.has(this.#choice.strategy)) this.#triedStrategies.clear();
+    this.#triedStrategies.add(this.#choice.strategy);
     this.#receivedCount = 0;
     return accepted(this.#sessionOf(this.#choice.strategy)!.begin(nowMs));
   }
@@ -126,7 +127,7 @@ export class AutoSession extends BaseSession {
   /** Clears the set of tried strategies if either state has changed. */
   #trackProgress(local: EntryId, remote: EntryId): void {
     if (!equalIds(local, this.#lastDigests.local) || !equalIds(remote, this.#lastDigests.remote)) {
-      this.#tried.clear();
+      this.#triedStrategies.clear();
     }
     this.#lastDigests = { local, remote };
   }

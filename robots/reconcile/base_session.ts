@@ -28,6 +28,6 @@ export abstract class BaseSession implements SyncSession {
     );
   }
 
-  /** Handles a strategy-specific message. `reader` is positioned after the header. */
+  /** Handles a strategy-specific message. The header has already been read from `reader`. */
   protected abstract handle(kind: number, reader: ByteReader, nowMs: number): ReceiveResult;
 }

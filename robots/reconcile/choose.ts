@@ -6,8 +6,9 @@
 import type { StrategyName } from "./strategy.ts";
 
 export interface CostInputs {
-  /** Local and remote entry counts. */
+  /** Number of entries on the local replica. */
   readonly local: number;
+  /** Number of entries on the remote replica. */
   readonly remote: number;
   /** Mean encoded size of an entry. */
   readonly entryBytes: number;
@@ -31,27 +32,31 @@ export interface StrategyChoice {
 export const RIBLT_ENTRIES_MAX = 10_000_000;
 
 /** Fixed cost per message, covering the envelope and transport overhead. */
-const MESSAGE_BYTES = 64;
-/** Messages per exchange, excluding those that carry the missing entries. */
-const MESSAGES = { full_state: 1, digest: 3, delta: 2, riblt: 3, range_based: 8 };
+const MESSAGE_OVERHEAD_BYTES = 64;
+/**
+ * Number of messages that each strategy sends per exchange, excluding the messages that carry the
+ * missing entries.
+ */
+const MESSAGES_PER_EXCHANGE = { full_state: 1, digest: 3, delta: 2, riblt: 3, range_based: 8 };
 
 /** Maximum number of differences that RIBLT can decode (coded_symbols.ts). */
 const RIBLT_DIFFERENCES_MAX = 1_000_000;
 
 /**
  * Strategies to fall back on when the cheapest one makes no progress. They compare entry IDs and
- * therefore find every difference. full_state and digest would too, but they are too expensive when
- * the stall may be due to message loss alone.
+ * therefore find every difference. The full_state and digest strategies also find every difference,
+ * but they are too expensive to use for a stall that may only be caused by message loss.
  */
 const FALLBACK_STRATEGIES: readonly StrategyName[] = ["riblt", "range_based"];
 
 /** Typical size of a version vector entry: a short name and a varint. */
 const ORIGIN_BYTES = 8;
-/**
- * Estimated cost of RIBLT: a fixed-size opening message, plus the coded symbols and the 4-byte
- * request needed for each differing entry.
- */
+/** Estimated size of the message that opens a RIBLT exchange. */
 const RIBLT_OPENING_BYTES = 110;
+/**
+ * Estimated number of bytes that RIBLT sends per differing entry, including the coded symbols and a
+ * 4-byte request.
+ */
 const RIBLT_BYTES_PER_DIFFERENCE = 20;
 /**
  * Bytes that the range_based strategy sends per differing entry, as measured in
@@ -61,10 +66,10 @@ const RANGE_BYTES_PER_DIFFERENCE = 300;
 /** Bytes that the digest strategy sends per entry, which is the size of a truncated entry ID. */
 const DIGEST_BYTES_PER_ENTRY = 5;
 
-type Cost = [strategy: keyof typeof MESSAGES, bytes: number, what: string];
+type Cost = [strategy: keyof typeof MESSAGES_PER_EXCHANGE, bytes: number, what: string];
 
 function bytesOf([strategy, bytes]: Cost): number {
-  return bytes + MESSAGES[strategy] * MESSAGE_BYTES;
+  return bytes + MESSAGES_PER_EXCHANGE[strategy] * MESSAGE_OVERHEAD_BYTES;
 }
 
 function cheapest(costs: readonly Cost[]): Cost {

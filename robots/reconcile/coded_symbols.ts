@@ -17,8 +17,8 @@ import { checksum, CHECKSUM_BYTES, symbolAfter } from "./symbol_mapping.ts";
 export const SYMBOL_BYTES = 8 + CHECKSUM_BYTES;
 
 /**
- * Maximum symbols per state: 21 MB on the wire, enough for 1.5 million differences. Beyond that,
- * sending the full state is cheaper.
+ * Maximum number of coded symbols per state. This many symbols take 21 MB on the wire and can
+ * decode 1.5 million differences. Beyond that, sending the full state is cheaper.
  */
 export const SYMBOLS_MAX = 2 ** 21;
 
@@ -26,7 +26,7 @@ export const SYMBOLS_MAX = 2 ** 21;
 const PAST_END = 0xffff_ffff;
 
 export interface SymbolColumns {
-  /** XOR of the upper halves of the IDs in each symbol. */
+  /** For each coded symbol, the XOR of the upper 32 bits of its entry IDs. */
   readonly high: Int32Array;
   readonly low: Int32Array;
   readonly check: Int32Array;
@@ -36,13 +36,14 @@ export class CodedSymbols implements SlotWatcher {
   readonly #index: EntryIndex;
   #symbols = emptySymbols(0);
   /** Number of symbols computed so far. The underlying arrays may be longer. */
-  #end = 0;
+  #symbolCount = 0;
   /**
-   * For each entry slot, the next uncomputed symbol that its ID maps to (`#next`) and the state of
-   * the pseudorandom generator at that symbol (`#walk`).
+   * For each entry, the index of the next symbol that its ID must be added to when more symbols are
+   * computed.
    */
-  #next = new Uint32Array(0);
-  #walk = new Int32Array(0);
+  #nextSymbols = new Uint32Array(0);
+  /** For each entry, the state of the pseudorandom generator that selects its symbol indexes. */
+  #randomStates = new Int32Array(0);
 
   /** Subscribes to changes in `index`. */
   constructor(index: EntryIndex) {
@@ -51,7 +52,7 @@ export class CodedSymbols implements SlotWatcher {
   }
 
   get end(): number {
-    return this.#end;
+    return this.#symbolCount;
   }
 
   /**
@@ -61,7 +62,7 @@ export class CodedSymbols implements SlotWatcher {
    * @param to Number of symbols, at most {@linkcode SYMBOLS_MAX}.
    */
   below(to: number): SymbolColumns {
-    if (to > this.#end) this.#extend(to);
+    if (to > this.#symbolCount) this.#extend(to);
     return this.#symbols;
   }
 
@@ -73,51 +74,51 @@ export class CodedSymbols implements SlotWatcher {
   }
 
   filled(slot: number): void {
-    if (this.#end === 0) return;
+    if (this.#symbolCount === 0) return;
     this.#reserveSlots();
     this.#toggle(slot);
   }
 
   emptied(slot: number): void {
-    if (this.#end === 0) return;
+    if (this.#symbolCount === 0) return;
     // XOR is its own inverse, so applying the ID again removes it from the symbols.
     this.#toggle(slot);
-    this.#next[slot] = PAST_END;
+    this.#nextSymbols[slot] = PAST_END;
   }
 
   #toggle(slot: number): void {
-    this.#next[slot] = 0;
-    this.#walk[slot] = this.#index.low[slot]!;
+    this.#nextSymbols[slot] = 0;
+    this.#randomStates[slot] = this.#index.low[slot]!;
     this.#advance(slot, slot + 1);
   }
 
   #extend(to: number): void {
     // Increase the symbol count by at least an eighth, because every increase requires a scan of
     // all entries.
-    const end = Math.min(SYMBOLS_MAX, Math.max(to, Math.ceil(this.#end * 1.125)));
-    this.#symbols = growSymbols(this.#symbols, this.#end, end);
+    const end = Math.min(SYMBOLS_MAX, Math.max(to, Math.ceil(this.#symbolCount * 1.125)));
+    this.#symbols = growSymbols(this.#symbols, this.#symbolCount, end);
     const slots = this.#index.slotsEnd;
-    if (this.#end === 0) {
+    if (this.#symbolCount === 0) {
       this.#reserveSlots();
-      this.#walk.set(this.#index.low.subarray(0, slots));
+      this.#randomStates.set(this.#index.low.subarray(0, slots));
       for (let slot = 0; slot < slots; slot++) {
-        this.#next[slot] = this.#index.keyAt(slot) === undefined ? PAST_END : 0;
+        this.#nextSymbols[slot] = this.#index.keyAt(slot) === undefined ? PAST_END : 0;
       }
     }
-    this.#end = end;
+    this.#symbolCount = end;
     this.#advance(0, slots);
   }
 
   /**
-   * XORs the entry ID in each of the given slots into the remaining symbols below `#end` that it
-   * maps to.
+   * XORs the ID of each entry in the given slot range into the symbols that it maps to, continuing
+   * up to the current symbol count.
    */
   #advance(fromSlot: number, toSlot: number): void {
     const { high, low, check } = this.#symbols;
     const { high: highs, low: lows } = this.#index;
-    const nexts = this.#next;
-    const walks = this.#walk;
-    const end = this.#end;
+    const nexts = this.#nextSymbols;
+    const walks = this.#randomStates;
+    const end = this.#symbolCount;
     for (let slot = fromSlot; slot < toSlot; slot++) {
       let at = nexts[slot]!;
       if (at >= end) continue;
@@ -140,13 +141,13 @@ export class CodedSymbols implements SlotWatcher {
 
   #reserveSlots(): void {
     const capacity = this.#index.high.length;
-    if (this.#next.length === capacity) return;
+    if (this.#nextSymbols.length === capacity) return;
     const next = new Uint32Array(capacity);
     const walk = new Int32Array(capacity);
-    next.set(this.#next);
-    walk.set(this.#walk);
-    this.#next = next;
-    this.#walk = walk;
+    next.set(this.#nextSymbols);
+    walk.set(this.#randomStates);
+    this.#nextSymbols = next;
+    this.#randomStates = walk;
   }
 }
 

@@ -42,7 +42,7 @@ export class ContextExchange {
   readonly #limits: Limits;
   #remote: Uint8Array | undefined;
   #queried: Snapshot | undefined;
-  /** The local state when it last matched the peer's. */
+  /** Snapshot of the local state from the last time it matched the peer's state. */
   #synced: Snapshot | undefined;
 
   constructor(state: Reconcilable, limits: Limits) {
@@ -50,7 +50,10 @@ export class ContextExchange {
     this.#limits = limits;
   }
 
-  /** Returns a query, unless the local state is unchanged since it last matched the peer's. */
+  /**
+   * Returns a query for the peer's causal context. Returns no messages if the local state has not
+   * changed since the two replicas were last in sync.
+   */
   begin(): readonly Uint8Array[] {
     const context = this.#state.entries.causalContext;
     if (context === undefined) return [];
@@ -60,7 +63,10 @@ export class ContextExchange {
     return this.#message(context, QUERY);
   }
 
-  /** Handles a context message. `reader` must be positioned after the header. */
+  /**
+   * Handles a message that carries the peer's causal context. The header must already have been
+   * read from `reader`.
+   */
   receive(reader: ByteReader, nowMs: number): ReceiveResult {
     const kind = reader.fixed(1);
     const digest = readDigest(reader);
@@ -76,7 +82,8 @@ export class ContextExchange {
       return accepted(this.#message(context, coverage === "unknown" ? RESPONSE : RESPONSE_EQUAL));
     }
     const isEqual = coverage !== "unknown" && kind === RESPONSE_EQUAL;
-    // The response does not account for local changes made after the query was sent.
+    // Consider the replicas in sync only if the local state has not changed since the query was
+    // sent.
     if (isEqual && this.#queried !== undefined && equalSnapshots(this.#queried, before)) {
       this.#synced = this.#queried;
     }

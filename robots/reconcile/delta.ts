@@ -65,7 +65,7 @@ import {
   type DeltaQuery,
   readQuery,
   type DottedVersionVector,
-  writeNamed,
+  writeQueryForOrigins,
   writeQuery,
 } from "./delta_query.ts";
 import type { Reconcilable } from "./reconcilable.ts";
@@ -89,16 +89,16 @@ const LAST = FIRST_STRATEGY_KIND + 3;
 const COMPLETE = FIRST_STRATEGY_KIND + 4;
 
 /**
- * Maximum number of origins for which a session remembers the versions that its peer claims to have
- * sent. Versions of any further origins are requested again. At about 100 bytes per origin, 256
- * peers use at most 100 MB, and only if entries reference that many origins.
+ * Maximum number of origins (writers) for which a session tracks the versions that its peer has
+ * reported sending. Versions from any other origins are requested again. At about 100 bytes per
+ * origin, 256 sessions use at most 100 MB.
  */
 const CLAIMED_ORIGINS_MAX = 4096;
 
 /**
- * Number of consecutive exchanges without progress after which the session forgets which versions
- * the peer claims to have sent. As long as entries are missing, one exchange in three makes
- * progress even at 50% message loss.
+ * After this many consecutive exchanges without progress, the session discards its record of the
+ * versions that the peer has reported sending. Message loss rarely triggers this: even at 50% loss,
+ * one exchange in three makes progress.
  */
 const STALLED_EXCHANGES_MAX = 16;
 
@@ -120,18 +120,25 @@ export const delta: Strategy = {
 class DeltaSession extends BaseSession {
   protected override readonly code = CODE;
   readonly #versions: Versions;
-  /** Per origin, the version up to which the peer claims to have sent everything it stores. */
+  /**
+   * For each writer, the version up to which the peer reports having sent all of its stored
+   * entries.
+   */
   readonly #claimed = new Map<string, number>();
   readonly #queries = new QueryTracker();
   /** The version vector sent in the last query, if that query covered all origins. */
   #queriedVector: VersionVector | undefined;
   /**
-   * Cursors into the sorted origin names, used when a version vector spans several messages. The
-   * next exchange starts after `#from`, and the last query started after `#queriedAfter`.
+   * Pagination cursor for version vectors that span several messages. The next exchange starts
+   * after this origin name.
    */
-  #from = "";
-  #queriedAfter = "";
-  /** Whether the peer has sent new entries or accounted for more versions since the last query. */
+  #cursor = "";
+  /** The pagination cursor that was sent in the last query. */
+  #lastQueryCursor = "";
+  /**
+   * Whether the peer has sent new entries, or reported more versions as already covered, since the
+   * last query.
+   */
   #madeProgress = false;
   /** Number of exchanges started since the session last made progress. */
   #stalledExchanges = 0;
@@ -144,7 +151,7 @@ class DeltaSession extends BaseSession {
   override begin(): readonly Uint8Array[] {
     this.#stalledExchanges += 1;
     if (this.#stalledExchanges > STALLED_EXCHANGES_MAX) this.#claimed.clear();
-    return [this.#query(OPEN, this.#from)];
+    return [this.#query(OPEN, this.#cursor)];
   }
 
   protected override handle(kind: number, reader: ByteReader, nowMs: number): ReceiveResult {
@@ -172,23 +179,23 @@ class DeltaSession extends BaseSession {
     const queryId = this.#queries.start();
     const scope = writeQuery(writer, queryId, known, isPending, after, bytesMax);
     this.#queriedVector = scope === "all" ? known.vector : undefined;
-    this.#from = scope === "page" ? after : "";
-    this.#queriedAfter = after;
+    this.#cursor = scope === "page" ? after : "";
+    this.#lastQueryCursor = after;
     this.#madeProgress = false;
     return writer.finish();
   }
 
   /**
-   * Builds a query back to the initiating peer for `staleOrigins`, the origins for which that peer
-   * has newer versions.
+   * Builds a query that asks the initiating peer for its newer entries from the writers in
+   * `staleOrigins`.
    */
   #reverseQuery(known: DottedVersionVector, staleOrigins: readonly string[]): Uint8Array {
-    // The peer's version vector does not list ended generations by name, so query all origins to
-    // get their entries.
+    // The peer's version vector does not list a node's previous runs individually, so query all
+    // origins to get the entries written during those runs.
     if (staleOrigins.some(isEndedGenerations)) return this.#query(QUERY, "");
     const writer = message(CODE, QUERY);
-    writeNamed(writer, known, staleOrigins, this.limits.messageBytesMax - HEADER_BYTES);
-    this.#queriedAfter = "";
+    writeQueryForOrigins(writer, known, staleOrigins, this.limits.messageBytesMax - HEADER_BYTES);
+    this.#lastQueryCursor = "";
     this.#madeProgress = false;
     return writer.finish();
   }
@@ -242,7 +249,7 @@ class DeltaSession extends BaseSession {
     const next = reader.text();
     const result = this.#receivePart(reader, nowMs);
     if (result.kind === "refused" || !originFits(next)) return result;
-    if (!this.#madeProgress && next <= this.#queriedAfter) return result;
+    if (!this.#madeProgress && next <= this.#lastQueryCursor) return result;
     return accepted([this.#query(QUERY, next)], result.items);
   }
 
@@ -274,9 +281,9 @@ class DeltaSession extends BaseSession {
   #acceptClaims(claims: readonly VersionClaim[]): void {
     const seen = this.#versions.seen();
     for (const { origin, from, to: claimed } of claims) {
-      // Accept the claimed range only up to the highest version known to exist; shortening a range
-      // is always safe. No entry references the marker for ended generations, so a range for that
-      // marker takes effect only in a complete response.
+      // Limit the range to the highest version known to exist, which is always safe. As a result, a
+      // range that describes a node's previous runs is ignored here, because no entry refers to it.
+      // Such a range is applied only when a complete response arrives.
       const to = Math.min(claimed, this.#versions.highestReferenced(origin));
       const previous = versionOf(this.#claimed, origin);
       const version = Math.max(versionOf(seen, origin), previous);
@@ -288,8 +295,8 @@ class DeltaSession extends BaseSession {
   }
 
   /**
-   * After a complete response, marks as seen both the versions listed in the query and those that
-   * the peer claims to have sent.
+   * Updates the local version vector after a query has been answered in full. Marks the versions
+   * listed in the query, and those that the peer reports having sent, as seen.
    */
   #adopt(queryId: number, claims: readonly VersionClaim[]): void {
     if (this.#queriedVector === undefined || !this.#queries.complete(queryId)) return;

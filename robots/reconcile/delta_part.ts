@@ -54,8 +54,8 @@ export function writePart(writer: ByteWriter, { claims, entries }: DeltaPart): v
 }
 
 /**
- * Reads the version ranges that a response message claims to cover, leaving `reader` positioned at
- * the message's entries.
+ * Reads the version ranges covered by a response message. The message's entries can be read from
+ * `reader` next.
  */
 export function readClaims(reader: ByteReader): VersionClaim[] {
   const claims: VersionClaim[] = [];

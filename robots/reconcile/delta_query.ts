@@ -27,8 +27,8 @@ const NAMED = 3;
 const ALL_PENDING = 4;
 
 /**
- * Maximum number of version ranges listed in a query. Message loss adds a few ranges per burst. If
- * a range is omitted, the peer retransmits its entries.
+ * Maximum number of version ranges listed in a query. Each lost message can split the received
+ * versions into more ranges. If a range is omitted, the peer resends the entries in it.
  */
 const RUNS_MAX = 256;
 
@@ -40,13 +40,16 @@ const OVERHEAD_BYTES = 2 + 3 + 2;
 
 /** A version vector, plus the ranges of later versions that were received out of order. */
 export interface DottedVersionVector {
-  /** Per origin, the version up to which no updates are needed. */
+  /** For each writer, the version up to which the replica needs no more updates. */
   readonly vector: VersionVector;
   /** Ranges of stored versions that are newer than `vector`, in ascending order for each origin. */
   readonly beyond: ReadonlyMap<string, readonly VersionRun[]>;
 }
 
-/** A decoded query: the peer's versions for some or all origins. */
+/**
+ * A decoded query for missing entries. It lists the versions that the peer already has from some or
+ * all writers.
+ */
 export interface DeltaQuery extends DottedVersionVector {
   /** Query ID, which the responder echoes if its entire response fits in one message. */
   readonly queryId: number;
@@ -54,9 +57,9 @@ export interface DeltaQuery extends DottedVersionVector {
   readonly covers: (origin: string) => boolean;
   /** Whether the query covers all origins. */
   readonly coversAll: boolean;
-  /** Whether the peer needs a response even if it lacks nothing. */
+  /** Whether the peer expects a response even if it is not missing any entries. */
   readonly isPending: boolean;
-  /** A paginated query covers only the origins whose names sort after this one. */
+  /** Pagination cursor. The query covers only the origins whose names sort after this value. */
   readonly after: string;
   /** The last origin name that a paginated query covers, or `undefined` on the last page. */
   readonly upTo: string | undefined;
@@ -95,7 +98,7 @@ export function writeQuery(
 }
 
 /** Writes a query for as many of `origins` as fit in `bytesMax`. */
-export function writeNamed(
+export function writeQueryForOrigins(
   writer: ByteWriter,
   known: DottedVersionVector,
   origins: readonly string[],
@@ -146,7 +149,7 @@ function writeOrigins(
 }
 
 /**
- * Decodes the output of {@linkcode writeQuery} or {@linkcode writeNamed}. Calls `reader.fail()` on
+ * Decodes the output of {@linkcode writeQuery} or {@linkcode writeQueryForOrigins}. Calls `reader.fail()` on
  * malformed input.
  */
 export function readQuery(reader: ByteReader): DeltaQuery {

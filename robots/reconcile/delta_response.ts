@@ -27,7 +27,7 @@ export interface DeltaResponse {
 
 const CLAIM_BYTES_MAX = 8 + 8;
 
-/** Returns the queried origins for which the peer is behind, sorted by name. */
+/** Returns the sorted names of the writers in `query` from which the peer is missing updates. */
 function findMissingRemotely(query: DeltaQuery, versions: Versions): string[] {
   const { vector, beyond, covers, after } = query;
   const staleOrigins = new Set<string>();
@@ -36,24 +36,27 @@ function findMissingRemotely(query: DeltaQuery, versions: Versions): string[] {
   }
   for (const { origin, from, to } of versions.beyond()) {
     const lowest = Math.max(from, versionOf(vector, origin) + 1);
-    if (to >= lowest && !within(beyond.get(origin), lowest, to)) staleOrigins.add(origin);
+    if (to >= lowest && !containsRange(beyond.get(origin), lowest, to)) staleOrigins.add(origin);
   }
-  // The version vector replaces a node's ended generations with a single marker, so their names
-  // must be taken from the stored entries. These names sort after the marker and may fall on a
-  // later page of the query.
+  // The version vector replaces a node's previous runs with a single marker, so the names of those
+  // runs must be read from the stored entries. The names sort after the marker, so they may belong
+  // to a later page of the query.
   if (
     [...staleOrigins].some(
       (origin) => isEndedGenerations(origin) && (covers(origin) || after !== ""),
     )
   ) {
     for (const { origin, version } of versions.newer(vector)) {
-      if (!within(beyond.get(origin), version, version)) staleOrigins.add(origin);
+      if (!containsRange(beyond.get(origin), version, version)) staleOrigins.add(origin);
     }
   }
   return [...staleOrigins].filter((origin) => covers(origin) && originFits(origin)).sort();
 }
 
-/** Returns the origins in `remote` for which the local replica is behind, sorted by name. */
+/**
+ * Returns the sorted names of the writers in `remote` from which the local replica is missing
+ * updates.
+ */
 export function findMissingLocally(
   remote: DottedVersionVector,
   local: DottedVersionVector,
@@ -63,7 +66,7 @@ export function findMissingLocally(
     if (versionOf(remote.vector, origin) > version) return true;
     return remote.beyond.get(origin)?.some(({ from, to }) => {
       const lowest = Math.max(from, version + 1);
-      return to >= lowest && !within(local.beyond.get(origin), lowest, to);
+      return to >= lowest && !containsRange(local.beyond.get(origin), lowest, to);
     });
   });
 }
@@ -133,15 +136,17 @@ class OriginResponse {
   readonly #seen: number;
   readonly #claimBytes: number;
   /**
-   * Index of the response message in which space has been reserved for this origin's version range.
+   * Index of the last response message in which space was reserved for a version range, or -1 if
+   * there is none.
    */
-  #reserved = -1;
+  #reservedPartIndex = -1;
+  /** Exclusive lower bound of the version range that the current message covers. */
+  #rangeStart: number;
   /**
-   * The current message contains every entry that the peer lacks in the version range (`#from`,
-   * `#reached`].
+   * Inclusive upper bound of the version range that the current message covers. The message
+   * contains every entry that the peer lacks in this range.
    */
-  #from: number;
-  #reached: number;
+  #rangeEnd: number;
   #hasGap = false;
   #isTruncated = false;
   #hasSkipped = false;
@@ -152,11 +157,11 @@ class OriginResponse {
     this.#peerRuns = query.beyond.get(origin);
     this.#seen = versionOf(seen, origin);
     this.#claimBytes = textBytes(origin) + CLAIM_BYTES_MAX;
-    this.#from = versionOf(query.vector, origin);
-    this.#reached = this.#from;
+    this.#rangeStart = versionOf(query.vector, origin);
+    this.#rangeEnd = this.#rangeStart;
   }
 
-  /** Whether entries remain for a later response. */
+  /** Whether some entries did not fit and must be sent in a later response. */
   get isTruncated(): boolean {
     return this.#isTruncated;
   }
@@ -170,11 +175,12 @@ class OriginResponse {
   }
 
   /**
-   * Adds the entry if the peer lacks it and fewer than `allowance` bytes of the response are used.
+   * Adds an entry to the response, unless the peer already has it or the response has reached
+   * `allowance` bytes.
    */
   offer(version: number, entryOf: () => Uint8Array, allowance: number): void {
     if (this.#isTruncated) return;
-    if (!within(this.#peerRuns, version, version)) {
+    if (!containsRange(this.#peerRuns, version, version)) {
       if (this.#packer.used >= allowance) {
         this.#isTruncated = true;
         return;
@@ -189,41 +195,41 @@ class OriginResponse {
       this.#packer.add(entry, bytes);
     }
     if (this.#hasSkipped) return;
-    if (version !== this.#reached + 1) this.#hasGap = true;
-    this.#reached = version;
+    if (version !== this.#rangeEnd + 1) this.#hasGap = true;
+    this.#rangeEnd = version;
   }
 
   /** Adds the final range of covered versions to the response. Call this after the last `offer`. */
   finish(): void {
     const isComplete = !this.#isTruncated && !this.#hasSkipped;
-    const to = isComplete ? Math.max(this.#reached, this.#seen) : this.#reached;
+    const to = isComplete ? Math.max(this.#rangeEnd, this.#seen) : this.#rangeEnd;
     // If the covered version range extends past the last entry sent, make sure that the message has
     // space to encode it.
-    if (to <= this.#reached || this.#reserveSpace(0)) this.#claim(to);
+    if (to <= this.#rangeEnd || this.#reserveSpace(0)) this.#claim(to);
   }
 
   #reserveSpace(bytes: number): boolean {
     const packer = this.#packer;
-    if (packer.fits(this.#reserved === packer.part ? bytes : bytes + this.#claimBytes)) {
-      if (this.#reserved !== packer.part) packer.reserve(this.#claimBytes);
+    if (packer.fits(this.#reservedPartIndex === packer.part ? bytes : bytes + this.#claimBytes)) {
+      if (this.#reservedPartIndex !== packer.part) packer.reserve(this.#claimBytes);
     } else {
-      this.#claim(this.#reached);
+      this.#claim(this.#rangeEnd);
       if (!packer.next()) {
         this.#isTruncated = true;
         return false;
       }
       packer.reserve(this.#claimBytes);
     }
-    this.#reserved = packer.part;
+    this.#reservedPartIndex = packer.part;
     return true;
   }
 
   #claim(end: number): void {
     const to = Math.min(end, this.#seen);
-    if (to > this.#from && (this.#hasGap || to > this.#reached)) {
-      this.#packer.claim({ origin: this.origin, from: this.#from, to });
+    if (to > this.#rangeStart && (this.#hasGap || to > this.#rangeEnd)) {
+      this.#packer.claim({ origin: this.origin, from: this.#rangeStart, to });
     }
-    this.#from = this.#reached;
+    this.#rangeStart = this.#rangeEnd;
     this.#hasGap = false;
   }
 }
@@ -232,6 +238,6 @@ class OriginResponse {
  * Returns whether one of the ranges in `runs` contains every version from `from` to `to`,
  * inclusive.
  */
-function within(runs: readonly VersionRun[] | undefined, from: number, to: number): boolean {
+function containsRange(runs: readonly VersionRun[] | undefined, from: number, to: number): boolean {
   return runs?.some((run) => run.from <= from && to <= run.to) === true;
 }

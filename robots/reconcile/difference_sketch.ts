@@ -19,8 +19,9 @@ import type { EntryIndex, SlotWatcher } from "./entry_index.ts";
  */
 export const SKETCH_BYTES = 64;
 
-/** The top six bits of an ID select the counter, and the next bit selects the sign. */
+/** Shift that extracts the top six bits of an entry ID, which select the counter to update. */
 const COUNTER_SHIFT = 32 - 6;
+/** The bit of an entry ID that determines whether its counter is incremented or decremented. */
 const SIGN_BIT = 1 << (COUNTER_SHIFT - 1);
 
 export class DifferenceSketch implements SlotWatcher {

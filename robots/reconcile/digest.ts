@@ -44,7 +44,9 @@ const PAGE = FIRST_STRATEGY_KIND + 1;
 const LAST = FIRST_STRATEGY_KIND + 2;
 const MISSING = FIRST_STRATEGY_KIND + 3;
 
-/** Maximum number of bytes by which a truncated ID can grow, from 4 bytes to the full 8. */
+/**
+ * Maximum number of extra bytes in a truncated ID, which can grow from 4 bytes to the full 8 bytes.
+ */
 const EXTRA_BYTES_MAX = 4;
 
 /** Per-message overhead: header, query ID and cursor. */
@@ -63,7 +65,7 @@ class DigestSession extends BaseSession {
   /** Start of the next page to request from the peer. */
   #cursor = 0;
   /** State digest at the start of the last exchange. */
-  #before: StateDigest | undefined;
+  #digestAtStart: StateDigest | undefined;
   #extraBytes = 0;
   #rotation = 0;
 
@@ -78,9 +80,9 @@ class DigestSession extends BaseSession {
   override begin(): readonly Uint8Array[] {
     const { count, digest: id } = this.state.index;
     const now = { count, digest: id };
-    const same = this.#before !== undefined && equalDigests(this.#before, now);
+    const same = this.#digestAtStart !== undefined && equalDigests(this.#digestAtStart, now);
     this.#extraBytes = same ? Math.min(EXTRA_BYTES_MAX, this.#extraBytes + 1) : 0;
-    this.#before = now;
+    this.#digestAtStart = now;
     return [this.#query()];
   }
 
@@ -146,8 +148,8 @@ class DigestSession extends BaseSession {
     if (messages.length + queries.length <= burstMessagesMax) {
       return accepted([...messages, ...queries]);
     }
-    // Send a different subset of the messages each time. A fixed subset might contain only entries
-    // that the peer has already overwritten, which would stall the sync.
+    // When not all messages can be sent, choose a different subset each time. A fixed subset might
+    // contain only entries that the peer has already overwritten, which would stall the sync.
     this.#rotation += 1;
     const start = (mix32(this.#rotation) >>> 0) % messages.length;
     const rotated = [...messages.slice(start), ...messages.slice(0, start)];

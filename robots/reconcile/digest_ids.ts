@@ -22,10 +22,10 @@ import type { Reconcilable } from "./reconcilable.ts";
 const HIGH_BYTES = 4;
 const HIGH_END = END.high;
 
-/** Maximum expected number of short ID collisions. */
-const FALSE_MATCHES_MAX = 1e-3;
+/** Upper limit on the expected number of collisions between truncated entry IDs. */
+const EXPECTED_COLLISIONS_MAX = 1e-3;
 
-/** Size of the page bounds and the ID length field. */
+/** Size of a page's header, which holds the bounds of its ID range and the length of each ID. */
 const PAGE_HEADER_BYTES = 2 * HIGH_BYTES + 1;
 
 /** Limits on the size and number of pages in one response. */
@@ -34,10 +34,13 @@ export interface PageLimits {
   readonly pagesMax: number;
 }
 
-/** Returns the short ID length for states with `local` and `remote` entries. */
+/**
+ * Returns the number of bytes to which entry IDs are truncated, given the local and remote entry
+ * counts.
+ */
 export function shortIdBytes(local: number, remote: number): number {
   let bytes = HIGH_BYTES;
-  while (bytes < ID_BYTES && local * remote >= FALSE_MATCHES_MAX * 256 ** bytes) bytes += 1;
+  while (bytes < ID_BYTES && local * remote >= EXPECTED_COLLISIONS_MAX * 256 ** bytes) bytes += 1;
   return bytes;
 }
 
@@ -57,14 +60,14 @@ export function listShortIds(
 ): { readonly pages: readonly Uint8Array[]; readonly next: number } {
   const local = state.index.count;
   const bytes = Math.min(ID_BYTES, shortIdBytes(local, remote) + extraBytes);
-  // If the peer has more entries, narrow each page so that the peer's entries in that range fit in
-  // one response.
+  // If the peer has more entries than this replica, use a smaller ID range per page so that the
+  // peer's entries in that range fit in one response.
   const idsMax = Math.floor((limits.bytesMax - PAGE_HEADER_BYTES) / (bytes + 1));
   const width = Math.max(1, Math.floor((HIGH_END * idsMax) / Math.max(1, local, remote)));
   const pages: Uint8Array[] = [];
   let from = start;
   while (from < HIGH_END && pages.length < limits.pagesMax) {
-    const { page, to } = pageOf(state, from, Math.min(HIGH_END, from + width), bytes, limits);
+    const { page, to } = buildPage(state, from, Math.min(HIGH_END, from + width), bytes, limits);
     pages.push(page);
     from = to;
   }
@@ -72,7 +75,13 @@ export function listShortIds(
 }
 
 /** Lists as many IDs in the range [from, to) as fit in one page. */
-function pageOf(state: Reconcilable, from: number, to: number, bytes: number, limits: PageLimits) {
+function buildPage(
+  state: Reconcilable,
+  from: number,
+  to: number,
+  bytes: number,
+  limits: PageLimits,
+) {
   const shortIds: EntryId[] = [];
   const budget = new ShortIdBudget(bytes, limits.bytesMax - PAGE_HEADER_BYTES);
   let end = to;
@@ -96,10 +105,10 @@ function pageOf(state: Reconcilable, from: number, to: number, bytes: number, li
 }
 
 /**
- * Compares a peer's page with `state`, consuming the rest of `page`.
+ * Reads a page of the peer's truncated entry IDs and compares it with `state`.
  *
- * @returns The slots of unlisted local entries and the request bodies for missing entries, or
- *   `undefined` if the page is malformed.
+ * @returns The slots of the local entries that the peer lacks and the encoded requests for the
+ *   entries that are missing locally, or `undefined` if the page is malformed.
  */
 export function comparePage(state: Reconcilable, page: ByteReader, limits: PageLimits) {
   const from = page.fixed();
@@ -124,8 +133,8 @@ export function comparePage(state: Reconcilable, page: ByteReader, limits: PageL
 }
 
 /**
- * Consumes a request and returns the slots of the requested entries, or `undefined` if it is
- * malformed.
+ * Reads a request for entries and returns their slots in the index. Returns `undefined` if the
+ * request is malformed.
  */
 export function findRequested(state: Reconcilable, request: ByteReader): number[] | undefined {
   const { bytes, shortIds } = readShortIds(request);

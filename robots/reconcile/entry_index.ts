@@ -22,11 +22,9 @@ const FREE = -1;
 const CAPACITY_MIN = 16;
 
 export class EntryIndex implements EntryWatcher {
-  /**
-   * The upper and lower halves of the entry ID in each slot. Callers get read-only views that are
-   * valid until the index changes.
-   */
+  /** The upper 32 bits of the entry ID in each slot. */
   #high = new Uint32Array(CAPACITY_MIN);
+  /** The lower 32 bits of the entry ID in each slot. */
   #low = new Uint32Array(CAPACITY_MIN);
   /** Encoded size of the entry in each slot. */
   #bytes = new Uint32Array(CAPACITY_MIN);
@@ -50,7 +48,7 @@ export class EntryIndex implements EntryWatcher {
     return this.#count;
   }
 
-  /** Exclusive upper bound of the used slots. Lower slots may be empty. */
+  /** One more than the highest slot number ever used. Some of the slots below it may be empty. */
   get slotsEnd(): number {
     return this.#keys.length;
   }
@@ -65,12 +63,18 @@ export class EntryIndex implements EntryWatcher {
     return this.#bytesTotal;
   }
 
-  /** Upper halves of the IDs, by slot. Values for empty slots are unspecified. */
+  /**
+   * The upper 32 bits of the entry ID in each slot. The array is read-only and is valid until the
+   * index changes. Values for empty slots are unspecified.
+   */
   get high(): Uint32Array {
     return this.#high;
   }
 
-  /** Lower halves of the IDs, by slot. */
+  /**
+   * The lower 32 bits of the entry ID in each slot. The array is read-only and is valid until the
+   * index changes.
+   */
   get low(): Uint32Array {
     return this.#low;
   }
@@ -98,8 +102,8 @@ export class EntryIndex implements EntryWatcher {
   }
 
   /**
-   * Returns the slots of all entries whose ID has the lower half `low`. There is rarely more than
-   * one.
+   * Returns the slots of all entries whose ID has `low` as its lower 32 bits. There is rarely more
+   * than one.
    */
   findByLow(low: number): number[] {
     const mask = this.#table.length - 1;
@@ -111,7 +115,7 @@ export class EntryIndex implements EntryWatcher {
     return found;
   }
 
-  /** Subscribes `watcher` to future changes. Existing IDs are not replayed. */
+  /** Subscribes `watcher` to future changes. The watcher is not notified of existing entries. */
   subscribe(watcher: SlotWatcher): void {
     this.#watchers.push(watcher);
   }

@@ -14,12 +14,14 @@ import { ByteReader, ByteWriter, numberBytes } from "../crdt/bytes.ts";
 import type { MergeResult, Reconcilable } from "./reconcilable.ts";
 import type { ReceiveResult, Limits, RefusalReason } from "./strategy.ts";
 
-/**
- * Message kinds shared by all strategies. Each strategy numbers its own kinds from
- * `FIRST_STRATEGY_KIND`, and uses that first kind to open an exchange.
- */
+/** Message kind that all strategies use to send entries. */
 export const ENTRIES = 1;
+/** Message kind that all strategies use to request entries by ID. */
 export const REQUEST = 2;
+/**
+ * The lowest strategy-specific message kind. Every strategy uses it for the message that opens an
+ * exchange.
+ */
 export const FIRST_STRATEGY_KIND = 3;
 
 export const HEADER_BYTES = 2;
@@ -146,7 +148,10 @@ export function resultOf(merged: MergeResult): ReceiveResult {
   return accepted([], merged.items);
 }
 
-/** Replies with the requested entries. `reader` must be positioned after the header. */
+/**
+ * Handles a request by replying with the requested entries. The header must already have been read
+ * from `reader`.
+ */
 function receiveRequest(
   state: Reconcilable,
   code: number,
@@ -164,7 +169,7 @@ function receiveRequest(
 /**
  * Validates the message header and processes entry transfers and requests.
  *
- * @param handle Processes strategy-specific messages, with `reader` positioned after the header.
+ * @param handle Called for a strategy-specific message once its header has been read.
  */
 export function receiveMessage(
   state: Reconcilable,

@@ -35,11 +35,17 @@ import { QueryTracker } from "./query_tracker.ts";
 const CODE = STRATEGY_CODES.full_state;
 const OPEN = FIRST_STRATEGY_KIND;
 const QUERY = FIRST_STRATEGY_KIND + 1;
-/** Message kind that ends a response. A message of this kind also carries entries. */
+/**
+ * Message kind of the final message in a response. Like the earlier messages, it also carries
+ * entries.
+ */
 export const LAST: number = FIRST_STRATEGY_KIND + 2;
 
-/** Header size of a `last` message: query ID, slot (below 2^32) and entry count. */
-const LAST_BYTES_MAX = HEADER_BYTES + 1 + 5 + 4;
+/**
+ * Maximum header size of the final message in a response. The header includes the query ID, the
+ * next cursor (below 2^32) and the entry count.
+ */
+const LAST_HEADER_BYTES_MAX = HEADER_BYTES + 1 + 5 + 4;
 
 export const fullState: Strategy = {
   name: "full_state",
@@ -51,7 +57,7 @@ class FullStateSession extends BaseSession {
   protected override readonly code = CODE;
   readonly #queries = new QueryTracker();
   /** Position in the peer's entry index at which the next query starts. */
-  #from = 0;
+  #cursor = 0;
 
   override begin(): readonly Uint8Array[] {
     return [this.#query(OPEN)];
@@ -64,7 +70,7 @@ class FullStateSession extends BaseSession {
 
   #query(kind: number): Uint8Array {
     const writer = writeDigest(message(CODE, kind), this.state.index);
-    return writer.fixed(this.#queries.start(), 1).number(this.#from).finish();
+    return writer.fixed(this.#queries.start(), 1).number(this.#cursor).finish();
   }
 
   #respond(kind: number, reader: ByteReader): ReceiveResult {
@@ -74,8 +80,8 @@ class FullStateSession extends BaseSession {
     if (!reader.end) return refused("malformed");
     if (equalDigests(this.state.index, remote)) return NO_REPLY;
     const messagesMax = this.limits.burstMessagesMax;
-    if (kind === QUERY) return accepted(this.#burst(queryId, from, messagesMax));
-    const burst = this.#burst(queryId, from, Math.max(1, messagesMax - 1));
+    if (kind === QUERY) return accepted(this.#packEntries(queryId, from, messagesMax));
+    const burst = this.#packEntries(queryId, from, Math.max(1, messagesMax - 1));
     // Request the peer's entries before sending the local ones. Otherwise the peer would merge the
     // local entries and send them all back.
     if (burst.length < messagesMax) burst.unshift(this.#query(QUERY));
@@ -83,9 +89,9 @@ class FullStateSession extends BaseSession {
   }
 
   /** Packs entries, starting at slot `from`, into at most `messagesMax` messages. */
-  #burst(queryId: number, from: number, messagesMax: number): Uint8Array[] {
+  #packEntries(queryId: number, from: number, messagesMax: number): Uint8Array[] {
     const { index } = this.state;
-    const budget = this.limits.messageBytesMax - LAST_BYTES_MAX;
+    const budget = this.limits.messageBytesMax - LAST_HEADER_BYTES_MAX;
     const pages: Uint8Array[][] = [];
     let left = 0;
     // An out-of-range cursor dates from before this replica restarted, so start from the beginning.
@@ -122,7 +128,7 @@ class FullStateSession extends BaseSession {
     // Advance the cursor even if the response is late. Otherwise, on a slow link, every exchange
     // would request the same entries. Also move past rejected entries so that they do not block the
     // rest.
-    this.#from = next;
+    this.#cursor = next;
     if (!this.#queries.complete(queryId) || result.kind === "refused" || next === 0) return result;
     return accepted([this.#query(QUERY)], result.items);
   }

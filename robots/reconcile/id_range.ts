@@ -35,7 +35,10 @@ export function byteOf({ high, low }: EntryId, position: number): number {
   return (half >>> (24 - 8 * (position % HALF_BYTES))) & 0xff;
 }
 
-/** Returns the ID with `byte` set at `position`, which must currently be zero. */
+/**
+ * Returns a copy of the ID with the byte at `position` set to `byte`. That byte must be zero in the
+ * original ID.
+ */
 export function withByte({ high, low }: EntryId, position: number, byte: number): EntryId {
   if (position < HALF_BYTES) return { high: high + byte * 2 ** (24 - 8 * position), low };
   return { high, low: low + byte * 2 ** (56 - 8 * position) };

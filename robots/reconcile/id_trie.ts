@@ -11,14 +11,15 @@ import { compareIds, END, type IdRange } from "./id_range.ts";
 
 export interface IdSum {
   readonly count: number;
-  /** XOR of the IDs, as two signed 32-bit halves. */
+  /** XOR of the upper 32 bits of the IDs, as a signed integer. */
   readonly high: number;
+  /** XOR of the lower 32 bits of the IDs, as a signed integer. */
   readonly low: number;
 }
 
 /**
- * Maximum depth: a million leaves (16 MB), enough for 32 million IDs before buckets exceed their
- * target size.
+ * Maximum depth of the trie. At this depth it has a million leaves (16 MB), enough to hold 32
+ * million IDs without exceeding the target bucket size.
  */
 const DEPTH_MAX = 5;
 
@@ -31,15 +32,15 @@ const BUCKET_MEAN_MAX = 32;
 const DIGIT_BITS = 4;
 const CHILDREN = 1 << DIGIT_BITS;
 
-/** Field offsets within a node. All fields of an empty node are 0. */
-const COUNT = 0;
-const HIGH = 1;
-const LOW = 2;
+/** Offset of the ID count within a trie node. All fields of an empty node are 0. */
+const COUNT_OFFSET = 0;
+const HIGH_OFFSET = 1;
+const LOW_OFFSET = 2;
 /**
- * Offset of the field that heads a leaf's linked list. It holds the first slot number plus one, so
- * that 0 means empty.
+ * Offset of the linked list head within a leaf node. The field holds the first slot number plus
+ * one, so that 0 means an empty list.
  */
-const HEAD = 3;
+const HEAD_OFFSET = 3;
 const NODE_SIZE = 4;
 
 export class IdTrie implements SlotWatcher {
@@ -48,8 +49,11 @@ export class IdTrie implements SlotWatcher {
   /** Nodes in level order. The children of node i are 16i + 1 through 16i + 16. */
   #nodes = new Int32Array(NODE_SIZE);
   /** The index of the first leaf. */
-  #leaves = 0;
-  /** Bucket linked lists: for each slot, the next slot plus one, or 0 at the end. */
+  #firstLeaf = 0;
+  /**
+   * Next pointers of the buckets' linked lists. Each element holds the next slot number plus one,
+   * or 0 at the end of a list.
+   */
   #next: Int32Array<ArrayBuffer>;
 
   /** Builds the trie from `index` and subscribes to its changes. */
@@ -85,7 +89,7 @@ export class IdTrie implements SlotWatcher {
   at(rank: number): EntryId {
     let node = 0;
     let left = rank;
-    while (node < this.#leaves) {
+    while (node < this.#firstLeaf) {
       node = node * CHILDREN + 1;
       for (; left >= this.#count(node); node++) left -= this.#count(node);
     }
@@ -136,16 +140,16 @@ export class IdTrie implements SlotWatcher {
     let [count, high, low] = [0, 0, 0];
     const add = (node: number): void => {
       const at = node * NODE_SIZE;
-      count += nodes[at + COUNT]!;
-      high ^= nodes[at + HIGH]!;
-      low ^= nodes[at + LOW]!;
+      count += nodes[at + COUNT_OFFSET]!;
+      high ^= nodes[at + HIGH_OFFSET]!;
+      low ^= nodes[at + LOW_OFFSET]!;
     };
     if (id.high >= END.high) {
       add(0);
       return { count, high, low };
     }
     let node = this.#leafOf(id);
-    for (let slot = this.#first(node); slot >= 0; slot = this.#next[slot]! - 1) {
+    for (let slot = this.#firstSlot(node); slot >= 0; slot = this.#next[slot]! - 1) {
       const idHigh = this.#index.high[slot]!;
       const idLow = this.#index.low[slot]!;
       if (idHigh > id.high || (idHigh === id.high && idLow >= id.low)) continue;
@@ -165,8 +169,8 @@ export class IdTrie implements SlotWatcher {
     // Copy first, because `slots` iterates over the lists that are replaced below.
     const all = Int32Array.from(slots);
     this.#depth = depth;
-    this.#leaves = (CHILDREN ** depth - 1) / (CHILDREN - 1);
-    this.#nodes = new Int32Array(NODE_SIZE * (this.#leaves + CHILDREN ** depth));
+    this.#firstLeaf = (CHILDREN ** depth - 1) / (CHILDREN - 1);
+    this.#nodes = new Int32Array(NODE_SIZE * (this.#firstLeaf + CHILDREN ** depth));
     for (const slot of all) {
       this.#link(slot);
       this.#add(this.#leafOfSlot(slot), 1, this.#index.high[slot]!, this.#index.low[slot]!);
@@ -175,7 +179,12 @@ export class IdTrie implements SlotWatcher {
     for (let node = nodes.length / NODE_SIZE - 1; node > 0; node--) {
       const at = node * NODE_SIZE;
       const parent = (node - 1) >>> DIGIT_BITS;
-      this.#add(parent, nodes[at + COUNT]!, nodes[at + HIGH]!, nodes[at + LOW]!);
+      this.#add(
+        parent,
+        nodes[at + COUNT_OFFSET]!,
+        nodes[at + HIGH_OFFSET]!,
+        nodes[at + LOW_OFFSET]!,
+      );
     }
   }
 
@@ -192,22 +201,22 @@ export class IdTrie implements SlotWatcher {
 
   #add(node: number, count: number, high: number, low: number): void {
     const at = node * NODE_SIZE;
-    this.#nodes[at + COUNT]! += count;
-    this.#nodes[at + HIGH]! ^= high;
-    this.#nodes[at + LOW]! ^= low;
+    this.#nodes[at + COUNT_OFFSET]! += count;
+    this.#nodes[at + HIGH_OFFSET]! ^= high;
+    this.#nodes[at + LOW_OFFSET]! ^= low;
   }
 
   #link(slot: number): void {
-    const head = this.#leafOfSlot(slot) * NODE_SIZE + HEAD;
+    const head = this.#leafOfSlot(slot) * NODE_SIZE + HEAD_OFFSET;
     this.#next[slot] = this.#nodes[head]!;
     this.#nodes[head] = slot + 1;
   }
 
   #unlink(slot: number): void {
     const leaf = this.#leafOfSlot(slot);
-    let before = this.#first(leaf);
+    let before = this.#firstSlot(leaf);
     if (before === slot) {
-      this.#nodes[leaf * NODE_SIZE + HEAD] = this.#next[slot]!;
+      this.#nodes[leaf * NODE_SIZE + HEAD_OFFSET] = this.#next[slot]!;
       return;
     }
     while (this.#next[before] !== slot + 1) before = this.#next[before]! - 1;
@@ -215,16 +224,16 @@ export class IdTrie implements SlotWatcher {
   }
 
   #count(node: number): number {
-    return this.#nodes[node * NODE_SIZE + COUNT]!;
+    return this.#nodes[node * NODE_SIZE + COUNT_OFFSET]!;
   }
 
   /** Returns the first slot in a leaf's bucket, or -1 if the bucket is empty. */
-  #first(leaf: number): number {
-    return this.#nodes[leaf * NODE_SIZE + HEAD]! - 1;
+  #firstSlot(leaf: number): number {
+    return this.#nodes[leaf * NODE_SIZE + HEAD_OFFSET]! - 1;
   }
 
   #leafOf({ high }: { readonly high: number }): number {
-    return this.#leaves + Math.floor((high / END.high) * CHILDREN ** this.#depth);
+    return this.#firstLeaf + Math.floor((high / END.high) * CHILDREN ** this.#depth);
   }
 
   #leafOfSlot(slot: number): number {
@@ -233,15 +242,15 @@ export class IdTrie implements SlotWatcher {
 
   #ids(leaf: number): { id: EntryId; slot: number }[] {
     const ids: { id: EntryId; slot: number }[] = [];
-    for (let slot = this.#first(leaf); slot >= 0; slot = this.#next[slot]! - 1) {
+    for (let slot = this.#firstSlot(leaf); slot >= 0; slot = this.#next[slot]! - 1) {
       ids.push({ id: { high: this.#index.high[slot]!, low: this.#index.low[slot]! }, slot });
     }
     return ids.sort((a, b) => compareIds(a.id, b.id));
   }
 
   *#slots(): Generator<number> {
-    for (let leaf = this.#leaves; leaf * NODE_SIZE < this.#nodes.length; leaf++) {
-      for (let slot = this.#first(leaf); slot >= 0; slot = this.#next[slot]! - 1) yield slot;
+    for (let leaf = this.#firstLeaf; leaf * NODE_SIZE < this.#nodes.length; leaf++) {
+      for (let slot = this.#firstSlot(leaf); slot >= 0; slot = this.#next[slot]! - 1) yield slot;
     }
   }
 }

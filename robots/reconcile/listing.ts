@@ -52,10 +52,10 @@ export function paginate<Item>(
 }
 
 /**
- * Responds to a peer's ID lists with `queries`, then requests for missing entries, then the entries
- * that the peer lacks. Messages beyond `limits` are left to a later exchange. A different subset is
- * sent each time, because a fixed subset might contain only entries that the peer has already
- * overwritten.
+ * Builds the replies to a peer's ID lists, in this order: `queries`, requests for entries that are
+ * missing locally, and the entries that the peer lacks. If the replies exceed `limits`, only a
+ * subset is sent. The subset changes each time, because a fixed one might contain only entries that
+ * the peer has already overwritten.
  *
  * @param rotation Selects the first message to send when not all of them fit. Must differ for each
  *   response in a session.

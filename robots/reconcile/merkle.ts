@@ -56,14 +56,14 @@ const LEVEL_MAX = 16;
 const CHILDREN = 16;
 
 /** Size of the fields that precede a list of IDs: tree level, node prefix and ID count. */
-const LISTING_BYTES = 1 + ID_BYTES + 1;
+const LISTING_HEADER_BYTES = 1 + ID_BYTES + 1;
 
 /**
  * Maximum number of IDs listed for one tree node, chosen to fit in the smallest message. Larger
  * buckets are split one level further, which is rare because the limit is twice the mean bucket
  * size.
  */
-const IDS_MAX = Math.floor((MESSAGE_BYTES_MIN - HEADER_BYTES - LISTING_BYTES) / ID_BYTES);
+const IDS_MAX = Math.floor((MESSAGE_BYTES_MIN - HEADER_BYTES - LISTING_HEADER_BYTES) / ID_BYTES);
 
 /** A tree node, identified by its level and the lowest ID in its range. */
 interface Prefix {
@@ -74,9 +74,11 @@ interface Prefix {
 interface Mismatches {
   /** Nodes whose children must be compared. */
   readonly prefixes: Prefix[];
-  /** The local IDs under each tree node that is empty or small enough to list in full. */
+  /**
+   * Lists of local entry IDs, one for each tree node that is empty or small enough to list in full.
+   */
   readonly local: Listing[];
-  /** The peer's IDs under each tree node for which they are known. */
+  /** Lists of the peer's entry IDs, one for each tree node whose contents on the peer are known. */
   readonly remote: Listing[];
 }
 
@@ -114,8 +116,8 @@ class MerkleSession extends BaseSession {
     const received: { prefix: Prefix; hash: EntryId; to: EntryId }[] = [];
     const level = readPrefixes(reader, LEVEL_MAX - 1, (parent) => {
       for (let digit = 0; digit < CHILDREN; digit++) {
-        const prefix = { level: parent.level + 1, from: childOf(parent, digit) };
-        received.push({ prefix, to: childOf(parent, digit + 1), hash: readId(reader) });
+        const prefix = { level: parent.level + 1, from: childStartOf(parent, digit) };
+        received.push({ prefix, to: childStartOf(parent, digit + 1), hash: readId(reader) });
       }
     });
     if (level === undefined) return refused("malformed");
@@ -157,7 +159,7 @@ class MerkleSession extends BaseSession {
       ...paginate(found.prefixes, this.limits, begin(HASHES), (writer, prefix) => {
         writePrefix(writer, prefix);
         for (let digit = 0; digit < CHILDREN; digit++) {
-          const range = { from: childOf(prefix, digit), to: childOf(prefix, digit + 1) };
+          const range = { from: childStartOf(prefix, digit), to: childStartOf(prefix, digit + 1) };
           writeId(writer, hashOf(this.state.trie.sum(range)));
         }
       }),
@@ -177,8 +179,11 @@ class MerkleSession extends BaseSession {
   }
 }
 
-/** Returns the lowest ID of child `digit`. Digit 16 gives the end of the parent's range. */
-function childOf({ level, from }: Prefix, digit: number): EntryId {
+/**
+ * Returns the lowest ID in the child node selected by the hex digit `digit`. Passing 16 returns the
+ * end of the parent's range.
+ */
+function childStartOf({ level, from }: Prefix, digit: number): EntryId {
   if (level < 8) return { high: from.high + digit * 2 ** (28 - 4 * level), low: 0 };
   const low = from.low + digit * 2 ** (60 - 4 * level);
   return low < END.high ? { high: from.high, low } : { high: from.high + 1, low: 0 };
@@ -187,7 +192,7 @@ function childOf({ level, from }: Prefix, digit: number): EntryId {
 function rangeOf(prefix: Prefix): IdRange {
   if (prefix.level === 0) return ALL;
   const { level, from } = prefix;
-  return { from, to: childOf({ level: level - 1, from }, 1) };
+  return { from, to: childStartOf({ level: level - 1, from }, 1) };
 }
 
 function writePrefix(writer: ByteWriter, { level, from }: Prefix): void {
@@ -206,9 +211,10 @@ function readPrefix(reader: ByteReader, level: number): Prefix {
 }
 
 /**
- * Reads a message's level and one or more prefixes, calling `read` for the payload after each.
+ * Reads the tree level and the node prefixes from a message. Calls `read` to read the payload that
+ * follows each prefix.
  *
- * @returns The level, or `undefined` if the message is malformed.
+ * @returns The tree level, or `undefined` if the message is malformed.
  */
 function readPrefixes(
   reader: ByteReader,

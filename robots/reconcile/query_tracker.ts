@@ -1,7 +1,7 @@
 /**
- * Matches responses to queries by an ID that the final response message echoes. Without it, a
- * duplicated or late response would trigger the next query twice, and traffic would double every
- * round trip.
+ * Matches responses to queries using a query ID, which the peer includes in the last message of its
+ * response. Without the ID, a duplicated or late response would trigger the next query twice, and
+ * traffic would double on every round trip.
  *
  * @module
  */

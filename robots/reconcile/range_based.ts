@@ -42,19 +42,22 @@ import { message, FIRST_STRATEGY_KIND, refused } from "./entry_transfer.ts";
 const CODE = STRATEGY_CODES.range_based;
 const RANGES = FIRST_STRATEGY_KIND;
 
-/** Branching factor. A higher value saves round trips but costs more bytes. */
-const PARTS = 8;
+/**
+ * Number of subranges into which a differing range is split. A higher value saves round trips but
+ * costs more bytes.
+ */
+const BRANCHING_FACTOR = 8;
 
 /** Listing up to this many IDs is cheaper than splitting the range again. */
 const IDS_MAX = 16;
 
-/**
- * Tags for the data that accompanies an ID range in a message: nothing, a hash, or a list of IDs.
- */
+/** Tag for an ID range that needs no comparison and carries no data. */
 const SKIP = 0;
+/** Tag for an ID range that is followed by its hash. */
 const HASH = 1;
+/** Tag for an ID range that is followed by a list of its IDs. */
 const IDS = 2;
-const KINDS = 3;
+const TAG_COUNT = 3;
 
 type RangeSummary =
   | (IdRange & { readonly kind: typeof HASH; readonly hash: EntryId })
@@ -98,15 +101,20 @@ class RangeBasedSession extends BaseSession {
     else local.push({ ...listingOf(this.state, { from, to }), kind: IDS });
   }
 
-  /** Splits `range`, which contains `count` local IDs, into parts with equal counts. */
+  /**
+   * Splits `range`, which contains `count` local IDs, into subranges that contain equal numbers of
+   * IDs.
+   */
   #split(range: IdRange, count: number): RangeSummary[] {
     const { trie } = this.state;
     const first = trie.rank(range.from);
     const parts: RangeSummary[] = [];
     let { from } = range;
-    for (let part = 1; part <= PARTS; part++) {
+    for (let part = 1; part <= BRANCHING_FACTOR; part++) {
       const to =
-        part === PARTS ? range.to : this.#boundAt(first + Math.floor((count * part) / PARTS));
+        part === BRANCHING_FACTOR
+          ? range.to
+          : this.#boundAt(first + Math.floor((count * part) / BRANCHING_FACTOR));
       parts.push({ from, to, kind: HASH, hash: hashOf(trie.sum({ from, to })) });
       from = to;
     }
@@ -163,7 +171,7 @@ function readSummaries(reader: ByteReader): RangeSummary[] | undefined {
 
 function writeBound(writer: ByteWriter, kind: number, before: EntryId, bound: EntryId): void {
   const { shared, bytes } = lengthsOf(before, bound);
-  writer.fixed(kind + KINDS * (shared + (ID_BYTES + 1) * bytes), 1);
+  writer.fixed(kind + TAG_COUNT * (shared + (ID_BYTES + 1) * bytes), 1);
   for (let position = shared; position < bytes; position++) {
     writer.fixed(byteOf(bound, position), 1);
   }
@@ -171,8 +179,8 @@ function writeBound(writer: ByteWriter, kind: number, before: EntryId, bound: En
 
 function readBound(reader: ByteReader, before: EntryId): { kind: number; to: EntryId } {
   const head = reader.fixed(1);
-  const kind = head % KINDS;
-  const lengths = Math.floor(head / KINDS);
+  const kind = head % TAG_COUNT;
+  const lengths = Math.floor(head / TAG_COUNT);
   const shared = lengths % (ID_BYTES + 1);
   const bytes = Math.floor(lengths / (ID_BYTES + 1));
   if (lengths === 0) return { kind, to: END };

@@ -15,7 +15,10 @@ export type MergeResult =
   | {
       readonly kind: "merged";
       readonly items: number;
-      /** Number of entries rejected for timestamps impossibly far in the future. */
+      /**
+       * Number of entries that were rejected because their timestamps are impossibly far in the
+       * future.
+       */
       readonly ahead: number;
       /** Number of entries that conflict with an immutable entry. */
       readonly contradictions: number;
@@ -33,7 +36,9 @@ export class Reconcilable {
   #symbols: CodedSymbols | undefined;
   #sketch: DifferenceSketch | undefined;
 
-  /** Indexes `entries` and watches it for changes. It must have no other watcher. */
+  /**
+   * Indexes the CRDT `entries` and watches it for changes. The CRDT must not have another watcher.
+   */
   constructor(entries: Entries) {
     this.entries = entries;
     this.index = new EntryIndex(entries);
@@ -49,7 +54,10 @@ export class Reconcilable {
     return (this.#symbols ??= new CodedSymbols(this.index));
   }
 
-  /** Sketch for estimating the size of a difference. Built on first use. */
+  /**
+   * Compact summary used to estimate how many entries differ between two replicas. Built on first
+   * use.
+   */
   get sketch(): DifferenceSketch {
     return (this.#sketch ??= new DifferenceSketch(this.index));
   }

@@ -41,21 +41,29 @@ const OPEN = FIRST_STRATEGY_KIND;
 const MORE = FIRST_STRATEGY_KIND + 1;
 const SYMBOLS = FIRST_STRATEGY_KIND + 2;
 
-/** Header size: digest, entry count, and three varints up to {@linkcode SYMBOLS_MAX}. */
+/**
+ * Maximum header size of a message that carries symbols. The header holds the digest, the entry
+ * count and three varints no larger than {@linkcode SYMBOLS_MAX}.
+ */
 const SYMBOLS_HEADER_BYTES = HEADER_BYTES + 8 + 8 + 3 * 4;
 
 /**
- * Maximum number of symbol ranges per request, enough to ask again for all symbols lost from one
- * burst of messages.
+ * Maximum number of symbol ranges in one request. This is enough to request all of the symbols that
+ * were lost from one batch of messages.
  */
 const RANGES_MAX = 16;
 
 /**
- * Safety margins added to the estimated number of differences, which has a standard error of 18%.
- * With a 10% margin, the first response can be decoded two times out of three. Large differences
- * need fewer symbols per entry and can afford a 40% margin, which nearly always suffices.
+ * Safety margin added to the estimated number of differing entries when that number is small. The
+ * estimate has a standard error of 18%, so with this margin the first response can be decoded two
+ * times out of three.
  */
 const MARGIN_SMALL = 0.1;
+/**
+ * Safety margin added to the estimated number of differing entries when that number is large. Fewer
+ * symbols are then needed per entry, which leaves room for a margin that is nearly always
+ * sufficient.
+ */
 const MARGIN_LARGE = 0.4;
 const MANY_DIFFERENCES = 10_000;
 
@@ -72,10 +80,11 @@ const RESTARTS_MAX = 8;
 const EXTRA_SYMBOLS_MIN = 8;
 
 /**
- * The symbol limit is twice the combined entry count plus this number. More would not help, because
- * the probability that two IDs map to the same indexes among this many symbols is below 10^-10.
+ * Number of symbols that may be requested beyond twice the combined entry count of both replicas. A
+ * higher limit would not help: with this many symbols, the probability that two IDs map to the same
+ * symbols is below 10^-10.
  */
-const SYMBOLS_SPARE = 1024;
+const SYMBOL_LIMIT_HEADROOM = 1024;
 
 export const riblt: Strategy = {
   name: "riblt",
@@ -92,7 +101,10 @@ export function symbolsFor(differences: number): number {
   return Math.ceil(1.35 * differences + 1.5 * Math.sqrt(differences) + 2);
 }
 
-/** Adds a safety margin to a difference estimate so that the first response usually decodes. */
+/**
+ * Adds a safety margin to the estimated number of differing entries, so that the first batch of
+ * symbols is usually enough to decode them.
+ */
 function withMargin(estimate: number): number {
   const many = Math.sqrt(Math.min(1, estimate / MANY_DIFFERENCES));
   return estimate * (1 + MARGIN_SMALL + many * (MARGIN_LARGE - MARGIN_SMALL));
@@ -100,7 +112,7 @@ function withMargin(estimate: number): number {
 
 /** Returns the maximum number of symbols that may be requested. */
 function symbolsMax(localCount: number, remoteCount: number): number {
-  return Math.min(SYMBOLS_MAX, 2 * (localCount + remoteCount) + SYMBOLS_SPARE);
+  return Math.min(SYMBOLS_MAX, 2 * (localCount + remoteCount) + SYMBOL_LIMIT_HEADROOM);
 }
 
 class RibltSession extends BaseSession {
@@ -109,12 +121,12 @@ class RibltSession extends BaseSession {
   /** Whether a symbol request is outstanding. */
   #awaitingSymbols = false;
   #decoder: RibltDecoder | undefined;
-  /** The peer's estimate of the symbols needed. */
-  #needed = 0;
+  /** The peer's estimate of how many symbols are needed to decode the difference. */
+  #symbolsNeeded = 0;
   /** Number of times the peer's state has changed during this exchange. */
   #restarts = 0;
   /** Number of entries in the previous request. */
-  #requested = Infinity;
+  #lastRequestSize = Infinity;
 
   constructor(state: Reconcilable, limits: Limits) {
     super(state, limits);
@@ -125,10 +137,10 @@ class RibltSession extends BaseSession {
 
   override begin(): readonly Uint8Array[] {
     const difference = this.#decode();
-    // Once decoded, a large difference is transferred in batches without fetching more symbols. If
-    // the last request made no progress, the peer's state may have changed, so compare the states
-    // again.
-    if (difference !== undefined && difference.toRequest.length < this.#requested) {
+    // Once a large difference has been decoded, its entries are transferred in batches without
+    // fetching more symbols. If the last request made no progress, the peer's state may have
+    // changed, so compare the states again.
+    if (difference !== undefined && difference.toRequest.length < this.#lastRequestSize) {
       const replies = this.#transfer(difference);
       if (replies.length > 0) return replies;
     }
@@ -145,7 +157,7 @@ class RibltSession extends BaseSession {
   }
 
   #request(): Uint8Array {
-    return this.#decoder === undefined ? this.#open() : this.#more(this.#decoder);
+    return this.#decoder === undefined ? this.#open() : this.#requestMoreSymbols(this.#decoder);
   }
 
   #open(): Uint8Array {
@@ -156,16 +168,19 @@ class RibltSession extends BaseSession {
     return writer.finish();
   }
 
-  /** Requests lost symbols, or the next symbols if none were lost. */
-  #more(decoder: RibltDecoder): Uint8Array {
+  /**
+   * Builds a request for the symbols that were lost in transit, or for additional symbols if none
+   * were lost.
+   */
+  #requestMoreSymbols(decoder: RibltDecoder): Uint8Array {
     const { end, digest } = decoder;
     const gaps = decoder.gaps(RANGES_MAX);
     const more = gaps.length > 0 ? 0 : end + Math.max(EXTRA_SYMBOLS_MIN, Math.ceil(end / 8));
-    this.#needed = Math.min(this.#symbolLimit(decoder), Math.max(this.#needed, more));
-    const ranges = gaps.length > 0 ? gaps : [{ from: end, to: this.#needed }];
+    this.#symbolsNeeded = Math.min(this.#symbolLimit(decoder), Math.max(this.#symbolsNeeded, more));
+    const ranges = gaps.length > 0 ? gaps : [{ from: end, to: this.#symbolsNeeded }];
     const writer = message(CODE, MORE).number(this.state.index.count);
     writeId(writer, digest);
-    writer.number(this.#needed);
+    writer.number(this.#symbolsNeeded);
     let at = 0;
     for (const { from, to } of ranges) {
       writer.number(from - at).number(to - from);
@@ -236,7 +251,10 @@ class RibltSession extends BaseSession {
     });
   }
 
-  /** Adds received symbols to the decoder. `reader` must be positioned after the header. */
+  /**
+   * Adds the symbols in a message to the decoder. The header must already have been read from
+   * `reader`.
+   */
   #receiveSymbols(reader: ByteReader): ReceiveResult {
     const digest = readId(reader);
     const count = reader.number();
@@ -246,20 +264,20 @@ class RibltSession extends BaseSession {
     const to = from + reader.remaining / SYMBOL_BYTES;
     if (!reader.ok || !Number.isSafeInteger(to) || to === from) return refused("malformed");
     if (!this.#awaitingSymbols) return NO_REPLY;
-    const decoder = this.#decoderOf(digest, count);
+    const decoder = this.#getOrCreateDecoder(digest, count);
     const limit = this.#symbolLimit(decoder);
-    // To limit memory use, accept only symbol indexes that one full burst of messages could have
-    // reached.
-    const reach = decoder.end + this.#symbolsPerMessage * this.limits.burstMessagesMax;
+    // To limit memory use, reject symbols that are more than one full batch of messages ahead of
+    // the symbols received so far.
+    const indexLimit = decoder.end + this.#symbolsPerMessage * this.limits.burstMessagesMax;
     if (
       count !== decoder.count ||
-      to > Math.min(limit, reach) ||
+      to > Math.min(limit, indexLimit) ||
       !decoder.read(reader, { from, to })
     ) {
       this.#reset();
       return refused("contradictory");
     }
-    this.#needed = Math.max(this.#needed, needed);
+    this.#symbolsNeeded = Math.max(this.#symbolsNeeded, needed);
     if (following > 0 || decoder.untried === 0) return NO_REPLY;
     const difference = this.#decode();
     if (difference !== undefined) return accepted(this.#transfer(difference));
@@ -273,10 +291,10 @@ class RibltSession extends BaseSession {
    * Returns the decoder for the peer's state with the given `digest`. A decoder for a different
    * state is discarded.
    */
-  #decoderOf(digest: EntryId, count: number): RibltDecoder {
+  #getOrCreateDecoder(digest: EntryId, count: number): RibltDecoder {
     if (this.#decoder !== undefined && equalIds(this.#decoder.digest, digest)) return this.#decoder;
     if (this.#decoder !== undefined) this.#restarts += 1;
-    this.#needed = 0;
+    this.#symbolsNeeded = 0;
     this.#decoder = new RibltDecoder(digest, count);
     return this.#decoder;
   }
@@ -301,13 +319,14 @@ class RibltSession extends BaseSession {
   /** Sends the entries that the peer lacks and requests those missing locally. */
   #transfer({ toSend, toRequest }: Difference): Uint8Array[] {
     this.#awaitingSymbols = false;
-    this.#requested = toRequest.length;
+    this.#lastRequestSize = toRequest.length;
     const requests = requestMessages(CODE, toRequest, this.limits);
     const budget = this.limits.burstMessagesMax - requests.length;
     if (budget === 0) return requests;
     const limits = { ...this.limits, burstMessagesMax: budget };
     const transfers = entryMessages(this.state, CODE, toSend, limits);
-    // These entries will change the peer's state and invalidate its symbols.
+    // Reset the decoder, because the entries being sent will change the peer's state and invalidate
+    // its symbols.
     if (transfers.length > 0) this.#reset();
     return [...transfers, ...requests];
   }
@@ -315,7 +334,7 @@ class RibltSession extends BaseSession {
   #reset(): void {
     this.#awaitingSymbols = false;
     this.#decoder = undefined;
-    this.#needed = 0;
-    this.#requested = Infinity;
+    this.#symbolsNeeded = 0;
+    this.#lastRequestSize = Infinity;
   }
 }

@@ -34,7 +34,7 @@ export function createAutoSession(
   return new AutoSession(state, limits, CONCRETE_STRATEGIES, opening);
 }
 
-/** Sends a handshake and lets the receiver choose the strategy. */
+/** Strategy that sends a handshake and lets the receiver choose one of the other strategies. */
 const auto: Strategy = {
   name: "auto",
   unsupportedReason: () => undefined,

@@ -11,7 +11,10 @@
  */
 import type { Reconcilable } from "./reconcilable.ts";
 
-/** Wire codes, sent as the first byte of every message. Never reuse a code. */
+/**
+ * Numeric code of each strategy, sent as the first byte of every message. Never reassign a code to
+ * another strategy.
+ */
 export const STRATEGY_CODES = {
   auto: 1,
   full_state: 2,
@@ -30,13 +33,19 @@ export const STRATEGY_NAMES = Object.keys(STRATEGY_CODES) as readonly StrategyNa
 
 /** Limits on a session's outgoing messages. */
 export interface Limits {
-  /** Maximum message size. Must fit the transport and be at least {@linkcode MESSAGE_BYTES_MIN}. */
+  /**
+   * Maximum message size in bytes. Must be at least {@linkcode MESSAGE_BYTES_MIN} and must not
+   * exceed the transport's limit.
+   */
   readonly messageBytesMax: number;
   /** Maximum number of replies to one message. */
   readonly burstMessagesMax: number;
 }
 
-/** Smallest message size at which every strategy makes progress, provided that the entries fit. */
+/**
+ * Lowest allowed message size limit. Every strategy can make progress at this size, provided that
+ * each entry fits in a message.
+ */
 export const MESSAGE_BYTES_MIN = 512;
 
 /**
@@ -67,7 +76,10 @@ export type RefusalReason =
   | "ahead"
   /** The peer exceeded the message rate limit. */
   | "rate_limited"
-  /** The data type does not support this strategy or has no causal context. */
+  /**
+   * The data type does not support the message's strategy, or the message carries a causal context
+   * that the data type does not use.
+   */
   | "unsupported";
 
 /** Reconciliation state for one peer, reused across exchanges. */
@@ -77,7 +89,9 @@ export interface SyncSession {
    * resumes or restarts.
    */
   begin(nowMs: number): readonly Uint8Array[];
-  /** Processes one message. Never throws for bad input; work and memory are bounded. */
+  /**
+   * Processes one message using a bounded amount of time and memory. Never throws on invalid input.
+   */
   receive(message: Uint8Array, nowMs: number): ReceiveResult;
 }
 

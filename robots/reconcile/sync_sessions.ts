@@ -43,8 +43,8 @@ const MESSAGE_BYTES_DEFAULT = 64 * 1024;
 const ENTRY_OVERHEAD_BYTES = 64;
 
 /**
- * Maximum number of sessions. Beyond this, the least recently used session is evicted, which sets
- * its peer back by one exchange.
+ * Maximum number of sessions. Beyond this limit, the least recently used session is evicted, which
+ * delays syncing with that peer by one exchange.
  */
 export const PEERS_MAX = 256;
 

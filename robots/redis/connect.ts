@@ -20,7 +20,7 @@ import { parseRedisUrl, type RedisAddress } from "./url.ts";
 export type RedisRole = "commands" | "blocking" | "bullmq";
 
 export interface ConnectOptions {
-  /** @default "commands" */
+  /** Purpose of the connection, which determines its timeouts and retries. @default "commands" */
   readonly role?: RedisRole;
   /** Connection name shown by `CLIENT LIST`. Must not contain spaces. */
   readonly name?: string;
@@ -36,7 +36,10 @@ export interface ConnectOptions {
    * @default {@linkcode BLOCK_MS_MAX}
    */
   readonly blockMsMax?: number;
-  /** Receives every connection error. They may be ignored, because ioredis reconnects. */
+  /**
+   * Called for every connection error. These errors are safe to ignore, because ioredis reconnects
+   * automatically.
+   */
   readonly onError?: (error: Error) => void;
   /** Environment that holds the TLS file paths. @default process.env */
   readonly env?: NodeJS.ProcessEnv;
@@ -49,7 +52,10 @@ export interface ConnectOptions {
 export const COMMAND_TIMEOUT_MS = 2_000;
 /** Maximum duration of a blocking read, which also bounds how long closing waits for it. */
 const BLOCK_MS_MAX = 1_000;
-/** Time past the BLOCK timeout after which a connection without a reply is considered dead. */
+/**
+ * How long to wait for a reply after the BLOCK timeout has expired before treating the connection
+ * as dead.
+ */
 const BLOCK_GRACE_MS = 2_000;
 /** Connection timeout. Even an intercontinental TLS handshake takes less than a second. */
 const CONNECT_TIMEOUT_MS = 5_000;
@@ -59,13 +65,16 @@ const READY_TIMEOUT_MS = 5_000;
 const SOCKET_TIMEOUT_MS = 5_000;
 /** BullMQ blocks for up to 10 s, so its socket timeout must be longer. */
 const BULLMQ_SOCKET_TIMEOUT_MS = 15_000;
-/** The backoff starts small because most disconnects are quick local restarts. */
+/**
+ * Amount by which the reconnect delay grows with each attempt. It is small because most disconnects
+ * are caused by quick local restarts.
+ */
 const RETRY_STEP_MS = 25;
 /** Maximum reconnect delay, chosen so that a run recovers within 2 s of Redis coming back. */
 const RETRY_MS_MAX = 250;
 /**
- * Time the server gets to send its last replies and close the connection before we destroy the
- * socket.
+ * How long to wait for the server to send its last replies and close the connection before
+ * destroying the socket.
  */
 const DISCONNECT_TIMEOUT_MS = 500;
 /** Timeout for `close`. It exceeds both the reconnect delay and the disconnect timeout. */
@@ -105,9 +114,10 @@ export function addressOptions(url: string, env: NodeJS.ProcessEnv): AddressOpti
 }
 
 /**
- * Prevents a client, and the duplicates BullMQ creates from it, from writing to stderr. ioredis
- * prints errors that have no listener. Both libraries also send INFO on every connection and warn
- * if it is denied or eviction is enabled, which `findRedis` has already checked.
+ * Prevents a client, and any copies that BullMQ makes of it, from writing to stderr. ioredis prints
+ * errors that have no listener. Both libraries also send INFO on every connection, and print a
+ * warning if the command is denied or key eviction is enabled. `findRedis` has already made these
+ * checks.
  */
 function suppressWarnings(redis: Redis, onError: (error: Error) => void = () => {}): Redis {
   redis.on("error", onError);

@@ -16,7 +16,10 @@ import { compareIds, newestId, nextEntries } from "./scan_stream.ts";
 /** Maximum length of the event stream: enough for a typical run, and about 20 MB at most. */
 const EVENTS_MAX = 100_000;
 
-/** Bytes stored per quarantined message: enough to identify it, and at most 40 MB in total. */
+/**
+ * Maximum number of bytes stored for each quarantined message. This is enough to identify the
+ * message and limits the stream to about 40 MB.
+ */
 const EVIDENCE_BYTES_MAX = 4096;
 
 const QUARANTINE_MAX = 10_000;

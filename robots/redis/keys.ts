@@ -23,36 +23,53 @@ export const KEY_PERMISSIONS = { own: "~hearsay:*", bullmq: "~{hearsay:*" } as c
 export interface RunKeys {
   /** Prefix of all keys except BullMQ's. */
   readonly prefix: string;
-  /** Hash: `config` (JSON), `state`, `startedAtMs`, `id` and the outcome. */
+  /**
+   * Redis hash with the fields `config` (JSON), `state`, `startedAtMs` and `id`, plus the run's
+   * outcome.
+   */
   readonly run: string;
-  /** Hash: robot -> JSON with `host`, `pid`, `boot` (the generation) and `state`. */
+  /**
+   * Redis hash that maps each robot to a JSON object with the fields `host`, `pid`, `boot` (its
+   * start count) and `state`.
+   */
   readonly roster: string;
-  /** Hash: host -> JSON with its capacity and heartbeat counter. */
+  /** Redis hash that maps each host to a JSON object with its capacity and heartbeat counter. */
   readonly hosts: string;
   /**
-   * Hash: robot -> its initial share of the secret (an `Update` in secret.proto), reloaded on every
-   * restart.
+   * Redis hash that maps each robot to its initial share of the secret (an `Update` in
+   * secret.proto). A robot reloads its share on every restart.
    */
   readonly shares: string;
-  /** Hash: robot -> number of times it has been started. */
+  /** Redis hash that maps each robot to the number of times it has been started. */
   readonly generations: string;
-  /** Hash: `version` and `plan` (JSON) of the active fault plan. */
+  /** Redis hash that holds the active fault plan in the fields `version` and `plan` (JSON). */
   readonly faults: string;
-  /** String, written with SET NX: JSON with `claimant`, `boot` (the generation) and `digest`. */
+  /**
+   * Redis string that records the winning robot. It is written with SET NX and holds a JSON object
+   * with the fields `claimant`, `boot` (the robot's start count) and `digest`.
+   */
   readonly winner: string;
-  /** Stream: events from robots and hosts (events.proto). */
+  /** Redis stream of events from robots and hosts (see events.proto). */
   readonly events: string;
-  /** Stream: messages that violated an invariant or failed to decode, with the reason. */
+  /**
+   * Redis stream of messages that violated an invariant or could not be decoded. Each entry
+   * includes the reason.
+   */
   readonly quarantine: string;
-  /** Stream: control commands for robots, with the fields `command` and `robot`. */
+  /**
+   * Redis stream of control commands for robots. Each entry has the fields `command` and `robot`.
+   */
   readonly control: string;
   /** Prefix of every BullMQ key. */
   readonly bull: string;
   /** Returns the name of the BullMQ queue that delivers gossip ticks to a process. */
   ticks(process: string): string;
-  /** Stream: the messages for one robot. */
+  /** Returns the key of the Redis stream that holds a robot's incoming messages. */
   inbox(robot: RobotId): string;
-  /** String with a TTL: the ID of the process that runs the robot. */
+  /**
+   * Returns the key of a robot's lease, an expiring string that identifies the process running the
+   * robot.
+   */
   lease(robot: RobotId): string;
 }
 

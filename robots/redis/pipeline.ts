@@ -1,5 +1,5 @@
 /**
- * Pipelines that reject if any of their commands fails.
+ * Executes Redis pipelines and throws if any command fails.
  *
  * @module
  */

@@ -59,17 +59,21 @@ export interface RunDescription {
   readonly config: RunConfig;
   readonly state: RunState;
   /**
-   * Time at which the secret had been fully distributed, on the local {@linkcode monotonicNowMs}
+   * Time at which distribution of the secret finished, on the local {@linkcode monotonicNowMs}
    * clock.
    */
   readonly startedAtMs: number;
-  /** @see PolledRunState */
+  /**
+   * Random ID that changes whenever the run is restored after data loss; see
+   * {@linkcode PolledRunState}.
+   */
   readonly epoch?: string | undefined;
 }
 
 /**
- * Redis access for one run. The store binds to the first run ID it sees. If a later run reuses the
- * name, the store reports `stopped` and cannot end the later run.
+ * Reads and writes one run's data in Redis. The store remembers the first run ID that it sees. If a
+ * later run reuses the same name, the store reports its own run as `stopped` and cannot end the
+ * later run.
  */
 export class RunStore {
   readonly run: RunName;
@@ -77,8 +81,8 @@ export class RunStore {
   readonly redis: Redis;
   #id: string | undefined;
   /**
-   * The run's epoch when this process first read or last restored the run. A different value in
-   * Redis indicates data loss.
+   * Value of the run's `epoch` field when this process first read the run or most recently restored
+   * it. If Redis holds a different value, data has been lost.
    */
   #epoch: string | undefined;
 
@@ -142,15 +146,16 @@ export class RunStore {
       const description = await this.describe();
       if (description?.state !== "dealing") return description;
       if (polls === SHARES_POLLS_MAX)
-        throw new Error(`timed out waiting for the shares of run ${this.run}`);
+        throw new Error(`timed out waiting for run ${this.run} to distribute its secret`);
       await sleep(SHARES_POLL_MS);
     }
   }
 
   /**
-   * Checks whether Redis has lost its data since this process first saw or last restored the run.
+   * Checks whether Redis has lost the run's data since this process first read it or most recently
+   * restored it.
    *
-   * @param epoch The epoch currently stored in Redis.
+   * @param epoch The current value of the run's `epoch` field in Redis.
    */
   hasLostData(epoch: string | undefined): boolean {
     return epoch === undefined || epoch !== this.#epoch;

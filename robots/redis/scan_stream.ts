@@ -6,7 +6,7 @@
 import type { Redis } from "ioredis";
 import { StreamEntry } from "../transport/redis/stream_entry.ts";
 
-/** Number of stream entries to fetch per request, which amounts to a few hundred kilobytes. */
+/** Number of stream entries to fetch per request. A full page is a few hundred kilobytes. */
 const PAGE_ENTRIES = 1000;
 
 type Rows = [Buffer, Buffer[]][];

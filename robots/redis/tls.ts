@@ -16,10 +16,11 @@ const VARIABLES = {
 } as const;
 
 /**
- * Reads the TLS files configured in `env`. Without a CA file, the default authorities are trusted.
+ * Reads the TLS files configured in `env`. If no CA file is set, the default certificate
+ * authorities are trusted.
  *
- * @throws UserError (exit 2) if a file is unreadable, or only one of the certificate and key is
- *   set.
+ * @throws UserError (exit code 2) if a file is unreadable, or if the client certificate and key are
+ *   not set together.
  */
 export function tlsOptions(env: NodeJS.ProcessEnv): ConnectionOptions {
   const options: Pick<ConnectionOptions, "ca" | "cert" | "key"> = {};

@@ -90,7 +90,7 @@ function requestsTls(query: URLSearchParams): boolean {
   return !["", "false", "0", "no", "disable"].includes(value.toLowerCase());
 }
 
-/** A `%` that is not part of an escape is taken literally. */
+/** Decodes percent-encoding. A `%` that is not part of an escape sequence is treated literally. */
 function decode(part: string): string {
   try {
     return decodeURIComponent(part);

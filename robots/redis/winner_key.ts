@@ -10,10 +10,13 @@ import type { RunKeys } from "./keys.ts";
 import { decodeClaim, encodeClaim } from "./stored_json.ts";
 import { UserError } from "../platform/user_error.ts";
 
-/** Maximum number of characters of an invalid value to quote in the error. */
+/** An invalid value is truncated to this many characters when it is quoted in an error message. */
 const QUOTED_LENGTH_MAX = 40;
 
-/** Tries to set the winner key. Safe to retry: a robot recognizes its own earlier claim. */
+/**
+ * Tries to set the winner key. The call is safe to retry, because a robot recognizes a value that
+ * it wrote earlier.
+ */
 export async function claimWinner(
   redis: Redis,
   keys: RunKeys,
@@ -25,7 +28,7 @@ export async function claimWinner(
 }
 
 /**
- * Returns the winning claim, or `undefined` if there is none yet.
+ * Reads the winner key. Returns `undefined` if no robot has won yet.
  *
  * @throws UserError if the key holds an invalid value, for example after a manual edit.
  */
@@ -34,6 +37,8 @@ export async function readWinner(redis: Redis, keys: RunKeys): Promise<Claim | u
   if (held === null) return undefined;
   const claim = decodeClaim(held);
   if (claim !== undefined) return claim;
-  const got = JSON.stringify(held.slice(0, QUOTED_LENGTH_MAX));
-  throw new UserError(`${keys.winner} must be JSON with claimant, boot and digest, got ${got}`);
+  const quotedValue = JSON.stringify(held.slice(0, QUOTED_LENGTH_MAX));
+  throw new UserError(
+    `${keys.winner} must be JSON with the fields "claimant", "boot" and "digest", got ${quotedValue}`,
+  );
 }

@@ -1,6 +1,6 @@
 /**
- * CRC-32 of a byte array prefix. Most messages are under 100 bytes, where creating a view and
- * calling Node's native routine takes three times as long as computing the CRC in JavaScript.
+ * Computes CRC-32 checksums. Most messages are under 100 bytes. At that size, computing the CRC in
+ * JavaScript is three times as fast as creating a view and calling Node's native routine.
  *
  * @module
  */

@@ -1,6 +1,7 @@
 /**
- * A robot's I/O loop: feeds it messages and ticks and performs the resulting effects. The driver
- * owns the clock, randomness and transport, and contains no protocol logic.
+ * Runs a robot's I/O loop. The driver passes messages and ticks to the robot and performs the
+ * effects that the robot returns. It owns the clock, randomness and transport, and contains no
+ * protocol logic.
  *
  * @module
  */
@@ -31,7 +32,7 @@ export interface DriverOptions<Summary, Update> {
    * Called with the bytes of a malformed or rejected message, so they can be kept for inspection.
    */
   readonly quarantine: (evidence: Uint8Array, reason: string, source: MessageSource) => void;
-  /** Called when the robot has finished and may claim the winner key. */
+  /** Called when the robot has finished gossiping and may try to become the winner. */
   readonly done: () => void;
   /** Called when a message violates an invariant. The driver has stopped permanently. */
   readonly panic: (

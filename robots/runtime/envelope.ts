@@ -61,7 +61,8 @@ export function decodeMessage<Summary, Update>(
   bytes: Uint8Array,
   codec: ReplicaCodec<Summary, Update>,
 ): DecodeOutcome<Summary, Update> {
-  if (bytes.length > MESSAGE_BYTES_MAX) return failure(`more than ${MESSAGE_BYTES_MAX} bytes`);
+  if (bytes.length > MESSAGE_BYTES_MAX)
+    return failure(`the message is larger than ${MESSAGE_BYTES_MAX} bytes`);
   if (!isChecksumValid(bytes)) return failure("the checksum does not match");
   let envelope: InstanceType<typeof Envelope>;
   try {
@@ -70,11 +71,11 @@ export function decodeMessage<Summary, Update>(
     return failure("not a protobuf envelope");
   }
   const { from, generation, seq, lamport, wantsUpdate, offersUpdate } = envelope;
-  if (!isRobotId(from)) return failure("no valid sender");
+  if (!isRobotId(from)) return failure("the sender ID is missing or invalid");
   const summary = envelope.summary ? codec.decodeSummary(envelope.summary) : undefined;
-  if (envelope.summary && summary === undefined) return failure("the summary does not decode");
+  if (envelope.summary && summary === undefined) return failure("cannot decode the summary");
   const update = envelope.update ? codec.decodeUpdate(envelope.update) : undefined;
-  if (envelope.update && update === undefined) return failure("the update does not decode");
+  if (envelope.update && update === undefined) return failure("cannot decode the update");
   const message: Message<Summary, Update> = {
     from,
     generation,

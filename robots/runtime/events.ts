@@ -10,31 +10,31 @@ import type { RobotId } from "../engine/ids.ts";
 const { Event } = hearsay.v1;
 
 export const EVENT_KINDS = [
-  /** Messages handed to the transport. */
+  /** Messages were passed to the transport. */
   "sent",
-  /** Messages that were received and successfully decoded. */
+  /** Messages were received and successfully decoded. */
   "received",
-  /** Messages dropped by the fault layer or the transport. */
+  /** Messages were dropped by fault injection or by the transport. */
   "lost",
-  /** Duplicate messages created by fault injection. */
+  /** Fault injection duplicated messages. */
   "duplicated",
-  /** Messages delayed by the fault layer. */
+  /** Fault injection delayed messages. */
   "delayed",
-  /** Messages reordered by the fault layer. */
+  /** Fault injection reordered messages. */
   "reordered",
-  /** Messages in which the fault layer flipped bits. */
+  /** Fault injection flipped bits in messages. */
   "corrupted",
-  /** Messages truncated by the fault layer. */
+  /** Fault injection truncated messages. */
   "truncated",
-  /** Messages rejected because the inbox was full. */
+  /** Messages were rejected because the receiver's inbox was full. */
   "rejected",
-  /** New words merged into a robot's state. */
+  /** A robot learned new words of the secret. */
   "merged",
-  /** A robot knows every word. */
+  /** A robot has learned every word of the secret. */
   "converged",
   /** A robot that has the whole secret has learned nothing new for the configured quiet period. */
   "quiescent",
-  /** A robot has claimed the winner key. */
+  /** A robot won by setting the winner key in Redis. */
   "winner",
   /**
    * A robot that has the whole secret could not claim the winner key, or the winner could not write
@@ -55,18 +55,21 @@ export const EVENT_KINDS = [
   "restarted",
   /** A robot shut down on request. */
   "stopped",
-  /** Gossip ticks performed. */
+  /** A robot ran one or more gossip rounds. */
   "ticked",
-  /** Faults injected into a robot's process, clock or store connection. */
+  /** A fault was injected into a robot's process, clock or store connection. */
   "faulted",
   /** The fault plan changed. `reason` holds the new plan as JSON. Not tied to a robot. */
   "planned",
-  /** Keys set or deleted by a mesh member. */
+  /** A mesh member set or deleted keys. */
   "wrote",
-  /** Membership changes, as observed by a mesh member. */
+  /** A mesh member saw another member join. */
   "joined",
+  /** A mesh member saw another member leave. */
   "left",
+  /** A mesh member considers another member to have failed. */
   "failed",
+  /** A mesh member saw another member rejoin or restart. */
   "returned",
 ] as const;
 
@@ -114,7 +117,7 @@ export function decodeEvent(bytes: Uint8Array, sentAtMs: number): HearsayEvent |
   try {
     const event = Event.decode(bytes);
     if (!isEventKind(event.kind)) return undefined;
-    // Protobuf omits zero and empty fields, so restore them for display.
+    // Protobuf omits fields that are zero or empty, so restore them for display.
     if (event.violation) event.violation = { ...EMPTY_VIOLATION, ...event.violation };
     event.atMs = sentAtMs + (event.atMs ?? 0);
     return event as HearsayEvent;
@@ -139,7 +142,7 @@ export interface Occurrence {
   readonly key?: string;
   /** Whether the message carried an update. @default false */
   readonly payload?: boolean;
-  /** The cause. Occurrences with different reasons are not aggregated. */
+  /** Why the event occurred. Events with different reasons are not aggregated. */
   readonly reason?: string;
   /** Whether to emit a separate event instead of aggregating. @default false */
   readonly alone?: boolean;

@@ -6,10 +6,10 @@
 import { type Random, randomBelow, shuffle } from "../engine/random.ts";
 
 /**
- * Assigns each word to `copies` distinct robots for redundancy. First copies are spread evenly;
- * further copies go to random robots.
+ * Assigns each word to `copies` distinct robots for redundancy. The first copy of each word is
+ * assigned round-robin, and any further copies go to random robots.
  *
- * @param copies From 1 to `robots`.
+ * @param copies Number of robots that receive each word, from 1 to `robots`.
  * @returns Each robot's word indexes, in ascending order.
  */
 export function distributeShares(

@@ -22,8 +22,8 @@ export type SecretUpdate = readonly Word[];
 export type SecretSummary = Bitset;
 
 /**
- * Maximum size of the words in an update. Leaves room in a message for the envelope and the largest
- * summary.
+ * Maximum total size of the words in one update. The limit leaves enough space in a message for the
+ * envelope and the largest possible summary.
  */
 export const UPDATE_BYTES_MAX = 88 * 1024;
 

@@ -13,7 +13,10 @@ export const CHUNK_BYTES_MAX = 64 * 1024;
 /** Maximum number of words. A summary (one bit per word) and an update must fit in one message. */
 export const WORDS_MAX = 256 * 1024;
 
-/** Maximum secret size. Each robot holds the secret in memory, and Redis holds every share. */
+/**
+ * Maximum size of a secret. The size is limited because each robot holds the whole secret in memory
+ * and Redis stores every robot's share of it.
+ */
 export const SECRET_BYTES_MAX = 64 * 1024 * 1024;
 
 const isSpace = (byte: number): boolean => byte === 0x20 || (byte >= 0x09 && byte <= 0x0d);

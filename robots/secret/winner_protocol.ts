@@ -14,26 +14,26 @@ import type { RobotId } from "../engine/ids.ts";
 /** The value stored in the winner key. */
 export interface Claim {
   readonly claimant: RobotId;
-  /** Generation number (start count) of the robot when it claimed the key. */
+  /** The robot's generation (the number of times it had started) when it set the winner key. */
   readonly generation: number;
-  /** Hex-encoded SHA-256 of the claimant's result. */
+  /** Hex-encoded SHA-256 hash of the secret that the robot reconstructed. */
   readonly digest: string;
 }
 
-/** Result of an attempt to claim the winner key. */
+/** Result of a robot's attempt to become the winner by setting the winner key. */
 export type ClaimOutcome =
-  /** This robot claimed the key first. */
+  /** This robot was the first to set the winner key. */
   | "won"
-  /** This robot claimed the key before it restarted, so it resumes publishing the result. */
+  /** This robot set the winner key before it restarted, so it resumes publishing the result. */
   | "resumed"
-  /** Another robot claimed the key first. */
+  /** Another robot set the winner key first. */
   | "lost";
 
 /**
- * Interprets a failed SET NX. The robot may still be the winner if the reply to an earlier attempt
- * was lost.
+ * Determines the outcome when `SET NX` fails because the winner key already exists. This robot may
+ * still be the winner if an earlier attempt succeeded but its reply was lost.
  *
- * @param stored Current value of the winner key; `undefined` if the key has since disappeared.
+ * @param stored Current value of the winner key, or `undefined` if the key no longer exists.
  */
 export function resolveRejectedClaim(stored: Claim | undefined, claim: Claim): ClaimOutcome {
   if (stored?.claimant !== claim.claimant) return "lost";
@@ -43,7 +43,7 @@ export function resolveRejectedClaim(stored: Claim | undefined, claim: Claim): C
 /** The next action of a robot that is publishing its result. */
 export type PublishingStep = "claim" | "write" | "announce" | "rest";
 
-/** Tracks a robot process's progress in publishing its result. */
+/** Tracks which step a robot has reached in publishing its result. */
 export class PublishingSteps {
   #step: PublishingStep = "claim";
   #holds = false;
@@ -53,12 +53,12 @@ export class PublishingSteps {
     return this.#step;
   }
 
-  /** Whether the robot's most recent attempt to claim the winner key succeeded. */
+  /** Whether the robot's most recent attempt to acquire the winner key succeeded. */
   get holds(): boolean {
     return this.#holds;
   }
 
-  /** Records the result of an attempt to claim or reclaim the winner key. */
+  /** Records the outcome of an attempt to acquire or reacquire the winner key. */
   claimed(outcome: ClaimOutcome): void {
     this.#holds = outcome !== "lost";
     if (!this.#holds) this.#step = "rest";

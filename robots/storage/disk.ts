@@ -10,7 +10,7 @@ import { stringifyJson } from "../engine/json.ts";
 import type { Disk, DiskRecord } from "./disk_contract.ts";
 
 /** Names become file names, so they must be portable and must not allow path traversal. */
-const NAME = /^[a-z0-9][a-z0-9_-]{0,63}$/;
+const FILE_NAME_PATTERN = /^[a-z0-9][a-z0-9_-]{0,63}$/;
 
 const decoder = new TextDecoder("utf-8", { ignoreBOM: true });
 
@@ -36,10 +36,14 @@ export class MemoryDisk implements Disk {
   }
 }
 
-/** Returns `name` unchanged. @throws InvalidValueError if it is not a valid file name. */
+/**
+ * Validates a file name and returns it unchanged.
+ *
+ * @throws InvalidValueError if the name is invalid.
+ */
 export function checkName(name: string): string {
-  if (NAME.test(name)) return name;
-  const rule = "1 to 64 characters from a-z, 0-9, _ and -, starting with a letter or digit";
+  if (FILE_NAME_PATTERN.test(name)) return name;
+  const rule = '1 to 64 characters (a-z, 0-9, "_" or "-") and start with a letter or digit';
   throw new InvalidValueError(`file name must be ${rule}, got ${stringifyJson(name)}`);
 }
 

@@ -20,7 +20,10 @@ export interface Disk {
   append(name: string, ...records: readonly DiskRecord[]): void;
   /** Replaces all records atomically: after a crash, either the old or the new list is present. */
   write(name: string, records: Iterable<DiskRecord>): void;
-  /** Iterates over all records in order. They are read in chunks, so the list may be large. */
+  /**
+   * Iterates over all records in order. They are read in chunks, so they need not all fit in
+   * memory.
+   */
   records(name: string): Iterable<Uint8Array>;
   /** Iterates over all records in order, decoded as UTF-8 strings. */
   texts(name: string): Iterable<string>;

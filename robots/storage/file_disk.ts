@@ -20,7 +20,13 @@ import { asTexts, checkName } from "./disk.ts";
 import type { Disk, DiskRecord } from "./disk_contract.ts";
 import { StorageUnavailableError } from "./errors.ts";
 import { makeDirectories } from "./make_directories.ts";
-import { bodyOf, fileOf, frameOf, RecordFile, trailerOf } from "./record_file.ts";
+import {
+  encodeFrameBody,
+  encodeFile,
+  encodeFrame,
+  RecordFile,
+  encodeTrailer,
+} from "./record_file.ts";
 
 /**
  * Environment variable that holds a node's data directory. `hearsay test` sets it for each node and
@@ -28,7 +34,10 @@ import { bodyOf, fileOf, frameOf, RecordFile, trailerOf } from "./record_file.ts
  */
 export const DISK_VARIABLE = "HEARSAY_DISK";
 
-/** Owner-only access, because the directory is usually in the shared temporary directory. */
+/**
+ * Restricts access to the owner, because the data is usually stored under the system's shared
+ * temporary directory.
+ */
 const DIRECTORY_MODE = 0o700;
 
 /** A file open for appending, and the offset at which its last frame ends. */
@@ -41,7 +50,7 @@ export class FileDisk implements Disk {
   readonly #directory: string;
   readonly #open = new Map<string, OpenFile>();
 
-  /** @param directory Created on the first write. */
+  /** @param directory Directory for the files, which is created on the first write. */
   constructor(directory: string) {
     this.#directory = directory;
   }
@@ -50,7 +59,7 @@ export class FileDisk implements Disk {
     this.#change(name, (path) => {
       if (records.length === 0) return;
       const opened = this.#open.get(name) ?? this.#openAtEnd(name, path);
-      const frame = frameOf(bodyOf(records), opened.end);
+      const frame = encodeFrame(encodeFrameBody(records), opened.end);
       appendFileSync(opened.file, frame);
       fdatasyncSync(opened.file);
       opened.end += frame.length;
@@ -65,7 +74,7 @@ export class FileDisk implements Disk {
       const temporary = `${path}.new`;
       const file = openSync(temporary, "w");
       try {
-        for (const chunk of fileOf(records)) appendFileSync(file, chunk);
+        for (const chunk of encodeFile(records)) appendFileSync(file, chunk);
         fsyncSync(file);
       } finally {
         closeSync(file);
@@ -97,11 +106,11 @@ export class FileDisk implements Disk {
   close(): void {
     for (const [name, { file, end }] of this.#open) {
       try {
-        appendFileSync(file, trailerOf(end));
+        appendFileSync(file, encodeTrailer(end));
         fdatasyncSync(file);
       } catch {
-        // Ignore the error: all records are already durable, so closing must succeed on a full
-        // disk.
+        // Ignore the error. All records are already durable, so a full disk should not make close()
+        // fail.
       }
       this.#close(name);
     }
@@ -112,7 +121,8 @@ export class FileDisk implements Disk {
     try {
       action(path);
     } catch (error) {
-      // Reopening the file truncates any partially written frame.
+      // Close the file so that the next write reopens it, which removes any partially written
+      // frame.
       this.#close(name);
       throw toStorageError(error, "write", path);
     }

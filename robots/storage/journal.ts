@@ -16,12 +16,12 @@ import { lockDirectory } from "./directory_lock.ts";
 import { StorageUnavailableError } from "./errors.ts";
 import { makeDirectories } from "./make_directories.ts";
 import {
-  fileOf,
+  encodeFile,
   FRAME_BYTES,
-  frameOf,
+  encodeFrame,
   RecordFile,
   TRAILER_BYTES,
-  trailerOf,
+  encodeTrailer,
 } from "./record_file.ts";
 import { syncDirectory } from "./write_atomically.ts";
 
@@ -49,8 +49,9 @@ export interface Journal {
   close(): Promise<void>;
 }
 
-/** Owner-only permissions. */
+/** Permissions that make the directory accessible only to its owner. */
 const DIRECTORY_MODE = 0o700;
+/** Permissions that make the file accessible only to its owner. */
 const FILE_MODE = 0o600;
 
 /**
@@ -105,7 +106,7 @@ class FileJournal implements Journal {
   readonly #path: string;
   readonly #lock: Disposable;
   #opened: OpenFile;
-  /** Records queued behind the write in progress. */
+  /** Records that are waiting for the current write to finish. */
   #batch: ByteWriter | undefined;
   /** The most recent write. After a failure, all writes reject until a snapshot succeeds. */
   #lastWrite: Promise<void> = Promise.resolve();
@@ -149,7 +150,8 @@ class FileJournal implements Journal {
     );
     try {
       await last;
-      // Ignore errors: all records are already durable, so closing must succeed on a full disk.
+      // Ignore errors. All records are already durable, so a full disk should not make close()
+      // fail.
       await writeTrailer(this.#opened).catch(() => {});
     } finally {
       await this.#opened.file.close();
@@ -238,12 +240,12 @@ async function openFile(path: string): Promise<OpenFile> {
 }
 
 async function writeFrame(opened: OpenFile, body: Uint8Array): Promise<void> {
-  const frame = frameOf(body, opened.end);
+  const frame = encodeFrame(body, opened.end);
   if (opened.hasTrailer) await opened.file.truncate(opened.end);
   opened.hasTrailer = false;
   await opened.file.appendFile(frame);
   await opened.file.datasync();
-  // Writes to an unlinked file succeed, but could never be read back.
+  // Writes to a deleted file succeed, but the data would be lost when the file is closed.
   if (fstatSync(opened.file.fd).nlink === 0)
     throw new StorageUnavailableError("cannot write journal: the file was removed");
   opened.end += frame.length;
@@ -251,7 +253,7 @@ async function writeFrame(opened: OpenFile, body: Uint8Array): Promise<void> {
 
 async function writeTrailer({ file, end, hasTrailer }: OpenFile): Promise<void> {
   if (hasTrailer) return;
-  await file.appendFile(trailerOf(end));
+  await file.appendFile(encodeTrailer(end));
   await file.datasync();
 }
 
@@ -262,7 +264,7 @@ async function writeTemporary(path: string, records: Iterable<Uint8Array>): Prom
   const file = await open(temporaryPath(path), "a+", FILE_MODE);
   try {
     let end = 0;
-    for (const chunk of fileOf(records)) {
+    for (const chunk of encodeFile(records)) {
       await file.appendFile(chunk);
       end += chunk.length;
     }

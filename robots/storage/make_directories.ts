@@ -15,16 +15,16 @@ import { dirname } from "node:path";
  */
 export function makeDirectories(path: string, mode?: number): void {
   try {
-    makeOne(path, mode);
+    makeDirectory(path, mode);
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code !== "ENOENT" || dirname(path) === path) throw error;
     makeDirectories(dirname(path), mode);
-    makeOne(path, mode);
+    makeDirectory(path, mode);
   }
 }
 
 /** Creates one directory. Ignores EEXIST, since another process may create it concurrently. */
-function makeOne(path: string, mode: number | undefined): void {
+function makeDirectory(path: string, mode: number | undefined): void {
   try {
     mkdirSync(path, mode);
   } catch (error) {

@@ -40,41 +40,41 @@ export const FRAME_BYTES = 2 ** 20;
 /** Number of bytes to read at a time. A frame larger than this is still read in one call. */
 const CHUNK_BYTES = 2 ** 18;
 
-/** Encodes a frame to be written at file offset `at`. */
-export function frameOf(body: Uint8Array, at: number): Uint8Array {
-  const header = new ByteWriter(HEADER_BYTES).fixed(body.length).fixed(checksumOf(body, at));
+/** Encodes a frame that will be written at the given file offset. */
+export function encodeFrame(body: Uint8Array, offset: number): Uint8Array {
+  const header = new ByteWriter(HEADER_BYTES).fixed(body.length).fixed(checksumOf(body, offset));
   return Buffer.concat([header.finish(), body]);
 }
 
-/** Encodes the trailer for a file whose last frame ends at `at`. */
-export function trailerOf(at: number): Uint8Array {
-  return new ByteWriter(TRAILER_BYTES).fixed(0).fixed(checksumOf(MAGIC, at)).finish();
+/** Encodes the trailer for a file whose last frame ends at `offset`. */
+export function encodeTrailer(offset: number): Uint8Array {
+  return new ByteWriter(TRAILER_BYTES).fixed(0).fixed(checksumOf(MAGIC, offset)).finish();
 }
 
 /** Encodes the body of a frame. */
-export function bodyOf(records: Iterable<DiskRecord>): Uint8Array {
+export function encodeFrameBody(records: Iterable<DiskRecord>): Uint8Array {
   const body = new ByteWriter();
   for (const record of records) body.bytes(asBytes(record));
   return body.finish();
 }
 
 /** Encodes a complete file, including the trailer, as a sequence of chunks. */
-export function* fileOf(records: Iterable<DiskRecord>): Generator<Uint8Array, void> {
+export function* encodeFile(records: Iterable<DiskRecord>): Generator<Uint8Array, void> {
   yield MAGIC;
-  let at = MAGIC.length;
+  let offset = MAGIC.length;
   let body = new ByteWriter();
   for (const record of records) {
     body.bytes(asBytes(record));
     if (body.length < FRAME_BYTES) continue;
-    yield frameOf(body.finish(), at);
-    at += HEADER_BYTES + body.length;
+    yield encodeFrame(body.finish(), offset);
+    offset += HEADER_BYTES + body.length;
     body = new ByteWriter();
   }
   if (body.length > 0) {
-    yield frameOf(body.finish(), at);
-    at += HEADER_BYTES + body.length;
+    yield encodeFrame(body.finish(), offset);
+    offset += HEADER_BYTES + body.length;
   }
-  yield trailerOf(at);
+  yield encodeTrailer(offset);
 }
 
 /** Reads an open journal file, up to the size it had when the reader was created. */
@@ -82,7 +82,7 @@ export class RecordFile {
   readonly #path: string;
   readonly #file: number;
   readonly #size: number;
-  /** The most recently read chunk and its file offset. */
+  /** The most recently read chunk of the file. */
   #chunk = Buffer.alloc(0);
   #chunkOffset = 0;
 
@@ -115,41 +115,48 @@ export class RecordFile {
     return last;
   }
 
-  /** Checks whether the file ends with a valid trailer that starts at `at`. */
-  hasTrailerAt(at: number): boolean {
-    return at + TRAILER_BYTES === this.#size && this.#view(at, TRAILER_BYTES).equals(trailerOf(at));
+  /** Checks whether the file ends with a valid trailer that starts at `offset`. */
+  hasTrailerAt(offset: number): boolean {
+    return (
+      offset + TRAILER_BYTES === this.#size &&
+      this.#view(offset, TRAILER_BYTES).equals(encodeTrailer(offset))
+    );
   }
 
   *#frames(): Generator<{ readonly body: Buffer; readonly end: number }, void> {
     if (this.#size < MAGIC.length || !this.#view(0, MAGIC.length).equals(MAGIC))
       throw new StorageCorruptError(`cannot read ${this.#path}: not a journal file`);
-    let at = MAGIC.length;
-    for (let body = this.#bodyAt(at); body !== undefined; body = this.#bodyAt(at)) {
-      at += HEADER_BYTES + body.length;
-      yield { body, end: at };
+    let offset = MAGIC.length;
+    for (let body = this.#bodyAt(offset); body !== undefined; body = this.#bodyAt(offset)) {
+      offset += HEADER_BYTES + body.length;
+      yield { body, end: offset };
     }
-    for (let next = at + 1; next < this.#size; next++)
+    for (let next = offset + 1; next < this.#size; next++)
       if (this.#bodyAt(next) !== undefined || this.hasTrailerAt(next))
-        throw new StorageCorruptError(`cannot read ${this.#path}: corrupt at byte ${at}`);
+        throw new StorageCorruptError(
+          `cannot read ${this.#path}: the file is corrupt at byte ${offset}`,
+        );
   }
 
-  /** Returns the body of the frame at offset `at`, or `undefined` if the frame is invalid. */
-  #bodyAt(at: number): Buffer | undefined {
-    const start = at + HEADER_BYTES;
+  /** Returns the body of the frame at `offset`, or `undefined` if the frame is invalid. */
+  #bodyAt(offset: number): Buffer | undefined {
+    const start = offset + HEADER_BYTES;
     if (start >= this.#size) return undefined;
-    const header = this.#view(at, HEADER_BYTES);
+    const header = this.#view(offset, HEADER_BYTES);
     const length = header.readUInt32LE(0);
     const sum = header.readUInt32LE(4);
     if (length === 0 || start + length > this.#size) return undefined;
     const body = this.#view(start, length);
-    return checksumOf(body, at) === sum ? body : undefined;
+    return checksumOf(body, offset) === sum ? body : undefined;
   }
 
-  #view(at: number, length: number): Buffer {
-    if (at < this.#chunkOffset || at + length > this.#chunkOffset + this.#chunk.length) {
-      const chunk = Buffer.allocUnsafe(Math.min(Math.max(length, CHUNK_BYTES), this.#size - at));
+  #view(offset: number, length: number): Buffer {
+    if (offset < this.#chunkOffset || offset + length > this.#chunkOffset + this.#chunk.length) {
+      const chunk = Buffer.allocUnsafe(
+        Math.min(Math.max(length, CHUNK_BYTES), this.#size - offset),
+      );
       for (let read = 0; read < chunk.length;) {
-        const bytesRead = readSync(this.#file, chunk, read, chunk.length - read, at + read);
+        const bytesRead = readSync(this.#file, chunk, read, chunk.length - read, offset + read);
         if (bytesRead === 0)
           throw new StorageCorruptError(
             `cannot read ${this.#path}: file was truncated while being read`,
@@ -157,12 +164,12 @@ export class RecordFile {
         read += bytesRead;
       }
       this.#chunk = chunk;
-      this.#chunkOffset = at;
+      this.#chunkOffset = offset;
     }
-    return this.#chunk.subarray(at - this.#chunkOffset, at - this.#chunkOffset + length);
+    return this.#chunk.subarray(offset - this.#chunkOffset, offset - this.#chunkOffset + length);
   }
 }
 
-function checksumOf(body: Uint8Array, at: number): number {
-  return crc32(body, at >>> 0);
+function checksumOf(body: Uint8Array, offset: number): number {
+  return crc32(body, offset >>> 0);
 }

@@ -72,7 +72,8 @@ export async function syncDirectory(directory: string): Promise<void> {
 }
 
 /**
- * Removes temporary files that crashed writers left next to `path`. No writer may still be active.
+ * Removes temporary files that crashed writers left next to `path`. Call it only after all writers
+ * have stopped.
  */
 export async function removeTemporaryFiles(path: string): Promise<void> {
   const directory = dirname(path);

@@ -73,7 +73,7 @@ export class MemoryNetwork {
 
 /** A robot's message queue, which exists whether or not the robot is running. */
 class Inbox {
-  readonly #max: number;
+  readonly #capacity: number;
   readonly #schedule: (deliver: () => void) => void;
   #queue: Entry[] = [];
   #seq = 0;
@@ -81,7 +81,7 @@ class Inbox {
   #scheduled = false;
 
   constructor(max: number, schedule: (deliver: () => void) => void) {
-    this.#max = max;
+    this.#capacity = max;
     this.#schedule = schedule;
   }
 
@@ -91,7 +91,7 @@ class Inbox {
 
   /** Queues a message. Returns false if the inbox is full. */
   add(bytes: Uint8Array): boolean {
-    if (this.#queue.length >= this.#max) return false;
+    if (this.#queue.length >= this.#capacity) return false;
     this.#seq += 1;
     // Avoid bytes.slice(): on a Buffer it returns a view that the sender could still modify.
     this.#queue.push({ source: String(this.#seq), bytes: new Uint8Array(bytes) });
@@ -123,8 +123,8 @@ class Inbox {
   }
 
   /**
-   * Delivers the messages queued so far. Newer messages wait for the next event loop turn, so that
-   * other robots are not starved.
+   * Delivers the messages queued so far. Messages that arrive in the meantime wait for the next
+   * event loop turn, so that other robots are not starved.
    */
   #deliver(): void {
     const reader = this.#reader;

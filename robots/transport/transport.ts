@@ -49,14 +49,14 @@ export type MessageSource = string;
 
 /** Callbacks through which a transport reports to its owner. */
 export interface TransportHandlers {
-  /**
-   * Called for each received message with the bytes of one `send`, which may have been corrupted in
-   * transit.
-   */
+  /** Called for each received message. The bytes may have been corrupted in transit. */
   message(bytes: Uint8Array, source: MessageSource): void;
   /** Called for input that is not a valid message. The transport has already discarded it. */
   malformed(evidence: Uint8Array, reason: string, source: MessageSource): void;
-  /** Called when `count` messages to `to` are known to be lost. Most losses go undetected. */
+  /**
+   * Called when the transport detects that messages sent to a robot were lost. Most losses go
+   * undetected.
+   */
   lost(to: RobotId, count: number, reason: LossReason): void;
 }
 
@@ -83,7 +83,7 @@ export interface Transport {
   close(): Promise<void>;
 }
 
-/** An operation was attempted on a closed transport. */
+/** Thrown when an operation is attempted on a closed transport. */
 export class TransportClosedError extends Error {
   override readonly name = "TransportClosedError";
   /** Stable identifier of this error. */

@@ -30,7 +30,10 @@ export const SECRET = "one two three four five six seven eight";
 export const WORDS = splitWords(Buffer.from(SECRET));
 const codec = secretCodec(WORDS.length);
 
-/** A run without robots, as created by `hearsay run --hosted 0`. */
+/**
+ * A run for which no robot processes have been started, like one created by
+ * `hearsay run --hosted 0`.
+ */
 export interface TestRun {
   readonly run: RunName;
   readonly store: RunStore;
@@ -80,7 +83,7 @@ export async function makeRun(shape: RunShape = {}): Promise<TestRun> {
   return { run, store, leases: new Leases(store.redis, store.keys) };
 }
 
-/** Opens a run's store. The client is closed when the test finishes. */
+/** Connects to Redis and returns a `RunStore`. The connection is closed when the test finishes. */
 export async function openStore(run: RunName, url = redisUrl): Promise<RunStore> {
   const redis = connect(url, { name: "hearsay-test" });
   onTestFinished(() => close(redis));
@@ -92,7 +95,7 @@ export const r1 = robotId("r1");
 export const r2 = robotId("r2");
 export const r3 = robotId("r3");
 
-/** Builds a message with the given words and a matching summary. */
+/** Builds a gossip message that contains the given words and a summary listing them. */
 export function message(from: RobotId, update: SecretUpdate): Message<SecretSummary, SecretUpdate> {
   const replica = new SecretReplica(from, WORDS.length);
   replica.merge(update, { from, generation: 1, seq: 1 });
@@ -109,7 +112,7 @@ export function message(from: RobotId, update: SecretUpdate): Message<SecretSumm
 }
 
 /** Adds messages to a robot's inbox as a single entry. */
-export async function post(
+export async function addToInbox(
   { redis, keys }: RunStore,
   to: RobotId,
   messages: readonly Message<SecretSummary, SecretUpdate>[],
@@ -121,12 +124,10 @@ export async function post(
   await redis.xadd(keys.inbox(to), "*", ...fields, "body", body);
 }
 
-/**
- * Waits until the command under test has polled the leases the given number of additional times.
- */
-export async function waitForLeasePolls(times: number): Promise<void> {
+/** Waits until the command under test has polled the leases another `pollCount` times. */
+export async function waitForLeasePolls(pollCount: number): Promise<void> {
   const spy = vi.spyOn(Leases.prototype, "holders");
-  await eventually(() => spy.mock.calls.length >= times);
+  await eventually(() => spy.mock.calls.length >= pollCount);
   spy.mockRestore();
 }
 
@@ -161,7 +162,10 @@ export async function command(...args: string[]): Promise<CommandResult> {
   }
 }
 
-/** Reads the exit code through a function to defeat TypeScript's narrowing after the assignment. */
+/**
+ * Returns the process exit code. Using a function prevents TypeScript from narrowing
+ * `process.exitCode` to the value last assigned to it.
+ */
 function exitCode(): number {
   return Number(process.exitCode);
 }

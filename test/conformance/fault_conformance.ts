@@ -1,6 +1,6 @@
 /**
- * Tests every transport under fault plans. Observed faults must match the reported ones; lossy
- * transports may additionally drop messages.
+ * Tests every transport with injected faults. The faults that receivers observe must match those
+ * that the fault layer reports, although a lossy transport may drop additional messages.
  *
  * @module
  */
@@ -20,7 +20,7 @@ import {
   sendAll,
 } from "./harness.ts";
 
-const MESSAGES = 500;
+const MESSAGE_COUNT = 500;
 
 export function faultConformance(open: () => Promise<Harness>): void {
   let harness: Harness;
@@ -61,8 +61,8 @@ export function faultConformance(open: () => Promise<Harness>): void {
   }
 
   /**
-   * Waits for delivery and checks that `expected` messages arrived, or at most that many on a lossy
-   * transport.
+   * Waits for delivery and checks that `expected` messages arrived. A lossy transport may deliver
+   * fewer.
    */
   async function expectCount(listener: Listener, expected: number): Promise<void> {
     if (harness.lossless) await eventually(() => listener.received.length >= expected);
@@ -73,20 +73,20 @@ export function faultConformance(open: () => Promise<Harness>): void {
 
   test("the number of missing messages matches the reported losses", async () => {
     const [a, b] = await pairUnder({ kind: "loss", rate: 0.3 });
-    const sent = numberedTexts("m", MESSAGES);
+    const sent = numberedTexts("m", MESSAGE_COUNT);
     await sendAll(a, b.id, sent);
     expect(count("lost")).toBeGreaterThan(0);
-    await expectCount(b, MESSAGES - count("lost"));
+    await expectCount(b, MESSAGE_COUNT - count("lost"));
     expect(sent).toEqual(expect.arrayContaining(b.texts()));
     expect(a.lost("inbox-full"), "losses reported to the sender").toBe(0);
   });
 
   test("the number of extra copies matches the reported duplicates", async () => {
     const [a, b] = await pairUnder({ kind: "duplicate", rate: 0.2, copies: 3 });
-    const sent = numberedTexts("m", MESSAGES);
+    const sent = numberedTexts("m", MESSAGE_COUNT);
     await sendAll(a, b.id, sent);
     expect(count("duplicated")).toBeGreaterThan(0);
-    await expectCount(b, MESSAGES + count("duplicated"));
+    await expectCount(b, MESSAGE_COUNT + count("duplicated"));
     const copies = Map.groupBy(b.texts(), (text) => text);
     for (const [text, same] of copies) {
       expect(sent).toContain(text);
@@ -102,12 +102,12 @@ export function faultConformance(open: () => Promise<Harness>): void {
       { kind: "reorder", rate: 0.2, delayMs: 10 },
       { kind: "saturate", rate: 0.1 },
     );
-    const sent = numberedTexts("m", MESSAGES);
+    const sent = numberedTexts("m", MESSAGE_COUNT);
     await sendAll(a, b.id, sent);
     await eventually(() => layers.get(a.id)!.heldCount === 0);
     const kinds: FaultKind[] = ["lost", "duplicated", "delayed", "reordered", "rejected"];
     expect(kinds.filter((kind) => count(kind) === 0)).toEqual([]);
-    await expectCount(b, MESSAGES - count("lost") - count("rejected") + count("duplicated"));
+    await expectCount(b, MESSAGE_COUNT - count("lost") - count("rejected") + count("duplicated"));
     expect(sent).toEqual(expect.arrayContaining(b.texts()));
     const firsts = [...new Set(b.texts())];
     expect(firsts, "messages should be reordered").not.toEqual(
@@ -183,9 +183,9 @@ export function faultConformance(open: () => Promise<Harness>): void {
 
   test("the number of messages missing under burst loss matches the reported losses", async () => {
     const [a, b] = await pairUnder({ kind: "burst-loss", enterRate: 0.05, leaveRate: 0.3 });
-    await sendAll(a, b.id, numberedTexts("m", MESSAGES));
+    await sendAll(a, b.id, numberedTexts("m", MESSAGE_COUNT));
     expect(count("lost")).toBeGreaterThan(0);
-    await expectCount(b, MESSAGES - count("lost"));
+    await expectCount(b, MESSAGE_COUNT - count("lost"));
   });
 
   test("the 'replay' fault redelivers a message and the 'echo' fault returns it to the sender", async () => {
@@ -234,9 +234,9 @@ export function faultConformance(open: () => Promise<Harness>): void {
 
   test("a simulated full inbox rejects messages and reports them only to the onFault callback", async () => {
     const [a, b] = await pairUnder({ kind: "saturate", rate: 0.5 });
-    await sendAll(a, b.id, numberedTexts("m", MESSAGES));
+    await sendAll(a, b.id, numberedTexts("m", MESSAGE_COUNT));
     expect(count("rejected")).toBeGreaterThan(0);
     expect(a.lost("inbox-full"), "losses reported to the sender").toBe(0);
-    await expectCount(b, MESSAGES - count("rejected"));
+    await expectCount(b, MESSAGE_COUNT - count("rejected"));
   });
 }

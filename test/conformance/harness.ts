@@ -23,7 +23,10 @@ export interface Harness {
   dispose(): Promise<void>;
 }
 
-/** `unreadMessagesMax` for datagram transports: a 4 MiB send queue plus the messages in flight. */
+/**
+ * Maximum number of unread messages that a datagram transport holds, counting both its 4 MiB send
+ * queue and the messages in flight.
+ */
 export const UNREAD_DATAGRAMS_MAX = 260_000;
 
 /** Exchanges addresses between a new datagram transport and all existing ones. */
@@ -75,12 +78,12 @@ export async function join(harness: Harness, name: string): Promise<Listener> {
   return { id, transport, received, sources, texts, lost };
 }
 
-/** End-of-test marker for lossy transports, resent until it arrives. */
-export const MARKER = "the last one";
+/** A message that marks the end of a test on a lossy transport. It is resent until it arrives. */
+export const END_MARKER = "the last one";
 
 /**
- * Returns the messages a test should expect: exactly `sent` on a lossless transport, or otherwise
- * every received message that was actually sent.
+ * Returns the messages that a test should expect. A lossless transport must deliver all of `sent`.
+ * For a lossy transport, the result is the received messages that appear in `sent`.
  */
 export function expectedMessages(
   harness: Harness,
@@ -88,7 +91,7 @@ export function expectedMessages(
   received: readonly string[],
 ): string[] {
   if (harness.lossless) return [...sent];
-  const possible = new Set([...sent, MARKER]);
+  const possible = new Set([...sent, END_MARKER]);
   return received.filter((text) => possible.has(text));
 }
 
@@ -102,7 +105,7 @@ export function numberedTexts(prefix: string, count: number): string[] {
   return Array.from({ length: count }, (_, i) => `${prefix}${i}`.padEnd(16, "."));
 }
 
-/** Sends all strings as concurrent messages. */
+/** Sends each string as a separate message, without waiting between sends. */
 export async function sendAll(
   from: Listener,
   to: RobotId,

@@ -10,7 +10,7 @@ import { eventually } from "../support/eventually.ts";
 import type { Harness } from "./harness.ts";
 
 /** Fast probes, so that failures are detected within a second or two. */
-const PROBES = { probeIntervalMs: 200, probeTimeoutMs: 100 };
+const FAST_PROBES = { probeIntervalMs: 200, probeTimeoutMs: 100 };
 
 function contentOf(mesh: Mesh): string {
   return JSON.stringify([Object.fromEntries(mesh.entries()), mesh.counter("visits").value]);
@@ -33,7 +33,7 @@ export function meshConformance(open: () => Promise<Harness>): void {
     const transport = await harness.transport(robotId(id));
     // Members have no address on transports that route by ID.
     const peers = seeds.map((mesh) => mesh.status().address || mesh.id);
-    const mesh = await Mesh.open({ id, transport, peers, ...PROBES });
+    const mesh = await Mesh.open({ id, transport, peers, ...FAST_PROBES });
     opened.push(mesh);
     return mesh;
   }

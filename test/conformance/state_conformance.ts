@@ -21,10 +21,10 @@ import { eventually } from "../support/eventually.ts";
 import type { Harness } from "./harness.ts";
 
 const ROBOTS = ["a", "b", "c"];
-const KEYS_EACH = 60;
+const KEYS_PER_ROBOT = 60;
 /** Message size limit, small enough that transferring the state takes several messages. */
 const MESSAGE_BYTES_MAX = 1024;
-const GOSSIP_MS = 5;
+const GOSSIP_INTERVAL_MS = 5;
 
 const NO_FAULTS: FaultPlan = { rules: [] };
 const FAULTS: FaultPlan = {
@@ -51,10 +51,11 @@ export function stateConformance(open: () => Promise<Harness>): void {
   });
 
   /** Starts a robot that writes its own set of keys plus one key that all robots write. */
-  async function join(name: string, strategy: StrategyName, plan: FaultPlan): Promise<KvMap> {
+  async function startRobot(name: string, strategy: StrategyName, plan: FaultPlan): Promise<KvMap> {
     const id = robotId(name);
     const state = new KvMap(name);
-    for (let i = 0; i < KEYS_EACH; i++) state.set(`${name}${i}`, new Uint8Array([i]), 1000 + i);
+    for (let i = 0; i < KEYS_PER_ROBOT; i++)
+      state.set(`${name}${i}`, new Uint8Array([i]), 1000 + i);
     state.set("common", new TextEncoder().encode(name), 2000);
     const replica = new StateReplica(state, { strategy, messageBytesMax: MESSAGE_BYTES_MAX });
     const robot = new Robot({ id, generation: 1, replica, quietMs: 1000, nowMs: 0 });
@@ -94,13 +95,13 @@ export function stateConformance(open: () => Promise<Harness>): void {
     "replicas converge using the %s strategy with %s",
     async (strategy, _label, plan) => {
       const states: KvMap[] = [];
-      for (const name of ROBOTS) states.push(await join(name, strategy, plan));
+      for (const name of ROBOTS) states.push(await startRobot(name, strategy, plan));
       const ticking = setInterval(() => {
         for (const driver of drivers) driver.tick();
-      }, GOSSIP_MS);
+      }, GOSSIP_INTERVAL_MS);
       try {
         await eventually(() => new Set(states.map(hexOf)).size === 1);
-        expect(states[0]!.size).toBe(ROBOTS.length * KEYS_EACH + 1);
+        expect(states[0]!.size).toBe(ROBOTS.length * KEYS_PER_ROBOT + 1);
         expect(rejections).toEqual([]);
       } finally {
         clearInterval(ticking);

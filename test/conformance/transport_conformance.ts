@@ -16,7 +16,7 @@ import {
   expectedMessages,
   join,
   type Listener,
-  MARKER,
+  END_MARKER,
   message,
   numberedTexts,
   sendAll,
@@ -36,7 +36,7 @@ const RESEND_DELAY_MS = 200;
 /**
  * Number of messages sent at a time when flooding a robot. It is below the capacity of any outbox.
  */
-const FLOOD_STEP = 256;
+const FLOOD_BATCH_SIZE = 256;
 
 /** Registers the suite for one transport. @param open Creates a fresh harness. */
 export function transportConformance(name: string, open: () => Promise<Harness>): void {
@@ -113,12 +113,15 @@ function bareConformance(open: () => Promise<Harness>): void {
     return to.received[at]!;
   }
 
-  /** Waits for `expected` messages, or for the end marker on a lossy transport. */
-  async function settle(listener: Listener, expected: number): Promise<void> {
+  /**
+   * Waits until `expected` messages have arrived. On a lossy transport, waits for the end marker
+   * instead.
+   */
+  async function waitForMessages(listener: Listener, expected: number): Promise<void> {
     if (harness.lossless) {
       await eventually(() => listener.received.length >= expected);
     } else {
-      await deliver(message(MARKER));
+      await deliver(message(END_MARKER));
     }
   }
 
@@ -131,17 +134,17 @@ function bareConformance(open: () => Promise<Harness>): void {
     }
   });
 
-  test("delivers a burst of 1,000 messages, in order if the transport is lossless", async () => {
+  test("delivers a burst of 1,000 messages and preserves their order if the transport is lossless", async () => {
     const sent = numberedTexts("m", 1000);
     await sendAll(a, b.id, sent);
-    await settle(b, sent.length);
+    await waitForMessages(b, sent.length);
     expect(b.texts()).toEqual(expectedMessages(harness, sent, b.texts()));
   });
 
   test("delivers messages from several senders, preserving each sender's order if the transport is lossless", async () => {
     const senders = await Promise.all(["c", "d", "e", "f"].map((name) => join(harness, name)));
     await Promise.all(senders.map((sender) => sendAll(sender, b.id, numberedTexts(sender.id, 50))));
-    await settle(b, 200);
+    await waitForMessages(b, 200);
     for (const sender of senders) {
       const texts = b.texts().filter((text) => text.startsWith(sender.id));
       expect(texts).toEqual(expectedMessages(harness, numberedTexts(sender.id, 50), texts));
@@ -151,7 +154,7 @@ function bareConformance(open: () => Promise<Harness>): void {
   test("delivers each message only to its recipient", async () => {
     const receivers = await Promise.all(["c", "d", "e", "f"].map((name) => join(harness, name)));
     await Promise.all(receivers.map(({ id }) => sendAll(a, id, numberedTexts(id, 50))));
-    for (const receiver of receivers) await settle(receiver, 50);
+    for (const receiver of receivers) await waitForMessages(receiver, 50);
     for (const { id, texts } of receivers) {
       expect(texts()).toEqual(expectedMessages(harness, numberedTexts(id, 50), texts()));
     }
@@ -175,7 +178,7 @@ function bareConformance(open: () => Promise<Harness>): void {
     const bytes = message("original");
     await a.transport.send(b.id, bytes);
     bytes.fill(0);
-    await settle(b, 1);
+    await waitForMessages(b, 1);
     expect(b.texts()).toEqual(expectedMessages(harness, ["original"], b.texts()));
     const kept = message("kept");
     (await deliver(kept)).fill(0);
@@ -204,15 +207,15 @@ function bareConformance(open: () => Promise<Harness>): void {
     expect(reasons.filter((reason) => !(reason instanceof TransportClosedError))).toEqual([]);
   });
 
-  test("stops delivering after close(), and a lossless transport delivers the backlog after a restart", async () => {
+  test("delivers nothing after close(), but delivers the backlog after a restart if the transport is lossless", async () => {
     await b.transport.close();
     await sendAll(a, b.id, numberedTexts("m", 20));
-    // Wait for a later message to reach another robot, so that an incorrect delivery to the closed
-    // transport would have happened by now.
+    // Deliver a message to another robot first. This allows enough time for any incorrect delivery
+    // to the closed transport to show up.
     await deliver(message("elsewhere"), await join(harness, "c"));
     const firstGeneration = b;
     b = await join(harness, "b");
-    await settle(b, 20);
+    await waitForMessages(b, 20);
     expect(b.texts()).toEqual(expectedMessages(harness, numberedTexts("m", 20), b.texts()));
     expect(firstGeneration.received).toEqual([]);
   });
@@ -231,15 +234,15 @@ function bareConformance(open: () => Promise<Harness>): void {
     let sent = 0;
     while (a.lost() === 0) {
       expect(sent, "messages without a loss").toBeLessThanOrEqual(harness.unreadMessagesMax);
-      await sendAll(a, b.id, numberedTexts("flood", FLOOD_STEP));
-      sent += FLOOD_STEP;
+      await sendAll(a, b.id, numberedTexts("flood", FLOOD_BATCH_SIZE));
+      sent += FLOOD_BATCH_SIZE;
     }
-    // Every further message is dropped.
+    // The backlog is full, so all further messages are dropped.
     const lostBefore = a.lost();
-    await sendAll(a, b.id, numberedTexts("more", FLOOD_STEP));
-    expect(a.lost() - lostBefore).toBe(FLOOD_STEP);
+    await sendAll(a, b.id, numberedTexts("more", FLOOD_BATCH_SIZE));
+    expect(a.lost() - lostBefore).toBe(FLOOD_BATCH_SIZE);
     b = await join(harness, "b");
-    await settle(b, sent + FLOOD_STEP - a.lost());
+    await waitForMessages(b, sent + FLOOD_BATCH_SIZE - a.lost());
     expect(b.received.length).toBeLessThanOrEqual(harness.unreadMessagesMax + 1);
     // Delivery resumes once the robot starts reading.
     await deliver(message("welcome back"));

@@ -39,7 +39,7 @@ test("--again replaces a finished or crashed run but not an active one", async (
   expect(names).toEqual([run, stamped, stamped]);
 }, 180_000);
 
-test("robot --again prints one error line and exits with 0 for an invalid Redis URL", async () => {
+test("`hearsay robot --again` prints a one-line error and exits with code 0 when the Redis URL is invalid", async () => {
   const robot = await hearsay(["robot", "x", "--again", "--redis", "http://127.0.0.1"]);
   expect(robot).toMatchObject({ code: 0 });
   expect(robot.stderr).toMatch(/^hearsay: invalid Redis URL.*\n$/);

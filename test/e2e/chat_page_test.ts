@@ -1,6 +1,6 @@
 /**
- * Tests that `hearsay chat watch` shows the same conversation as two chat terminals, and which
- * messages each participant is missing.
+ * Tests that `hearsay chat watch` shows the same conversation as two chat terminals and indicates
+ * which messages each participant is missing.
  */
 import { describe, expect, test } from "vitest";
 
@@ -14,7 +14,7 @@ import { noPseudoTerminal } from "../support/pseudo_terminal.ts";
 /** Browser expression that returns the author and text of every table row. */
 const TRANSCRIPT = `[...document.querySelectorAll("#timelines tbody tr")].map((row) => [1, 2].map((i) => row.children[i].textContent))`;
 
-describe.skipIf(noPseudoTerminal())(`hearsay chat watch (${noPseudoTerminal()})`, () => {
+describe.skipIf(noPseudoTerminal())("hearsay chat watch", () => {
   test("shows the same conversation as the terminals after loss, duplication and a healed partition", async () => {
     const addresses = (await freePorts(2)).map((port) => `127.0.0.1:${port}`) as [string, string];
     const [one, two] = addresses;
@@ -34,6 +34,8 @@ describe.skipIf(noPseudoTerminal())(`hearsay chat watch (${noPseudoTerminal()})`
       await eventually(
         async () => (await page.evaluate(`document.querySelector(".delivery.unknown")`)) === null,
       );
+      // The count expected below assumes that Bob has reported both join events.
+      await eventually(async () => !(await headerText())!.includes("missing"));
       for (const person of [alice, bob]) person.type("/faults loss 0.3 duplicate 0.2");
       alice.type("question");
       await bob.waitFor("question");

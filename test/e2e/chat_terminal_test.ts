@@ -1,19 +1,22 @@
-/** Tests that the chat exits cleanly in tiny terminals and when its terminal is closed. */
+/**
+ * Tests that the chat client works in very small terminals and exits cleanly when its terminal is
+ * closed.
+ */
 import { join } from "node:path";
 import { describe, expect, onTestFinished, test } from "vitest";
 
 import { ChatUser } from "../support/chat_user.ts";
 import { eventually } from "../support/eventually.ts";
 import { freePorts } from "../support/free_ports.ts";
-import { inTerminal, noPseudoTerminal } from "../support/pseudo_terminal.ts";
+import { startInTerminal, noPseudoTerminal } from "../support/pseudo_terminal.ts";
 
 const SHIM = join(import.meta.dirname, "../../bin/hearsay.mjs");
 
-describe.skipIf(noPseudoTerminal())(`ChatTerminal (${noPseudoTerminal()})`, () => {
+describe.skipIf(noPseudoTerminal())("ChatTerminal", () => {
   test.each([0, 1, 4])("runs in a terminal with %i columns", async (columns) => {
     const [port] = await freePorts(1);
     const command = [process.execPath, SHIM, "chat", "--bind", `127.0.0.1:${port}`];
-    const terminal = inTerminal(command, { columns, rows: columns });
+    const terminal = startInTerminal(command, { columns, rows: columns });
     onTestFinished(() => terminal.kill());
     await eventually(() => terminal.chunks.some(({ text }) => text.includes(" > ")));
     terminal.type("/help\r/quit\r");
@@ -32,7 +35,8 @@ describe.skipIf(noPseudoTerminal())(`ChatTerminal (${noPseudoTerminal()})`, () =
     alice.terminal.type(keys);
     expect(await alice.terminal.ended).toBe(1);
     const output = alice.terminal.chunks.map(({ text }) => text).join("");
-    // The warning must be printed after leaving the alternate screen, which erases its contents.
+    // The warning must be printed after leaving the terminal's alternate screen, or it would be
+    // erased.
     expect(output.split("\u001b[?1049l").at(-1)).toContain("no peer acknowledged the last message");
   });
 

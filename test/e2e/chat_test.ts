@@ -10,7 +10,7 @@ import { freePorts } from "../support/free_ports.ts";
 import { hearsay, startHearsay } from "../support/hearsay.ts";
 import { noPseudoTerminal } from "../support/pseudo_terminal.ts";
 
-describe.skipIf(noPseudoTerminal())(`hearsay chat on terminals (${noPseudoTerminal()})`, () => {
+describe.skipIf(noPseudoTerminal())("hearsay chat on terminals", () => {
   test("shows both users the same conversation after loss, duplication and a healed partition", async () => {
     const [one, two] = (await freePorts(2)).map((port) => `127.0.0.1:${port}`) as [string, string];
     const alice = new ChatUser("--as", "alice", "--bind", one, "--peer", two);
@@ -52,6 +52,8 @@ describe.skipIf(noPseudoTerminal())(`hearsay chat on terminals (${noPseudoTermin
       alice.transcript.findIndex((line) => line.includes("answer 1")),
     );
     for (const person of [alice, bob]) {
+      // If Alice's leave notification were dropped, Bob would wait for her acknowledgment and fail.
+      person.type("/heal");
       person.type("/quit");
       expect(await person.terminal.ended).toBe(0);
     }

@@ -1,6 +1,6 @@
 /**
- * Cross-checks docker-compose.yml against the Dockerfile and the CLI, and runs its commands without
- * Docker. test/docker/check.sh covers a real engine.
+ * Checks that docker-compose.yml is consistent with the Dockerfile and the CLI, and runs its
+ * commands without Docker. test/docker/check.sh tests it with a real Docker engine.
  */
 import { createHash } from "node:crypto";
 import { existsSync, readFileSync } from "node:fs";
@@ -110,7 +110,7 @@ describe("docker-compose.yml", () => {
   });
 });
 
-test("the services' commands reconstruct the secret in two consecutive runs", async () => {
+test("running the Compose services' commands reconstructs the secret twice in a row", async () => {
   const { coordinator, robot } = compose().services;
   const redis = await startRedis();
   const directory = tempDirectory();

@@ -5,7 +5,7 @@ import { expect, it, onTestFinished } from "vitest";
 import { ConsumerProject } from "../support/consumer_project.ts";
 import { freshRun, redisUrl } from "../support/redis.ts";
 
-it("deno task start reconstructs the secret", async () => {
+it("`deno task start` reconstructs the secret", async () => {
   const project = await ConsumerProject.install("deno@2.9.6");
   onTestFinished(() => project.remove());
   const task = ["task", "--config", join(import.meta.dirname, "../../deno.json"), "start"];

@@ -51,14 +51,14 @@ const args = (url: string, ...more: string[]): string[] => {
 };
 
 /** Starts a run and waits until its robots have converged and are in their quiet period. */
-async function waitingRun(url: string): Promise<Running> {
+async function startConvergedRun(url: string): Promise<Running> {
   const running = startHearsay(args(url, "--quiet-ms", `${RUN_TIMEOUT_MS}`));
   await eventually(() => running.stdout().includes("3 of 3 robots know every word"));
   return running;
 }
 
 test(
-  "a run succeeds when Redis allows only the connections and permissions that it is declared to need",
+  "a run succeeds when Redis allows only the minimum required connections and permissions",
   { timeout: TEST_TIMEOUT_MS },
   async () => {
     // Allow four connections for the coordinator, eight for its host and two for each robot.
@@ -110,7 +110,7 @@ test.each<[string, [string, ...string[]], RegExp]>([
   async (_, command, reason) => {
     const server = await startRedis();
     await sendCommand(server, "ACL", "SETUSER", "eve", "on", ">hunter2", "~*", "+@all");
-    const running = await waitingRun(server.url.replace("//", "//eve:hunter2@"));
+    const running = await startConvergedRun(server.url.replace("//", "//eve:hunter2@"));
     const beforeMs = performance.now();
     await sendCommand(server, ...command);
     const { code, stderr } = await running.finished;

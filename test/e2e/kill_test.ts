@@ -44,7 +44,7 @@ test("warns but still runs when --kill-every-ms is too short", async () => {
   const done = await hearsay(["run", ...onSharedRedis(freshRun(), tempDirectory()), ...args]);
   expect(done.stderr.match(/warning: .*/g)).toEqual([
     expect.stringMatching(
-      /--kill-every-ms 50 the 10 robots have an average uptime of 500 ms.*at least 100$/,
+      /--kill-every-ms 50, the 10 robots have an average uptime of 500 ms.*at least 100$/,
     ),
   ]);
   expect(resultOf(done).winner).toBeNull();

@@ -26,7 +26,7 @@ class Counter {
     this.#options = options;
   }
 
-  /** Starts the node `times` times, killing it after a few writes each time. */
+  /** Starts the node the given number of times, killing it after a few writes each time. */
   async runAndKill(times: number): Promise<void> {
     for (let generation = 0; generation < times; generation++) {
       const lines = await this.#runOnce(1 + ((7 * generation) % 40));
@@ -37,7 +37,10 @@ class Counter {
     }
   }
 
-  /** Runs the node for at least `writes` writes, kills it and returns its output lines. */
+  /**
+   * Runs the node until it has made at least the given number of writes, then kills it and returns
+   * its output lines.
+   */
   async #runOnce(writes: number): Promise<readonly string[]> {
     const args = [PROGRAM, JSON.stringify(this.#options)];
     const child = spawn(process.execPath, args, { stdio: ["ignore", "pipe", "inherit"] });

@@ -13,7 +13,7 @@ import { blocksOf } from "../support/markdown.ts";
 const ROOT = join(import.meta.dirname, "../..");
 
 /** An example program extracted into a temporary directory. */
-class PageProgram {
+class ExampleProgram {
   readonly #directory: string;
   readonly #name: string;
 
@@ -50,7 +50,7 @@ function portOf(mesh: Mesh): string {
   return mesh.status().address.split(":")[1]!;
 }
 
-/** A client of a presence server that tracks the latest list of online users. */
+/** A client that connects to a presence server and tracks the latest list of online users. */
 class User {
   readonly #leaving = new AbortController();
   #received = "";
@@ -77,8 +77,8 @@ class User {
   }
 }
 
-test("presence.mjs lists users across servers and removes those of a crashed server", async () => {
-  const program = new PageProgram("presence.mjs");
+test("presence.mjs lists the users on all servers and removes a server's users when it crashes", async () => {
+  const program = new ExampleProgram("presence.mjs");
   const ports = await freePorts(6);
   const servers = ["a", "b", "c"].map((id, i) => {
     const peers = i === 0 ? [] : [`localhost:${ports[3]}`];
@@ -111,7 +111,7 @@ test("bridge.mjs syncs the keys under a prefix between two meshes, including del
   )) as [Mesh, Mesh];
   onTestFinished(async () => void (await Promise.all([office.close(), shop.close()])));
   const ports = { 5001: portOf(office), 6001: portOf(shop), 5010: "0", 6010: "0" };
-  const program = new PageProgram("bridge.mjs", ports);
+  const program = new ExampleProgram("bridge.mjs", ports);
   const keys = { OFFICE_KEY: "the key of the office", SHOP_KEY: "the key of the shop" };
   const both = (): unknown[] => [office, shop].map((mesh) => Object.fromEntries(mesh.entries()));
 

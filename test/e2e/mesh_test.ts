@@ -17,12 +17,12 @@ import {
 const LOSS = ["--loss", "0.3"];
 
 /** Duration of the write phase. */
-const WRITING_MS = inject("isLong") ? 60_000 : 2000;
+const WRITE_PHASE_MS = inject("isLong") ? 60_000 : 2000;
 
 /** Interval between writes on each node. */
 const WRITE_EVERY_MS = 5;
 
-const KEYS = 30;
+const KEY_COUNT = 30;
 
 test("three nodes converge under 30% packet loss", async () => {
   const nodes = await startMesh(["a", "b", "c"], ...LOSS);
@@ -58,7 +58,7 @@ test("two nodes that declared each other dead merge their writes after the parti
 
 test("five nodes converge without lost writes after random writes and partitions", async () => {
   const nodes = await startMesh(["a", "b", "c", "d", "e"], ...LOSS);
-  const endMs = performance.now() + WRITING_MS;
+  const endMs = performance.now() + WRITE_PHASE_MS;
   const written = await Promise.all(nodes.map((node) => writeUntil(endMs, node, nodes)));
   await Promise.all(nodes.map((node) => node.request("heal")));
   const expected = Object.assign({}, ...written) as Entries;
@@ -85,7 +85,7 @@ async function writeUntil(
   const own = new Map<string, number>();
   for (let count = 1; performance.now() < endMs; count++) {
     const owner = random() < 0.5 ? "all" : node.id;
-    const key = `${owner}/${randomBelow(random, KEYS)}`;
+    const key = `${owner}/${randomBelow(random, KEY_COUNT)}`;
     const isDeletion = random() < 0.3;
     await node.request(isDeletion ? `del ${key}` : `set ${key} ${count}`);
     if (owner === node.id && isDeletion) own.delete(key);

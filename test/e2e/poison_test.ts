@@ -1,6 +1,6 @@
 /**
- * Tests poison messages. Malformed entries are quarantined, and a conflicting update restarts one
- * robot without preventing a correct result.
+ * Tests how robots handle poison messages. A malformed message is quarantined. A conflicting update
+ * causes one robot to restart, but the result is still correct.
  */
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
@@ -39,7 +39,7 @@ async function eventsOf(directory: string, run: string): Promise<HearsayEvent[]>
 }
 
 /** Reads the fields of each quarantined message. */
-async function quarantined(redis: Redis, key: string): Promise<Record<string, string>[]> {
+async function readQuarantine(redis: Redis, key: string): Promise<Record<string, string>[]> {
   return (await redis.xrange(key, "-", "+")).map(([, fields]) => {
     const pairs = fields.flatMap((name, i) => (i % 2 === 0 ? [[name, fields[i + 1]!]] : []));
     return Object.fromEntries(pairs) as Record<string, string>;
@@ -65,7 +65,7 @@ test("garbage in an inbox is counted and quarantined, and the run completes", as
   const result = resultOf(done);
   expect(done.code, done.stderr).toBe(0);
   expect(result).toMatchObject({ quarantined: garbage.length, violations: 0, restarts: 0 });
-  const kept = await quarantined(redis, store.keys.quarantine);
+  const kept = await readQuarantine(redis, store.keys.quarantine);
   expect(kept.map(({ robot }) => robot)).toEqual(garbage.map(() => victim));
   expect(kept.every(({ reason }) => reason !== undefined && reason.length > 10)).toBe(true);
   expect(kept[0]!["body"]).toBe("hello=world");
@@ -122,7 +122,7 @@ test("a forged update that contradicts a known word is quarantined and restarts 
       messageId: "mallory-1-1",
     },
   });
-  const [evidence] = await quarantined(redis, store.keys.quarantine);
+  const [evidence] = await readQuarantine(redis, store.keys.quarantine);
   expect(evidence).toMatchObject({ robot: victim });
   expect(evidence!["reason"]).toMatch(/a word must never change.*mallory-1-1/);
   redis.disconnect();

@@ -51,7 +51,7 @@ async function openStore(run: RunName): Promise<RunStore> {
 }
 
 /** Returns the run's store once all four robots have registered. */
-async function storeOf(run: RunName): Promise<RunStore> {
+async function waitForRobots(run: RunName): Promise<RunStore> {
   const store = await openStore(run);
   await eventually(async () => (await store.roster()).size === 4);
   return store;
@@ -63,7 +63,7 @@ async function isStopped(pid: number): Promise<boolean> {
 }
 
 /** Waits for the run to succeed and returns its result, events and fault counts. */
-async function end({ run, dir, running }: Awaited<ReturnType<typeof startRun>>) {
+async function waitForSuccess({ run, dir, running }: Awaited<ReturnType<typeof startRun>>) {
   const done = await running.finished;
   const path = join(dir, run, "run.json");
   const record = JSON.parse(await readFile(path, "utf8").catch(() => '{"fired":{}}'));
@@ -84,10 +84,10 @@ const PROCESS_FAULTS_END_MS = 6500;
  * Time at which partitions heal. The robots then converge, but still cannot claim the winner key.
  */
 const PARTITIONS_END_MS = PROCESS_FAULTS_END_MS + 1000;
-/** Time from which requests to claim the winner key reach Redis. */
-const CLAIM_MS = PARTITIONS_END_MS + 3000;
-/** Time from which writing the result file succeeds. */
-const WRITE_MS = CLAIM_MS + 2500;
+/** Time after which robots can reach Redis to set the winner key. */
+const STORE_OUTAGE_END_MS = PARTITIONS_END_MS + 3000;
+/** Time after which the result file can be written. */
+const WRITE_ERRORS_END_MS = STORE_OUTAGE_END_MS + 2500;
 
 /** One rule of each kind. Partition rules are staggered so that each gets a chance to fire. */
 const EVERY_KIND: readonly Rule[] = [
@@ -156,23 +156,28 @@ const EVERY_KIND: readonly Rule[] = [
   { kind: "tick-loss", rate: 0.1 },
   { kind: "tick-burst", rate: 0.1, copies: 1 },
   { kind: "tick-jitter", jitterMs: 10 },
-  { kind: "claim-reply-loss", rate: 1, untilMs: WRITE_MS - 500 },
+  { kind: "claim-reply-loss", rate: 1, untilMs: WRITE_ERRORS_END_MS - 500 },
   { kind: "claim-delay", delayMs: 20 },
-  { kind: "store-outage", everyMs: 1000, forMs: 999, untilMs: CLAIM_MS },
-  { kind: "store-amnesia", everyMs: 500, afterMs: CLAIM_MS, untilMs: WRITE_MS },
-  { kind: "write-error", rate: 1, untilMs: WRITE_MS },
+  { kind: "store-outage", everyMs: 1000, forMs: 999, untilMs: STORE_OUTAGE_END_MS },
+  {
+    kind: "store-amnesia",
+    everyMs: 500,
+    afterMs: STORE_OUTAGE_END_MS,
+    untilMs: WRITE_ERRORS_END_MS,
+  },
+  { kind: "write-error", rate: 1, untilMs: WRITE_ERRORS_END_MS },
 ];
 
 /** Maximum factor by which the schedule is stretched on a slow machine. */
 const STRETCH_MAX = 16;
 
-/** Multiplies a rule's start and end times by `times`. */
-function stretch(rule: Rule, times: number): Rule {
+/** Returns a copy of `rule` with its start and end times multiplied by `factor`. */
+function stretch(rule: Rule, factor: number): Rule {
   const { afterMs, untilMs } = rule;
   return {
     ...rule,
-    ...(afterMs === undefined ? {} : { afterMs: afterMs * times }),
-    ...(untilMs === undefined ? {} : { untilMs: untilMs * times }),
+    ...(afterMs === undefined ? {} : { afterMs: afterMs * factor }),
+    ...(untilMs === undefined ? {} : { untilMs: untilMs * factor }),
   };
 }
 
@@ -181,13 +186,15 @@ test("every kind of fault rule fires in a real run, and the result is correct", 
   const left = new Set<string>(RULE_KINDS);
   // Robots that start slowly can miss a rule's time window, so retry with a stretched schedule.
   for (let times = 1; left.size > 0 && times <= STRETCH_MAX; times *= 2) {
-    const { fired } = await end(await startRun(EVERY_KIND.map((rule) => stretch(rule, times))));
+    const { fired } = await waitForSuccess(
+      await startRun(EVERY_KIND.map((rule) => stretch(rule, times))),
+    );
     for (const [i, kind] of RULE_KINDS.entries()) if (fired[i]! > 0) left.delete(kind);
   }
   expect([...left]).toEqual([]);
 });
 
-test("a winner that crashes while claiming the winner key and again while writing the file finishes after restarting", async () => {
+test("the winner still finishes after crashing once while setting the winner key and once while writing the file", async () => {
   const run = await startRun([
     { kind: "crash-at-claim", times: 1 },
     { kind: "crash-at-write", times: 1 },
@@ -198,7 +205,7 @@ test("a winner that crashes while claiming the winner key and again while writin
     partialFiles = names.filter((name) => name.endsWith(".tmp"));
     return partialFiles.length > 0 && !names.includes("secret.txt");
   });
-  const { result, events, fired } = await end(run);
+  const { result, events, fired } = await waitForSuccess(run);
   await sawPartialFile;
   expect(fired).toEqual([1, 1]);
   const [atClaim, atWrite] = events.filter(({ kind }) => kind === "faulted");
@@ -217,7 +224,7 @@ test("a crash-amnesia rule permanently deletes shares of the secret but never th
     { kind: "crash-amnesia", everyMs: 250, downMs: 50, untilMs: 4000 },
     { kind: "write-error", rate: 1, untilMs: 5500 },
   ]);
-  const store = await storeOf(run.run);
+  const store = await waitForRobots(run.run);
   const { config, startedAtMs } = (await store.describe())!;
   const codec = secretCodec(config.secret.wordCount);
   const words = async (): Promise<number[]> => {
@@ -231,13 +238,13 @@ test("a crash-amnesia rule permanently deletes shares of the secret but never th
   // Simulate data loss, so that every process restores its state.
   await store.redis.hdel(store.keys.run, "epoch");
   await eventually(async () => (await store.describe())?.epoch !== undefined);
-  const { result } = await end(run);
+  const { result } = await waitForSuccess(run);
   expect(await holders()).toEqual(left);
   expect(new Set(await words()).size).toBe(config.secret.wordCount);
   expect(result.claims).toBe(1);
 });
 
-test("a store outage delays the winner, and backward clock jumps do not prevent the win", async () => {
+test("a robot still wins after a store outage and backward clock jumps", async () => {
   const rules: Rule[] = [
     { kind: "store-outage", everyMs: 10_000, forMs: 9999, untilMs: 4000 },
     { kind: "clock-jump", everyMs: 200, jumpMs: -3_600_000 },
@@ -250,7 +257,7 @@ test("a store outage delays the winner, and backward clock jumps do not prevent 
   const host = startHearsay(["host", run.run, "--robots", "4", ...locationArgs]);
   const hosted = await host.finished;
   expect(hosted.code, hosted.stderr).toBe(0);
-  const { result, events } = await end(run);
+  const { result, events } = await waitForSuccess(run);
   expect(result.elapsedMs).toBeGreaterThanOrEqual(3900);
   // Events must carry the real time, although the robots' clocks jumped back by hours.
   const converged = events.filter(({ kind }) => kind === "converged");
@@ -268,12 +275,12 @@ function longPauses(robot: string): Rule[] {
 }
 
 test.runIf(linux)(
-  "a fault plan set during a run pauses and kills robots, and replacing the plan resumes them",
+  "setting a fault plan during a run pauses and kills robots, and replacing the plan brings them back",
   async () => {
     const waiting: Rule = { kind: "write-error", rate: 1 };
     const started = await startRun([waiting]);
     const { run, dir } = started;
-    const store = await storeOf(run);
+    const store = await waitForRobots(run);
     const r1 = robotId("r1");
     const r2 = robotId("r2");
     const faults = async (...rules: Rule[]): Promise<void> => {
@@ -292,7 +299,7 @@ test.runIf(linux)(
     await eventually(async () => (await store.rosterEntry(r2))?.state === "running");
     expect((await store.rosterEntry(r1))!.pid).toBe(pid);
     await faults({ kind: "delay", delayMs: 1 });
-    const { events } = await end(started);
+    const { events } = await waitForSuccess(started);
     const injected = events.filter(
       ({ kind, reason }) => kind === "faulted" && /kill|pause/.test(reason!),
     );
@@ -303,7 +310,7 @@ test.runIf(linux)(
 test.runIf(linux)("a paused robot exits when its host is killed", async () => {
   const r1 = robotId("r1");
   const { run, running } = await startRun([...longPauses(r1), { kind: "write-error", rate: 1 }]);
-  const store = await storeOf(run);
+  const store = await waitForRobots(run);
   const { pid } = (await store.rosterEntry(r1))!;
   await eventually(() => isStopped(pid));
   running.process.kill("SIGKILL");

@@ -7,18 +7,18 @@ import { RunStore } from "../../robots/redis/run_store.ts";
 import { openWatched, startChromium } from "../../tools/chromium.ts";
 import { eventually } from "../support/eventually.ts";
 import { tempDirectory, onSharedRedis } from "../support/hearsay.ts";
-import { inTerminal, noPseudoTerminal } from "../support/pseudo_terminal.ts";
+import { startInTerminal, noPseudoTerminal } from "../support/pseudo_terminal.ts";
 import { freshRun, redisUrl } from "../support/redis.ts";
 
 const SHIM = join(import.meta.dirname, "../../bin/hearsay.mjs");
 
-describe.skipIf(noPseudoTerminal())(`hearsay run --watch (${noPseudoTerminal()})`, () => {
+describe.skipIf(noPseudoTerminal())("hearsay run --watch", () => {
   it("waits for a browser to connect and keeps serving the page until Ctrl-C", async () => {
     const run = freshRun();
     const dir = tempDirectory();
     const flags = ["--robots", "2", "--watch", "--no-live"];
     const command = [process.execPath, SHIM, "run", ...onSharedRedis(run, dir), ...flags];
-    const terminal = inTerminal(command, { columns: 200, rows: 20 });
+    const terminal = startInTerminal(command, { columns: 200, rows: 20 });
     onTestFinished(() => terminal.kill());
     const printed = (): string => terminal.chunks.map(({ text }) => text).join("");
     const address = /live at (http:\S+\/): waiting briefly for you to open the page/;

@@ -1,5 +1,5 @@
 /**
- * Tests that one hour of clock skew neither blocks writes nor restores old scores, even after the
+ * Tests that one hour of clock skew does not block writes or bring back old scores, even after the
  * clock is corrected.
  */
 import { expect, test } from "vitest";

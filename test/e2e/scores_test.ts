@@ -14,36 +14,36 @@ const PAGE = readFileSync(join(import.meta.dirname, "../../docs/scores.md"), "ut
 const LINES = blocksOf(PAGE, ["sh"]).join("").replaceAll("\\\n", "").trim().split("\n");
 
 /** Returns a function that replaces ports 8081 to 8083 with `ports`. */
-function onPorts(ports: readonly number[]): (text: string) => string {
+function createPortReplacer(ports: readonly number[]): (text: string) => string {
   return (text) => text.replaceAll(/808([123])/g, (_, i) => `${ports[i - 1]}`);
 }
 
 /** Runs a shell command and returns its stdout. */
-async function outputOf(line: string): Promise<string> {
+async function runShell(line: string): Promise<string> {
   return (await promisify(execFile)("sh", ["-c", line])).stdout;
 }
 
 test("three nodes converge when the documented commands are run verbatim", async () => {
   const ports = await freePorts(3);
-  const withPorts = onPorts(ports);
+  const withPorts = createPortReplacer(ports);
   const starts = LINES.filter((line) => line.startsWith("npx hearsay scores --id"));
   expect(starts).toHaveLength(3);
   await Promise.all(starts.map((line) => startScores(withPorts(line).split(" ").slice(3))));
 
   const [update, state, gossip] = LINES.filter((line) => line.startsWith("curl")).map(withPorts);
-  const alice = await outputOf(update!);
+  const alice = await runShell(update!);
   expect(alice).toMatch(/^\{"alice":\{"score":100,"timestamp":\d{19}\}\}\n$/);
-  await eventually(async () => (await outputOf(state!)) === alice);
+  await eventually(async () => (await runShell(state!)) === alice);
 
-  expect(await outputOf(gossip!)).toBe("{}\n");
+  expect(await runShell(gossip!)).toBe("{}\n");
   const [, others] = /-d '(\{.*)\}'$/.exec(gossip!)!;
   const all = `${alice.trim().slice(0, -1)},${others!.slice(1)}}\n`;
   for (const port of ports)
-    await eventually(async () => (await outputOf(`curl -s localhost:${port}/state`)) === all);
+    await eventually(async () => (await runShell(`curl -s localhost:${port}/state`)) === all);
 });
 
-test("reproduces a recorded session of the reference server", async () => {
-  const withPorts = onPorts(await freePorts(3));
+test("gives the same responses as the reference server in a recorded session", async () => {
+  const withPorts = createPortReplacer(await freePorts(3));
   const session = readFileSync(join(import.meta.dirname, "scores_session.txt"), "utf8");
   for (const step of session.split("$ ").slice(1)) {
     const end = step.indexOf("\n");
@@ -52,7 +52,7 @@ test("reproduces a recorded session of the reference server", async () => {
       await startScores(line.split(" ").slice(1));
       continue;
     }
-    const query = async (): Promise<string> => (await outputOf(line)).replaceAll(/\d{19}/g, "TIME");
+    const query = async (): Promise<string> => (await runShell(line)).replaceAll(/\d{19}/g, "TIME");
     await eventually(async () => (await query()) === expected);
     expect(await query()).toBe(expected);
   }

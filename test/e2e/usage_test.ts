@@ -1,6 +1,6 @@
 /**
- * Tests that CLI errors produce one line, the right exit code, no stack trace and no leftover
- * files.
+ * Tests that a failing CLI command prints a one-line error without a stack trace, exits with the
+ * correct code, and leaves no files behind.
  */
 import { chmod, mkdir, readdir, writeFile } from "node:fs/promises";
 import { createServer } from "node:net";
@@ -61,7 +61,7 @@ describe("usage errors exit with code 2", () => {
     expectOneLine(done, /'7' from env 'HEARSAY_LOSS'.*from 0 to 1/);
   });
 
-  test("accepts 1 and 0 for a boolean variable and rejects an unknown value", async () => {
+  test("accepts 1 and 0 for a boolean environment variable and rejects an unrecognized value", async () => {
     const quick = ["run", "--robots", "1", "--quiet-ms", "0", "--redis", redisUrl, "--dir"];
     const on = await hearsay([...quick, tempDirectory()], { env: { HEARSAY_JSON: "1" } });
     expect(JSON.parse(on.stdout)).toMatchObject({ robots: 1, claims: 1 });

@@ -26,7 +26,7 @@ export function recordRun(scenario: Scenario, run?: Simulate): RecordedRun {
 
 /**
  * Describes the first difference between two runs in one line, or returns `undefined` if they are
- * identical. Accepts recorded runs or scenarios to run.
+ * identical. Each argument is either a recorded run or a scenario, which is simulated first.
  */
 export function firstDifference(
   a: Scenario | RecordedRun,

@@ -7,7 +7,7 @@ import { simulate, type SimulateOptions } from "../../coordinator/simulator/worl
 import { TimingWheel } from "../../coordinator/simulator/world/timing_wheel.ts";
 import { scenarioOfSeed } from "./series.ts";
 
-/** The trace hashes of seeds 1 to `seeds`. */
+/** Returns the trace hash for each seed from 1 to `seeds`. */
 export function hashesOf(seeds: number, options: SimulateOptions = {}): string[] {
   const wheel = new TimingWheel();
   return Array.from(

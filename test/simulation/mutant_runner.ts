@@ -16,7 +16,9 @@ export interface MutantTask {
   readonly wire: boolean;
   /** Maximum number of seeds to try, starting at 1. */
   readonly seeds: number;
-  /** Time limit for shrinking; 0 disables shrinking. */
+  /**
+   * Time limit for reducing a failing run to a minimal case. If it is 0, the run is not reduced.
+   */
   readonly shrinkMs: number;
 }
 
@@ -25,7 +27,7 @@ export interface MutantResult {
   readonly name: string;
   /** The first checker that failed; `undefined` if the mutant survived. */
   readonly checker: string | undefined;
-  /** The violation message, or the reason why there is none. */
+  /** The violation message, or an explanation if no violation was found. */
   readonly what: string;
   /** Number of seeds run. */
   readonly seeds: number;

@@ -10,12 +10,15 @@ import { MUTANTS } from "./mutants/all.ts";
 import { applyEdit, editsOf, SETUPS } from "./mutants/mutant.ts";
 import { runs } from "../support/runs.ts";
 
-/** Most mutants are caught within ten seeds; the hardest need a few hundred. */
+/**
+ * Maximum number of seeds to try per mutant. Most mutants are caught within ten seeds, but the
+ * hardest need a few hundred.
+ */
 const SEEDS = 400;
 
 /**
- * Unmutated code runs every seed instead of stopping at a failure, so it gets fewer seeds by
- * default to save time.
+ * Number of seeds for the unmutated code. It is lower by default to save time, because these runs
+ * never stop early at a failure.
  */
 const BASELINE_SEEDS = runs(60, SEEDS);
 
@@ -80,7 +83,7 @@ describe("mutation testing", () => {
     );
   });
 
-  test("shrinks failures to at most 3 robots and 20 events", async () => {
+  test("reduces failing runs to at most 3 robots and 20 events", async () => {
     const names = ["replica-omits-last-word", "robot-does-not-wait", "claim-loser-writes"];
     const few = MUTANTS.filter(({ name }) => names.includes(name));
     const tasks = few.map((mutant) => taskOf(mutant, editsOf(mutant)));

@@ -1,5 +1,6 @@
 /**
- * fast-check arbitraries for message and partition rules among robots a, b and c.
+ * Generators (fast-check arbitraries) of message fault rules and partition rules for robots a, b
+ * and c.
  *
  * @module
  */
@@ -98,8 +99,8 @@ const anyChange: fc.Arbitrary<MessageRule> = fc.oneof(
 );
 
 /**
- * Rules that affect the same messages regardless of when their time window starts. Only `throttle`
- * is excluded.
+ * Generates rules whose effect on a message does not depend on when the rule became active. This
+ * holds for every kind except `throttle`.
  */
 export const anyWindowIndependentRule = fc.oneof(anyDrop, anyDelay, anyChange);
 

@@ -100,7 +100,8 @@ export const ANY_TYPE: readonly AnyType[] = [
       return {
         state,
         act(random) {
-          // Each node appends only to its own logs but commits offsets in shared ones.
+          // Each node appends only to its own logs, but all nodes commit offsets under the same
+          // keys.
           if (random() < 0.7) state.append(`${node}${anyKey(random)}`, anyBytes(random));
           else state.commit(anyKey(random), randomBelow(random, 100));
         },

@@ -43,7 +43,10 @@ const LAYERS: readonly (readonly string[])[] = [
   ["cli"],
 ];
 
-/** Published source directories. tools/ and bench/ are above them and may import any layer. */
+/**
+ * Source directories that are part of the published package. Code in tools/ and bench/ may import
+ * from any of them.
+ */
 const SOURCES = ["robots", "coordinator", "apps", "cli"];
 
 /** Application logic that may import only its own directory, robots/ and the wire format. */
@@ -57,7 +60,7 @@ const WIRE_LAYER = layerOf("robots/transport");
 const CONTRACTS = ["robots/errors.ts", "robots/crdt", "robots/reconcile", "robots/engine"];
 
 /** Modules that must not use clocks, unseeded randomness or I/O. */
-const PURE = [
+const PURE_MODULES = [
   ...CONTRACTS,
   "coordinator/workbench/checkers",
   "coordinator/simulator/invariants",
@@ -65,14 +68,17 @@ const PURE = [
   "robots/secret/winner_protocol.ts",
 ];
 
-/** Checkers may import the contracts of the system under test, but not its implementation. */
+/**
+ * Directories that contain correctness checkers. They may import the types and interfaces of the
+ * system under test, but not its implementation.
+ */
 const CHECKERS = ["coordinator/workbench/checkers", "coordinator/simulator/invariants"];
 
 /** Packages that pure modules may import. */
 const PURE_PACKAGES = ["pure-rand"];
 
 /** Globals that pure modules must not reference. */
-const IMPURE = [
+const IMPURE_GLOBALS = [
   "setTimeout",
   "setInterval",
   "setImmediate",
@@ -100,10 +106,10 @@ const IMPURE = [
  * Directories that handle JSON from third-party nodes. They must use `robots/engine/json.ts`, which
  * preserves big integers.
  */
-const EXACT = ["robots/node", "apps/glomers", "coordinator/workbench"];
+const EXACT_JSON_DIRECTORIES = ["robots/node", "apps/glomers", "coordinator/workbench"];
 
 /** The only file allowed to build Redis key names. */
-const KEYS = "robots/redis/keys.ts";
+const REDIS_KEYS_FILE = "robots/redis/keys.ts";
 
 /** Matches the Redis key prefix but not the error prefix in `hearsay: cannot …`. */
 const KEY_PREFIX = /hearsay:(?! )/;
@@ -140,7 +146,7 @@ export function violationsOf(files: Files): string[] {
   return [
     ...parsed.flatMap((file) => [
       ...checkConventions(file),
-      ...(isIn(file.path, PURE) ? checkPurity(file) : []),
+      ...(isIn(file.path, PURE_MODULES) ? checkPurity(file) : []),
       ...checkKeyNames(file),
       ...checkJsonUsage(file),
       ...file.syntax.imports.flatMap(({ specifier }) => checkImport(file.path, specifier, files)),
@@ -162,7 +168,7 @@ function checkConventions({ path, source }: Parsed): string[] {
 }
 
 function checkPurity({ path, syntax }: Parsed): string[] {
-  const found = IMPURE.filter((name) => syntax.globals.has(name)).map(
+  const found = IMPURE_GLOBALS.filter((name) => syntax.globals.has(name)).map(
     (name) => `${path}: a pure module must not use ${name}`,
   );
   if (syntax.computedImports > 0) found.push(`${path}: a pure module must not compute imports`);
@@ -174,15 +180,17 @@ function checkPurity({ path, syntax }: Parsed): string[] {
 }
 
 function checkJsonUsage({ path, syntax }: Parsed): string[] {
-  if (!isIn(path, EXACT) || !syntax.globals.has("JSON")) return [];
+  if (!isIn(path, EXACT_JSON_DIRECTORIES) || !syntax.globals.has("JSON")) return [];
   return [`${path}: use parseJson and stringifyJson instead of JSON, which rounds big integers`];
 }
 
 function checkKeyNames({ path, syntax }: Parsed): string[] {
-  if (path === KEYS || !isIn(path, SOURCES)) return [];
+  if (path === REDIS_KEYS_FILE || !isIn(path, SOURCES)) return [];
   return syntax.texts
     .filter((text) => KEY_PREFIX.test(text))
-    .map((text) => `${path}: only ${KEYS} may build Redis keys: ${JSON.stringify(text)}`);
+    .map(
+      (text) => `${path}: only ${REDIS_KEYS_FILE} may build Redis keys: ${JSON.stringify(text)}`,
+    );
 }
 
 function checkImport(path: string, specifier: string, files: Files): string[] {
@@ -202,7 +210,7 @@ function mayImport(path: string, target: string): boolean {
   if (isIn(target, ["bench"])) return isIn(path, ["test", "bench"]);
   if (!isIn(path, SOURCES)) return true;
   const layer = layerOf(path);
-  if (isIn(target, [WIRE])) return layer >= WIRE_LAYER && !isIn(path, PURE);
+  if (isIn(target, [WIRE])) return layer >= WIRE_LAYER && !isIn(path, PURE_MODULES);
   const targetLayer = layerOf(target);
   if (targetLayer < 0) return false;
   const core = APP_CORES.find((directory) => isIn(path, [directory]));

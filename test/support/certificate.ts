@@ -12,7 +12,10 @@ import { tempDirectory } from "./hearsay.ts";
  * Creates a certificate and key and returns their paths. Skips the test if openssl is missing or
  * too old.
  */
-export function selfSigned(context: TestContext): { readonly cert: string; readonly key: string } {
+export function createSelfSignedCertificate(context: TestContext): {
+  readonly cert: string;
+  readonly key: string;
+} {
   const directory = tempDirectory();
   const [cert, key] = [join(directory, "cert.pem"), join(directory, "key.pem")];
   const subject = ["-subj", "/CN=localhost", "-addext", "subjectAltName=IP:127.0.0.1"];

@@ -7,7 +7,7 @@ import { join } from "node:path";
 import { onTestFinished } from "vitest";
 
 import { eventually } from "./eventually.ts";
-import { inTerminal, type PseudoTerminal } from "./pseudo_terminal.ts";
+import { startInTerminal, type PseudoTerminal } from "./pseudo_terminal.ts";
 import { Screen } from "../../tools/screen.ts";
 
 const SHIM = join(import.meta.dirname, "../../bin/hearsay.mjs");
@@ -21,7 +21,7 @@ export class ChatUser {
 
   constructor(...args: readonly string[]) {
     const command = [process.execPath, SHIM, "chat", ...args];
-    this.terminal = inTerminal(command, { columns: COLUMNS, rows: ROWS });
+    this.terminal = startInTerminal(command, { columns: COLUMNS, rows: ROWS });
     onTestFinished(() => this.terminal.kill());
   }
 

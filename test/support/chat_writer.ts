@@ -1,6 +1,6 @@
 /**
- * Child process that appends messages to a journal in a loop and prints each key once it is
- * durable.
+ * Child process that keeps appending chat messages to a journal and prints each message's key once
+ * the message is on disk.
  *
  * @module
  */

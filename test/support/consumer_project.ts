@@ -33,7 +33,7 @@ export interface CommandResult {
   readonly stderr: string;
 }
 
-/** Runs `npm run package` into `directory` and returns the path of the tarball. */
+/** Builds the npm package in `directory` and returns the path of the tarball. */
 export async function pack(directory: string): Promise<string> {
   const args = [join(ROOT, "tools/package.ts"), directory];
   await promisify(execFile)(process.execPath, args, { env: cleanEnv() });
@@ -80,7 +80,8 @@ export class ConsumerProject {
   }
 
   /**
-   * Creates a subdirectory that resolves the same packages and is removed after the test.
+   * Creates a project in a temporary subdirectory that shares this project's installed packages. It
+   * is removed after the test.
    *
    * @param bin Directory of an alternative `node` executable.
    */
@@ -95,7 +96,7 @@ export class ConsumerProject {
     writeFileSync(join(this.directory, path), text);
   }
 
-  /** Runs a program. A nonzero exit code is returned, not thrown. */
+  /** Runs a program and returns its result, even if it exits with a nonzero code. */
   async run(command: string, ...args: string[]): Promise<CommandResult> {
     const options = { cwd: this.directory, env: cleanEnv(this.#bin), timeout: COMMAND_TIMEOUT_MS };
     try {

@@ -1,6 +1,6 @@
 /**
- * Random CRDT histories of local operations and partial syncs. Watcher notifications and version
- * vectors are checked after every step.
+ * Generates random sequences of local operations and partial syncs on CRDT replicas. Watcher
+ * notifications and version vectors are checked after every step.
  *
  * @module
  */
@@ -15,7 +15,7 @@ import {
 import { exceedsVersions, type VersionVector } from "../../robots/crdt/version_vector.ts";
 import { seededRandom, shuffle } from "../../robots/engine/random.ts";
 
-/** One local operation on a replica at `nowMs`. */
+/** A function that applies one local operation to a replica at time `nowMs`. */
 export type Operation<S> = (state: S, nowMs: number) => void;
 
 export interface TypeUnderTest<S extends Entries> {
@@ -28,7 +28,10 @@ export interface TypeUnderTest<S extends Entries> {
   readonly sampleOperations: readonly Operation<S>[];
 }
 
-/** A local operation or a partial sync. Replica indexes wrap around. */
+/**
+ * One step of a history: a local operation or a partial sync. Replica indexes are taken modulo the
+ * number of replicas.
+ */
 type Step<S> =
   | { readonly at: number; readonly operation: Operation<S>; readonly nowMs: number }
   | { readonly from: number; readonly to: number; readonly parts: number; readonly nowMs: number };
@@ -82,7 +85,7 @@ export function histories<S extends Entries>(
   });
 }
 
-/** A group of replicas that records every entry they have stored. */
+/** A group of replicas, with a record of every entry that any of them has stored. */
 export class Group<S extends Entries> {
   readonly states: readonly S[];
   readonly #mirrors: readonly Mirror[];
@@ -210,7 +213,7 @@ function joinStates<S extends Entries>(
   return state;
 }
 
-/** Returns the encoded join of the given encoded states. */
+/** Merges the given encoded states and returns the encoded result. */
 export function joinEncoded<S extends Entries>(
   type: TypeUnderTest<S>,
   ...encoded: readonly Uint8Array[]

@@ -102,7 +102,7 @@ export function testCrdtLaws<S extends Entries>(type: TypeUnderTest<S>): void {
       );
     });
 
-    test("check() predicts the result of join(), which changes the state only for new entries and recognizes repeated ones", () => {
+    test("check() predicts the result of join(), and join() changes the state only when the entry is new", () => {
       fc.assert(
         fc.property(histories(type), histories(type, 10), seeds, (history, other, seed) => {
           const group = Group.after(type, history);
@@ -145,7 +145,7 @@ export function testCrdtLaws<S extends Entries>(type: TypeUnderTest<S>): void {
       );
     });
 
-    test("a watcher attached to a populated state receives exactly the later changes", () => {
+    test("a watcher added to a non-empty state is notified of all later changes and no earlier ones", () => {
       fc.assert(
         fc.property(histories(type), seeds, (history, seed) => {
           const group = Group.after(type, history);
@@ -163,7 +163,7 @@ export function testCrdtLaws<S extends Entries>(type: TypeUnderTest<S>): void {
       );
     });
 
-    test("a corrupted or truncated entry is either rejected or re-encodes to the same bytes", () => {
+    test("a corrupted or truncated entry is rejected unless it is itself a canonical encoding", () => {
       fc.assert(
         fc.property(histories(type, 8), seeds, (history, seed) => {
           const entries = shuffled(Group.after(type, history).allEntries(), seed).slice(0, 2);
@@ -178,7 +178,7 @@ export function testCrdtLaws<S extends Entries>(type: TypeUnderTest<S>): void {
       );
     });
 
-    test("random input is either rejected or re-encodes to the same bytes", () => {
+    test("random bytes are rejected unless they form a canonical encoding", () => {
       const bytes = fc.uint8Array({ maxLength: 40 });
       fc.assert(
         fc.property(bytes, (entry) => {
@@ -256,7 +256,10 @@ function checkAndJoin(state: Entries, entry: Uint8Array, nowMs: number): string 
   return outcome;
 }
 
-/** Yields every truncation, a one-byte extension, and every single-byte change of `entry`. */
+/**
+ * Yields corrupted copies of `entry`: every truncation, every single-byte change, and a copy with
+ * one extra byte.
+ */
 function* allMutations(entry: Uint8Array): Generator<Uint8Array> {
   for (let length = 0; length < entry.length; length++) yield entry.slice(0, length);
   yield Uint8Array.of(...entry, 0);

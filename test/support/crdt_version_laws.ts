@@ -46,7 +46,8 @@ export function testVersionLaws<S extends Entries>(type: TypeUnderTest<S>): void
           const { states } = Group.after(type, history);
           const all = joinEncoded(type, ...states.map(encodeState));
           const pairs = states.flatMap((a) => states.map((b) => [a, b] as const));
-          // Two rounds, so that entries received in the first reach every replica in the second.
+          // Sync twice so that entries received in the first round reach every replica in the
+          // second.
           for (const [a, b] of [...shuffled(pairs, seed), ...shuffled(pairs, seed + 1)]) {
             pull(a, b);
             pull(b, a);

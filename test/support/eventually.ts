@@ -8,8 +8,8 @@
 const DEADLINE_MS = 300_000;
 
 /**
- * Generous upper bound for asserting that an operation did not hang. Speed depends on the machine
- * and is left to the benchmarks.
+ * Time limit for asserting that an operation did not hang. It is generous because speed depends on
+ * the machine and is measured by the benchmarks instead.
  */
 export const BOUNDED_MS = 60_000;
 
@@ -22,7 +22,7 @@ const POLL_INTERVAL_MS = 2;
 /**
  * Polls until `check` returns true.
  *
- * @throws Error on timeout, with the source of `check` in the message.
+ * @throws Error on timeout. The message includes the source code of `check`.
  */
 export async function eventually(
   check: () => boolean | Promise<boolean>,

@@ -21,7 +21,10 @@ export interface TestMessage {
   readonly carriesUpdate?: boolean;
 }
 
-/** Returns the outcomes of `traffic` under `plan`, using a new injector. */
+/**
+ * Passes `traffic` through a new fault injector configured with `plan` and returns each message's
+ * outcome.
+ */
 export function applyPlan(
   plan: FaultPlan,
   seed: string,
@@ -34,7 +37,10 @@ export function applyPlan(
   );
 }
 
-/** Returns the outcomes of `count` messages from a to b. */
+/**
+ * Sends `count` messages from robot a to robot b under the given fault rules and returns their
+ * outcomes.
+ */
 export function series(count: number, ...rules: Rule[]): MessageOutcome[] {
   const sent = { from: "a", to: "b", atMs: 0 };
   return applyPlan(
@@ -49,7 +55,7 @@ export function singleOutcome(...rules: Rule[]): MessageOutcome {
   return series(1, ...rules)[0]!;
 }
 
-/** Returns the copies that are delivered. */
+/** Returns the copies of a message that are delivered, given its outcome. */
 export function copiesOf(outcome: MessageOutcome): readonly Copy[] {
   if (outcome.kind === "pass") return [{ delayMs: 0, bytes: undefined, toSender: false }];
   return outcome.kind === "deliver" ? outcome.copies : [];

@@ -16,7 +16,9 @@ import { redisUrl } from "./redis.ts";
 
 const SHIM = join(import.meta.dirname, "../../bin/hearsay.mjs");
 
-/** A long run timeout, so that tests do not fail on a busy machine. */
+/**
+ * Environment variable that extends the run timeout so that tests do not fail on a busy machine.
+ */
 const LONG_TIMEOUT = { HEARSAY_TIMEOUT_MS: "500000" };
 
 /** The exit code and output of a finished command. */

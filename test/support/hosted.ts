@@ -49,7 +49,10 @@ export class HostedNode {
   readonly writers: (string | undefined)[] = [];
   readonly bad: BadOutput[] = [];
   readonly crashes: Crash[] = [];
-  /** Pending timer count reported by the fake clock, which controls backpressure. */
+  /**
+   * Number of pending timers that the fake clock reports. The host uses it to decide when to apply
+   * backpressure.
+   */
   readonly load = { waiting: 0 };
   #sent = 0;
 

@@ -16,8 +16,8 @@ const collectGarbage = runInNewContext("gc") as () => void;
  * the caller must keep it alive by using it afterward.
  */
 export function heapBytes(): number {
-  // Buffers are freed in the background, which is only guaranteed to finish when the next
-  // collection starts.
+  // Collect several times, because buffers are freed in the background and may not be released
+  // until the next collection starts.
   for (let times = 0; times < 3; times++) collectGarbage();
   const { heapUsed, arrayBuffers } = process.memoryUsage();
   return heapUsed + arrayBuffers;

@@ -45,7 +45,7 @@ export interface Replica {
 }
 
 /** Creates a replica that initiates exchanges with `strategy`. */
-export function replicaOf(node: string, strategy: StrategyName, skewMs = 0): Replica {
+export function createReplica(node: string, strategy: StrategyName, skewMs = 0): Replica {
   const map = new ObservedMap(node);
   const sessions = new SyncSessions(new Reconcilable(map), { strategy, messageBytesMax: 1024 });
   return {
@@ -57,7 +57,7 @@ export function replicaOf(node: string, strategy: StrategyName, skewMs = 0): Rep
   };
 }
 
-/** Runs an exchange from `a` to `b` and returns the number of messages. */
+/** Runs a sync exchange that `a` initiates with `b`, and returns the number of messages sent. */
 export function syncReplicas(a: Replica, b: Replica, link: Link, nowMs: number): number {
   const sessionOf = ({ sessions, skewMs }: Replica, peer: Replica) => ({
     begin: (now: number) => sessions.begin(peer.map.node, now + skewMs),
@@ -69,8 +69,11 @@ export function syncReplicas(a: Replica, b: Replica, link: Link, nowMs: number):
   return messages;
 }
 
-/** Collects tombstones using the version vectors that the live replicas have reported. */
-export function collectAmong({ map }: Replica, live: readonly Replica[]): number {
+/**
+ * Garbage-collects a replica's tombstones based on the version vectors that the live replicas have
+ * reported.
+ */
+export function collectTombstones({ map }: Replica, live: readonly Replica[]): number {
   const none: VersionVector = new Map();
   const { seenBy } = map;
   return map.collect(
@@ -94,7 +97,7 @@ export class KvGossip {
     const count = 2 + randomBelow(random, 4);
     this.all = NAMES.slice(0, count).map((name) => {
       const strategy = STRATEGY_NAMES[randomBelow(random, STRATEGY_NAMES.length)]!;
-      return replicaOf(name, strategy, randomBelow(random, 50_000));
+      return createReplica(name, strategy, randomBelow(random, 50_000));
     });
     this.isolated = random() < 0.6 ? this.all.at(-1) : undefined;
     this.#isolatedCollects = random() < 0.5;
@@ -123,7 +126,7 @@ export class KvGossip {
         const others = this.all.filter((other) => other !== replica);
         syncReplicas(replica, this.#pick(others), this.#link, this.#nowMs);
       }
-      for (const replica of this.all) this.collected += collectAmong(replica, this.all);
+      for (const replica of this.all) this.collected += collectTombstones(replica, this.all);
     }
   }
 
@@ -149,7 +152,7 @@ export class KvGossip {
       if (others.length === 0) return;
       syncReplicas(replica, this.#pick(others), this.#link, this.#nowMs);
     } else if (!this.#isPartitioned || replica !== this.isolated || this.#isolatedCollects) {
-      this.collected += collectAmong(replica, live);
+      this.collected += collectTombstones(replica, live);
     }
   }
 

@@ -33,7 +33,7 @@ const END_MS = 10_000_000;
 /** Generous limit on the all-to-all sync rounds needed for convergence. */
 const ROUNDS_MAX = 20;
 
-/** Encodes a write to "x" without validation. */
+/** Encodes a write to the key "x" without validating it. */
 export function forgedWrite(
   wallMs: number,
   node: string,
@@ -49,7 +49,7 @@ export function forgedWrite(
 }
 
 /**
- * Joins all entries of `from` into `to` and adopts its versions. Returns whether any entry was new.
+ * Merges all entries and the version vector of `from` into `to`. Returns whether any entry was new.
  */
 export function pull(
   to: KvMap,
@@ -206,7 +206,7 @@ export class KvWorld {
     return outcome;
   }
 
-  /** Asserts that `map` does not store a value that it has observed being superseded or deleted. */
+  /** Asserts that `map` does not hold a value that it previously saw overwritten or deleted. */
   #assertNotResurrected(map: KvMap, key: string, observed: ReadonlySet<Write>): void {
     const current = this.currentWrite(map, key);
     const latest = latestOf(observed);

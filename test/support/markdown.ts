@@ -20,7 +20,7 @@ const HEARSAY =
   /^(?:[A-Z_]+=\S* )*(?:(?:npx |node bin\/|bin\/)?hearsay(?:\.mjs)?(?= |$)|npm start(?: --(?= |$))?)(.*)$/;
 const FLAG = /(?<=^|\s)--[a-z][a-z-]*/g;
 
-/** Returns link and image targets outside code. */
+/** Returns the targets of all links and images, ignoring those in code blocks and inline code. */
 export function linksOf(markdown: string): string[] {
   const text = markdown.replaceAll(FENCE, "").replaceAll(INLINE_CODE, "");
   return [...text.matchAll(LINK)].map(([, inline, html]) => inline ?? html!);

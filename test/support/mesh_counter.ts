@@ -1,6 +1,6 @@
 /**
- * A mesh node that counts until it is killed. It prints the restored count at startup, then `N?`
- * before writing each number and `N` once the write is durable.
+ * A mesh node that increments a counter until it is killed. It prints the restored count at
+ * startup. For each new count N, it prints `N?` before the write and `N` once the write is durable.
  *
  * @module
  */

@@ -27,7 +27,7 @@ import { runs } from "./runs.ts";
 const WIDE: Limits = { messageBytesMax: 128 * 1024, burstMessagesMax: 64 };
 export const NARROW: Limits = { messageBytesMax: 512, burstMessagesMax: 16 };
 
-/** Numbers of shared elements and of elements unique to each state. */
+/** Sizes of two sets: how many elements they share, and how many are unique to each. */
 export interface Sizes {
   readonly both: number;
   readonly a: number;
@@ -105,28 +105,28 @@ function receiveAndCheck(
 /**
  * Registers the shared tests for `strategy`.
  *
- * @param hopsMax Maximum hops in an exchange with up to 10,000 IDs, any number of which may be
- *   missing.
+ * @param hopsMax Maximum number of message hops that the strategy may take to reconcile sets of up
+ *   to 10,000 IDs, however much they differ.
  */
 export function testRangeHashStrategy(strategy: Strategy, hopsMax: number): void {
-  /** Creates a session that asserts its reply limits. */
-  function sessionOf(state: Reconcilable, limits: Limits): SyncSession {
+  /** Creates a sync session that fails the test if a reply exceeds the message limits. */
+  function createCheckedSession(state: Reconcilable, limits: Limits): SyncSession {
     return spyOn(strategy.createSession(state, limits), (_, result) =>
       assertWithinLimits(result, limits),
     );
   }
 
   /**
-   * Runs exchanges with alternating initiators. Returns the number needed to converge, or `limit`
-   * on failure.
+   * Runs sync exchanges, alternating the initiator, until the states are equal. Returns the number
+   * of exchanges, or `limit` if the states do not converge.
    */
-  function untilEqual(
+  function syncUntilEqual(
     [a, b]: readonly [Reconcilable, Reconcilable],
     limits: Limits,
     limit: number,
     link: Link = {},
   ): number {
-    const sessions = [sessionOf(a, limits), sessionOf(b, limits)] as const;
+    const sessions = [createCheckedSession(a, limits), createCheckedSession(b, limits)] as const;
     for (let times = 0; times < limit; times++) {
       if (agree(a, b)) return times;
       const [initiator, responder] = times % 2 === 0 ? sessions : [sessions[1], sessions[0]];
@@ -149,7 +149,7 @@ export function testRangeHashStrategy(strategy: Strategy, hopsMax: number): void
 
   describe("with equal states", () => {
     test.each([0, 1, 20, 1000])(
-      "detects equal states of %i entries with one small message",
+      "needs only one small message to confirm that two states of %i entries are equal",
       (both) => {
         const [a, b] = pairOf({ both, a: 0, b: 0 });
         const idle = runExchange(
@@ -198,11 +198,17 @@ export function testRangeHashStrategy(strategy: Strategy, hopsMax: number): void
 
     test("skips the comparison when one side is empty", () => {
       const [nothing, all] = pairOf({ both: 0, a: 0, b: 5000 });
-      const given = runExchange(sessionOf(nothing, WIDE), sessionOf(all, WIDE));
+      const given = runExchange(
+        createCheckedSession(nothing, WIDE),
+        createCheckedSession(all, WIDE),
+      );
       expect(given.hops).toBe(2);
       expect(agree(nothing, all)).toBe(true);
       const [everything, none] = pairOf({ both: 0, a: 5000, b: 0 });
-      const asked = runExchange(sessionOf(everything, WIDE), sessionOf(none, WIDE));
+      const asked = runExchange(
+        createCheckedSession(everything, WIDE),
+        createCheckedSession(none, WIDE),
+      );
       expect(asked.hops).toBe(3);
       expect(agree(everything, none)).toBe(true);
     });
@@ -213,7 +219,7 @@ export function testRangeHashStrategy(strategy: Strategy, hopsMax: number): void
       ["small and large state", { both: 5, a: 3, b: 2000 }],
       ["disjoint states", { both: 0, a: 700, b: 900 }],
     ])("converges over several exchanges when the message size limit is small: %s", (_, sizes) => {
-      expect(untilEqual(pairOf(sizes), NARROW, 40)).toBeLessThan(40);
+      expect(syncUntilEqual(pairOf(sizes), NARROW, 40)).toBeLessThan(40);
     });
 
     test("converges despite message loss, duplication and reordering", () => {
@@ -228,7 +234,7 @@ export function testRangeHashStrategy(strategy: Strategy, hopsMax: number): void
           const random = seededRandom(`${seed}`);
           const rate = other / 100;
           const link = { random, loss: loss / 100, duplicate: rate, reorder: rate };
-          expect(untilEqual(pairOf(sizes), limits, 1000, link)).toBeLessThan(1000);
+          expect(syncUntilEqual(pairOf(sizes), limits, 1000, link)).toBeLessThan(1000);
         }),
         { numRuns: runs(5, 15) },
       );
@@ -244,7 +250,7 @@ export function testRangeHashStrategy(strategy: Strategy, hopsMax: number): void
       }
       const limits = { messageBytesMax: 512, burstMessagesMax: 1 };
       const states = [new Reconcilable(a), new Reconcilable(b)] as const;
-      expect(untilEqual(states, limits, 3000)).toBeLessThan(3000);
+      expect(syncUntilEqual(states, limits, 3000)).toBeLessThan(3000);
     });
 
     test("an oversized entry does not block the others", () => {
@@ -280,7 +286,7 @@ export function testRangeHashStrategy(strategy: Strategy, hopsMax: number): void
       );
     });
 
-    test("rejects or safely handles truncated and extended messages", () => {
+    test("rejects or safely handles messages that are truncated or have trailing bytes", () => {
       const messages = captureMessages(sizes);
       expect(messages.length).toBeGreaterThan(8);
       let refusals = 0;

@@ -13,7 +13,7 @@ import type {
 import type { Body } from "../../robots/node/message.ts";
 import type { Content } from "../../robots/node/node.ts";
 
-/** The requests that an operation sent, and its completion. */
+/** The requests that an operation sent, and the operation's result. */
 export interface PerformResult {
   readonly requests: readonly Content[];
   readonly done: Completion;

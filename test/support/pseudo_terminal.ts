@@ -37,7 +37,7 @@ export function noPseudoTerminal(): string | undefined {
 }
 
 /** Starts `command` in a pseudoterminal. The caller must make sure that it exits. */
-export function inTerminal(
+export function startInTerminal(
   command: readonly string[],
   { columns, rows, env = {}, cwd = process.cwd() }: PseudoTerminalOptions,
 ): PseudoTerminal {

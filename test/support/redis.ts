@@ -16,7 +16,7 @@ import {
 } from "../../coordinator/run/redis_server/private_server.ts";
 import { cachedRedis } from "../../coordinator/run/redis_server/unpack.ts";
 
-/** Cache directory for the downloaded Redis server. */
+/** Directory in which the downloaded redis-server binary is cached. */
 export const cacheDir = join(import.meta.dirname, "../../.cache");
 
 /** URL of the shared server. Use {@linkcode freshRun} in each test, and never call FLUSHALL. */

@@ -42,7 +42,10 @@ export function numberedStrings(prefix: string, count: number): string[] {
   return Array.from({ length: count }, (_, i) => `${prefix} ${i}`);
 }
 
-/** Creates two peers with `common` shared entries, plus `a` and `b` unique entries respectively. */
+/**
+ * Creates two peers that share `common` entries. The first has `a` additional entries of its own,
+ * and the second has `b`.
+ */
 export function createPeerPair(
   common: number,
   a: number,

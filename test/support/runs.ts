@@ -1,6 +1,6 @@
 /**
- * Iteration counts for randomized tests: a sample by default, the full count in
- * `npm run test:long`.
+ * Chooses iteration counts for randomized tests. Tests run a few iterations by default and many
+ * under `npm run test:long`.
  *
  * @module
  */
@@ -12,7 +12,10 @@ declare module "vitest" {
   }
 }
 
-/** Returns `many` in long mode and `few` otherwise. `few` must be enough to catch simple bugs. */
+/**
+ * Returns `many` under `npm run test:long` and `few` otherwise. `few` must be enough to catch
+ * simple bugs.
+ */
 export function runs(few: number, many: number): number {
   return inject("isLong") ? many : few;
 }

@@ -6,7 +6,7 @@
 import { onTestFinished } from "vitest";
 import { type ScoresOptions, ScoresServer } from "../../apps/scores/server.ts";
 
-/** Opens a node that is closed at the end of the test. */
+/** Starts a node and stops it when the test ends. */
 export async function openScores(options: Partial<ScoresOptions> = {}): Promise<ScoresServer> {
   const defaults = { id: "node1", host: "127.0.0.1", port: 0, peers: [], intervalMs: 2000 };
   const server = await ScoresServer.open({ ...defaults, ...options });
@@ -20,7 +20,7 @@ export async function openScores(options: Partial<ScoresOptions> = {}): Promise<
   return server;
 }
 
-/** Opens `count` nodes, each seeded with the earlier ones. */
+/** Starts `count` nodes. Each uses the nodes started before it as seed peers. */
 export async function openCluster(
   count: number,
   options: Partial<ScoresOptions> = {},

@@ -23,7 +23,7 @@ export class ScoresProxy {
     this.route = route;
   }
 
-  /** Opens a proxy that is closed at the end of the test. */
+  /** Starts a proxy and stops it when the test ends. */
   static async open(route: ScoresProxy["route"]): Promise<ScoresProxy> {
     const server = createServer(async (incoming, outgoing) => {
       const node = await proxy.route(incoming.url!);

@@ -68,7 +68,10 @@ export function areEqual(a: Reconcilable, b: Reconcilable): boolean {
   return equalStates(a.entries, b.entries);
 }
 
-/** Returns the number of exchanges needed to converge. Throws after `exchangesMax` exchanges. */
+/**
+ * Syncs two states until they are equal and returns the number of exchanges. Throws if that takes
+ * more than `exchangesMax`.
+ */
 export function syncUntilEqual(
   [a, b]: readonly [Reconcilable, Reconcilable],
   [left, right]: readonly [SyncSession, SyncSession],
@@ -82,7 +85,10 @@ export function syncUntilEqual(
   throw new Error(`states did not converge after ${exchangesMax} exchanges`);
 }
 
-/** Asserts that an exchange between equal states takes one message, and returns its size. */
+/**
+ * Asserts that syncing two equal states takes a single message, and returns the size of that
+ * message.
+ */
 export function idleBytes(strategy: Strategy, a: Reconcilable, b: Reconcilable): number {
   const [left, right] = createSessionPair(strategy, a, b, WIDE);
   const idle: ExchangeStats = runExchange(left, right);

@@ -18,7 +18,10 @@ export interface Syntax {
   readonly imports: readonly Import[];
   /** Number of dynamic imports whose specifier cannot be determined statically. */
   readonly computedImports: number;
-  /** Value references that the file does not import or declare, such as `Date` or `Math.random`. */
+  /**
+   * Globals that the file uses without importing or declaring them, such as `Date` or
+   * `Math.random`.
+   */
   readonly globals: ReadonlySet<string>;
   /** String literals and the static parts of template literals. */
   readonly texts: readonly string[];
@@ -124,7 +127,8 @@ function visitMember(node: Node, found: Found): void {
   const name = node["computed"] === true ? textOf(property) : String(property["name"]);
   if (object.type === "Identifier" && name !== undefined) {
     found.used.add(`${String(object["name"])}.${name}`);
-    // `Math.max` and similar are pure. Only a bare `Math`, which could be aliased, is recorded.
+    // Do not record `Math` itself here, since members such as `Math.max` are pure. It is recorded
+    // only when used on its own, because it could then be aliased.
     if (object["name"] !== "Math") found.used.add(String(object["name"]));
   } else {
     visit(object, found);

@@ -22,7 +22,7 @@ export interface UdpNode {
   readonly id: RobotId;
   readonly endpoint: Endpoint;
   readonly keys: Keyring;
-  /** Fault layer for the node's outgoing datagrams. */
+  /** Transport that injects faults into the node's outgoing datagrams. */
   readonly medium: FaultyTransport;
   readonly received: { readonly from: string; readonly bytes: Uint8Array }[];
   readonly peers: PeerInfo[];
@@ -42,7 +42,7 @@ export interface JoinOptions {
 /** A simulated network in which each node's address is its ID. */
 export class UdpWorld {
   readonly timers = new ManualTimers();
-  /** Called with every datagram that passes the fault layer. */
+  /** Called with every datagram that fault injection does not drop. */
   sniff: (datagram: Uint8Array, from: string, to: string) => void = () => {};
   datagrams = 0;
   readonly #seed: string;

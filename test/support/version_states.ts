@@ -12,7 +12,7 @@ export const CONTENT = new Uint8Array(24);
 /** Names of eight writer nodes, each four characters long. */
 export const ORIGINS = Array.from({ length: 8 }, (_, i) => `r${String(i).padStart(3, "0")}`);
 
-/** Creates one log per origin, each with `events` events. */
+/** Creates one event log per origin, each containing the given number of events. */
 export function writers(events: number, origins: readonly string[] = ORIGINS): EventLog[] {
   return origins.map((origin) => {
     const log = new EventLog(origin);
@@ -34,7 +34,7 @@ export function partialLog(
   return new Reconcilable(log);
 }
 
-/** Creates a map with `keys` keys, each written `times` times by `node`. */
+/** Creates a map with the given number of keys. `times` sets how often `node` writes each key. */
 export function mapOf(node: string, keys: number, times = 2): KvMap {
   const map = new KvMap(node);
   for (let time = 0; time < times; time++) {

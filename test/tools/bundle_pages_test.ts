@@ -1,5 +1,5 @@
 /**
- * Tests prebuilding page scripts and loading them without their sources.
+ * Tests that browser scripts can be bundled in advance and then loaded without their source files.
  */
 import { globSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
@@ -16,7 +16,7 @@ function load(root: string, entry: string): Promise<string> {
   return loadPageScript(pathToFileURL(join(root, entry)));
 }
 
-test("prebuilds every script that a page loads, for both source and compiled trees", async () => {
+test("bundles every browser script so that both the source and the compiled code can load it", async () => {
   const entries = globSync("{apps,cli,coordinator}/**/*.ts", { cwd: ROOT }).flatMap((path) => {
     const calls = readFileSync(join(ROOT, path), "utf8").matchAll(
       /loadPageScript\(\s*new URL\("(.+?)"/g,

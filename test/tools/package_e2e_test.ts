@@ -1,6 +1,6 @@
 /**
- * Tests the installed package in an empty project: library, types, CLI and documented examples.
- * Long mode repeats the tests on every supported runtime.
+ * Installs the package in an empty project and tests its library, types, CLI and documented
+ * examples. The long test suite repeats these tests on every supported runtime.
  */
 import { execFileSync } from "node:child_process";
 import { existsSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
@@ -20,13 +20,15 @@ import { copyProject, pack, ConsumerProject } from "../support/consumer_project.
 const ROOT = join(import.meta.dirname, "../..");
 
 /** Additional Node versions, starting with the oldest supported one. */
-const NODES = inject("isLong") ? ["22.18.0", "24", "26"] : [];
+const NODE_VERSIONS = inject("isLong") ? ["22.18.0", "24", "26"] : [];
 
-/** Other runtimes and the arguments that run a script on them. */
+/** JavaScript runtimes other than Node.js, each with the arguments needed to run a script. */
 const RUNTIMES = inject("isLong") ? { deno: ["run", "--allow-all"], bun: [] } : {};
 
-/** CLI, server and Redis dependencies, which importing the library must not load. */
-const HEAVY = /node_modules\/(ioredis|bullmq|zod|commander|pino|hono|@hono)\//;
+/**
+ * Matches the CLI, server and Redis dependencies. Importing the library must not load any of them.
+ */
+const HEAVY_DEPENDENCIES = /node_modules\/(ioredis|bullmq|zod|commander|pino|hono|@hono)\//;
 
 let file: string;
 let consumer: ConsumerProject;
@@ -39,7 +41,9 @@ beforeAll(async () => {
 
   consumer = await ConsumerProject.install(file);
 
-  const nodes = NODES.map((version) => `node-${version}@npm:node-linux-${process.arch}@${version}`);
+  const nodes = NODE_VERSIONS.map(
+    (version) => `node-${version}@npm:node-linux-${process.arch}@${version}`,
+  );
   runtimes = await ConsumerProject.install(...nodes, ...Object.keys(RUNTIMES));
 });
 
@@ -50,19 +54,21 @@ afterAll(() => {
 });
 
 /** Self-contained examples that state their expected output. */
-const programs = blocks("docs/library.md", "js").filter((code) => nameOf(code) === undefined);
+const programs = blocks("docs/library.md", "js").filter(
+  (code) => exampleFileName(code) === undefined,
+);
 
 function blocks(page: string, ...languages: string[]): string[] {
   return blocksOf(readFileSync(join(ROOT, page), "utf8"), languages);
 }
 
 /** Returns the file name in an example's first line, such as `// counter.js`. */
-function nameOf(code: string): string | undefined {
+function exampleFileName(code: string): string | undefined {
   return /^\/\/ (\S+\.m?[jt]s)\n/.exec(code)?.[1];
 }
 
 /** Runs a program and returns its stdout and stderr. */
-async function outputOf(code: string, work: ConsumerProject, ...runtime: [string, ...string[]]) {
+async function runProgram(code: string, work: ConsumerProject, ...runtime: [string, ...string[]]) {
   work.write("program.ts", code);
   const [command, ...args] = runtime;
   const { stdout, stderr } = await work.run(command, ...args, "program.ts");
@@ -77,19 +83,20 @@ async function typeCheck(work: ConsumerProject, code: string, ...flags: string[]
   return (await work.run("node", compiler, ...all.split(" "), ...flags, "program.ts")).stdout;
 }
 
-describe.each(["current", ...NODES])("on Node %s", (version) => {
+describe.each(["current", ...NODE_VERSIONS])("on Node %s", (version) => {
   const fresh = (): ConsumerProject =>
-    NODES.includes(version)
+    NODE_VERSIONS.includes(version)
       ? consumer.fresh(join(runtimes.directory, `node_modules/node-${version}/bin`))
       : consumer.fresh();
 
   it.each(programs)("docs/library.md: %s", async (code) => {
-    expect(await outputOf(code, fresh(), "node")).toBe(normalizeOutput(expectedOutputOf(code)));
+    expect(await runProgram(code, fresh(), "node")).toBe(normalizeOutput(expectedOutputOf(code)));
   });
 
-  it("the nodes in docs/nodes.md pass their tests and appear in hearsay serve", async () => {
+  it("the example programs in docs/nodes.md pass their tests, and 'hearsay serve' lists the results", async () => {
     const work = fresh();
-    for (const code of blocks("docs/nodes.md", "js", "ts")) work.write(nameOf(code)!, code);
+    for (const code of blocks("docs/nodes.md", "js", "ts"))
+      work.write(exampleFileName(code)!, code);
     const commands = blocks("docs/nodes.md", "sh").filter((line) => line.startsWith("npx"));
     expect(commands.length).toBeGreaterThan(1);
     for (const line of commands) {
@@ -105,7 +112,7 @@ describe.each(["current", ...NODES])("on Node %s", (version) => {
     expect(await page.text()).toContain(`${commands.length} of ${commands.length} runs`);
   });
 
-  it("hearsay run finds a winner", async () => {
+  it("'hearsay run' finishes with a winning robot", async () => {
     const run = `package-${version.replaceAll(/\W/g, "-")}-${process.pid}`;
     const args = ["--redis", redisUrl, "--run", run, "--json"];
     const { code, stdout } = await fresh().run("npx", "hearsay", "run", ...args);
@@ -125,7 +132,7 @@ describe.each(["current", ...NODES])("on Node %s", (version) => {
     expect(code).toBe(1);
   });
 
-  it("hearsay sim runs a sweep in worker threads", async () => {
+  it("'hearsay sim' simulates a range of seeds in worker threads", async () => {
     const args = ["sim", "--seeds", "1..200", "--swarm"];
     const { code, stdout } = await fresh().run("npx", "hearsay", ...args);
     expect(stdout).toMatch(/^violations +none$/m);
@@ -133,11 +140,11 @@ describe.each(["current", ...NODES])("on Node %s", (version) => {
   });
 });
 
-it("packing keeps unrelated files in the output directory", () => {
+it("creating the tarball does not delete unrelated files in the output directory", () => {
   expect(readFileSync(join(dirname(file), "notes.txt"), "utf8")).toBe("unrelated");
 });
 
-it("a clone still imports its source after a build", () => {
+it("a git checkout still imports the source files rather than dist/ after a build", () => {
   const code = `const [entry, source] = [await import("hearsay/mesh"), await import("./robots/mesh/mod.ts")];
     process.stdout.write(String(entry.Mesh === source.Mesh));`;
   expect(existsSync(join(ROOT, "dist/robots/mesh/mod.js"))).toBe(true);
@@ -159,7 +166,7 @@ it("installs a working command and library from a git URL, without development t
   onTestFinished(() => project.remove());
   expect(await project.run("npx", "hearsay", "--version")).toMatchObject({ code: 0 });
   const code = `import { Mesh } from "hearsay/mesh"; console.log(typeof Mesh.open);`;
-  expect(await outputOf(code, project, "node")).toBe("function");
+  expect(await runProgram(code, project, "node")).toBe("function");
   expect(project.installedBytes).toBeLessThan(60e6);
 });
 
@@ -178,7 +185,7 @@ it("the installed command downloads Redis only with --download-redis", async () 
   ];
   const refused = await work.run("env", ...run);
   expect(refused).toMatchObject({ code: 1, stderr: expect.stringContaining("--download-redis") });
-  // With an empty PATH, the download is attempted but finds no package manager.
+  // PATH is empty, so the download fails because no package manager can be found.
   const attempted = await work.run("env", ...run, "--download-redis");
   expect(attempted.stderr).toContain("apt");
   expect(attempted.stderr).not.toContain("--download-redis");
@@ -187,7 +194,7 @@ it("the installed command downloads Redis only with --download-redis", async () 
 describe.each(Object.entries(RUNTIMES))("on %s", (name, args) => {
   it.each(programs)("docs/library.md: %s", async (code) => {
     const runtime = join(runtimes.directory, "node_modules/.bin", name);
-    expect(await outputOf(code, consumer.fresh(), runtime, ...args)).toBe(
+    expect(await runProgram(code, consumer.fresh(), runtime, ...args)).toBe(
       normalizeOutput(expectedOutputOf(code)),
     );
   });
@@ -198,7 +205,7 @@ it.each(["votes.js", "redis_votes.js"])(
   async (name) => {
     const work = consumer.fresh();
     const page = readFileSync(join(ROOT, "docs/library.md"), "utf8");
-    const code = blocksOf(page, ["js"]).find((each) => nameOf(each) === name)!;
+    const code = blocksOf(page, ["js"]).find((each) => exampleFileName(each) === name)!;
     work.write(name, code.replaceAll("votes:inbox", `${work.directory}:inbox`));
     const lines = blocksOf(page, ["sh"]).find((each) => each.startsWith(`node ${name}`))!;
     const [first, second] = await freePorts(2);
@@ -213,7 +220,7 @@ it.each(["votes.js", "redis_votes.js"])(
 );
 
 describe("type declarations in strict mode without skipLibCheck", () => {
-  it("compile for the main entry point without @types/node", async () => {
+  it("the main entry point's declarations compile without @types/node", async () => {
     const code = `import { type Gossip, GSet, MemoryNetwork, replicate } from "hearsay";
       const network = new MemoryNetwork();
       export const gossip: Gossip = replicate(new GSet(), network.transport("a"), ["b"]);
@@ -222,7 +229,7 @@ describe("type declarations in strict mode without skipLibCheck", () => {
     expect(await typeCheck(consumer.fresh(), code)).toBe("");
   });
 
-  it("compile for all entry points with @types/node", async () => {
+  it("the declarations of all entry points compile with @types/node", async () => {
     const work = consumer.fresh();
     work.write("node_modules/.keep", "");
     for (const name of ["@types", "undici-types"])
@@ -253,7 +260,7 @@ it("runs the examples in the published type declarations", async () => {
     return examplesOf(path, readFileSync(path, "utf8"));
   });
   expect(examples.length).toBeGreaterThan(20);
-  const outputs = examples.map(({ code }) => outputOf(code, consumer.fresh(), "node"));
+  const outputs = examples.map(({ code }) => runProgram(code, consumer.fresh(), "node"));
   expect(await Promise.all(outputs)).toEqual(examples.map(({ prints }) => normalizeOutput(prints)));
 });
 
@@ -281,5 +288,5 @@ it.each([
   const { stdout } = await work.run("node", "program.js");
   const loaded = stdout.trim().split("\n");
   expect(loaded.some((url) => url.includes("node_modules/hearsay/"))).toBe(true);
-  expect(loaded.filter((url) => HEAVY.test(url))).toEqual([]);
+  expect(loaded.filter((url) => HEAVY_DEPENDENCIES.test(url))).toEqual([]);
 });

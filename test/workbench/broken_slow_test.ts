@@ -23,7 +23,9 @@ interface FaultyCase {
   readonly anomaly: string;
   /** Pattern that the problem description must match. */
   readonly what?: RegExp;
-  /** Expected anomaly in compat mode. @default the strict anomaly */
+  /**
+   * Expected anomaly in Maelstrom-compatible mode. Defaults to the anomaly expected in strict mode.
+   */
   readonly compat?: string | typeof UNDETECTED;
 }
 
@@ -293,7 +295,7 @@ const ALL = WORKLOADS.flatMap((workload) =>
   BROKEN[workload].map((broken) => ({ ...broken, workload })),
 );
 
-/** Runs a node once per seed. */
+/** Runs the workload against a faulty node once per seed and yields each result. */
 async function* trials(
   { file, workload, plan }: (typeof ALL)[number],
   judgement: TestPlan["judgement"],

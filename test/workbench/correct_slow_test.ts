@@ -14,7 +14,7 @@ const MIXED_FAULTS: Partial<Plan> = {
   nemesis: { faults: ["partition", "one-way", "pause"], intervalMs: 500 },
 };
 
-/** Each node in correct/ and the plans that it must pass. */
+/** The nodes in correct/, each paired with the test settings under which it must pass. */
 const CASES: readonly (readonly [file: string, what: string, plan: Plan])[] = [
   ["echo", "on a single node", { workload: "echo", nodes: nodes(1), availability: "total" }],
   ["echo", "under mixed faults", { workload: "echo", ...MIXED_FAULTS }],

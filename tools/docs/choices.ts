@@ -1,34 +1,35 @@
 /**
- * `npm run choices`: measures the broadcast and log configurations and regenerates the tables and
- * chart of docs/glomers.md. It runs in virtual time, so the results are deterministic.
+ * `npm run choices`: measures different configurations of the broadcast and replicated log
+ * programs, and regenerates the tables and chart in docs/glomers.md. It runs in virtual time, so
+ * the results are deterministic.
  *
  * @module
  */
 import { choicesChart } from "./choices_chart.ts";
 import {
-  type BroadcastLine,
-  broadcastLine,
+  type BroadcastResult,
+  measureBroadcast,
   BROADCAST_CONFIGS,
   LOG_CONFIGS,
-  logLine,
+  measureLog,
   withChoices,
 } from "./choices_page.ts";
 import { pageCommand } from "./page_command.ts";
 
 const ABOUT =
-  "Measure batched and unbatched broadcast and log configurations in virtual time for docs/glomers.md.";
+  "Compare configurations of the broadcast and replicated log programs, and update docs/glomers.md.";
 
 await pageCommand("choices", ABOUT, async (quick, directory) => {
   const choices = quick ? 2 : Infinity;
-  const broadcasts: BroadcastLine[] = [];
+  const broadcasts: BroadcastResult[] = [];
   for (const choice of BROADCAST_CONFIGS.slice(0, choices)) {
     process.stderr.write(`${choice.label}\n`);
-    broadcasts.push(await broadcastLine(choice));
+    broadcasts.push(await measureBroadcast(choice));
   }
   const logs: string[][] = [];
   for (const choice of LOG_CONFIGS.slice(0, choices)) {
     process.stderr.write(`${choice.program} ${choice.args.join(" ")}, ${choice.periodMs} ms\n`);
-    logs.push(await logLine(choice));
+    logs.push(await measureLog(choice));
   }
   directory?.write("glomers.svg", choicesChart(broadcasts));
   directory?.update("glomers.md", (page) => withChoices(page, broadcasts, logs));

@@ -4,7 +4,7 @@
  *
  * @module
  */
-import type { BroadcastLine } from "./choices_page.ts";
+import type { BroadcastResult } from "./choices_page.ts";
 import { type Axis, type Chart, type Panel, plotSvg, type Series, type Style } from "./plot.ts";
 
 const KINDS = ["unbatched", "batches", "hub", "3d target", "3e target"];
@@ -42,7 +42,7 @@ const TARGETS: readonly Target[] = [
   { messages: 0.32, medianMs: 1000, maxMs: 2000 },
 ];
 
-export function choicesChart(lines: readonly BroadcastLine[]): string {
+export function choicesChart(lines: readonly BroadcastResult[]): string {
   return plotSvg({
     title: "Broadcast configurations on 25 nodes: messages per operation versus latency",
     colors: KINDS,
@@ -55,7 +55,7 @@ export function choicesChart(lines: readonly BroadcastLine[]): string {
 }
 
 function panel(
-  lines: readonly BroadcastLine[],
+  lines: readonly BroadcastResult[],
   label: string,
   metric: "medianMs" | "maxMs",
 ): Panel {

@@ -1,20 +1,21 @@
 /**
- * Measures broadcast and log configurations and formats the tables of docs/glomers.md.
+ * Measures different configurations of the broadcast and replicated log programs, and formats the
+ * tables in docs/glomers.md.
  *
  * @module
  */
-import { planOfRow } from "../../cli/glomers/plan.ts";
+import { planForChallenge } from "../../cli/glomers/plan.ts";
 import { rowsNamed } from "../../coordinator/workbench/challenges/rows.ts";
 import { seedResult } from "../../coordinator/workbench/challenges/challenge_result.ts";
 import type { Delivery, TestPlan, TopologyName } from "../../coordinator/workbench/plan.ts";
 import type { TestOutcome } from "../../coordinator/workbench/record/record.ts";
 import { testInVirtualTime } from "../../coordinator/workbench/run/run_test.ts";
-import { formatMetric, msOf } from "../../coordinator/workbench/format.ts";
+import { formatMetric, formatLatency } from "../../coordinator/workbench/format.ts";
 import { PROGRAMS } from "../../apps/glomers/programs.ts";
 import { markdownTable, replaceGeneratedSection } from "./markdown_parts.ts";
 import { median } from "../statistics.ts";
 
-/** The tables report medians across these seeds. */
+/** Random seeds with which each configuration is run. The tables report the median result. */
 const SEEDS = ["1", "2", "3", "4", "5"];
 
 const NO_FAULTS = { nemesis: [], loss: 0, duplicate: 0 } as const;
@@ -72,24 +73,26 @@ export const LOG_CONFIGS: readonly LogConfig[] = [
   ...logs("kafka-lin-kv", [], 0, 10, 50),
 ];
 
-/** Time for an element to reach all nodes. */
-interface Spread {
+/** Time that a broadcast value takes to reach all nodes. */
+interface PropagationLatency {
   readonly medianMs: number;
   readonly maxMs: number;
 }
 
 /** Measurements of one broadcast configuration. */
-export interface BroadcastLine {
+export interface BroadcastResult {
   readonly choice: BroadcastConfig;
   /** Messages per operation when the network delivers messages the way Maelstrom does. */
   readonly messages: number;
-  readonly maelstrom: Spread;
-  readonly exact: Spread;
+  readonly maelstrom: PropagationLatency;
+  readonly exact: PropagationLatency;
 }
 
-export async function broadcastLine(choice: BroadcastConfig): Promise<BroadcastLine> {
-  const measure = async (delivery: Delivery): Promise<Spread & { messages: number }> => {
-    const outcomes = await outcomesOf(choice.program, {
+export async function measureBroadcast(choice: BroadcastConfig): Promise<BroadcastResult> {
+  const measure = async (
+    delivery: Delivery,
+  ): Promise<PropagationLatency & { messages: number }> => {
+    const outcomes = await runAllSeeds(choice.program, {
       ...planOf("3d", delivery),
       args: choice.args,
       topology: choice.topology ?? "grid",
@@ -106,20 +109,20 @@ export async function broadcastLine(choice: BroadcastConfig): Promise<BroadcastL
   return { choice, messages, maelstrom, exact };
 }
 
-export function broadcastCells({ choice, messages, maelstrom, exact }: BroadcastLine): string[] {
+export function broadcastCells({ choice, messages, maelstrom, exact }: BroadcastResult): string[] {
   const times = [maelstrom.medianMs, maelstrom.maxMs, exact.medianMs, exact.maxMs];
-  return [choice.label, formatMetric(messages), ...times.map(msOf)];
+  return [choice.label, formatMetric(messages), ...times.map(formatLatency)];
 }
 
-export async function logLine({ program, args, periodMs }: LogConfig): Promise<string[]> {
+export async function measureLog({ program, args, periodMs }: LogConfig): Promise<string[]> {
   const row = args.includes("all") ? "5c-all" : "5c";
-  const outcomes = await outcomesOf(program, {
+  const outcomes = await runAllSeeds(program, {
     ...planOf(row, "exact"),
     args: [...args, "--period-ms", String(periodMs)],
   });
   const messages = outcomes.map((each) => seedResult(each, undefined).figures.msgsPerOp);
   const quantile = (f: string, point: "0.5" | "0.99"): string =>
-    msOf(medianIfComplete(outcomes.map((each) => okQuantile(each, f, point))));
+    formatLatency(medianIfComplete(outcomes.map((each) => okQuantile(each, f, point))));
   return [
     `\`${[program, ...args].join(" ")}\``,
     String(periodMs),
@@ -139,18 +142,20 @@ function okQuantile(
 
 function planOf(id: string, delivery: Delivery): TestPlan {
   const [row] = rowsNamed([id]);
-  return { ...planOfRow(row!, "1", { ...NO_FAULTS, delivery }), expectations: [] };
+  return { ...planForChallenge(row!, "1", { ...NO_FAULTS, delivery }), expectations: [] };
 }
 
-/** Runs a program once per seed. @throws Error if a run is invalid. */
-async function outcomesOf(program: string, plan: TestPlan): Promise<TestOutcome[]> {
+/** Runs a program once per seed. @throws Error if a run fails its correctness checks. */
+async function runAllSeeds(program: string, plan: TestPlan): Promise<TestOutcome[]> {
   const start = await PROGRAMS[program]!.load();
   const outcomes: TestOutcome[] = [];
   for (const seed of SEEDS) {
     // Run sequentially to limit memory use.
     const { outcome } = await testInVirtualTime({ plan: { ...plan, seed }, program: start });
     if (outcome.valid !== true)
-      throw new Error(`${program} ${plan.args.join(" ")} is not valid with seed ${seed}`);
+      throw new Error(
+        `${program} ${plan.args.join(" ")} failed its correctness checks with seed ${seed}`,
+      );
     outcomes.push(outcome);
   }
   return outcomes;
@@ -181,7 +186,7 @@ const LOG_HEAD = [
 /** Returns `page` with its generated tables replaced. */
 export function withChoices(
   page: string,
-  broadcasts: readonly BroadcastLine[],
+  broadcasts: readonly BroadcastResult[],
   logLines: readonly string[][],
 ): string {
   const table = markdownTable(BROADCAST_HEAD, broadcasts.map(broadcastCells));

@@ -1,5 +1,6 @@
 /**
- * Takes screenshots of the live run page, its empty and error states, and the chat page.
+ * Takes screenshots of the live dashboard (including its empty and error states) and of the chat
+ * page.
  *
  * @module
  */
@@ -21,7 +22,7 @@ import { freePorts } from "../../test/support/free_ports.ts";
 
 const HEARSAY = join(import.meta.dirname, "../../bin/hearsay.mjs");
 
-/** Time for the dropped messages, the partition and the kill to show up on the page. */
+/** How long to wait for the injected faults to appear on the page. */
 const SETTLE_MS = 1500;
 
 /** Pause between chat messages. */
@@ -30,8 +31,8 @@ const MESSAGE_PAUSE_MS = 700;
 const PROBE_WAIT_MS = 5000;
 
 /**
- * Starts a real run, injects a partition and a kill through the page's buttons, and takes a
- * screenshot.
+ * Starts a real run, clicks the page's buttons to partition the network and kill a robot, and takes
+ * a screenshot.
  */
 export async function captureRun(browser: Browser, directory: string, path: string): Promise<void> {
   const flags =
@@ -65,13 +66,13 @@ export async function captureRun(browser: Browser, directory: string, path: stri
 export async function captureStatusPages(browser: Browser, directory: string): Promise<void> {
   const feed = new LiveFeed();
   const startedAtMs = monotonicNowMs();
-  const facts = { endS: 0, services: [], faults: [] };
+  const metadata = { endS: 0, services: [], faults: [] };
   const live = new LiveRun({
     feed,
     title: "Mesh at localhost:5001",
     names: [],
     startedAtMs,
-    facts: () => facts,
+    metadata: () => metadata,
   });
   const server = await serveRun({ live, feed, shows: {}, port: 0, host: "127.0.0.1" });
   const page = await browser.newPage({
@@ -102,7 +103,7 @@ async function waitForText(page: Page, selector: string, text: string): Promise<
   await eventually(async () => (await page.textContent(selector))!.startsWith(text));
 }
 
-/** Captures a three-user chat in which one user is partitioned. */
+/** Takes a screenshot of a three-user chat in which one user is disconnected from the others. */
 export async function captureChat(browser: Browser, path: string): Promise<void> {
   const addresses = (await freePorts(4)).map((port) => ({ host: "127.0.0.1", port }));
   const nodes: ChatNode[] = [];

@@ -22,7 +22,10 @@ export class PageDirectory {
     writeFileSync(join(this.#directory, name), content);
   }
 
-  /** Rewrites a page. Starts from the copy in docs/ if the output directory has none. */
+  /**
+   * Applies `change` to a Markdown page and saves the result. If the page is not in the output
+   * directory yet, it is read from docs/.
+   */
   update(name: string, change: (page: string) => string): void {
     const page = join(this.#directory, name);
     const before = existsSync(page) ? page : join(DOCS, name);

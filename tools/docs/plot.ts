@@ -39,7 +39,7 @@ export interface Panel {
 export interface Chart {
   /** Accessible name for screen readers. */
   readonly title: string;
-  /** Legend label for each color, at most eight. */
+  /** Legend label for each color. At most eight colors are supported. */
   readonly colors: readonly string[];
   /** Legend label for each style. */
   readonly styles: readonly (readonly [Style, string])[];
@@ -80,7 +80,7 @@ function themeCss(text: string, background: string, palette: readonly string[]):
 function renderAt(x: number, y: number, options: Plot.PlotOptions): string {
   const { document } = parseHTML("<html></html>");
   const svg = String(Plot.plot({ ...options, document }))
-    // Plot's style sheet is meant for embedding in HTML.
+    // Remove Plot's style sheet, which is only needed when the chart is embedded in HTML.
     .replace(/<style>[^]*?<\/style>/, "")
     // Round coordinates so that floating-point differences between machines do not change the file.
     .replaceAll(/ (?:d|cx|cy|[xy][12]|transform)="[^"]*"/g, (attribute) =>

@@ -9,7 +9,10 @@ import { STRATEGY_NAMES, type StrategyName } from "../../robots/reconcile/strate
 import { markdownTable, replaceGeneratedSection } from "./markdown_parts.ts";
 import { type Axis, type Panel, plotSvg, type Series } from "./plot.ts";
 
-/** The chart omits the case of zero differences, which a logarithmic axis cannot show. */
+/**
+ * Smallest number of differing entries shown in the chart. Zero is omitted because a logarithmic
+ * axis cannot show it.
+ */
 const DIFFERENCES_MIN = 10;
 const BYTES_MIN = 10;
 const BYTES_MAX = 1e9;

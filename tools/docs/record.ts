@@ -1,6 +1,6 @@
 /**
- * Records a real run in a pseudoterminal as docs/live.svg, the animation in the README. Run with
- * `node tools/docs/record.ts`. Requires `script` from util-linux.
+ * Records a real run in a pseudoterminal and saves it as docs/live.svg, the animation in the
+ * README. Run with `node tools/docs/record.ts`. Requires `script` from util-linux.
  *
  * @module
  */
@@ -8,7 +8,7 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import {
-  inTerminal,
+  startInTerminal,
   noPseudoTerminal,
   type PseudoTerminal,
 } from "../../test/support/pseudo_terminal.ts";
@@ -21,7 +21,7 @@ const TARGET = join(import.meta.dirname, "../../docs/live.svg");
 const ARGUMENTS = "run --robots 10 --loss 0.3 --kill-every-ms 1000 --run demo".split(" ");
 
 const COLUMNS = 96;
-/** Terminal height that fits the notices, the live view and the result without scrolling. */
+/** Terminal height in rows, large enough to show all of the output without scrolling. */
 const ROWS = 45;
 
 /** Maximum number of frames, chosen to balance smooth animation against file size. */
@@ -47,7 +47,12 @@ async function main(): Promise<number> {
   try {
     const command = [process.execPath, join(ROOT, "bin/hearsay.mjs"), ...ARGUMENTS];
     const env = { HEARSAY_REDIS_PRIVATE: "1" };
-    const terminal = inTerminal(command, { columns: COLUMNS, rows: ROWS, cwd: directory, env });
+    const terminal = startInTerminal(command, {
+      columns: COLUMNS,
+      rows: ROWS,
+      cwd: directory,
+      env,
+    });
     const code = await terminal.ended;
     if (code !== 0) return fail(`the run exited with code ${code}`);
     const snapshots = takeSnapshots(terminal);
@@ -90,10 +95,15 @@ function heightOf({ rows }: TerminalFrame): number {
   return rows.findLastIndex((row) => row.some(({ character }) => character !== " ")) + 1;
 }
 
-/** Selects evenly spaced snapshots as frames and clamps their recorded durations. */
+/**
+ * Selects evenly spaced snapshots as animation frames and keeps each frame's duration within the
+ * allowed range.
+ */
 function selectFrames(snapshots: readonly Snapshot[]): TerminalFrame[] {
   const count = Math.min(FRAMES_MAX, snapshots.length);
-  const chosen = snapshots.filter((_, i) => i === 0 || isStep(i, count - 1, snapshots.length - 1));
+  const chosen = snapshots.filter(
+    (_, i) => i === 0 || isStepBoundary(i, count - 1, snapshots.length - 1),
+  );
   return chosen.map(({ rows, atMs }, i) => {
     const next = chosen[i + 1];
     if (next === undefined) return { rows, durationMs: LAST_FRAME_MS };
@@ -106,7 +116,7 @@ function selectFrames(snapshots: readonly Snapshot[]): TerminalFrame[] {
  * Returns whether index `i` is a boundary when the range 0 to `end` is split into `steps` equal
  * parts.
  */
-function isStep(i: number, steps: number, end: number): boolean {
+function isStepBoundary(i: number, steps: number, end: number): boolean {
   return Math.floor((i * steps) / end) > Math.floor(((i - 1) * steps) / end);
 }
 

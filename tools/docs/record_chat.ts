@@ -1,6 +1,6 @@
 /**
- * Records two chat clients on a faulty network as docs/chat.svg. Run with
- * `node tools/docs/record_chat.ts`. Requires `script` from util-linux.
+ * Records two chat clients on an unreliable network and saves the animation as docs/chat.svg. Run
+ * with `node tools/docs/record_chat.ts`. Requires `script` from util-linux.
  *
  * @module
  */
@@ -9,7 +9,7 @@ import { join } from "node:path";
 import { sleep } from "../../robots/platform/deadline.ts";
 import { eventually } from "../../test/support/eventually.ts";
 import { freePorts } from "../../test/support/free_ports.ts";
-import { inTerminal, type PseudoTerminal } from "../../test/support/pseudo_terminal.ts";
+import { startInTerminal, type PseudoTerminal } from "../../test/support/pseudo_terminal.ts";
 import { type Cell, Screen } from "../screen.ts";
 import { type TerminalFrame, terminalSvg } from "./terminal_svg.ts";
 
@@ -26,8 +26,11 @@ const CAPTURE_INTERVAL_MS = 50;
 const LAST_FRAME_MS = 5000;
 const GAP_FRAME_MS_MIN = 1200;
 
-/** A slow, lossy network lets the recording show messages going missing and being recovered. */
-const FAULTS = ["--loss", "0.5", "--duplicate", "0.2", "--delay-ms", "100"];
+/**
+ * Flags that make the network slow and lossy, so that the recording shows messages being lost and
+ * recovered.
+ */
+const FAULT_FLAGS = ["--loss", "0.5", "--duplicate", "0.2", "--delay-ms", "100"];
 
 class ChatClient {
   readonly screen = new Screen(COLUMNS, ROWS);
@@ -35,8 +38,8 @@ class ChatClient {
   #read = 0;
 
   constructor(...args: readonly string[]) {
-    const command = [process.execPath, HEARSAY, "chat", ...args, ...FAULTS];
-    this.terminal = inTerminal(command, { columns: COLUMNS, rows: ROWS });
+    const command = [process.execPath, HEARSAY, "chat", ...args, ...FAULT_FLAGS];
+    this.terminal = startInTerminal(command, { columns: COLUMNS, rows: ROWS });
   }
 
   readScreen(): readonly Cell[][] {
@@ -108,8 +111,8 @@ await Promise.all([alice.terminal.ended, bob.terminal.ended]);
 const frames: TerminalFrame[] = snapshots.map(({ rows, atMs }, i) => {
   const next = snapshots[i + 1];
   const elapsedMs = next === undefined ? LAST_FRAME_MS : Math.round(next.atMs - atMs);
-  // Missing messages usually arrive too quickly to notice, so show the frames that report them for
-  // longer.
+  // Extend the frames that show a missing message, since they would otherwise be too brief to
+  // notice.
   const showsGap = rows.some((row) => textOf(row).includes("missing here"));
   return { rows, durationMs: showsGap ? Math.max(elapsedMs, GAP_FRAME_MS_MIN) : elapsedMs };
 });

@@ -16,7 +16,7 @@ import type { ConsistencyModel } from "../../coordinator/workbench/checkers/tran
 import { checkRwRegister } from "../../coordinator/workbench/checkers/transactions/rw_register.ts";
 import { uniqueIds } from "../../coordinator/workbench/checkers/unique_ids.ts";
 import { markdownTable } from "./markdown_parts.ts";
-import { casesOf } from "../../test/coordinator/workbench/checkers/oracle.ts";
+import { loadCases } from "../../test/coordinator/workbench/checkers/oracle.ts";
 
 const HEAD = `# Strict mode compared with compat mode
 
@@ -61,7 +61,7 @@ function kinds(violations: readonly { readonly kind: string }[]): string[] {
 }
 
 function transactionSections(file: string, check: typeof checkListAppend): string[] {
-  const cases = casesOf<Record<string, unknown>>(file);
+  const cases = loadCases<Record<string, unknown>>(file);
   const models = Object.keys(cases[0]?.results ?? {}) as ConsistencyModel[];
   return models.map((model) =>
     section(file, `${file.replaceAll("_", "-")}, ${model}`, (history, mode) => {
@@ -73,7 +73,7 @@ function transactionSections(file: string, check: typeof checkListAppend): strin
 }
 
 function section(file: string, title: string, check: Checker): string {
-  const cases = casesOf(file);
+  const cases = loadCases(file);
   const rows = new Map<string, number[]>();
   for (const { id, history } of cases) {
     const [compat, strict] = [check(history, "compat"), check(history, "strict")];

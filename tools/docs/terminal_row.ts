@@ -1,6 +1,6 @@
 /**
- * Renders one terminal row as SVG. To look the same in any font, block characters are drawn as
- * shapes and text is stretched to fit its columns.
+ * Renders one terminal row as SVG. Block characters are drawn as shapes and text is stretched to
+ * fit its columns, so that the layout is the same in any font.
  *
  * @module
  */
@@ -16,7 +16,7 @@ const BAR_HEIGHT = 11;
 const BASELINE = 14;
 
 /** Adjacent cells of the same kind and style. */
-interface Run {
+interface CellSpan {
   readonly kind: "text" | "blocks";
   readonly column: number;
   readonly style: string;
@@ -26,27 +26,27 @@ interface Run {
 /** Renders `cells` at row index `row`. Returns an empty string for a blank row. */
 export function drawRow(cells: readonly Cell[], row: number): string {
   const top = row * CELL_HEIGHT;
-  const runs = runsOf(cells);
+  const runs = groupCells(cells);
   return runs
     .map((run) => (run.kind === "text" ? drawText(run, top) : drawBlocks(run, top)))
     .join("");
 }
 
-function runsOf(cells: readonly Cell[]): Run[] {
-  const runs: Run[] = [];
+function groupCells(cells: readonly Cell[]): CellSpan[] {
+  const runs: CellSpan[] = [];
   cells.forEach(({ character, style }, column) => {
     const block = character === TRACK || WIDTHS.includes(character) || HEIGHTS.includes(character);
     const kind = block ? "blocks" : "text";
     const last = runs.at(-1);
     // The filled and empty cells of a bar form one shape even though their styles differ.
-    const extendsRun = last?.kind === kind && (block || last.style === style);
-    if (extendsRun) last.text += character;
+    const extendsSpan = last?.kind === kind && (block || last.style === style);
+    if (extendsSpan) last.text += character;
     else runs.push({ kind, column, style, text: character });
   });
   return runs;
 }
 
-function drawText({ column, style, text }: Run, top: number): string {
+function drawText({ column, style, text }: CellSpan, top: number): string {
   const attributes = attributesOf(style);
   return Array.from(text.matchAll(/\S+(?: \S+)*/g), (match) => {
     const x = formatNumber((column + match.index) * CELL_WIDTH);
@@ -55,14 +55,14 @@ function drawText({ column, style, text }: Run, top: number): string {
   }).join("");
 }
 
-function drawBlocks(run: Run, top: number): string {
+function drawBlocks(run: CellSpan, top: number): string {
   const sparkline = Array.from(run.text).some((character) => {
     return character !== "█" && HEIGHTS.includes(character);
   });
   return sparkline ? drawSparkline(run, top) : drawBar(run, top);
 }
 
-function drawSparkline({ column, style, text }: Run, top: number): string {
+function drawSparkline({ column, style, text }: CellSpan, top: number): string {
   const width = formatNumber(CELL_WIDTH - 1.4);
   const bars = Array.from(text, (character, i) => {
     const height = (1 + HEIGHTS.indexOf(character)) * 1.75;
@@ -72,7 +72,7 @@ function drawSparkline({ column, style, text }: Run, top: number): string {
   return `<path d="${bars.join("")}"${attributesOf(style)}/>`;
 }
 
-function drawBar({ column, style, text }: Run, top: number): string {
+function drawBar({ column, style, text }: CellSpan, top: number): string {
   const cells = Array.from(text);
   const filled = cells.reduce((sum, character) => sum + (WIDTHS.indexOf(character) + 1) / 8, 0);
   const geometry = `x="${formatNumber(column * CELL_WIDTH)}" y="${top + 4}" height="${BAR_HEIGHT}" rx="2"`;

@@ -32,7 +32,10 @@ interface RowSpan {
   readonly drawn: string;
 }
 
-/** Renders `frames` as a looping animation. Viewers without animation show the last frame. */
+/**
+ * Renders `frames` as a looping animation. SVG viewers that do not support animation show the last
+ * frame.
+ */
 export function terminalSvg(frames: readonly TerminalFrame[], options: TerminalSvgOptions): string {
   const { title, columns, rows } = options;
   const width = Math.ceil(columns * CELL_WIDTH + 2 * PADDING);

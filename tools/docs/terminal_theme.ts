@@ -4,8 +4,9 @@
  * @module
  */
 
-/** Most monospaced fonts are 0.6 em wide. */
+/** Font size in pixels. */
 export const FONT_SIZE = 14;
+/** Width of a character cell in pixels. Most monospaced fonts are 0.6 em wide. */
 export const CELL_WIDTH = 8.4;
 export const CELL_HEIGHT = 19;
 
@@ -30,7 +31,7 @@ const COLORS: Record<string, string> = {
   "90": THEME.dim,
 };
 
-/** SVG attributes for text in an SGR style such as `36` or `1;32`. */
+/** Returns the SVG attributes that correspond to an ANSI text style, such as `36` or `1;32`. */
 export function attributesOf(style: string): string {
   const codes = style.split(";");
   const color = codes.map((code) => COLORS[code]).find((found) => found !== undefined);

@@ -22,25 +22,28 @@ export const LOSSES: readonly Loss[] = [NO_LOSS, UPDATES_LOST, MESSAGES_LOST];
 /** Loss rates sampled in the loss chart. */
 export const LOSS_RATES: readonly number[] = [0, 0.1, 0.2, 0.3, 0.4, 0.5];
 
-/** Numbers of rumors (words of the secret) in the trials that spread several at once. */
+/**
+ * Rumor counts for the trials that spread several rumors at once. Each rumor is one word of the
+ * secret.
+ */
 export const WORD_COUNTS: readonly number[] = [1, 8, 64, 512];
 
 /**
- * Cluster sizes and seed counts. Seed counts are odd so that each median is the result of an actual
- * run.
+ * Specifies which cluster sizes to measure and how many seeds to run for each. The number of seeds
+ * is odd so that the median comes from an actual run.
  */
 export interface Plan {
   /** Number of seeds to run for each cluster size in the synchronous model. */
   readonly rounds: ReadonlyMap<number, number>;
   /** Number of seeds to run for each cluster size in the asynchronous model. */
   readonly robots: ReadonlyMap<number, number>;
-  /** Robot count for the loss chart. */
+  /** Number of robots used for the chart that varies the message loss rate. */
   readonly lossRobots: number;
   /** Robot count for the trials with multiple rumors. */
   readonly wordRobots: number;
 }
 
-/** The plan used for docs/theory.md. Takes a few minutes on two cores. */
+/** The full set of trials for docs/theory.md. Running it takes a few minutes on two cores. */
 export const FULL_PLAN: Plan = {
   rounds: new Map([
     [100, 101],

@@ -29,7 +29,10 @@ export const RATIO_MAX = 1.15;
 
 const TABLE_ROBOT_COUNTS: readonly number[] = [1000, 10_000, 100_000];
 
-/** Predicts the rounds and payload messages for an exchange mode and loss setting. */
+/**
+ * Predicts how many rounds and data-carrying messages are needed to spread a rumor, given the
+ * exchange mode and message loss.
+ */
 export function predictSpread(
   robots: number,
   exchange: Exchange,

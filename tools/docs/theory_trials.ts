@@ -12,9 +12,9 @@ import { median } from "../statistics.ts";
 
 export interface Trial {
   /**
-   * `rounds` is the synchronous, vectorized model, which matches the engine message for message.
-   * `robots` is asynchronous: real robots in the simulator, with independent timers, a 100 ms
-   * period and 1 to 10 ms of latency.
+   * Simulation model. `rounds` is a synchronous, vectorized model that sends the same messages as
+   * the real engine. `robots` is an asynchronous model that simulates real robots with independent
+   * timers, a 100 ms gossip interval and 1 to 10 ms of latency.
    */
   readonly model: "rounds" | "robots";
   readonly robots: number;
@@ -22,7 +22,7 @@ export interface Trial {
   readonly exchange: Exchange;
   readonly loss: number;
   readonly lossOf: LossOf;
-  /** Number of runs, seeded 1, 2, and so on. */
+  /** Number of times to run the trial. The runs use the seeds 1, 2, 3 and so on. */
   readonly seeds: number;
 }
 
@@ -99,6 +99,6 @@ function runAsynchronous({ robots, words, exchange, loss, lossOf }: Trial, seed:
   };
   const outcome = simulate(scenario, { checked: false, untilConverged: true });
   const { rounds, virtualMs, payloads } = outcome;
-  // Use fractional periods, because rounding up would bias the result.
+  // Report a fractional number of gossip rounds, because rounding up would bias the result.
   return { rounds: rounds && virtualMs / scenario.gossipMs, payloads };
 }

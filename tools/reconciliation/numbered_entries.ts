@@ -1,7 +1,7 @@
 /**
  * A synthetic log whose entries are computed on demand, so that benchmarks with a million entries
- * need little time and memory. Each origin numbers its entries from 1. An entry's 32-byte content
- * is derived from its origin and version.
+ * need little time and memory. Each origin (writing node) numbers its entries from 1. An entry's
+ * 32-byte content is derived from its origin and version.
  *
  * @module
  */
@@ -19,12 +19,12 @@ import { type VersionVector, versionOf } from "../../robots/crdt/version_vector.
 
 const CONTENT_BYTES = 32;
 /** Versions are zero-padded to this width so that keys sort numerically. */
-const DIGITS = 9;
+const VERSION_DIGITS = 9;
 
 interface OriginState {
   /** Highest version up to which all entries are present. */
   prefix: number;
-  /** Versions present after the first gap. */
+  /** Stored versions that are higher than the first missing version. */
   readonly later: Set<number>;
 }
 
@@ -35,8 +35,8 @@ export class NumberedEntries implements Entries {
   #watcher: EntryWatcher | undefined;
 
   /**
-   * @param counts Initial number of entries per origin.
-   * @param exposesVersions Whether to expose version information to strategies.
+   * @param counts Initial number of entries written by each node.
+   * @param exposesVersions Whether reconciliation strategies can read the version vector.
    */
   constructor(counts: VersionVector, exposesVersions: boolean) {
     if (exposesVersions) {
@@ -98,7 +98,7 @@ export class NumberedEntries implements Entries {
     this.#watcher = watcher;
   }
 
-  /** Adds and removes entries so that the log contains exactly the versions up to `counts`. */
+  /** Adds and removes entries until the log matches the version vector `counts`. */
   resetTo(counts: VersionVector): void {
     for (const [origin, state] of this.#origins) {
       const target = versionOf(counts, origin);
@@ -111,7 +111,10 @@ export class NumberedEntries implements Entries {
     }
   }
 
-  /** Returns the encoded size of the entries covered by `counts` but not by `others`. */
+  /**
+   * Returns the total encoded size of the entries that are included in the version vector `counts`
+   * but not in `others`.
+   */
   static bytesBetween(others: VersionVector, counts: VersionVector): number {
     let bytes = 0;
     for (const [origin, count] of counts) {
@@ -136,7 +139,10 @@ export class NumberedEntries implements Entries {
     this.#watcher?.changed(key, undefined, entry);
   }
 
-  /** The caller must lower `prefix` if it covers the removed version. */
+  /**
+   * Removes one entry. If its version is at or below the origin's `prefix`, the caller must also
+   * lower `prefix`.
+   */
   #remove(origin: string, version: number): void {
     this.#origins.get(origin)!.later.delete(version);
     this.#size -= 1;
@@ -180,7 +186,7 @@ export class NumberedEntries implements Entries {
 }
 
 function keyOf(origin: string, version: number): string {
-  return `${origin}/${String(version).padStart(DIGITS, "0")}`;
+  return `${origin}/${String(version).padStart(VERSION_DIGITS, "0")}`;
 }
 
 function parseKey(key: string): [origin: string, version: number] {

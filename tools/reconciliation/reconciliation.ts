@@ -14,32 +14,41 @@ import { NumberedEntries } from "./numbered_entries.ts";
 /** IDs of the eight nodes that write entries. */
 export const ORIGINS = Array.from({ length: 8 }, (_, i) => `r${String(i).padStart(3, "0")}`);
 
-/** The message size limit used with Redis Streams, with bursts large enough for 100,000 entries. */
+/**
+ * Transport limits. The message size is the same as for Redis Streams, and one burst of messages
+ * can carry 100,000 entries.
+ */
 const LIMITS: Limits = { messageBytesMax: 128 * 1024, burstMessagesMax: 64 };
 
 /** A trial fails if the replicas have not converged after this many exchanges. */
 const EXCHANGES_MAX = 1000;
 
-/** Lower bound on the bytes per difference: one 64-bit ID. */
+/**
+ * Theoretical minimum number of bytes to send for each differing entry, which is the size of one
+ * 64-bit ID.
+ */
 export const LOWER_BOUND_BYTES_PER_DIFFERENCE = 8;
 
 export interface Cost {
-  /** Total bytes, excluding the missing entries themselves. */
+  /** Total number of bytes sent, excluding the contents of the missing entries. */
   readonly overheadBytes: number;
-  /** Bytes spent identifying the difference, excluding entry requests and transfers. */
+  /**
+   * Number of bytes sent to find out which entries differ. Requesting and transferring those
+   * entries is not counted.
+   */
   readonly discoveryBytes: number;
   /** Encoded size of the missing entries. */
   readonly missingBytes: number;
   readonly messages: number;
-  /** Round trips until the initiator has identified the difference. */
+  /** Number of round trips until the initiating replica knows which entries differ. */
   readonly discoveryTrips: number;
   /** Round trips until both replicas have all entries. */
   readonly trips: number;
-  /** Number of exchanges the initiator had to start. */
+  /** Number of sync exchanges that were needed for the replicas to converge. */
   readonly exchanges: number;
 }
 
-/** A reusable pair of replicas with `entries` entries each. */
+/** A pair of equally sized replicas that can be reused for several measurements. */
 export class ReconciliationTrial {
   readonly #entries: number;
   readonly #a: NumberedEntries;
@@ -48,12 +57,12 @@ export class ReconciliationTrial {
   readonly #right: Reconcilable;
 
   /**
-   * @param exposesVersions Whether updates are versioned. The delta strategy requires versions, and
-   *   digest uses them if available.
+   * @param exposesVersions Whether entries carry version numbers. The `delta` strategy requires
+   *   them, and the `digest` strategy uses them if they are available.
    */
   constructor(entries: number, exposesVersions: boolean) {
     this.#entries = entries;
-    const [countsOfA, countsOfB] = counts(entries, 0);
+    const [countsOfA, countsOfB] = divergentVersions(entries, 0);
     this.#a = new NumberedEntries(countsOfA, exposesVersions);
     this.#b = new NumberedEntries(countsOfB, exposesVersions);
     this.#left = new Reconcilable(this.#a);
@@ -61,14 +70,15 @@ export class ReconciliationTrial {
   }
 
   /**
-   * Makes the replicas differ by `differences` entries, half on each side, then reconciles them.
+   * Makes the replicas differ in the given number of entries, split evenly between them, and then
+   * reconciles them.
    *
-   * @param shift Selects which entries differ, to get independent samples.
+   * @param shift Offset that selects which entries differ. Vary it to get independent samples.
    * @throws Error if the replicas do not converge.
    */
   run(strategy: StrategyName, differences: number, shift = 0): Cost {
     const entries = this.#entries + shift * (differences + ORIGINS.length);
-    const [countsOfA, countsOfB] = counts(entries, differences);
+    const [countsOfA, countsOfB] = divergentVersions(entries, differences);
     this.#a.resetTo(countsOfA);
     this.#b.resetTo(countsOfB);
     const missingBytes =
@@ -80,10 +90,10 @@ export class ReconciliationTrial {
 }
 
 /**
- * Returns the version vectors of both replicas. The first replica has more entries from one half of
- * the writers, and the second has more from the other half.
+ * Returns the version vectors of the two replicas. Each replica is ahead of the other for half of
+ * the writers.
  */
-function counts(entries: number, differences: number): [VersionVector, VersionVector] {
+function divergentVersions(entries: number, differences: number): [VersionVector, VersionVector] {
   const half = ORIGINS.length / 2;
   const all = splitEvenly(entries, ORIGINS.length);
   const ahead = [
@@ -140,12 +150,12 @@ function reconcile(a: Reconcilable, b: Reconcilable, name: StrategyName): Traffi
     }
     sum.trips += legs / 2;
     sum.discoveryTrips += discoveryLegs / 2;
-  } while (!agree(a, b) && exchanges < EXCHANGES_MAX);
-  if (!agree(a, b)) throw new Error(`replicas did not converge with strategy ${name}`);
+  } while (!haveConverged(a, b) && exchanges < EXCHANGES_MAX);
+  if (!haveConverged(a, b)) throw new Error(`replicas did not converge with strategy ${name}`);
   return { ...sum, exchanges };
 }
 
-function agree(a: Reconcilable, b: Reconcilable): boolean {
+function haveConverged(a: Reconcilable, b: Reconcilable): boolean {
   const [left, right] = [a.index, b.index];
   return (
     left.count === right.count &&

@@ -12,11 +12,11 @@ import { median } from "../statistics.ts";
 export interface ReconciliationPlan {
   /** Replica sizes, in entries. */
   readonly sizes: readonly number[];
-  /** Returns the difference counts to measure for a replica size. */
+  /** Returns the numbers of differing entries to test for a replica of the given size. */
   readonly differences: (entries: number) => readonly number[];
 }
 
-/** Fraction of the entries that differ in the largest case. */
+/** Largest fraction of entries that differ between the replicas in any measurement. */
 const DIFFERENCE_FRACTION_MAX = 0.1;
 
 export const FULL_PLAN: ReconciliationPlan = {
@@ -36,13 +36,15 @@ export interface StrategyCost extends Cost {
 }
 
 /**
- * Number of entry sets to sample when the cost depends on the entry IDs. The median is reported.
+ * Number of trials for strategies whose cost depends on which entries differ. The median cost is
+ * reported.
  */
-const TRIALS = 15;
+const TRIAL_COUNT = 15;
 /** Strategies whose cost does not depend on which IDs differ. */
 const FIXED_COST_STRATEGIES: readonly StrategyName[] = ["full_state", "digest", "delta"];
 /**
- * At this many differences or more, variance is negligible and trials are slow, so only one is run.
+ * Only one trial is run when at least this many entries differ, because such trials are slow and
+ * their results barely vary.
  */
 const SINGLE_TRIAL_THRESHOLD = 10_000;
 
@@ -80,7 +82,7 @@ function medianCost(trial: ReconciliationTrial, strategy: StrategyName, differen
     differences > 0 &&
     differences < SINGLE_TRIAL_THRESHOLD &&
     !FIXED_COST_STRATEGIES.includes(strategy);
-  const count = varies ? TRIALS : 1;
+  const count = varies ? TRIAL_COUNT : 1;
   const costs = Array.from({ length: count }, (_, i) => trial.run(strategy, differences, i));
   return {
     overheadBytes: median(costs.map((cost) => cost.overheadBytes)),

@@ -11,8 +11,8 @@ export interface Author {
   /** The author's events, sorted by sequence number. */
   readonly events: ChatEvent[];
   /**
-   * For each of the other authors, the highest sequence number of this author that they have
-   * referenced. The references are tracked separately because any of them may be forged.
+   * Maps each other author to the highest sequence number that they have referenced among this
+   * author's events. References are tracked per author because any of them may be forged.
    */
   readonly claims: Map<string, number>;
 }
@@ -55,15 +55,24 @@ export function countMissing(gaps: readonly Gap[]): number {
   return gaps.reduce((sum, { from, to }) => sum + to - from + 1, 0);
 }
 
-/** Returns the highest sequence number that is plausible given the received events, or 0. */
-function highestOf(numbers: Iterable<number>, { events }: Pick<Author, "events">): number {
+/**
+ * Returns the highest of `numbers` that does not imply an implausibly large gap, or 0 if there is
+ * none.
+ */
+function highestPlausibleSeq(
+  numbers: Iterable<number>,
+  { events }: Pick<Author, "events">,
+): number {
   let highest = 0;
   for (const seq of numbers) if (seq > highest && seq <= events.length + MISSING_MAX) highest = seq;
   return highest;
 }
 
-/** Returns the highest plausible sequence number among an author's received events, or 0. */
-export function lastOf({ events }: Pick<Author, "events">): number {
+/**
+ * Returns the sequence number of an author's latest received event, ignoring implausibly high
+ * numbers. Returns 0 if there is none.
+ */
+export function lastPlausibleSeq({ events }: Pick<Author, "events">): number {
   return events.findLast(({ seq }) => seq <= events.length + MISSING_MAX)?.seq ?? 0;
 }
 
@@ -79,8 +88,12 @@ export function findGaps(
   const names = [...new Set([...authors.keys(), ...heads.keys()])].sort();
   return names.flatMap((name) => {
     const author = authors.get(name) ?? { events: [], claims: new Map<string, number>() };
-    const claimed = [lastOf(author), ...author.claims.values(), ...(heads.get(name) ?? [])];
-    const last = highestOf(claimed, author);
+    const claimed = [
+      lastPlausibleSeq(author),
+      ...author.claims.values(),
+      ...(heads.get(name) ?? []),
+    ];
+    const last = highestPlausibleSeq(claimed, author);
     const { events } = author;
     // Sequence numbers start at 1, so there is no gap if the count equals the last number.
     if (events.length === last && events.at(-1)?.seq === last) return [];
@@ -102,7 +115,10 @@ function gapsOf(author: string, events: readonly ChatEvent[], last: number): Gap
   return gaps;
 }
 
-/** Returns the causal frontier: each author's latest event, unless another event references it. */
+/**
+ * Returns the causal frontier, which consists of each author's latest event except for those that
+ * another event references.
+ */
 export function frontierOf(authors: Authors): Heads {
   // Require a reference to exactly this event: a reference to a higher sequence number may be
   // forged, and a redundant dependency is harmless.

@@ -1,6 +1,6 @@
 /**
- * Core of a chat participant: turns commands into events in the shared log, and log events into a
- * conversation.
+ * Core logic of a chat participant. It appends an event to the shared log for each accepted command
+ * and builds the conversation from that log.
  *
  * @module
  */
@@ -91,7 +91,7 @@ export class Chat {
     return encodeHoldings(this.conversation.now.authors);
   }
 
-  /** Records the event summary in a probe from participant `from`. */
+  /** Records which events participant `from` has, based on the summary attached to its probe. */
   receiveProbePayload(from: string, payload: Uint8Array): void {
     this.conversation.recordHoldings(from, decodeHoldings(payload));
   }

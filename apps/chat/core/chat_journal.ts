@@ -48,7 +48,10 @@ export class ChatJournal {
     return new ChatJournal(await openJournal(directory, JOURNAL_FILE));
   }
 
-  /** Stored events in arrival order. Iterate once, before the first append. */
+  /**
+   * Stored events in arrival order. They can be iterated only once, and only before the first
+   * append.
+   */
   get events(): Iterable<ChatEvent> {
     return eventsOf(this.#journal.records);
   }

@@ -10,7 +10,7 @@ import { authorHash, type Holdings, missingFrom } from "./holdings.ts";
 import { participants, type Participants } from "./participants.ts";
 import { Projected } from "./projection.ts";
 
-/** Projected state after some prefix of the received events. */
+/** Chat state derived from the events received up to a given point. */
 export interface Projections {
   readonly timeline: readonly ChatEvent[];
   readonly authors: Authors;
@@ -85,7 +85,7 @@ export class Conversation {
     };
   }
 
-  /** The projections as they were after the first `count` events that arrived. */
+  /** Returns the projections as they were when the first `count` events had arrived. */
   at(count: number): Projections {
     return {
       timeline: this.#timeline.at(count),

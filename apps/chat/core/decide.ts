@@ -15,12 +15,12 @@ export type Command =
 /** The author's state when a command is issued. */
 export interface AuthorState {
   readonly author: string;
-  /** Sequence number of the author's last event, or 0. */
+  /** Sequence number of the author's last event, or 0 if there is none. */
   readonly seq: number;
   /** Current display name; `undefined` before joining and after leaving. */
   readonly name: string | undefined;
   readonly seen: Heads;
-  /** Highest `orderMs` that the author has seen, or 0. */
+  /** Highest `orderMs` among the events that the author has seen, or 0 if there are none. */
   readonly latestMs: number;
   /** Current time on the mesh clock. */
   readonly nowMs: number;

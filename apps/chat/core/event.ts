@@ -17,12 +17,12 @@ export const TIME_MS_MAX = 9e12;
 /** Fields common to all events. */
 type EventHeader = {
   /**
-   * The {@linkcode generationName} of the participant's public key (Ed25519, base64url) and
-   * generation. Including the generation prevents reuse of sequence numbers after a restart.
-   * `nodeOf` extracts the key.
+   * Author id, which combines the participant's public key (Ed25519, base64url) with its process
+   * generation; see {@linkcode generationName}. Including the generation keeps event keys unique
+   * across restarts. Use `nodeOf` to extract the public key.
    */
   readonly author: string;
-  /** Consecutive sequence number, starting at 1. */
+  /** Per-author sequence number, starting at 1. */
   readonly seq: number;
   /**
    * Causal dependencies: the latest event that the author had seen from every other author. Events

@@ -10,7 +10,7 @@
  */
 import { ByteReader, ByteWriter } from "../../../robots/crdt/bytes.ts";
 import { hash32 } from "../../../robots/engine/random.ts";
-import { type Authors, type Gap, lastOf } from "./authors.ts";
+import { type Authors, type Gap, lastPlausibleSeq } from "./authors.ts";
 import { compareEvents } from "./causal_timeline.ts";
 
 export interface Holding {
@@ -23,7 +23,10 @@ export interface Holding {
 /** Summary of the events received from each author, keyed by {@linkcode authorHash}. */
 export type Holdings = ReadonlyMap<number, Holding>;
 
-/** Number of authors that fit in a probe datagram. The least recently active ones are omitted. */
+/**
+ * Maximum number of authors in a summary, so that it fits in a probe datagram. The least recently
+ * active authors are omitted.
+ */
 const AUTHORS_MAX = 32;
 
 /** Hashes an author name to save space. Receivers usually know the full name already. */
@@ -36,7 +39,7 @@ export function encodeHoldings(authors: Authors): Uint8Array {
   const active = [...authors].filter(([, { events }]) => events.length > 0);
   active.sort(([, a], [, b]) => compareEvents(b.events.at(-1)!, a.events.at(-1)!));
   for (const [name, { events }] of active.slice(0, AUTHORS_MAX)) {
-    const upTo = prefixOf(events);
+    const upTo = contiguousCount(events);
     writer
       .fixed(authorHash(name))
       .number(upTo)
@@ -64,7 +67,7 @@ export function decodeHoldings(bytes: Uint8Array): Holdings {
 export function missingFrom(holdings: Holdings, authors: Authors): Gap[] {
   return [...authors].flatMap(([author, known]) => {
     const holding = holdings.get(authorHash(author));
-    const last = lastOf(known);
+    const last = lastPlausibleSeq(known);
     // If the summary has reached its size limit, it may have omitted this author, so assume that
     // nothing is missing.
     const upTo = holding?.upTo ?? (holdings.size < AUTHORS_MAX ? 0 : last);
@@ -73,7 +76,7 @@ export function missingFrom(holdings: Holdings, authors: Authors): Gap[] {
 }
 
 /** Returns the number of events before the first gap. */
-function prefixOf(events: readonly { readonly seq: number }[]): number {
+function contiguousCount(events: readonly { readonly seq: number }[]): number {
   if (events.at(-1)?.seq === events.length) return events.length;
   return events.findIndex(({ seq }, i) => seq !== i + 1);
 }

@@ -6,7 +6,10 @@
 import type { Command, Decision } from "./decide.ts";
 import type { Moderator } from "./moderation/moderator.ts";
 
-/** Returns the command, censored if necessary, or a rejection. */
+/**
+ * Applies the profanity filter to a command. Returns either a rejection or the command, which may
+ * have been censored.
+ */
 export function moderate(
   command: Command,
   moderator: Pick<Moderator, "check">,

@@ -41,8 +41,8 @@ export function labelsOf(all: Participants, labelOf = createLabeler(all)): Map<s
 }
 
 /**
- * Returns a function that labels a participant under a given name. Names stay reserved after a
- * rename, to prevent impersonation of the previous owner.
+ * Returns a function that computes the display label for a participant id and name. A name stays
+ * reserved after its owner changes names, to prevent impersonation.
  */
 export function createLabeler(all: Participants): (id: string, name: string | undefined) => string {
   const owners = new Map<string, { readonly id: string; readonly taken: ChatEvent }>();

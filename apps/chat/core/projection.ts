@@ -10,7 +10,7 @@ export interface Projection<State> {
   readonly create: () => State;
   /** Applies an event to `state`. The final state must not depend on event order. */
   readonly add: (state: State, event: ChatEvent) => void;
-  /** Returns a copy that is unaffected by later calls to `add` on the original, and vice versa. */
+  /** Returns an independent copy of `state`. */
   readonly copy: (state: State) => State;
 }
 

@@ -10,16 +10,19 @@ import { foldText } from "./confusables.ts";
 /** Maximum message size. It is bounded because every message is replicated to every participant. */
 export const TEXT_BYTES_MAX = 8192;
 
-/** Maximum name size: 64 Latin letters or 21 Chinese characters. */
+/** Maximum size of a name in UTF-8, enough for 64 Latin letters or 21 Chinese characters. */
 export const NAME_BYTES_MAX = 64;
 
 /**
- * Maximum combining marks per letter; more would overlap adjacent lines. Biblical Hebrew needs
- * four.
+ * Maximum number of combining marks per letter. More would overlap adjacent lines, and even
+ * Biblical Hebrew needs only four.
  */
 const ACCENTS_MAX = 8;
 
-/** Maximum consecutive invisible characters. Emoji sequences need two; long runs can hide text. */
+/**
+ * Maximum number of consecutive invisible characters. Emoji sequences need two, but long runs can
+ * be used to hide text.
+ */
 const INVISIBLE_MAX = 3;
 
 /**
@@ -106,7 +109,7 @@ function nameRuleBrokenBy(name: string): string | undefined {
   if (NAME.test(name)) return undefined;
   const at = Array.from(name).findIndex((char) => !NAME.test(char));
   const got = JSON.stringify(Array.from(name)[at]);
-  return `consist of letters, numbers, emoji, spaces and _ . ' -, got ${got}`;
+  return `contain only letters, numbers, emoji, spaces, underscores, periods, apostrophes and hyphens, got ${got}`;
 }
 
 /**

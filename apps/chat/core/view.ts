@@ -25,7 +25,9 @@ export type Row =
       /** The author's current label, or the previous label for a rename event. */
       readonly label: string;
       readonly event: ChatEvent;
-      /** Whether no earlier event is expected to arrive. */
+      /**
+       * Whether the row's position is settled, meaning that no earlier event is expected to arrive.
+       */
       readonly isStable: boolean;
     }
   | { readonly kind: "gap"; readonly label: string; readonly gap: Gap };
@@ -61,7 +63,7 @@ export interface ViewOptions {
   readonly order?: Order;
   /** Shows the chat as it was after this many events had arrived. @default all */
   readonly until?: number;
-  /** Number of trailing rows needed. More may be returned. @default all */
+  /** Number of most recent rows that the caller needs. The view may contain more. @default all */
   readonly last?: number;
   /** Monotonic time, from the same clock as in {@linkcode Conversation.receive}. */
   readonly nowMs: number;

@@ -71,7 +71,7 @@ export default (node: Node): void => {
   node.on("read", () => ({ type: "read_ok", messages: elements.list }));
   node.on<{ message?: unknown }>("broadcast", ({ body: { message } }) => {
     if (message === undefined)
-      throw node.error("malformed-request", "broadcast must have a message");
+      throw node.error("malformed-request", 'broadcast request must have a "message" field');
     addElements([message]);
     return { type: "broadcast_ok" };
   });

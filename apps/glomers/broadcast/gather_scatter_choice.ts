@@ -6,7 +6,10 @@
  */
 import { type Random, randomBelow } from "../../../robots/engine/random.ts";
 
-/** How long to avoid an unresponsive hub, since partitions and restarts take time to resolve. */
+/**
+ * How long to avoid a hub after it stops responding. This allows time for a partition to heal or
+ * the hub to restart.
+ */
 const COOLDOWN_MS = 5000;
 
 export class HubChoice {
@@ -61,8 +64,8 @@ export class HubChoice {
   }
 
   /**
-   * Handles another node acting as hub, and switches to it if it sorts earlier or the current hub
-   * is failing.
+   * Handles a message from another node that is acting as the hub. Switches to that node if it
+   * comes earlier in id order or the current hub is failing.
    *
    * @param isSuspect Whether the current hub's acknowledgments are overdue.
    * @returns Whether the hub changed.

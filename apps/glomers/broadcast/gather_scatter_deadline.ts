@@ -6,28 +6,28 @@
  * @module
  */
 
+/** Number of recent timing samples to keep. The slowest one determines the send deadline. */
+const SAMPLES_MAX = 8;
 /**
- * Number of recent timing samples to keep. The slowest one determines the send deadline. With long
- * epochs, fewer samples are kept so that slow samples from the warm-up period expire during the
- * run.
+ * Number of timing samples to keep when epochs are long. It is lower so that slow samples from the
+ * warm-up period are discarded sooner.
  */
-const OBSERVATIONS_MAX = 8;
-const OBSERVATIONS_MAX_LONG = 4;
+const LONG_EPOCH_SAMPLES_MAX = 4;
 
 /** Default safety margin before the deadline, equal to the timer resolution. */
 export const SLACK_MS_DEFAULT = 1;
 
 /** Upper bound on the safety margin added for jitter, so that a single stall has little effect. */
-const SPREAD_MS_MAX = 5;
+const JITTER_MS_MAX = 5;
 
 /** Minimum number of samples needed to estimate jitter. */
-const OBSERVATIONS_MIN = 4;
+const SAMPLES_MIN = 4;
 
 /**
  * Jitter to assume until there are enough samples, as a fraction of the epoch. It applies only to
  * long epochs, where missing the hub's broadcast adds far more latency than sending early.
  */
-const SPREAD_SHARE = 0.01;
+const INITIAL_JITTER_FRACTION = 0.01;
 export const LONG_EPOCH_MS = 1000;
 
 /**
@@ -40,18 +40,18 @@ export const HOP_MS_FIRST = 100;
  * Safety margin used until the first timing sample arrives. It assumes that all nodes start at
  * about the same time.
  */
-const SLACK_MS_FIRST = 50;
+const INITIAL_SLACK_MS = 50;
 
 export class GatherDeadline {
   readonly #epochMs: number;
   readonly #slackMs: number;
   /** Ideal send times of recent batches, oldest first. */
-  #justInTimeMs: number[] = [];
+  #idealSendTimesMs: number[] = [];
   /**
    * Estimated deadline for reaching the hub before its first broadcast, assuming that the hub
    * started at the same time as this node.
    */
-  #firstMs = -Infinity;
+  #firstDeadlineMs = -Infinity;
 
   /**
    * @param slackMs Safety margin before the deadline. A larger value tolerates late timers but adds
@@ -69,53 +69,53 @@ export class GatherDeadline {
    *   timer lag.
    */
   addSample(scheduledMs: number, waitedMs: number): void {
-    this.#justInTimeMs.push(scheduledMs + waitedMs);
+    this.#idealSendTimesMs.push(scheduledMs + waitedMs);
     const isLong = this.#epochMs >= LONG_EPOCH_MS;
-    const windowSize = isLong ? OBSERVATIONS_MAX_LONG : OBSERVATIONS_MAX;
-    if (this.#justInTimeMs.length > windowSize) this.#justInTimeMs.shift();
+    const windowSize = isLong ? LONG_EPOCH_SAMPLES_MAX : SAMPLES_MAX;
+    if (this.#idealSendTimesMs.length > windowSize) this.#idealSendTimesMs.shift();
   }
 
   /** Marks the start of the first epoch, which is roughly simultaneous on all nodes. */
   begin(nowMs: number): void {
-    this.#firstMs = nowMs + this.#epochMs - SLACK_MS_FIRST;
+    this.#firstDeadlineMs = nowMs + this.#epochMs - INITIAL_SLACK_MS;
   }
 
   /** Discards all samples after a change of hub. */
   reset(): void {
-    this.#justInTimeMs = [];
-    this.#firstMs = -Infinity;
+    this.#idealSendTimesMs = [];
+    this.#firstDeadlineMs = -Infinity;
   }
 
   get isKnown(): boolean {
-    return this.#justInTimeMs.length > 0;
+    return this.#idealSendTimesMs.length > 0;
   }
 
   /** Returns the next send time at or after `nowMs`. Without any estimate it returns `nowMs`. */
   next(nowMs: number): number {
-    const lastMs = this.#justInTimeMs.at(-1);
+    const lastMs = this.#idealSendTimesMs.at(-1);
     if (this.#epochMs === 0) return nowMs;
-    if (lastMs === undefined) return this.#guess(nowMs);
-    const offsets = this.#justInTimeMs.map((ms) => this.#phaseOffset(ms, lastMs));
+    if (lastMs === undefined) return this.#estimateDeadline(nowMs);
+    const offsets = this.#idealSendTimesMs.map((ms) => this.#phaseOffset(ms, lastMs));
     const earliest = Math.min(...offsets);
-    const isGuess = offsets.length < OBSERVATIONS_MIN && this.#epochMs >= LONG_EPOCH_MS;
-    const minMs = isGuess ? SPREAD_SHARE * this.#epochMs : 0;
-    const spreadMs = Math.max(minMs, Math.min(SPREAD_MS_MAX, Math.max(...offsets) - earliest));
+    const isGuess = offsets.length < SAMPLES_MIN && this.#epochMs >= LONG_EPOCH_MS;
+    const minMs = isGuess ? INITIAL_JITTER_FRACTION * this.#epochMs : 0;
+    const spreadMs = Math.max(minMs, Math.min(JITTER_MS_MAX, Math.max(...offsets) - earliest));
     const dueMs = lastMs + earliest - spreadMs - this.#slackMs;
     return dueMs + Math.max(0, Math.ceil((nowMs - dueMs) / this.#epochMs)) * this.#epochMs;
   }
 
   /**
-   * Estimates the deadline from the local start time. Slightly late batches are sent immediately,
-   * since they may still arrive in time.
+   * Estimates the send deadline from this node's start time. If the deadline has only just passed,
+   * the batch is sent immediately, since it may still arrive in time.
    */
-  #guess(nowMs: number): number {
-    const lateMs = nowMs - this.#firstMs;
-    if (lateMs <= 0) return this.#firstMs;
-    if (lateMs === Infinity || lateMs % this.#epochMs <= SLACK_MS_FIRST) return nowMs;
-    return this.#firstMs + Math.ceil(lateMs / this.#epochMs) * this.#epochMs;
+  #estimateDeadline(nowMs: number): number {
+    const lateMs = nowMs - this.#firstDeadlineMs;
+    if (lateMs <= 0) return this.#firstDeadlineMs;
+    if (lateMs === Infinity || lateMs % this.#epochMs <= INITIAL_SLACK_MS) return nowMs;
+    return this.#firstDeadlineMs + Math.ceil(lateMs / this.#epochMs) * this.#epochMs;
   }
 
-  /** Returns `a - b` modulo the epoch, within half an epoch of zero. */
+  /** Returns `a - b` modulo the epoch length, as a value between minus and plus half an epoch. */
   #phaseOffset(a: number, b: number): number {
     const epochs = (a - b) / this.#epochMs;
     return (epochs - Math.round(epochs)) * this.#epochMs;

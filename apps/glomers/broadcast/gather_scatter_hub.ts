@@ -1,7 +1,7 @@
 /**
- * The hub role: gathers new elements and, once per epoch, sends each peer one message with the
- * elements it needs and acknowledgments of its batches. An epoch costs one message to each peer and
- * one from each peer that has new elements.
+ * Implements the hub, which collects new elements from its peers. Once per epoch, it sends each
+ * peer a single message that carries the new elements and acknowledges that peer's batches. An
+ * epoch therefore costs at most one message to and one from each peer.
  *
  * @module
  */
@@ -38,44 +38,44 @@ interface Arrival {
 export class Hub {
   readonly #peers: readonly string[];
   /** Elements to include in the next broadcast, each with the node that sent it. */
-  #fresh: { readonly element: unknown; readonly from: string }[] = [];
+  #newElements: { readonly element: unknown; readonly from: string }[] = [];
   /** Batches to acknowledge, by peer. */
   readonly #pendingAcks = new Map<string, Arrival[]>();
-  readonly #numbers = new Map<string, number>();
+  readonly #sequenceNumbers = new Map<string, number>();
   /** Highest batch id received, by peer. */
-  readonly #batches = new Map<string, number>();
+  readonly #highestBatchIds = new Map<string, number>();
 
   constructor(peers: readonly string[]) {
     this.#peers = peers;
   }
 
   get hasPending(): boolean {
-    return this.#fresh.length > 0;
+    return this.#newElements.length > 0;
   }
 
   /** Queues elements for every peer except `from`. */
   add(elements: readonly unknown[], from: string): void {
-    for (const element of elements) this.#fresh.push({ element, from });
+    for (const element of elements) this.#newElements.push({ element, from });
   }
 
   /** Queues acknowledgments for the next message to `peer`. */
   queueAcks(peer: string, batches: readonly number[], nowMs: number): void {
-    const highest = this.#batches.get(peer) ?? -1;
+    const highest = this.#highestBatchIds.get(peer) ?? -1;
     const arrived = batches.map((batch) => ({ batch, atMs: nowMs, isFirst: batch > highest }));
-    this.#batches.set(peer, Math.max(highest, ...batches));
+    this.#highestBatchIds.set(peer, Math.max(highest, ...batches));
     this.#pendingAcks.set(peer, [...(this.#pendingAcks.get(peer) ?? []), ...arrived]);
   }
 
-  /** Returns the sequence number of the last message to `peer`, or 0. */
+  /** Returns the sequence number of the last message sent to `peer`, or 0 if none has been sent. */
   numberOf(peer: string): number {
-    return this.#numbers.get(peer) ?? 0;
+    return this.#sequenceNumbers.get(peer) ?? 0;
   }
 
   /**
    * Removes and returns the pending acknowledgments for `peer`.
    *
-   * @param scheduledMs The scheduled scatter time, so that one late timer does not skew the
-   *   reported waits.
+   * @param scheduledMs Time at which the hub's broadcast was due. Wait times are measured against
+   *   it so that a late timer does not skew them.
    */
   acknowledge(peer: string, scheduledMs: number): BatchAck[] {
     const pending = this.#pendingAcks.get(peer) ?? [];
@@ -84,14 +84,14 @@ export class Hub {
   }
 
   /**
-   * Returns this epoch's messages, or none if there are no new elements. A peer that only needs an
-   * acknowledgment will retransmit.
+   * Returns the messages to send at the end of this epoch. If there are no new elements, nothing is
+   * sent, and any peer that is waiting for an acknowledgment retransmits its batch.
    *
-   * @param scheduledMs End of the epoch.
+   * @param scheduledMs Time at which the epoch ends.
    */
   scatter(scheduledMs: number): Scatter[] {
-    if (this.#fresh.length === 0) return [];
-    const outgoing = this.#fresh.splice(0, BATCH_ELEMENTS_MAX);
+    if (this.#newElements.length === 0) return [];
+    const outgoing = this.#newElements.splice(0, BATCH_ELEMENTS_MAX);
     const scatters: Scatter[] = [];
     for (const to of this.#peers) {
       const elements = outgoing.filter(({ from }) => from !== to).map(({ element }) => element);
@@ -99,14 +99,14 @@ export class Hub {
       const acks = this.acknowledge(to, scheduledMs);
       if (elements.length === 0 && acks.length === 0) continue;
       const number = this.numberOf(to) + 1;
-      this.#numbers.set(to, number);
+      this.#sequenceNumbers.set(to, number);
       scatters.push({ to, number, news: elements, got: acks, isAwaited });
     }
     return scatters;
   }
 }
 
-/** Detects lost hub messages from gaps in their sequence numbers. */
+/** Uses gaps in sequence numbers to detect that messages from a hub were lost. */
 export class HubSequences {
   /** Generation and highest sequence number seen, by hub. */
   readonly #hubs = new Map<string, { generation: string; number: number }>();

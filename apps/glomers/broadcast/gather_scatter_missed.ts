@@ -11,14 +11,14 @@ import { LONG_EPOCH_MS } from "./gather_scatter_deadline.ts";
  * Maximum time by which a batch may miss the hub's broadcast and still trigger an extra one, as a
  * fraction of the epoch.
  */
-const MISSED_MAX = 0.05;
+const LATENESS_FRACTION_MAX = 0.05;
 const SCATTERS_MAX = 2;
 
 export class ExtraScatters {
   readonly #epochMs: number;
   #endMs = -Infinity;
   /** Number of extra broadcasts that the hub may still send. */
-  #left = SCATTERS_MAX;
+  #remaining = SCATTERS_MAX;
 
   constructor(epochMs: number) {
     this.#epochMs = epochMs;
@@ -30,14 +30,14 @@ export class ExtraScatters {
   }
 
   /**
-   * Handles the arrival of a batch. If the batch warrants an extra broadcast, returns how long to
-   * wait before sending it and when the missed epoch ended.
+   * Decides whether a batch that has just arrived warrants an extra broadcast. If so, returns the
+   * delay before that broadcast and the end time of the epoch that the batch missed.
    */
   next(nowMs: number): { readonly waitMs: number; readonly endMs: number } | undefined {
     const endMs = this.#endMs;
-    const waitMs = endMs + MISSED_MAX * this.#epochMs - nowMs;
-    if (this.#epochMs < LONG_EPOCH_MS || waitMs < 0 || this.#left === 0) return undefined;
-    this.#left -= 1;
+    const waitMs = endMs + LATENESS_FRACTION_MAX * this.#epochMs - nowMs;
+    if (this.#epochMs < LONG_EPOCH_MS || waitMs < 0 || this.#remaining === 0) return undefined;
+    this.#remaining -= 1;
     // Schedule at most one extra broadcast per epoch. It also carries any other late batches.
     this.#endMs = -Infinity;
     return { waitMs, endMs };

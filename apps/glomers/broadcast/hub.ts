@@ -44,14 +44,14 @@ import { type Batch, PendingBatches } from "./pending_batches.ts";
 /** Interval between timeout checks. */
 const TICK_MS = 100;
 
-/** A node sends its digest to the hub once it has been idle for one epoch plus this long. */
+/** Idle time, in addition to one epoch, after which a node sends its digest to the hub. */
 const QUIET_MS = 1000;
 
 /** Idle time after which the hub syncs with peers whose digests have not arrived. */
 const HUB_QUIET_MS = 1700;
 
 /** Tolerance for timers that fire slightly early, as a fraction of the epoch. */
-const EARLY_MAX = 0.25;
+const EARLY_TIMER_TOLERANCE = 0.25;
 
 /**
  * Upper bound on the randomly chosen first batch id. A large range makes it unlikely that ids are
@@ -90,16 +90,15 @@ class Broadcaster {
   /** Whether a failover is in progress and the new hub has not yet acknowledged a batch. */
   #isFailingOver = false;
   /** Whether this node has acted as hub and has yet to verify that all peers are in sync. */
-  #isResponsible = false;
+  #mustVerifyPeers = false;
   /**
-   * Whether every local element has either been broadcast by this node or is known to be on all
-   * peers.
+   * Whether every local element either was broadcast by this node or is known to be on all peers.
    */
-  #isSole = true;
+  #hasDistributedAll = true;
   /** Whether a hub message may have been lost. */
-  #isMissing = false;
+  #mayHaveMissedMessage = false;
   /** The hub id and local digest at the time of this node's last report to the hub. */
-  #reported = "";
+  #lastReport = "";
   #lastUpdateMs: number;
 
   constructor(node: Node, { epochMs, slackMs, answerMs }: HubOptions) {
@@ -149,9 +148,9 @@ class Broadcaster {
   #recover(): void {
     const nowMs = this.#node.now();
     const { current, isSelf } = this.#choice;
-    this.#isMissing = !isSelf;
-    this.#isSole = false;
-    this.#isResponsible = isSelf;
+    this.#mayHaveMissedMessage = !isSelf;
+    this.#hasDistributedAll = false;
+    this.#mustVerifyPeers = isSelf;
     const others = isSelf ? this.#node.peers : [current];
     for (const peer of others) this.#repairs.begin(peer, nowMs, SYNC_ATTEMPTS_MAX);
   }
@@ -181,7 +180,7 @@ class Broadcaster {
     if (epochMs === 0) return;
     const beganMs = this.#node.now();
     this.#endEpochs = this.#node.every(epochMs, () => {
-      const epochs = Math.floor((this.#node.now() - beganMs) / epochMs + EARLY_MAX);
+      const epochs = Math.floor((this.#node.now() - beganMs) / epochMs + EARLY_TIMER_TOLERANCE);
       const endMs = beganMs + epochs * epochMs;
       this.#extraScatters.endEpoch(endMs);
       this.#scatter(endMs);
@@ -191,7 +190,7 @@ class Broadcaster {
   #broadcast(request: Message<{ message?: unknown }>): void {
     const { message } = request.body;
     if (message === undefined)
-      throw this.#node.error("malformed-request", "broadcast must have a message");
+      throw this.#node.error("malformed-request", 'broadcast request must have a "message" field');
     const fresh = this.#elements.add([message]);
     this.#elements.save();
     if (this.#answerMs === 0) this.#node.reply(request, OK);
@@ -273,9 +272,9 @@ class Broadcaster {
     if (!this.#hub.hasPending) return;
     for (const { to, isAwaited, ...message } of this.#hub.scatter(scheduledMs)) {
       this.#send(to, { type: "scatter", generation: this.#generation, ...message });
-      if (isAwaited && this.#isSole) this.#repairs.markInSync(to);
+      if (isAwaited && this.#hasDistributedAll) this.#repairs.markInSync(to);
     }
-    this.#isResponsible = true;
+    this.#mustVerifyPeers = true;
     this.#lastUpdateMs = this.#node.now();
   }
 
@@ -286,19 +285,19 @@ class Broadcaster {
     const nowMs = this.#node.now();
     if (this.#elements.add(elements).length > 0) {
       this.#lastUpdateMs = nowMs;
-      this.#isSole = false;
+      this.#hasDistributedAll = false;
     }
     const wasAwaited = this.#receiveAcks(hub, acks, true);
     if (this.#choice.observe(hub, nowMs, this.#pending.isHubSuspect)) this.#onHubChange();
     if (this.#sequences.hasGap(hub, generation, number, true)) this.#onGap(hub);
-    // There is no need to send a digest. This node was waiting for the message, so the hub knows
-    // that its loss would have been noticed.
-    if (wasAwaited && !this.#isMissing) this.#reported = this.#state;
+    // Skip the digest report. This node was expecting the hub's message and would have noticed its
+    // loss, so the hub can assume that it arrived.
+    if (wasAwaited && !this.#mayHaveMissedMessage) this.#lastReport = this.#state;
   }
 
   /** Starts a sync session after a lost hub message. */
   #onGap(hub: string): void {
-    this.#isMissing = true;
+    this.#mayHaveMissedMessage = true;
     this.#repairs.begin(hub, this.#node.now(), SYNC_ATTEMPTS_MAX);
   }
 
@@ -339,17 +338,20 @@ class Broadcaster {
     const nowMs = this.#node.now();
     const learned = this.#repairs.receive(from, message, nowMs);
     if (from !== this.#choice.current) this.#sendToHub(learned);
-    else if (this.#repairs.isInSync(from)) this.#isMissing = false;
+    else if (this.#repairs.isInSync(from)) this.#mayHaveMissedMessage = false;
   }
 
-  /** Resets timing, resyncs and resends pending elements after a change of hub. */
+  /**
+   * Handles a change of hub by resetting the timing estimates, starting a sync and resending
+   * pending elements.
+   */
   #onHubChange(): void {
     const { current, isSelf } = this.#choice;
     const elements = this.#pending.takeAll();
     this.#deadline.reset();
     this.#rescheduleGather();
-    this.#isMissing = !isSelf;
-    if (isSelf) this.#isResponsible = true;
+    this.#mayHaveMissedMessage = !isSelf;
+    if (isSelf) this.#mustVerifyPeers = true;
     else this.#repairs.begin(current, this.#node.now(), SYNC_ATTEMPTS_MAX);
     this.#sendToHub(elements);
   }
@@ -367,30 +369,30 @@ class Broadcaster {
     if (overdue.kind === "retransmit") this.#sendBatches(overdue.batches, true);
     else if (overdue.kind === "given-up") this.#failOver();
     // If nothing appears to be lost, wait one more epoch for new elements before starting a repair.
-    const isHealthy = this.#choice.isSelf ? this.#isSole : !this.#isMissing;
+    const isHealthy = this.#choice.isSelf ? this.#hasDistributedAll : !this.#mayHaveMissedMessage;
     const quietMs = nowMs - this.#lastUpdateMs - (isHealthy ? this.#epochMs : 0);
     if (quietMs < QUIET_MS || !this.#pending.isSettled) this.#repairs.cancelUnbounded();
-    else this.#settle(quietMs);
+    else this.#verifyConvergence(quietMs);
     if (this.#repairs.sweep(nowMs).includes(this.#choice.current)) this.#failOver();
   }
 
   /** Verifies that all nodes have the same elements once writes have stopped. */
-  #settle(quietMs: number): void {
+  #verifyConvergence(quietMs: number): void {
     const { current, isSelf, isSuccessor } = this.#choice;
     const nowMs = this.#node.now();
-    // A node that may have missed a message, or is next in line to become the hub, requires a
-    // response so that it can detect a dead hub.
-    const needsResponse = this.#isMissing || isSuccessor;
+    // Request a response, so as to detect a dead hub, if this node may have missed a message or is
+    // next in line to become the hub.
+    const needsResponse = this.#mayHaveMissedMessage || isSuccessor;
     if (!isSelf && needsResponse && !this.#repairs.isInSync(current))
       this.#repairs.begin(current, nowMs, SYNC_ATTEMPTS_MAX);
-    else if (!isSelf && this.#reported !== this.#state) this.#repairs.sendDigest(current, nowMs);
-    this.#reported = this.#state;
-    if (!(isSelf || this.#isResponsible) || quietMs < HUB_QUIET_MS) return;
+    else if (!isSelf && this.#lastReport !== this.#state) this.#repairs.sendDigest(current, nowMs);
+    this.#lastReport = this.#state;
+    if (!(isSelf || this.#mustVerifyPeers) || quietMs < HUB_QUIET_MS) return;
     const others = this.#node.peers.filter((peer) => !this.#repairs.isInSync(peer));
     for (const peer of others) this.#repairs.begin(peer, nowMs, Infinity);
     if (others.length > 0) return;
-    this.#isResponsible = false;
-    this.#isSole = true;
+    this.#mustVerifyPeers = false;
+    this.#hasDistributedAll = true;
   }
 
   /** The current hub id and local digest, for comparison with the last report. */

@@ -1,5 +1,6 @@
 /**
- * Message types of hub broadcast, with validators so that a malformed message cannot crash a node.
+ * Message types for the hub-based broadcast, with validators that keep malformed messages from
+ * crashing a node.
  *
  * @module
  */

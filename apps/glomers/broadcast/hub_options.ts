@@ -1,5 +1,5 @@
 /**
- * Command-line options of hub broadcast, given after `--`.
+ * Command-line options for the hub-based broadcast. They are passed after `--`.
  *
  * @module
  */
@@ -14,11 +14,14 @@ const EPOCH_MS_DEFAULT = 400;
 
 const EPOCH_MS_MAX = 60_000;
 
-/** A node whose timers lag by more than this is too overloaded for short epochs. */
+/**
+ * Upper bound on `--slack-ms`. A node whose timers lag by more than this is too overloaded to use
+ * short epochs.
+ */
 const SLACK_MS_MAX = 100;
 
 /**
- * The limit is low because delaying the response to a client any longer would merely hide
+ * Upper bound on `--answer-ms`. It is low because delaying responses to clients merely hides
  * propagation latency.
  */
 const ANSWER_MS_MAX = 10;
@@ -29,8 +32,8 @@ export interface HubOptions {
   /** How much earlier than necessary to send each batch to the hub, in case timers fire late. */
   readonly slackMs: number;
   /**
-   * Delay before acknowledging a client. It lowers the measured latency without speeding up
-   * propagation.
+   * Delay before acknowledging a client's request. It lowers the measured latency without speeding
+   * up propagation.
    */
   readonly answerMs: number;
 }
@@ -54,7 +57,7 @@ export function hubOptions(args: readonly string[]): HubOptions {
       SLACK_MS_MAX,
       "how early to send batches, in case timers fire late",
     ),
-    "answer-ms": integerOption(0, 0, ANSWER_MS_MAX, "delay before acknowledging a client"),
+    "answer-ms": integerOption(0, 0, ANSWER_MS_MAX, "delay before responding to a client"),
   });
   return {
     epochMs: options["epoch-ms"],

@@ -8,7 +8,10 @@ import { stringifyJson } from "../../../robots/engine/json.ts";
 /** Initial retransmission timeout: about twice the round trip in most tests. */
 const RETRY_MS_MIN = 500;
 
-/** Backoff cap, so that a neighbor catches up soon after a partition heals. */
+/**
+ * Maximum retransmission timeout. It is short so that a neighbor catches up soon after a partition
+ * heals.
+ */
 const RETRY_MS_MAX = 1000;
 
 /** Maximum number of elements per message. */
@@ -56,8 +59,8 @@ export class Neighbor {
   }
 
   /**
-   * Returns whether to request the neighbor's full set now. Requests repeat with backoff until it
-   * responds.
+   * Returns whether it is time to request all of the neighbor's elements. The request is retried
+   * with backoff until the neighbor responds.
    */
   shouldRequestSync(nowMs: number): boolean {
     if (this.#isSyncAcknowledged || nowMs < this.#nextSyncMs) return false;

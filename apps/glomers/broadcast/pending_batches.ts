@@ -5,12 +5,15 @@
  * @module
  */
 
-/** Maximum number of elements per message, well within the line length limit. */
+/**
+ * Maximum number of elements per message. It keeps messages well below the protocol's line length
+ * limit.
+ */
 export const BATCH_ELEMENTS_MAX = 5000;
 
 /**
- * Number of send attempts before failing over to another hub. This detects a dead hub quickly but
- * is rarely reached even at 33% message loss, where a needless failover would cost extra messages.
+ * Number of send attempts before failing over to another hub. The limit is low enough to detect a
+ * dead hub quickly, yet high enough that even 33% message loss rarely causes a needless failover.
  */
 const TRIES_MAX = 4;
 
@@ -20,8 +23,9 @@ const TIMEOUT_MS_MIN = 100;
 /** Timeout before any round trip has been measured: about twice the round trip in most tests. */
 const INITIAL_TIMEOUT_MS = 500;
 
-/** Backoff factor. The timeout is capped so that a recovered hub is noticed quickly. */
+/** Factor by which the timeout grows with each retransmission. */
 const BACKOFF_FACTOR = 1.5;
+/** Upper bound on the timeout, so that a hub that has recovered is noticed quickly. */
 const TIMEOUT_MS_MAX = 2000;
 
 /** Number of round-trip samples kept. The timeout is based on the longest. */
@@ -50,8 +54,9 @@ export type Overdue =
 
 /** A batch that the hub has received. */
 export interface Acknowledged {
-  /** Scheduled send time; `sentMs` is the actual time of the first attempt. */
+  /** Time at which the batch was scheduled to be sent. */
   readonly scheduledMs: number;
+  /** Time at which the batch was first sent. */
   readonly sentMs: number;
   /** Whether the batch was retransmitted, which makes its round-trip time ambiguous. */
   readonly wasRetransmitted: boolean;

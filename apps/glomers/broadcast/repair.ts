@@ -19,19 +19,17 @@ const INITIAL_RETRY_MS = 500;
 /** Lower bound on the retry delay, which applies when network latency is very low. */
 const RETRY_MS_MIN = 100;
 
-/**
- * Backoff factor for an unresponsive peer. The delay is capped so that the peer catches up soon
- * after a partition.
- */
+/** Factor by which the retry delay grows while a peer is unresponsive. */
 const BACKOFF_FACTOR = 1.5;
+/** Upper bound on the retry delay, so that a peer catches up soon after a partition heals. */
 const RETRY_MS_MAX = 2000;
 
 /** Number of round-trip samples kept. The retry delay is based on the longest. */
 const ROUND_TRIPS_MAX = 8;
 
 /**
- * Limits a full transfer to one message, enough for thousands of small elements. Sync sessions
- * handle the rest.
+ * Limits a direct transfer of elements to one message, which holds thousands of small elements. Any
+ * remaining elements are transferred by sync sessions.
  */
 const FULL_TRANSFER_LIMITS = { messageBytesMax: 64 * 1024, burstMessagesMax: 1 };
 
@@ -42,7 +40,7 @@ export interface RepairMessage {
   readonly bytes: readonly string[];
   /** Set by the initiator to request a response even if the digests match. */
   readonly ask?: true;
-  /** Requests a full transfer of as many elements as fit in one message. */
+  /** Asks the receiver to send as many of its elements as fit in one message. */
   readonly all?: true;
 }
 
@@ -61,11 +59,11 @@ export class Repairs {
   readonly #sessions: SyncSessions;
   readonly #send: (to: string, message: RepairMessage) => void;
   readonly #active = new Map<string, ActiveRepair>();
-  /** Digest at which each peer was last known to be in sync. */
-  readonly #equalAt = new Map<string, string>();
+  /** For each peer, the local digest at the time that the peer was last known to be in sync. */
+  readonly #syncedDigests = new Map<string, string>();
   /**
-   * Recent times from the start of a session to its first response. All peers share these samples,
-   * because most peers have not been measured before.
+   * Recent round-trip times, measured from the start of a sync session to its first response. The
+   * samples are pooled across peers because most peers have none of their own.
    */
   readonly #roundTripsMs: number[] = [];
 
@@ -77,7 +75,7 @@ export class Repairs {
 
   /** Returns whether `peer` is known to have the current local state. */
   isInSync(peer: string): boolean {
-    return this.#equalAt.get(peer) === this.#elements.digest;
+    return this.#syncedDigests.get(peer) === this.#elements.digest;
   }
 
   /**
@@ -85,7 +83,7 @@ export class Repairs {
    * the missing ones itself.
    */
   markInSync(peer: string): void {
-    this.#equalAt.set(peer, this.#elements.digest);
+    this.#syncedDigests.set(peer, this.#elements.digest);
   }
 
   /** Sends the local digest to `peer`, which responds only if its own differs. */
@@ -159,7 +157,7 @@ export class Repairs {
     const repair = this.#active.get(peer);
     if (repair !== undefined) this.#onResponse(repair, nowMs);
     if (isEqual) {
-      this.#equalAt.set(peer, state);
+      this.#syncedDigests.set(peer, state);
       this.#active.delete(peer);
     } else if (learned.length > 0 && repair?.triesMax !== Infinity) {
       // Under continuous writes the digests never match, so stop once the missing elements have
@@ -193,7 +191,8 @@ export class Repairs {
   }
 
   /**
-   * Encodes one message of elements, newest first because those are the most likely to be missing.
+   * Encodes as many elements as fit in one message. The newest come first because the peer is most
+   * likely to be missing them.
    */
   #fullTransfer(): Uint8Array[] {
     const { reconcilable } = this.#elements;

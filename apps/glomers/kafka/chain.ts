@@ -31,7 +31,7 @@ export class Chain {
   readonly logs = new KeyLogs();
   #length = 0;
 
-  /** The number of the next block. */
+  /** Number of blocks applied so far, which is also the index of the next block. */
   get length(): number {
     return this.#length;
   }

@@ -28,8 +28,8 @@ export interface ChainEnvironment {
 const BLOCK_REQUESTS_MAX = 1000;
 
 /**
- * Maximum number of queued requests. A backlog of more than ten blocks would exceed client
- * timeouts.
+ * Maximum number of queued requests. With a backlog of more than ten blocks, clients would time
+ * out.
  */
 const WAITING_MAX = 10 * BLOCK_REQUESTS_MAX;
 
@@ -130,8 +130,8 @@ export class ChainReplica {
   }
 
   /**
-   * Appends a block, retrying at successive indexes. A write whose response was lost is recognized
-   * by its id, so it is never duplicated.
+   * Appends a block, moving on to the next index whenever another node writes first. If the store's
+   * response is lost, the block's id prevents it from being appended twice.
    */
   async #write(requests: readonly Request[]): Promise<void> {
     const block: Block = {
@@ -158,13 +158,13 @@ export class ChainReplica {
   }
 
   /**
-   * Reads and applies up to `count` blocks. Returns whether all of them existed and, if the block
-   * `mine` was among them, its outcome.
+   * Reads and applies up to `count` blocks. The result indicates whether all of them existed, and
+   * includes the outcome of this node's pending block if that was among them.
    */
   async #read(count: number, mine?: Block): Promise<{ isMore: boolean; mine?: Outcome }> {
     const first = this.chain.length;
     const numbers = Array.from({ length: count }, (_, n) => first + n);
-    const blocks = await Promise.all(numbers.map((number) => this.#block(number)));
+    const blocks = await Promise.all(numbers.map((number) => this.#readBlock(number)));
     let outcome: Outcome | undefined;
     for (const block of blocks) {
       if (block === null) break;
@@ -180,7 +180,7 @@ export class ChainReplica {
    * Reads a block, retrying until the store responds, because a timeout does not prove that the
    * block is absent.
    */
-  async #block(number: number): Promise<Block | null> {
+  async #readBlock(number: number): Promise<Block | null> {
     for (;;) {
       const block = await this.#try(
         () => this.#environment.store.read(nameOf(number), null),

@@ -8,7 +8,9 @@
 import type { LaneBatch, LaneLog } from "./lane_log.ts";
 import { RoundTrip } from "./round_trip.ts";
 
-/** Maximum entries per message: about 100 kB at 100 bytes each. */
+/**
+ * Maximum number of entries per message. At 100 bytes per entry, a full message is about 100 kB.
+ */
 export const BATCH_ENTRIES_MAX = 1000;
 
 /**
@@ -17,13 +19,16 @@ export const BATCH_ENTRIES_MAX = 1000;
  */
 export const SILENCE_MS = 300;
 
-/** Backoff cap, which bounds the time to notice a recovered peer. */
+/**
+ * Maximum retransmission timeout, which limits how long it takes to notice that a peer has
+ * recovered.
+ */
 export const RETRY_MS_MAX = 1000;
 
 export interface LaneMessage {
   /** Entries from the sender's own log. */
   readonly batch: LaneBatch;
-  /** Number of the receiver's entries that the sender has received. */
+  /** Number of entries from the receiver's log that the sender already has. */
   readonly held: number;
   /** Whether the receiver should retransmit its entries, starting at index `held`. */
   readonly again: boolean;
@@ -35,14 +40,16 @@ export interface LaneMessage {
    */
   readonly asked: number;
   /**
-   * Sequence number of the latest sync request that is fully answered once this message arrives.
+   * Sequence number of the receiver's latest sync request that the sender has fully answered,
+   * counting this message.
    */
   readonly answers: number;
-  /**
-   * Send time on the sender's clock. To measure round trips, `echoMs` echoes the receiver's last
-   * `atMs` plus the time since that message arrived.
-   */
+  /** Time at which the message was sent, on the sender's clock. */
   readonly atMs: number;
+  /**
+   * The last `atMs` that the sender received, plus the time elapsed since it arrived. Used to
+   * measure the round-trip time.
+   */
   readonly echoMs: number | null;
 }
 
@@ -58,10 +65,10 @@ export class LaneLink {
   readonly #local: number;
   readonly #remote: number;
   readonly #periodMs: number;
-  /** Number of local entries sent; `#held` counts those acknowledged. */
-  #sent = 0;
-  #held = 0;
-  #promised = 0;
+  /** Number of local entries sent to the peer. */
+  #sentCount = 0;
+  #ackedCount = 0;
+  #sentWatermark = 0;
   /** Whether the peer is waiting for a response. */
   #mustRespond = false;
   #isUrgent = false;
@@ -72,8 +79,8 @@ export class LaneLink {
   #peerSyncRequested = 0;
   #sentMs = -Infinity;
   #dirtySinceMs: number | undefined;
-  /** When this node started waiting for a response from the peer. */
-  #waitsSinceMs: number | undefined;
+  /** Time at which this node started waiting for a response from the peer. */
+  #waitingSinceMs: number | undefined;
   /** Number of retransmissions since the last message from the peer. */
   #attempts = 0;
   readonly #roundTrip = new RoundTrip();
@@ -88,7 +95,7 @@ export class LaneLink {
 
   /** Number of local entries that the peer has acknowledged. */
   get held(): number {
-    return this.#held;
+    return this.#ackedCount;
   }
 
   /** Sequence number of the latest completed sync request. */
@@ -105,8 +112,8 @@ export class LaneLink {
   /** Returns whether an expected response is long overdue. */
   isUnresponsive(nowMs: number): boolean {
     return (
-      this.#waitsSinceMs !== undefined &&
-      nowMs - this.#waitsSinceMs >= SILENCE_MS + 2 * this.#periodMs
+      this.#waitingSinceMs !== undefined &&
+      nowMs - this.#waitingSinceMs >= SILENCE_MS + 2 * this.#periodMs
     );
   }
 
@@ -123,12 +130,12 @@ export class LaneLink {
   }
 
   compose(nowMs: number): LaneMessage {
-    const isRetry = this.#waitsSinceMs !== undefined && nowMs >= this.#sentMs + this.#timeoutMs();
+    const isRetry = this.#waitingSinceMs !== undefined && nowMs >= this.#sentMs + this.#timeoutMs();
     if (isRetry) {
-      this.#sent = this.#held;
+      this.#sentCount = this.#ackedCount;
       this.#attempts += 1;
     }
-    const batch = this.#lanes.batch(this.#local, this.#sent, BATCH_ENTRIES_MAX);
+    const batch = this.#lanes.batch(this.#local, this.#sentCount, BATCH_ENTRIES_MAX);
     const message: LaneMessage = {
       batch,
       held: this.#lanes.lengthOf(this.#remote),
@@ -142,14 +149,14 @@ export class LaneLink {
           ? null
           : this.#lastReceived.remoteMs + nowMs - this.#lastReceived.atMs,
     };
-    this.#sent += batch.entries.length;
-    this.#promised = Math.max(this.#promised, batch.promise);
+    this.#sentCount += batch.entries.length;
+    this.#sentWatermark = Math.max(this.#sentWatermark, batch.promise);
     this.#mustRespond = false;
     this.#needsResend = false;
     this.#isUrgent &&= !batch.isWhole;
     this.#dirtySinceMs = undefined;
     this.#sentMs = nowMs;
-    if (this.#isAwaitingPeer()) this.#waitsSinceMs ??= nowMs;
+    if (this.#isAwaitingPeer()) this.#waitingSinceMs ??= nowMs;
     return message;
   }
 
@@ -157,8 +164,8 @@ export class LaneLink {
     const { batch, held, again, wants, asked, answers, atMs, echoMs } = message;
     if (echoMs !== null) this.#roundTrip.addSample(nowMs - echoMs);
     this.#lastReceived = { remoteMs: atMs, atMs: nowMs };
-    this.#held = Math.min(Math.max(this.#held, held), this.#lanes.length);
-    this.#sent = again ? this.#held : Math.max(this.#sent, this.#held);
+    this.#ackedCount = Math.min(Math.max(this.#ackedCount, held), this.#lanes.length);
+    this.#sentCount = again ? this.#ackedCount : Math.max(this.#sentCount, this.#ackedCount);
     if (asked > this.#peerSyncRequested) {
       this.#peerSyncRequested = asked;
       this.#isUrgent = true;
@@ -167,7 +174,7 @@ export class LaneLink {
     if (isMerged) this.#syncCompleted = Math.max(this.#syncCompleted, answers);
     else this.#needsResend = true;
     this.#mustRespond ||= !isMerged || wants || batch.entries.length > 0;
-    this.#waitsSinceMs = this.#isAwaitingPeer() ? nowMs : undefined;
+    this.#waitingSinceMs = this.#isAwaitingPeer() ? nowMs : undefined;
     this.#attempts = 0;
   }
 
@@ -177,11 +184,11 @@ export class LaneLink {
    * @param held Number of local entries that the peer has.
    */
   restart(held: number): void {
-    this.#held = held;
-    this.#sent = held;
-    this.#promised = 0;
+    this.#ackedCount = held;
+    this.#sentCount = held;
+    this.#sentWatermark = 0;
     this.#peerSyncRequested = 0;
-    this.#waitsSinceMs = undefined;
+    this.#waitingSinceMs = undefined;
     this.#attempts = 0;
     this.#lastReceived = undefined;
   }
@@ -197,7 +204,7 @@ export class LaneLink {
     // The watermark needs to be sent only if it has advanced, which cannot happen while this node
     // is recovering.
     const promise = Math.min(top, this.#lanes.promiseOf(this.#local));
-    return this.#mustRespond || this.#sent < length || this.#promised < promise;
+    return this.#mustRespond || this.#sentCount < length || this.#sentWatermark < promise;
   }
 
   /**
@@ -207,7 +214,7 @@ export class LaneLink {
   #isAwaitingPeer(): boolean {
     const { length, top } = this.#lanes;
     return (
-      this.#held < length ||
+      this.#ackedCount < length ||
       this.#lanes.promiseOf(this.#remote) < top ||
       this.#syncCompleted < this.#syncRequested
     );

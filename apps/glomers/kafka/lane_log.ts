@@ -49,16 +49,16 @@ export class LaneLog {
   readonly #local: number;
   readonly #replicatedOnly: boolean;
   /** Whether recovery has finished. Until then, some of this node's own entries may be missing. */
-  #isComplete = false;
+  #isRecovered = false;
   #clock = 0;
   #top = 0;
   /** Number of local entries that all nodes have. */
-  #replicated = 0;
+  #replicatedCount = 0;
   /**
    * Highest offset that this node has assigned for each key, including records that are not yet
    * visible.
    */
-  readonly #sent = new Map<string, number>();
+  readonly #highestOffsets = new Map<string, number>();
   /** For each key, the highest offset that was committed on this node and has reached all nodes. */
   readonly #replicatedCommits = new Map<string, number>();
 
@@ -94,18 +94,18 @@ export class LaneLog {
    * Returns a node's watermark: the Lamport timestamp up to which its log is known to be complete.
    */
   promiseOf(lane: number): number {
-    return lane === this.#local && this.#isComplete ? this.#clock : this.#lanes[lane]!.promise;
+    return lane === this.#local && this.#isRecovered ? this.#clock : this.#lanes[lane]!.promise;
   }
 
   /**
    * Ends recovery and allows appends. Call this once every peer has sent its copy of this node's
    * log.
    *
-   * @param mayHaveLostEntries Whether this node may have assigned offsets before a restart that no
-   *   node has stored. Those offsets must not be reused.
+   * @param mayHaveLostEntries Whether entries that this node created before a restart may have been
+   *   lost. Their offsets must not be reused.
    */
   complete(mayHaveLostEntries: boolean): void {
-    this.#isComplete = true;
+    this.#isRecovered = true;
     if (mayHaveLostEntries) this.#clock += RESTART_SLOT_GAP;
     this.#advanceWatermark();
   }
@@ -114,7 +114,7 @@ export class LaneLog {
   send(key: string, message: unknown): number {
     this.#append(["r", this.#clock + 1, key, message]);
     const offset = this.#offsetOf(this.#clock, this.#local);
-    this.#sent.set(key, offset);
+    this.#highestOffsets.set(key, offset);
     this.#advanceWatermark();
     return offset;
   }
@@ -137,7 +137,7 @@ export class LaneLog {
 
   /** Returns whether `key` has a known record at or above `offset`. */
   reaches(key: string, offset: number): boolean {
-    return this.logs.reaches(key, offset) || offset <= (this.#sent.get(key) ?? -1);
+    return this.logs.reaches(key, offset) || offset <= (this.#highestOffsets.get(key) ?? -1);
   }
 
   batch(lane: number, base: number, limit: number): LaneBatch {
@@ -169,9 +169,9 @@ export class LaneLog {
 
   /** Records that all nodes have the first `count` local entries. */
   markReplicated(count: number): void {
-    if (count <= this.#replicated) return;
-    const newly = this.#lanes[this.#local]!.entries.slice(this.#replicated, count);
-    this.#replicated = count;
+    if (count <= this.#replicatedCount) return;
+    const newly = this.#lanes[this.#local]!.entries.slice(this.#replicatedCount, count);
+    this.#replicatedCount = count;
     for (const [kind, , key, offset] of newly) {
       if (kind !== "c") continue;
       this.logs.commit(key, offset);
@@ -192,7 +192,7 @@ export class LaneLog {
 
   #localWatermark(): number {
     const { entries } = this.#lanes[this.#local]!;
-    const firstPending = this.#replicatedOnly ? entries[this.#replicated] : undefined;
+    const firstPending = this.#replicatedOnly ? entries[this.#replicatedCount] : undefined;
     const known = this.promiseOf(this.#local);
     return firstPending === undefined ? known : Math.min(known, firstPending[1] - 1);
   }

@@ -10,14 +10,16 @@ import type { Cancel, Content, Node } from "../../../robots/node/node.ts";
 import { LaneLink, type LaneMessage } from "./lane_link.ts";
 import type { LaneBatch, LaneLog } from "./lane_log.ts";
 
-/** The types of messages between nodes. */
+/** Message type for log replication between nodes. */
 export const LANES = "lanes";
+/** Message type with which a recovering node requests a peer's entries. */
 export const LANES_PULL = "lanes_pull";
 const LANES_PULLED = "lanes_pulled";
+/** Message type that tells a peer that its session id was not recognized. */
 export const LANES_UNKNOWN_SESSION = "lanes_stranger";
 
 /** Range of random session ids, large enough to make collisions negligible. */
-const SESSIONS = 2 ** 48;
+const SESSION_ID_RANGE = 2 ** 48;
 
 /** Maximum number of entries in one response to a recovery request, about 100 kB. */
 const PAGE_ENTRIES_MAX = 1000;
@@ -42,7 +44,7 @@ const PULL_PAUSE_MS = 20;
  * Number of the peer's past session ids to remember. No message is expected to stay in flight
  * across this many restarts.
  */
-const PAST_MAX = 1000;
+const PAST_SESSIONS_MAX = 1000;
 
 /** A replication message with the session ids of its sender and receiver. */
 export interface SessionMessage extends LaneMessage {
@@ -61,7 +63,7 @@ interface PullResponse {
   readonly parts: readonly (readonly [lane: number, batch: LaneBatch])[];
   /** Number of the requester's own entries that the responder has. */
   readonly held: number;
-  /** Whether the responder knows an earlier session of the requester. */
+  /** Whether the responder has had an earlier session with the requester. */
   readonly isKnown: boolean;
 }
 
@@ -83,7 +85,7 @@ export class LanePeer {
   readonly #remote: number;
   #session: number;
   #remoteSession: number | undefined;
-  readonly #past = new Set<number>();
+  readonly #pastSessions = new Set<number>();
   #isJoined = false;
   #joined: () => void = () => {};
   #wasKnown = false;
@@ -99,7 +101,7 @@ export class LanePeer {
     this.link = new LaneLink({ lanes, local: this.#local, remote: this.#remote, periodMs });
   }
 
-  /** Whether the peer knew an earlier session of this node. */
+  /** Whether the peer reported having had an earlier session with this node. */
   get wasKnown(): boolean {
     return this.#wasKnown;
   }
@@ -112,7 +114,7 @@ export class LanePeer {
     this.#isJoined = false;
     this.#joined = resolve;
     for (let waitMs = PULL_MS_MIN; ; waitMs = Math.min(2 * waitMs, PULL_MS_MAX)) {
-      // Accept the first response, even a late one to an earlier attempt.
+      // Proceed as soon as any recovery request is answered, even one from an earlier attempt.
       await Promise.race([joined, this.#pull(session), node.sleep(waitMs)]);
       if (this.#isJoined || session !== this.#session) return;
     }
@@ -123,7 +125,7 @@ export class LanePeer {
    * started a newer session.
    */
   handlePull({ session, has }: Pull): (PullResponse & Content) | undefined {
-    if (this.#past.has(session)) return undefined;
+    if (this.#pastSessions.has(session)) return undefined;
     const { lanes, save } = this.#options;
     save();
     if (session !== this.#remoteSession) {
@@ -138,7 +140,7 @@ export class LanePeer {
       return [lane, batch] as const;
     });
     const held = lanes.lengthOf(this.#remote);
-    const isKnown = this.#past.size > 0;
+    const isKnown = this.#pastSessions.size > 0;
     return { type: LANES_PULLED, session: this.#session, parts, held, isKnown };
   }
 
@@ -224,13 +226,13 @@ export class LanePeer {
 
   #retireSession(session: number | undefined): void {
     if (session === undefined) return;
-    this.#past.add(session);
-    const [oldest] = this.#past;
-    if (this.#past.size > PAST_MAX) this.#past.delete(oldest!);
+    this.#pastSessions.add(session);
+    const [oldest] = this.#pastSessions;
+    if (this.#pastSessions.size > PAST_SESSIONS_MAX) this.#pastSessions.delete(oldest!);
   }
 
   #newSession(): number {
     const { node } = this.#options;
-    return randomBelow(() => node.random(), SESSIONS);
+    return randomBelow(() => node.random(), SESSION_ID_RANGE);
   }
 }

@@ -41,7 +41,10 @@ import { oneOf, parseOptions, integerOption } from "../../../robots/node/options
  */
 const PERIOD_MS_MAX = 5000;
 
-/** Sentinel for an unset period, since 0 is a valid value. */
+/**
+ * Sentinel value meaning that `--period-ms` was not given. Zero cannot be used because it is a
+ * valid period.
+ */
 const UNSET = -1;
 
 /**
@@ -57,14 +60,17 @@ const OPTIONS = {
     UNSET,
     0,
     PERIOD_MS_MAX,
-    "batching interval per peer: 50 with --ack local, 20 with --ack all",
+    "batching interval per peer; if unset, 50 with --ack local or 20 with --ack all",
   ),
 };
 
 /** Timeout for querying all nodes: two round trips at 100 ms per hop, plus one retransmission. */
 const LIST_OFFSETS_TIMEOUT_MS = 1500;
 
-/** How long a request may wait for recovery; one second less than the client timeout. */
+/**
+ * How long a request may wait for this node to recover. This is one second less than the client
+ * timeout.
+ */
 const RECOVERY_TIMEOUT_MS = 4000;
 
 /** Maximum number of sends and commits waiting for replication. */
@@ -83,7 +89,7 @@ export default (node: Node): void => {
   const lanes = new LaneLog(node.ids.length, node.ids.indexOf(node.id), ack === "all");
   const journal = ack === "all" ? new LaneJournal(node.disk, lanes) : undefined;
   const save = (): void => journal?.save();
-  /** Pending writes in completion order. */
+  /** Writes that are waiting for replication, in the order in which they will complete. */
   const writers: Waiting[] = [];
   const listers = new Set<Waiting>();
 

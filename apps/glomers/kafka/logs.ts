@@ -1,5 +1,5 @@
 /**
- * In-memory logs by key, with a committed offset for each. Offsets increase but may have gaps.
+ * Keeps an in-memory log and a committed offset for each key. Offsets increase but may have gaps.
  *
  * @module
  */

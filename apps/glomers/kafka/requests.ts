@@ -36,7 +36,7 @@ export function serveLogs(node: Node, logs: LogService): void {
 
   node.on("send", ({ body: { key, msg } }) => {
     if (typeof key !== "string" || msg === undefined)
-      throw malformed("send must have a key and a msg");
+      throw malformed('send request must have "key" and "msg" fields');
     return mapResult(logs.send(key, msg), (offset) => ({ type: "send_ok", offset }));
   });
   node.on("poll", ({ body: { offsets } }) =>
@@ -63,8 +63,8 @@ function mapResult<T>(result: T | Promise<T>, toResponse: (result: T) => Content
 }
 
 /**
- * Creates the error for a commit past the end of a log, which would make consumers skip future
- * messages.
+ * Creates the error returned when a client commits an offset past the end of a log. Accepting such
+ * a commit would make consumers skip future messages.
  */
 export function commitPastEndError(node: Node): Error {
   return node.error("precondition-failed", "cannot commit: offset is past the end of the log");

@@ -6,17 +6,24 @@
  * @module
  */
 
-/** Timeout before the first sample. Exceeds a round trip at 100 ms per hop. */
+/**
+ * Timeout used until the first round trip has been measured. It allows for 100 ms of latency each
+ * way.
+ */
 const INITIAL_TIMEOUT_MS = 300;
 
 /** Minimum timeout. Below this, timer and scheduler delays dominate. */
 const TIMEOUT_MS_MIN = 10;
 
-/** Smoothing factors for the mean and the deviation. */
+/** Smoothing factor for the mean round-trip time. */
 const MEAN_GAIN = 1 / 8;
+/** Smoothing factor for the deviation of the round-trip time. */
 const DEVIATION_GAIN = 1 / 4;
 
-/** Number of deviations added to the mean to cover nearly all responses. */
+/**
+ * The timeout is the mean round-trip time plus this many deviations, which covers nearly all
+ * responses.
+ */
 const DEVIATIONS = 4;
 
 export class RoundTrip {

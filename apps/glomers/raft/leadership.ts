@@ -10,13 +10,14 @@ import { RaftReads } from "./reads.ts";
 import type { RaftState } from "./state.ts";
 
 /**
- * Maximum entries per message, about 100 kB. A lagging follower catches up in a few round trips.
+ * Maximum number of entries per message (about 100 kB). It lets a lagging follower catch up in a
+ * few round trips.
  */
 const BATCH_MAX = 1000;
 
 /**
- * Number of heartbeat intervals after which an unacknowledged batch is considered lost. Together
- * they must last longer than a round trip.
+ * Number of heartbeat intervals after which an unacknowledged batch is considered lost. The
+ * resulting timeout must exceed the round-trip time.
  */
 const RESEND_HEARTBEATS = 2;
 
@@ -46,8 +47,8 @@ export class Leadership<Ticket> {
   }
 
   /**
-   * Returns whether a majority has responded since `ms`, so that a partitioned leader can step
-   * down.
+   * Returns whether a majority of members has responded since the given time. A leader steps down
+   * if not.
    */
   hasMajoritySince(ms: number): boolean {
     return this.#majority(Infinity, ({ lastResponseMs }) => lastResponseMs) >= ms;

@@ -10,7 +10,7 @@ import { ERROR_CODES, type ErrorName } from "../../../robots/node/message.ts";
 import type { Content, Node } from "../../../robots/node/node.ts";
 import { RaftService, type ServiceMachine } from "./service.ts";
 
-/** Requests time out just before the one-second timeout of lin-kv clients expires. */
+/** Request timeout, set slightly below the one-second timeout that lin-kv clients use. */
 const REQUEST_TIMEOUT_MS = 900;
 
 /** Register updates, encoded as tuples to keep log entries small. */
@@ -33,7 +33,7 @@ export class Registers implements ServiceMachine {
     const value = this.#values.get(name);
     if (value === undefined && !create) return keyNotFound(key);
     if (value !== undefined && !isDeepStrictEqual(value, from)) {
-      const text = `${name} is ${stringifyJson(value)}, not ${stringifyJson(from)}`;
+      const text = `expected key ${name} to be ${stringifyJson(from)}, got ${stringifyJson(value)}`;
       return errorBody("precondition-failed", text);
     }
     this.#values.set(name, to);

@@ -12,7 +12,7 @@ export interface RaftEntry {
   readonly command: Json;
 }
 
-/** State machine contents after the entry at `index`, whose term is `term`. */
+/** Contents of the state machine after applying the log entry identified by `index` and `term`. */
 export interface Snapshot {
   readonly index: number;
   readonly term: number;
@@ -20,8 +20,8 @@ export interface Snapshot {
 }
 
 /**
- * Requests a vote. `raft_pre_vote` asks whether the vote would be granted in the next term, and
- * changes nothing.
+ * RequestVote message. The `raft_pre_vote` variant only asks whether the vote would be granted in
+ * the next term and does not change the voter's state.
  */
 export interface VoteRequest {
   readonly type: "raft_pre_vote" | "raft_vote";
@@ -42,7 +42,10 @@ export interface VoteResponse {
 export interface Append {
   readonly type: "raft_append";
   readonly term: number;
-  /** Sequence number echoed in the response, which confirms leadership as of this message. */
+  /**
+   * Sequence number that the follower echoes in its response. It tells the leader how recently its
+   * leadership was confirmed.
+   */
   readonly round: number;
   readonly prevIndex: number;
   readonly prevTerm: number;

@@ -24,7 +24,10 @@ export class FollowerProgress {
   /** The in-flight batch, which must be acknowledged before another is sent. */
   inFlight: AppendBatch | undefined;
 
-  /** Commit index to announce once the follower has that entry; Infinity if none. */
+  /**
+   * Commit index to announce as soon as the follower has stored the entry at that index, or
+   * Infinity if there is nothing to announce.
+   */
   notifyIndex = Infinity;
 
   constructor(next: number, nowMs: number) {

@@ -67,7 +67,7 @@ export class Raft<Ticket> {
   /** Time of the last message from a leader. */
   #leaderContactMs = -Infinity;
   /** Time at which the next election begins. */
-  #dueMs: number;
+  #electionDeadlineMs: number;
 
   constructor(options: RaftOptions<Ticket>, nowMs: number) {
     const { id, ids, random, timing } = options;
@@ -75,7 +75,7 @@ export class Raft<Ticket> {
     this.#state = new RaftState(options);
     this.#peers = ids.filter((each) => each !== id);
     // Use a shorter first timeout, since a new cluster has no leader to wait for.
-    this.#dueMs = nowMs + random() * timing.electionMs;
+    this.#electionDeadlineMs = nowMs + random() * timing.electionMs;
   }
 
   get role(): Role {
@@ -98,7 +98,7 @@ export class Raft<Ticket> {
   /** Runs the election and heartbeat timers. Call this every few milliseconds. */
   tick(nowMs: number): void {
     if (this.#leadership === undefined) {
-      if (nowMs >= this.#dueMs) this.#requestPreVotes(nowMs);
+      if (nowMs >= this.#electionDeadlineMs) this.#requestPreVotes(nowMs);
     } else if (this.#leadership.hasMajoritySince(nowMs - this.#options.timing.electionMs)) {
       this.#leadership.tick(nowMs);
     } else {
@@ -153,8 +153,8 @@ export class Raft<Ticket> {
   }
 
   /**
-   * Requests a read index through {@linkcode RaftWorld.readable}, which is not called if leadership
-   * is lost.
+   * Requests a read index, which is delivered to {@linkcode RaftWorld.readable} unless this member
+   * loses leadership first.
    *
    * @returns False if this member is not the leader.
    */
@@ -202,8 +202,8 @@ export class Raft<Ticket> {
       readable: (ticket: Ticket, index: number) => world.readable(ticket, index),
     };
     this.#leadership = new Leadership(options, nowMs);
-    // Append a no-op, because entries from earlier terms commit only through an entry of the
-    // current term.
+    // Append a no-op, because entries from earlier terms cannot be committed until an entry from
+    // the current term is.
     this.propose([null], nowMs);
   }
 
@@ -323,6 +323,6 @@ export class Raft<Ticket> {
   /** Restarts the election timer with a random timeout to avoid split votes. */
   #resetElectionTimer(nowMs: number): void {
     const { random, timing } = this.#options;
-    this.#dueMs = nowMs + timing.electionMs * (1 + random());
+    this.#electionDeadlineMs = nowMs + timing.electionMs * (1 + random());
   }
 }

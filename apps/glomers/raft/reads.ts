@@ -26,9 +26,10 @@ export class RaftReads<Ticket> {
   }
 
   /**
-   * Starts a confirmation round for the queued reads.
+   * Starts a round of heartbeats to confirm leadership for the queued reads.
    *
-   * @param round Number of the round's first message; responses to earlier messages do not count.
+   * @param round Sequence number of the first heartbeat. Responses to earlier messages do not
+   *   count.
    * @param index Current commit index.
    */
   begin(round: number, index: number): void {

@@ -40,7 +40,8 @@ export interface ServiceMachine {
 const TICK_MS = 10;
 
 /**
- * Retransmission delay for forwarded requests. A response takes four hops: 200 ms at 50 ms per hop.
+ * Retransmission delay for requests forwarded to the leader. It allows for four network hops of 50
+ * ms each.
  */
 const RESEND_MS = 250;
 
@@ -48,7 +49,7 @@ const RESEND_MS = 250;
 const WAITING_MAX = 10_000;
 
 /** Name of the file that counts this node's restarts. The name is part of the stored format. */
-const GENERATIONS = "lives";
+const GENERATION_FILE = "lives";
 
 /** Upper bound for the timing options. */
 const WAIT_MS_MAX = 60_000;
@@ -83,8 +84,11 @@ export class RaftService {
   readonly #updates = new RaftOutbox<Update>();
   readonly #reads = new RaftOutbox<Read>();
   /** Reads that wait until this node has applied the log up to `index`. */
-  #lagging: { readonly index: number; readonly numbers: readonly number[] }[] = [];
-  /** Followers whose forwarded requests have just committed and that need the new commit index. */
+  #waitingReads: { readonly index: number; readonly numbers: readonly number[] }[] = [];
+  /**
+   * Followers that must be sent the new commit index because a request they forwarded has just been
+   * committed.
+   */
   readonly #toNotify = new Set<string>();
 
   /** @param timeoutMs Default request timeout; should be slightly below the client timeout. */
@@ -103,9 +107,9 @@ export class RaftService {
     this.#node = node;
     this.#machine = machine;
     this.#timeoutMs = options["patience-ms"];
-    const [generations = "0"] = node.disk.texts(GENERATIONS);
+    const [generations = "0"] = node.disk.texts(GENERATION_FILE);
     this.#generation = Number(generations) + 1;
-    node.disk.write(GENERATIONS, [String(this.#generation)]);
+    node.disk.write(GENERATION_FILE, [String(this.#generation)]);
     const storage = new DiskStorage(node.disk);
     const raftOptions = {
       id: node.id,
@@ -182,9 +186,9 @@ export class RaftService {
     for (const node of this.#toNotify) this.#raft.notifyCommit(node, nowMs);
     this.#toNotify.clear();
     const { applied } = this.#raft.state;
-    const ready = this.#lagging.filter(({ index }) => index <= applied);
+    const ready = this.#waitingReads.filter(({ index }) => index <= applied);
     if (ready.length === 0) return;
-    this.#lagging = this.#lagging.filter(({ index }) => index > applied);
+    this.#waitingReads = this.#waitingReads.filter(({ index }) => index > applied);
     for (const { numbers } of ready)
       for (const number of numbers) {
         const read = this.#reads.take(number)?.value;
@@ -256,6 +260,6 @@ export class RaftService {
   }
 
   #onReadIndex(numbers: readonly number[], index: number): void {
-    this.#lagging.push({ index, numbers });
+    this.#waitingReads.push({ index, numbers });
   }
 }

@@ -26,7 +26,10 @@ export class RaftSessions {
   /** The current session of each node. A restart begins a new session. */
   readonly #sessions = new Map<string, Session>();
 
-  /** Returns true and marks the request as applied, unless it is a duplicate or stale. */
+  /**
+   * Returns false if the request is a duplicate or stale. Otherwise, marks it as applied and
+   * returns true.
+   */
   admit([node, generation, number, open]: RequestId): boolean {
     let session = this.#sessions.get(node);
     if (session === undefined || generation > session.generation) {

@@ -28,8 +28,8 @@ export interface RaftStateOptions {
   readonly storage: RaftStorage;
   readonly machine: StateMachine;
   /**
-   * Once the log holds this many applied entries, a snapshot is taken and half of them are
-   * discarded.
+   * Log size that triggers compaction. Once the log holds this many applied entries, a snapshot is
+   * taken and half of the entries are discarded.
    */
   readonly logMax: number;
 }
@@ -109,8 +109,8 @@ export class RaftState {
   install(snapshot: Snapshot): void {
     const { index, term, state } = snapshot;
     if (index <= this.#commit) return;
-    // Keep later entries if the log matches, since this member may be part of the majority that
-    // committed them.
+    // If the log agrees with the snapshot, keep the entries that follow it, since this member may
+    // be part of the majority that committed them.
     if (this.#log.termAt(index) === term) this.#log.compact(index);
     else this.#log = new RaftLog({ index, term });
     this.#options.storage.saveSnapshot(snapshot, this.#log, this.#ballot);

@@ -32,8 +32,8 @@ export interface PersistedState {
 }
 
 /**
- * A journal record. On replay, the last ballot wins and entries replace the log from their index
- * onward.
+ * A journal record. During replay, each ballot record replaces the previous one, and each record of
+ * entries overwrites the log from its index onward.
  */
 type JournalRecord =
   | { readonly ballot: Ballot }

@@ -9,7 +9,7 @@ import { type Json, stringifyJson } from "../../../robots/engine/json.ts";
 import type { Content, Node } from "../../../robots/node/node.ts";
 import { RaftService, type ServiceMachine } from "../raft/service.ts";
 
-/** Requests time out just before the five-second timeout of transaction clients expires. */
+/** Request timeout, set slightly below the five-second timeout that transaction clients use. */
 const REQUEST_TIMEOUT_MS = 4500;
 
 /** A read (with a `null` value) or an append. Keys may be any JSON value. */
@@ -53,7 +53,8 @@ export default function txnListAppend(node: Node): void {
   const service = new RaftService(node, lists, REQUEST_TIMEOUT_MS);
   node.on<{ txn?: unknown }>("txn", ({ body: { txn } }) => {
     if (!isTransaction(txn)) {
-      const reason = 'txn must be an array of ["r", key, null] and ["append", key, value]';
+      const reason =
+        'txn must be an array of ["r", key, null] or ["append", key, value] operations';
       throw node.error("malformed-request", reason);
     }
     const isReadOnly = txn.every(([f]) => f === "r");

@@ -1,6 +1,6 @@
 /**
- * Challenge 6c, totally available read committed: replica.ts explains why there are no aborted
- * reads (G1a), intermediate reads (G1b) or cycles (G1c).
+ * Challenge 6c: totally available transactions with read committed isolation. See replica.ts for
+ * why there are no aborted reads (G1a), intermediate reads (G1b) or cycles (G1c).
  *
  * @module
  */

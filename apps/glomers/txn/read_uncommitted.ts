@@ -1,7 +1,7 @@
 /**
- * Challenge 6b, totally available read uncommitted. It reuses the read committed node
- * (txn_node.ts), since the stronger guarantee costs nothing extra and rules out both dirty writes
- * and dirty reads.
+ * Challenge 6b: totally available transactions with read uncommitted isolation. This reuses the
+ * read committed implementation (txn_node.ts), since the stronger guarantee costs nothing extra and
+ * rules out both dirty writes and dirty reads.
  *
  * @module
  */

@@ -31,7 +31,10 @@ export function txnNode(node: Node): void {
   node.on("txn", ({ body }) => {
     const operations = parseTransaction(body.txn);
     if (operations === undefined)
-      throw node.error("malformed-request", 'txn must be an array of ["r" or "w", key, value]');
+      throw node.error(
+        "malformed-request",
+        'txn must be an array of ["r", key, null] or ["w", key, value] operations',
+      );
     return { type: "txn_ok", txn: replica.execute(operations, gossip.now()) };
   });
 }

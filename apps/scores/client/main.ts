@@ -10,10 +10,10 @@ import { Leaders } from "./leaders.ts";
 import { Nodes } from "./nodes.ts";
 
 /** Minimum delay between refreshes. */
-const PAUSE_MS = 200;
+const REFRESH_DELAY_MS = 200;
 
 /** Polling interval when no events arrive. */
-const IDLE_MS = 2000;
+const POLL_INTERVAL_MS = 2000;
 
 function start(): void {
   let wake: (() => void) | undefined;
@@ -47,8 +47,8 @@ function start(): void {
   const poll = async (): Promise<void> => {
     const woken = new Promise<void>((resolve) => void (wake = resolve));
     if (!document.hidden) await refresh();
-    await sleep(PAUSE_MS);
-    await Promise.race([woken, sleep(IDLE_MS)]);
+    await sleep(REFRESH_DELAY_MS);
+    await Promise.race([woken, sleep(POLL_INTERVAL_MS)]);
     void poll();
   };
   void poll();

@@ -1,5 +1,6 @@
 /**
- * Replicated record of each player's most recent write that lost to a concurrent write.
+ * Records write conflicts and replicates them to all nodes. For each player, it keeps the most
+ * recent write that was overridden by a concurrent write.
  *
  * @module
  */

@@ -15,7 +15,9 @@ import { digitsOf, isPlayerId, type Player, type TimedScore, timeOf } from "./pl
  */
 const TIMESTAMP_MAX = 9n * 10n ** 18n;
 
-/** Players per chunk: large enough for throughput, small enough not to block the event loop. */
+/**
+ * Number of players serialized per chunk. It balances throughput against blocking the event loop.
+ */
 const CHUNK_PLAYERS = 1000;
 
 /** Serializes players as a state object, in chunks. */

@@ -1,6 +1,6 @@
 /**
- * Players, their ordering and their timestamps. Timestamps keep nanosecond precision because JSON
- * peers compare them exactly.
+ * Defines players, their ranking order and their timestamps. Timestamps have nanosecond precision
+ * because peers that gossip JSON compare them exactly.
  *
  * @module
  */

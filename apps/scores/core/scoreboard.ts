@@ -86,8 +86,8 @@ export class Scoreboard {
   write(id: string, score: number): void {
     const before = this.#players.get(id);
     const { score: sum = 0 } = before ?? {};
-    // Concurrent writes can still overflow the sum, so always accept writes that move it toward
-    // zero.
+    // Concurrent writes can overflow the sum despite this check, so always accept writes that move
+    // it back toward zero.
     if (this.#scores.isAdditive && sum * score > 0 && !Number.isSafeInteger(sum + score))
       throw new RangeError("a player's total score must stay below 2^53");
     this.#scores.write(id, score, timeAfter(before, this.#nowMs()));
@@ -102,7 +102,7 @@ export class Scoreboard {
     if (rest !== 0) this.write(id, rest);
   }
 
-  /** Merges a score from a JSON peer if it supersedes the local score or tombstone. */
+  /** Applies a score received through JSON gossip if it supersedes the local score or tombstone. */
   merge(id: string, timedScore: TimedScore): void {
     const known = this.#players.get(id);
     const deleted = this.#tombstones.get(id);
@@ -143,8 +143,8 @@ export class Scoreboard {
 }
 
 /**
- * Returns whether two scores are identical. The mesh also emits change events for redundant writes
- * and garbage-collected tombstones.
+ * Returns whether two scores are identical. Used to filter out the change events that the mesh
+ * emits for redundant writes and garbage-collected tombstones.
  */
 function isSame(a: TimedScore | undefined, b: TimedScore | undefined): boolean {
   return a?.score === b?.score && a?.atMs === b?.atMs && a?.nanos === b?.nanos;

@@ -13,7 +13,7 @@ export type ScoreRule = "last" | "max" | "sum";
 
 export const SCORE_RULES: readonly ScoreRule[] = ["last", "max", "sum"];
 
-/** Replicated scores under one merge rule. */
+/** A replicated score store that applies a particular merge rule. */
 export interface SharedScores {
   /** Whether writes are added to the current score. */
   readonly isAdditive: boolean;
@@ -21,7 +21,7 @@ export interface SharedScores {
   write(id: string, score: number, at: Time): void;
   /** Deletes a player and returns whether the player existed. */
   delete(id: string): boolean;
-  /** Returns whether a score from a JSON peer should replace the known score. */
+  /** Returns whether a score received through JSON gossip should replace the known score. */
   supersedes(entry: TimedScore, known: TimedScore): boolean;
   /** Iterates over all scores. `by` is the writing node, or empty for merged scores. */
   entries(): Iterable<[id: string, entry: TimedScore, by: string]>;
@@ -54,7 +54,8 @@ function lastScores(mesh: ScoresMesh): SharedScores {
 }
 
 /**
- * Keeps the highest score and the time it was first reached. The score does not depend on clocks.
+ * Creates a store that keeps each player's highest score and the time it was first reached. Clock
+ * skew cannot affect which score wins.
  */
 function bestScores(mesh: ScoresMesh): SharedScores {
   const map = mesh.map<StoredScore>("best", {
@@ -77,7 +78,7 @@ function isBetter(a: TimedScore, b: TimedScore): boolean {
   return a.score > b.score || (a.score === b.score && compareTimes(a, b) < 0);
 }
 
-/** Adds up all writes, counting each exactly once. */
+/** Creates a store that adds up each player's scores, counting every write exactly once. */
 function sums(mesh: ScoresMesh): SharedScores {
   const map = mesh.map("sums", { merge: "sum" });
   const times = mesh.map<number>("times");

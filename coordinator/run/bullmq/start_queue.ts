@@ -21,7 +21,10 @@ const CONCURRENCY = 4;
 /** How long a job stays locked after its host dies. */
 const LOCK_MS = 2000;
 
-/** Effectively unlimited: jobs are idempotent, so a stalled job is always safe to retry. */
+/**
+ * Number of times a job may stall before BullMQ fails it. The limit is very high because jobs are
+ * idempotent and always safe to retry.
+ */
 const STALLS_MAX = 1000;
 
 /**
@@ -35,7 +38,7 @@ const CLOSE_TIMEOUT_MS = 1000;
 /** Timeout for adding jobs. BullMQ itself would wait for Redis forever. */
 const ENQUEUE_TIMEOUT_MS = 3000;
 
-/** The result of a start job. */
+/** The result of a request to start a robot. */
 export type StartOutcome = "started" | "running" | "full" | "ended";
 
 export interface SupervisionOptions {
@@ -61,7 +64,7 @@ export class StartQueue {
   }
 
   /**
-   * Enqueues a start job for each robot, unless one is already queued.
+   * Enqueues a job to start each robot, skipping robots that already have one queued.
    *
    * @throws Error if Redis does not respond in time.
    */

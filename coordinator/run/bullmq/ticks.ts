@@ -18,10 +18,13 @@ import { close, connect } from "../../../robots/redis/connect.ts";
 export const BULLMQ_PERIOD_MS_MIN = 10;
 
 /** How often the watchdog checks whether a tick is overdue. */
-const WATCHDOG_MS = 200;
+const WATCHDOG_INTERVAL_MS = 200;
 
-/** The scheduler is considered lost when a tick is overdue by this much. */
-const LATE_MS = 600;
+/**
+ * The watchdog assumes that the job scheduler has been lost once a tick is this many milliseconds
+ * late.
+ */
+const OVERDUE_THRESHOLD_MS = 600;
 
 /**
  * Maximum backoff multiplier between attempts to recreate the scheduler. Without backoff, each
@@ -70,13 +73,13 @@ export class Ticks {
 
   constructor(options: TicksOptions) {
     this.#options = options;
-    this.#lateMs = options.everyMs + LATE_MS;
+    this.#lateMs = options.everyMs + OVERDUE_THRESHOLD_MS;
   }
 
   async start(): Promise<void> {
     this.#lastTickMs = monotonicNowMs();
     this.#clients = this.#createClients();
-    this.#watchdog = setInterval(() => this.#checkOverdue(), WATCHDOG_MS);
+    this.#watchdog = setInterval(() => this.#checkOverdue(), WATCHDOG_INTERVAL_MS);
     // Ignore errors: on a slow machine the watchdog may already have replaced these clients.
     await this.#schedule(this.#clients).catch(() => {});
   }
@@ -108,10 +111,11 @@ export class Ticks {
     const worker = new Worker(name, async (job) => this.#tick(dueTimeMs(job)), {
       prefix,
       connection: redis,
-      // Ticks cannot stall, because only this process handles them and it does so synchronously.
+      // Skip BullMQ's check for stalled jobs, because only this process handles tick jobs and it
+      // handles them synchronously.
       skipStalledCheck: true,
       skipLockRenewal: true,
-      // Long-poll timeout in seconds. Keep it short so that a dead read is detected quickly.
+      // Long-poll timeout in seconds. Keep it short so that a hung read is detected quickly.
       drainDelay: 1,
     });
     queue.on("error", (error) => logger.debug({ event: "ticks-error", error: error.message }));

@@ -11,7 +11,7 @@ import type { RunStore } from "../../../robots/redis/run_store.ts";
 import { isDeadLocalProcess } from "./lease_holder.ts";
 import { sortRobots } from "./robot_order.ts";
 
-/** Polling interval while waiting for a free slot. */
+/** Polling interval while waiting for a robot name to become available. */
 const POLL_MS = 100;
 
 /**
@@ -20,7 +20,7 @@ const POLL_MS = 100;
  */
 const JOIN_ATTEMPTS_MAX = 1000;
 
-/** After this long, every lease has either been renewed or expired. */
+/** Time within which every existing lease will either be renewed or expire. */
 const LEASE_SETTLE_TIMEOUT_MS = LEASE_MS + 2 * RENEW_MS;
 
 export interface SlotClaimant {
@@ -29,7 +29,8 @@ export interface SlotClaimant {
   /** Identifier of this process, stored in the lease as its holder. */
   readonly holder: string;
   /**
-   * Name of this machine. Leases of dead local processes are taken over without waiting for expiry.
+   * Name of this machine. If a lease belongs to a dead process on this machine, it is taken over
+   * without waiting for it to expire.
    */
   readonly hostName: string;
 }
@@ -42,13 +43,12 @@ export interface Slot {
 }
 
 /**
- * Claims a free or expired slot, or creates a new one if all are held.
+ * Acquires the lease of any robot that is not running, or adds a new robot if all are running.
  *
- * A lease may belong to a process that has just died, so a new slot is only created after every
- * holder has renewed its lease. Otherwise a share could go unused while the new robot starts
- * without one.
+ * A lease may belong to a process that has just died, so a new robot is added only after every
+ * holder has renewed its lease. Otherwise, the dead robot's share of the secret could go unused.
  *
- * @throws Error if Redis is unavailable or no name is free.
+ * @throws Error if Redis is unavailable or no robot name is free.
  */
 export async function claimAnySlot(claimant: SlotClaimant): Promise<Slot> {
   const startedMs = performance.now();
@@ -83,7 +83,7 @@ async function claimFreeSlot(claimant: SlotClaimant): Promise<Slot | undefined> 
     store.redis.hkeys(store.keys.shares),
     store.roster(),
   ]);
-  // Skip robots that exhausted their restart budget, since they would only fail again.
+  // Skip robots that have reached their restart limit, since they would only fail again.
   const candidates = sortRobots(slots).filter((robot) => roster.get(robot)?.state !== "failed");
   const holders = await leases.holders(candidates);
   const shares = new Set(assigned);
@@ -99,8 +99,8 @@ async function claimFreeSlot(claimant: SlotClaimant): Promise<Slot | undefined> 
 }
 
 /**
- * Returns the priority of a free robot slot (lower is better). Slots previously held on this
- * machine come first, followed by slots that have a share of the secret.
+ * Ranks a robot that this process could run (lower is better). Robots that previously ran on this
+ * machine come first, followed by robots that have a share of the secret.
  */
 function rankOf(holder: string | undefined, hasShare: boolean): number {
   if (holder !== undefined) return 0;

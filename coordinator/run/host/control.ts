@@ -10,8 +10,11 @@ import { DELAY_MS_MAX } from "../../../robots/faults/plan.ts";
 import type { RunKeys } from "../../../robots/redis/keys.ts";
 import { newestId } from "../../../robots/redis/scan_stream.ts";
 
-/** Maximum length of the control stream. Readers poll it several times a second. */
-const CONTROL_MAX = 1000;
+/**
+ * Maximum number of commands kept in the Redis control stream. Readers poll it several times a
+ * second.
+ */
+const STREAM_LENGTH_MAX = 1000;
 
 /**
  * A command for one robot. `kill` sends SIGKILL, after which the supervisor restarts the robot.
@@ -22,7 +25,8 @@ export interface ControlCommand {
   readonly command: "kill" | "pause" | "resume";
   readonly robot: RobotId;
   /**
-   * Pause duration or minimum downtime in milliseconds, up to {@linkcode DELAY_MS_MAX}.
+   * How long the robot stays paused (for `pause`) or the minimum time it stays down (for `kill`),
+   * in milliseconds. At most {@linkcode DELAY_MS_MAX}.
    *
    * @default 0
    */
@@ -46,7 +50,7 @@ export async function sendControl(
   keys: RunKeys,
   { command, robot, forMs = 0, forget = false, reason = "" }: ControlCommand,
 ): Promise<void> {
-  const bound = ["MAXLEN", "~", CONTROL_MAX] as const;
+  const bound = ["MAXLEN", "~", STREAM_LENGTH_MAX] as const;
   const fields = ["command", command, "robot", robot];
   if (forMs > 0) fields.push("forMs", String(forMs));
   if (forget) fields.push("forget", "1");

@@ -29,7 +29,7 @@ import { type StartOutcome, StartQueue, StartWorker } from "../bullmq/start_queu
 import { TickRelay } from "./tick_relay.ts";
 import { Ticks } from "../bullmq/ticks.ts";
 
-/** How long each startup step retries while Redis is unavailable. */
+/** How long to keep retrying each startup step while Redis is unavailable. */
 const STARTUP_TIMEOUT_MS = 15_000;
 
 export interface HostOptions {
@@ -130,7 +130,7 @@ export class Host {
     await retryFor(STARTUP_TIMEOUT_MS, async () =>
       this.#balance((await this.#store.poll()).robots),
     );
-    this.#worker = new StartWorker(bull, (robot) => this.#ensure(robot));
+    this.#worker = new StartWorker(bull, (robot) => this.#handleStartRequest(robot));
     keeper.start();
   }
 
@@ -183,7 +183,7 @@ export class Host {
   }
 
   /** Handles a queued request to start a robot. */
-  async #ensure(robot: RobotId): Promise<StartOutcome> {
+  async #handleStartRequest(robot: RobotId): Promise<StartOutcome> {
     const decision = this.#robots.request(robot);
     if (decision !== "start") return decision;
     const record = this.#robots.recordOf(robot);
@@ -222,7 +222,7 @@ export class Host {
     child: RobotChild,
     exit: ChildExit,
   ): Promise<void> {
-    // A clean exit that the host did not request means that the robot saw the run end.
+    // If a robot exits cleanly without being asked to, it has detected that the run is over.
     if (exit.code === EXIT_STOPPED && record.state === "running") this.#robots.end();
     if (exit.code === EXIT_SUPERSEDED) this.#robots.leaseLost(record.robot);
     const next = this.#robots.exited(record, exit.uptimeMs);
@@ -257,11 +257,12 @@ export class Host {
     if (this.#store.hasLostData(epoch)) await this.#restoreAfterDataLoss();
     await keeper.refresh();
     await this.#balance(robots);
-    await this.#adopt(robots);
+    await this.#enqueueAbandonedRobots(robots);
   }
 
   async #restoreAfterDataLoss(): Promise<void> {
-    // If a robot has already seen the run end, restore the state as `won` instead of `running`.
+    // If a robot has already detected that the run is over, restore the run's state as `won`
+    // instead of `running`.
     const state = this.#robots.isOver ? "won" : "running";
     await this.#store.restore({ ...this.#run, state }, this.#robots.shares, async () => {
       for (const child of this.#robots.children) await this.#updateRoster(child, "running");
@@ -283,7 +284,9 @@ export class Host {
     if (robot) this.#options.logger.info({ event: "robot-leaving", robot, share });
   }
 
-  /** Releases a robot's lease and enqueues a start job for any host with spare capacity. */
+  /**
+   * Releases a robot's lease and enqueues a job so that any host with spare capacity can start it.
+   */
   async #requeue(robot: RobotId): Promise<void> {
     try {
       await this.#leases.release(robot, this.#id);
@@ -295,10 +298,10 @@ export class Host {
   }
 
   /**
-   * Enqueues start jobs for robots that have had no lease for a while, if this host has spare
-   * capacity.
+   * Enqueues jobs to start the robots that no host has been running for a while. Does nothing if
+   * this host is at capacity.
    */
-  async #adopt(robots: readonly RobotId[]): Promise<void> {
+  async #enqueueAbandonedRobots(robots: readonly RobotId[]): Promise<void> {
     if (this.#robots.spareCapacity <= 0) return;
     const abandoned = this.#robots.abandoned(await this.#leases.holders(robots));
     if (abandoned.length === 0) return;

@@ -41,7 +41,8 @@ export class HostRegistry {
       if (this.#hosts.isAlive(host, beat, nowMs)) alive.push({ id: host, capacity: hostCapacity });
       else dead.push(host);
     }
-    // A host that was merely slow re-registers with its next heartbeat.
+    // Remove the hosts that appear to be dead. If one was only slow, its next heartbeat registers
+    // it again.
     if (dead.length > 0) await this.#redis.hdel(this.#keys.hosts, ...dead);
     return alive;
   }

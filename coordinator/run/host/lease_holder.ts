@@ -1,5 +1,6 @@
 /**
- * Names of lease holders: `<host name>/<process id>`, unique among the processes of a run.
+ * Identifies lease holders. Each process of a run has a unique name of the form
+ * `<host name>/<process id>`.
  *
  * @module
  */

@@ -14,7 +14,7 @@ import type { RunStore } from "../../../robots/redis/run_store.ts";
 /** How often leases are renewed and commands are read. */
 const POLL_MS = RENEW_MS / 2;
 
-/** Grace period after the run's timeout before the run is considered overdue. */
+/** How long a run may continue past its timeout before `onOverdue` is called. */
 const GRACE_MS = 10_000;
 
 export interface LeaseKeeperOptions {

@@ -1,5 +1,6 @@
 /**
- * Pauses processes. A guard process resumes them, even if the process that paused them has died.
+ * Pauses processes with SIGSTOP. A helper shell makes sure that they are resumed even if the caller
+ * dies.
  *
  * @module
  */
@@ -31,7 +32,7 @@ export function pauseUntilClosed(pid: number): () => void {
     ended = true;
     guard.removeAllListeners("spawn");
     signalProcess(pid, "SIGCONT");
-    // Kill the guard so that its SIGCONT cannot cut a later pause short.
+    // Kill the guard process so that it cannot send SIGCONT during a later pause.
     guard.kill("SIGKILL");
     guard.stdin.destroy();
   };

@@ -9,10 +9,10 @@ import { existsSync, readdirSync, statSync } from "node:fs";
 import { mkdir, readdir, rename, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 
-/** Source directories included in the bundle's fingerprint. */
+/** Source directories that are checked for changes to decide whether the bundle is up to date. */
 const DIRECTORIES = ["robots", "proto/gen"];
 
-/** npm rewrites this file on every install, so it reveals dependency changes. */
+/** File used to detect dependency changes. npm rewrites it on every install. */
 const INSTALL_LOCKFILE = "node_modules/.package-lock.json";
 
 const ENTRY = "robots/main.ts";

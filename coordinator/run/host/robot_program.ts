@@ -9,9 +9,10 @@ import { cacheDirectory, RUNS_FROM_SOURCE } from "../../../robots/platform/paths
 import { RobotBundle } from "./robot_bundle.ts";
 
 /**
- * Keeps the heap small, since a machine may run a hundred robots. An idle Node process mostly
- * reserves young-generation space. `--optimize-for-size` would save another 5 of 28 MB but slow
- * startup by a third. Old space is unlimited because the secret may be large.
+ * V8 flags that keep the heap small, since a machine may run a hundred robots. Most of the memory
+ * that an idle Node process reserves is young-generation space. `--optimize-for-size` would save
+ * another 5 MB out of 28 MB, but would make startup a third slower. Old space is not limited,
+ * because the secret may be large.
  */
 const V8_FLAGS = ["--max-semi-space-size=1"];
 

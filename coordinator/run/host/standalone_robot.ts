@@ -60,8 +60,8 @@ export class StandaloneRobot {
   }
 
   /**
-   * Runs the robot until it ends. A `superseded` result skips cleanup because another process owns
-   * the slot; the caller must exit immediately.
+   * Runs the robot until it stops. If the result is `superseded`, another process has taken over
+   * the robot, so cleanup is skipped and the caller must exit immediately.
    *
    * @throws Error if the robot cannot start.
    */

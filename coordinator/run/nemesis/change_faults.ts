@@ -30,7 +30,7 @@ export async function changeFaults(
   ]);
   if (description === undefined || hasEnded(description.state)) {
     throw new UserError(
-      `cannot change the faults of ${store.run}: the run is not active (state: ${description?.state ?? "gone"})`,
+      `cannot change the fault plan of run ${store.run}: the run is not active (state: ${description?.state ?? "gone"})`,
     );
   }
   const plan = checkPlan(change(current, description.config), "cannot use this fault plan");
@@ -47,7 +47,7 @@ export function withoutPartitions(plan: FaultPlan): FaultPlan {
 /**
  * Validates `content` as a fault plan.
  *
- * @throws UserError (exit 2), prefixed with `action`, if it is invalid.
+ * @throws UserError (exit code 2) if the plan is invalid. The message starts with `action`.
  */
 export function checkPlan(content: unknown, action: string): FaultPlan {
   const parsed = parsePlan(content);

@@ -50,7 +50,7 @@ export class Nemeses {
     });
   }
 
-  /** Must be called with every event of the run. */
+  /** Passes an event to the fault injector. Call this for every event of the run. */
   onEvent(event: HearsayEvent): void {
     this.#faults.onEvent(event);
   }

@@ -1,7 +1,7 @@
 /**
- * Injects the active plan's scheduled faults from outside the robots. It kills and pauses
- * processes, and deletes shares of the secret and the winner key from Redis. The process that
- * executes a command reports that the rule fired.
+ * Injects the fault plan's scheduled faults from outside the robots. These faults kill or pause a
+ * process, or delete a share of the secret or the winner key from Redis. A kill or pause is
+ * reported by the process that carries it out.
  *
  * @module
  */
@@ -65,12 +65,13 @@ export class FaultNemesis {
   /** Index of the crash-loop rule that fired most recently. */
   #crashLoopRule = 0;
   #crashes: ScheduledCrash[] = [];
-  /** Time at which each robot's pause or downtime ends, in milliseconds since the run started. */
-  readonly #paused = new Map<RobotId, number>();
-  readonly #down = new Map<RobotId, number>();
+  /** Time at which each paused robot resumes, in milliseconds since the run started. */
+  readonly #pausedUntilMs = new Map<RobotId, number>();
+  /** Time at which each killed robot may restart, in milliseconds since the run started. */
+  readonly #downUntilMs = new Map<RobotId, number>();
   readonly #generations = new Map<string, number>();
   /** All faults scheduled up to this time have been processed. */
-  #doneMs = 0;
+  #processedUntilMs = 0;
   #ticks = 0;
   #deletedClaims = 0;
   #timer: NodeJS.Timeout | undefined;
@@ -127,10 +128,10 @@ export class FaultNemesis {
 
   async #injectDueFaults(): Promise<void> {
     if (this.#ticks++ % TICKS_PER_PLAN_POLL === 0) await this.#pollPlan();
-    const fromMs = this.#doneMs;
+    const fromMs = this.#processedUntilMs;
     const untilMs = this.#sinceStartMs();
     // A fault that cannot be injected is not retried, since more faults are scheduled anyway.
-    this.#doneMs = untilMs;
+    this.#processedUntilMs = untilMs;
     for (const ruleSchedule of this.#schedules) {
       for (const fault of ruleSchedule.schedule.between(fromMs, untilMs)) {
         await this.#inject(ruleSchedule, fault);
@@ -150,7 +151,7 @@ export class FaultNemesis {
     const { plan } = await store.faults();
     this.#version = version;
     if (plan === undefined) return;
-    if (!isFirst) await this.#release();
+    if (!isFirst) await this.#resumeRobots();
     await this.#activate(plan);
   }
 
@@ -170,25 +171,25 @@ export class FaultNemesis {
   }
 
   /** Resumes the robots that the previous fault plan paused or killed. */
-  async #release(): Promise<void> {
+  async #resumeRobots(): Promise<void> {
     const sinceMs = this.#sinceStartMs();
-    for (const [robot, untilMs] of [...this.#paused, ...this.#down]) {
+    for (const [robot, untilMs] of [...this.#pausedUntilMs, ...this.#downUntilMs]) {
       if (untilMs > sinceMs) await this.#dispatch({ command: "resume", robot });
     }
-    this.#paused.clear();
-    this.#down.clear();
+    this.#pausedUntilMs.clear();
+    this.#downUntilMs.clear();
     this.#crashes = [];
   }
 
   async #inject({ rule }: RuleSchedule, { robot: slot, forMs }: ProcessFault): Promise<void> {
     const reason = describeRule(rule);
-    if (rule.kind === "store-amnesia") return this.#deleteClaim(reason);
+    if (rule.kind === "store-amnesia") return this.#deleteWinnerKey(reason);
     const robot = this.#robots[slot];
     if (robot === undefined || !(await this.#isAlive(robot))) return;
     const untilMs = this.#sinceStartMs() + forMs;
     if (rule.kind === "pause") {
-      if ((this.#paused.get(robot) ?? 0) > this.#sinceStartMs()) return;
-      this.#paused.set(robot, untilMs);
+      if ((this.#pausedUntilMs.get(robot) ?? 0) > this.#sinceStartMs()) return;
+      this.#pausedUntilMs.set(robot, untilMs);
       return this.#dispatch({ command: "pause", robot, forMs, reason });
     }
     if (rule.kind === "crash-amnesia") return this.#deleteShare(robot, forMs, reason);
@@ -210,8 +211,8 @@ export class FaultNemesis {
     if (!isShareRedundant(new Map(Object.entries(shares)), robot, config.secret.wordCount)) return;
     onShareDeleted(robot);
     await store.redis.hdel(store.keys.shares, robot);
-    // Broadcast the command, because any host may have cached the share.
-    this.#down.set(robot, this.#sinceStartMs() + forMs);
+    // Broadcast the command, because any host may have cached the robot's share of the secret.
+    this.#downUntilMs.set(robot, this.#sinceStartMs() + forMs);
     await sendControl(store.redis, store.keys, {
       command: "kill",
       robot,
@@ -222,10 +223,10 @@ export class FaultNemesis {
   }
 
   /**
-   * Deletes the winner key to simulate data loss. Deleting the epoch as well makes every process
-   * restore its state.
+   * Deletes the winner key to simulate data loss. Also deletes the run's `epoch` field, so that
+   * every process detects the loss and writes its state back to Redis.
    */
-  async #deleteClaim(reason: string): Promise<void> {
+  async #deleteWinnerKey(reason: string): Promise<void> {
     const { store } = this.#options;
     const held = await readWinner(store.redis, store.keys);
     if (held === undefined) return;
@@ -246,9 +247,9 @@ export class FaultNemesis {
   }
 
   async #kill(command: ControlCommand): Promise<void> {
-    this.#down.set(command.robot, this.#sinceStartMs() + (command.forMs ?? 0));
+    this.#downUntilMs.set(command.robot, this.#sinceStartMs() + (command.forMs ?? 0));
     // Killing a robot also ends its pause.
-    this.#paused.delete(command.robot);
+    this.#pausedUntilMs.delete(command.robot);
     await this.#dispatch(command);
   }
 

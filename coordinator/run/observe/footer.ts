@@ -1,5 +1,6 @@
 /**
- * Renders the footer of the live view: convergence, message counts, fired faults and problems.
+ * Renders the footer of the live view, which shows convergence progress, message counts, injected
+ * faults and problems.
  *
  * @module
  */
@@ -18,7 +19,7 @@ const SPARKLINE_COLUMNS_MAX = 40;
 const FAULT_LINES_MAX = 4;
 
 /** Formats milliseconds as seconds with one decimal. */
-export function seconds(timeMs: number): string {
+export function formatSeconds(timeMs: number): string {
   return `${(Math.max(0, timeMs) / 1000).toFixed(1)} s`;
 }
 
@@ -47,7 +48,7 @@ export function convergenceLine(
   const all = complete === rows.length;
   const { convergedAtMs } = tally;
   const since =
-    convergedAtMs === undefined ? "" : `, all after ${seconds(convergedAtMs - startedAtMs)}`;
+    convergedAtMs === undefined ? "" : `, all after ${formatSeconds(convergedAtMs - startedAtMs)}`;
   const text = `  ${complete} of ${rows.length} robots know every word${since}`;
   const available = Math.max(SPARKLINE_COLUMNS_MIN, columns - LABEL_COLUMNS - text.length);
   return [
@@ -105,7 +106,7 @@ export function healthLines({ tally }: RunView, columns: number, glyphs: Glyphs)
     span(pluralize(violations, "violation"), violations > 0 ? "red" : "dim"),
     span(`${formatThousands(quarantined)} quarantined`, quarantined > 0 ? "red" : "dim"),
   ];
-  if (tally.claims > 1) items.push(span(`${tally.claims} claims of the winner key`, "red"));
+  if (tally.claims > 1) items.push(span(`${tally.claims} robots claimed to be the winner`, "red"));
   const reason = tally.violationReasons.at(-1);
   const lines = withLabel("health", items, columns, glyphs);
   return reason === undefined ? lines : [...lines, [label(""), span(plainText(reason), "red")]];

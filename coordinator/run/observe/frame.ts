@@ -10,7 +10,7 @@ import {
   faultLines,
   healthLines,
   messageLines,
-  seconds,
+  formatSeconds,
   type SpreadOptions,
 } from "./footer.ts";
 import { pluralize, formatThousands } from "../../../robots/engine/format.ts";
@@ -25,7 +25,7 @@ import {
 import { robotLines, robotRows } from "./robot_rows.ts";
 
 export interface FrameOptions extends SpreadOptions {
-  /** Height of the terminal. */
+  /** Height of the terminal in lines. */
   readonly lines: number;
   readonly nowMs: number;
 }
@@ -75,7 +75,7 @@ function titleLine(
   ];
   const stateText = state ?? "Redis unavailable";
   const style = state === undefined ? "red" : STATE_STYLES[state];
-  const right = [span(stateText, style), span(`  ${seconds(options.nowMs - startedAtMs)} `)];
+  const right = [span(stateText, style), span(`  ${formatSeconds(options.nowMs - startedAtMs)} `)];
   return justify(left, right, options.columns);
 }
 

@@ -20,10 +20,10 @@ export interface OutcomeOptions {
 const LABEL_COLUMNS = 12;
 
 /**
- * A run can have a winner even if the robots never all knew the whole secret at once, because
- * killed robots lose their state.
+ * Text shown if the robots never all knew the whole secret at the same time. This can happen even
+ * in a successful run, because killed robots lose their state.
  */
-const NEVER = "never (at least one robot was always missing words)";
+const NEVER_CONVERGED = "never (at least one robot was always missing words)";
 
 export function printOutcome(outcome: RunOutcome, { json, wallMs }: OutcomeOptions): void {
   const { env, stdout, stderr } = process;
@@ -60,7 +60,10 @@ export function outcomeLines(outcome: RunOutcome, wallMs: number, glyphs: Glyphs
       "time",
       `${formatThousands(result.elapsedMs)} ms (${formatThousands(Math.round(wallMs))} ms total)`,
     ),
-    field("converged", convergedMs === null ? NEVER : `after ${formatThousands(convergedMs)} ms`),
+    field(
+      "converged",
+      convergedMs === null ? NEVER_CONVERGED : `after ${formatThousands(convergedMs)} ms`,
+    ),
     field(
       "messages",
       list([`${formatThousands(sent)} sent`, `${formatThousands(delivered)} delivered`]),

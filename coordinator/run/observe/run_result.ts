@@ -40,7 +40,7 @@ export interface RunEnding {
   readonly interruption?: string;
   /** Number of times fault injection deleted the winner key. @default 0 */
   readonly deletedClaims?: number;
-  /** The `--out` path, which only a winner on this machine can write. */
+  /** The `--out` path. The file is written only if the winning robot runs on this machine. */
   readonly out?: string;
   /** SHA-256 of the result file, or `undefined` if the file is on another machine. */
   readonly fileSha256?: string;
@@ -105,7 +105,7 @@ export function problemsOf(ending: RunEnding): string[] {
     if (ending.out !== undefined && ending.out !== written.path) {
       const host = tally.robots.get(written.robot)?.host ?? "elsewhere";
       problems.push(
-        `${ending.out} was not written because the winner is not hosted here: its file is ${written.path} on ${host}`,
+        `${ending.out} was not written because the winner is not hosted by this process; the result is in ${written.path} on host ${host}`,
       );
     }
   }

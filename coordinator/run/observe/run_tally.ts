@@ -7,19 +7,19 @@
 import type { HearsayEvent } from "../../../robots/runtime/events.ts";
 
 export interface MessageCounts {
-  /** Messages passed to a transport. */
+  /** Number of messages passed to a transport. */
   sent: number;
-  /** Messages received and decoded, including duplicates. */
+  /** Number of messages received and decoded, including duplicates. */
   delivered: number;
-  /** Messages dropped by the fault layer or reported lost by the transport. */
+  /** Number of messages dropped by fault injection or reported lost by the transport. */
   lost: number;
-  /** Duplicate messages created by fault injection. */
+  /** Number of duplicate messages created by fault injection. */
   duplicated: number;
-  /** Messages delayed or reordered by the fault layer. */
+  /** Number of messages delayed or reordered by fault injection. */
   delayed: number;
-  /** Messages corrupted or truncated by the fault layer. */
+  /** Number of messages corrupted or truncated by fault injection. */
   corrupted: number;
-  /** Messages rejected because the inbox was full. */
+  /** Number of messages rejected because the receiver's inbox was full. */
   rejected: number;
 }
 
@@ -46,7 +46,7 @@ export interface WrittenFile {
   readonly sha256: string;
 }
 
-/** Number of recent invariant violation reasons to retain. */
+/** Maximum number of invariant violation messages to keep. Older ones are discarded. */
 const VIOLATIONS_KEPT_MAX = 20;
 
 export class RunTally {
@@ -69,24 +69,24 @@ export class RunTally {
   violations = 0;
   quarantined = 0;
   /**
-   * Robots that have held the winner key. This is a set because a restarted winner repeats its
-   * claim.
+   * Robots that have reported winning. A set is used because a winner reports its win again after a
+   * restart.
    */
   readonly claimants = new Set<string>();
   winner: string | undefined;
   written: WrittenFile | undefined;
   /** Time at which all of the initial robots first knew the whole secret. */
   convergedAtMs: number | undefined;
-  readonly #slots: readonly string[];
+  readonly #initialRobots: readonly string[];
   readonly #lastSeqs = new Map<string, number>();
 
   /** @param slots Robots that must know every word before the run counts as converged. */
   constructor(slots: readonly string[]) {
-    this.#slots = slots;
+    this.#initialRobots = slots;
   }
 
   /**
-   * Number of robots that claimed the winner key. More than one means that Redis lost the key at
+   * Number of robots that reported winning. More than one means that Redis lost the winner key at
    * some point.
    */
   get claims(): number {
@@ -111,7 +111,7 @@ export class RunTally {
   apply(event: HearsayEvent): void {
     if (event.kind === "planned" || this.#isDuplicate(event)) return;
     const count = event.count ?? 1;
-    const robot = this.#robot(event);
+    const robot = this.#updateRobot(event);
     switch (event.kind) {
       case "sent":
         this.messages.sent += count;
@@ -177,8 +177,8 @@ export class RunTally {
   }
 
   /**
-   * Detects events that were resent after a lost reply. This works because each robot process sends
-   * its events with increasing sequence numbers.
+   * Checks whether an event is a duplicate, which happens when a robot resends events after a reply
+   * from Redis is lost. Each robot process numbers its events in increasing order.
    */
   #isDuplicate({ robot, generation = 0, seq }: HearsayEvent): boolean {
     if (!seq) return false;
@@ -189,7 +189,7 @@ export class RunTally {
   }
 
   /** Updates and returns the tally of the robot that emitted `event`. */
-  #robot(event: HearsayEvent): RobotTally {
+  #updateRobot(event: HearsayEvent): RobotTally {
     let robot = this.robots.get(event.robot);
     if (robot === undefined) {
       const initial = { known: 0, total: 0, restarts: 0, lamport: 0, stopped: false };
@@ -231,6 +231,7 @@ export class RunTally {
 
   #checkConvergence(atMs: number): void {
     if (this.convergedAtMs !== undefined) return;
-    if (this.completeAmong(this.#slots) === this.#slots.length) this.convergedAtMs = atMs;
+    if (this.completeAmong(this.#initialRobots) === this.#initialRobots.length)
+      this.convergedAtMs = atMs;
   }
 }

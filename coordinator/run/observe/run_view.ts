@@ -13,7 +13,7 @@ export interface RunView {
   readonly config: RunConfig;
   readonly run: string;
   readonly tally: RunTally;
-  /** Start time on the `monotonicNowMs` clock, like all times in the tally. */
+  /** Start time of the run. Like all times in `tally`, it is measured with `monotonicNowMs`. */
   readonly startedAtMs: number;
   /**
    * The robots that were assigned a share of the secret, in order. Other robots may have joined
@@ -37,9 +37,9 @@ export interface RunWatcher {
    * @default false
    */
   readonly ownsTerminal?: boolean;
-  /** Prints a setup message. */
+  /** Prints a status message while the run is being set up. */
   note(line: string): void;
-  /** Called with new events, and periodically when there are none. */
+  /** Called when new events arrive, and periodically even if none arrive. */
   update(view: RunView, events: readonly HearsayEvent[]): void;
   close(): void;
 }

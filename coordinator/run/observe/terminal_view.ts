@@ -17,19 +17,24 @@ import type { Terminal } from "../../ui/terminal/terminal.ts";
 import { plainText } from "../../ui/terminal/text.ts";
 import { Trail } from "./trail.ts";
 
-/** Ten frames per second look smooth and are cheap to render. */
+/** Interval between frames. Ten frames per second is smooth enough and cheap to render. */
 const FRAME_MS = 100;
 
-/** Fallback for terminals that do not report their size. */
+/** Width to assume if the terminal does not report its size. */
 const COLUMNS_DEFAULT = 80;
+/** Height to assume if the terminal does not report its size. */
 const ROWS_DEFAULT = 24;
 
 export interface TerminalViewOptions {
   readonly glyphs: Glyphs;
   readonly color: boolean;
-  /** Clock with the same time base as the view. @default monotonicNowMs */
+  /**
+   * Returns the current time, on the same clock as the run's timestamps.
+   *
+   * @default monotonicNowMs
+   */
   readonly now?: () => number;
-  /** @default process */
+  /** Source of process signals, which tests can replace. @default process */
   readonly signals?: Signals;
 }
 

@@ -37,8 +37,8 @@ export interface HostedRobot<Process extends RobotProcess> {
   /** The robot's process, set from start until exit. */
   child?: Process | undefined;
   /**
-   * Cancels the restart or kill timer. A local timer is used because a delayed BullMQ job would
-   * depend on two clocks.
+   * Cancels the timer for the robot's pending restart or kill. A local timer is used because a
+   * delayed BullMQ job would depend on the clocks of two machines.
    */
   cancelTimer?: Cancel;
   readonly restartPolicy: RestartPolicy;
@@ -56,7 +56,9 @@ export interface HostedRobot<Process extends RobotProcess> {
 }
 
 export interface HostedRobotsOptions extends Environment {
-  /** Releases a robot's lease and enqueues a start job for any host with spare capacity. */
+  /**
+   * Releases a robot's lease and enqueues a job so that any host with spare capacity can start it.
+   */
   readonly requeue: (robot: RobotId) => void;
 }
 
@@ -107,8 +109,8 @@ export class HostedRobots<Process extends RobotProcess> {
   }
 
   /**
-   * Number of additional robots that this host can start. Robots waiting for a restart do not
-   * count.
+   * Number of additional robots that this host can start. Robots waiting for a restart do not use
+   * up capacity.
    */
   get spareCapacity(): number {
     return this.#share - this.#in("starting", "running", "leaving", "superseded").length;
@@ -146,7 +148,10 @@ export class HostedRobots<Process extends RobotProcess> {
     this.#records.set(record.robot, record);
   }
 
-  /** Cancels a start because it failed or another host holds the lease. */
+  /**
+   * Records that a robot was not started, either because of an error or because another host holds
+   * its lease.
+   */
   notStarted(record: HostedRobot<Process>): void {
     if (record.state === "starting") record.state = "absent";
   }

@@ -15,15 +15,15 @@ export const BACKOFF_MS_MAX = 5000;
 export const HEALTHY_MS = 1000;
 
 /**
- * Number of consecutive crashes shortly after startup before a robot is no longer restarted. With
- * backoff, reaching this limit takes about 50 s.
+ * Limit on how many times in a row a robot may crash shortly after starting. After that, it is no
+ * longer restarted. With backoff, reaching the limit takes about 50 s.
  */
 export const EARLY_CRASHES_MAX = 15;
 
 /**
- * Returns the shortest interval between random kills that keeps the average uptime at `HEALTHY_MS`.
- * Below it, most robots reach the maximum backoff and the rest are killed even sooner, so the run
- * may never finish.
+ * Returns the shortest interval between random kills that still gives robots an average uptime of
+ * `HEALTHY_MS`. With a shorter interval, most robots reach the maximum restart delay and the rest
+ * are killed even more often, so the run may never finish.
  */
 export function killEveryMsMin(robots: number): number {
   return Math.ceil(HEALTHY_MS / robots);

@@ -7,10 +7,10 @@
 import { secretCodec } from "../../../robots/secret/codec.ts";
 
 /**
- * Checks that every word in the share of `robot` is also in another share. Returns true if the
- * robot has no share.
+ * Checks whether every word of the secret assigned to `robot` is also assigned to another robot.
+ * Returns true if the robot has no words.
  *
- * @param shares All remaining encoded shares, by robot.
+ * @param shares The remaining encoded shares of the secret, keyed by robot name.
  */
 export function isShareRedundant(
   shares: ReadonlyMap<string, Uint8Array>,

@@ -17,20 +17,26 @@ export interface RedisBinary {
   readonly origin: string;
 }
 
-/** Prefer Valkey, which Linux distributions actively maintain. */
-const SERVERS = ["valkey-server", "redis-server"];
+/**
+ * Executable names in order of preference. Valkey comes first because Linux distributions actively
+ * maintain it.
+ */
+const EXECUTABLE_NAMES = ["valkey-server", "redis-server"];
 /** Timeout for `--version`, which normally takes milliseconds. */
 const VERSION_TIMEOUT_MS = 5_000;
 
-/** Returns the first Redis server on `env.PATH`, if any. Windows has no native build. */
+/**
+ * Returns the first Redis server executable on `env.PATH`, if any. Redis has no native Windows
+ * build.
+ */
 export function redisOnPath(env: NodeJS.ProcessEnv): RedisBinary | undefined {
-  const path = SERVERS.map((server) => findOnPath(server, env)).find(Boolean);
+  const path = EXECUTABLE_NAMES.map((server) => findOnPath(server, env)).find(Boolean);
   return path === undefined ? undefined : { path, origin: path };
 }
 
-/** Returns the Redis server in the packages unpacked at `root`, if any. */
+/** Returns the Redis server executable from the packages unpacked at `root`, if any. */
 export function findUnpackedRedis(root: string, origin: string): RedisBinary | undefined {
-  for (const server of SERVERS) {
+  for (const server of EXECUTABLE_NAMES) {
     const path = join(root, "usr/bin", server);
     if (isExecutable(path))
       return { path, libraryPath: libraryDirectories(root).join(":"), origin };

@@ -33,12 +33,12 @@ export async function composeRedis(
     "the Docker engine is not responding",
     env,
   );
-  log("No Redis found: starting one with docker compose…");
+  log("No Redis server found. Starting one with Docker Compose…");
   const compose = ["compose", "--file", file];
   await docker(
     [...compose, "up", "-d", "--wait", "redis"],
     COMPOSE_UP_TIMEOUT_MS,
-    "compose up failed",
+    "`docker compose up` failed",
     env,
   );
   const port = await docker(

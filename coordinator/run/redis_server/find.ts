@@ -6,7 +6,7 @@
 import { UserError } from "../../../robots/platform/user_error.ts";
 import { redisOnPath, type RedisBinary } from "./binary.ts";
 import { composeRedis } from "./compose.ts";
-import { noRedis } from "./no_redis.ts";
+import { noRedisMessage } from "./no_redis.ts";
 import { startPrivateServer } from "./private_server.ts";
 import { probe, type RedisInfo } from "./probe.ts";
 import { cachedRedis, unpackRedis } from "./unpack.ts";
@@ -23,7 +23,7 @@ export interface FindOptions {
    * this machine.
    */
   readonly env: NodeJS.ProcessEnv;
-  /** Cache directory for a downloaded server. */
+  /** Directory in which a downloaded redis-server binary is cached. */
   readonly cacheDir: string;
   /** Receives a progress message before each slow step. */
   readonly log: (line: string) => void;
@@ -99,11 +99,12 @@ export async function findRedis(options: FindOptions): Promise<FoundRedis> {
     }
   }
   const hint = allowDownload ? "" : "; to download Redis automatically, pass --download-redis";
-  throw new UserError(noRedis(tried, env) + hint);
+  throw new UserError(noRedisMessage(tried, env) + hint);
 }
 
 async function local(url: string, env: NodeJS.ProcessEnv): Promise<FoundRedis> {
-  if (env["HEARSAY_REDIS_PRIVATE"] === "1") throw new Error("skipped, HEARSAY_REDIS_PRIVATE=1");
+  if (env["HEARSAY_REDIS_PRIVATE"] === "1")
+    throw new Error("skipped because HEARSAY_REDIS_PRIVATE=1 is set");
   const info = await probe(url, PROBE_TIMEOUT_MS, env);
   return external(url, info, `Redis ${info.version} at ${url}`);
 }
@@ -127,7 +128,7 @@ function external(url: string, info: RedisInfo, source: string): FoundRedis {
   if (info.hz !== undefined && info.hz < HZ_MIN) {
     const ms = Math.round(1000 / info.hz);
     warnings.push(
-      `Redis at ${redactedUrl} runs with hz ${info.hz}: BullMQ ticks will be late at intervals below ${ms} ms (1/hz); run \`CONFIG SET hz ${HZ_MIN}\` or use --ticks timer`,
+      `Redis at ${redactedUrl} has hz set to ${info.hz}, so BullMQ ticks will be late if the gossip interval is below ${ms} ms; run \`CONFIG SET hz ${HZ_MIN}\` or use --ticks timer`,
     );
   }
   const { maxmemoryPolicy = "noeviction", memoryBytesMax } = info;

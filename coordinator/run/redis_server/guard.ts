@@ -19,13 +19,15 @@ export interface GuardedProcess {
 }
 
 /**
- * The guard script. Its stdin is a pipe held only by this process, so when this process dies,
- * `read` returns and the guard kills the server. When the server exits, the guard removes its
- * directory. The pipe is copied to descriptor 3 because background commands get no stdin, and is
- * closed for the server. The watcher is killed once the server exits, because the server's PID may
- * be reused.
+ * Shell script that guards the server. Its stdin is a pipe held only by this process. When this
+ * process dies, `read` returns and the script kills the server. When the server exits, the script
+ * removes the server's directory.
+ *
+ * The pipe is duplicated to file descriptor 3 because background commands get no stdin; the server
+ * does not inherit it. The subshell that reads the pipe is killed once the server exits, because
+ * the server's PID may be reused.
  */
-const GUARD = `
+const GUARD_SCRIPT = `
 directory=$1; shift
 exec 3<&0
 "$@" 3<&- </dev/null >"$directory/log" 2>&1 &
@@ -47,7 +49,7 @@ exit "$code"
  * to save.
  */
 const SIGTERM_TIMEOUT_MS = 2_000;
-/** Time allowed for the guard's cleanup after SIGKILL. */
+/** How long to wait for the guard script to clean up after the server is killed with SIGKILL. */
 const SIGKILL_TIMEOUT_MS = 1_000;
 
 /**
@@ -60,13 +62,17 @@ export async function spawnGuarded(
   args: readonly string[],
   directory: string,
 ): Promise<GuardedProcess> {
-  const guard = spawn("sh", ["-c", GUARD, "hearsay-redis-guard", directory, binary.path, ...args], {
-    env: environmentOf(binary),
-    stdio: ["pipe", "pipe", "pipe"],
-    // Start a separate session so that Ctrl-C does not stop the server, which is still needed
-    // during cleanup.
-    detached: true,
-  });
+  const guard = spawn(
+    "sh",
+    ["-c", GUARD_SCRIPT, "hearsay-redis-guard", directory, binary.path, ...args],
+    {
+      env: environmentOf(binary),
+      stdio: ["pipe", "pipe", "pipe"],
+      // Start a separate session so that Ctrl-C does not stop the server, which is still needed
+      // during cleanup.
+      detached: true,
+    },
+  );
   // Ignore EPIPE: the guard may exit before we close the pipe.
   guard.stdin.on("error", () => {});
   let logTail = "";

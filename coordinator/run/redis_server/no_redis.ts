@@ -7,7 +7,7 @@ import { findOnPath } from "../../../robots/platform/executable.ts";
 import { REDIS_VERSION_MIN } from "../../../robots/redis/errors.ts";
 
 /** Install command for each package manager. The first manager found on PATH is suggested. */
-const INSTALL: readonly (readonly [string, string])[] = [
+const INSTALL_COMMANDS: readonly (readonly [string, string])[] = [
   ["brew", "brew install redis"],
   ["apt-get", "sudo apt-get install redis-server"],
   ["dnf", "sudo dnf install valkey"],
@@ -17,22 +17,23 @@ const INSTALL: readonly (readonly [string, string])[] = [
 ];
 
 /**
- * Builds a one-line message with installation advice and the reason each attempt in `tried` failed.
+ * Builds a one-line error message that explains how to install Redis and why each attempt in
+ * `tried` failed.
  */
-export function noRedis(
+export function noRedisMessage(
   tried: readonly string[],
   env: NodeJS.ProcessEnv,
   platform: NodeJS.Platform = process.platform,
 ): string {
   return (
-    `cannot find or start a Redis >= ${REDIS_VERSION_MIN}: ${advice(env, platform)}, ` +
+    `cannot find or start a Redis server (version ${REDIS_VERSION_MIN} or later): ${advice(env, platform)}, ` +
     `or pass --redis redis://host:6379 (tried ${tried.join("; ")})`
   );
 }
 
 function advice(env: NodeJS.ProcessEnv, platform: NodeJS.Platform): string {
   if (platform === "win32") return "run hearsay inside WSL, or start Docker";
-  const [, command] = INSTALL.find(([name]) => findOnPath(name, env) !== undefined) ?? [];
+  const [, command] = INSTALL_COMMANDS.find(([name]) => findOnPath(name, env) !== undefined) ?? [];
   if (command !== undefined) return `install one with \`${command}\``;
   return platform === "darwin" ? "install Homebrew and run `brew install redis`" : "install one";
 }

@@ -70,7 +70,7 @@ export async function startPrivateServer(
 ): Promise<PrivateServer> {
   for (let attempt = 1; ; attempt++) {
     try {
-      return await startOnce(binary, options.port ?? (await freePort()), options);
+      return await startOnce(binary, options.port ?? (await findFreePort()), options);
     } catch (error) {
       const canRetry = options.port === undefined && attempt < PORT_ATTEMPTS_MAX;
       if (!(error instanceof PortInUseError)) throw error;
@@ -157,7 +157,7 @@ async function waitUntilReady(
 }
 
 /** Finds a free loopback port. The port is not reserved. */
-async function freePort(): Promise<number> {
+async function findFreePort(): Promise<number> {
   const { promise, resolve, reject } = Promise.withResolvers<number>();
   const server = createServer().once("error", reject);
   server.listen(0, "127.0.0.1", () => {

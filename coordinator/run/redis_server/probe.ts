@@ -16,15 +16,16 @@ export interface RedisInfo {
    * Server version, such as `7.0.15`. Valkey reports the Redis version that it is compatible with.
    */
   readonly version: string;
-  /** Configured frequency of the server's timer checks, per second. */
+  /** The `hz` setting: how many times per second the server checks its timers. */
   readonly hz: number | undefined;
   /** Eviction policy, such as `noeviction`. */
   readonly maxmemoryPolicy: string | undefined;
   /** The `maxmemory` setting; 0 means unlimited. */
   readonly memoryBytesMax: number | undefined;
   readonly memoryBytes: number | undefined;
-  /** The `maxclients` setting. `clients` counts the connections other than the probe's. */
+  /** The `maxclients` setting. */
   readonly clientsMax: number | undefined;
+  /** Number of open connections, excluding the one used for the probe. */
   readonly clients: number | undefined;
   /** Address of the primary, if the server is a read-only replica. */
   readonly replicaOf: string | undefined;
@@ -46,7 +47,7 @@ export function probe(
 }
 
 /**
- * Probes the server, calls `work` with the same connection and then closes it.
+ * Probes the server, calls `work` with the same connection, and then closes the connection.
  *
  * @throws UserError if the probe or `work` fails.
  */
@@ -64,8 +65,8 @@ export async function withProbedConnection<T>(
     retryStrategy: () => null,
     enableReadyCheck: false,
   });
-  // `connect` only rejects with "Connection is closed.", so take the actual cause from the `error`
-  // event.
+  // `connect` always rejects with the generic message "Connection is closed.", so take the actual
+  // cause from the `error` event.
   let cause: Error | undefined;
   redis.on("error", (error: Error) => void (cause ??= error));
   const { promise: timeout, reject } = Promise.withResolvers<never>();

@@ -25,11 +25,14 @@ export interface RedisRequirements {
   readonly bytes?: number;
 }
 
-/** Steady-state connection counts per component, verified by a test. */
+/**
+ * Number of Redis connections that each component uses in normal operation. A test verifies these
+ * numbers.
+ */
 export const CONNECTIONS = {
   /**
-   * The coordinator uses one connection each for the run name's lease, commands and events, plus a
-   * temporary one to enqueue start jobs.
+   * The coordinator uses four connections: one to reserve the run name, one for commands, one for
+   * events, and a temporary one to enqueue the jobs that start robots.
    */
   run: 4,
   /**
@@ -112,10 +115,11 @@ function checkConnections(info: RedisInfo, needed: number): string | undefined {
 function checkMemory(info: RedisInfo, needed: number): string | undefined {
   const { memoryBytesMax, memoryBytes, maxmemoryPolicy } = info;
   if (!memoryBytesMax || memoryBytes === undefined) return undefined;
-  // Only `noeviction` can run out of memory. The other policies free memory by evicting keys.
+  // Redis can run out of memory only under the `noeviction` policy. The other policies free memory
+  // by evicting keys.
   if (maxmemoryPolicy !== "noeviction" || memoryBytes + needed <= memoryBytesMax) return undefined;
   const taken = `${memoryBytes} of ${memoryBytesMax} bytes (maxmemory) are in use`;
-  return needed === 0 ? taken : `${taken}, and ${needed} more are needed`;
+  return needed === 0 ? taken : `${taken}, and the run needs ${needed} more bytes`;
 }
 
 /** Lists every command that a run uses, with dummy keys. */
@@ -126,12 +130,13 @@ export function requiredCommands(keys: RunKeys): [string, ...string[]][] {
 }
 
 /**
- * Tests every command without executing it. Redis checks permissions and memory when a command is
- * queued in a transaction, and the transaction is then discarded.
+ * Checks that Redis would accept each required command, without executing any of them. The commands
+ * are queued in a transaction, which makes Redis check permissions and memory, and the transaction
+ * is then discarded.
  */
 async function checkPermissions(redis: Redis, keys: RunKeys): Promise<string | undefined> {
   const needed = requiredCommands(keys);
-  // Await MULTI separately: if it failed, the pipelined commands would be executed.
+  // Wait for MULTI to succeed first. Otherwise, the commands below could run outside a transaction.
   await redis.call("MULTI");
   const pipeline = redis.pipeline();
   for (const command of needed) pipeline.call(...command);

@@ -1,5 +1,5 @@
 /**
- * Downloads a Redis server from the distribution's packages on machines that have none.
+ * Downloads Redis from the Linux distribution's package repository if it is not installed.
  *
  * @module
  */
@@ -8,23 +8,23 @@ import { join } from "node:path";
 import { findUnpackedRedis, versionOf, type RedisBinary } from "./binary.ts";
 import { unpackProgram } from "./debian_packages.ts";
 
-/** Returns the server cached by an earlier {@linkcode unpackRedis} call, if any. */
+/** Returns the redis-server binary cached by an earlier {@linkcode unpackRedis} call, if any. */
 export function cachedRedis(cacheDir: string): RedisBinary | undefined {
   return findUnpackedRedis(join(cacheDir, "redis"), "unpacked from the distribution's packages");
 }
 
 /**
- * Downloads and unpacks a server into `cacheDir`/redis.
+ * Downloads the Redis packages and unpacks them into `<cacheDir>/redis`.
  *
- * @throws Error if apt is missing, the repositories are unreachable or the server does not run.
+ * @throws Error if apt is missing, the repositories are unreachable, or the binary does not run.
  */
 export async function unpackRedis(
   cacheDir: string,
   log: (line: string) => void,
   env: NodeJS.ProcessEnv = process.env,
 ): Promise<RedisBinary> {
-  log("No Redis found: unpacking one from the distribution's packages (nothing is installed)…");
-  // Older Debian releases only have redis-server; newer ones have both.
+  log("No Redis server found. Downloading your distribution's package without installing it…");
+  // Older Debian releases provide only redis-server. Newer ones also provide valkey-server.
   const packages = [["redis-server"], ["valkey-server"]];
   await unpackProgram({ cacheDir, directoryName: "redis", packages, runs }, env);
   return cachedRedis(cacheDir)!;

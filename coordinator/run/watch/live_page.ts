@@ -1,5 +1,5 @@
 /**
- * Serves the live player page for an active run or mesh.
+ * Serves the web page that shows an active run or mesh in real time.
  *
  * @module
  */
@@ -14,7 +14,7 @@ import { metricsText } from "./metrics.ts";
 
 export interface LivePageOptions extends Omit<LiveServerOptions, "page" | "metrics"> {
   readonly live: Pick<LiveRun, "tally" | "ending">;
-  /** Selects the player features to display. */
+  /** Settings that determine which parts of the page are displayed. */
   readonly shows: { readonly roundS?: number; readonly gossip?: unknown };
 }
 

@@ -9,7 +9,7 @@ import { monotonicNowMs } from "../../../robots/platform/clock.ts";
 import type { HearsayEvent } from "../../../robots/runtime/events.ts";
 import { EventRecording, type EventRecordingOptions } from "../../ui/recording/event_recording.ts";
 import { RunTally } from "../observe/run_tally.ts";
-import type { RunFacts } from "../../ui/web/client/run.ts";
+import type { RunMetadata } from "../../ui/web/client/run.ts";
 import type { LiveFeed } from "../../ui/web/live_feed.ts";
 
 /**
@@ -24,19 +24,19 @@ const FLUSH_MS = 100;
  * The page warns about stale data after this long without events. Normally, several events arrive
  * each second.
  */
-const SILENCE_MS = 5000;
+const STALE_AFTER_MS = 5000;
 
 export interface LiveRunOptions extends EventRecordingOptions {
   readonly feed: LiveFeed;
   readonly title: string;
   /** Returns the run's current metadata. */
-  readonly facts: (recording: EventRecording) => Omit<RunFacts, "nodes">;
+  readonly metadata: (recording: EventRecording) => Omit<RunMetadata, "nodes">;
 }
 
 /** Metadata sent to browsers at the start and whenever it changes, such as when a robot joins. */
-export interface LiveFacts {
+export interface LiveMetadata {
   readonly title: string;
-  readonly facts: RunFacts;
+  readonly metadata: RunMetadata;
   /** Whether the browser should discard everything it received earlier. */
   readonly isFresh: boolean;
   /** Network faults that apply to all links. */
@@ -54,14 +54,14 @@ export class LiveRun {
   #lastEventMs = monotonicNowMs();
   #isSilent = false;
   /** Time at which the retained event history begins. */
-  #knownFromMs: number;
+  #historyStartMs: number;
 
   constructor(options: LiveRunOptions) {
     this.#options = options;
     this.#recording = new EventRecording(options);
     this.tally = new RunTally(options.names);
-    this.#knownFromMs = options.startedAtMs;
-    this.#sendFacts(true, monotonicNowMs() - REORDER_WINDOW_MS);
+    this.#historyStartMs = options.startedAtMs;
+    this.#sendMetadata(true, monotonicNowMs() - REORDER_WINDOW_MS);
     this.#timer = setInterval(
       () => this.#flush(monotonicNowMs() - REORDER_WINDOW_MS),
       FLUSH_MS,
@@ -94,34 +94,34 @@ export class LiveRun {
     if (feed.isFull || this.#recording.isTruncated) {
       feed.clearHistory();
       this.#recording.restart(untilMs);
-      this.#knownFromMs = untilMs;
-      this.#sendFacts(true, untilMs);
+      this.#historyStartMs = untilMs;
+      this.#sendMetadata(true, untilMs);
     }
     const block = this.#recording.take(untilMs);
     // Send changed metadata first, because event blocks refer to robots by their index in the
     // metadata.
-    if (this.#factInputs().some((each, i) => each !== this.#sentInputs[i]))
-      this.#sendFacts(false, untilMs);
+    if (this.#metadataInputs().some((each, i) => each !== this.#sentInputs[i]))
+      this.#sendMetadata(false, untilMs);
     const { messages, restarts } = this.tally;
     const figures = { sent: messages.sent, lost: messages.lost, restarts };
     feed.publish("block", { untilS: (untilMs - startedAtMs) / 1000, block, figures });
-    const isSilent = monotonicNowMs() - this.#lastEventMs > SILENCE_MS;
+    const isSilent = monotonicNowMs() - this.#lastEventMs > STALE_AFTER_MS;
     if (isSilent !== this.#isSilent) feed.publish("silence", isSilent);
     this.#isSilent = isSilent;
   }
 
-  #sendFacts(isFresh: boolean, untilMs: number): void {
-    const { feed, title, facts, startedAtMs } = this.#options;
+  #sendMetadata(isFresh: boolean, untilMs: number): void {
+    const { feed, title, metadata, startedAtMs } = this.#options;
     const { names: nodes, plans } = this.#recording;
-    this.#sentInputs = this.#factInputs();
-    const knownFromS = (this.#knownFromMs - startedAtMs) / 1000;
+    this.#sentInputs = this.#metadataInputs();
+    const knownFromS = (this.#historyStartMs - startedAtMs) / 1000;
     const endS = Math.max(0, untilMs - startedAtMs) / 1000;
-    const all = { ...facts(this.#recording), nodes, knownFromS, endS };
+    const all = { ...metadata(this.#recording), nodes, knownFromS, endS };
     const network = networkOf(plans.last);
-    feed.publish("facts", { title, facts: all, isFresh, network } satisfies LiveFacts);
+    feed.publish("metadata", { title, metadata: all, isFresh, network } satisfies LiveMetadata);
   }
 
-  #factInputs(): readonly unknown[] {
+  #metadataInputs(): readonly unknown[] {
     const { names, gossipStartMs, plans } = this.#recording;
     return [names.length, gossipStartMs, plans.last];
   }

@@ -6,7 +6,7 @@
 import type { RunTally } from "../observe/run_tally.ts";
 import { formatMetric } from "../../ui/web/prometheus.ts";
 
-/** @param isOver Whether the run has ended. */
+/** Formats a run's counters as Prometheus metrics. @param isOver Whether the run has ended. */
 export function metricsText(tally: RunTally, isOver: boolean): string {
   const robots = [...tally.robots.values()];
   const known = robots.reduce((sum, robot) => sum + robot.known, 0);

@@ -30,9 +30,10 @@ export async function watchMesh(
     title: `Mesh at ${member}`,
     names: [],
     startedAtMs: monotonicNowMs(),
-    facts: () => ({ endS: 0, services: [], faults: [] }),
+    metadata: () => ({ endS: 0, services: [], faults: [] }),
   });
-  // The mesh has its own clock. Estimate the offset from the event with the lowest latency.
+  // The mesh's clock may differ from the local clock. Estimate the offset using the event that
+  // arrived with the lowest latency.
   let aheadMs = Infinity;
   const observer = await MeshObserver.open({
     peers: [member],

@@ -8,7 +8,7 @@ import { pluralize } from "../../../robots/engine/format.ts";
 import { resolve } from "node:path";
 import { sleep } from "../../../robots/platform/deadline.ts";
 import { UserError } from "../../../robots/platform/user_error.ts";
-import { factsOfRun } from "../../ui/recording/run_facts.ts";
+import { buildRealRunMetadata } from "../../ui/recording/run_metadata.ts";
 import { executePageCommand } from "../nemesis/page_commands.ts";
 import { RunTally } from "../observe/run_tally.ts";
 import { close, connect, whenReady } from "../../../robots/redis/connect.ts";
@@ -25,8 +25,8 @@ import { serveRun } from "./live_page.ts";
 const READ_MS = 100;
 
 /**
- * How long to wait for final reports after the run ends. A robot that was just killed never sends
- * one.
+ * How long to wait for the robots' final events after the run ends. A robot that was just killed
+ * never sends them.
  */
 const FINAL_REPORTS_TIMEOUT_MS = 10_000;
 
@@ -53,7 +53,7 @@ export interface WatchedRun extends PageServer {
 }
 
 /**
- * Serves the live page until it is closed, and notifies browsers of the outcome.
+ * Serves a run's live web page until the server is closed, and notifies browsers when the run ends.
  *
  * @throws UserError if the run does not exist or the port is unavailable.
  */
@@ -101,10 +101,10 @@ export async function watchRun({
         title: `${run}: ${pluralize(config.robots, "robot")}, seed ${config.seed}`,
         names: slotNames(config.robots),
         startedAtMs,
-        facts: ({ plans, gossipStartMs }) =>
-          factsOfRun(config, plans, config.timeoutMs, gossipStartMs),
+        metadata: ({ plans, gossipStartMs }) =>
+          buildRealRunMetadata(config, plans, config.timeoutMs, gossipStartMs),
       });
-      if (!(await follow(live, store, reader, closing.signal))) return;
+      if (!(await forwardEvents(live, store, reader, closing.signal))) return;
       const { winner } = live.tally;
       const end = winner === undefined ? "The run ended without a winner" : `${winner} won`;
       live.end(
@@ -148,7 +148,7 @@ async function waitForStart(
 }
 
 /** Forwards events until the run ends (returns true) or `signal` is aborted (returns false). */
-async function follow(
+async function forwardEvents(
   live: LiveRun,
   store: RunStore,
   reader: EventReader,

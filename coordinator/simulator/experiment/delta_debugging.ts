@@ -1,6 +1,6 @@
 /**
- * Delta debugging, used to shrink failures (Zeller and Hildebrandt 2002, "Simplifying and Isolating
- * Failure-Inducing Input").
+ * Delta debugging, which reduces a failing input to a minimal case (Zeller and Hildebrandt 2002,
+ * "Simplifying and Isolating Failure-Inducing Input").
  *
  * @module
  */
@@ -11,7 +11,7 @@
  */
 export type Trials<Candidate, Result = void> = Generator<Candidate, Result, boolean>;
 
-/** Tries candidates in order until one fails. Returns whether any failed. */
+/** Tries candidates in order until one reproduces the failure. Returns `false` if none does. */
 export function* firstThatFails<C>(candidates: Iterable<C>): Trials<C, boolean> {
   for (const candidate of candidates) if (yield candidate) return true;
   return false;

@@ -12,12 +12,12 @@ export const ROBOTS_MAX = 10_000_000;
 /** Maximum number of words in the secret, the same as in real runs. */
 export const WORDS_MAX = 262_144;
 
-/** Bytes per simulated robot for its engine, replica and table entries, not counting its words. */
+/** Estimated memory use of one simulated robot in bytes, excluding the words that it stores. */
 const ROBOT_BYTES = 1200;
 
 /**
- * Bytes that each word adds to each robot: one reference, plus one bit in the robot's bitset and in
- * each copy of the bitset that is in flight.
+ * Estimated memory use per word per robot, in bytes. Covers a reference to the word and its bit in
+ * each copy of the robot's bitset.
  */
 const WORD_BYTES = 16;
 

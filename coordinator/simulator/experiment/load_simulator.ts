@@ -1,5 +1,5 @@
 /**
- * Loads a simulator, on the main thread or in a worker.
+ * Loads the simulation function from a module. Used by both the main thread and the workers.
  *
  * @module
  */
@@ -16,10 +16,11 @@ interface SimulatorModule {
 }
 
 /**
- * Alternative suggested in the error message when a simulated system uses the real clock or
- * unseeded randomness.
+ * Text that tells the user what to call instead of the real clock or unseeded randomness. Appears
+ * in error messages.
  */
-const REPLACEMENT_HINT = "the environment passed to create(): after, nowMs, wallMs, random";
+const REPLACEMENT_HINT =
+  "the environment passed to create(), which provides after(), nowMs(), wallMs() and random()";
 
 /**
  * Loads the simulator for a module.

@@ -71,7 +71,7 @@ export function parseReplay<T>(text: string, { kind, schema }: ReplayFormat<T>):
   }
   const fileKind = isObject(content) ? content["kind"] : undefined;
   if (fileKind !== kind && (fileKind === "scenario" || fileKind === "test"))
-    return { ok: false, problem: `this file is for ${COMMANDS[fileKind]} --replay` };
+    return { ok: false, problem: `this file must be opened with ${COMMANDS[fileKind]} --replay` };
   const parsed = schema.safeParse(content, { error: describeExpected });
   if (parsed.success) return { ok: true, replay: parsed.data };
   const issue = parsed.error.issues[0]!;
@@ -108,8 +108,8 @@ export function replayText<T extends object>(
 }
 
 /**
- * Formats JSON with one line per field and one line per object in an array, since arrays may have
- * hundreds of objects.
+ * Formats JSON with one field per line. Each object in an array is kept on a single line, because
+ * an array may contain hundreds of them.
  */
 function formatJson(value: unknown, indent = ""): string {
   const deeper = `${indent}  `;
@@ -126,7 +126,7 @@ function formatJson(value: unknown, indent = ""): string {
 }
 
 /**
- * Writes a replay file or report. Creates the parent directory if needed, but not its ancestors.
+ * Writes a replay file or report. Creates the parent directory (non-recursively) if it is missing.
  *
  * @throws UserError if the file cannot be written.
  */

@@ -33,7 +33,10 @@ export class RunRecording {
     this.#known = Array.from({ length: scenario.robots }, () => 0);
   }
 
-  /** Records a step. An arrow function, so that it can be passed as the `recorder` option. */
+  /**
+   * Records a simulation step. This is an arrow function so that it can be passed directly as the
+   * `recorder` option.
+   */
   readonly step = (step: SimulationStep): void => {
     const atUs = Math.round(step.atMs * 1000);
     switch (step.kind) {

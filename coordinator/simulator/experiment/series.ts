@@ -9,7 +9,7 @@ import { type Adjustable, swarmScenario } from "../world/swarm.ts";
 /** A set of runs that differ only in their seed and the values derived from it. */
 export interface Series {
   readonly base: Scenario;
-  /** Fixed seed for all runs. By default, each run uses its number as the seed. */
+  /** If set, every run uses this seed. Otherwise, the run number is used as the seed. */
   readonly seed?: string;
   /**
    * Enables swarm testing, which picks random faults and settings for each seed. Settings listed in

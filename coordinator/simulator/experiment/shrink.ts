@@ -1,6 +1,7 @@
 /**
- * Shrinks failing scenarios by reducing rules, robots, words, ticks and duration. A reduction is
- * kept if the same checker still fails. Deterministic, with no side effects except the callbacks.
+ * Reduces a failing scenario to a minimal case by removing fault rules, robots, words and ticks and
+ * by shortening the run. Each reduction is kept only if the same checker still reports a violation.
+ * The search is deterministic.
  *
  * @module
  */
@@ -10,7 +11,7 @@ import type { SimulationOutcome } from "../world/outcome.ts";
 import { DEFAULT_SCENARIO, type Scenario, type SkippedTick } from "../world/scenario.ts";
 import { firstThatFails, minimize, smallerNumbers, type Trials } from "./delta_debugging.ts";
 import { type Shrunk, searchSmaller, type ShrinkOptions } from "./shrinking.ts";
-import { simplerRules, withRobots, withTicks } from "./simpler_rules.ts";
+import { simplerRules, withRobots, withSkippedTicks } from "./shrink_rules.ts";
 
 /** A failing scenario with its violation and trace hash. */
 interface FailingScenario {
@@ -36,7 +37,10 @@ const EXTRA_SEEDS = 20;
 /** Maximum number of passes over the shrinking steps. */
 const PASSES_MAX = 20;
 
-/** Settings that the shrinker tries to revert to: the defaults, but without latency jitter. */
+/**
+ * The simplest settings, which the shrinker tries in place of the scenario's own. They are the
+ * defaults with latency jitter disabled.
+ */
 const SIMPLEST_SETTINGS = {
   exchange: DEFAULT_SCENARIO.exchange,
   inboxMax: DEFAULT_SCENARIO.inboxMax,
@@ -216,7 +220,7 @@ class ScenarioTrials {
     yield* minimize(kept, (left) => {
       const names = new Set(left.map(tickName));
       const omitted = all.filter((tick) => !names.has(tickName(tick)));
-      return [withTicks(this.#best, omitted)];
+      return [withSkippedTicks(this.#best, omitted)];
     });
   }
 }

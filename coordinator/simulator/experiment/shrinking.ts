@@ -8,23 +8,26 @@ import { createHash } from "node:crypto";
 import { stringifyJson } from "../../../robots/engine/json.ts";
 import type { Trials } from "./delta_debugging.ts";
 
-/** A shrunk failure and the number of candidates run to find it. */
+/** A reduced failing case, together with the number of candidates that were tried to find it. */
 export type Shrunk<Failure> = Failure & { readonly attempts: number };
 
 export interface ShrinkOptions<Failure> {
   /** Maximum number of candidates to run. */
   readonly attemptsMax: number;
-  /** Returns true to stop early with the smallest failure so far. */
+  /**
+   * If this callback returns true, the search stops and returns the smallest failing case found so
+   * far.
+   */
   readonly shouldStop?: () => boolean;
-  /** Called whenever a smaller failure is found. */
+  /** Called whenever a smaller failing case is found. */
   readonly onSmaller?: (shrunk: Shrunk<Failure>) => void;
 }
 
 /**
- * Searches for a smaller failure. Yields each distinct candidate once and receives its failure, or
- * `undefined` if the candidate passed or failed differently.
+ * Searches for a smaller failing case. Yields each distinct candidate once. The caller runs the
+ * candidate and passes back the failure, or `undefined` if it passed or failed in a different way.
  *
- * @param trialsFrom Generates candidates, given a getter for the smallest failure so far.
+ * @param trialsFrom Generates candidates, given a getter for the smallest failing case so far.
  */
 export function* searchSmaller<Candidate, Failure extends object>(
   failure: Failure,

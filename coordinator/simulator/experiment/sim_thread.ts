@@ -1,5 +1,5 @@
 /**
- * Main-thread handle for a simulation worker.
+ * Controls a simulation worker from the main thread.
  *
  * @module
  */
@@ -17,7 +17,10 @@ export interface SimThreadOptions {
   readonly heapMb?: number | undefined;
 }
 
-/** A worker thread exited before finishing its task, for example because it ran out of memory. */
+/**
+ * Thrown when a worker thread exits before finishing its task, for example because it ran out of
+ * memory.
+ */
 export class WorkerExitError extends Error {
   override readonly name = "WorkerExitError";
 }

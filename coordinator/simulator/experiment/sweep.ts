@@ -15,12 +15,15 @@ import { Tally, type TallyData } from "./tally.ts";
 const CHUNK_SEEDS_MAX = 200;
 
 /**
- * Limit on the number of seeds in a chunk times the number of robots, so that large scenarios get
- * fewer seeds per chunk.
+ * Maximum total number of robots across all runs in a chunk. Larger scenarios therefore get fewer
+ * seeds per chunk.
  */
 const CHUNK_ROBOTS_MAX = 10_000;
 
-/** Minimum chunks per worker, so that workers finish at about the same time. */
+/**
+ * Minimum number of chunks of seeds per worker. Having several helps the workers finish at about
+ * the same time.
+ */
 const CHUNKS_PER_JOB = 4;
 
 /** Grace period for workers to finish their current seed before they are terminated. */

@@ -43,7 +43,7 @@ export interface TallyData {
   readonly unconverged: number;
   /** Histogram of convergence times. Keys are in tenths of a gossip round. */
   readonly rounds: ReadonlyMap<number, number>;
-  /** Run counts and firing counts for each kind of fault rule. */
+  /** For each kind of fault rule, how many runs included it and how many times it fired. */
   readonly rules: ReadonlyMap<string, RuleCount>;
   /**
    * Number of times each fault rule fired, by rule index. Meaningful only if all runs use the same
@@ -70,11 +70,11 @@ export class Tally {
   messages = 0;
   payloads = 0;
   generations = 0;
-  /**
-   * Number of times a robot reported that it was done. `earlyDone` counts the reports made while
-   * another robot was still missing a word.
-   */
+  /** Number of times a robot reported that it was done. */
   done = 0;
+  /**
+   * Number of times a robot reported that it was done while another robot was still missing a word.
+   */
   earlyDone = 0;
   /** Number of runs that did not converge. */
   unconverged = 0;
@@ -95,7 +95,10 @@ export class Tally {
     return this.#found;
   }
 
-  /** Run counts and firing counts for each kind of fault rule, in order of first appearance. */
+  /**
+   * For each kind of fault rule, how many runs included it and how many times it fired. Kinds are
+   * listed in order of first appearance.
+   */
   get rules(): ReadonlyMap<string, RuleCount> {
     return this.#rules;
   }
@@ -203,7 +206,9 @@ export class Tally {
     if (this.#found.length < VIOLATIONS_KEPT_MAX) this.#found.push(found);
   }
 
-  /** Hashes are summed so that the order of runs does not matter. */
+  /**
+   * Adds a run to the combined hash. Hashes are summed so that the order of runs does not matter.
+   */
   #addHash(seed: string, traceHash: string): void {
     const text = `${seed}:${traceHash}`;
     this.#sumHash(hash32(text, 1), hash32(text, 2));
@@ -238,8 +243,8 @@ export class Tally {
   }
 }
 
-function increase(counts: Map<number, number>, key: number, by: number): void {
-  counts.set(key, (counts.get(key) ?? 0) + by);
+function increase(counts: Map<number, number>, key: number, delta: number): void {
+  counts.set(key, (counts.get(key) ?? 0) + delta);
 }
 
 /** Returns the nearest-rank quantile of a sorted histogram, in rounds. */

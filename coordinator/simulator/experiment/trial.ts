@@ -1,5 +1,6 @@
 /**
- * Runs one scenario and reports exceptions as violations, so that they can be shrunk and replayed.
+ * Runs one scenario and reports any exception as a violation, so that the failing run can be
+ * reduced and replayed like any other.
  *
  * @module
  */
@@ -42,7 +43,7 @@ export function trial(
   }
 }
 
-/** Formats an error as its first line and source location. */
+/** Returns the first line of an error's message, followed by its source location. */
 function describe(error: unknown): string {
   const [message] = String(error).split("\n", 1);
   const frames = (error instanceof Error ? error.stack : undefined)?.split("\n") ?? [];

@@ -10,7 +10,9 @@ import type { RobotId } from "../../../robots/engine/ids.ts";
 import type { Message } from "../../../robots/engine/message.ts";
 import type { Exchange } from "../../../robots/engine/robot.ts";
 
-/** The secret and settings of a run, against which robots are checked. */
+/**
+ * The true secret and the settings of a run. Checkers compare each robot's behavior against them.
+ */
 export interface GroundTruth {
   readonly robots: number;
   readonly words: readonly Uint8Array[];
@@ -43,7 +45,7 @@ export type SecretMessage = Message<Bitset, readonly IndexedValue[]>;
 /** A gossip message whose `summary` and `update` fields may have any type. */
 export type AnyMessage = Message<unknown, unknown>;
 
-/** Result of a robot's attempt to claim the winner key. */
+/** Result of a robot's attempt to set the winner key. */
 export type ClaimResult = "won" | "resumed" | "lost";
 
 /** An invariant violation found during a simulated run. */
@@ -96,7 +98,7 @@ export interface Checker<View = RobotView, Sent = SecretMessage> {
   queued?(robot: number, backlog: number, atMs: number): void;
   /** Called when a robot reports that it is done. */
   done?(robot: View, atMs: number): void;
-  /** Called when a robot receives the result of its attempt to claim the winner key. */
+  /** Called when a robot receives the result of its attempt to set the winner key. */
   claimed?(robot: View, result: ClaimResult, atMs: number): void;
   /** Called when a robot has written `bytes` to the output file. */
   wrote?(robot: View, bytes: Uint8Array, atMs: number): void;

@@ -42,7 +42,9 @@ export class CheckerSet<View = RobotView, Sent = SecretMessage> implements Requi
     this.#sent = withHook(checkers, "sent");
   }
 
-  /** Whether there is a violation. Cheap enough to be called after every event. */
+  /**
+   * Whether any checker has reported a violation. This is cheap enough to read after every event.
+   */
   get failed(): boolean {
     for (let i = 0; i < this.#lists.length; i++) if (this.#lists[i]!.length > 0) return true;
     return false;

@@ -14,7 +14,7 @@ import type { Bitset } from "../../../robots/crdt/bitset.ts";
 import type { IndexedValue } from "../../../robots/crdt/write_once_map.ts";
 import type { RobotId } from "../../../robots/engine/ids.ts";
 import type { Checker, RobotView, SecretMessage, GroundTruth } from "./checker.ts";
-import { Findings, indexesOf, sameBytes, wordsOf } from "./findings.ts";
+import { Findings, indexesOf, sameBytes, formatWords } from "./findings.ts";
 import { robotName } from "../../../robots/engine/ids.ts";
 import { pluralize } from "../../../robots/engine/format.ts";
 
@@ -40,12 +40,10 @@ export class ExchangeModel extends Findings implements Checker {
   #tick = 0;
   #summaries = 0;
   #updates = 0;
-  /**
-   * Index of the robot that is currently handling a tick or a message. `#sent` counts the messages
-   * it has sent while doing so.
-   */
+  /** Index of the robot that is currently handling a tick or a message. */
   #actor = NO_ROBOT;
-  #sent = 0;
+  /** Number of messages sent while handling the current tick or message. */
+  #sentCount = 0;
   /** The message being handled; `undefined` during a tick. */
   #message: SecretMessage | undefined;
 
@@ -71,21 +69,21 @@ export class ExchangeModel extends Findings implements Checker {
 
   ticking({ index }: RobotView): void {
     this.#actor = index;
-    this.#sent = 0;
+    this.#sentCount = 0;
     this.#tick += 1;
   }
 
   ticked({ index }: RobotView, atMs: number): void {
     this.#actor = NO_ROBOT;
-    if (this.#sent === this.#exchangesPerTick) return;
-    const problem = `must start ${pluralize(this.#exchangesPerTick, "exchange")} per tick, but started ${this.#sent}`;
+    if (this.#sentCount === this.#exchangesPerTick) return;
+    const problem = `must start ${pluralize(this.#exchangesPerTick, "exchange")} per tick, but started ${this.#sentCount}`;
     this.#fail(index, problem, atMs);
   }
 
   receiving({ index }: RobotView, message: SecretMessage, atMs: number): void {
     this.#actor = index;
     this.#message = message;
-    this.#sent = 0;
+    this.#sentCount = 0;
     if (message.summary === undefined) return;
     this.#summaries += 1;
     if (this.#summaries % SCAN_INTERVAL === 0) this.#countBits(index, message.summary, atMs);
@@ -94,7 +92,7 @@ export class ExchangeModel extends Findings implements Checker {
   received(robot: RobotView, message: SecretMessage, atMs: number): void {
     this.#actor = NO_ROBOT;
     this.#message = undefined;
-    if (this.#sent > 0) return;
+    if (this.#sentCount > 0) return;
     const { summary } = message;
     if (summary === undefined || message.from === this.#ids[robot.index]) return;
     if (message.wantsUpdate && robot.known.exceeds(summary)) {
@@ -105,7 +103,7 @@ export class ExchangeModel extends Findings implements Checker {
   }
 
   sent(robot: RobotView, to: number, message: SecretMessage, atMs: number): void {
-    this.#sent += 1;
+    this.#sentCount += 1;
     const problem = this.#checkMessage(robot, to, message);
     if (problem !== undefined) this.#fail(robot.index, problem, atMs);
   }
@@ -136,7 +134,7 @@ export class ExchangeModel extends Findings implements Checker {
   ): string | undefined {
     const { known } = robot;
     const remote = request.summary;
-    if (this.#sent > 1) return "sent more than one reply";
+    if (this.#sentCount > 1) return "sent more than one reply";
     if (request.from === this.#ids[robot.index]) return "replied to its own message";
     if (remote === undefined) return "replied to a message that has no summary";
     if (this.#ids[to] !== request.from) {
@@ -211,7 +209,7 @@ function checkSummary(known: Bitset, summary: Bitset | undefined): string | unde
   if (summary.count === known.count && !known.exceeds(summary) && !summary.exceeds(known)) {
     return undefined;
   }
-  return `knows ${wordsOf(indexesOf(known))}, but its summary lists ${wordsOf(indexesOf(summary))}`;
+  return `knows ${formatWords(indexesOf(known))}, but its summary lists ${formatWords(indexesOf(summary))}`;
 }
 
 function flagsOf({ wantsUpdate, offersUpdate }: SecretMessage): string {
@@ -220,7 +218,7 @@ function flagsOf({ wantsUpdate, offersUpdate }: SecretMessage): string {
 }
 
 function sentWords(update: readonly IndexedValue[]): string {
-  return wordsOf(update.map(({ index }) => index));
+  return formatWords(update.map(({ index }) => index));
 }
 
 /**

@@ -27,7 +27,7 @@ export class Findings {
 }
 
 /** Formats indexes as `no words`, `word 3` or `words 3, 5, 8`. */
-export function wordsOf(indexes: readonly number[]): string {
+export function formatWords(indexes: readonly number[]): string {
   if (indexes.length === 0) return "no words";
   return `${indexes.length === 1 ? "word" : "words"} ${formatList(indexes)}`;
 }

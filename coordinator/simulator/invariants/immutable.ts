@@ -15,12 +15,12 @@ const EMPTY = new Bitset(0);
 
 export class Immutable extends Findings implements Checker {
   readonly #words: readonly Uint8Array[];
-  /** Expected word count of each robot; -1 while the robot is down. */
+  /** Number of words that each robot is expected to know, or -1 while the robot is down. */
   readonly #counts: Int32Array;
   /** Number of words in the current update that are new to the receiver. */
-  #fresh = 0;
+  #newWordCount = 0;
   /** Index of a word in the current update that conflicts with the receiver's copy. */
-  #conflict = NONE;
+  #conflictingWord = NONE;
 
   constructor({ robots, words }: GroundTruth) {
     super("immutable");
@@ -43,12 +43,12 @@ export class Immutable extends Findings implements Checker {
   }
 
   generationEnded(robot: RobotView, panicked: boolean, atMs: number): void {
-    if (panicked && this.#conflict === NONE) {
+    if (panicked && this.#conflictingWord === NONE) {
       const name = robotName(robot.index);
       const problem = `${name} panicked without receiving a conflicting word`;
       this.report(atMs, robot.index, problem);
     }
-    this.#conflict = NONE;
+    this.#conflictingWord = NONE;
     this.#counts[robot.index] = NONE;
   }
 
@@ -56,11 +56,11 @@ export class Immutable extends Findings implements Checker {
     const { update } = message;
     if (update === undefined) return;
     const { known } = robot;
-    this.#fresh = 0;
+    this.#newWordCount = 0;
     for (let i = 0; i < update.length; i++) {
       const { index, value } = update[i]!;
-      if (!known.has(index)) this.#fresh += 1;
-      else if (!this.#matchesSecret(index, value)) this.#conflict = index;
+      if (!known.has(index)) this.#newWordCount += 1;
+      else if (!this.#matchesSecret(index, value)) this.#conflictingWord = index;
     }
   }
 
@@ -68,16 +68,16 @@ export class Immutable extends Findings implements Checker {
     const { update } = message;
     if (update === undefined) return;
     const { index } = robot;
-    if (this.#conflict !== NONE) {
-      const problem = `${robotName(index)} did not panic on a conflicting value for word ${this.#conflict}`;
+    if (this.#conflictingWord !== NONE) {
+      const problem = `${robotName(index)} did not panic on a conflicting value for word ${this.#conflictingWord}`;
       this.report(atMs, index, problem);
-      this.#conflict = NONE;
+      this.#conflictingWord = NONE;
     }
     for (let i = 0; i < update.length; i++) {
       const word = update[i]!.index;
       if (!this.#matchesSecret(word, robot.word(word))) this.#reportWord(robot, word, atMs);
     }
-    const count = this.#counts[index]! + this.#fresh;
+    const count = this.#counts[index]! + this.#newWordCount;
     this.#counts[index] = count;
     this.#compareCount(robot, count, atMs);
   }

@@ -29,7 +29,7 @@ export class MessageIds extends Findings implements Checker {
     const { index, generation, id } = robot;
     const last = this.#generations[index]!;
     if (generation <= last) {
-      const problem = `${robotName(index)} must increase its generation on restart, got ${generation} after ${last}`;
+      const problem = `${robotName(index)} must increase its generation on restart, but it went from ${last} to ${generation}`;
       this.report(atMs, index, problem);
     }
     this.#ids[index] = id;
@@ -56,7 +56,7 @@ export class MessageIds extends Findings implements Checker {
     const name = robotName(index);
     if (to === index) return `${name} sent message ${message.seq} to itself`;
     if (!(to >= 0 && to < this.#robots)) {
-      return `${name} must send to robots 1 to ${this.#robots}, got ${to + 1}`;
+      return `${name} must send only to robots 1 through ${this.#robots}, but sent to robot ${to + 1}`;
     }
     const expected = `${id}-${this.#generations[index]}-${seq}`;
     return `${name} must use message ID ${expected} next, got ${message.from}-${message.generation}-${message.seq}`;

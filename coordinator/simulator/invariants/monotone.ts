@@ -7,19 +7,20 @@
 import type { Bitset } from "../../../robots/crdt/bitset.ts";
 import type { IndexedValue } from "../../../robots/crdt/write_once_map.ts";
 import type { Checker, RobotView, SecretMessage, GroundTruth } from "./checker.ts";
-import { Findings, indexesOf, wordsOf } from "./findings.ts";
+import { Findings, indexesOf, formatWords } from "./findings.ts";
 import { robotName } from "../../../robots/engine/ids.ts";
 
 export class Monotone extends Findings implements Checker {
-  /** Last observed word set of each running robot. */
+  /** The set of words that each running robot knew when it was last checked. */
   readonly #seen: (Bitset | undefined)[];
   /**
    * The words that each robot starts with. An entry is `undefined` before the robot's first start,
    * and `"none"` after a fault has deleted those words.
    */
   readonly #shares: (Bitset | "none" | undefined)[];
-  /** The robot currently handling a message, and that message's update, if any. */
+  /** Index of the robot that is currently handling a message. */
   #receiver = 0;
+  /** The words in the message that is being handled, if it has any. */
   #update: readonly IndexedValue[] | undefined;
 
   constructor({ robots }: GroundTruth) {
@@ -37,14 +38,14 @@ export class Monotone extends Findings implements Checker {
       this.#shares[index] = seen.clone();
     } else if (share === "none") {
       if (known.count > 0) {
-        const problem = `${robotName(index)} lost its share and must start empty, but knows ${wordsOf(indexesOf(known))}`;
+        const problem = `${robotName(index)} lost its share and must start empty, but knows ${formatWords(indexesOf(known))}`;
         this.report(atMs, index, problem);
       }
     } else if (share.count !== known.count || share.exceeds(known)) {
       this.report(
         atMs,
         index,
-        `${robotName(index)} must start with its share (${wordsOf(indexesOf(share))}), but started with ${wordsOf(indexesOf(known))}`,
+        `${robotName(index)} must start with its share (${formatWords(indexesOf(share))}), but started with ${formatWords(indexesOf(known))}`,
       );
     }
   }

@@ -9,11 +9,9 @@ import type { Checker, RobotView, SecretMessage, GroundTruth } from "./checker.t
 import { Findings } from "./findings.ts";
 import { robotName } from "../../../robots/engine/ids.ts";
 
-/**
- * Bit flags that record where a robot holds a word: in memory, or in its persisted share of the
- * secret.
- */
+/** Bit flag that is set if a robot has the word in memory. */
 const KNOWN = 1;
+/** Bit flag that is set if the word is in a robot's persisted share of the secret. */
 const SHARE = 2;
 
 const EMPTY = new Bitset(0);
@@ -23,22 +21,22 @@ export class NoLostWord extends Findings implements Checker {
   /** {@linkcode KNOWN} and {@linkcode SHARE} flags per robot and word. */
   readonly #flags: Uint8Array;
   /** Number of copies of each word. */
-  readonly #holders: Int32Array;
+  readonly #copyCounts: Int32Array;
   /** Per-robot flag, set to 1 once the checker has seen which words the robot starts with. */
   readonly #shareSeen: Uint8Array;
   /**
    * Number of robots whose initial words the checker has not seen yet. No word is reported as lost
    * until this reaches 0.
    */
-  #unseen: number;
+  #unseenRobotCount: number;
 
   constructor({ robots, words }: GroundTruth) {
     super("no_lost_word");
     this.#words = words.length;
     this.#flags = new Uint8Array(robots * words.length);
-    this.#holders = new Int32Array(words.length);
+    this.#copyCounts = new Int32Array(words.length);
     this.#shareSeen = new Uint8Array(robots);
-    this.#unseen = robots;
+    this.#unseenRobotCount = robots;
   }
 
   generationStarted({ index, known }: RobotView, atMs: number): void {
@@ -72,15 +70,15 @@ export class NoLostWord extends Findings implements Checker {
   }
 
   /**
-   * Records that a robot's initial words have been seen. Once this holds for all robots, checks
-   * that every word has at least one copy.
+   * Records that a robot's initial words have been seen. After the last robot is recorded, checks
+   * that at least one robot has each word.
    */
   #markShareSeen(robot: number, atMs: number): void {
     if (this.#shareSeen[robot]) return;
     this.#shareSeen[robot] = 1;
-    this.#unseen -= 1;
-    if (this.#unseen > 0) return;
-    const missing = this.#holders.indexOf(0);
+    this.#unseenRobotCount -= 1;
+    if (this.#unseenRobotCount > 0) return;
+    const missing = this.#copyCounts.indexOf(0);
     if (missing < 0) return;
     const problem = `no robot has word ${missing} after all robots have started`;
     this.report(atMs, -1, problem);
@@ -91,7 +89,7 @@ export class NoLostWord extends Findings implements Checker {
     const flags = this.#flags[at]!;
     if ((flags & flag) !== 0) return;
     this.#flags[at] = flags | flag;
-    this.#holders[word]! += 1;
+    this.#copyCounts[word]! += 1;
   }
 
   #release(robot: number, flag: number, reason: string, atMs: number): void {
@@ -100,8 +98,8 @@ export class NoLostWord extends Findings implements Checker {
       const flags = this.#flags[at]!;
       if ((flags & flag) === 0) continue;
       this.#flags[at] = flags & ~flag;
-      this.#holders[word]! -= 1;
-      if (this.#holders[word]! > 0 || this.#unseen > 0) continue;
+      this.#copyCounts[word]! -= 1;
+      if (this.#copyCounts[word]! > 0 || this.#unseenRobotCount > 0) continue;
       const problem = `the last copy of word ${word} disappeared when ${robotName(robot)} ${reason}`;
       this.report(atMs, robot, problem);
     }

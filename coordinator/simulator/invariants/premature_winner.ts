@@ -1,7 +1,7 @@
 /**
- * Checks when robots report "done". A robot must report exactly once per start, on the first tick
- * at which it knows every word and has learned nothing new for `quietMs` on its local clock (the
- * quiet period). It may claim the winner key only after that report.
+ * Checks that robots report "done" at the right time. After each start, a robot must report exactly
+ * once, on the first tick at which it knows every word and has learned nothing new for `quietMs` on
+ * its local clock (the quiet period). Only then may it try to set the winner key.
  *
  * @module
  */
@@ -64,7 +64,7 @@ export class PrematureWinner extends Findings implements Checker {
     const { index } = robot;
     const name = robotName(index);
     if (this.#done[index]) {
-      this.report(atMs, index, `${name} reported done twice in one generation`);
+      this.report(atMs, index, `${name} reported done twice without restarting`);
     }
     this.#done[index] = 1;
     const missingCount = this.#words - robot.known.count;
@@ -73,7 +73,7 @@ export class PrematureWinner extends Findings implements Checker {
       const problem = `${name} reported done while missing ${missingCount} of ${pluralize(this.#words, "word")}`;
       this.report(atMs, index, problem);
     } else if (quietMs < this.#quietMs) {
-      const problem = `${name} must be quiet for ${this.#quietMs} ms before reporting done, got ${quietMs} ms`;
+      const problem = `${name} must wait ${this.#quietMs} ms after its last new word before reporting done, but waited ${quietMs} ms`;
       this.report(atMs, index, problem);
     }
   }

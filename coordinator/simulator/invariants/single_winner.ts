@@ -13,22 +13,23 @@ import { formatList, times } from "../../../robots/engine/format.ts";
 const NEVER = -1;
 
 export class SingleWinner extends Findings implements Checker {
-  /** Per-robot flags that describe the robot's state since it last started. */
+  /** Per-robot flag, set to 1 while the robot is running. */
   readonly #alive: Uint8Array;
+  /** Per-robot flag, set to 1 if the robot has reported "done" since it last started. */
   readonly #done: Uint8Array;
   readonly #holdsClaim: Uint8Array;
   readonly #wrote: Uint8Array;
   /**
-   * For each robot, the earliest epoch in which the store could have processed its pending claim of
-   * the winner key. A new epoch begins whenever the store loses the key, so a delayed reply may
-   * belong to an earlier epoch.
+   * For each robot, the earliest epoch in which the store could have processed the robot's pending
+   * request for the winner key. A new epoch begins whenever the store loses the key, so a delayed
+   * reply may belong to an earlier epoch.
    */
-  readonly #earliest: Int32Array;
+  readonly #claimEpochs: Int32Array;
   /**
-   * For each robot, the earliest epoch in which its latest successful claim of the winner key could
-   * have been processed.
+   * For each robot, the earliest epoch in which its most recent win could have occurred. A new
+   * epoch begins whenever the store loses the winner key.
    */
-  readonly #won: Int32Array;
+  readonly #winEpochs: Int32Array;
   #epoch = 0;
   #files = 0;
   #healed = false;
@@ -39,8 +40,8 @@ export class SingleWinner extends Findings implements Checker {
     this.#done = new Uint8Array(robots);
     this.#holdsClaim = new Uint8Array(robots);
     this.#wrote = new Uint8Array(robots);
-    this.#earliest = new Int32Array(robots);
-    this.#won = new Int32Array(robots).fill(NEVER);
+    this.#claimEpochs = new Int32Array(robots);
+    this.#winEpochs = new Int32Array(robots).fill(NEVER);
   }
 
   generationStarted({ index }: RobotView): void {
@@ -56,27 +57,27 @@ export class SingleWinner extends Findings implements Checker {
 
   done({ index }: RobotView): void {
     this.#done[index] = 1;
-    this.#earliest[index] = this.#epoch;
+    this.#claimEpochs[index] = this.#epoch;
   }
 
   claimed({ index }: RobotView, result: ClaimResult, atMs: number): void {
-    const earliest = this.#earliest[index]!;
-    this.#earliest[index] = this.#epoch;
+    const earliest = this.#claimEpochs[index]!;
+    this.#claimEpochs[index] = this.#epoch;
     this.#holdsClaim[index] = result === "lost" ? 0 : 1;
     if (result === "lost") return;
-    if (earliest > this.#won[index]!) this.#won[index] = earliest;
-    this.#countWinners(index, earliest, atMs);
+    if (earliest > this.#winEpochs[index]!) this.#winEpochs[index] = earliest;
+    this.#checkWinnerCount(index, earliest, atMs);
   }
 
   wrote({ index }: RobotView, _bytes: Uint8Array, atMs: number): void {
     this.#files += 1;
     const name = robotName(index);
     if (!this.#holdsClaim[index]) {
-      const problem = `${name} wrote the file without a valid claim`;
+      const problem = `${name} wrote the file without holding the winner key`;
       this.report(atMs, index, problem);
     }
     if (this.#wrote[index]) {
-      this.report(atMs, index, `${name} wrote the file twice in one generation`);
+      this.report(atMs, index, `${name} wrote the file twice without restarting`);
     }
     this.#wrote[index] = 1;
   }
@@ -99,13 +100,13 @@ export class SingleWinner extends Findings implements Checker {
    * Checks that at most k robots have won within the last k epochs. An epoch lasts until the store
    * loses the winner key, so it has at most one winner.
    */
-  #countWinners(index: number, earliest: number, atMs: number): void {
+  #checkWinnerCount(index: number, earliest: number, atMs: number): void {
     for (let first = earliest; first >= 0; first--) {
       const epochs = this.#epoch - first + 1;
       let winners = 0;
-      for (const won of this.#won) if (won >= first) winners += 1;
+      for (const won of this.#winEpochs) if (won >= first) winners += 1;
       if (winners <= epochs) continue;
-      const names = [...this.#won.keys()].filter((robot) => this.#won[robot]! >= first);
+      const names = [...this.#winEpochs.keys()].filter((robot) => this.#winEpochs[robot]! >= first);
       const limit = epochs === 1 ? "one robot" : `${epochs} robots`;
       const losses = epochs - 1;
       const span =

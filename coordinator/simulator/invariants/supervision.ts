@@ -55,7 +55,7 @@ export class Supervision extends Findings implements Checker {
   refused({ index, known }: RobotView, atMs: number): void {
     const before = this.#counts[index]!;
     if (known.count === before) return;
-    const problem = `${robotName(index)} changed state on a rejected message: from ${pluralize(before, "word")} to ${known.count}`;
+    const problem = `${robotName(index)} rejected a message, but its state changed from ${pluralize(before, "word")} to ${known.count}`;
     this.report(atMs, index, problem);
   }
 
@@ -69,7 +69,7 @@ export class Supervision extends Findings implements Checker {
     const names = down.map(
       (index) => `${robotName(index)} down for ${atMs - this.#restartableSinceMs(index)} ms`,
     );
-    const problem = `every robot must be up at the end: ${formatList(names)}`;
+    const problem = `every robot must be running when the run ends: ${formatList(names)}`;
     this.report(atMs, down.length === 1 ? down[0]! : -1, problem);
   }
 

@@ -71,7 +71,8 @@ class Playground {
   }
 
   #change(changed: Partial<Settings>): void {
-    // Round-trip the settings through the URL, so that a shared link shows exactly this run.
+    // Encode the settings as a URL fragment and parse them back, so that a shared link reproduces
+    // exactly this run.
     this.#settings = parseFragment(toFragment({ ...this.#settings, ...changed }));
     const settings = this.#settings;
     const variants = variantsOf(settings);
@@ -85,16 +86,16 @@ class Playground {
 
   #show(runs: readonly SimulatedRun[]): void {
     const variants = variantsOf(this.#settings);
-    const pictures = runs.map(({ facts, blocks, outcome }, i) => {
-      const run = new Run(facts);
+    const panels = runs.map(({ metadata, blocks, outcome }, i) => {
+      const run = new Run(metadata);
       for (const block of blocks) run.add(block);
-      run.messages.end(facts.endS);
+      run.messages.end(metadata.endS);
       if (runs.length === 1) return { name: "", run };
       const remark = `${formatThousands(Math.ceil(outcome.bytes! / 1000))} kB sent in total`;
       return { name: variants[i]!.name, remark, run };
     });
-    this.#player.show(pictures);
-    const [{ name, run }] = pictures as [Panel];
+    this.#player.show(panels);
+    const [{ name, run }] = panels as [Panel];
     this.#write("messages", name === "" ? "Messages" : `Messages: ${name}`);
     if (this.#messages !== undefined) this.#messages.show(run);
     else this.#messages = showMessages(this.#player.playhead, run);
@@ -116,7 +117,7 @@ class Playground {
   /**
    * Returns the active fault of the given kind, if any. Clicking that fault's button again ends it.
    */
-  #current(kind: ManualFault["kind"]): ManualFault | undefined {
+  #activeFault(kind: ManualFault["kind"]): ManualFault | undefined {
     return activeFault(this.#settings, kind, this.#robot, this.#nowMs);
   }
 
@@ -131,7 +132,7 @@ class Playground {
 
   #toggleFault(kind: ManualFault["kind"]): void {
     const { faults } = this.#settings;
-    const current = this.#current(kind);
+    const current = this.#activeFault(kind);
     const fromMs = this.#nowMs;
     const robot = this.#robot;
     if (kind === "kill") this.#player.selected = robot;
@@ -146,8 +147,8 @@ class Playground {
 
   #updateFaultButtons(): void {
     labelButtons({
-      isPartitioned: this.#current("cut") !== undefined,
-      isDown: this.#current("kill") !== undefined,
+      isPartitioned: this.#activeFault("cut") !== undefined,
+      isDown: this.#activeFault("kill") !== undefined,
       robot: robotName(this.#robot),
     });
   }

@@ -9,7 +9,7 @@ import { networkRules } from "../../../robots/faults/network_rules.ts";
 import type { Rule } from "../../../robots/faults/plan.ts";
 import type { StrategyName } from "../../../robots/reconcile/strategy.ts";
 import { expectedPeriods } from "../../ui/recording/expected_spread.ts";
-import { expectationOf } from "../../ui/recording/run_facts.ts";
+import { expectationOf } from "../../ui/recording/run_metadata.ts";
 import { shellQuote } from "../../ui/terminal/printable.ts";
 import { DEFAULT_SCENARIO, type Scenario } from "../world/scenario.ts";
 import { roundsAllowed } from "../world/swarm.ts";
@@ -65,11 +65,11 @@ export interface Settings {
   /** Percentage of messages dropped. */
   readonly loss: number;
   readonly duplicate: number;
-  /** Extra latency per message: between `delayMs` and twice that. */
+  /** Minimum extra latency per message, in milliseconds. The maximum is twice this value. */
   readonly delayMs: number;
   /**
-   * Time that a robot with the whole secret waits after its last new word before reporting that it
-   * is done.
+   * How long a robot waits after learning the last word of the secret before it reports that it is
+   * done.
    */
   readonly quietMs: number;
   /** Current lesson step, starting at 1; 0 outside the lesson. */
@@ -92,7 +92,10 @@ export const DEFAULT_SETTINGS: Settings = {
   faults: [],
 };
 
-/** Allowed ranges. Values from the URL are untrusted and are clamped to these. */
+/**
+ * Allowed range of each numeric setting. Values from the URL are untrusted and are clamped to these
+ * ranges.
+ */
 export const LIMITS = {
   robots: [2, 1000],
   words: [1, 100],
@@ -204,8 +207,8 @@ function endMs({ fromMs, toMs = fromMs + FAULT_MS_DEFAULT }: ManualFault): numbe
 }
 
 /**
- * Returns the fault of this kind that is active at `nowMs`. A kill matches only if it targets
- * `robot`.
+ * Returns the fault of the given kind that is active at `nowMs`. For "kill" faults, only those that
+ * target `robot` are considered.
  */
 export function activeFault(
   { faults }: Settings,

@@ -17,7 +17,7 @@ export class Simulations {
   #worker: Worker;
   /** The request that the worker is processing. */
   #sent: readonly Scenario[] | undefined;
-  /** The latest request, until it completes. */
+  /** The most recent request, or `undefined` once it has completed. */
   #latest: readonly Scenario[] | undefined;
 
   /** @param done Receives the results of the latest request. */

@@ -3,15 +3,15 @@
  *
  * @module
  */
-import { factsOf } from "../../ui/recording/run_facts.ts";
+import { buildRunMetadata } from "../../ui/recording/run_metadata.ts";
 import { RunRecording } from "../experiment/run_recording.ts";
 import type { SimulationOutcome } from "../world/outcome.ts";
 import type { Scenario } from "../world/scenario.ts";
 import { simulate } from "../world/simulate.ts";
-import type { RunBlock, RunFacts } from "../../ui/web/client/run.ts";
+import type { RunBlock, RunMetadata } from "../../ui/web/client/run.ts";
 
 export interface SimulatedRun {
-  readonly facts: RunFacts;
+  readonly metadata: RunMetadata;
   readonly blocks: readonly RunBlock[];
   readonly outcome: SimulationOutcome;
 }
@@ -34,5 +34,5 @@ function recordRun(scenario: Scenario, wire: boolean): SimulatedRun {
   const recording = new RunRecording(scenario, (block) => blocks.push(block));
   const outcome = simulate(scenario, { recorder: recording.step, checked: false, wire });
   recording.end();
-  return { facts: factsOf(scenario, outcome.virtualMs), blocks, outcome };
+  return { metadata: buildRunMetadata(scenario, outcome.virtualMs), blocks, outcome };
 }

@@ -30,7 +30,7 @@ export const EVENT = {
   end: 10,
   /** A robot takes the next step in publishing its result. Arguments: robot index, generation. */
   publish: 11,
-  /** A request to claim the winner key reaches the store. Arguments: robot index, generation. */
+  /** A request to set the winner key reaches the store. Arguments: robot index, generation. */
   claim: 12,
   /**
    * A robot receives the reply to its request for the winner key. Arguments: robot index,
@@ -40,8 +40,8 @@ export const EVENT = {
   /** A robot finishes writing the output file. Arguments: robot index, generation. */
   written: 14,
   /**
-   * A robot notices that the store has lost the winner key and claims it again. Arguments: robot
-   * index, generation.
+   * A robot notices that the store has lost the winner key and tries to set it again. Arguments:
+   * robot index, generation.
    */
   reassert: 15,
   /** A node's timer fires. Argument: timer ID. */

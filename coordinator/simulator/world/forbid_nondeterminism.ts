@@ -29,7 +29,8 @@ const REPLACEMENTS = {
 } as const;
 
 /**
- * Async context inherited by every task that a run starts, even if the task executes after the run.
+ * Async context of a simulated run. Every task started during the run inherits it, even if the task
+ * executes after the run has ended.
  */
 interface Run {
   isOver: boolean;
@@ -43,8 +44,8 @@ const RUNS = new AsyncLocalStorage<Run>();
 const GUARDS = new WeakSet<object>();
 
 /**
- * Runs async `work`, making built-in clocks, random number generators and timers throw inside it
- * until its promise settles.
+ * Runs the async function `work`. Until its promise settles, any call it makes to a built-in clock,
+ * random number generator or timer throws an error.
  */
 export async function runDeterministicallyAsync<T>(work: () => Promise<T>): Promise<T> {
   guardPlatform();
@@ -57,8 +58,8 @@ export async function runDeterministicallyAsync<T>(work: () => Promise<T>): Prom
 }
 
 /**
- * Runs synchronous `work`, making built-in clocks, random number generators and timers throw inside
- * it.
+ * Runs the synchronous function `work`. Any call it makes to a built-in clock, random number
+ * generator or timer throws an error.
  *
  * @param instead Replacement to suggest in error messages.
  */
@@ -81,8 +82,8 @@ export function allowNondeterminism(work: () => void): void {
 }
 
 /**
- * Returns the run of the current async context. In an unhandled-rejection handler, this is the run
- * in which the promise was rejected.
+ * Returns the simulated run that the calling code belongs to. In an unhandled-rejection handler,
+ * this is the run in which the promise was rejected.
  */
 export function currentRun(): object | undefined {
   return RUNS.getStore();

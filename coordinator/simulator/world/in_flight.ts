@@ -7,7 +7,7 @@
 import { type MessageId, messageId, type RobotId } from "../../../robots/engine/ids.ts";
 import type { Draft, Message } from "../../../robots/engine/message.ts";
 
-/** Initial capacity in messages; doubles when full. */
+/** Initial number of message slots. The pool doubles in size whenever it is full. */
 const INITIAL_CAPACITY = 256;
 
 const WANTS = 1;
@@ -75,7 +75,7 @@ export class InFlight<Summary, Update> {
     return this.#bytes[slot];
   }
 
-  /** Copies the message in a slot to `into`. */
+  /** Copies the message stored in `slot` into the given draft message. */
   load(slot: number, from: RobotId, into: Draft<Summary, Update>): void {
     const flags = this.#flags[slot]!;
     into.from = from;

@@ -1,6 +1,6 @@
 /**
- * Delivers messages to robots. Delivery is immediate unless the robot is down, paused, slow or has
- * a backlog. Like a Redis stream, an inbox is bounded and survives restarts.
+ * Delivers messages to robots. Delivery is immediate unless the robot is down, paused or slow, or
+ * already has queued messages. Like a Redis stream, an inbox is bounded and survives restarts.
  *
  * @module
  */

@@ -5,7 +5,7 @@
  */
 import type { InFlight } from "./in_flight.ts";
 
-/** Access to the linked-list pointer of each message slot. */
+/** Methods that read and write the `next` pointer of a message slot. */
 type Links = Pick<InFlight<unknown, unknown>, "link" | "next">;
 
 const NONE = -1;
@@ -36,7 +36,10 @@ export class Inboxes {
     this.#backlogs[robot]! += 1;
   }
 
-  /** Removes and returns the oldest slot, or -1 if the inbox is empty. */
+  /**
+   * Removes the oldest message from a robot's inbox and returns its slot index, or -1 if the inbox
+   * is empty.
+   */
   take(robot: number): number {
     const slot = this.#heads[robot]!;
     if (slot < 0) return NONE;

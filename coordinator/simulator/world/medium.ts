@@ -18,8 +18,8 @@ import { type TimingWheel, WHEEL_US_MAX } from "./timing_wheel.ts";
 import type { SimulationObserver } from "./observer.ts";
 
 /**
- * Size of the sequence number range reserved for each start of a robot. Random faults are derived
- * from these numbers, so separate ranges keep them from repeating after a restart.
+ * Each time a robot starts, it gets a new range of this many sequence numbers. Random faults are
+ * derived from sequence numbers, so this prevents the same faults from repeating after a restart.
  */
 const MESSAGES_PER_GENERATION = 1 << 22;
 

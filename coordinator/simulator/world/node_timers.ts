@@ -19,7 +19,7 @@ export interface NodeTimersOptions {
   readonly population: Pick<Nodes, "generations">;
   readonly wheel: TimingWheel;
   readonly isActive: (robot: number) => boolean;
-  /** Runs the action of a node's timer. */
+  /** Runs a timer's callback on the given node. */
   readonly call: (robot: number, action: NodeTimer["action"]) => void;
 }
 

@@ -65,8 +65,8 @@ export class SimulationObserver<Summary = SecretSummary, Update = SecretUpdate, 
     this.#population = population;
     this.#checkerSet = checkerSet;
     this.#recorder = recorder;
-    // Allocate the per-robot views only if a checker or recorder will read them, because other runs
-    // may have millions of robots.
+    // Allocate the per-robot views only if a checker or recorder will read them. Runs without
+    // either may have millions of robots.
     const viewCount = checkerSet !== undefined || recorder !== undefined ? population.size : 0;
     const clockMs = (robot: number): number => faults.clockMs(robot, this.#nowUs);
     this.#views = Array.from({ length: viewCount }, (_, robot) =>
@@ -285,7 +285,10 @@ export class SimulationObserver<Summary = SecretSummary, Update = SecretUpdate, 
     this.#recordViolations();
   }
 
-  /** Emits new violations, so that they appear in the trace at the point of detection. */
+  /**
+   * Passes new violations to the recorder, so that they appear in the trace at the point where they
+   * were detected.
+   */
   #recordViolations(): void {
     if (this.#recorder === undefined) return;
     for (const { robot, checker, what } of this.violations.slice(this.#violationsRecorded)) {

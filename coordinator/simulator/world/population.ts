@@ -51,10 +51,9 @@ export interface Population<Summary, Update, View> {
   readonly generations: Int32Array;
   /** Returns the node, or `undefined` while it is down. */
   robot(index: number): Actor<Summary, Update> | undefined;
-  /**
-   * The prefetch methods read a node's engine or replica state only to load it into the CPU cache.
-   */
+  /** Loads a node's engine state into the CPU cache. */
   prefetchEngine(index: number): number;
+  /** Loads a node's replica state into the CPU cache. */
   prefetchReplica(index: number): number;
   uptimeMs(index: number, nowUs: number): number;
   /** Starts or restarts a node and increments its generation. */
@@ -73,7 +72,7 @@ export interface Population<Summary, Update, View> {
   knows?(index: number): number[];
   /**
    * Returns whether a message contains words of the secret. If this method is omitted, every
-   * message with an `update` field counts.
+   * message with an `update` field is assumed to contain words.
    */
   carriesWords?(message: Message<Summary, Update>): boolean;
   /** Returns the content of a message, for display in traces. */

@@ -79,7 +79,7 @@ export class SimulatedProcesses {
     wheel.schedule(nowUs + us(death.afterMs), EVENT.die, robot, generation);
   }
 
-  /** Restarts a robot, unless it has already restarted since `generation`. */
+  /** Restarts a robot, unless a generation newer than `generation` has already started. */
   beginAfter(robot: number, generation: number, nowUs: number): void {
     if (
       this.#states[robot] === DOWN &&
@@ -107,7 +107,7 @@ export class SimulatedProcesses {
     if (delayMs !== undefined) this.#restart(robot, delayMs, nowUs);
   }
 
-  /** Performs the next crash of a crash loop. */
+  /** Crashes a robot again while it is in a crash loop. */
   die(robot: number, generation: number, nowUs: number): void {
     const { population } = this.#options;
     if (!this.isAlive(robot) || population.generations[robot] !== generation) return;
@@ -147,7 +147,7 @@ export class SimulatedProcesses {
     this.#restart(robot, forMs, nowUs);
   }
 
-  /** Resumes or restarts every robot that is paused or down. */
+  /** Resumes every paused robot and restarts every crashed robot. */
   heal(nowUs: number): void {
     const { generations } = this.#options.population;
     for (let robot = 0; robot < this.#states.length; robot++) {

@@ -25,7 +25,8 @@ export const WORD_STRATEGIES: readonly StrategyName[] = STRATEGY_NAMES.filter(
 );
 
 /**
- * The complete input of a simulated run. Spread {@linkcode DEFAULT_SCENARIO} to get the defaults.
+ * The complete input of a simulated run. To create one, copy {@linkcode DEFAULT_SCENARIO} and
+ * override the fields you need.
  */
 export interface Scenario {
   /**
@@ -59,8 +60,8 @@ export interface Scenario {
   /** Interval between a node's ticks, in milliseconds. @default 100 */
   readonly gossipMs: number;
   /**
-   * Time in milliseconds that a robot with the whole secret waits after its last new word before
-   * reporting that it is done. Applies only to the `secret` system.
+   * How long a robot waits after learning the last word of the secret before it reports that it is
+   * done, in milliseconds. Applies only to the `secret` system.
    *
    * @default 300
    */
@@ -85,7 +86,11 @@ export interface Scenario {
   readonly faultsMs: number;
   /** Convergence deadline, in gossip periods after {@linkcode faultsMs}. @default 80 */
   readonly convergenceRoundsMax: number;
-  /** Gossip ticks to skip. Filled in when a failing scenario is shrunk. @default [] */
+  /**
+   * Gossip ticks to skip. The shrinker sets this field when it reduces a failing scenario.
+   *
+   * @default []
+   */
   readonly skippedTicks?: readonly SkippedTick[];
 }
 

@@ -26,7 +26,9 @@ import { WorldFaults } from "./world_faults.ts";
 
 /** Options for one simulated run. */
 export interface SimulateOptions {
-  /** Called with every step. Makes the run about ten times slower. */
+  /**
+   * Callback that receives every step of the run. Setting it makes the run about ten times slower.
+   */
   readonly recorder?: Recorder;
   /** Whether to run the invariant checkers. Applies only to the `secret` system. @default true */
   readonly checked?: boolean;

@@ -1,5 +1,6 @@
 /**
- * Step records of a simulated run, used for traces and for comparing runs.
+ * Types that describe the steps of a simulated run. Steps are used to print traces and to compare
+ * runs.
  *
  * @module
  */
@@ -65,7 +66,7 @@ export interface MessageRoute {
 
 /** Indexes of the words that a robot knows after the step, in ascending order. */
 export interface KnownWords {
-  /** Present only when simulating the `secret` system. */
+  /** Indexes of the known words. Present only when simulating the `secret` system. */
   readonly knows?: readonly number[];
 }
 

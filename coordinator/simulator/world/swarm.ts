@@ -26,8 +26,9 @@ export type Adjustable =
 const RULES_MIN = 2;
 const RULES_MAX = 8;
 
-/** Duration of the fault phase, in gossip periods. */
+/** Minimum duration of the fault phase, in gossip periods. */
 const PHASE_PERIODS_MIN = 5;
+/** Maximum duration of the fault phase, in gossip periods. */
 const PHASE_PERIODS_MAX = 15;
 
 /**
@@ -37,8 +38,8 @@ const PHASE_PERIODS_MAX = 15;
 const EXCHANGES: readonly Exchange[] = ["push-pull", "push-pull", "pull", "push"];
 
 /**
- * Returns whether a fault kind applies only to the `secret` system, because it targets the store,
- * the publishing of the result or a robot's initial words.
+ * Returns whether a fault kind applies only to the `secret` system. Such faults target the store,
+ * the publishing of the result, or a robot's initial words.
  */
 function isSecretOnly(kind: RuleKind): boolean {
   return affectsPublishing(kind) || kind === "crash-amnesia";

@@ -10,7 +10,7 @@ const RATE_STEPS = 1000;
 
 export class SwarmRandom {
   readonly robots: number;
-  /** The gossip period, to which all generated durations are scaled. */
+  /** The gossip period. All generated durations are proportional to it. */
   readonly periodMs: number;
   readonly phaseMs: number;
   readonly #draws: KeyedRandom;
@@ -45,7 +45,10 @@ export class SwarmRandom {
     return chosen.map((index) => choices[index]!);
   }
 
-  /** Returns a duration of `min` to `max` gossip periods, rounded to at least 1 ms. */
+  /**
+   * Returns a random duration between `min` and `max` gossip periods, in whole milliseconds. The
+   * result is at least 1.
+   */
   periods(min: number, max: number): number {
     const { periodMs } = this;
     return Math.max(1, Math.round((min + this.#draws.next() * (max - min)) * periodMs));
@@ -69,7 +72,10 @@ export class SwarmRandom {
     return this.chance(0.5) ? value : -value;
   }
 
-  /** Returns 1 to `max` distinct robot names. Never returns all robots unless there is only one. */
+  /**
+   * Returns between 1 and `max` distinct robot names. At least one robot is left out, unless the
+   * cluster has only one.
+   */
   robotNames(max: number): string[] {
     const { robots } = this;
     const count = this.integer(1, Math.max(1, Math.min(max, robots - 1)));

@@ -21,7 +21,10 @@ type Generators = {
 /** Size thresholds in bytes, chosen to cover the range of typical message sizes. */
 const MESSAGE_BYTES = [24, 40, 64, 100, 200, 400];
 
-/** Maximum robots listed in a partition group, to keep plans readable in large clusters. */
+/**
+ * Maximum number of robots listed in a partition group, which keeps fault plans readable in large
+ * clusters.
+ */
 const GROUP_MAX = 50;
 
 /** Typical clock error from a wrong time zone or daylight saving setting. */
@@ -63,7 +66,7 @@ const GENERATORS: Generators = {
   }),
   clog: stalls,
   throttle: (random) => ({
-    // From 0.2 to 5 messages per gossip period on each link.
+    // Limit each link to between 0.2 and 5 messages per gossip period.
     messagesPerSec: random.logUniform(200 / random.periodMs, 5000 / random.periodMs),
   }),
   corrupt: (random) => ({
@@ -122,7 +125,8 @@ export function drawRule(kind: RuleKind, random: SwarmRandom): Rule {
 function drawTargets(kind: RuleKind, random: SwarmRandom): object {
   const family = familyOf(kind);
   if (family === "message") return scope(random);
-  // Partition rules choose their own robots, and the store is shared by all robots.
+  // These rules need no target list: partition rules name their own robots, and data loss in the
+  // store affects every robot.
   return family === "partition" || kind === "store-amnesia" ? {} : targetRobots(random);
 }
 
@@ -152,7 +156,7 @@ function maybeRate(random: SwarmRandom): { rate?: number } {
   return random.chance(0.5) ? rate(random) : {};
 }
 
-/** Generates a recurring stall that lasts for a fraction of its interval. */
+/** Generates the timing of a recurring stall: how often it occurs and how long it lasts. */
 function stalls(random: SwarmRandom): { everyMs: number; forMs: number } {
   const everyMs = random.periods(1, 6);
   return { everyMs, forMs: Math.max(1, Math.floor(everyMs * random.logUniform(0.1, 0.9))) };
@@ -162,7 +166,9 @@ function maybeEvery(random: SwarmRandom): { everyMs?: number } {
   return random.chance(0.5) ? { everyMs: random.periods(1, 5) } : {};
 }
 
-/** Generates a crash interval and a downtime. */
+/**
+ * Generates the timing of a recurring crash: how often it occurs and how long the robot stays down.
+ */
 function crashes(random: SwarmRandom): { everyMs: number; downMs: number } {
   return { everyMs: random.periods(0.5, 6), downMs: random.periods(0, 4) };
 }

@@ -11,17 +11,20 @@ import { InvalidValueError } from "../../../robots/errors.ts";
  * Number of slots in each of the wheel's two levels. The fine-grained (near) level has one slot per
  * microsecond, and so covers a 65.5 ms window.
  */
-const SLOTS = 1 << 16;
-const SLOT_MASK = SLOTS - 1;
+const SLOT_COUNT = 1 << 16;
+const SLOT_MASK = SLOT_COUNT - 1;
 
 /** Latest time that can be scheduled, in microseconds (about 71 minutes). */
-export const WHEEL_US_MAX = SLOTS * SLOTS - 1;
+export const WHEEL_US_MAX = SLOT_COUNT * SLOT_COUNT - 1;
 
-/** Initial capacity in events; doubles when full. */
+/**
+ * Initial number of events that the wheel can hold. The capacity doubles whenever the wheel is
+ * full.
+ */
 const INITIAL_CAPACITY = 1024;
 
 /** Each event is stored as four adjacent integers, for cache locality. */
-const FIELDS = 4;
+const FIELDS_PER_EVENT = 4;
 const NEXT = 0;
 const AT_US = 1;
 const SUBJECT = 2;
@@ -35,11 +38,11 @@ const NONE = -1;
 
 /** One linked list of events per slot, with a bitmap of non-empty slots. */
 class Level {
-  readonly heads = new Int32Array(SLOTS).fill(NONE);
-  readonly tails = new Int32Array(SLOTS);
+  readonly heads = new Int32Array(SLOT_COUNT).fill(NONE);
+  readonly tails = new Int32Array(SLOT_COUNT);
   /** Bit `s % 32` of word `s / 32` is set if slot `s` has events. */
-  readonly #used = new Int32Array(SLOTS / 32);
-  readonly #usedWords = new Int32Array(SLOTS / 1024);
+  readonly #used = new Int32Array(SLOT_COUNT / 32);
+  readonly #usedWords = new Int32Array(SLOT_COUNT / 1024);
 
   append(slot: number, event: number, events: Int32Array): void {
     events[event + NEXT] = NONE;
@@ -72,7 +75,7 @@ class Level {
 
   /** Returns the first non-empty slot at or after `from`, or -1. */
   firstUsed(from: number): number {
-    if (from >= SLOTS) return NONE;
+    if (from >= SLOT_COUNT) return NONE;
     let word = from >>> 5;
     const here = this.#used[word]! & (-1 << (from & 31));
     if (here !== 0) return (word << 5) | lowestBit(here);
@@ -110,19 +113,20 @@ export class EventBatch {
   readonly details = new Int32Array(BATCH_MAX);
 }
 
-/** A time-ordered event queue. Each event is three caller-defined integers. */
+/**
+ * A time-ordered event queue. Each event consists of three integers whose meaning is up to the
+ * caller.
+ */
 export class TimingWheel {
-  /**
-   * `#near` holds the events of the current 65.5 ms window. `#far` has one slot for each later
-   * window.
-   */
+  /** Events in the current 65.5 ms time window, with one slot per microsecond. */
   readonly #near = new Level();
+  /** Events after the current time window, with one slot per window. */
   readonly #far = new Level();
   #nowUs = 0;
   #pending = 0;
   #free = NONE;
   #used = 0;
-  #events = new Int32Array(INITIAL_CAPACITY * FIELDS);
+  #events = new Int32Array(INITIAL_CAPACITY * FIELDS_PER_EVENT);
 
   /** Current time in microseconds. */
   get nowUs(): number {
@@ -173,7 +177,7 @@ export class TimingWheel {
         this.#openNextWindow();
         slot = this.#near.firstUsed(0);
       }
-      const atUs = windowOf(this.#nowUs) * SLOTS + slot;
+      const atUs = windowOf(this.#nowUs) * SLOT_COUNT + slot;
       if (atUs >= endUs) return;
       if (batch.size === 0) endUs = atUs + spanUs;
       this.#nowUs = atUs;
@@ -198,7 +202,7 @@ export class TimingWheel {
    */
   #openNextWindow(): void {
     const window = this.#far.firstUsed(windowOf(this.#nowUs) + 1);
-    this.#nowUs = window * SLOTS;
+    this.#nowUs = window * SLOT_COUNT;
     let event = this.#far.take(window);
     const events = this.#events;
     while (event >= 0) {
@@ -231,8 +235,8 @@ export class TimingWheel {
       return event;
     }
     if (this.#used === this.#events.length) this.#grow();
-    this.#used += FIELDS;
-    return this.#used - FIELDS;
+    this.#used += FIELDS_PER_EVENT;
+    return this.#used - FIELDS_PER_EVENT;
   }
 
   #grow(): void {
@@ -243,7 +247,7 @@ export class TimingWheel {
 }
 
 function windowOf(atUs: number): number {
-  return Math.floor(atUs / SLOTS);
+  return Math.floor(atUs / SLOT_COUNT);
 }
 
 function slotOf(atUs: number): number {

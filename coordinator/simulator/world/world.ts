@@ -25,8 +25,9 @@ import { EventBatch } from "./timing_wheel.ts";
 import type { RuleFault } from "./world_faults.ts";
 
 /**
- * Minimum size of a large cluster. In large clusters, ticks are spread evenly over the gossip
- * period, and robots share one state object unless checkers or a recorder are attached.
+ * A cluster with at least this many robots is considered large. In large clusters, ticks are spread
+ * evenly over the gossip period, and robots share one state object unless checkers or a recorder
+ * are attached.
  */
 export const LARGE_CLUSTER_ROBOTS = 1000;
 
@@ -393,7 +394,10 @@ export class World<Summary, Update, View> implements WorldEffects<Summary, Updat
     this.#checkCompletion();
   }
 
-  /** Records the convergence time and ends the run once it is complete. */
+  /**
+   * Records the time at which the nodes converge, and stops the simulation once its end condition
+   * is met.
+   */
   #checkCompletion(): void {
     const { untilConverged } = this.#options;
     if (this.#completeCount < this.#robots || !(this.#healed || untilConverged)) return;

@@ -18,7 +18,7 @@ import type { WorldFaults } from "./world_faults.ts";
 export interface Publishing {
   /** Whether the result was published. */
   readonly announced: boolean;
-  /** Handles a publishing {@linkcode EVENT} for a running node. */
+  /** Handles an {@linkcode EVENT} that is part of publishing a running node's result. */
   perform(kind: number, robot: number, generation: number, nowUs: number): void;
   /** Called when a robot crashes. */
   ended(robot: number): void;
@@ -34,7 +34,10 @@ export interface WorldOptions<Summary, Update, View> {
   readonly faults: WorldFaults;
   readonly observer: SimulationObserver<Summary, Update, View>;
   readonly wire: boolean;
-  /** Stop at convergence instead of waiting for a winner to write the file. */
+  /**
+   * Whether to stop as soon as the nodes converge, instead of waiting for a winner to write the
+   * output file.
+   */
   readonly untilConverged: boolean;
   /** Creates the publishing phase. If omitted, the run ends when all nodes are done. */
   readonly publishing?: (processes: SimulatedProcesses, nowUs: () => number) => Publishing;

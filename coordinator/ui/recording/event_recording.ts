@@ -61,9 +61,9 @@ export class EventRecording {
   #writer = new BlockWriter();
   readonly #robots: { condition: Condition; known: number }[];
   readonly #sent = new Set<string>();
-  /** Events that arrived before the sender's `sent` event, by message ID. */
+  /** Events about a message that arrived before its `sent` event, keyed by message ID. */
   readonly #early = new Map<string, MessageRecord[]>();
-  /** First start time of each robot. */
+  /** Time at which each robot first started. */
   readonly #startTimes = new Map<string, number>();
   #pending: (MessageRecord | RobotRecord)[] = [];
 
@@ -75,7 +75,8 @@ export class EventRecording {
   }
 
   /**
-   * Time since the start of the run at which a majority of the robots had started, or 0 until then.
+   * Time at which a majority of the robots had started, relative to the start of the run. It is 0
+   * if that has not happened yet.
    */
   get gossipStartMs(): number {
     const half = this.names.length >> 1;

@@ -21,10 +21,11 @@ export interface Expectation {
  * Number of numerical integration steps per gossip period. More steps would not visibly change the
  * curve.
  */
-const STEPS = 20;
+const STEPS_PER_PERIOD = 20;
 
-/** Messages per exchange: summary and update for a pull; summary, request and update for a push. */
+/** Number of messages in a pull exchange: a summary and an update. */
 const PULL_MESSAGES = 2;
+/** Number of messages in a push exchange: a summary, a request and an update. */
 const PUSH_MESSAGES = 3;
 
 /**
@@ -53,14 +54,14 @@ export function expectedShares(
 ): number[] {
   const informed = [Math.min(copies, robots)];
   const before = (step: number, messages: number): number =>
-    informed[Math.floor(step - messages * latency * STEPS)] ?? 0;
-  for (let step = 0; step < periods * STEPS; step++) {
+    informed[Math.floor(step - messages * latency * STEPS_PER_PERIOD)] ?? 0;
+  for (let step = 0; step < periods * STEPS_PER_PERIOD; step++) {
     const now = informed[step]!;
     const callers =
       probabilities.pull * before(step, PULL_MESSAGES - 1) +
       probabilities.push * before(step, PUSH_MESSAGES);
     const missing = (robots - now) / Math.max(1, robots - 1);
-    informed.push(Math.min(robots, now + (fanout * callers * missing) / STEPS));
+    informed.push(Math.min(robots, now + (fanout * callers * missing) / STEPS_PER_PERIOD));
   }
   return informed.map((count) => count / robots);
 }
@@ -85,4 +86,4 @@ const MISSING_MAX = 0.1;
 export const EXPECTED_PERIODS_MAX = 100;
 
 /** Sampling interval of {@linkcode expectedShares}, in gossip periods. */
-export const EXPECTED_STEP: number = 1 / STEPS;
+export const EXPECTED_STEP: number = 1 / STEPS_PER_PERIOD;

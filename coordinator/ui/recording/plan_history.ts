@@ -1,5 +1,5 @@
 /**
- * Reconstructs from a run's events which fault plans were active and when.
+ * Uses a run's events to determine which fault plan was active at each point in time.
  *
  * @module
  */
@@ -53,7 +53,7 @@ export class PlanHistory {
     return this.#partitions;
   }
 
-  /** Returns whether a drop reason refers to a partition. */
+  /** Returns whether `reason` indicates that a message was dropped by a partition. */
   isPartitionReason(reason: string): boolean {
     return this.#reasons.has(reason);
   }
@@ -85,8 +85,8 @@ export class PlanHistory {
 }
 
 /**
- * Parses a fault plan. Returns `undefined` if it is malformed, because any client can write to the
- * event stream.
+ * Parses a fault plan, or returns `undefined` if it is malformed. The input is untrusted because
+ * any client can write to the event stream.
  */
 function parsePlan(json: string): FaultPlan | undefined {
   try {

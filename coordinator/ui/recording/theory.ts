@@ -110,7 +110,7 @@ export function spread(
 ): SpreadPrediction {
   if (!(pull > 0 || push > 0)) {
     throw new RangeError(
-      `pull or push probability must be greater than 0, got ${pull} and ${push}`,
+      `at least one transfer probability must be greater than 0, got pull=${pull} and push=${push}`,
     );
   }
   const others = robots - 1;
@@ -139,9 +139,9 @@ export function spreadLossy(robots: number, exchange: Exchange, loss: number): S
 }
 
 /**
- * Returns the number of rumor messages per robot in the textbook protocols. With push, informed
- * robots get no feedback and send in every round until the end. Push-pull adds the responses to
- * uninformed robots.
+ * Returns the number of messages carrying the rumor that each robot sends in the textbook
+ * protocols. With push, informed robots get no feedback, so they send in every round. With
+ * push-pull, their responses to uninformed robots are counted as well.
  */
 export function classicPayloads(robots: number, exchange: Exchange, loss: number): number {
   const prediction = spread(robots, classicProbabilities(exchange, loss));

@@ -7,7 +7,10 @@
 import { plainText, textWidth } from "./text.ts";
 
 const ESC = "\u001b[";
-/** Synchronized output (DEC mode 2026) prevents flicker. Terminals without support ignore it. */
+/**
+ * Starts a synchronized update (DEC mode 2026), which prevents flicker. Terminals that do not
+ * support this sequence ignore it.
+ */
 const BEGIN_UPDATE = `${ESC}?2026h`;
 const END_UPDATE = `${ESC}?2026l`;
 const ERASE_LINE = `${ESC}K`;

@@ -15,7 +15,9 @@ const BAR_COLUMNS = 24;
 /** Fallback width for terminals that do not report their size. */
 const COLUMNS_DEFAULT = 80;
 
-/** Delay before the rate is shown, because thread startup dominates earlier measurements. */
+/**
+ * Time to wait before showing the throughput. Earlier measurements are distorted by thread startup.
+ */
 const RATE_MS_MIN = 500;
 
 export interface RobotProgress {

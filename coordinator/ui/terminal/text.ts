@@ -9,7 +9,10 @@ import { stripVTControlCharacters } from "node:util";
 /** Control, format, unassigned and line separator characters. */
 const UNPRINTABLE = /[\p{C}\p{Zl}\p{Zp}]/gu;
 
-/** Fast path for ASCII and the single-column glyphs that make up almost all output. */
+/**
+ * Matches text in which every character is one column wide. Almost all output matches, so its width
+ * is quick to compute.
+ */
 const NARROW = /^[\x20-\x7e·×…─-▟✓✗♛]*$/;
 
 const require = createRequire(import.meta.url);
@@ -25,7 +28,7 @@ export function plainText(text: string): string {
 /** Returns the display width of plain text, in columns. */
 export function textWidth(text: string): number {
   if (NARROW.test(text)) return text.length;
-  // Loaded lazily: compiling its Unicode patterns would slow down every CLI start.
+  // Load string-width lazily, because compiling its Unicode patterns would slow down CLI startup.
   stringWidth ??= (require("string-width") as typeof import("string-width")).default;
   return stringWidth(text);
 }

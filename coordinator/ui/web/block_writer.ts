@@ -12,7 +12,7 @@ import type { RunBlock } from "./client/run.ts";
 /** Target number of events per block, which amounts to a few megabytes of JSON. */
 const BLOCK_EVENTS = 20_000;
 
-export interface MessageFacts {
+export interface MessageMetadata {
   readonly src: string;
   readonly dest: string;
   /** Returns the message body. Called once per message. */
@@ -42,12 +42,12 @@ export class BlockWriter {
     return this.#messages.outcomes.length + this.#robots.robots.length === 0;
   }
 
-  /** Records a message event. All events of one message share its `id`. */
+  /** Records what happened to the message with the given `id`, such as a delivery or a drop. */
   message(
     atUs: number,
     outcome: Exclude<DeliveryOutcome, "in flight">,
     id: number | string,
-    facts: MessageFacts,
+    metadata: MessageMetadata,
   ): void {
     const block = this.#messages;
     const index = this.#indexes.get(id);
@@ -55,9 +55,9 @@ export class BlockWriter {
     block.backRefs.push(index === undefined ? 0 : this.#indexes.size - index);
     if (index === undefined) {
       this.#indexes.set(id, this.#indexes.size);
-      block.src.push(this.#nameIndex(facts.src));
-      block.dest.push(this.#nameIndex(facts.dest));
-      block.bodies.push(this.#textIndex(facts.body()));
+      block.src.push(this.#nameIndex(metadata.src));
+      block.dest.push(this.#nameIndex(metadata.dest));
+      block.bodies.push(this.#textIndex(metadata.body()));
     }
     block.stepsUs.push(atUs - this.#messageUs);
     block.outcomes.push(DELIVERY_OUTCOMES.indexOf(outcome));

@@ -7,7 +7,7 @@ import { randomBytes } from "node:crypto";
 import type { ServerResponse } from "node:http";
 import { formatEvent, SseFeed } from "./sse_feed.ts";
 
-/** Size limit of the replay history. */
+/** Maximum size of the event history that is replayed to new clients. */
 const HISTORY_BYTES_MAX = 32 * 1024 * 1024;
 
 /**

@@ -76,7 +76,8 @@ function createApp(
   app.post("/commands", bodyLimit({ maxSize: COMMAND_BYTES_MAX }), async (c) => {
     if (execute === undefined)
       return c.text("Commands are disabled. Restart the server with --control.", 403);
-    // CSRF protection: unlike forms and plain text, cross-site JSON requires a CORS preflight.
+    // Require JSON to prevent CSRF. Browsers send a CORS preflight before a cross-site JSON
+    // request, but not before a form or plain-text request.
     const [type = ""] = (c.req.header("content-type") ?? "").split(";");
     if (type.trim().toLowerCase() !== "application/json")
       return c.text("Content-Type must be application/json.\n", 415);

@@ -12,7 +12,10 @@ import { fileURLToPath } from "node:url";
 
 const scripts = new Map<string, Promise<string>>();
 
-/** Returns the bundle for an entry module, prebuilt if available. Cached per process. */
+/**
+ * Returns the bundled script for an entry module, using the prebuilt bundle if there is one. The
+ * result is cached until the process exits.
+ */
 export function loadPageScript(entry: URL): Promise<string> {
   const path = fileURLToPath(entry);
   let script = scripts.get(path);

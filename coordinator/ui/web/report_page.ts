@@ -5,7 +5,7 @@
  */
 import { gzipSync } from "node:zlib";
 import { stringifyJson } from "../../../robots/engine/json.ts";
-import type { RunBlock, RunFacts } from "./client/run.ts";
+import type { RunBlock, RunMetadata } from "./client/run.ts";
 import { html, type Html } from "./html.ts";
 import { loadPageScript } from "./page_script.ts";
 import { dataElement, renderDocument } from "./page.ts";
@@ -21,13 +21,13 @@ export interface Report {
   readonly figures: readonly (readonly [name: string, value: string])[];
   /** Command line that reproduces the run. */
   readonly command: string;
-  readonly facts: RunFacts;
+  readonly metadata: RunMetadata;
   readonly blocks: Iterable<RunBlock>;
 }
 
 export async function reportPage(report: Report): Promise<string> {
-  const { title, isGood, verdict, remarks, figures, command, facts, blocks } = report;
-  const data = [dataElement('id="facts"', pack(facts))];
+  const { title, isGood, verdict, remarks, figures, command, metadata, blocks } = report;
+  const data = [dataElement('id="metadata"', pack(metadata))];
   for (const block of blocks) data.push(...runElements(block));
   return renderDocument({
     title: `${title}: ${verdict}`,
@@ -39,7 +39,7 @@ export async function reportPage(report: Report): Promise<string> {
       <h1 class="${isGood ? "" : "failed"}">${verdict}</h1>
       ${remarks.map((remark) => html`<p>${remark}</p>`)} ${figuresList(figures)}
       <pre>${command}</pre>
-      ${STATUS} ${playerElements(facts)} ${MESSAGES}
+      ${STATUS} ${playerElements(metadata)} ${MESSAGES}
     </main>`,
   });
 }

@@ -1,6 +1,6 @@
 /**
- * Resumable server-sent events: connections, event IDs and the replay log. Callers decide what to
- * retain and how to treat slow subscribers.
+ * Implements server-sent event streams that clients can resume after reconnecting. The caller
+ * decides which events to retain and how to handle slow subscribers.
  *
  * @module
  */
@@ -57,12 +57,17 @@ export class SseFeed {
     this.#first += this.#entries.splice(0, count).length;
   }
 
-  /** Returns the `id:` line with which a client resumes at sequence number `next`. */
+  /**
+   * Returns the SSE `id:` line that lets a reconnecting client resume at sequence number `next`.
+   */
   idLine(next: number): string {
     return `id: ${this.#generation}:${next}\n`;
   }
 
-  /** Starts an event stream, positioned after `lastId`. Unsubscribes when the connection closes. */
+  /**
+   * Subscribes a client to the events that follow `lastId`. The client is unsubscribed when its
+   * connection closes.
+   */
   subscribe(response: ServerResponse, lastId: string | undefined): Subscriber {
     response.writeHead(200, {
       "content-type": "text/event-stream",

@@ -38,9 +38,9 @@ export interface ChallengeResult {
   readonly faults: string;
   /** Reason the program could not be loaded, if any. */
   readonly missing: string | undefined;
-  /** Number of seeds requested. */
+  /** Number of runs requested, each with a different seed. */
   readonly seeds: number;
-  /** Results of the seeds that have finished. */
+  /** Results of the runs that have finished so far, one per seed. */
   readonly done: readonly SeedResult[];
 }
 

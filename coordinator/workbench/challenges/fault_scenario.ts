@@ -21,9 +21,9 @@ export interface FaultScenario {
 const NODE_FAULTS: readonly NemesisKind[] = ["kill", "pause"];
 
 /**
- * Returns the plan with the tolerated faults of `extra` added. Adding faults disables the
- * performance targets, and adding kills or pauses also disables the availability target.
- * Correctness is still checked.
+ * Returns a copy of the plan that also injects the faults in `extra`, except those that the program
+ * does not tolerate. Adding faults disables the performance targets, and adding kills or pauses
+ * also disables the availability target. Correctness is still checked.
  */
 export function addFaults(
   plan: TestPlan,

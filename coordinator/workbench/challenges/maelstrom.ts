@@ -9,8 +9,8 @@ import type { Challenge } from "./challenge.ts";
 const MAELSTROM = "maelstrom/maelstrom";
 
 /**
- * Launcher script. It needs only one process per node, regardless of the Node.js version, so 25
- * nodes can start within Maelstrom's 10-second limit.
+ * Path of the launcher script. It starts only one process per node on any Node.js version, so that
+ * 25 nodes can start within Maelstrom's 10-second limit.
  */
 const BIN = "bin/hearsay";
 

@@ -26,12 +26,13 @@ export interface AvailabilityResult {
 }
 
 /**
- * Checks a history against an availability goal. Without a goal, it only counts operations.
+ * Checks whether enough operations succeeded to meet the availability goal. If there is no goal,
+ * the operations are only counted.
  *
- * Compat mode compares the rounded fraction, so 9 out of 10 misses a goal of 0.9. Strict mode
- * compares exactly and returns `unknown` for an empty history.
+ * Compat mode rounds the success rate to float32 first, so 9 successes out of 10 fall just short of
+ * a goal of 0.9. Strict mode does not round, and it returns `unknown` for an empty history.
  *
- * @throws RangeError if the goal is outside 0 to 1 or the history is malformed.
+ * @throws RangeError if the goal is not between 0 and 1 or the history is malformed.
  */
 export function availability(
   history: readonly HistoryEvent[],

@@ -10,9 +10,9 @@ import type { HistoryEvent, Json, CheckMode, Operation, Verdict } from "./histor
 import { isList } from "./json_values.ts";
 
 /**
- * Maximum number of disjoint ranges. Small deltas need only a few, but widely spaced deltas double
- * the count with each add. Beyond the limit, the ranges collapse into one and reads inside it are
- * `unknown`.
+ * Maximum number of ranges used to represent the possible counter values. With widely spaced
+ * deltas, each increment can double the number of ranges. If the limit is exceeded, the ranges are
+ * merged into one, and a read within that range gets the verdict `unknown`.
  */
 const RANGES_MAX = 4096;
 
@@ -36,7 +36,7 @@ export interface CounterError {
   /** History index of the read's completion, or of its invocation if it never completed. */
   readonly operation: number;
   readonly value: Json;
-  /** The closest possible sums below and above the value. */
+  /** The valid counter values that are closest to the value read, from below and from above. */
   readonly nearest: readonly number[];
 }
 
@@ -45,7 +45,7 @@ export interface CounterResult {
   readonly finalReads: readonly Json[];
   /** Ranges of values that a final read may validly return. */
   readonly acceptable: readonly Range[];
-  /** False if `acceptable` is an over-approximation. @see RANGES_MAX */
+  /** False if `acceptable` is approximate and may include impossible values. @see RANGES_MAX */
   readonly exact: boolean;
   readonly errorCount: number;
   readonly errors: readonly CounterError[];
@@ -177,7 +177,7 @@ function deltaOf(value: Json): number {
   throw new RangeError(`counter deltas must be integers below 2^53, got ${given}`);
 }
 
-/** The set of subset sums of the added deltas, offset by a base value. */
+/** The set of values that can be reached by adding any subset of the deltas to a base value. */
 class Sums {
   /** Sorted, non-adjacent ranges. */
   ranges: Range[];

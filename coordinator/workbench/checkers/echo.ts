@@ -19,7 +19,7 @@ export interface EchoError {
   readonly expected: Json;
   /** The response body, or the operation's recorded value if there was no response. */
   readonly received: Json;
-  /** The completion type. A request without a response is also an error. */
+  /** Outcome of the operation. A request that gets no response also counts as an echo error. */
   readonly type: Completion;
 }
 
@@ -30,9 +30,9 @@ export interface EchoResult {
 }
 
 /**
- * Checks a history of `echo` operations. As in Maelstrom, an ok value is the response body, and
- * only its `echo` field is compared. An empty history is valid in compat mode and `unknown` in
- * strict mode.
+ * Checks a history of `echo` operations. As in Maelstrom, the value of a successful operation is
+ * the response body, and only its `echo` field is compared. An empty history is valid in compat
+ * mode and `unknown` in strict mode.
  *
  * @throws RangeError if the history is malformed.
  */

@@ -14,12 +14,15 @@ export type { Json };
 export type Completion = "ok" | "fail" | "info";
 
 export interface HistoryEvent {
-  /** The client process. It has at most one pending operation and is retired after an `info`. */
+  /**
+   * ID of the client process. A process runs one operation at a time, and its ID is not reused
+   * after an operation with an unknown outcome (`info`).
+   */
   readonly process: number;
   readonly type: "invoke" | Completion;
   /** The operation name, such as `read`, `broadcast` or `txn`. */
   readonly f: string;
-  /** The argument of an invocation, or the result of an ok completion. */
+  /** The operation's argument (in an `invoke` event) or its result (in an `ok` event). */
   readonly value: Json;
   /** Nanoseconds since the run started. Defaults to the event's index. */
   readonly timeNs?: number;
@@ -32,16 +35,14 @@ export interface HistoryEvent {
 export interface Operation {
   readonly process: number;
   readonly f: string;
-  /**
-   * Positions of the invocation and the completion in the history. `completedAt` is Infinity if the
-   * operation never completed.
-   */
+  /** Index of the invocation in the history. */
   readonly invokedAt: number;
+  /** Index of the completion in the history, or Infinity if the operation never completed. */
   readonly completedAt: number;
   readonly type: Completion;
-  /** The value of the invocation. */
+  /** The argument that the operation was invoked with. */
   readonly argument: Json;
-  /** The completion's value, or the argument if the operation never completed. */
+  /** The value recorded when the operation completed, or its argument if it never completed. */
   readonly value: Json;
   readonly invokedNs: number;
   readonly completedNs: number;

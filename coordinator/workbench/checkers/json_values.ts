@@ -17,8 +17,8 @@ import type { Json } from "./history.ts";
  * ```
  */
 export function identityOf(value: Json): number | string {
-  // Fast path for numbers, the common case. A bigint becomes a digit string, which no other value
-  // can produce.
+  // Numbers are the common case, so they are used directly as keys. The key of a bigint is a string
+  // of digits, which cannot collide with the key of any other value.
   return typeof value === "number" ? value : canonical(value);
 }
 

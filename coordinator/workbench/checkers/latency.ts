@@ -1,6 +1,7 @@
 /**
- * Latency quantiles as Jepsen and Maelstrom define them: the sorted value at index min(⌊n·q⌋, n -
- * 1). There is no interpolation, so the median of two values is the larger.
+ * Computes latency quantiles as Jepsen and Maelstrom do. Quantile q of n sorted values is the value
+ * at index min(⌊n·q⌋, n-1). There is no interpolation, so the median of two values is the larger
+ * one.
  *
  * @module
  */
@@ -11,10 +12,10 @@ import type { Completion, HistoryEvent } from "./history.ts";
 /** The quantiles that Maelstrom reports. */
 export const QUANTILES = ["0", "0.5", "0.95", "0.99", "1"] as const;
 
-/** Values by quantile, in the unit of the input. */
+/** Maps each quantile to its value, in the same unit as the input samples. */
 export type Quantiles = Readonly<Record<(typeof QUANTILES)[number], number>>;
 
-/** Latencies for one operation name and completion type. */
+/** Latencies of the operations that have the same name and outcome. */
 export interface Latencies {
   readonly f: string;
   readonly type: Completion;

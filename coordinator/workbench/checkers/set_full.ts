@@ -1,10 +1,10 @@
 /**
  * Set checker for the broadcast and g-set workloads, modeled on Jepsen's set-full.
  *
- * An element is *known* once its add is acknowledged or a read returns it. It is *stable* if the
- * last-invoked read that could contain it does, *lost* if that read omits it and was invoked after
- * it was known, and *never read* otherwise. A stable element is *stale* if a read omitted it at
- * least 1 ms after it was known.
+ * An element becomes *known* when its `add` is acknowledged or a read returns it. It is *stable* if
+ * the last read contains it. It is *lost* if the last read omits it even though the element was
+ * already known. Otherwise, it is classified as *never read*. A stable element is also *stale* if
+ * an earlier read omitted it at least 1 ms after it became known.
  *
  * @module
  */
@@ -12,15 +12,15 @@ import { operationsOf } from "./history.ts";
 import type { HistoryEvent, Json, CheckMode, Verdict } from "./history.ts";
 import { NANOSECONDS_PER_MS, quantiles } from "./latency.ts";
 import type { Quantiles } from "./latency.ts";
-import { elementsOf, scanReads, readOf } from "./set_full_elements.ts";
+import { elementsOf, scanReads, parseRead } from "./set_full_elements.ts";
 import type { SetElement, SetRead } from "./set_full_elements.ts";
 import { findSetViolations } from "./set_full_strict.ts";
 import type { SetViolation } from "./set_full_strict.ts";
 import { compareJson } from "./json_values.ts";
 
 /**
- * Maximum number of elements reported with a detailed timeline, highest latency first. The others
- * are listed without one.
+ * Maximum number of elements that get a detailed timeline in the report. The elements with the
+ * highest latency are chosen.
  */
 const ELEMENTS_SHOWN_MAX = 8;
 
@@ -31,12 +31,13 @@ export interface ElementTimeline {
   readonly addedAt: number;
   /** History index at which the element was first acknowledged or read. */
   readonly knownAt: number | undefined;
-  /** Invocations of the last read that contained the element and the last read that omitted it. */
+  /** History index at which the last read that contained the element was invoked. */
   readonly lastPresentAt: number | undefined;
+  /** History index at which the last read that omitted the element was invoked. */
   readonly lastAbsentAt: number | undefined;
   /**
-   * Time from when the element was first acknowledged or read until the last read that omitted it
-   * (for a stable element) or contained it (for a lost one). Never negative.
+   * Time that the element took to become permanently visible (if it is stable) or to disappear (if
+   * it is lost), measured from when it was first acknowledged or read. It is never negative.
    */
   readonly latencyMs: number;
 }
@@ -66,7 +67,7 @@ export interface SetFullResult {
  * Checks a history of `broadcast` or `add` operations and reads. Returns `unknown` if there are no
  * errors but also no stable elements.
  *
- * @throws RangeError if the history is malformed or an ok read is not an array.
+ * @throws RangeError if the history is malformed or a successful read does not return an array.
  *
  * @example
  * ```ts
@@ -86,7 +87,7 @@ export interface SetFullResult {
 export function setFull(history: readonly HistoryEvent[], mode: CheckMode): SetFullResult {
   const operations = operationsOf(history);
   const adds = operations.filter(({ f }) => f === "broadcast" || f === "add");
-  const reads = operations.filter(({ f, type }) => f === "read" && type === "ok").map(readOf);
+  const reads = operations.filter(({ f, type }) => f === "read" && type === "ok").map(parseRead);
   const elements = elementsOf(adds);
   const duplicated = scanReads(elements, reads);
   const sorted = [...elements.values()].toSorted((a, b) => compareJson(a.value, b.value));
@@ -126,8 +127,8 @@ function classify({ knownAt, lastPresent, lastAbsent }: SetElement): "stable" | 
   const presentAt = lastPresent?.operation.invokedAt ?? -1;
   const absentAt = lastAbsent?.operation.invokedAt ?? -1;
   if (presentAt > absentAt) return "stable";
-  // A read invoked before the element was acknowledged or seen may have run before the add, so it
-  // does not prove a loss.
+  // A read that started before the element was acknowledged or seen may have run before the element
+  // was added, so it does not prove that the element was lost.
   return absentAt > presentAt && absentAt > knownAt ? "lost" : "never";
 }
 

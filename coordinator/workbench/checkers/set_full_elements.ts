@@ -23,7 +23,10 @@ export interface SetRead {
   readonly values: readonly Json[];
 }
 
-/** An element that appeared more than once in a read, with the read that had the most copies. */
+/**
+ * An element that appeared more than once in a single read. Also records which read returned the
+ * most copies.
+ */
 export interface DuplicatedElement {
   readonly element: Json;
   readonly count: number;
@@ -31,18 +34,18 @@ export interface DuplicatedElement {
 }
 
 /** Parses a successful read. @throws RangeError if its value is not an array. */
-export function readOf(operation: Operation): SetRead {
+export function parseRead(operation: Operation): SetRead {
   const { value, completedAt } = operation;
   if (!isList(value))
     throw new RangeError(
-      `invalid history at event ${completedAt}: an ok read must return an array`,
+      `invalid history at event ${completedAt}: a successful read must return an array`,
     );
   return { operation, values: value };
 }
 
 /**
- * Creates the element states in invocation order. Adding an element again resets its state, as in
- * Jepsen.
+ * Creates the tracking state for each added element, in invocation order. As in Jepsen, adding an
+ * element a second time resets its state.
  */
 export function elementsOf(adds: readonly Operation[]): Map<number | string, SetElement> {
   const elements = new Map<number | string, SetElement>();

@@ -15,11 +15,12 @@ import { identityOf } from "./json_values.ts";
 const VIOLATIONS_SHOWN_MAX = 32;
 
 /**
+ * Kinds of set violation:
  * - `duplicated`: an element occurs more than once in one read.
  * - `phantom`: a read contains an element before the first attempt to add it.
- * - `failed-yet-read`: an element is read although every attempt to add it has failed.
- * - `forgotten`: a process reads an element, and a later read lacks it.
- * - `missing-at-the-end`: an element was known before a final read began, which lacks it.
+ * - `failed-yet-read`: a read contains an element although every attempt to add it failed.
+ * - `forgotten`: a process reads an element that is missing from one of its later reads.
+ * - `missing-at-the-end`: a final read omits an element that was already acknowledged or read.
  */
 export type SetViolationKind =
   | "duplicated"
@@ -60,7 +61,9 @@ export function findSetViolations({
   };
   for (const { element, read } of duplicated) add("duplicated", element, read);
 
-  /** Per element: the first add's invocation index, and whether every add failed. */
+  /**
+   * For each element, record when a client first tried to add it and whether all attempts failed.
+   */
   const attempts = new Map<number | string, { readonly invokedAt: number; failed: boolean }>();
   for (const { argument, invokedAt, type } of adds) {
     const identity = identityOf(argument);
@@ -69,7 +72,10 @@ export function findSetViolations({
     attempts.set(identity, attempt);
   }
   const known = [...elements].toSorted(([, a], [, b]) => a.knownAt - b.knownAt);
-  /** Each process's previous read. Elements that disappeared earlier have already been reported. */
+  /**
+   * Keep only the previous read of each process, because elements that disappeared before that read
+   * have already been reported.
+   */
   const previousReads = new Map<number, readonly Json[]>();
   for (const { operation, values } of reads) {
     const { process: client, invokedAt, completedAt, final } = operation;

@@ -1,6 +1,6 @@
 /**
- * Counts outcomes per operation name, like Jepsen's `stats` checker. An operation that never
- * succeeded was not tested, which makes the history invalid.
+ * Counts the outcomes of each type of operation, like Jepsen's `stats` checker. The history is
+ * invalid if some type of operation never succeeded, because that type was effectively not tested.
  *
  * @module
  */
@@ -16,14 +16,18 @@ export interface OutcomeCounts {
 }
 
 export interface Stats extends OutcomeCounts {
-  /** Counts per operation name, sorted by name. Includes exempt operations. */
+  /**
+   * Outcome counts for each operation name, sorted by name. Includes operations that are not
+   * required to succeed.
+   */
   readonly byF: ReadonlyMap<string, OutcomeCounts>;
 }
 
 /**
- * Counts completions.
+ * Counts the completed operations by outcome.
  *
- * @param exempt Operations that need not succeed, like `crash` in Jepsen's Kafka test.
+ * @param exempt Names of operations that are not required to succeed, such as `crash` in Jepsen's
+ *   Kafka test.
  */
 export function stats(history: readonly HistoryEvent[], exempt: readonly string[] = []): Stats {
   const tallies = new Map<string, Tally>();

@@ -8,8 +8,8 @@ import { compareJson, identityOf } from "./json_values.ts";
 import type { HistoryEvent, Json, CheckMode, Verdict } from "./history.ts";
 
 /**
- * Maximum number of duplicate IDs listed, most frequent first, as in Jepsen. The rest are only
- * counted.
+ * Maximum number of duplicate IDs to list. As in Jepsen, the most frequent are listed and the rest
+ * are only counted.
  */
 const DUPLICATED_SHOWN_MAX = 48;
 

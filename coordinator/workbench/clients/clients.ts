@@ -27,7 +27,7 @@ import {
 } from "../workload.ts";
 import type { Worker, Workload } from "../workload.ts";
 
-/** Request timeout, the same as Maelstrom's. */
+/** Timeout for client requests. Maelstrom uses the same value. */
 export const CLIENT_TIMEOUT_MS = 5000;
 
 export interface ClientsOptions {
@@ -73,7 +73,10 @@ interface Thread {
   previousName: string | undefined;
   client: Client;
   lastMessageId: number;
-  /** ID of the last request that timed out. Responses to this and earlier requests are late. */
+  /**
+   * ID of the last request that timed out. A response to this request or an earlier one is treated
+   * as late.
+   */
   lastTimedOutId: number;
   pending: PendingRequest | undefined;
   /** The operation in progress. */
@@ -85,7 +88,7 @@ export class Clients {
   readonly #options: ClientsOptions;
   readonly #threads: Thread[] = [];
   /** Number of events recorded so far, which is also the next history index. */
-  #written = 0;
+  #eventCount = 0;
 
   constructor(options: ClientsOptions) {
     this.#options = options;
@@ -132,7 +135,7 @@ export class Clients {
     const thread = this.#threads[index]!;
     this.#closePrevious(thread);
     const protocol = thread.client.perform(invocation);
-    thread.operation = { invocation, invokedAt: this.#written, protocol };
+    thread.operation = { invocation, invokedAt: this.#eventCount, protocol };
     this.#write(thread, invocation, "invoke", invocation.value);
     this.#step(thread);
   }
@@ -207,7 +210,8 @@ export class Clients {
   }
 
   /**
-   * Records `fail` if the error is definite or the operation has no side effects, otherwise `info`.
+   * Records an unsuccessful operation. Its outcome is `fail` if it certainly had no effect, and
+   * `info` (unknown) otherwise.
    */
   #fail(thread: Thread, isDefiniteFailure: boolean, error: Json): void {
     const { f } = thread.operation!.invocation;
@@ -306,7 +310,7 @@ export class Clients {
     value: Json,
     error?: Json,
   ): void {
-    this.#written += 1;
+    this.#eventCount += 1;
     this.#options.write({
       process: id,
       type,

@@ -11,7 +11,7 @@ import type { Clients } from "./clients.ts";
 import type { Invocation, OperationGenerator } from "../workload.ts";
 
 /**
- * Retry delay when the generator returns `later` and no completion is pending to trigger a retry.
+ * Delay before asking the generator again after it returns `later`. This avoids a busy loop.
  */
 const RETRY_DELAY_MS = 10;
 
@@ -83,8 +83,9 @@ abstract class BasePhase implements Phase {
 }
 
 /**
- * Starts operations at a target rate, with delays drawn uniformly from 0 to twice the mean. If all
- * threads are busy, the next operation waits for an idle thread. Missed operations are skipped.
+ * Starts operations at a target rate. The delay between operations is drawn uniformly from 0 to
+ * twice the mean. If all threads are busy, the next operation waits for an idle thread. If the run
+ * falls far behind schedule, it does not try to catch up.
  */
 export class RateLimited extends BasePhase {
   readonly #meanNs: number;

@@ -61,9 +61,9 @@ export class UnmatchedResponses {
   }
 
   /**
-   * Finds the likely response to a timed-out request. Candidates, in order: any message to the
-   * client, a response with the matching ID sent to another receiver, and an unterminated output
-   * line.
+   * Finds the output that was probably meant as the response to a timed-out request. Looks first
+   * for any message to the client, then for a response with the right ID but the wrong receiver,
+   * and finally for an output line that lacks a newline.
    */
   find(request: TimedOutRequest): UnmatchedResponse | undefined {
     const { client, node, messageId, sentNs } = request;

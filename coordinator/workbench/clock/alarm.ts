@@ -1,7 +1,7 @@
 /**
- * Timer with a precision of about 0.1 ms. Node timers have millisecond resolution and fire up to 2
- * ms late, and polling would take a core from the nodes under test, so a worker thread sleeps until
- * the deadline.
+ * Timer with a precision of about 0.1 ms, implemented by a worker thread that sleeps until the
+ * deadline. Node.js timers can fire up to 2 ms late, and busy waiting would take a CPU core away
+ * from the nodes under test.
  *
  * @module
  */
@@ -15,7 +15,7 @@ export const STOP_NS = -1n;
 
 /** Data passed to the worker thread. */
 export interface AlarmThread {
-  /** Single shared value: the deadline in nanoseconds since `startedNs`. */
+  /** One-element shared array that holds the deadline, in nanoseconds since `startedNs`. */
   readonly cell: BigInt64Array<SharedArrayBuffer>;
   /** Start time according to `process.hrtime`, which all threads share. */
   readonly startedNs: bigint;

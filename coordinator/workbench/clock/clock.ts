@@ -12,8 +12,9 @@ export interface Clock {
   /** Nanoseconds since the run began. */
   nowNs(): number;
   /**
-   * Calls `action` at `dueNs`, or as soon as possible if that has passed, but never synchronously. Timers due
-   * at the same time fire in the order in which they were set.
+   * Schedules `action` to run at `dueNs`, or as soon as possible if that time has passed. The
+   * action never runs synchronously. Timers that are due at the same time fire in the order in
+   * which they were set.
    */
   at(dueNs: number, action: () => void): Cancel;
 }
@@ -27,6 +28,6 @@ export function sleep(clock: Clock, ns: number): Promise<void> {
 }
 
 /** Formats nanoseconds as seconds, such as `3.210 s`. */
-export function secondsOf(ns: number): string {
+export function formatTimestamp(ns: number): string {
   return `${(ns / NS_PER_S).toFixed(3)} s`;
 }

@@ -9,7 +9,7 @@ interface Timer {
   readonly dueNs: number;
   /** Insertion order, used to break ties. */
   readonly order: number;
-  /** Undefined once the timer has been canceled or has fired. */
+  /** The timer's callback, or `undefined` once the timer has fired or been canceled. */
   action: (() => void) | undefined;
 }
 
@@ -61,7 +61,10 @@ function isBefore(a: Timer, b: Timer): boolean {
   return a.dueNs === b.dueNs ? a.order < b.order : a.dueNs < b.dueNs;
 }
 
-/** Sifts up to maintain the heap invariant: entry i precedes entries 2i + 1 and 2i + 2. */
+/**
+ * Inserts a timer and sifts it up to maintain the heap invariant: entry i precedes entries 2i + 1
+ * and 2i + 2.
+ */
 function push(heap: Timer[], timer: Timer): void {
   let index = heap.push(timer) - 1;
   while (index > 0) {

@@ -34,8 +34,9 @@ export class VirtualClock implements Clock {
   }
 
   /**
-   * Advances time until `work` settles. Microtasks are drained before each step. Steps that create
-   * or settle no promises skip the event loop turn.
+   * Advances time until `work` settles. Pending microtasks run before each timer. For speed, the
+   * clock does not yield to the event loop after a timer that neither created nor settled a
+   * promise.
    *
    * @throws Error if `work` is still pending when no timers remain. Errors from `work` are
    *   rethrown.

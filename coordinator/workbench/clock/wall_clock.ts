@@ -9,8 +9,8 @@ import { Alarm } from "./alarm.ts";
 import type { Cancel, Clock } from "./clock.ts";
 
 /**
- * Maximum timers fired per event loop turn (a few milliseconds of work), so that bursts do not
- * starve node I/O.
+ * Maximum number of timers to fire per event loop turn. This is a few milliseconds of work, so a
+ * burst of timers cannot starve the nodes' I/O.
  */
 const ACTIONS_PER_TURN = 1024;
 

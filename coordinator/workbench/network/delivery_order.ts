@@ -32,8 +32,8 @@ export class DeliveryScheduler {
   }
 
   /**
-   * Blocks the receiver until this message arrives. Messages that became due in the meantime follow
-   * immediately.
+   * Holds back all other messages to the receiver until this one arrives. Messages that become due
+   * in the meantime are delivered right after it.
    */
   #take(receiver: string, queue: TimerQueue, dueNs: number, arrive: () => void): void {
     this.#queues.set(receiver, queue);

@@ -9,11 +9,14 @@ import type { Message } from "../../../robots/node/message.ts";
 export interface Envelope extends Message {
   readonly id: number;
   /**
-   * The sender's original line, if any, which can be forwarded without serializing the message
-   * again.
+   * The line of JSON that the sender wrote, if available. It lets the message be forwarded without
+   * being serialized again.
    */
   readonly line?: string;
-  /** The actual sender, if different from `src`. Determines latency, faults and message counts. */
+  /**
+   * The node that actually sent the message, if it differs from `src`. Latency, faults and message
+   * counts are based on this node.
+   */
   readonly writer?: string;
 }
 

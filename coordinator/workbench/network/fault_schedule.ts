@@ -46,10 +46,11 @@ type Step = Omit<FaultEvent, "atNs">;
 type ScheduleOptions = Pick<TestPlan, "nodes" | "nemesis" | "seed" | "timeLimitMs">;
 
 /**
- * Returns the nemesis events for a plan in time order. Each fault type starts and stops
- * independently, with a delay of 0 to twice the interval between steps, as in Jepsen. Partitions
- * start immediately, as in Maelstrom. Kills and pauses start after a delay so that nodes have some
- * state. Two-way and one-way partitions share one schedule because only one can be active.
+ * Returns a plan's random fault events in chronological order. Each fault type starts and stops
+ * independently. As in Jepsen, the delay between events is random, up to twice the nemesis
+ * interval. The first partition starts immediately, as in Maelstrom, but the first kill or pause is
+ * delayed so that the nodes have some state. Two-way and one-way partitions share a schedule,
+ * because only one partition can be active at a time.
  */
 export function nemesisSchedule(plan: ScheduleOptions): FaultEvent[] {
   const { faults } = plan.nemesis;
@@ -65,12 +66,12 @@ export function nemesisSchedule(plan: ScheduleOptions): FaultEvent[] {
 }
 
 /** Generates a fault and its recovery step. */
-type Pair = (random: Random) => readonly [Step, Step];
+type FaultGenerator = (random: Random) => readonly [Step, Step];
 
 function alternateFaults(
   { seed, nemesis, timeLimitMs }: ScheduleOptions,
   stream: "cut" | "kill" | "pause",
-  pair: Pair,
+  pair: FaultGenerator,
 ): FaultEvent[] {
   const random = seededRandom(`${seed}:nemesis:${stream}`);
   const pauseMs = (): number => 2 * nemesis.intervalMs * random();
@@ -85,7 +86,7 @@ function alternateFaults(
   return faultEvents;
 }
 
-function partitionPairs(nodes: readonly string[], kinds: readonly NemesisKind[]): Pair {
+function partitionPairs(nodes: readonly string[], kinds: readonly NemesisKind[]): FaultGenerator {
   return (random) => {
     const kind = kinds[randomBelow(random, kinds.length)]!;
     const { cuts, what } = randomPartition(nodes, kind === "one-way", random);
@@ -101,7 +102,7 @@ function nodePairs(
   nodes: readonly string[],
   fault: "kill" | "pause",
   end: "restart" | "resume",
-): Pair {
+): FaultGenerator {
   return (random) => {
     const countMax = Math.max(1, Math.floor(nodes.length / 2));
     const count = random() < 0.5 ? 1 : 1 + randomBelow(random, countMax);

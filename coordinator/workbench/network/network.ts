@@ -158,7 +158,8 @@ export class Network {
       if (bytes !== undefined) this.#journal.lost(envelope, nowNs, "loss");
       else if (copy === 0) this.#arriveAt(envelope, dueNs + delayMs * NS_PER_MS);
       else {
-        // Delay the duplicate enough to reorder it. Duplicates cause no head-of-line blocking.
+        // Delay the duplicate so that it can arrive out of order. Duplicates do not hold up other
+        // messages.
         const lateMs = this.#random.next() * (DUPLICATE_DELAY_MS + 2 * this.#plan.latency.meanMs);
         const copyNs = nowNs + this.#latencyNs() + (delayMs + lateMs) * NS_PER_MS;
         this.#clock.at(copyNs, () => this.#arrive(envelope));

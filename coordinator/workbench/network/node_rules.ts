@@ -44,7 +44,7 @@ export function findUnsupportedRule({ rules }: FaultPlan, isVirtual: boolean): s
 
 function unsupportedReason(rule: Rule, isVirtual: boolean): string | undefined {
   if (isStoreRule(rule) || rule.kind.startsWith("crash-at-"))
-    return "it applies only to robots that claim the winner key";
+    return "it affects the choice of a winner, which only robots take part in";
   if (rule.kind.startsWith("tick-")) return "nodes have no ticks";
   if (rule.kind.startsWith("clock-") && !isVirtual)
     return "processes use the system clock; use --module";

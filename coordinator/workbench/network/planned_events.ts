@@ -1,5 +1,6 @@
 /**
- * Converts the timed rules of a fault plan into fault events, with the same timing as for robots.
+ * Converts the timed rules of a fault plan into fault events. The events occur at the same times as
+ * they would in a run with robots.
  *
  * @module
  */

@@ -34,8 +34,8 @@ const GRAPHS: Readonly<Record<TopologyName, (nodes: readonly string[]) => Topolo
 };
 
 /**
- * Builds a roughly square grid whose last row may be shorter. Neighbor order: below, above, right,
- * left.
+ * Builds a roughly square grid whose last row may be shorter. Each node's neighbors are listed in
+ * this order: below, above, right, left.
  */
 function grid(nodes: readonly string[]): Topology {
   const side = Math.ceil(Math.sqrt(nodes.length));
@@ -55,7 +55,9 @@ function line(nodes: readonly string[]): Topology {
   return nodes.length < 2 ? {} : graph(nodes, (index) => [index - 1, index + 1]);
 }
 
-/** Builds a tree in level order. Neighbor order: parent, then children. */
+/**
+ * Builds a tree, filling it level by level. Each node lists its parent first and then its children.
+ */
 function tree(nodes: readonly string[], branches: number): Topology {
   return graph(nodes, (index) => [
     ...(index === 0 ? [] : [Math.floor((index - 1) / branches)]),

@@ -8,11 +8,12 @@ import { delimiter, join, resolve } from "node:path";
 import { UserError } from "../../../robots/platform/user_error.ts";
 
 /**
- * Resolves `bin` against the working directory and then, if it contains no `/`, against PATH. Local
- * paths are canonicalized, as in Maelstrom, so that a script can find its sibling files. Commands
- * on PATH are not, because some behave differently depending on their name.
+ * Looks for `bin` in the working directory and then, if it contains no `/`, on PATH. As in
+ * Maelstrom, symlinks in a local path are resolved so that a script can find the files next to it.
+ * A command found on PATH keeps its name, because some programs behave differently depending on how
+ * they are invoked.
  *
- * @throws UserError (exit 2) if the file is missing or not executable.
+ * @throws UserError with exit code 2 if the file is missing or not executable.
  */
 export function resolveExecutable(bin: string, path: string = process.env["PATH"] ?? ""): string {
   const localPath = resolve(bin);

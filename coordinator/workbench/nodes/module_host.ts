@@ -1,6 +1,6 @@
 /**
- * Runs nodes from a module in virtual time. A restarted node has fresh state unless the program
- * uses module-level variables.
+ * Runs a node program that was loaded as a JavaScript module, using virtual time. A restarted node
+ * has fresh state unless the program uses module-level variables.
  *
  * @module
  */
@@ -29,7 +29,10 @@ export interface ModuleHostOptions {
   readonly acting?: (node: string) => void;
 }
 
-/** Maximum events per node at one instant of virtual time. A busy node handles a few thousand. */
+/**
+ * Maximum number of events that a node may handle without virtual time advancing. Even a busy node
+ * handles only a few thousand.
+ */
 const EVENTS_PER_INSTANT_MAX = 100_000;
 
 /** Matches hearsay's own stack frames, which are hidden from the program's author. */
@@ -41,8 +44,9 @@ interface NodeInstance {
   readonly node: NodeRuntime;
   readonly onError: (error: unknown) => void;
   isPaused: boolean;
-  /** Time of the latest event, and the number of events handled at that time. */
+  /** Virtual time of the node's most recent event. */
   instantNs: number;
+  /** Number of events that the node has handled at `instantNs`. */
   instantEvents: number;
   /** Events queued while the node is paused. */
   queued: (() => void)[];
@@ -62,21 +66,21 @@ class ModuleHost implements NodeHost {
   readonly #startCounts = new Map<string, number>();
   /** Each node's disk, which survives restarts within the run. */
   readonly #disks = new Map<string, MemoryDisk>();
-  /** The node whose code ran last: an unhandled rejection is attributed to it. */
+  /** The node whose code ran most recently. Unhandled rejections are attributed to this node. */
   #active: NodeInstance | undefined;
   readonly #run = currentRun();
 
   constructor(options: ModuleHostOptions, events: HostEvents) {
     this.#options = options;
     this.#events = events;
-    process.on("unhandledRejection", this.#uncaught);
+    process.on("unhandledRejection", this.#onUnhandledRejection);
   }
 
   /**
    * Handles unhandled rejections. The event is process-wide, so rejections from other runs are
    * ignored.
    */
-  readonly #uncaught = (error: unknown): void => {
+  readonly #onUnhandledRejection = (error: unknown): void => {
     if (currentRun() === this.#run) this.#active?.onError(error);
   };
 
@@ -95,7 +99,7 @@ class ModuleHost implements NodeHost {
       if (this.#instances.get(name) !== instance) return;
       this.#instances.delete(name);
       node.end();
-      log(stackOf(error));
+      log(formatStack(error));
       const how = `uncaught error: ${error instanceof Error ? error.message : String(error)}`;
       this.#events.crashed({ node: name, atNs: clock.nowNs(), how, lastLines });
     };
@@ -167,7 +171,7 @@ class ModuleHost implements NodeHost {
   stop(): Promise<void> {
     for (const { node } of this.#instances.values()) node.end();
     this.#instances.clear();
-    process.off("unhandledRejection", this.#uncaught);
+    process.off("unhandledRejection", this.#onUnhandledRejection);
     return Promise.resolve();
   }
 
@@ -183,8 +187,8 @@ class ModuleHost implements NodeHost {
   }
 
   /**
-   * Crashes the node and returns true if it has handled too many events without virtual time
-   * advancing.
+   * Checks whether a node has handled too many events without virtual time advancing. If so,
+   * crashes the node and returns true.
    */
   #detectLivelock(instance: NodeInstance): boolean {
     const nowNs = this.#options.clock.nowNs();
@@ -200,14 +204,17 @@ class ModuleHost implements NodeHost {
   }
 }
 
-/** Reports a livelock. Has no stack trace, because the point of detection is not the cause. */
+/**
+ * Error that indicates a livelock. It has no stack trace, because the stack would show only where
+ * the livelock was detected, not what caused it.
+ */
 class LivelockError extends Error {
   override readonly name = "LivelockError";
   override readonly stack = "";
 }
 
 /** Formats an error's stack trace without hearsay's own frames. */
-function stackOf(error: unknown): string {
+function formatStack(error: unknown): string {
   if (!(error instanceof Error)) return String(error);
   const lines = (error.stack || error.message).split("\n");
   return lines.filter((line) => !OWN_FRAMES.test(line)).join("\n");

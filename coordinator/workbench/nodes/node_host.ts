@@ -20,9 +20,12 @@ export interface Crash {
 export interface BadOutput {
   readonly node: string;
   readonly atNs: number;
-  /** One-based output line number, or 0 for problems without a line, such as a closed stdin. */
+  /**
+   * One-based line number in the node's output, or 0 if the problem is not tied to a line (for
+   * example, the node closed its stdin).
+   */
   readonly line: number;
-  /** The line, possibly truncated. */
+  /** The invalid line of output, possibly truncated. */
   readonly text: string;
   readonly reason: string;
 }

@@ -12,8 +12,11 @@ import { LineReader } from "../../../robots/node/line_reader.ts";
 /** Number of lines included in a crash report. */
 const LAST_LINES_MAX = 20;
 
-/** Bytes retained for crash reports, about ten times the size of a 20-line stack trace. */
-const LAST_BYTES = 16_384;
+/**
+ * Number of bytes at the end of the log to keep for crash reports. This is about ten times the size
+ * of a 20-line stack trace.
+ */
+const TAIL_BYTES = 16_384;
 
 /** Log size limit per node, so that a runaway program cannot fill the disk. */
 const FILE_BYTES_MAX = 256 * 1024 * 1024;
@@ -24,7 +27,7 @@ const LINE_BYTES_MAX = 65_536;
 export interface NodeLogOptions {
   /** Path of the log file. If omitted, no file is written. */
   readonly file?: string;
-  /** Called with each line, with control characters escaped. */
+  /** Receives each log line after its control characters have been escaped. */
   readonly line?: (line: string) => void;
 }
 
@@ -33,7 +36,7 @@ export class NodeLog {
   readonly #file: WriteStream | undefined;
   readonly #line: ((line: string) => void) | undefined;
   #fileBytes = 0;
-  /** Streams paused for backpressure from the log file. */
+  /** Streams that are paused until the log file can accept more data. */
   #paused: Readable[] = [];
 
   constructor({ file, line }: NodeLogOptions) {
@@ -52,13 +55,13 @@ export class NodeLog {
     stderr.on("data", (chunk: Buffer) => {
       last.push(chunk);
       lastBytes += chunk.length;
-      while (lastBytes - last[0]!.length >= LAST_BYTES) lastBytes -= last.shift()!.length;
+      while (lastBytes - last[0]!.length >= TAIL_BYTES) lastBytes -= last.shift()!.length;
       lines?.push(chunk);
       this.#write(chunk, stderr);
     });
     stderr.on("end", () => lines?.end());
     stderr.on("error", () => {});
-    return () => lastLines(Buffer.concat(last).subarray(-LAST_BYTES).toString());
+    return () => lastLines(Buffer.concat(last).subarray(-TAIL_BYTES).toString());
   }
 
   /** Flushes and closes the log file. */

@@ -8,8 +8,9 @@ import { isNumber, isObject, parseJson, stringifyJson } from "../../../robots/en
 import type { Message } from "../../../robots/node/message.ts";
 import { printable } from "../../ui/terminal/printable.ts";
 
-/** Truncation limits for lines and values quoted in error messages. */
+/** Maximum length of an output line quoted in an error message. */
 const TEXT_CHARACTERS_MAX = 200;
+/** Maximum length of a value quoted in an error message. */
 const VALUE_CHARACTERS_MAX = 60;
 
 /** Parses a line. Returns the message, or an error string if the line is invalid. */

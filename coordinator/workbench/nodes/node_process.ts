@@ -25,7 +25,10 @@ const LINE_BYTES_MAX = 16 * 1024 * 1024;
  */
 export const BACKLOG_CHARACTERS_MAX = LINE_BYTES_MAX;
 
-/** Timeout for draining output after exit, since child processes may hold stdout open. */
+/**
+ * How long to keep reading a node's output after it exits. A limit is needed because its child
+ * processes may hold stdout open.
+ */
 const DRAIN_TIMEOUT_MS = 500;
 
 /**
@@ -34,7 +37,10 @@ const DRAIN_TIMEOUT_MS = 500;
  */
 const CLOSE_GRACE_MS = 500;
 
-/** Timeout for exit after SIGKILL. Only a process blocked in the kernel takes longer. */
+/**
+ * How long to wait for a process to exit after SIGKILL. Only a process that is blocked in the
+ * kernel takes longer.
+ */
 const EXIT_TIMEOUT_MS = 5000;
 
 /** How long to stop reading a node's output when applying backpressure. */
@@ -47,7 +53,7 @@ export interface NodeProcessOptions {
   readonly dir: string;
   /** Directory for state that survives restarts. */
   readonly disk: string;
-  /** Environment marker that identifies the process and its descendants. */
+  /** Value of the environment variable that identifies the process and its descendants. */
   readonly mark: string;
   readonly log: NodeLog;
   /** Returns whether enough messages are in flight to require backpressure. */
@@ -71,8 +77,9 @@ export class NodeProcess {
   readonly #stdout: Socket | undefined;
   readonly #stderr: Readable | undefined;
   readonly #reader: LineReader;
-  /** Resolved when the process exits and when its output streams close, respectively. */
+  /** Resolves when the process exits. */
   readonly #exit = Promise.withResolvers<void>();
+  /** Resolves when the process's output streams have closed. */
   readonly #drained = Promise.withResolvers<void>();
   #lastLines: () => readonly string[] = () => [];
   readonly #timers = new Set<NodeJS.Timeout>();
@@ -114,7 +121,7 @@ export class NodeProcess {
     });
   }
 
-  /** Environment marker shared by the process and its descendants. */
+  /** Value of the environment variable that identifies the process and its descendants. */
   get mark(): string {
     return this.#options.mark;
   }
@@ -227,7 +234,8 @@ export class NodeProcess {
   #spawn(): ChildProcess | undefined {
     const { file, args, dir, disk, mark } = this.#options;
     const onError = (error: Error): void => {
-      // `error` is also emitted when signaling a running process fails.
+      // Handle only spawn failures. The `error` event also fires if a signal cannot be sent to a
+      // running process.
       if (this.pid !== undefined || this.#isClosed) return;
       this.#end();
       this.#options.events.crashed(`cannot start: ${error.message}`, []);

@@ -1,6 +1,6 @@
 /**
- * Connects nodes to the network and manages their lifecycle: start, init, kill, restart, pause and
- * partition.
+ * Connects nodes to the network, starts and initializes them, and applies faults such as kills,
+ * pauses and partitions.
  *
  * @module
  */
@@ -19,11 +19,11 @@ import type { Network } from "../network/network.ts";
 import type { TestPlan } from "../plan.ts";
 import type { LateResponse } from "../record/record.ts";
 
-/** Timeout for the `init` response, the same as Maelstrom's. */
+/** How long a node has to respond to `init`. Maelstrom uses the same value. */
 const INIT_TIMEOUT_MS = 10_000;
 
 /**
- * Maximum messages buffered for a node that has not sent anything yet. Further messages are
+ * Maximum number of messages to buffer for a node that is still starting. Further messages are
  * dropped.
  */
 export const EARLY_MESSAGES_MAX = 10_000;
@@ -45,12 +45,12 @@ export class NodeSupervisor {
   readonly #host: NodeHost;
   /** Responses that matched no request. */
   readonly unmatched = new UnmatchedResponses((node) => this.#host.partialLine?.(node) ?? "");
-  /** Nodes that are currently killed, paused or crashed. */
+  /** Nodes that have been killed and not yet restarted. */
   readonly #killed = new Set<string>();
   readonly #paused = new Set<string>();
   readonly #crashed = new Set<string>();
   /** Nodes that sent a response after the client had timed out and closed. */
-  readonly #late = new Set<string>();
+  readonly #lateResponders = new Set<string>();
   /** Callbacks that abort pending `init` requests, by node. */
   readonly #pendingInits = new Map<string, (problem: string) => void>();
   /**
@@ -58,7 +58,7 @@ export class NodeSupervisor {
    * otherwise find peer gossip queued right behind its `init`. Many programs handle messages
    * concurrently and would respond to that gossip before they know their own ID.
    */
-  readonly #early = new Map<string, Envelope[]>();
+  readonly #startupBuffers = new Map<string, Envelope[]>();
   #isPartitioned = false;
   #hasPaused = false;
   #isStopped = false;
@@ -69,8 +69,8 @@ export class NodeSupervisor {
     this.#host = options.host({
       send: (message, line, writer = message.src) => {
         const { src, dest } = message;
-        this.#flushEarly(writer);
-        if (this.#late.has(writer) && plan.delivery === "maelstrom") return undefined;
+        this.#flushStartupBuffer(writer);
+        if (this.#lateResponders.has(writer) && plan.delivery === "maelstrom") return undefined;
         if (src !== writer && !network.has(src) && !options.wasClient(src))
           return `src must be ${writer} or the sender of a forwarded message, got ${stringifyJson(src)}`;
         // A client that has closed is still a known destination: a response to it is late rather
@@ -78,8 +78,8 @@ export class NodeSupervisor {
         const isUnknownDest = !network.has(dest) && !options.wasClient(dest);
         if (src !== writer || dest === writer || isUnknownDest)
           this.unmatched.record(writer, message, options.clock.nowNs(), true);
-        // Clients never send responses, so the node forgot to swap src and dest. Delivering the
-        // message would usually crash the node with a less helpful error.
+        // This response names a client as its sender, so the node must have forgotten to swap src
+        // and dest. Delivering it would usually crash the node with a less helpful error.
         if (dest === writer && options.wasClient(src) && message.body.in_reply_to !== undefined)
           return `src must be ${dest} and dest must be ${src} (the reverse of the request), got src "${src}" and dest "${dest}"`;
         if (isUnknownDest)
@@ -179,19 +179,20 @@ export class NodeSupervisor {
   }
 
   #deliver(node: string, envelope: Envelope): void {
-    const early = this.#early.get(node);
+    const early = this.#startupBuffers.get(node);
     if (early === undefined || envelope.body.type === "init") this.#host.deliver(node, envelope);
     else if (early.length < EARLY_MESSAGES_MAX) early.push(envelope);
   }
 
   /**
-   * Delivers buffered messages on a node's first output. Any output implies that it has processed
-   * `init`, and it may need peer responses before it can send `init_ok`.
+   * Delivers the messages that were buffered while a node was starting. Called on the node's first
+   * output, which shows that it has received `init`. Waiting for `init_ok` could deadlock, because
+   * the node may need responses from its peers first.
    */
-  #flushEarly(node: string): void {
-    const early = this.#early.get(node);
+  #flushStartupBuffer(node: string): void {
+    const early = this.#startupBuffers.get(node);
     if (early === undefined) return;
-    this.#early.delete(node);
+    this.#startupBuffers.delete(node);
     for (const envelope of early) this.#host.deliver(node, envelope);
   }
 
@@ -202,14 +203,14 @@ export class NodeSupervisor {
    */
   #reportLateResponse(node: string, client: string): void {
     const { clock, onLateResponse } = this.#options;
-    if (this.#isStopped || this.#late.has(node) || this.#hasPaused) return;
-    this.#late.add(node);
+    if (this.#isStopped || this.#lateResponders.has(node) || this.#hasPaused) return;
+    this.#lateResponders.add(node);
     onLateResponse({ node, client, atNs: clock.nowNs() });
   }
 
   #start(node: string): void {
-    this.#late.delete(node);
-    this.#early.set(node, []);
+    this.#lateResponders.delete(node);
+    this.#startupBuffers.set(node, []);
     this.#host.start(node);
   }
 

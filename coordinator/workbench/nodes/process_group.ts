@@ -1,6 +1,6 @@
 /**
- * Kills process trees. Descendants are found by process group, or by an environment marker if they
- * left the group.
+ * Kills process trees. Descendants are found by their process group or, if they have left the
+ * group, by an inherited environment variable.
  *
  * @module
  */
@@ -31,8 +31,8 @@ export function signalGroup(leader: number, signal: NodeJS.Signals): void {
 }
 
 /**
- * Kills all processes whose marker starts with `mark`. Requires Linux's /proc and does nothing
- * elsewhere.
+ * Kills all processes whose `HEARSAY_NODE` environment variable starts with `mark`. Relies on
+ * Linux's /proc, so it does nothing on other platforms.
  */
 export async function killMarked(mark: string): Promise<void> {
   let emptyScans = 0;

@@ -23,8 +23,8 @@ import { Watchdog } from "./watchdog.ts";
 export const BAD_OUTPUT_MAX = 100;
 
 /**
- * Number of in-flight messages and timers at which backpressure starts. This is far above a normal
- * run and amounts to a few hundred megabytes of small messages.
+ * Number of in-flight messages and timers at which backpressure starts. A normal run stays far
+ * below this limit, which corresponds to a few hundred megabytes of small messages.
  */
 export const WAITING_MAX = 200_000;
 
@@ -38,7 +38,7 @@ export interface ProcessHostOptions {
    * files are written.
    */
   readonly logDirectory?: string;
-  /** Called with each stderr line, with control characters escaped. */
+  /** Receives each line of stderr after its control characters have been escaped. */
   readonly log?: (node: string, line: string) => void;
   /** Working directory of the nodes. @default the system temporary directory, as in Maelstrom */
   readonly dir?: string;
@@ -65,8 +65,8 @@ class ProcessHost implements NodeHost {
    */
   readonly #mark = `${randomUUID()}.`;
   /**
-   * Parent of the per-node `node.disk` directories (HEARSAY_DISK). Nodes create them on demand, and
-   * they are deleted when the run ends.
+   * Directory that contains each node's storage directory (`HEARSAY_DISK`). Nodes create their
+   * directories on demand, and all of them are deleted when the run ends.
    */
   readonly #disks = join(tmpdir(), `hearsay-disks-${randomUUID()}`);
   /** Number of disk wipes per node. Each wipe switches to a new directory. */

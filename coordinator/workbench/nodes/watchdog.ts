@@ -8,9 +8,10 @@ import { type ChildProcess, spawn } from "node:child_process";
 import { MARK_VARIABLE } from "./process_group.ts";
 
 /**
- * Reads the commands `+ GROUP`, `- GROUP` and `over`. On EOF it kills the groups, then finds
- * escaped processes by their environment marker. Since those may be forking, it rescans until two
- * consecutive scans are empty.
+ * The watchdog's shell script. It reads commands that register a process group (`+ GROUP`),
+ * unregister one (`- GROUP`) or exit (`over`). On EOF, it kills the registered groups and any other
+ * process that has the marker environment variable. Because processes may be forking, it repeats
+ * the search until two consecutive scans find nothing.
  */
 const SCRIPT = `
 groups=

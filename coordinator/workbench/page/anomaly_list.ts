@@ -8,7 +8,7 @@ import { stringifyJson } from "../../../robots/engine/json.ts";
 import type { RunRecord } from "../record/record.ts";
 import type { Anomaly } from "../workload.ts";
 import { type Html, html } from "../../ui/web/html.ts";
-import { secondsOf } from "../clock/clock.ts";
+import { formatTimestamp } from "../clock/clock.ts";
 
 /**
  * Maximum number of events listed per anomaly, and of anomalies listed per type. results.json has
@@ -76,6 +76,6 @@ function renderAnomaly(anomaly: Anomaly, { history, endedNs }: Run): Html {
       data-to="${to / 1e9}"
       data-find="${value === undefined ? "" : `=${stringifyJson(value)}`}"
     >
-      Show in the diagram (${secondsOf(from)} to ${secondsOf(to)})
+      Show in the diagram (${formatTimestamp(from)} to ${formatTimestamp(to)})
     </button>`;
 }

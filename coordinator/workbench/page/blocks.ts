@@ -1,6 +1,6 @@
 /**
- * Encodes a run's operations and messages as compressed blocks to embed in the page. Blocks bound
- * the amount of data that `client/` decodes in one piece.
+ * Encodes a run's operations and messages as compressed blocks to embed in the page. Splitting the
+ * data into blocks limits how much the browser has to decode at once.
  *
  * @module
  */
@@ -13,11 +13,12 @@ import { BlockWriter } from "../../ui/web/block_writer.ts";
 import type { RunBlock } from "../../ui/web/client/run.ts";
 import type { OperationRow } from "./client/operation_row.ts";
 
-/** Number of operations per compressed block, which amounts to a few megabytes of JSON. */
-const BLOCK_ROWS = 20_000;
+/** Number of operations per compressed block. A full block holds a few megabytes of JSON. */
+const OPERATIONS_PER_BLOCK = 20_000;
 
 /**
- * Maximum length of an embedded value or body. history.jsonl and messages.jsonl have the full text.
+ * Maximum length of a value or message body embedded in the page. The full text is in history.jsonl
+ * and messages.jsonl.
  */
 export const TEXT_MAX = 4000;
 
@@ -61,9 +62,9 @@ export function* operationBlocks(
   history: readonly HistoryEvent[],
   nodeOf: ReadonlyMap<number, string>,
 ): Generator<string> {
-  for (let from = 0; from < operations.length; from += BLOCK_ROWS) {
+  for (let from = 0; from < operations.length; from += OPERATIONS_PER_BLOCK) {
     yield pack(
-      operations.slice(from, from + BLOCK_ROWS).map((operation): OperationRow => {
+      operations.slice(from, from + OPERATIONS_PER_BLOCK).map((operation): OperationRow => {
         const { process: client, f, type, invokedNs, completedNs, argument, value } = operation;
         const error = history[operation.completedAt]?.error;
         return [

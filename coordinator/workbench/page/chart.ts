@@ -38,7 +38,7 @@ const DOT = "m-1.5 0h3";
 const GAP_WINDOWS_MAX = 1.5;
 
 /** Unit label of the latency charts. */
-export const LOG_MS = "ms, log scale; 0 on a separate row";
+export const LATENCY_AXIS_LABEL = "ms, log scale; 0 on a separate row";
 
 interface Frame {
   readonly title: string;
@@ -65,7 +65,7 @@ export function latencyChart(
   });
   const y = logScale(dots.map(({ ms }) => ms));
   const fs = [...new Set(dots.map(({ f }) => f))].sort();
-  // Deduplicate markers by pixel to bound the size of the SVG.
+  // Draw at most one marker of each type per pixel to limit the size of the SVG.
   const groups = new Map<string, { f: string; type: string; spots: Set<string> }>();
   for (const { f, type, atS, ms } of dots) {
     const name = `${f} ${type}`;
@@ -89,7 +89,7 @@ export function latencyChart(
       </li>`,
   );
   const title = "Operation latency";
-  return chart({ title, unit: LOG_MS, endS, faults, y }, marks, keys);
+  return chart({ title, unit: LATENCY_AXIS_LABEL, endS, faults, y }, marks, keys);
 }
 
 /** Plots time series as lines. */
@@ -123,7 +123,10 @@ export function lineChart(
   return chart({ title, unit, endS, faults, y }, paths, keys);
 }
 
-/** Returns the CSS class of a line. Rates are colored by completion type, other series by index. */
+/**
+ * Returns the CSS class of a chart line. Throughput lines are colored by outcome, and other lines
+ * are colored by their index.
+ */
 function lineClass(name: string, i: number): string {
   const type = /(?:^| )(ok|fail|info)$/.exec(name)?.[1];
   return type === undefined ? `line-${i % 4}` : `${type} dash-${i % 3}`;

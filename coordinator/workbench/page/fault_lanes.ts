@@ -6,7 +6,7 @@
  */
 import type { FaultSpan } from "../record/fault_spans.ts";
 import { type Html, html } from "../../ui/web/html.ts";
-import { secondsOf } from "../clock/clock.ts";
+import { formatTimestamp } from "../clock/clock.ts";
 import { LEFT, PLOT_BOTTOM, TOP, WIDTH, xOf } from "./scales.ts";
 
 const ROW_HEIGHT = 15;
@@ -109,7 +109,7 @@ export function drawFaults({ bands, lanes, height }: FaultLanes, endS: number): 
         y="${yOf(row)}"
         width="${width}"
         height="${BAND_HEIGHT}"
-        ><title>${what} (${secondsOf(fromNs)} to ${secondsOf(toNs)})</title></rect
+        ><title>${what} (${formatTimestamp(fromNs)} to ${formatTimestamp(toNs)})</title></rect
       >`,
   );
   // Draw labels last, because a label may extend beyond its bar.

@@ -8,13 +8,13 @@ import { readFileSync } from "node:fs";
 import { operationsOf } from "../checkers/history.ts";
 import type { MessageEvent, TestOutcome } from "../record/record.ts";
 import { conditionBlock, messageBlocks, operationBlocks } from "./blocks.ts";
-import { latencyChart, lineChart, LOG_MS, NO_CHART } from "./chart.ts";
+import { latencyChart, lineChart, LATENCY_AXIS_LABEL, NO_CHART } from "./chart.ts";
 import { type FaultSpan, faultSpans } from "../record/fault_spans.ts";
 import { html, markup, type Html } from "../../ui/web/html.ts";
 import { dataElement, renderDocument } from "../../ui/web/page.ts";
 import { pack, runElements } from "../../ui/web/report_page.ts";
 import { MESSAGES, playerElements, STATUS } from "../../ui/web/player_markup.ts";
-import type { RunFacts } from "../../ui/web/client/run.ts";
+import type { RunMetadata } from "../../ui/web/client/run.ts";
 import { loadPageScript } from "../../ui/web/page_script.ts";
 import { commandOf } from "./plan_flags.ts";
 import {
@@ -27,7 +27,7 @@ import {
   describeVerdict,
   verdictSection,
 } from "./sections.ts";
-import { latencyQuantiles, rates, statsByF } from "./series.ts";
+import { latencyQuantiles, rates, statsByOperation } from "./series.ts";
 
 const OWN_STYLE = readFileSync(new URL("style.css", import.meta.url), "utf8");
 
@@ -38,7 +38,7 @@ export interface PageInput {
   readonly outcome: TestOutcome;
   /** Human-readable report, as printed to the terminal. */
   readonly reportText: string;
-  /** Message events in chronological order. Iterated once. */
+  /** Message events in chronological order. They are read only once, so this may be a generator. */
   readonly messages: Iterable<MessageEvent> | AsyncIterable<MessageEvent>;
   /**
    * Command that reproduces the test. Defaults to the plan's flags with a placeholder for the
@@ -69,7 +69,7 @@ export async function renderPage({
     1,
   );
   const faults = faultSpans(faultEvents, endNs);
-  const facts: RunFacts = {
+  const metadata: RunMetadata = {
     endS: endNs / 1e9,
     nodes: plan.nodes,
     services: SERVICES,
@@ -81,7 +81,7 @@ export async function renderPage({
       nodes,
     })),
   };
-  const data = [dataElement('id="facts"', pack(facts))];
+  const data = [dataElement('id="metadata"', pack(metadata))];
   for (const packed of operationBlocks(operations, history, nodeOf)) {
     data.push(dataElement('class="operations-block"', packed));
   }
@@ -98,12 +98,12 @@ export async function renderPage({
         <span class="unit">${plan.nodes.length} nodes, ${plan.rate}/s, seed ${plan.seed}</span>
       </h1>
       ${verdictSection(outcome, reportText)} ${nodeErrorSections(outcome)}
-      ${charts(operations, facts.endS, faults)}
+      ${charts(operations, metadata.endS, faults)}
       <h2>Replay</h2>
-      ${STATUS} ${playerElements(facts)} ${MESSAGES} ${OPERATIONS}
+      ${STATUS} ${playerElements(metadata)} ${MESSAGES} ${OPERATIONS}
       <section aria-labelledby="numbers">
         <h2 id="numbers">Statistics</h2>
-        ${operationsTable(statsByF(operations))}${netTable(outcome, operations)}${expectationsTable(outcome)}${faultsTable(faults)}
+        ${operationsTable(statsByOperation(operations))}${netTable(outcome, operations)}${expectationsTable(outcome)}${faultsTable(faults)}
       </section>
       ${resultsSection(outcome, command ?? commandOf(plan))}
     </main>`,
@@ -116,7 +116,7 @@ function charts(
   faults: readonly FaultSpan[],
 ): Html {
   const frame = { endS, faults };
-  const quantiles = { ...frame, title: "Latency quantiles", unit: LOG_MS };
+  const quantiles = { ...frame, title: "Latency quantiles", unit: LATENCY_AXIS_LABEL };
   const rate = { ...frame, title: "Throughput", unit: "completions per second" };
   return html`<section aria-labelledby="over-time">
     <h2 id="over-time">Over time</h2>

@@ -15,8 +15,8 @@ type Value = string | number | undefined;
 /**
  * Returns the command that reproduces a test, omitting flags that have their default value.
  *
- * @param program Shell-quoted program flag, such as `--bin ./node` or `--module ./node.ts`, which
- *   the plan does not record.
+ * @param program The shell-quoted flag that selects the program, such as `--bin ./node`. It is
+ *   needed because the plan does not record the program.
  */
 export function commandOf(plan: TestPlan, program = "--bin PROGRAM"): string {
   const { latency, nemesis } = plan;

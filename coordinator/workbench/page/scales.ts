@@ -44,8 +44,8 @@ export function linearScale(values: readonly number[]): Scale {
 }
 
 /**
- * Creates a log scale between the powers of ten that enclose the values. Adds a separate row if any
- * value is zero.
+ * Creates a log scale whose bounds are powers of ten. If any value is zero, adds a separate row to
+ * display it.
  */
 export function logScale(values: readonly number[]): Scale {
   const positive = values.filter((value) => value > 0);
@@ -79,7 +79,7 @@ function ticksAt(values: readonly number[], toY: (value: number) => number): Tic
   return values.map((value) => ({ value, at: toY(value) }));
 }
 
-// Avoids `Math.max(...values)`, which overflows the stack on large arrays.
+// Returns the largest value. `Math.max(...values)` would overflow the stack on large arrays.
 function largest(values: readonly number[]): number {
   return values.reduce((max, value) => Math.max(max, value), 0);
 }

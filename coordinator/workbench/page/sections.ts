@@ -9,11 +9,11 @@ import type { NetCounts, TestOutcome } from "../record/record.ts";
 import { renderAnomalies } from "./anomaly_list.ts";
 import type { FaultSpan } from "../record/fault_spans.ts";
 import { type Html, html } from "../../ui/web/html.ts";
-import { secondsOf } from "../clock/clock.ts";
-import { type FStats, DISPLAYED_QUANTILES } from "./series.ts";
+import { formatTimestamp } from "../clock/clock.ts";
+import { type OperationStats, DISPLAYED_QUANTILES } from "./series.ts";
 import { faultLabel } from "./fault_lanes.ts";
 
-/** Maximum rows per list. results.json has the full lists. */
+/** Maximum number of rows shown per list. The full lists are in results.json. */
 const ROWS_MAX = 200;
 
 export function describeVerdict(valid: Verdict): string {
@@ -42,15 +42,15 @@ export function faultsTable(faults: readonly FaultSpan[]): Html {
     "Faults",
     ["from", "to", "fault", "description"],
     faults.map(({ fromNs, toNs, kind, nodes, what }) => [
-      secondsOf(fromNs),
-      secondsOf(toNs),
+      formatTimestamp(fromNs),
+      formatTimestamp(toNs),
       [faultLabel(kind), ...nodes].join(" "),
       what,
     ]),
   );
 }
 
-export function operationsTable(stats: readonly FStats[]): Html {
+export function operationsTable(stats: readonly OperationStats[]): Html {
   return table(
     "Operations by function, with latencies of successful operations in ms",
     ["f", "ok", "fail", "info", ...DISPLAYED_QUANTILES.map((q) => `p${Number(q) * 100}`)],
@@ -64,7 +64,10 @@ export function operationsTable(stats: readonly FStats[]): Html {
   );
 }
 
-/** Renders message counts. As in Maelstrom, every invocation counts as an operation. */
+/**
+ * Renders the table of message counts. As in Maelstrom, the per-operation figures include
+ * operations that did not succeed.
+ */
 export function netTable({ net }: TestOutcome, operations: readonly Operation[]): Html {
   const row = (
     name: string,
@@ -96,17 +99,17 @@ export function nodeErrorSections({ record }: TestOutcome): Html[] {
   const { crashes, badOutput, badResponses } = record;
   const crashed = crashes.slice(0, ROWS_MAX).map(
     ({ node, atNs, how, lastLines }) =>
-      html`<h3>${node} at ${secondsOf(atNs)}: ${how}</h3>
+      html`<h3>${node} at ${formatTimestamp(atNs)}: ${how}</h3>
         <pre>${lastLines.join("\n") || "No output on stderr."}</pre>`,
   );
   const outputs = badOutput
     .slice(0, ROWS_MAX)
-    .map(({ node, atNs, line, text, reason }) => [node, secondsOf(atNs), line, reason, text]);
+    .map(({ node, atNs, line, text, reason }) => [node, formatTimestamp(atNs), line, reason, text]);
   const responses = badResponses
     .slice(0, ROWS_MAX)
     .map(({ node, atNs, event, request, response, reason }) => [
       node,
-      secondsOf(atNs),
+      formatTimestamp(atNs),
       event,
       reason,
       truncateJson(request),

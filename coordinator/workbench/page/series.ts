@@ -10,7 +10,7 @@ import { type Quantiles, quantiles } from "../checkers/latency.ts";
  * Target number of time windows per chart. Windows should be short enough to show a fault that
  * lasts a few seconds, but long enough to contain several operations.
  */
-const WINDOWS = 60;
+const TARGET_WINDOW_COUNT = 60;
 
 /** Quantiles shown in charts and tables. */
 export const DISPLAYED_QUANTILES = ["0.5", "0.95", "0.99", "1"] as const;
@@ -28,7 +28,7 @@ export function niceStep(min: number): number {
 }
 
 export function windowS(endS: number): number {
-  return niceStep(Math.max(endS, 0.001) / WINDOWS);
+  return niceStep(Math.max(endS, 0.001) / TARGET_WINDOW_COUNT);
 }
 
 /**
@@ -76,13 +76,13 @@ export function latencyQuantiles(operations: readonly Operation[], endS: number)
 }
 
 /** Statistics for one operation type. The latency quantiles cover only successful operations. */
-export interface FStats {
+export interface OperationStats {
   readonly f: string;
   readonly counts: Readonly<Record<Completion, number>>;
   readonly quantilesMs: Quantiles | undefined;
 }
 
-export function statsByF(operations: readonly Operation[]): FStats[] {
+export function statsByOperation(operations: readonly Operation[]): OperationStats[] {
   const byF = new Map<string, { counts: Record<Completion, number>; latencies: number[] }>();
   for (const { f, type, invokedNs, completedNs } of operations) {
     let stats = byF.get(f);

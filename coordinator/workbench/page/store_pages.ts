@@ -10,7 +10,10 @@ import type { RunSummary } from "../store.ts";
 import { type Html, html, markup, styleElement } from "../../ui/web/html.ts";
 import { STYLE as SHARED_STYLE } from "../../ui/web/page.ts";
 
-/** Maximum number of listed runs, to keep page layout fast. Use the filters to find other runs. */
+/**
+ * Maximum number of runs to list, so that the page renders quickly. Other runs can be found with
+ * the filters.
+ */
 const ROWS_MAX = 1000;
 
 export const VERDICTS = ["valid", "invalid", "unknown", "unfinished"] as const;

@@ -1,5 +1,6 @@
 /**
- * Read-only HTTP server for a result store. Never serves files outside the store.
+ * Read-only HTTP server for the directory of stored test results. It never serves files outside
+ * that directory.
  *
  * @module
  */
@@ -19,7 +20,9 @@ import { formatMetric, METRICS_CONTENT_TYPE } from "../../ui/web/prometheus.ts";
  * Content types by extension. Other files are served as plain text, so that node logs cannot be
  * interpreted as HTML.
  */
-const TYPES: Readonly<Record<string, string>> = { ".json": "application/json; charset=utf-8" };
+const CONTENT_TYPES: Readonly<Record<string, string>> = {
+  ".json": "application/json; charset=utf-8",
+};
 
 const TEXT = "text/plain; charset=utf-8";
 const HTML = "text/html; charset=utf-8";
@@ -38,7 +41,7 @@ const RESULTS_POLICY = `${BASE_POLICY}; form-action 'none'; script-src 'unsafe-i
 const FILE_POLICY = `${BASE_POLICY}; form-action 'none'; sandbox`;
 
 /**
- * Serves the store in `dir`.
+ * Serves the test results stored in `dir` over HTTP.
  *
  * @throws UserError if the directory does not exist or the address cannot be bound.
  */
@@ -104,8 +107,8 @@ function parseTarget(address: string): { path: string[]; query: URLSearchParams 
 }
 
 /**
- * Sends a file or directory listing. Returns `false` if the path is neither, or resolves to a
- * location outside the store.
+ * Responds with a file or a directory listing. Returns `false` if the path is not a regular file or
+ * directory, or if it resolves to a location outside the store.
  */
 async function sendFile(
   root: string,
@@ -134,7 +137,7 @@ async function sendFile(
     }
     if (!isFile) return false;
     const isResults = path.length <= 3 && path.at(-1) === "results.html";
-    const type = isResults ? HTML : (TYPES[extname(real)] ?? TEXT);
+    const type = isResults ? HTML : (CONTENT_TYPES[extname(real)] ?? TEXT);
     response.writeHead(200, {
       "Content-Type": type,
       "Content-Length": size,

@@ -102,7 +102,9 @@ export function* readChunks(path: string): Generator<string> {
  * @param substring Restricts parsing to messages that contain this string, which is much faster.
  */
 export function* readMessages(chunks: Iterable<string>, substring = ""): Generator<MessageEvent> {
-  /** In-flight messages and their number of outstanding copies, by ID. */
+  /**
+   * Maps the ID of each in-flight message to the message and the number of copies still in transit.
+   */
   const inFlight = new Map<number, { readonly message: Message; copies: number }>();
   for (const line of linesOf(chunks)) {
     const hasMessage = line.includes(MESSAGE);
@@ -121,16 +123,16 @@ export function* readMessages(chunks: Iterable<string>, substring = ""): Generat
 }
 
 /**
- * Creates a lookup for messages that contain a value. Results may include false positives. Integers
- * are prefiltered by substring search.
+ * Returns a function that finds the messages that may contain a given value. For an integer, a
+ * substring search narrows down the messages. The results may include false positives.
  *
  * @param chunks Returns the log's chunks. Called once per lookup.
  */
 export function createMessageLookup(
   chunks: () => Iterable<string>,
 ): (value: Json) => Iterable<MessageEvent> {
-  // Only integers have a unique JSON form. Strings may use escapes, and object keys may be in any
-  // order.
+  // A substring search is reliable only for integers. Other values can be written in JSON in
+  // several ways, with different escapes or key orders.
   return (value) => {
     const isInteger = typeof value === "bigint" || Number.isSafeInteger(value);
     return readMessages(chunks(), isInteger ? stringifyJson(value) : "");
@@ -147,7 +149,10 @@ function head({ id }: Envelope, atNs: number, event: MessageEvent["event"]): str
   return `${ID}${id},"atNs":${atNs},"event":"${event}"`;
 }
 
-/** Reuses the program's original line, since serializing again would dominate the cost. */
+/**
+ * Returns a message as JSON. Reuses the line that the node wrote, if available, because
+ * serialization is the most expensive part of logging.
+ */
 function textOf({ line, src, dest, body }: Envelope): string {
   return line ?? stringifyJson({ src, dest, body });
 }

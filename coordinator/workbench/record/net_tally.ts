@@ -11,7 +11,9 @@ import type { NetCounts, NetStats } from "./record.ts";
 export class NetTally implements NetworkJournal {
   readonly #clients = { sent: 0, received: 0 };
   readonly #servers = { sent: 0, received: 0 };
-  /** ID of the last message sent, cleared by any other event. */
+  /**
+   * ID of the message that was just sent, or `undefined` if the most recent event was not a send.
+   */
   #justSent: number | undefined;
 
   sent(envelope: Envelope): void {
@@ -25,8 +27,8 @@ export class NetTally implements NetworkJournal {
   }
 
   lost(envelope: Envelope, _atNs: number, reason: EnvelopeLossReason): void {
-    // A loss right after the send means the receiver was unknown. If the receiver detached later,
-    // the send still counts.
+    // Do not count a message that was dropped immediately because its receiver is unknown. If the
+    // receiver disconnected after the message was sent, the message still counts.
     if (reason === "gone" && envelope.id === this.#justSent) this.#sideOf(envelope).sent -= 1;
     this.#justSent = undefined;
   }
@@ -75,7 +77,10 @@ interface Side {
   received: number;
 }
 
-/** Each send has a unique ID, so the message count equals the send count. */
+/**
+ * Converts the totals to Maelstrom's format. Every sent message has a unique ID, so `msgCount`
+ * equals `sendCount`.
+ */
 function countsOf({ sent, received }: Side): NetCounts {
   return { sendCount: sent, recvCount: received, msgCount: sent };
 }

@@ -61,8 +61,8 @@ export interface RunRecord {
   readonly badOutput: readonly BadOutput[];
   readonly badResponses: readonly BadResponse[];
   /**
-   * Responses sent after their client had closed. Only the first is recorded each time a node
-   * starts.
+   * Responses that were sent after their client had closed. Only a node's first late response is
+   * recorded, until the node restarts.
    */
   readonly lateResponses: readonly LateResponse[];
   readonly endedNs: number;

@@ -1,6 +1,7 @@
 /**
  * Explains why the final value of a counter is wrong. Lists each node's acknowledged additions and
- * reads, and any additions or messages whose value matches the discrepancy.
+ * reads, as well as any addition or message whose value equals the amount by which the counter is
+ * off.
  *
  * @module
  */
@@ -10,7 +11,7 @@ import type { MessageEvent, RunRecord } from "../record/record.ts";
 import { containsValue } from "./failure_path.ts";
 import { concurrentFaultLines } from "./failure_faults.ts";
 import { clipJson } from "../format.ts";
-import { secondsOf } from "../clock/clock.ts";
+import { formatTimestamp } from "../clock/clock.ts";
 import { formatList } from "../../../robots/engine/format.ts";
 
 /**
@@ -62,7 +63,7 @@ export function counterLines(context: CounterContext): string[] {
   return lines;
 
   function formatAddition(add: Operation): string {
-    return `${clipJson(add.argument)} at ${nodeOf(add)} (${secondsOf(add.invokedNs)})`;
+    return `${clipJson(add.argument)} at ${nodeOf(add)} (${formatTimestamp(add.invokedNs)})`;
   }
 }
 
@@ -74,7 +75,10 @@ function additions(count: number): string {
   return count === 1 ? "1 addition" : `${count} additions`;
 }
 
-/** Lists additions and messages whose loss or duplication would explain the discrepancy. */
+/**
+ * Lists the additions and messages that would explain the wrong counter value if they had been lost
+ * or duplicated.
+ */
 function suspects(context: CounterContext, acknowledged: readonly Operation[]): string[] {
   const { read, record, messages } = context;
   if (typeof read.value !== "number") return [];
@@ -85,7 +89,9 @@ function suspects(context: CounterContext, acknowledged: readonly Operation[]): 
     ([cause, delta]) => {
       const found = acknowledged
         .filter(({ argument }) => argument === delta)
-        .map((add) => `${record.nodeOf.get(add.process) ?? "?"} (${secondsOf(add.invokedNs)})`);
+        .map(
+          (add) => `${record.nodeOf.get(add.process) ?? "?"} (${formatTimestamp(add.invokedNs)})`,
+        );
       if (found.length === 0) return [];
       return [
         `an addition of ${delta} may have been ${cause}: ${formatList(found, SUSPECTS_SHOWN)}`,
@@ -110,7 +116,9 @@ function droppedMessageLines(
     if (lines.length === SUSPECTS_SHOWN) break;
     const { event, atNs, src, dest } = message;
     if (event === "lost" && dest === reader && !isClient(src) && containsValue(delta, message))
-      lines.push(`message ${src} -> ${dest} containing ${delta} was dropped at ${secondsOf(atNs)}`);
+      lines.push(
+        `message ${src} -> ${dest} containing ${delta} was dropped at ${formatTimestamp(atNs)}`,
+      );
   }
   return lines;
 }
@@ -133,7 +141,7 @@ function duplicatedMessageLines(
     arrivals.set(id, before + 1);
     if (before === 1)
       lines.push(
-        `message ${src} -> ${dest} containing ${delta} was redelivered at ${secondsOf(atNs)}`,
+        `message ${src} -> ${dest} containing ${delta} was redelivered at ${formatTimestamp(atNs)}`,
       );
   }
   return lines;

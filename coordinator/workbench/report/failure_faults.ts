@@ -6,7 +6,7 @@
 import type { FaultEvent } from "../network/fault_schedule.ts";
 import { type FaultSpan, faultSpans } from "../record/fault_spans.ts";
 import type { RunRecord } from "../record/record.ts";
-import { secondsOf } from "../clock/clock.ts";
+import { formatTimestamp } from "../clock/clock.ts";
 
 /** Maximum number of faults to describe. Any others are only counted. */
 const FAULTS_SHOWN = 4;
@@ -15,7 +15,8 @@ const FAULTS_SHOWN = 4;
 type TimeSpan = Pick<FaultSpan, "fromNs" | "toNs">;
 
 /**
- * Finds a node's first kill within a time span. `toNs` is `Infinity` if the node never restarted.
+ * Finds the first time that a node was killed within a time span. The result's `toNs` is `Infinity`
+ * if the node never restarted.
  */
 export function findKill(
   node: string,
@@ -29,8 +30,8 @@ export function findKill(
 }
 
 /**
- * Describes the faults that affected the given nodes in at most one line, such as `meanwhile: n0
- * was killed at 3.200 s, restarted at 4.100 s`.
+ * Returns a line that describes the faults affecting the given nodes, or an empty array if there
+ * were none. For example: `meanwhile: n0 was killed at 3.200 s, restarted at 4.100 s`.
  */
 export function concurrentFaultLines(
   nodes: readonly string[],
@@ -43,7 +44,7 @@ export function concurrentFaultLines(
       .map((fault) => ({ atNs: fault.fromNs, what: formatFault(fault) })),
     ...crashes
       .filter(({ node }) => nodes.includes(node))
-      .map(({ node, atNs }) => ({ atNs, what: `${node} crashed at ${secondsOf(atNs)}` })),
+      .map(({ node, atNs }) => ({ atNs, what: `${node} crashed at ${formatTimestamp(atNs)}` })),
   ]
     .filter(({ atNs }) => atNs >= fromNs && atNs <= toNs)
     .toSorted((a, b) => a.atNs - b.atNs)
@@ -70,6 +71,6 @@ function formatFault({ kind, fromNs, toNs, what, nodes }: FaultSpan): string {
   const [startVerb, endVerb] = VERBS[kind];
   const subject = nodes.length === 0 ? "" : `${nodes.join(", ")} `;
   const detail = kind === "cut" ? ` (${what})` : "";
-  const end = toNs === Infinity ? "" : `, ${endVerb} at ${secondsOf(toNs)}`;
-  return `${subject}${startVerb} at ${secondsOf(fromNs)}${detail}${end}`;
+  const end = toNs === Infinity ? "" : `, ${endVerb} at ${formatTimestamp(toNs)}`;
+  return `${subject}${startVerb} at ${formatTimestamp(fromNs)}${detail}${end}`;
 }

@@ -15,9 +15,9 @@ import { pathLines } from "./failure_path_lines.ts";
 import { drawDiagram, DIAGRAM_COLUMNS } from "./failure_picture.ts";
 import { concurrentFaultLines } from "./failure_faults.ts";
 import { summaryLines } from "./failure_summary.ts";
-import { clip, formatOperationError, msOf, clipJson } from "../format.ts";
+import { clip, formatOperationError, formatLatency, clipJson } from "../format.ts";
 import type { Anomaly } from "../workload.ts";
-import { NS_PER_MS, secondsOf } from "../clock/clock.ts";
+import { NS_PER_MS, formatTimestamp } from "../clock/clock.ts";
 
 export type Tone = "good" | "bad" | "unsure" | "detail" | "plain";
 
@@ -27,7 +27,8 @@ export interface ReportLine {
 }
 
 /**
- * Returns the events of messages that contain a value, in time order. May include false positives.
+ * Returns the network events for all messages that contain a value, in chronological order. The
+ * result may also include unrelated messages.
  */
 export type MessageLookup = (value: Json) => Iterable<MessageEvent>;
 
@@ -40,11 +41,11 @@ export interface ReportOptions {
   readonly directory?: string;
 }
 
-/** Maximum number of problems shown in detail. Only the first of each anomaly type is eligible. */
+/** Maximum number of problems shown in detail. At most one is shown for each anomaly type. */
 const PROBLEMS_SHOWN = 3;
 /** Maximum number of operations listed per problem. */
 const OPERATIONS_SHOWN = 4;
-/** Log lines shown for a crash, enough for most stack traces. */
+/** Number of log lines shown for a crash. This is enough for most stack traces. */
 const LAST_LINES_SHOWN = 12;
 
 /** Builds the report lines for a test outcome. */
@@ -155,7 +156,7 @@ function detailsOf(problem: Anomaly, context: ReportContext, messages?: MessageL
     messages === undefined
       ? []
       : pathLines({ value, path: pathOf(value, messages(value)), record, operations });
-  // The propagation path already mentions the relevant faults.
+  // If the report shows how the value traveled, it already mentions the relevant faults.
   return [...lines, ...(path.length === 0 ? faultLines(involved, record) : path)];
 }
 
@@ -163,7 +164,8 @@ function detailsOf(problem: Anomaly, context: ReportContext, messages?: MessageL
 const COUNTER_ANOMALIES: readonly string[] = ["final-read", "diverged"];
 
 /**
- * Describes the faults that affected the operations' nodes between the first and last operation.
+ * Describes the faults that affected the nodes involved, from the start of the first operation to
+ * the end of the last.
  */
 function faultLines(involved: readonly Operation[], record: RunRecord): string[] {
   const nodes = involved.map((operation) => record.nodeOf.get(operation.process) ?? "");
@@ -205,7 +207,10 @@ function diagramLines(
   });
   const from = Math.min(...involved.map(({ invokedNs }) => invokedNs));
   const nodes = record.nodeOf;
-  return [...drawDiagram(entries, nodes, DIAGRAM_COLUMNS - 4), `starting at ${secondsOf(from)}`];
+  return [
+    ...drawDiagram(entries, nodes, DIAGRAM_COLUMNS - 4),
+    `starting at ${formatTimestamp(from)}`,
+  ];
 }
 
 /** Formats an operation's value without JSON quotes to save space. */
@@ -225,18 +230,21 @@ function outcomeSuffix({ type }: Operation): string {
 /**
  * Formats an operation as one line.
  *
- * @param traced If set, an array result is summarized by whether it contains this value.
+ * @param traced If given, the line states whether an array result contains this value instead of
+ *   printing the array.
  */
 function formatOperation(operation: Operation, { record }: ReportContext, traced?: Json): string {
   const { f, argument, value, type, invokedNs, completedNs } = operation;
   const client = `process ${operation.process} at ${record.nodeOf.get(operation.process) ?? "?"}`;
   const request = argument === null ? f : `${f} ${clipJson(argument)}`;
   const duration =
-    completedNs === Infinity ? "" : ` after ${msOf((completedNs - invokedNs) / NS_PER_MS)} ms`;
+    completedNs === Infinity
+      ? ""
+      : ` after ${formatLatency((completedNs - invokedNs) / NS_PER_MS)} ms`;
   const result = type === "ok" && value !== argument ? `: ${formatResult(value, traced)}` : "";
   const error = record.history[operation.completedAt]?.error;
   const reason = error === undefined ? "" : `: ${formatOperationError(error)}`;
-  return `${secondsOf(invokedNs)}  ${client}: ${request} -> ${type}${duration}${result}${reason}`;
+  return `${formatTimestamp(invokedNs)}  ${client}: ${request} -> ${type}${duration}${result}${reason}`;
 }
 
 function formatResult(value: Json, traced?: Json): string {

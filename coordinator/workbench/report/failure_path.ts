@@ -1,10 +1,10 @@
 /**
- * Reconstructs from the message log how a value propagated between nodes, and which messages
+ * Uses the message log to reconstruct how a value propagated between nodes and which messages
  * carrying it were dropped.
  *
- * Message schemas are unknown, so a matching number may be unrelated, such as a sequence number. A
- * field location such as `gossip seen.[]` is assumed to carry the value unless a node sends the
- * value there before it could have received it.
+ * Message schemas are unknown, so a field may match the value by coincidence, as a sequence number
+ * might. A field is therefore ignored if any node sent the value in it before that node could have
+ * received the value.
  *
  * @module
  */
@@ -20,11 +20,11 @@ export interface Receipt {
   readonly node: string;
   readonly from: string;
   readonly atNs: number;
-  /** Times of all arrivals from any sender, including the first. */
+  /** Every time at which the node received the value, from any sender. */
   readonly arrivalsNs: readonly number[];
 }
 
-/** Counts of messages carrying the value on one directed link. */
+/** Counts the messages that carried the traced value from one node to another. */
 export interface LinkTraffic {
   readonly from: string;
   readonly to: string;
@@ -34,7 +34,7 @@ export interface LinkTraffic {
   readonly lost: readonly Loss[];
 }
 
-/** Messages dropped for the same reason. */
+/** A group of messages that were dropped for the same reason. */
 export interface Loss {
   readonly reason: EnvelopeLossReason;
   readonly count: number;
@@ -52,9 +52,12 @@ export interface ValuePath {
   readonly isTruncated: boolean;
 }
 
-/** Maximum number of events traced (about 30 MB). Hours of full-state gossip can exceed it. */
+/**
+ * Maximum number of message events to trace, which take about 30 MB of memory. A run that gossips
+ * its full state for hours can exceed this limit.
+ */
 const EVENTS_MAX = 200_000;
-/** Depth limit for the recursive body search, well beyond the nesting of real protocols. */
+/** Maximum nesting depth to search in a message body. Real protocols stay far below it. */
 const DEPTH_MAX = 32;
 
 /**
@@ -104,8 +107,8 @@ export function containsValue(value: Json, message: MessageEvent): boolean {
 }
 
 /**
- * Returns the locations of the value in a message. Only top-level fields of client requests are
- * considered.
+ * Returns the paths of the message fields that contain the value. In a client request, only
+ * top-level fields are searched.
  */
 function findLocations(target: number | string, { src, body }: MessageEvent): string[] {
   if (!isRecord(body)) return [];
@@ -118,7 +121,10 @@ function findLocations(target: number | string, { src, body }: MessageEvent): st
   return [...locations];
 }
 
-/** Placeholder field path for client requests, which may introduce any value. */
+/**
+ * Special field path used for client requests. Unlike a node, a client can send a value without
+ * having received it first.
+ */
 const FROM_CLIENT = "";
 
 function search(
@@ -134,7 +140,7 @@ function search(
     for (const item of value) search(target, item, `${location} []`, depth + 1, found);
   } else if (isRecord(value)) {
     for (const [key, item] of Object.entries(value)) {
-      // Sets are sometimes encoded as object keys.
+      // Also check object keys, because some programs encode a set as the keys of an object.
       const isNumber = NUMBER.test(key);
       if (isNumber && (Number(key) === target || key === target)) found.add(`${location} {}`);
       search(target, item, `${location} ${isNumber ? "{}" : key}`, depth + 1, found);

@@ -6,7 +6,7 @@
 import type { Json, Operation } from "../checkers/history.ts";
 import { identityOf, isList } from "../checkers/json_values.ts";
 import { clipJson } from "../format.ts";
-import { secondsOf } from "../clock/clock.ts";
+import { formatTimestamp } from "../clock/clock.ts";
 import { formatList, times } from "../../../robots/engine/format.ts";
 import type { FaultEvent } from "../network/fault_schedule.ts";
 import { isClient } from "../record/net_tally.ts";
@@ -38,7 +38,10 @@ export function pathLines(context: PathContext): string[] {
   const missing = record.plan.nodes.filter((node) => !learned.some((each) => each.node === node));
   const lines = origins
     .slice(0, NODES_MAX)
-    .map(({ node, from, atNs }) => `${node} received it from client ${from} at ${secondsOf(atNs)}`);
+    .map(
+      ({ node, from, atNs }) =>
+        `${node} received it from client ${from} at ${formatTimestamp(atNs)}`,
+    );
   if (legs.length === 0 && missing.length > 0) {
     const all = record.plan.nodes.length === 1 ? "" : `: ${formatList(missing)} never received it`;
     lines.push(`no later message contains it as a JSON value${all}`);
@@ -55,7 +58,7 @@ function forwardingLines({ learned }: ValuePath): string[] {
   const bySender = new Map<string, string[]>();
   for (const { node, from, atNs } of learned)
     if (!isClient(from))
-      bySender.set(from, [...(bySender.get(from) ?? []), `${node} (${secondsOf(atNs)})`]);
+      bySender.set(from, [...(bySender.get(from) ?? []), `${node} (${formatTimestamp(atNs)})`]);
   const lines = [...bySender].map(
     ([from, nodes]) => `${from} forwarded it to ${formatList(nodes)}`,
   );
@@ -98,7 +101,7 @@ function formatAttempt(
 }
 
 function formatLoss({ reason, count, firstNs }: Loss, faultEvents: readonly FaultEvent[]): string {
-  const when = `${count === 1 ? "at" : "first at"} ${secondsOf(firstNs)}`;
+  const when = `${count === 1 ? "at" : "first at"} ${formatTimestamp(firstNs)}`;
   switch (reason) {
     case "loss":
       return `randomly dropped ${when}`;
@@ -130,14 +133,15 @@ function lastReads({ value, path, record, operations }: PathContext): string[] {
   const descriptions = readsWithoutValue.map(([node, { invokedNs }]) => {
     const { arrivalsNs = [] } = path.learned.find((each) => each.node === node) ?? {};
     const receivedNs = arrivalsNs.findLast((atNs) => atNs <= invokedNs);
-    if (receivedNs === undefined) return `${node} (${secondsOf(invokedNs)})`;
+    if (receivedNs === undefined) return `${node} (${formatTimestamp(invokedNs)})`;
     const kill = findKill(node, { fromNs: receivedNs, toNs: invokedNs }, record.faultEvents);
-    if (kill === undefined) return `${node} (${secondsOf(invokedNs)}, despite having received it)`;
-    const restartTime = kill.toNs === Infinity ? "" : ` at ${secondsOf(kill.toNs)}`;
+    if (kill === undefined)
+      return `${node} (${formatTimestamp(invokedNs)}, despite having received it)`;
+    const restartTime = kill.toNs === Infinity ? "" : ` at ${formatTimestamp(kill.toNs)}`;
     killed.push(
-      `${node} received it, was killed at ${secondsOf(kill.fromNs)} and restarted${restartTime} without it`,
+      `${node} received it, was killed at ${formatTimestamp(kill.fromNs)} and restarted${restartTime} without it`,
     );
-    return `${node} (${secondsOf(invokedNs)})`;
+    return `${node} (${formatTimestamp(invokedNs)})`;
   });
   return [
     `${clipJson(value)} is missing from the last read at ${formatList(descriptions)}`,

@@ -16,9 +16,9 @@ import type { Operation } from "../checkers/history.ts";
 export const DIAGRAM_COLUMNS = 100;
 /** Maximum number of operations drawn, to keep the diagram readable. */
 const OPERATIONS_MAX = 12;
-/** Labels are truncated to make the diagram fit, but never below this length. */
-const TEXT_MIN = 6;
-const TEXT_MAX = 60;
+/** Minimum length to which labels are truncated when the diagram is too wide. */
+const LABEL_LENGTH_MIN = 6;
+const LABEL_LENGTH_MAX = 60;
 
 /** An operation to draw. */
 export interface DiagramEntry {
@@ -59,10 +59,10 @@ interface Bar {
 
 /** Lays out the bars with the longest labels that fit. */
 function fitBars(entries: readonly DiagramEntry[], columns: number): Bar[] {
-  for (let textMax = TEXT_MAX; ; textMax--) {
+  for (let textMax = LABEL_LENGTH_MAX; ; textMax--) {
     const bars = barsOf(entries, textMax);
     const width = Math.max(...bars.map(({ from, text }) => from + text.length));
-    if (width <= columns || textMax === TEXT_MIN) return bars;
+    if (width <= columns || textMax === LABEL_LENGTH_MIN) return bars;
   }
 }
 

@@ -10,7 +10,7 @@ import { nemesisSchedule } from "../network/fault_schedule.ts";
 import { messagesPerOperation } from "../record/net_tally.ts";
 import type { TestOutcome } from "../record/record.ts";
 import type { NemesisKind, TestPlan } from "../plan.ts";
-import { clip, formatMetric, msOf, formatLateResponse } from "../format.ts";
+import { clip, formatMetric, formatLatency, formatLateResponse } from "../format.ts";
 import { formatThousands, percent } from "../../../robots/engine/format.ts";
 
 /** Maximum number of operation types whose latencies are shown. */
@@ -57,7 +57,8 @@ function latency({ latencies }: TestOutcome): string | undefined {
   const ok = latencies.filter(({ type }) => type === "ok").slice(0, LATENCIES_SHOWN);
   if (ok.length === 0) return undefined;
   const parts = ok.map(
-    ({ f, quantilesMs: q }) => `${f} ${msOf(q["0.5"])} / ${msOf(q["0.99"])} / ${msOf(q["1"])}`,
+    ({ f, quantilesMs: q }) =>
+      `${f} ${formatLatency(q["0.5"])} / ${formatLatency(q["0.99"])} / ${formatLatency(q["1"])}`,
   );
   return `${parts.join(", ")} ms (median / p99 / max)`;
 }
@@ -82,7 +83,9 @@ function stableLatency({ workload: { results } }: TestOutcome): string | undefin
   const q = isRecord(results) ? results["stable-latencies"] : undefined;
   if (!isRecord(q)) return undefined;
   const points = [q["0.5"], q["0.99"], q["1"]].filter((each) => typeof each === "number");
-  return points.length < 3 ? undefined : `${points.map(msOf).join(" / ")} ms (median / p99 / max)`;
+  return points.length < 3
+    ? undefined
+    : `${points.map(formatLatency).join(" / ")} ms (median / p99 / max)`;
 }
 
 function messages({ net, record }: TestOutcome): string {
@@ -150,8 +153,8 @@ function badResponses({
 }
 
 /**
- * Warns about a late response, which would break the run under Maelstrom, unless it is already
- * reported as a problem.
+ * Returns a warning if a node responded after its client had closed, because that would break the
+ * run under Maelstrom. The warning is omitted if the response is already reported as a problem.
  */
 function lateResponse({ record, problems }: TestOutcome): string | undefined {
   const [first] = record.lateResponses;

@@ -13,7 +13,7 @@ import { messagesPerOperation } from "../record/net_tally.ts";
 import type { NetCounts, NetStats, RunRecord, TestOutcome } from "../record/record.ts";
 import type { Anomaly } from "../workload.ts";
 
-/** Maximum number of entries written per list. The run record has the rest. */
+/** Maximum number of entries per list in results.json. The full lists remain in the run record. */
 const LISTED_MAX = 64;
 
 /**

@@ -1,6 +1,6 @@
 /**
- * Computes a run's verdict as the worst result among the workload checker, availability,
- * statistics, expectations and node failures.
+ * Computes a run's overall verdict by taking the worst result of all checks: workload correctness,
+ * availability, operation statistics, `--expect` thresholds and node failures.
  *
  * @module
  */
@@ -20,10 +20,10 @@ import { INTERRUPTED } from "../record/record.ts";
 import type { NetStats, RunRecord, TestOutcome } from "../record/record.ts";
 import { resultsOf } from "./results.ts";
 import { clip, formatOperationError, formatMetric, formatLateResponse } from "../format.ts";
-import { secondsOf } from "../clock/clock.ts";
+import { formatTimestamp } from "../clock/clock.ts";
 import type { Anomaly, Workload } from "../workload.ts";
 
-/** Maximum number of problems reported per type. The run record has the rest. */
+/** Maximum number of problems of each type to report. The others remain in the run record. */
 const PROBLEMS_MAX = 8;
 /** Maximum number of distinct errors reported per operation type. */
 const ERRORS_MAX = 3;
@@ -131,7 +131,7 @@ function problem(
 function crashes({ crashes: all }: RunRecord): Anomaly[] {
   return all.slice(0, PROBLEMS_MAX).map(({ node, atNs, how, lastLines }) => {
     const silent = lastLines.length === 0 ? ", with no output on stderr" : "";
-    const what = `${node} exited unexpectedly at ${secondsOf(atNs)}: ${how}${silent}`;
+    const what = `${node} exited unexpectedly at ${formatTimestamp(atNs)}: ${how}${silent}`;
     return problem("crash", what);
   });
 }

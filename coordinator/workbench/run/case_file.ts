@@ -55,7 +55,10 @@ const planFields = z.strictObject({
   ),
 });
 
-/** Restores the undefined fields that JSON serialization omits. */
+/**
+ * Schema of a test plan. It restores the fields that JSON serialization dropped because they were
+ * `undefined`.
+ */
 const plan: z.ZodType<TestPlan> = planFields.transform((given) => ({
   ...given,
   availability: given.availability,

@@ -1,7 +1,7 @@
 /**
- * Runs the phases of a test in real or virtual time: start and initialize the nodes, run clients
- * under faults, heal, wait for recovery and perform final reads. Faults heal at the time limit,
- * whereas Maelstrom waits for the last operation to complete.
+ * Executes a test in real or virtual time. Starts the nodes, runs the clients while injecting
+ * faults, ends the faults, waits for recovery and performs the final reads. Faults end exactly at
+ * the time limit, whereas Maelstrom first waits for the last operation to complete.
  *
  * @module
  */
@@ -37,7 +37,7 @@ const FINAL_READS_TIMEOUT_MS = 10_000;
 /** Maximum number of characters quoted from a message. */
 const QUOTED_MAX = 120;
 
-/** Maximum number of node error reports of each type to retain. */
+/** Maximum number of node errors to record for each error type. */
 const REPORTS_MAX = 1000;
 
 /**
@@ -273,7 +273,10 @@ class TestRun {
     this.#phase = undefined;
   }
 
-  /** Creates a journal that aborts the run on a message flood, before it runs out of memory. */
+  /**
+   * Creates a network observer that aborts the run if the nodes send so many messages that memory
+   * could run out.
+   */
   #floodDetector(): NetworkJournal {
     let second = 0;
     let messages = 0;

@@ -28,7 +28,7 @@ export interface TestResult {
   readonly outcome: TestOutcome;
   /** Recorded operations and faults, which can be used to replay the run. */
   readonly script: Script;
-  /** Trace hash, which is equal for identical runs. */
+  /** Hash of all message events. Identical runs have the same hash. */
   readonly trace: string;
 }
 
@@ -79,11 +79,11 @@ export async function testInVirtualTime(options: VirtualTestOptions): Promise<Te
     ...(log === undefined ? {} : { log }),
     ...(acting === undefined ? {} : { acting }),
   });
-  return runDeterministicallyAsync(() => clock.run(() => test(options, clock, host)));
+  return runDeterministicallyAsync(() => clock.run(() => runTest(options, clock, host)));
 }
 
 /** Tests the nodes provided by `host`, using the given clock. */
-export async function test(
+export async function runTest(
   options: TestOptions,
   clock: Clock,
   host: HostFactory,

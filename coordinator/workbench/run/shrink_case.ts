@@ -1,6 +1,7 @@
 /**
- * Shrinks a failed test by removing faults, operations, loss and latency while it still fails with
- * the same anomaly. Requires virtual time, where runs are reproducible.
+ * Reduces a failing test to a minimal case. Faults, operations, message loss and latency are
+ * removed as long as the test still fails with the same anomaly. This requires virtual time,
+ * because runs must be reproducible.
  *
  * @module
  */
@@ -17,7 +18,7 @@ import {
   searchSmaller,
   type ShrinkOptions,
 } from "../../simulator/experiment/shrinking.ts";
-import { simplerRules } from "../../simulator/experiment/simpler_rules.ts";
+import { simplerRules } from "../../simulator/experiment/shrink_rules.ts";
 import { NS_PER_MS } from "../clock/clock.ts";
 import type { Script } from "./execute.ts";
 import type { TestPlan } from "../plan.ts";
@@ -52,7 +53,7 @@ export function anomalyOf({ outcome }: TestResult): string | undefined {
   return outcome.valid === true ? undefined : (outcome.problems[0]?.anomaly ?? "unknown");
 }
 
-/** Shrinks a failed test. The returned case fails with the same anomaly as `failed`. */
+/** Reduces a failing test to a minimal case that fails with the same anomaly. */
 export async function shrink(
   failed: TestResult,
   { program, ...options }: CaseShrinkOptions,
@@ -97,7 +98,9 @@ function* trialsFrom(best: () => FailedCase): Trials<TestCase> {
   yield withPlan({ delivery: "exact" });
 }
 
-/** Tries ending the test right after its last operation, then at fractions of that time. */
+/**
+ * Tries shorter time limits, starting with one that ends the test right after its last operation.
+ */
 function* endEarlier(best: () => FailedCase): Trials<TestCase> {
   const { plan, script } = best().case;
   const lastNs = Math.max(0, ...script.operations.map(({ atNs }) => atNs));

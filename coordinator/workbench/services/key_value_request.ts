@@ -41,9 +41,10 @@ export type KeyValueRequest =
 const TYPES: readonly string[] = ["read", "write", "cas"];
 
 /**
- * Parses a request. Missing values default to null, as in Maelstrom, because many libraries omit
- * empty fields. An unknown type gets error 10 (not-supported), whereas Maelstrom never responds. A
- * missing key gets error 12 (malformed-request), whereas Maelstrom uses null.
+ * Parses a key-value request. As in Maelstrom, missing values default to null, because many
+ * libraries omit empty fields. An unknown request type gets error 10 (not-supported), whereas
+ * Maelstrom never responds. A request without a key gets error 12 (malformed-request), whereas
+ * Maelstrom treats the key as null.
  *
  * @example
  * ```ts

@@ -14,7 +14,7 @@ export class LinTso implements Service {
 
   handle({ body }: Message): Content {
     if (body.type === "ts") return { type: "ts_ok", ts: this.#next++ };
-    const text = `request type must be ts, got ${stringifyJson(body.type)}`;
+    const text = `request type must be "ts", got ${stringifyJson(body.type)}`;
     return errorContent("not-supported", text);
   }
 }

@@ -20,7 +20,7 @@ import { type Key, keyValueRequest } from "./key_value_request.ts";
 import type { Service } from "./service.ts";
 
 /** Default number of replicas, the same as in Maelstrom's implementation. */
-const REPLICAS = 2;
+const DEFAULT_REPLICA_COUNT = 2;
 
 interface Entry {
   /** Lamport time of the write. */
@@ -32,7 +32,10 @@ interface Replica {
   /** Lamport time of the next write. */
   clock: number;
   readonly entries: Map<Key, Entry>;
-  /** Keys that may differ between this replica and each other replica. Each pair shares one set. */
+  /**
+   * For every other replica, the keys whose values may differ from this replica's. Both replicas
+   * refer to the same Set object.
+   */
   readonly differing: Map<Replica, Set<Key>>;
 }
 
@@ -40,7 +43,7 @@ export class LwwKv implements Service {
   readonly #replicas: readonly Replica[];
 
   /** @param replicas Number of replicas, at least 1. */
-  constructor(replicas: number = REPLICAS) {
+  constructor(replicas: number = DEFAULT_REPLICA_COUNT) {
     this.#replicas = Array.from({ length: replicas }, () => ({
       clock: 0,
       entries: new Map(),

@@ -48,7 +48,7 @@ export class SeqKv implements Service {
   readonly #changes: Change[] = [];
   /** Latest version observed by each client. */
   readonly #seen = new Map<string, number>();
-  /** Upper bound on the version observed by untracked clients. */
+  /** The newest version that a client missing from `#seen` may have observed. */
   #seenByOthers = 0;
 
   handle(message: Message, random: Random): Content {
@@ -73,8 +73,7 @@ export class SeqKv implements Service {
   }
 
   #valueIn(state: number, key: Key): Json | undefined {
-    // The undo record of the key's first change after `state` holds the value that the key had in
-    // that state.
+    // Find the first change to the key after `state`. Its undo record holds the value to return.
     for (let n = state + 1; n <= this.#newest; n++) {
       const change = this.#changes[n % STATES_KEPT]!;
       if (change.key === key) return change.before;
@@ -90,7 +89,8 @@ export class SeqKv implements Service {
 
   #recordSeen(client: string, state: number): void {
     if (this.#seen.size >= CLIENTS_MAX && !this.#seen.has(client)) {
-      // Assume that evicted clients have seen the newest state, so that none can move backward.
+      // Assume that the evicted clients have seen the newest state, so that none of them later
+      // reads an older state than before.
       this.#seen.clear();
       this.#seenByOthers = this.#newest;
     }

@@ -27,8 +27,8 @@ const FACTORIES: ReadonlyMap<string, () => Service> = new Map<string, () => Serv
 export const SERVICES: readonly string[] = [...FACTORIES.keys()];
 
 /**
- * Number of request counters, a power of two. Senders that share a counter still get separate
- * random streams.
+ * Size of the hash table that counts requests per sender. Must be a power of two. Senders that
+ * collide still get separate random streams.
  */
 const COUNTER_SLOTS = 1024;
 
@@ -48,8 +48,8 @@ export function attachServices({ network, seed }: ServicesOptions): void {
     const counts = new Uint32Array(COUNTER_SLOTS);
     const deliver = (request: Envelope): void => {
       const { src, body } = request;
-      // Services never send requests, so this `src` is spoofed. Responding would start an infinite
-      // loop.
+      // Ignore a request that claims to come from a service. Services never send requests, and
+      // responding would start an infinite loop.
       if (FACTORIES.has(src)) return;
       const sender = hash32(src);
       const count = counts[sender & (COUNTER_SLOTS - 1)]!++;

@@ -27,7 +27,8 @@ export function pnCounter(plan: TestPlan): Workload {
 
 /**
  * Creates the `g-counter` workload, with deltas from 0 to 4. Reads are twice as frequent as
- * additions because Maelstrom filters the negative deltas out of the pn-counter mix.
+ * additions, to match Maelstrom, which derives this workload from `pn-counter` by discarding the
+ * negative deltas.
  */
 export function gCounter(plan: TestPlan): Workload {
   return counterOf("g-counter", plan, () => mixOf([addition(0), read, read]));

@@ -16,14 +16,17 @@ import { formatProcessAt } from "./format.ts";
 import { quote } from "../../../robots/engine/format.ts";
 
 /** Number of distinct payloads, as in Maelstrom. */
-const PAYLOADS = 128;
+const PAYLOAD_COUNT = 128;
 
 export function echo({ judgement }: TestPlan): Workload {
   return {
     name: "echo",
     newClient: () => CLIENT,
     source: () => ({
-      next: (_, random) => ({ f: "echo", value: `Please echo ${randomBelow(random, PAYLOADS)}` }),
+      next: (_, random) => ({
+        f: "echo",
+        value: `Please echo ${randomBelow(random, PAYLOAD_COUNT)}`,
+      }),
     }),
     idempotent: [],
     check: (history) => runChecker(() => checkHistory(history, judgement)),

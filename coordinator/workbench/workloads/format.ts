@@ -5,7 +5,7 @@
  */
 import { formatList } from "../../../robots/engine/format.ts";
 import type { HistoryEvent } from "../checkers/history.ts";
-import { secondsOf } from "../clock/clock.ts";
+import { formatTimestamp } from "../clock/clock.ts";
 
 /** Maximum number of processes listed. The rest are only counted. */
 const NAMES_MAX = 5;
@@ -13,7 +13,7 @@ const NAMES_MAX = 5;
 /** Formats an event's time, such as `1.250 s`, or its index if it has no timestamp. */
 function formatEventTime(history: readonly HistoryEvent[], at: number): string {
   const timeNs = history[at]?.timeNs;
-  return timeNs === undefined ? `event ${at}` : secondsOf(timeNs);
+  return timeNs === undefined ? `event ${at}` : formatTimestamp(timeNs);
 }
 
 /** Formats an event's process and time, such as `process 3 at 1.250 s`. */

@@ -13,8 +13,8 @@ import { checkLog } from "./kafka_verdict.ts";
 import { runChecker } from "./verdicts.ts";
 
 /**
- * Creates the workload for one run. Clients share the highest offset seen per key, which the final
- * polls must reach.
+ * Creates the `kafka` workload for one run. All clients share a record of the highest offset seen
+ * for each key, so that the final polls know how far to read.
  */
 export function kafka(plan: TestPlan): Workload {
   const { judgement } = plan;

@@ -1,5 +1,5 @@
 /**
- * Client for a Kafka-style log that tracks its offset in each assigned key.
+ * Client for the `kafka` workload. It tracks its read position in the log of each assigned key.
  *
  * @module
  */
@@ -17,10 +17,10 @@ import { quote } from "../../../robots/engine/format.ts";
 export const FROM_THE_BEGINNING = "from the beginning";
 
 /**
- * In compat mode this behaves like Maelstrom's client: `assign` fetches the committed offsets but
- * ignores them, and each poll commits what it read. In strict mode, committing and listing offsets
- * are separate operations that appear in the history, and `assign` resumes after the last listed
- * offsets.
+ * Sends and polls messages for one client process. In compat mode, it behaves like Maelstrom's
+ * client: `assign` fetches the committed offsets but ignores them, and each poll commits what it
+ * read. In strict mode, committing and listing offsets are separate operations that appear in the
+ * history, and `assign` resumes from the committed offsets that were last fetched.
  */
 export class LogClient implements Client {
   readonly #strict: boolean;

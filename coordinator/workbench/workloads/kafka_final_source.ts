@@ -11,7 +11,7 @@ import type { HistoryEvent, CheckMode } from "../checkers/history.ts";
 import { NS_PER_MS } from "../clock/clock.ts";
 import type { Next, OperationGenerator, Worker } from "../workload.ts";
 import { FROM_THE_BEGINNING } from "./kafka_client.ts";
-import { raiseAll, observedOffsets } from "./kafka_offsets.ts";
+import { mergeOffsets, observedOffsets } from "./kafka_offsets.ts";
 import type { ClientOffsets } from "./kafka_offsets.ts";
 import { listCommitted } from "./kafka_source.ts";
 
@@ -73,6 +73,6 @@ export class FinalPolls implements OperationGenerator {
 
   onEvent(event: HistoryEvent): void {
     const progress = this.#byProcess.get(event.process);
-    if (progress !== undefined) raiseAll(progress.seen, observedOffsets(event).polled);
+    if (progress !== undefined) mergeOffsets(progress.seen, observedOffsets(event).polled);
   }
 }

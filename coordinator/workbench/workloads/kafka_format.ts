@@ -61,7 +61,7 @@ function scopeOf(anomaly: string): string {
     : `consecutive ${operation}s by one process`;
 }
 
-/** The checker uses -1 when no offset was listed. */
+/** Formats a committed offset. The checker uses -1 to indicate that the node returned no offset. */
 function formatOffset(offset: JsonNumber | string): string {
   return isNumber(offset) && offset < 0 ? "nothing" : String(offset);
 }

@@ -1,13 +1,13 @@
 /**
- * Measures consumer lag, which is the age of the oldest known message beyond the offset that a poll
- * reached. Lag is reported but does not affect the verdict.
+ * Measures consumer lag, which is the age of the oldest message that a client has still not read
+ * after a poll. Lag is reported but does not affect the verdict.
  *
  * @module
  */
 import type { JsonNumber } from "../../../robots/engine/json.ts";
 import type { HistoryEvent, Json } from "../checkers/history.ts";
 import { isList } from "../checkers/json_values.ts";
-import { raiseAll, observedOffsets } from "./kafka_offsets.ts";
+import { mergeOffsets, observedOffsets } from "./kafka_offsets.ts";
 
 export interface Lag {
   readonly process: number;
@@ -23,7 +23,10 @@ interface Watermark {
   readonly atNs: number;
 }
 
-/** Returns the largest lag of any poll on an assigned key. Ties go to the earliest poll. */
+/**
+ * Returns the largest consumer lag in the history. If several polls have that lag, the earliest is
+ * reported.
+ */
 export function worstLag(history: readonly HistoryEvent[]): Lag | undefined {
   const watermarks = watermarksOf(history);
   const assignments = new Map<number, Map<string, JsonNumber>>();
@@ -37,7 +40,7 @@ export function worstLag(history: readonly HistoryEvent[]): Lag | undefined {
     if (f === "assign") assignments.set(client, reassign(value, offsets));
     if (f !== "poll") continue;
     assignments.set(client, offsets);
-    raiseAll(offsets, observedOffsets(event).polled);
+    mergeOffsets(offsets, observedOffsets(event).polled);
     const invokedNs = invocationTimes.get(client) ?? timeNs;
     for (const [key, offset] of offsets) {
       const lagNs = Math.max(0, invokedNs - passedNs(watermarks.get(key) ?? [], offset));

@@ -10,7 +10,10 @@ import { isList, isRecord } from "../checkers/json_values.ts";
 /** Highest offset per key. */
 export type ClientOffsets = ReadonlyMap<string, JsonNumber>;
 
-/** Returns the highest offsets that a successful operation sent and polled. */
+/**
+ * Returns, for each key, the highest offset that a successful operation wrote and the highest that
+ * it read.
+ */
 export function observedOffsets({ type, f, value }: HistoryEvent): {
   sent: ClientOffsets;
   polled: ClientOffsets;
@@ -29,7 +32,7 @@ export function observedOffsets({ type, f, value }: HistoryEvent): {
 }
 
 /** Merges `others` into `offsets`, keeping the maximum for each key. */
-export function raiseAll(offsets: Map<string, JsonNumber>, others: ClientOffsets): void {
+export function mergeOffsets(offsets: Map<string, JsonNumber>, others: ClientOffsets): void {
   for (const [key, offset] of others) raise(offsets, key, offset);
 }
 

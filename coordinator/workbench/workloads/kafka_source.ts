@@ -11,7 +11,7 @@ import type { HistoryEvent } from "../checkers/history.ts";
 import { NS_PER_S } from "../clock/clock.ts";
 import type { TestPlan } from "../plan.ts";
 import type { Invocation, OperationGenerator, Worker } from "../workload.ts";
-import { raiseAll, observedOffsets } from "./kafka_offsets.ts";
+import { mergeOffsets, observedOffsets } from "./kafka_offsets.ts";
 import type { ClientOffsets } from "./kafka_offsets.ts";
 import { TransactionGenerator } from "./transactions.ts";
 import type { MicroOperation } from "./transactions.ts";
@@ -51,8 +51,9 @@ export class LogSource implements OperationGenerator {
   #lookahead: MicroOperation | undefined;
   #crashDueNs: number | undefined;
   readonly #known: ClientOffsets;
-  /** Highest sent and polled offsets of keys with unpolled messages. */
+  /** Highest offset written to each key that still has unread messages. */
   readonly #sent = new Map<string, JsonNumber>();
+  /** Highest offset read from each key that still has unread messages. */
   readonly #polled = new Map<string, JsonNumber>();
   readonly #pendingWork = new Map<number, PendingWork>();
   readonly #threadOf = new Map<number, number>();
@@ -79,20 +80,20 @@ export class LogSource implements OperationGenerator {
 
   onEvent(event: HistoryEvent): void {
     const { sent, polled } = observedOffsets(event);
-    raiseAll(this.#sent, sent);
-    raiseAll(this.#polled, polled);
+    mergeOffsets(this.#sent, sent);
+    mergeOffsets(this.#polled, polled);
     for (const key of [...sent.keys(), ...polled.keys()]) {
       if ((this.#polled.get(key) ?? -1) < (this.#sent.get(key) ?? -1)) continue;
       this.#sent.delete(key);
       this.#polled.delete(key);
     }
     const thread = this.#threadOf.get(event.process);
-    if (thread !== undefined) raiseAll(this.#pendingWork.get(thread)!.seen, polled);
+    if (thread !== undefined) mergeOffsets(this.#pendingWork.get(thread)!.seen, polled);
   }
 
   /**
-   * Generates strict-mode operations: lists committed offsets before each `assign` and commits
-   * after each poll.
+   * Generates the next operation in strict mode, in which a client fetches the committed offsets
+   * before each `assign` and commits its offsets after each poll.
    */
   #nextStrict(worker: Worker, random: Random): Invocation {
     const pending = this.#pendingWorkOf(worker);

@@ -51,7 +51,10 @@ export function checkLog(history: readonly HistoryEvent[], judgement: CheckMode)
   };
 }
 
-/** Report order, with likely root causes first. Unlisted anomalies come last. */
+/**
+ * The order in which anomalies are reported, with likely root causes first. Anomalies that are not
+ * listed here come last.
+ */
 const WORST_FIRST = [
   "lost-write",
   "inconsistent-offsets",

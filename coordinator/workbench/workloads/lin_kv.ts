@@ -1,6 +1,6 @@
 /**
- * The `lin-kv` workload: clients read, write and compare-and-set independent registers, each of
- * which must be linearizable.
+ * The `lin-kv` workload: clients perform read, write and compare-and-set operations on independent
+ * registers, each of which must be linearizable.
  *
  * @module
  */
@@ -46,11 +46,11 @@ const TIMEOUT_MS_MIN = 1000;
 const TIMEOUT_LATENCY_FACTOR = 10;
 
 /** Number of distinct values, kept small so that `cas` often succeeds. */
-const VALUES = 5;
+const VALUE_COUNT = 5;
 
 /**
- * Maximum processes per key. Each process has at most one indeterminate operation, so this bounds
- * the cost of checking a key.
+ * Maximum number of client processes that may use one key. Each process leaves at most one
+ * operation with an unknown outcome, so this bounds the cost of checking a key.
  */
 const PROCESSES_PER_KEY_MAX = 20;
 
@@ -62,9 +62,10 @@ interface Group {
 }
 
 /**
- * Generates operations like jepsen.tests.linearizable-register. Each key is shared by a group with
- * two threads per node. Half of the threads read, and the other half write and compare-and-set.
- * Threads in an incomplete group perform all three operations.
+ * Generates operations like jepsen.tests.linearizable-register. Client threads are split into
+ * groups of two threads per node, and each group works on one key. Half of a group's threads
+ * perform `read`, and the other half perform `write` and `cas`. If the last group is smaller, its
+ * threads perform all three operations.
  */
 class RegisterSource implements OperationGenerator {
   readonly #nodes: number;
@@ -90,9 +91,9 @@ class RegisterSource implements OperationGenerator {
     this.#admit(client, group);
     const reads = group.size < full ? random() < 1 / 2 : thread % full < this.#nodes;
     if (reads) return { f: "read", value: [group.key, null] };
-    const value = randomBelow(random, VALUES);
+    const value = randomBelow(random, VALUE_COUNT);
     if (randomBelow(random, 3) === 0) return { f: "write", value: [group.key, value] };
-    return { f: "cas", value: [group.key, [value, randomBelow(random, VALUES)]] };
+    return { f: "cas", value: [group.key, [value, randomBelow(random, VALUE_COUNT)]] };
   }
 
   /**
@@ -137,7 +138,7 @@ class RegisterClient implements Client {
 
 function check(history: readonly HistoryEvent[], { judgement }: TestPlan): WorkloadResult {
   const { valid, failures, results } = checkLinearizability(
-    judgement === "strict" ? withAbsences(history) : history,
+    judgement === "strict" ? missingKeysAsNullReads(history) : history,
     { model: casRegister(judgement), keyed: true },
   );
   const byKey = results.map((result) => [keyOf(result.key), resultOf(result, history)] as const);
@@ -152,7 +153,7 @@ function check(history: readonly HistoryEvent[], { judgement }: TestPlan): Workl
  * Rewrites key-does-not-exist errors as successful reads of null so that strict mode checks them.
  * Compat mode ignores failed operations.
  */
-function withAbsences(history: readonly HistoryEvent[]): readonly HistoryEvent[] {
+function missingKeysAsNullReads(history: readonly HistoryEvent[]): readonly HistoryEvent[] {
   const absent = errorName(ERROR_CODES["key-does-not-exist"]);
   const events = [...history];
   const open = new Map<number, number>();

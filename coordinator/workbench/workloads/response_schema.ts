@@ -1,6 +1,6 @@
 /**
- * Validates responses against a workload's schema. Schemas are closed, as in Maelstrom, so an extra
- * field makes a response malformed.
+ * Validates responses against a workload's schema. As in Maelstrom, a response with an unexpected
+ * field is considered malformed.
  *
  * @module
  */
@@ -12,7 +12,10 @@ import { quote } from "../../../robots/engine/format.ts";
 
 /** A schema violation. */
 export interface SchemaViolation {
-  /** Path within the value, such as `.k[3]`. Empty for the value itself. */
+  /**
+   * Path to the invalid part of the value, such as `.k[3]`, or an empty string if the value as a
+   * whole is invalid.
+   */
   readonly path: string;
   /** Description of the expected value, such as `an integer`. */
   readonly required: string;

@@ -154,7 +154,10 @@ function violationProblems(history: readonly HistoryEvent[], violation: SetViola
   return limitProblems(kind, count, all);
 }
 
-/** Returns the history index of the same process's previous successful read. */
+/**
+ * Returns the index of the last successful read that the same client process performed before the
+ * event at `at`.
+ */
 function lastReadBefore(history: readonly HistoryEvent[], at: number): number {
   const reader = history[at]!.process;
   return history.findLastIndex(

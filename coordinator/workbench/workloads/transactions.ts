@@ -47,8 +47,9 @@ export interface GeneratorLimits {
 }
 
 /**
- * Generates transactions of 1 to `maxLength` steps, half of them reads. Each active key is twice as
- * likely as the previous one. A key is replaced when it reaches the write limit.
+ * Generates transactions of 1 to `maxLength` steps, about half of which are reads. Keys are drawn
+ * from a pool in which each key is twice as likely to be chosen as the one before it. A key is
+ * replaced when it reaches its write limit.
  */
 export class TransactionGenerator {
   readonly #write: WriteName;
@@ -162,9 +163,9 @@ function stepSchema(write: WriteName, read: ReadSchema): ResponseSchema {
 }
 
 /**
- * Adds a problem to an invalid or unknown result if the transaction steps in a response differ from
- * those requested. Compat mode accepts such responses, but they often explain an inconclusive
- * verdict.
+ * Adds an explanation to an invalid or inconclusive result if a node responded with different
+ * transaction steps than the client requested. Compat mode accepts such responses, but they are
+ * often the reason for an inconclusive verdict.
  */
 export function withStepMismatch(
   result: WorkloadResult,
@@ -275,7 +276,10 @@ function lengthOf({ transactions }: AnomalyCase): number {
   return transactions.length;
 }
 
-/** Uses Elle's output names, in which strict-serializable is called strong-serializable. */
+/**
+ * Converts consistency model names to the ones that Elle prints. Elle refers to
+ * `strict-serializable` as `strong-serializable`.
+ */
 function toElleNames(models: readonly ConsistencyModel[]): string[] {
   return models
     .map((model) => (model === "strict-serializable" ? "strong-serializable" : model))

@@ -15,8 +15,8 @@ import {
 import type { ReadSchema } from "./transactions.ts";
 import { runChecker } from "./verdicts.ts";
 
-/** Reading a missing key returns null. */
-const LISTS: ReadSchema = {
+/** Schema of a read result, which is a list, or null if the key does not exist. */
+const READ_SCHEMA: ReadSchema = {
   required: "an array or null",
   accepts: (value) => value === null || Array.isArray(value),
 };
@@ -26,13 +26,13 @@ export function txnListAppend(plan: TestPlan): Workload {
   const { consistencyModels: models, judgement: mode } = plan;
   return {
     name: "txn-list-append",
-    newClient: () => new TransactionClient("append", LISTS, mode),
+    newClient: () => new TransactionClient("append", READ_SCHEMA, mode),
     source: () => new TransactionSource("append", plan),
     idempotent: [],
     check: (history) =>
       runChecker(() => {
         const result = toWorkloadResult(checkListAppend(history, { models, mode }));
-        return withStepMismatch(result, history, LISTS);
+        return withStepMismatch(result, history, READ_SCHEMA);
       }),
   };
 }

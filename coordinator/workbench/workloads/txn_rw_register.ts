@@ -15,20 +15,20 @@ import {
 import type { ReadSchema } from "./transactions.ts";
 import { runChecker } from "./verdicts.ts";
 
-const VALUES: ReadSchema = { required: "a value", accepts: (value) => value !== undefined };
+const READ_SCHEMA: ReadSchema = { required: "a value", accepts: (value) => value !== undefined };
 
 /** Creates the `txn-rw-register` workload. */
 export function txnRwRegister(plan: TestPlan): Workload {
   const { consistencyModels: models, judgement: mode } = plan;
   return {
     name: "txn-rw-register",
-    newClient: () => new TransactionClient("w", VALUES, mode),
+    newClient: () => new TransactionClient("w", READ_SCHEMA, mode),
     source: () => new TransactionSource("w", plan),
     idempotent: [],
     check: (history) =>
       runChecker(() => {
         const result = toWorkloadResult(checkRwRegister(history, { models, mode }));
-        return withStepMismatch(result, history, VALUES);
+        return withStepMismatch(result, history, READ_SCHEMA);
       }),
   };
 }

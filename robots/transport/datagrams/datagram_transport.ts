@@ -44,9 +44,9 @@ export interface DatagramMedium extends Transport {
 /** Options shared by the UDP and HTTP transports. */
 export interface DatagramTransportOptions {
   /**
-   * Name that is unique to each start of this node.
+   * A name that must change each time this node starts.
    *
-   * @default a name that sorts after earlier ones; see {@linkcode generationName}
+   * @default a generated name that sorts after earlier ones; see {@linkcode generationName}
    */
   readonly generation?: string;
   /**
@@ -56,7 +56,7 @@ export interface DatagramTransportOptions {
    * @default [] (no encryption)
    */
   readonly keys?: readonly ClusterSecret[];
-  /** Allows a non-loopback address without encryption. @default false */
+  /** Allows listening on a non-loopback address without encryption. @default false */
   readonly insecure?: boolean;
   /** Retransmission timeouts and retry limit. */
   readonly retry?: RetryOptions;
@@ -78,7 +78,7 @@ const SENT = Promise.resolve();
 export class DatagramTransport implements Transport {
   /** The local node ID. */
   readonly self: RobotId;
-  /** Name that is unique to this start of the node. */
+  /** A name that changes each time this node starts. */
   readonly generation: string;
   /** Address advertised to peers. */
   readonly address: string;
@@ -107,7 +107,7 @@ export class DatagramTransport implements Transport {
     this.keyring = new Keyring(options.keys);
     if (!carrier.isLocal && !this.keyring.first.isEncrypted && !insecure) {
       throw new KeyRequiredError(
-        `cannot listen on non-loopback address ${this.address}: set a cluster key or "insecure: true"`,
+        `cannot listen on non-loopback address ${this.address} without encryption: set a cluster key or pass "insecure: true"`,
       );
     }
     this.#carrier = carrier;
@@ -195,7 +195,7 @@ export class DatagramTransport implements Transport {
     return (this.#closing ??= this.#close());
   }
 
-  /** Handles an incoming datagram. If it passes authentication, returns the link to its sender. */
+  /** Handles an incoming datagram. Returns the link to the sender if the datagram is authentic. */
   protected receive(datagram: Uint8Array, address: string): Link | undefined {
     return this.#endpoint.receive(datagram, address);
   }
@@ -216,7 +216,9 @@ export class DatagramTransport implements Transport {
   }
 }
 
-/** A transport was given a non-loopback address without `keys` or `insecure: true`. */
+/**
+ * Thrown when a transport is given a non-loopback address and neither `keys` nor `insecure` is set.
+ */
 export class KeyRequiredError extends UserError {
   override readonly name = "KeyRequiredError";
   /** Stable identifier of this error. */

@@ -46,8 +46,9 @@ interface Peer {
   readonly id: RobotId;
   readonly link: Link;
   generation: string | undefined;
-  /** The peer's last known source address. `hint` is the address reported by other nodes. */
+  /** The address that the peer's datagrams most recently came from. */
   address: string;
+  /** The peer's address as reported by other nodes. */
   hint: string;
   /** Sessions with this peer, newest first. */
   sessions: Session[];
@@ -59,8 +60,11 @@ export class Endpoint {
   readonly #options: EndpointOptions;
   readonly #handshakes: Handshakes;
   readonly #peers = new Map<RobotId, Peer>();
-  /** Initial sequence number for new links, above any number used with an evicted peer. */
-  #firstSegment = 0;
+  /**
+   * Initial sequence number for new links. It is higher than any number used on the link to a peer
+   * that has since been evicted.
+   */
+  #initialSeq = 0;
   #isClosing = false;
 
   constructor(options: EndpointOptions) {
@@ -103,7 +107,10 @@ export class Endpoint {
       this.#handshakes.connect({ addresses: () => addresses });
   }
 
-  /** Records a peer's reported address and starts a handshake if it has changed. */
+  /**
+   * Records the address that other nodes report for a peer, and starts a handshake if the address
+   * has changed.
+   */
   setAddress(id: RobotId, address: string): void {
     if (id === this.#options.self) return;
     const peer = this.#peer(id, address);
@@ -112,7 +119,7 @@ export class Endpoint {
     if (isNewAddress) this.#connect(peer);
   }
 
-  /** Handles an untrusted datagram. If it passes authentication, returns the link to its sender. */
+  /** Handles an untrusted datagram. Returns the link to the sender if the datagram is authentic. */
   receive(datagram: Uint8Array, address: string): Link | undefined {
     if (datagram.length > DATAGRAM_BYTES_MAX) return undefined;
     const [session, content] = this.#handshakes.receive(datagram, address) ?? [];
@@ -192,7 +199,7 @@ export class Endpoint {
     const link = new Link({
       environment,
       retry,
-      first: this.#firstSegment,
+      first: this.#initialSeq,
       transmit: (content) => transmit(peer.sessions[0]!.seal(content), peer.address, id),
       deliver: (message) => handlers.message(message, id),
       onUnresponsive: () => this.#connect(peer),
@@ -210,7 +217,7 @@ export class Endpoint {
     oldest.link.close();
     for (const session of oldest.sessions) this.#handshakes.end(session);
     this.#lost(oldest.id, oldest.link.outgoing.drop("all"));
-    this.#firstSegment = Math.max(this.#firstSegment, oldest.link.outgoing.next);
+    this.#initialSeq = Math.max(this.#initialSeq, oldest.link.outgoing.next);
     this.#peers.delete(oldest.id);
   }
 }

@@ -45,7 +45,7 @@ const SEED_RETRY_DELAY_MS_MAX = 1000;
 
 export interface HandshakesOptions {
   readonly self: RobotId;
-  /** Name that is unique to each start of this node. */
+  /** A name that changes each time this node starts. */
   readonly generation: string;
   readonly environment: Environment;
   readonly keys: Keyring;
@@ -75,7 +75,10 @@ interface PendingHandshake extends ConnectOptions {
 export class Handshakes {
   readonly #options: HandshakesOptions;
   readonly #onEstablished: (session: Session, address: string) => void;
-  /** Sessions keyed by local token. Pending handshakes share the same token space. */
+  /**
+   * Sessions, keyed by the token that this node assigned to them. The tokens are distinct from
+   * those of pending handshakes.
+   */
   readonly #sessions = new Map<number, Session>();
   /** Half-open sessions, oldest first. */
   readonly #halfOpen = new Set<Session>();
@@ -163,7 +166,8 @@ export class Handshakes {
     if (key === undefined || remote === undefined) return;
     const { self, generation, randomBytes, transmit } = this.#options;
     if (remote.id === self && remote.generation === generation) {
-      // This node either connected to its own address or had its HELLO reflected by the network.
+      // This node received its own HELLO, either because it connected to itself or because the
+      // network echoed the datagram.
       if (this.#pending.get(remote.token)?.addresses().includes(address))
         this.#removePending(remote.token);
       return;

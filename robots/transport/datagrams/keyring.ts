@@ -44,7 +44,8 @@ export class Keyring {
   }
 
   /**
-   * Sets the callback that receives the primary key after each change. Reserved for the transport.
+   * Sets a callback that receives the primary key whenever the keyring changes. For use by the
+   * transport only.
    */
   watch(changed: (first: ClusterKey) => void): void {
     this.#changed = changed;
@@ -52,7 +53,7 @@ export class Keyring {
 
   /** Installs `key` for decryption. Does nothing if it is already installed. */
   add(key: ClusterSecret): void {
-    const added = this.#find(key);
+    const added = this.#findOrCreate(key);
     if (!this.#keys.includes(added)) this.#set([...this.#keys, added]);
   }
 
@@ -62,10 +63,10 @@ export class Keyring {
    * @throws InvalidValueError if it has not been added, since peers might be unable to decrypt.
    */
   use(key: ClusterSecret): void {
-    const used = this.#find(key);
+    const used = this.#findOrCreate(key);
     if (!this.#keys.includes(used))
       throw new InvalidValueError(
-        "cannot use a key that was not added: add it on every node first",
+        "cannot use a key that is not in the keyring: add it on every node first",
       );
     this.#set([used, ...this.#keys.filter((other) => other !== used)]);
   }
@@ -76,7 +77,7 @@ export class Keyring {
    * @throws InvalidValueError if it is the primary key.
    */
   remove(key: ClusterSecret): void {
-    const removed = this.#find(key);
+    const removed = this.#findOrCreate(key);
     if (removed === this.first)
       throw new InvalidValueError("cannot remove the primary key: switch to another key first");
     this.#set(this.#keys.filter((other) => other !== removed));
@@ -88,12 +89,15 @@ export class Keyring {
    * @throws InvalidValueError if `keys` is empty.
    */
   replace(keys: readonly ClusterSecret[]): void {
-    if (keys.length === 0) throw new InvalidValueError("cannot remove all keys");
-    this.#set(keys.map((key) => this.#find(key)));
+    if (keys.length === 0)
+      throw new InvalidValueError(
+        "cannot replace the encryption keys: at least one key is required",
+      );
+    this.#set(keys.map((key) => this.#findOrCreate(key)));
   }
 
-  /** Returns the installed key that matches `key`, or a new one. */
-  #find(key: ClusterSecret): ClusterKey {
+  /** Returns the installed key that matches `key`, or creates a key object if none matches. */
+  #findOrCreate(key: ClusterSecret): ClusterKey {
     if (!this.first.isEncrypted)
       throw new InvalidValueError("cannot change keys: the node was started without encryption");
     const bytes = bytesOf(key);

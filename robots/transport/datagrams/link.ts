@@ -14,8 +14,11 @@ import { CONTENT_BYTES_MAX, UNRELIABLE, readSegment, writeSegment } from "./segm
 /** How long to delay an acknowledgment in the hope of piggybacking it on outgoing data. */
 const ACK_DELAY_MS = 5;
 
-/** Acknowledge immediately after this many segments, to keep the sender's window open. */
-const ACK_SEGMENTS = 8;
+/**
+ * Number of received segments that triggers an immediate acknowledgment, so that the sender does
+ * not stall.
+ */
+const ACK_AFTER_SEGMENTS = 8;
 
 /** Maximum datagrams per burst, to avoid overflowing the receiver's socket buffer. */
 const BURST_MAX = 32;
@@ -27,8 +30,8 @@ const BURST_PAUSE_MS = 1;
 const HIGH_WATER_MARK_BYTES = 256 * 1024;
 
 /**
- * Number of unacknowledged transmissions after which a peer is considered unresponsive. These take
- * at least half a second.
+ * Number of unacknowledged transmissions after which a peer is considered unresponsive. Reaching
+ * this number takes at least half a second.
  */
 const UNRESPONSIVE_AFTER_ATTEMPTS = 5;
 
@@ -51,7 +54,7 @@ export class Link {
   #isOpen = false;
   #isUnreachable = false;
   /** Number of segments received since the last acknowledgment was sent. */
-  #unacknowledged = 0;
+  #unacknowledgedCount = 0;
   #ackAtMs = Infinity;
   #wakeAtMs = Infinity;
   #cancelWake: Cancel = () => {};
@@ -134,7 +137,7 @@ export class Link {
 
   /** Sends queued segments and any delayed acknowledgment immediately. */
   flush(): void {
-    if (this.#unacknowledged > 0) this.#ackAtMs = this.#options.environment.nowMs();
+    if (this.#unacknowledgedCount > 0) this.#ackAtMs = this.#options.environment.nowMs();
     this.#cancelWake();
     this.#pump();
   }
@@ -144,7 +147,10 @@ export class Link {
     return !this.outgoing.isEmpty && !this.#isUnresponsive;
   }
 
-  /** Marks the peer as unreachable after failed handshakes and releases blocked senders. */
+  /**
+   * Marks the peer as unreachable after its handshakes have failed, and unblocks any callers
+   * waiting to send.
+   */
   markUnreachable(): void {
     this.#isUnreachable = true;
     this.#release();
@@ -152,7 +158,7 @@ export class Link {
 
   /** Closes the link, sending a final acknowledgment so that the peer does not retransmit. */
   close(): void {
-    if (this.#isOpen && this.#unacknowledged > 0)
+    if (this.#isOpen && this.#unacknowledgedCount > 0)
       this.#options.transmit(this.#startDatagram().finish());
     this.#isOpen = false;
     this.#cancelWake();
@@ -180,10 +186,11 @@ export class Link {
     }
     const segment = readSegment(reader, kind);
     if (segment === undefined) return;
-    this.#unacknowledged += 1;
-    const ackNow = !this.#incoming.receive(segment) || this.#unacknowledged >= ACK_SEGMENTS;
+    this.#unacknowledgedCount += 1;
+    const ackNow =
+      !this.#incoming.receive(segment) || this.#unacknowledgedCount >= ACK_AFTER_SEGMENTS;
     // If the message handler sent a reply, that reply already carried the acknowledgment.
-    if (this.#unacknowledged === 0) return;
+    if (this.#unacknowledgedCount === 0) return;
     this.#ackAtMs = Math.min(this.#ackAtMs, ackNow ? nowMs : nowMs + ACK_DELAY_MS);
     this.#wakeBy(this.#ackAtMs);
   }
@@ -212,8 +219,8 @@ export class Link {
    */
   #startDatagram(): ByteWriter {
     const content = new ByteWriter(CONTENT_BYTES_MAX + 100);
-    if (this.#unacknowledged === 0) return content.number(0);
-    this.#unacknowledged = 0;
+    if (this.#unacknowledgedCount === 0) return content.number(0);
+    this.#unacknowledgedCount = 0;
     this.#ackAtMs = Infinity;
     this.#incoming.writeAcks(content);
     return content;

@@ -10,23 +10,23 @@ import { CongestionControl, type RetryOptions } from "./congestion.ts";
 import { REPLAY_WINDOW_SIZE } from "./replay_window.ts";
 import { CONTENT_BYTES_MAX, ZSTD, PACKED, PART, type Segment } from "./segment.ts";
 
-/** Send queue limit per peer, about 30 maximum-size messages. Further messages are dropped. */
+/**
+ * Maximum size of each peer's send queue, enough for about 30 of the largest messages. Further
+ * messages are dropped.
+ */
 const WAITING_BYTES_MAX = 4 * 1024 * 1024;
 
 /**
  * Fast retransmit threshold. A segment is presumed lost when the peer acknowledges another that was
  * sent at least this many transmissions later.
  */
-const REORDER_MAX = 3;
+const FAST_RETRANSMIT_THRESHOLD = 3;
 
 /** After this many unanswered transmissions, only the oldest segment is retransmitted. */
 const PAUSE_AFTER_ATTEMPTS = 4;
 
-/**
- * Maximum number of consecutive messages to send uncompressed after compression has repeatedly
- * failed to save space.
- */
-const SKIPS_MAX = 63;
+/** When compression repeatedly fails to save space, it is skipped for up to this many messages. */
+const COMPRESSION_SKIPS_MAX = 63;
 
 /** zstd level 1 is about ten times faster than deflate and produces smaller output. */
 const ZSTD_OPTIONS = { params: { [constants.ZSTD_c_compressionLevel]: 1 } };
@@ -46,7 +46,8 @@ interface TrackedSegment extends Segment {
   dueAtMs: number;
   isRetransmitted: boolean;
   /**
-   * Number of times this segment was sent without hearing from the peer. Valid only for `epoch`.
+   * Number of times this segment has been sent since the peer last responded. The count is stale if
+   * `epoch` differs from the link's current epoch.
    */
   tries: number;
   epoch: number;
@@ -65,15 +66,15 @@ export class Outgoing {
   #next: number;
   #order = 0;
   /**
-   * Value of the transmission counter when the congestion window last shrank. Losing an earlier
-   * transmission does not shrink it again.
+   * Value of the transmission counter when the congestion window last shrank. The loss of a segment
+   * sent before then does not shrink the window again.
    */
   #orderAtLastShrink = 0;
   #overdueAtMs = Infinity;
-  #tries = 0;
+  #failedAttempts = 0;
   /** Incremented whenever a datagram arrives from the peer. */
   #epoch = 0;
-  #skips = 0;
+  #compressionSkips = 0;
   #lastSkipCount = 0;
 
   /** @param first Initial sequence number. */
@@ -98,9 +99,9 @@ export class Outgoing {
     return this.#overdueAtMs;
   }
 
-  /** Highest number of failed transmissions of any segment since the peer last responded. */
+  /** The most times that any one segment has timed out since the peer last responded. */
   get failedAttempts(): number {
-    return this.#tries;
+    return this.#failedAttempts;
   }
 
   /** Number of queued bytes not yet sent. */
@@ -142,7 +143,7 @@ export class Outgoing {
    * allows.
    */
   take(nowMs: number): TrackedSegment | undefined {
-    const overdue = nowMs >= this.#overdueAtMs ? this.#overdue(nowMs) : undefined;
+    const overdue = nowMs >= this.#overdueAtMs ? this.#findOverdue(nowMs) : undefined;
     if (overdue !== undefined) return this.#markSent(overdue, nowMs);
     if (this.#waiting.length === 0) this.#finishBatch();
     const isWindowOpen =
@@ -179,7 +180,8 @@ export class Outgoing {
     this.#congestion.recordRoundTrip(nowMs - latest.sentAtMs);
     for (const segment of this.#inFlight.values()) {
       if (segment.seq >= end) break;
-      if (segment.order <= latest.order - REORDER_MAX) this.#retransmitNow(segment, nowMs);
+      if (segment.order <= latest.order - FAST_RETRANSMIT_THRESHOLD)
+        this.#retransmitNow(segment, nowMs);
     }
   }
 
@@ -188,10 +190,10 @@ export class Outgoing {
    * once.
    */
   onPeerActivity(nowMs: number): void {
-    if (this.#tries >= PAUSE_AFTER_ATTEMPTS) {
+    if (this.#failedAttempts >= PAUSE_AFTER_ATTEMPTS) {
       for (const segment of this.#inFlight.values()) this.#retransmitNow(segment, nowMs);
     }
-    this.#tries = 0;
+    this.#failedAttempts = 0;
     this.#epoch += 1;
   }
 
@@ -212,12 +214,12 @@ export class Outgoing {
     this.#inFlight.clear();
     this.#first = this.#next;
     this.#overdueAtMs = Infinity;
-    this.#tries = 0;
+    this.#failedAttempts = 0;
     return messages;
   }
 
   /** Returns the oldest segment that is due for retransmission. */
-  #overdue(nowMs: number): TrackedSegment | undefined {
+  #findOverdue(nowMs: number): TrackedSegment | undefined {
     let nextMs = Infinity;
     for (const segment of this.#inFlight.values()) {
       const isPaused = segment.epoch === this.#epoch && segment.tries >= PAUSE_AFTER_ATTEMPTS;
@@ -232,7 +234,8 @@ export class Outgoing {
   #markSent(segment: TrackedSegment, nowMs: number): TrackedSegment {
     if (segment.order > 0) {
       segment.isRetransmitted = true;
-      if (segment.epoch === this.#epoch) this.#tries = Math.max(this.#tries, segment.tries);
+      if (segment.epoch === this.#epoch)
+        this.#failedAttempts = Math.max(this.#failedAttempts, segment.tries);
       if (segment.order > this.#orderAtLastShrink) {
         this.#orderAtLastShrink = this.#order;
         this.#congestion.shrink();
@@ -281,15 +284,18 @@ export class Outgoing {
   }
 
   /**
-   * Compresses `message` if that saves a datagram. Backs off exponentially on incompressible data.
+   * Compresses `message` if doing so reduces the number of datagrams. Compression is attempted less
+   * and less often while the data is incompressible.
    */
   #tryCompress(message: Uint8Array): Uint8Array | undefined {
-    this.#skips -= 1;
-    if (this.#skips > 0) return undefined;
+    this.#compressionSkips -= 1;
+    if (this.#compressionSkips > 0) return undefined;
     const compressed = zstdCompressSync(message, ZSTD_OPTIONS);
     const savesDatagram = countParts(compressed) < countParts(message);
-    this.#lastSkipCount = savesDatagram ? 0 : Math.min(SKIPS_MAX, 2 * this.#lastSkipCount + 1);
-    this.#skips = this.#lastSkipCount;
+    this.#lastSkipCount = savesDatagram
+      ? 0
+      : Math.min(COMPRESSION_SKIPS_MAX, 2 * this.#lastSkipCount + 1);
+    this.#compressionSkips = this.#lastSkipCount;
     return savesDatagram ? compressed : undefined;
   }
 }

@@ -6,13 +6,13 @@
  */
 
 /**
- * Window size in sequence numbers. A sender never gets further than this ahead of its oldest
- * unacknowledged segment. Acknowledgments carry up to one bit per number.
+ * Number of sequence numbers in the window. A sender stays within this distance of its oldest
+ * unacknowledged segment. An acknowledgment carries at most one bit for each number in the window.
  */
 export const REPLAY_WINDOW_SIZE = 384;
 
 export class ReplayWindow {
-  /** Ring buffer with the flag for sequence number n at index n % REPLAY_WINDOW_SIZE. */
+  /** Ring buffer of flags that mark which sequence numbers have been received. */
   readonly #seen = new Uint8Array(REPLAY_WINDOW_SIZE);
   #floor = 0;
   #end = 0;

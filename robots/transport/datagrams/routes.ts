@@ -18,8 +18,8 @@ export class Routes {
   }
 
   /**
-   * Returns the address of node `to`. If there is no route, `to` is assumed to be an address
-   * itself.
+   * Returns the address of the given node. If no address is known, the argument is assumed to be an
+   * address and is returned unchanged.
    */
   of(to: RobotId): string {
     return this.#addresses.get(to) ?? to;

@@ -37,7 +37,7 @@ const PARTS_MAX = Math.ceil(MESSAGE_BYTES_MAX / CONTENT_BYTES_MAX);
 /** Datagram content that is retransmitted until it is acknowledged. */
 export interface Segment {
   readonly kind: typeof PACKED | typeof PART | typeof ZSTD;
-  /** Index of this fragment, out of `count` fragments. */
+  /** Position of this fragment within its message. */
   readonly index: number;
   readonly count: number;
   readonly content: Uint8Array;

@@ -33,7 +33,7 @@ const HELLO_HEAD_BYTES = SEQ_OFFSET + NONCE_BYTES;
 
 const EMPTY = new Uint8Array();
 
-/** One side's handshake parameters. */
+/** The parameters that each node sends during a handshake. */
 export interface Hello {
   readonly id: RobotId;
   readonly generation: string;
@@ -42,7 +42,7 @@ export interface Hello {
   readonly secret: Uint8Array;
 }
 
-/** Encodes a HELLO, or a HELLO_REPLY if `remote` is given. */
+/** Encodes a HELLO message. If `remote` is given, encodes a HELLO_REPLY instead. */
 export function sealHello(
   key: ClusterKey,
   nonce: Uint8Array,
@@ -63,7 +63,8 @@ export function sealHello(
 }
 
 /**
- * Decodes a HELLO, or the reply to the HELLO that carried `secret`. Returns `undefined` if invalid.
+ * Decodes a HELLO message, or the reply to a HELLO that this node sent with `secret`. Returns
+ * `undefined` if the datagram is invalid.
  */
 export function openHello(
   key: ClusterKey,

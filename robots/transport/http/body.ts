@@ -18,7 +18,7 @@ export const ADDRESS_HEADER = "hearsay-address";
 /** Upper bound on the size of a datagram's length prefix. */
 const LENGTH_BYTES_MAX = 3;
 
-/** Largest body that a well-behaved peer sends. */
+/** Size of the largest HTTP body that a well-behaved peer sends. */
 export const BODY_BYTES_MAX: number = BATCH_BYTES_MAX + LENGTH_BYTES_MAX * BATCH_MESSAGES_MAX;
 
 export function pack(datagrams: Iterable<Uint8Array>): Uint8Array<ArrayBuffer> {

@@ -19,7 +19,10 @@ export { KeyRequiredError } from "../datagrams/datagram_transport.ts";
 export { InvalidValueError } from "../../errors.ts";
 export { TransportClosedError } from "../transport.ts";
 
-/** Minimum retransmission timeout. Higher than for UDP, because HTTP requests cost more. */
+/**
+ * Minimum retransmission timeout. It is higher than for UDP because an HTTP request is more
+ * expensive than a datagram.
+ */
 const TIMEOUT_MS_MIN = 100;
 
 /** Options for {@linkcode HttpTransport}. */
@@ -80,7 +83,7 @@ interface GossipResponse {
  */
 export class HttpTransport extends DatagramTransport {
   readonly #medium: PostMedium;
-  /** Links that received datagrams during the request being handled. */
+  /** Links that have received datagrams from the current HTTP request. */
   #activeLinks: Set<Link> | undefined;
 
   /**

@@ -19,7 +19,8 @@ import type { TransportHandlers } from "../transport.ts";
 import { ADDRESS_HEADER, CONTENT_TYPE, pack, readBody, unpack } from "./body.ts";
 
 /**
- * Request timeout. After this long the server is probably down, or a new connection will be faster.
+ * Timeout for each HTTP request. If it expires, the server is probably down, or retrying on a new
+ * connection will be faster than waiting.
  */
 const REQUEST_TIMEOUT_MS = 1000;
 
@@ -33,10 +34,11 @@ const OUTBOXES_MAX = 10_000;
 const ADDRESS_LENGTH_MAX = 256;
 
 /**
- * Exponential backoff bounds for servers that respond but are not peers. They are still retried,
- * because a peer may start there later or the response may have come from a proxy.
+ * Initial delay before retrying an HTTP server that responded but is not a hearsay peer. A peer may
+ * start there later, or the response may have come from a proxy.
  */
 const BACKOFF_MS_MIN = 1000;
+/** Maximum delay before retrying an HTTP server that is not a hearsay peer. */
 const BACKOFF_MS_MAX = 600_000;
 
 const LOCAL_HOST = /^(localhost|127\..*|\[::1\])$/;
@@ -171,7 +173,8 @@ export class PostMedium implements DatagramMedium {
     // Errors can also be emitted after the response has started.
     request.on("error", () => {});
     request.end(body);
-    // Pass the signal here too: a protocol upgrade ends the request without an error event.
+    // This wait also needs the abort signal, because a protocol upgrade ends the request without an
+    // error event.
     const [response] = (await once(request, "response", { signal })) as [IncomingMessage];
     const reply = await readBody(response);
     const from = response.headers[ADDRESS_HEADER];

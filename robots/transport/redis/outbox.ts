@@ -6,10 +6,13 @@
  */
 import type { LossReason, MessageLabel } from "../transport.ts";
 
-/** Maximum batches in flight. With two, one is in transit while the server processes the other. */
+/**
+ * Maximum number of batches in flight. Allowing two lets one be in transit while the server
+ * processes the other.
+ */
 const BATCHES_IN_FLIGHT_MAX = 2;
 
-/** Maximum messages per batch. Bounds how long one script call blocks Redis. */
+/** Maximum number of messages per batch, which limits how long one script call blocks Redis. */
 export const BATCH_MESSAGES_MAX = 2048;
 
 /** Maximum size of a batch in bytes. A batch that holds a single message may be larger. */
@@ -39,7 +42,9 @@ export interface OutboxOptions {
   readonly entryMessagesMax: number;
   /** Maximum size of a stream entry in bytes. A larger message gets an entry of its own. */
   readonly entryBytesMax: number;
-  /** Sends a batch. Resolves once it is accepted or lost, and never rejects. */
+  /**
+   * Sends a batch. The promise resolves once the batch is accepted or lost, and it never rejects.
+   */
   readonly deliver: (batch: OutboxBatch) => Promise<void>;
   readonly lost: (count: number, reason: LossReason) => void;
 }
@@ -49,7 +54,7 @@ interface PendingBatch {
   readonly entries: OutboxEntry[];
   messageCount: number;
   bytes: number;
-  /** Resolves once the batch is accepted or lost. Shared by all of its messages. */
+  /** Resolves once the batch is accepted or lost. All messages in the batch share this promise. */
   readonly sent: PromiseWithResolvers<void>;
 }
 
@@ -87,7 +92,7 @@ export class Outbox {
     batch.bytes += bytes.length;
     this.#waitingMessages += 1;
     this.#waitingBytes += bytes.length;
-    this.#schedule();
+    this.#scheduleFlush();
     return batch.sent.promise;
   }
 
@@ -126,7 +131,7 @@ export class Outbox {
   }
 
   /** Schedules a flush after the current burst of sends, unless the in-flight limit is reached. */
-  #schedule(): void {
+  #scheduleFlush(): void {
     if (this.#scheduled || this.#inFlight.size >= BATCHES_IN_FLIGHT_MAX) return;
     this.#scheduled = true;
     queueMicrotask(() => {
@@ -146,7 +151,7 @@ export class Outbox {
       void delivery.finally(() => {
         this.#inFlight.delete(delivery);
         batch.sent.resolve();
-        this.#schedule();
+        this.#scheduleFlush();
       });
     }
   }

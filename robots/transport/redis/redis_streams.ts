@@ -43,17 +43,19 @@ const ENTRY_MESSAGES_MAX = 64;
 /** Maximum total size of the messages in a stream entry. A single message always fits. */
 const ENTRY_BYTES_MAX = MESSAGE_BYTES_MAX;
 
-/** Estimated encoding overhead (lengths, kinds and IDs) per entry and per message. */
+/** Estimated number of bytes that encoding adds to each stream entry. */
 const ENTRY_OVERHEAD_BYTES = 128;
+/** Estimated number of bytes needed to encode each message's length, kind and ID. */
 const MESSAGE_OVERHEAD_BYTES = 48;
 
 /** Maximum number of bytes of a malformed entry kept for diagnosis. */
 const EVIDENCE_BYTES_MAX = 4096;
 
 /**
- * Appends entries until the inbox is full and returns the number accepted. The script is atomic, so
- * the limit holds with concurrent writers. All entries arrive in one argument as length-prefixed
- * kinds, IDs and body, because three arguments per entry would dominate the client's CPU time.
+ * Lua script that appends entries until the inbox is full and returns the number appended. It runs
+ * atomically, so concurrent writers cannot overfill the inbox. All entries are packed into one
+ * argument, because passing three arguments per entry (kinds, IDs and body) would dominate the
+ * client's CPU time.
  */
 const DELIVER_SCRIPT = `
 local capacity = tonumber(ARGV[1]) - redis.call('XLEN', KEYS[1])
@@ -76,7 +78,10 @@ interface DeliveringRedis extends Redis {
 export interface RedisStreamsOptions {
   /** The local robot ID. */
   readonly self: RobotId;
-  /** Client for non-blocking commands. May be shared; the transport does not close it. */
+  /**
+   * Redis client for non-blocking commands. It may be shared, because the transport does not close
+   * it.
+   */
   readonly commands: Redis;
   /** Dedicated client for blocking reads. The transport closes it. */
   readonly blocking: Redis;
@@ -190,7 +195,8 @@ export class RedisStreamsTransport implements Transport {
     }
     let envelopes: Uint8Array[];
     try {
-      if (body.length > 2 * ENTRY_BYTES_MAX) throw new InvalidValueError("too large");
+      if (body.length > 2 * ENTRY_BYTES_MAX)
+        throw new InvalidValueError("inbox entry is too large");
       // Convert the Buffer to a plain Uint8Array, whose `subarray()` is faster. Decoding calls it
       // several times per message.
       const plain = new Uint8Array(body.buffer, body.byteOffset, body.length);
@@ -224,7 +230,10 @@ function encodeEntries(entries: readonly OutboxEntry[]): Buffer {
   return writer.finish();
 }
 
-/** Returns the start of a malformed entry for diagnosis: its body, or else its fields as text. */
+/**
+ * Returns the first bytes of a malformed entry's body for diagnosis. If the entry has no body, its
+ * fields are formatted as text instead.
+ */
 function evidenceOf(entry: StreamEntry): Uint8Array {
   const body = entry.body;
   if (body !== undefined) return body.subarray(0, EVIDENCE_BYTES_MAX);

@@ -10,7 +10,7 @@ import type { Redis } from "ioredis";
 import { DeadlineExceededError, sleep, withDeadline } from "../../platform/deadline.ts";
 import { StreamEntry } from "./stream_entry.ts";
 
-/** BLOCK timeout of each XREAD. */
+/** How long each XREAD command waits for new entries. */
 const BLOCK_MS = 1000;
 
 /** A read that takes longer than this is considered stuck and triggers a reconnect. */
@@ -26,12 +26,12 @@ const RETRY_DELAY_MS = 50;
 const SEQ_MAX = "18446744073709551615";
 
 /** Stream ID that precedes every entry. */
-const BEGINNING = "0-0";
+const STREAM_START_ID = "0-0";
 
 export type { StreamEntry };
 
 export interface StreamReaderOptions {
-  /** Shared client used for trimming. */
+  /** Shared Redis client that is used to trim the stream. */
   readonly commands: Redis;
   /** Dedicated client for blocking reads. The reader closes it. */
   readonly blocking: Redis;
@@ -40,7 +40,7 @@ export interface StreamReaderOptions {
 
 export class StreamReader {
   readonly #options: StreamReaderOptions;
-  #lastId = BEGINNING;
+  #lastId = STREAM_START_ID;
   #closed = false;
   #trimming: NodeJS.Immediate | undefined;
   #loop: Promise<void> | undefined;
@@ -50,13 +50,13 @@ export class StreamReader {
     // After a reconnect, Redis may have restarted empty and may assign lower IDs. Consumed entries
     // are trimmed, so rereading from the start yields at most a few duplicates.
     options.blocking.on("ready", () => {
-      this.#lastId = BEGINNING;
+      this.#lastId = STREAM_START_ID;
     });
   }
 
   /**
-   * Starts reading. `onEntry` receives each entry once, but may receive it again if trimming the
-   * stream fails.
+   * Starts reading the stream and calls `onEntry` for each entry. An entry may be delivered again
+   * if trimming the stream fails.
    */
   start(onEntry: (entry: StreamEntry) => void): void {
     this.#loop = this.#run(onEntry);
@@ -123,7 +123,10 @@ export class StreamReader {
     this.#trimBefore(seq === SEQ_MAX ? `${BigInt(ms) + 1n}-0` : `${ms}-${BigInt(seq) + 1n}`);
   }
 
-  /** Trims on a best-effort basis. At worst, untrimmed entries are read again. */
+  /**
+   * Removes the entries before `id`. Errors are ignored, because at worst those entries are read
+   * again.
+   */
   #trimBefore(id: string): void {
     this.#options.commands.xtrim(this.#options.key, "MINID", id).catch(() => {});
   }

@@ -64,7 +64,8 @@ export class DatagramSocket implements DatagramMedium {
   /** Starts receiving. The source of each datagram is the sender's address. */
   start(handlers: TransportHandlers): Promise<void> {
     this.#socket.on("message", (datagram, { address, port }) => {
-      // Source port 0 is legal (RFC 768), but cannot be replied to.
+      // A datagram may have source port 0 (RFC 768). Ignore it, because no reply can be sent to
+      // that port.
       if (!this.#isClosed && port !== 0) handlers.message(datagram, formatAddress(address, port));
     });
     return SENT;
@@ -111,7 +112,11 @@ function formatAddress(host: string, port: number): string {
   return host.includes(":") ? `[${host}]:${port}` : `${host}:${port}`;
 }
 
-/** @throws InvalidValueError if `address` is not a valid `host:port`. */
+/**
+ * Splits an address into its host and port.
+ *
+ * @throws InvalidValueError if it is not a valid `host:port`.
+ */
 function parseAddress(address: string): { readonly host: string; readonly port: number } {
   const colon = address.lastIndexOf(":");
   const port = Number(address.slice(colon + 1));

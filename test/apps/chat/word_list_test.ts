@@ -14,7 +14,7 @@ it("reloads the file on change and keeps the previous list if the new one is inv
   using list = new WordList(path, (line) => notes.push(line));
   expect(list.check("heck and blast")).toEqual({ kind: "censored", text: "**** and blast" });
 
-  // Write and rename, as many editors do.
+  // Save by writing a temporary file and renaming it, as many editors do.
   writeFileSync(`${path}.new`, "censor blast\n");
   renameSync(`${path}.new`, path);
   await eventually(() => notes.length === 1);
@@ -24,7 +24,7 @@ it("reloads the file on change and keeps the previous list if the new one is inv
   await eventually(() => notes.length === 2);
   expect(notes).toEqual([
     `reloaded word list ${path}`,
-    `cannot load word list ${path}: word list line 1 must be censor, reject or allow followed by a word, got "blast"; keeping the previous list`,
+    `cannot load word list ${path}: word list line 1 must be 'censor WORD', 'reject WORD' or 'allow WORD', got "blast"; keeping the previous list`,
   ]);
   expect(list.check("heck and blast")).toEqual({ kind: "censored", text: "heck and *****" });
 });

@@ -13,7 +13,7 @@ import {
   type Plan,
   trial,
 } from "../../workbench/parts/trial.ts";
-import { readyNode, turn } from "../../robots/node/fixture.ts";
+import { startInitializedNode, nextTurn } from "../../robots/node/fixture.ts";
 import { runDiskless } from "./disks.ts";
 import { seeds } from "../../support/runs.ts";
 
@@ -76,8 +76,8 @@ describe("counter workloads", () => {
     };
     const { outcome } = await trial("../../apps/glomers/g_counter_seq_kv", plan);
     expect(outcome.problems).toEqual([]);
-    // Without coalescing, each read needs one write and two reads of seq-kv: 4.7 messages per
-    // operation.
+    // Without coalescing, each client read would need one seq-kv write and two seq-kv reads, for an
+    // average of 4.7 messages per operation.
     expect(outcome.net.servers.msgCount / outcome.stats.count).toBeLessThan(2.5);
   });
 });
@@ -86,11 +86,11 @@ describe("counter request handling", () => {
   it.each([gCounter, gCounterSeqKv])(
     "a grow-only counter rejects negative and invalid deltas without crashing",
     async (program) => {
-      const node = readyNode(program);
+      const node = startInitializedNode(program);
       node.bodies();
       for (const delta of [-1, 0.5, "1", undefined, 2 ** 60]) {
         node.receive({ type: "add", msg_id: 1, delta });
-        await turn();
+        await nextTurn();
         expect(node.bodies()).toMatchObject([{ type: "error", code: 12 }]);
       }
       expect(node.errors).toEqual([]);
@@ -98,7 +98,7 @@ describe("counter request handling", () => {
   );
 
   it("pn-counter rejects non-integer deltas and accepts negative ones", () => {
-    const node = readyNode(pnCounter);
+    const node = startInitializedNode(pnCounter);
     for (const delta of [0.5, "1", undefined]) {
       node.receive({ type: "add", msg_id: 1, delta });
       expect(node.bodies()).toMatchObject([{ type: "error", code: 12 }]);
@@ -114,7 +114,7 @@ describe("counter request handling", () => {
     ["pn-counter", pnCounter, 2 ** 52 - 1],
     ["pn-counter", pnCounter, -(2 ** 52 - 1)],
   ])("%s rejects a delta that would overflow", (_, program, limit) => {
-    const node = readyNode(program);
+    const node = startInitializedNode(program);
     const responseTo = (body: { type: string; delta?: number }) => {
       node.receive({ ...body, msg_id: 1 });
       return node.bodies().filter(({ type }) => type !== "gossip");
@@ -129,7 +129,7 @@ describe("counter request handling", () => {
   });
 
   it("pn-counter rejects an oversized delta and stays usable", () => {
-    const node = readyNode(pnCounter);
+    const node = startInitializedNode(pnCounter);
     node.receive({ type: "add", msg_id: 1, delta: Number.MAX_SAFE_INTEGER });
     expect(node.bodies()).toMatchObject([{ type: "error", code: 12 }]);
     node.receive({ type: "add", msg_id: 2, delta: -5 });
@@ -138,13 +138,13 @@ describe("counter request handling", () => {
   });
 
   it.each([gCounter, pnCounter])("gossips an addition before acknowledging it", (program) => {
-    const node = readyNode(program);
+    const node = startInitializedNode(program);
     node.receive({ type: "add", msg_id: 1, delta: 1 });
     expect(node.bodies().map(({ type }) => type)).toEqual(["gossip", "gossip", "add_ok"]);
   });
 
   it("the seq-kv counter does not acknowledge an addition until it is stored", async () => {
-    const node = readyNode(gCounterSeqKv);
+    const node = startInitializedNode(gCounterSeqKv);
     node.receive({ type: "add", msg_id: 1, delta: 1 });
     await node.advance(4000);
     const types = new Set(node.bodies().map(({ type }) => type));

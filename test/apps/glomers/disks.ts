@@ -1,5 +1,6 @@
 /**
- * Helpers for testing restarts with a persistent, volatile (as under Maelstrom) or failing disk.
+ * Helpers for testing restarts with disks that keep their data, lose it (as under Maelstrom), or
+ * fail.
  *
  * @module
  */
@@ -9,7 +10,7 @@ import type { Disk } from "../../../robots/storage/disk_contract.ts";
 import { type TestResult, testInVirtualTime } from "../../../coordinator/workbench/run/run_test.ts";
 import { DEFAULT_PLAN } from "../../../coordinator/workbench/plan.ts";
 import { nodes, type Plan } from "../../workbench/parts/trial.ts";
-import { readyNode } from "../../robots/node/fixture.ts";
+import { startInitializedNode } from "../../robots/node/fixture.ts";
 
 /** Wraps a program so that it calls `disk` to get its disk on every start. */
 function withDisk(program: NodeProgram, disk: () => Disk): NodeProgram {
@@ -29,7 +30,7 @@ export function runDiskless(program: NodeProgram, plan: Plan): Promise<TestResul
 
 /** Starts and initializes node n1 of a three-node cluster on the given disk. */
 export function startOnDisk(program: NodeProgram, disk: Disk, randomValue = 0) {
-  return readyNode(
+  return startInitializedNode(
     withDisk(program, () => disk),
     { random: randomValue },
   );

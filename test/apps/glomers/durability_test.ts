@@ -1,6 +1,6 @@
 /**
- * Tests durability: acknowledged and visible state survives restarts and is replicated again, and a
- * disk failure stops the node.
+ * Tests that a restarted node restores and replicates every write it had acknowledged or served,
+ * and that a disk failure stops the node.
  */
 import { describe, expect, it } from "vitest";
 import broadcast from "../../../apps/glomers/broadcast/broadcast.ts";
@@ -18,11 +18,9 @@ interface Case {
   readonly program: NodeProgram;
   /** A client write request. */
   readonly write: Body;
-  /**
-   * A peer message that carries a second write. `both` is the expected read result after both
-   * writes.
-   */
+  /** A message from a peer that carries a second write. */
   readonly news: Body;
+  /** Expected result of a read after both writes. */
   readonly both: unknown;
 }
 

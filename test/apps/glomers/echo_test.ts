@@ -4,11 +4,11 @@ import { describe, expect, it } from "vitest";
 
 import echo from "../../../apps/glomers/echo.ts";
 import { trial } from "../../workbench/parts/trial.ts";
-import { readyNode } from "../../robots/node/fixture.ts";
+import { startInitializedNode } from "../../robots/node/fixture.ts";
 
 describe("echo", () => {
   it("echoes any JSON value", () => {
-    const node = readyNode(echo);
+    const node = startInitializedNode(echo);
     fc.assert(
       fc.property(fc.jsonValue(), (value) => {
         const payload: unknown = JSON.parse(JSON.stringify(value));

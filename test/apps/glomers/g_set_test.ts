@@ -9,7 +9,7 @@ import {
   type Plan,
   trial,
 } from "../../workbench/parts/trial.ts";
-import { readyNode } from "../../robots/node/fixture.ts";
+import { startInitializedNode } from "../../robots/node/fixture.ts";
 import { runDiskless } from "./disks.ts";
 import { seeds } from "../../support/runs.ts";
 
@@ -26,7 +26,7 @@ const FAULTY_PLAN: Plan = {
 
 describe("g-set request handling", () => {
   it("deduplicates elements and distinguishes JSON types", () => {
-    const node = readyNode(gSet);
+    const node = startInitializedNode(gSet);
     for (const element of [1, "1", 1, null, [1], { a: 1 }]) {
       node.receive({ type: "add", msg_id: 1, element });
     }
@@ -38,7 +38,7 @@ describe("g-set request handling", () => {
   });
 
   it("gossips a new element before acknowledging it", () => {
-    const node = readyNode(gSet);
+    const node = startInitializedNode(gSet);
     node.receive({ type: "add", msg_id: 1, element: 5 });
     expect(node.bodies().map(({ type }) => type)).toEqual(["gossip", "gossip", "add_ok"]);
     node.receive({ type: "add", msg_id: 2, element: 5 });
@@ -46,7 +46,7 @@ describe("g-set request handling", () => {
   });
 
   it("rejects an add without an element", () => {
-    const node = readyNode(gSet);
+    const node = startInitializedNode(gSet);
     node.receive({ type: "add", msg_id: 1 });
     expect(node.bodies()).toMatchObject([{ type: "error", code: 12 }]);
     expect(node.errors).toEqual([]);

@@ -95,7 +95,7 @@ describe("PendingBatches", () => {
     expect(pending.isSettled).toBe(true);
   });
 
-  it("retransmits with a timeout based on the longest round trip, backs off, then gives up", () => {
+  it("retransmits after a timeout based on the longest round trip, backs off, and eventually gives up", () => {
     const pending = new PendingBatches(0);
     pending.addRoundTrip(200);
     pending.addRoundTrip(150);
@@ -191,7 +191,7 @@ describe("HubSequences", () => {
 describe("HubChoice", () => {
   const ids = ["n0", "n1", "n2", "n3"];
 
-  it("selects the first node as hub, then fails over to the second, then to any node that has not failed", () => {
+  it("starts with the first node as the hub, fails over to the second, and then picks any node that has not failed", () => {
     const choice = new HubChoice(ids, "n3");
     expect([choice.current, choice.isSelf, choice.isSuccessor]).toEqual(["n0", false, false]);
     choice.failOver(0, () => 0);

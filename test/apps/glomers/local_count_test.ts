@@ -13,11 +13,11 @@ import { keyValue } from "../../../robots/node/key_value.ts";
 import type { Body } from "../../../robots/node/message.ts";
 import { RpcError } from "../../../robots/node/message.ts";
 import type { Content, KeyValue } from "../../../robots/node/node.ts";
-import { turn } from "../../robots/node/fixture.ts";
+import { nextTurn } from "../../robots/node/fixture.ts";
 
 const KEY = "count";
 
-/** `seq-kv` behind an unreliable network. */
+/** Simulates a `seq-kv` store that is accessed over an unreliable network. */
 class World {
   readonly #service = new SeqKv();
   readonly #random: Random;
@@ -68,7 +68,7 @@ class World {
   }
 
   async #later(turnsMax: number): Promise<void> {
-    for (let left = randomBelow(this.#random, turnsMax); left > 0; left--) await turn();
+    for (let left = randomBelow(this.#random, turnsMax); left > 0; left--) await nextTurn();
   }
 }
 
@@ -79,7 +79,7 @@ function createCounter(store: KeyValue, token: () => string, random: Random): Lo
     token,
     refresh: () => store.write("fresh", token()),
     async sleep() {
-      for (let left = randomBelow(random, 20); left > 0; left--) await turn();
+      for (let left = randomBelow(random, 20); left > 0; left--) await nextTurn();
     },
   });
 }
@@ -97,7 +97,7 @@ async function addMany(counter: LocalCount, count: number, isKilled: boolean): P
     acknowledged += 1;
   });
   if (!isKilled) await Promise.all(all);
-  else for (let left = 40; left > 0; left--) await turn();
+  else for (let left = 40; left > 0; left--) await nextTurn();
   return acknowledged;
 }
 
@@ -115,7 +115,7 @@ describe("LocalCount", () => {
           acknowledged += await addMany(counter, 7, isKilled);
           if (isKilled) continue;
           // Wait for the delayed requests to arrive. They must have no effect.
-          for (let left = 100; left > 0; left--) await turn();
+          for (let left = 100; left > 0; left--) await nextTurn();
           expect(world.sum()).toBe(counter.sum);
         }
         expect(world.sum()).toBeGreaterThanOrEqual(acknowledged);
@@ -148,7 +148,7 @@ describe("LocalCount", () => {
     const world = new World(1, 0);
     let tokens = 0;
     const store = keyValue(async (content) => {
-      await turn();
+      await nextTurn();
       if (content.type === "read") throw new RpcError("key-does-not-exist");
       return { type: "cas_ok" };
     });
@@ -184,7 +184,7 @@ describe("SharedReads", () => {
     const reads = new SharedReads(async () => {
       started += 1;
       const nth = started;
-      await turn();
+      await nextTurn();
       return nth;
     });
     const first = reads.get();
@@ -200,7 +200,7 @@ describe("SharedReads", () => {
     const reads = new SharedReads(async () => {
       started += 1;
       const nth = started;
-      await turn();
+      await nextTurn();
       if (nth === 1) throw new RpcError("timeout");
       return nth;
     });

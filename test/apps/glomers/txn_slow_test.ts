@@ -28,7 +28,7 @@ function valuesOf(operations: readonly TxnStep[]): unknown[] {
 }
 
 describe("TxnReplica", () => {
-  it("reads earlier commits and the transaction's own writes", () => {
+  it("lets a transaction read both committed values and its own writes", () => {
     const replica = new TxnReplica("a");
     replica.execute([["w", 1, 10]], 0);
     const results = replica.execute(
@@ -158,7 +158,7 @@ describe("transaction replication", () => {
     );
   });
 
-  it("lets a write override one it has observed, regardless of clock skew", () => {
+  it("lets a write override any write that its node has already seen, regardless of clock skew", () => {
     fc.assert(
       fc.property(fc.nat(100_000), fc.nat(50_000), (firstMs, laterMs) => {
         const [a, b] = createReplicas() as [

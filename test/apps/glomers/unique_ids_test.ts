@@ -5,7 +5,7 @@ import { seededRandom } from "../../../robots/engine/random.ts";
 import { generationName } from "../../../robots/gossip/generation_name.ts";
 import uniqueIds from "../../../apps/glomers/unique_ids.ts";
 import { KILLS_AND_PAUSES, PARTITIONS, trial } from "../../workbench/parts/trial.ts";
-import { type NodeHarness, readyNode } from "../../robots/node/fixture.ts";
+import { type NodeHarness, startInitializedNode } from "../../robots/node/fixture.ts";
 
 const FILE = "../../apps/glomers/unique_ids";
 
@@ -16,8 +16,8 @@ function generateIds(node: NodeHarness, count: number): string[] {
 
 describe("unique ids", () => {
   it("generates short ids that are unique across restarts", () => {
-    const first = generateIds(readyNode(uniqueIds, { random: 0.25 }), 1000);
-    const second = generateIds(readyNode(uniqueIds, { random: 0.75 }), 1000);
+    const first = generateIds(startInitializedNode(uniqueIds, { random: 0.25 }), 1000);
+    const second = generateIds(startInitializedNode(uniqueIds, { random: 0.75 }), 1000);
     expect(new Set([...first, ...second]).size).toBe(2000);
     expect(Math.max(...first.map(({ length }) => length))).toBeLessThanOrEqual(14);
   });

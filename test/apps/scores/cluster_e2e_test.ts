@@ -4,14 +4,14 @@ import { expect, test } from "vitest";
 
 import { FaultyTransport } from "../../../robots/faults/faulty_transport.ts";
 import type { Transport } from "../../../robots/transport/transport.ts";
-import { selfSigned } from "../../support/certificate.ts";
+import { createSelfSignedCertificate } from "../../support/certificate.ts";
 import { eventually } from "../../support/eventually.ts";
 import { freePorts } from "../../support/free_ports.ts";
 import { tempDirectory } from "../../support/hearsay.ts";
 import { send, openCluster, openScores } from "../../support/scores_cluster.ts";
 
 test("replicates over HTTPS with a shared self-signed certificate", async (context) => {
-  const files = selfSigned(context);
+  const files = createSelfSignedCertificate(context);
   const tls = { cert: readFileSync(files.cert, "utf8"), key: readFileSync(files.key, "utf8") };
   const [a, b] = await openCluster(2, { tls, keys: ["a hard-to-guess cluster key"] });
   expect(a!.url).toMatch(/^https:/);

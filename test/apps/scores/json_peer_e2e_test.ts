@@ -5,12 +5,12 @@ import { type AddressInfo, createServer } from "node:net";
 import { setTimeout as sleep } from "node:timers/promises";
 import { expect, onTestFinished, test } from "vitest";
 
-import { selfSigned } from "../../support/certificate.ts";
+import { createSelfSignedCertificate } from "../../support/certificate.ts";
 import { eventually } from "../../support/eventually.ts";
 import { startJsonPeer } from "../../support/json_peer.ts";
 import { send, openCluster, openScores } from "../../support/scores_cluster.ts";
 
-test("exchanges updates with a JSON peer in both directions", async () => {
+test("sends updates to and receives updates from a peer that only gossips JSON", async () => {
   const peers: string[] = [];
   const jsonPeer = await startJsonPeer(peers, 100);
   const node = await openScores({ peers: [jsonPeer.address] });
@@ -31,7 +31,7 @@ test("exchanges updates with a JSON peer in both directions", async () => {
   await eventually(() => jsonPeer.state["bob"]!.score === 4);
 });
 
-test("does not let a JSON peer resurrect a deleted player", async () => {
+test("does not let stale JSON gossip bring back a deleted player", async () => {
   const peers: string[] = [];
   const jsonPeer = await startJsonPeer(peers, 20);
   const node = await openScores();
@@ -52,7 +52,7 @@ test("does not let a JSON peer resurrect a deleted player", async () => {
 });
 
 test("never sends scores in plaintext when HTTPS is enabled", async (context) => {
-  const files = selfSigned(context);
+  const files = createSelfSignedCertificate(context);
   const tls = { cert: readFileSync(files.cert, "utf8"), key: readFileSync(files.key, "utf8") };
   const received: string[] = [];
   const listener = createServer((socket) => {

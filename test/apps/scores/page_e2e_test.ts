@@ -25,7 +25,7 @@ async function waitForText(page: Page, selector: string, text: string): Promise<
   await eventually(async () => ((await page.textContent(selector)) ?? "").includes(text));
 }
 
-test("shows a score submitted on one node's page on another node's page", async () => {
+test("shows a score that was submitted through another node's page", async () => {
   const [a, b] = await openCluster(2);
   const first = await openWatched(browser);
   const second = await openWatched(browser);

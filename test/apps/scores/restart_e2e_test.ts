@@ -63,7 +63,7 @@ test("still shuts down if a name conflict occurs during shutdown", async () => {
     (faults = new FaultyTransport({ inner, plan, seed: "" }));
   await openScores({ id: "a", peers: [`127.0.0.1:${port}`], through });
   const other = await openScores({ id: "b" });
-  // The unresponsive peer delays closing the first mesh instance.
+  // An unresponsive peer slows down the shutdown, which leaves time for the name conflict to occur.
   const peers = [new URL(other.url).host, `127.0.0.1:${silentPort}`];
   const node = await openScores({ id: "a", port: port!, peers });
   await eventually(() => node.mesh.peers.length === 1);
@@ -91,7 +91,7 @@ test("with --merge sum, rejects PUT until the initial sync completes, unless the
   expect((await send(second, "PUT /players/eve", { body })).text).toContain('"score":5,');
 });
 
-test("starts alone when peers are down and lists them as unreached in /health", async () => {
+test('starts even if all peers are down and lists them as "unreached" in /health', async () => {
   const [port] = await freePorts(1);
   const node = await openScores({ peers: [`127.0.0.1:${port}`] });
   await eventually(() => isOk(node));

@@ -9,7 +9,7 @@ import { eventually } from "../../support/eventually.ts";
 
 const moderator = new Moderator();
 
-async function shellOf(name: string, ...peers: readonly string[]): Promise<ChatShell> {
+async function openShell(name: string, ...peers: readonly string[]): Promise<ChatShell> {
   const node = await ChatNode.open({
     open: overUdp({ host: "127.0.0.1", port: 0 }, peers),
     moderator: () => moderator,
@@ -28,7 +28,7 @@ beforeAll(() => {
 });
 
 it("lists every command in /help and reports invalid input", async () => {
-  const shell = await shellOf("alice");
+  const shell = await openShell("alice");
   const lines = await shell.execute("/help");
   for (const usage of help) expect(lines.some((line) => line.startsWith(usage))).toBe(true);
   const refused: Readonly<Record<string, string>> = {
@@ -49,9 +49,9 @@ it("lists every command in /help and reports invalid input", async () => {
   expect(shell.mode).toEqual([]);
 });
 
-it("applies /partition, /faults, /heal and /rewind, and shows missing messages in /who", async () => {
-  const alice = await shellOf("alice");
-  const bob = await shellOf("bob", alice.node.mesh.status().address);
+it("executes the /partition, /faults, /heal and /rewind commands, and reports missing messages in the /who output", async () => {
+  const alice = await openShell("alice");
+  const bob = await openShell("bob", alice.node.mesh.status().address);
   // Wait until Alice learns that Bob has received both join events.
   await eventually(() =>
     alice
@@ -82,12 +82,12 @@ it("applies /partition, /faults, /heal and /rewind, and shows missing messages i
 });
 
 it("/partition accepts names that contain spaces", async () => {
-  const alice = await shellOf("alice");
+  const alice = await openShell("alice");
   const { address } = alice.node.mesh.status();
   // Add "mary" before "mary jane", so that a lookup that stops at the first match would pick the
   // wrong participant.
   for (const [i, name] of ["mary", "mary jane", "bob"].entries()) {
-    await shellOf(name, address);
+    await openShell(name, address);
     await eventually(() => alice.view(9).participants.length === i + 2);
   }
   await alice.execute("/partition mary jane bob");
@@ -95,12 +95,12 @@ it("/partition accepts names that contain spaces", async () => {
 });
 
 it("/partition without names also blocks peers that join later", async () => {
-  const alice = await shellOf("alice");
+  const alice = await openShell("alice");
   await alice.execute("/partition");
   expect(alice.mode).toEqual(["partitioned from all peers"]);
   const { address } = alice.node.mesh.status();
-  const bob = await shellOf("bob", address);
-  const carol = await shellOf("carol", address, bob.node.mesh.status().address);
+  const bob = await openShell("bob", address);
+  const carol = await openShell("carol", address, bob.node.mesh.status().address);
   await eventually(() => carol.view(9).participants.length >= 2);
   expect(alice.view(9).participants).toHaveLength(1);
 });

@@ -49,7 +49,7 @@ interface MatrixRun {
 }
 
 /** Runs the given challenges, by default in virtual time and without storing results. */
-async function run(
+async function runChallenges(
   rows: readonly Challenge[],
   flags: Partial<GlomersFlags> = {},
   signal = new AbortController().signal,
@@ -77,7 +77,7 @@ async function run(
 
 describe("Matrix in virtual time", () => {
   it("runs every challenge with every seed in order and reports progress", async () => {
-    const { results, updates } = await run([ECHO, BROADCAST], { seeds: 3, seed: 5 });
+    const { results, updates } = await runChallenges([ECHO, BROADCAST], { seeds: 3, seed: 5 });
     expect(results.map(({ row, done }) => [row.id, done.map(({ seed }) => seed)])).toEqual([
       ["a", ["5", "6", "7"]],
       ["b", ["5", "6", "7"]],
@@ -87,8 +87,7 @@ describe("Matrix in virtual time", () => {
     expect(figures.msgsPerOp).toBeGreaterThan(0);
     expect(figures.medianMs).toBeLessThan(1000);
     expect(figures.availability).toBe(1);
-    // The total is 42 s: six tests of 2 s each, three of which also wait 10 s before their final
-    // reads.
+    // The total is 42 s: six tests run for 2 s each, and three of them add a 10 s recovery period.
     expect(updates.at(-1)).toMatchObject({ total: 42, noun: "second" });
     const done = updates.map((progress) => progress.done);
     expect(done).toEqual(done.toSorted((a, b) => a - b));
@@ -97,25 +96,28 @@ describe("Matrix in virtual time", () => {
 
   it("produces the same results for the same seed", async () => {
     const flags = { seeds: 2, loss: 0.1 };
-    const [first, second] = [await run([BROADCAST], flags), await run([BROADCAST], flags)];
+    const [first, second] = [
+      await runChallenges([BROADCAST], flags),
+      await runChallenges([BROADCAST], flags),
+    ];
     expect(second.results).toEqual(first.results);
     expect(first.results[0]!.faults).toBe("drop 10% of messages");
   });
 
-  it("fails a challenge that misses its performance target, unless extra faults were added", async () => {
+  it("marks a challenge as failed if it misses its performance target, unless extra faults were injected", async () => {
     const greedy = { ...BROADCAST, target: "servers.msgs-per-op<0.01" };
-    const { results } = await run([greedy]);
+    const { results } = await runChallenges([greedy]);
     expect(results[0]!.done[0]).toMatchObject({
       valid: false,
       problem: { anomaly: "expectation" },
     });
-    const harder = await run([greedy], { loss: 0.1 });
+    const harder = await runChallenges([greedy], { loss: 0.1 });
     expect(harder.results[0]!.done[0]!.valid).toBe(true);
   });
 
   it("reports programs that are missing or fail to load and continues with the next challenge", async () => {
     const rows = ["absent", "torn", "toString"].map((program) => ({ ...ECHO, program }));
-    const { results } = await run([...rows, ECHO]);
+    const { results } = await runChallenges([...rows, ECHO]);
     expect(results.map(({ missing }) => missing)).toEqual([
       expect.stringMatching(/^absent is not registered/),
       expect.stringMatching(/^torn cannot be loaded: .*nothing\.ts/),
@@ -128,7 +130,7 @@ describe("Matrix in virtual time", () => {
   it("stores results only for failed runs", async () => {
     const store = join(tempDirectory(), "store");
     const losing = { ...BROADCAST, program: "forgetful" };
-    const { results } = await run([ECHO, losing], { store, loss: 0.2 });
+    const { results } = await runChallenges([ECHO, losing], { store, loss: 0.2 });
     const [result] = results[1]!.done;
     expect(result).toMatchObject({ valid: false, problem: { anomaly: "lost" } });
     expect(readdirSync(store).toSorted()).toEqual(["broadcast", "latest"]);
@@ -170,7 +172,7 @@ describe("Matrix in virtual time", () => {
 });
 
 /** Counts the processes whose environment contains `mark`. Linux only. */
-function processesWith(mark: string): number {
+function countProcessesWith(mark: string): number {
   const pids = readdirSync("/proc").filter((name) => /^\d+$/.test(name));
   return pids.filter((pid) => {
     try {
@@ -202,10 +204,10 @@ describe("hearsay glomers", () => {
     expect(code).toBe(0);
   });
 
-  it("runs nodes as processes in real time and stores passing results too", async () => {
+  it("runs the nodes as real processes and saves the results even if the challenge passes", async () => {
     const store = join(tempDirectory(), "store");
     const short = { ...ECHO, flags: "-w echo --node-count 2 --time-limit 1 --rate 20" };
-    const { results } = await run([short], { virtual: false, store });
+    const { results } = await runChallenges([short], { virtual: false, store });
     expect(results[0]!.done[0]).toMatchObject({ valid: true, problem: undefined });
     expect(readdirSync(join(store, "latest"))).toContain("messages.jsonl");
   });
@@ -216,7 +218,7 @@ describe("hearsay glomers", () => {
     const [name = "", value = ""] = mark.split("=");
     const running = startHearsay(["glomers", "--only", "1,2"], { cwd, env: { [name]: value } });
     // Wait for the command and at least one node to be running.
-    await eventually(() => processesWith(mark) > 1);
+    await eventually(() => countProcessesWith(mark) > 1);
     running.process.kill("SIGINT");
     const { code, stdout, stderr } = await running.finished;
     expect(code).toBe(130);
@@ -224,7 +226,7 @@ describe("hearsay glomers", () => {
     expect(stdout).toMatch(/^1 +echo +not run/m);
     expect(stdout).toMatch(/^2 +unique ids +not run/m);
     expect(stdout).toContain("0 of 2 rows passed");
-    expect(processesWith(mark)).toBe(0);
+    expect(countProcessesWith(mark)).toBe(0);
   });
 
   it("--print-maelstrom prints the Maelstrom commands without running them", async () => {
@@ -241,7 +243,10 @@ describe("hearsay glomers", () => {
       ["--print-maelstrom", "--loss", "0.1"],
       /^hearsay: option '--print-maelstrom' cannot be used with/,
     ],
-    [["--nemesis", "rain"], /Expected a comma-separated list of partition, one-way, kill, pause/],
+    [
+      ["--nemesis", "rain"],
+      /Expected a comma-separated list of faults. Valid faults are: faults\. Valid faults are: partition, one-way, kill, pause/,
+    ],
     [["--strict", "--compat"], /cannot be used with/],
     [["--seeds", "0"], /integer from 1/],
     [["--loss", "2"], /from 0 to 1/],

@@ -105,7 +105,7 @@ describe("results table", () => {
 });
 
 describe("failure details", () => {
-  it("shows the first problem, with escape sequences removed, and a command that reproduces it", () => {
+  it("prints the first failure without terminal escape sequences, followed by a command that reproduces it", () => {
     const flags = { ...FLAGS, seeds: 3, virtual: true };
     const text = report([result("3d", 3, good("7"), bad("8"), bad("9"))], flags);
     const lines = text.split("\n\n")[1]!.split("\n");

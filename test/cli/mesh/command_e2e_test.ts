@@ -53,7 +53,7 @@ test("parses quoted arguments and quotes its output so that it can be reused as 
   ]);
 });
 
-test("piped commands wait for the initial sync and flush writes before exit", async () => {
+test("with piped input, waits for the initial sync before running commands and flushes writes before exiting", async () => {
   const first = new MeshCommand("a", "0");
   await first.request("set message hello");
   const { address } = (await first.request("status")) as { address: string };
@@ -76,7 +76,7 @@ test("exits with code 1 when a command is invalid or the seed peer does not resp
   expect(stderr).toMatch(/^hearsay: no response from 127.0.0.1:9: .*\n$/);
 });
 
-test("prints a message when there are no entries or no key file", async () => {
+test("prints an explanation when there are no keys to list or there is no key file to reload", async () => {
   const { process, finished } = startHearsay(["mesh", "a", "0"], { hasInput: true });
   process.stdin!.end("list\nlist x\nkeys\nset x 1\nlist\n");
   const { stdout } = await finished;
@@ -90,7 +90,7 @@ test("prints a message when there are no entries or no key file", async () => {
   ]);
 });
 
-test("the keys command reloads the key file on a running node", async () => {
+test("the 'keys' command reloads the encryption key file while the node is running", async () => {
   const file = join(tempDirectory(), "keys");
   const [old, next] = ["the old passphrase", "the new passphrase"];
   writeFileSync(file, `${old}\n`);

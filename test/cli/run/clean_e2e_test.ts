@@ -6,8 +6,12 @@ import { eventually } from "../../support/eventually.ts";
 import { freshRun } from "../../support/redis.ts";
 import { command, waitForLeasePolls, makeRun, openStore, output, r1 } from "../fixture.ts";
 
-/** Creates sample keys of each kind for a run, including `inboxCount` inboxes. */
-async function fill({ redis }: RunStore, run: RunName, inboxCount: number): Promise<string[]> {
+/** Creates sample Redis keys of every kind for a run, including the given number of inboxes. */
+async function createSampleKeys(
+  { redis }: RunStore,
+  run: RunName,
+  inboxCount: number,
+): Promise<string[]> {
   const keys = runKeys(run);
   const names = [keys.run, keys.events, `${keys.bull}:ticks-x:meta`, `${keys.bull}:supervision:1`];
   for (let i = 0; i < inboxCount; i++) names.push(keys.inbox(`r${i}` as typeof r1));
@@ -20,7 +24,7 @@ async function fill({ redis }: RunStore, run: RunName, inboxCount: number): Prom
 test("deletes thousands of keys and prints the count", async () => {
   const run = freshRun();
   const store = await openStore(run);
-  const names = await fill(store, run, 5000);
+  const names = await createSampleKeys(store, run, 5000);
   expect(await output("clean", run)).toBe(`removed ${names.length} keys of ${run}\n`);
   expect(await store.redis.exists(...names)).toBe(0);
 });
@@ -30,7 +34,9 @@ test("does not delete keys that belong to similarly named runs or have other pre
   const store = await openStore(run);
   const parent = run.slice(0, -1);
   const neighbors = [`${run}-b`, `${run}b`, `${run}.1`, parent, `x${run}`] as RunName[];
-  const kept = (await Promise.all(neighbors.map((name) => fill(store, name, 1)))).flat();
+  const kept = (
+    await Promise.all(neighbors.map((name) => createSampleKeys(store, name, 1)))
+  ).flat();
   const foreign = [
     `hearsay:${run}`,
     `x:hearsay:${run}:run`,
@@ -38,7 +44,7 @@ test("does not delete keys that belong to similarly named runs or have other pre
     `HEARSAY:${run}:a`,
   ];
   for (const name of foreign) await store.redis.set(name, "1");
-  await fill(store, run, 3);
+  await createSampleKeys(store, run, 3);
   const stdout = await output("clean", run, "--json");
   expect(JSON.parse(stdout)).toEqual({ run, keys: 7 });
   expect(await store.redis.exists(...kept)).toBe(kept.length);
@@ -50,8 +56,8 @@ test("does not treat a dot in the run name as a wildcard", async () => {
   const run = `${freshRun()}.1` as RunName;
   const other = run.replace(".1", "x1") as RunName;
   const store = await openStore(run);
-  const kept = await fill(store, other, 1);
-  await fill(store, run, 1);
+  const kept = await createSampleKeys(store, other, 1);
+  await createSampleKeys(store, run, 1);
   await output("clean", run);
   expect(await store.redis.exists(...kept)).toBe(kept.length);
   await store.redis.unlink(...kept);
@@ -62,7 +68,7 @@ test("fails without deleting anything while robots are running", async () => {
   await leases.acquire(r1, "box/1");
   const { code, stdout, stderr } = await command("clean", run);
   expect(stderr).toBe(
-    `hearsay: cannot clean ${run}: the run is still running with robots r1 (box/1); stop it with hearsay stop ${run}, or pass --force\n`,
+    `hearsay: cannot clean ${run}: the run is still running and has active robots: r1 (box/1); stop it with hearsay stop ${run}, or pass --force\n`,
   );
   expect({ code, stdout }).toEqual({ code: 1, stdout: "" });
   expect((await store.describe())?.state).toBe("running");
@@ -93,7 +99,7 @@ test("waits for a finished run's remaining leases to end before deleting its key
   expect(await store.redis.keys(`*${run}*`)).toEqual([]);
 });
 
-test("cleans an active run that has no running robots", async () => {
+test("deletes the keys of an active run if none of its robots are running", async () => {
   const { run, store } = await makeRun();
   expect((await command("clean", run)).code).toBe(0);
   expect(await store.describe()).toBeUndefined();

@@ -119,12 +119,12 @@ test("rejects a plan that names an unknown robot and keeps the current plan", as
   expect(await planOf(testRun)).toEqual({ rules: [] });
 });
 
-test("rejects changes after the run has ended", async () => {
+test("rejects changes to the fault plan after the run has ended", async () => {
   const testRun = await makeRun();
   await testRun.store.end("won");
   const { code, stderr } = await command("faults", testRun.run, "clear");
   expect(stderr).toBe(
-    `hearsay: cannot change the faults of ${testRun.run}: the run is not active (state: won)\n`,
+    `hearsay: cannot change the fault plan of run ${testRun.run}: the run is not active (state: won)\n`,
   );
   expect(code).toBe(1);
   expect(await output("faults", testRun.run)).toBe("no faults\n");

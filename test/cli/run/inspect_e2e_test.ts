@@ -5,7 +5,7 @@ import type { RobotId } from "../../../robots/engine/ids.ts";
 import { eventually } from "../../support/eventually.ts";
 import { tempDirectory, startHearsay } from "../../support/hearsay.ts";
 import { redisUrl } from "../../support/redis.ts";
-import { makeRun, message, output, post, r1, r2, WORDS } from "../fixture.ts";
+import { makeRun, message, output, addToInbox, r1, r2, WORDS } from "../fixture.ts";
 
 const words = [0, 1, 2, 6].map((index) => ({ index, value: WORDS[index]! }));
 
@@ -27,7 +27,7 @@ function records(stdout: string): PlainRecord[] {
 describe("inboxes", () => {
   test("shows the fields of an inbox entry and of each message in it", async () => {
     const { run, store } = await makeRun();
-    await post(store, r1, [message(r2, words), message(r2, words.slice(0, 1))]);
+    await addToInbox(store, r1, [message(r2, words), message(r2, words.slice(0, 1))]);
     const lines = (await output("inspect", run, "--stream", "inbox")).trimEnd().split("\n");
     expect(lines[0]).toMatch(
       /^\d\d:\d\d:\d\d\.\d{3} {2}inbox +r1 {2}from r2 {2}kinds summary\+update {2}ids r2-1-7 r2-1-7 {2}\(entry \d+-\d+\)$/,
@@ -42,10 +42,10 @@ describe("inboxes", () => {
     ]);
   });
 
-  test("--json prints words as text or hexadecimal", async () => {
+  test("--json prints the words of the secret as text, or in hexadecimal if they are binary", async () => {
     const { run, store } = await makeRun();
     const binary = { index: 3, value: Uint8Array.of(0xff, 0) };
-    await post(store, r1, [message(r2, [words[0]!, binary])]);
+    await addToInbox(store, r1, [message(r2, [words[0]!, binary])]);
     const [record, ...more] = records(await output("inspect", run, "--stream", "inbox", "--json"));
     expect(more).toEqual([]);
     expect(record).toMatchObject({
@@ -86,8 +86,10 @@ describe("inboxes", () => {
   test("prints why a message is invalid", async () => {
     const { run, store } = await makeRun();
     const other = { ...message(r2, words.slice(0, 1)), from: "a b" as RobotId };
-    await post(store, r1, [other]);
-    expect(await output("inspect", run)).toContain("invalid message: no valid sender");
+    await addToInbox(store, r1, [other]);
+    expect(await output("inspect", run)).toContain(
+      "invalid message: the sender ID is missing or invalid",
+    );
   });
 });
 
@@ -137,7 +139,7 @@ describe("events", () => {
   });
 });
 
-test("prints a quarantined message's reason, source and first bytes", async () => {
+test("prints why a message was quarantined, where it came from and a hex dump of its first bytes", async () => {
   const { run, store } = await makeRun();
   const evidence = Buffer.alloc(100, "ab");
   const refused = { robot: r1, reason: "the checksum does not match", source: "17-0", evidence };
@@ -197,14 +199,14 @@ describe("filtering and ordering", () => {
 
 test("--follow prints existing and new entries until Ctrl-C, including those of a robot that joins later", async () => {
   const { run, store } = await makeRun();
-  await post(store, r1, [message(r2, words)]);
+  await addToInbox(store, r1, [message(r2, words)]);
   const args = ["inspect", run, "--follow", "--redis", redisUrl, "--dir", tempDirectory()];
   const following = startHearsay(args);
   await eventually(() => following.stdout().includes("r1  from r2"));
   await appendEvents(store.redis, store.keys, [{ kind: "ticked", robot: "r2", count: 41 }]);
   await eventually(() => following.stdout().includes("count 41"));
   const r7 = "r7" as RobotId;
-  await post(store, r7, [message(r1, words)]);
+  await addToInbox(store, r7, [message(r1, words)]);
   await store.setRoster(r7, { host: "box", pid: 1, generation: 1, state: "running" });
   await eventually(() => following.stdout().includes("r7  from r1"));
   expect(following.stdout().match(/from r2/g)).toHaveLength(1);

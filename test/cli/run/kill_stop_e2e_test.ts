@@ -1,4 +1,7 @@
-/** Tests `hearsay kill` and `hearsay stop` with simulated hosts. test/e2e covers real processes. */
+/**
+ * Tests `hearsay kill` and `hearsay stop` with simulated hosts. The tests in test/e2e use real
+ * processes.
+ */
 import { describe, expect, test } from "vitest";
 
 import { ControlReader } from "../../../coordinator/run/host/control.ts";
@@ -14,7 +17,7 @@ const entry = (generation: number, state: RosterEntry["state"]): RosterEntry => 
 });
 
 /** Creates a run in which r1 is running on a remote host. */
-async function makeHosted(): Promise<TestRun> {
+async function createHostedRun(): Promise<TestRun> {
   const testRun = await makeRun();
   await testRun.store.setRoster(r1, entry(1, "running"));
   await testRun.leases.acquire(r1, "box/1");
@@ -28,7 +31,7 @@ async function waitForKillCommand({ store }: TestRun): Promise<void> {
 
 describe("kill", () => {
   test("waits for the robot to restart and prints its new process ID", async () => {
-    const testRun = await makeHosted();
+    const testRun = await createHostedRun();
     const reader = new ControlReader(testRun.store.redis, testRun.store.keys);
     await reader.read();
     const result = command("kill", testRun.run, "r1");
@@ -48,7 +51,7 @@ describe("kill", () => {
   });
 
   test("reports that the killed robot has not been restarted yet", async () => {
-    const testRun = await makeHosted();
+    const testRun = await createHostedRun();
     await testRun.store.redis.persist(testRun.store.keys.lease(r1));
     const result = command("kill", testRun.run, "r1");
     await waitForKillCommand(testRun);
@@ -59,7 +62,7 @@ describe("kill", () => {
   });
 
   test("reports that the killed robot has reached its restart limit", async () => {
-    const testRun = await makeHosted();
+    const testRun = await createHostedRun();
     await testRun.store.redis.persist(testRun.store.keys.lease(r1));
     const result = command("kill", testRun.run, "r1", "--json");
     await waitForKillCommand(testRun);
@@ -72,8 +75,8 @@ describe("kill", () => {
     });
   });
 
-  test("fails when the host does not execute the command", async () => {
-    const testRun = await makeHosted();
+  test("fails when the robot's host ignores the kill command", async () => {
+    const testRun = await createHostedRun();
     await testRun.store.redis.persist(testRun.store.keys.lease(r1));
     const { code, stdout, stderr } = await command("kill", testRun.run, "r1");
     expect(stderr).toBe(
@@ -86,7 +89,7 @@ describe("kill", () => {
     ["r9", /^hearsay: cannot kill r9: run \S+ has no robot r9 \(robots: r1, r2\)\n$/],
     ["r2", /^hearsay: cannot kill r2: the robot is not running\n$/],
   ] as const)("fails for an unknown or stopped robot (%s)", async ([robot, problem]) => {
-    const testRun = await makeHosted();
+    const testRun = await createHostedRun();
     const { code, stderr } = await command("kill", testRun.run, robot);
     expect(stderr).toMatch(problem);
     expect(code).toBe(1);
@@ -94,7 +97,7 @@ describe("kill", () => {
   });
 
   test("fails when the run has ended", async () => {
-    const testRun = await makeHosted();
+    const testRun = await createHostedRun();
     await testRun.store.end("stopped");
     const { code, stderr } = await command("kill", testRun.run, "r1");
     expect(stderr).toBe(
@@ -106,7 +109,7 @@ describe("kill", () => {
 
 describe("stop", () => {
   test("stops the run and waits until all leases are released", async () => {
-    const testRun = await makeHosted();
+    const testRun = await createHostedRun();
     await testRun.leases.acquire(r2, "box/1");
     const result = command("stop", testRun.run);
     await eventually(async () => (await testRun.store.describe())?.state === "stopped");
@@ -133,8 +136,8 @@ describe("stop", () => {
     },
   );
 
-  test("fails and lists the robots that do not exit", async () => {
-    const testRun = await makeHosted();
+  test("reports an error listing the robots that did not exit", async () => {
+    const testRun = await createHostedRun();
     await testRun.store.redis.persist(testRun.store.keys.lease(r1));
     const { code, stdout, stderr } = await command("stop", testRun.run, "--json");
     expect(JSON.parse(stdout)).toMatchObject({

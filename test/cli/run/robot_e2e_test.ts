@@ -1,4 +1,4 @@
-/** Tests `hearsay robot` as real processes, the way the containers in docker-compose.yml run it. */
+/** Tests `hearsay robot` by starting it in child processes, as docker-compose.yml does. */
 import { once } from "node:events";
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
@@ -14,10 +14,13 @@ import { decodeEvent, type HearsayEvent } from "../../../robots/runtime/events.t
 import { eventually } from "../../support/eventually.ts";
 import { tempDirectory, hearsay, type Running, startHearsay } from "../../support/hearsay.ts";
 import { freshRun, redisUrl, startRedis } from "../../support/redis.ts";
-import { command, makeRun, message, post, r1, r2, SECRET } from "../fixture.ts";
+import { command, makeRun, message, addToInbox, r1, r2, SECRET } from "../fixture.ts";
 
-/** A quiet period long enough that no robot wins during the test. */
-const NEVER_QUIET = { quietMs: 3_600_000 };
+/**
+ * Settings that prevent the run from finishing during a test: a robot must be idle for an hour
+ * before it can win.
+ */
+const LONG_QUIET_PERIOD = { quietMs: 3_600_000 };
 
 function startRobot(run: string, ...more: string[]): Running {
   const url = more.includes("--redis") ? [] : ["--redis", redisUrl];
@@ -73,7 +76,7 @@ test("creates no BullMQ keys when gossip is scheduled by a local timer", async (
 });
 
 test("exits cleanly and releases its lease on SIGTERM", async () => {
-  const { run, store, leases } = await makeRun({ config: NEVER_QUIET });
+  const { run, store, leases } = await makeRun({ config: LONG_QUIET_PERIOD });
   const robot = startRobot(run);
   await waitForStart(store, r1, robot);
   robot.process.kill("SIGTERM");
@@ -84,7 +87,7 @@ test("exits cleanly and releases its lease on SIGTERM", async () => {
 });
 
 test("replaces a robot that was killed on the same machine and inherits its part of the secret", async () => {
-  const { run, store } = await makeRun({ robots: 2, config: NEVER_QUIET });
+  const { run, store } = await makeRun({ robots: 2, config: LONG_QUIET_PERIOD });
   const first = startRobot(run, "--host-name", "box");
   await waitForStart(store, r1, first);
   await killHard(first);
@@ -109,7 +112,7 @@ test("replaces a robot that was killed on the same machine and inherits its part
 });
 
 test("replaces a dead robot on another machine once that robot's lease expires", async () => {
-  const { run, store } = await makeRun({ robots: 1, config: NEVER_QUIET });
+  const { run, store } = await makeRun({ robots: 1, config: LONG_QUIET_PERIOD });
   const first = startRobot(run, "--host-name", "box-a");
   await waitForStart(store, r1, first);
   await killHard(first);
@@ -118,8 +121,8 @@ test("replaces a dead robot on another machine once that robot's lease expires",
   expect(await store.slots()).toEqual(["r1"]);
 });
 
-test("joins as a new robot when all existing robots are running, and learns the whole secret", async () => {
-  const { run, store } = await makeRun({ robots: 1, config: NEVER_QUIET });
+test("joins as an additional robot and learns the whole secret when there is no stopped robot to replace", async () => {
+  const { run, store } = await makeRun({ robots: 1, config: LONG_QUIET_PERIOD });
   const first = startRobot(run);
   await waitForStart(store, r1, first);
   const second = startRobot(run);
@@ -135,19 +138,19 @@ test("joins as a new robot when all existing robots are running, and learns the 
 });
 
 test("exits immediately when another process takes its lease", async () => {
-  const { run, store } = await makeRun({ config: NEVER_QUIET });
+  const { run, store } = await makeRun({ config: LONG_QUIET_PERIOD });
   const robot = startRobot(run);
   await waitForStart(store, r1, robot);
   await store.redis.set(store.keys.lease(r1), "thief/1");
   const { code, stderr } = await robot.finished;
   expect(code).toBe(1);
-  expect(stderr).toContain(`hearsay: r1 of ${run} was taken over by thief/1\n`);
+  expect(stderr).toContain(`hearsay: robot r1 in run ${run} was taken over by thief/1\n`);
   expect(await store.redis.get(store.keys.lease(r1))).toBe("thief/1");
   expect(await rosterOf(store, r1)).toMatchObject({ state: "running" });
 });
 
 test("hearsay kill terminates only the targeted robot", async () => {
-  const { run, store } = await makeRun({ robots: 2, config: NEVER_QUIET });
+  const { run, store } = await makeRun({ robots: 2, config: LONG_QUIET_PERIOD });
   const [first, second] = [startRobot(run, "--robot", "r1"), startRobot(run, "--robot", "r2")];
   await Promise.all([waitForStart(store, r1, first), waitForStart(store, r2, second)]);
   const { code, stdout, stderr } = await command("kill", run, "r1");
@@ -164,11 +167,11 @@ test("hearsay kill terminates only the targeted robot", async () => {
   await eventually(async () => (await eventsOf(store)).some(isLaterTick));
 });
 
-test("exits with code 70 and quarantines the message on an invariant violation", async () => {
-  const { run, store, leases } = await makeRun({ config: NEVER_QUIET });
+test("quarantines a message that violates an invariant and exits with code 70", async () => {
+  const { run, store, leases } = await makeRun({ config: LONG_QUIET_PERIOD });
   const robot = startRobot(run, "--robot", "r1");
   await waitForStart(store, r1, robot);
-  await post(store, r1, [message(r2, [{ index: 0, value: Buffer.from("forged ") }])]);
+  await addToInbox(store, r1, [message(r2, [{ index: 0, value: Buffer.from("forged ") }])]);
   expect((await robot.finished).code).toBe(70);
   expect((await leases.holders([r1])).get(r1)).toBeUndefined();
   const { stdout } = await command("inspect", run, "--stream", "events");
@@ -213,7 +216,7 @@ describe("--robot", () => {
     expect(await command("robot", run, "--robot", "r1")).toEqual({
       code: 1,
       stdout: "",
-      stderr: `hearsay: cannot run r1 of ${run}: the slot is held by there/1\n`,
+      stderr: `hearsay: cannot start robot r1 in run ${run}: the name is already in use by there/1\n`,
     });
   });
 
@@ -235,7 +238,7 @@ test("exits without joining when the run has ended", async () => {
 
 test("restores its registration, lease, initial words and generation number after Redis loses its data", async () => {
   const { url } = await startRedis();
-  const { run, store, leases } = await makeRun({ url, config: NEVER_QUIET });
+  const { run, store, leases } = await makeRun({ url, config: LONG_QUIET_PERIOD });
   await store.nextGeneration(r1, 4);
   const robot = startRobot(run, "--redis", url);
   await waitForStart(store, r1, robot);

@@ -13,7 +13,7 @@ import {
   makeRun,
   message,
   output,
-  post,
+  addToInbox,
   r1,
   r2,
   r3,
@@ -32,8 +32,8 @@ async function makeBusyRun(): Promise<TestRun> {
   await store.setRoster(r2, { host: "box-b", pid: 12, generation: 1, state: "running" });
   const r4 = "r4" as typeof r1;
   await store.setRoster(r4, { host: "box-a", pid: 14, generation: 1, state: "restarting" });
-  await post(store, r2, [message(r1, [{ index: 0, value: WORDS[0]! }])]);
-  await post(store, r2, [message(r1, [{ index: 0, value: WORDS[0]! }])]);
+  await addToInbox(store, r2, [message(r1, [{ index: 0, value: WORDS[0]! }])]);
+  await addToInbox(store, r2, [message(r1, [{ index: 0, value: WORDS[0]! }])]);
   const started: HearsayEvent = { kind: "started", robot: "r1", generation: 3, known: 5, total: 8 };
   const ticked: HearsayEvent = {
     kind: "ticked",
@@ -55,7 +55,7 @@ test("prints the configuration, faults, and each robot's lease holder and progre
   const [head, config, winner, faults, quarantined, , ...table] = stdout.trimEnd().split("\n");
   expect(head).toMatch(new RegExp(`^run +${run}, running, started \\d+\\.\\d s ago$`));
   expect(config).toMatch(
-    /3 slots, 8 words \(39 bytes\), 1 copies of each, push-pull with fanout 1 every 50 ms/,
+    /3 slots, 8 words \(39 bytes\), each given to 1 robot, push-pull with fanout 1 every 50 ms/,
   );
   expect(winner).toBe("winner      none yet");
   expect(faults).toBe("faults      drop 25% of messages");
@@ -87,7 +87,7 @@ test("prints the results directory when a finished run's Redis server is unreach
   await writeFile(join(dir, "gone/run.json"), JSON.stringify(record));
   const { code, stderr } = await hearsay(["status", "gone", "--dir", dir]);
   expect(stderr).toBe(
-    `hearsay: run gone has ended and its Redis is no longer reachable: its results are in ${dir}/gone\n`,
+    `hearsay: run gone has ended and its Redis server is no longer reachable; the results are in ${dir}/gone\n`,
   );
   expect(code).toBe(1);
 });
@@ -118,7 +118,7 @@ test("--json prints the status as a single JSON object", async () => {
 });
 
 describe("status of a finished run", () => {
-  test("prints the winner and its output file, and no warnings", async () => {
+  test("prints the winning robot and its output file without any warnings", async () => {
     const { run, store } = await makeBusyRun();
     await claimWinner(store.redis, store.keys, { claimant: r3, generation: 2, digest: "abc" });
     await store.end("won", { file: "/tmp/secret.txt" });

@@ -1,4 +1,4 @@
-/** Tests that `hearsay serve` exposes the results store and no other files. */
+/** Tests that `hearsay serve` serves only the files in the results directory. */
 import { spawn } from "node:child_process";
 import { mkdirSync, symlinkSync, writeFileSync } from "node:fs";
 import { request } from "node:http";
@@ -18,8 +18,8 @@ interface ServedStore {
 }
 
 /**
- * Serves a results directory that contains one run, and creates a file outside it that must not be
- * served.
+ * Starts a server for a results directory that contains one run. Also creates a file outside that
+ * directory, which must not be accessible.
  */
 async function serveFixture(): Promise<ServedStore> {
   const directory = tempDirectory();
@@ -35,7 +35,10 @@ async function serveFixture(): Promise<ServedStore> {
   return { url: server.url, dir, run };
 }
 
-/** Sends a request with a raw path. `fetch` would normalize `..` segments. */
+/**
+ * Sends an HTTP request without normalizing its path. `fetch` cannot be used because it resolves
+ * `..` segments.
+ */
 function rawRequest(
   url: string,
   path: string,
@@ -104,7 +107,7 @@ describe("serveStore", () => {
     "/..%5csecret.txt",
     "/echo%00",
     "/%zz",
-  ])("rejects the path traversal or malformed path %s", async (path) => {
+  ])("rejects a path that is malformed or outside the results directory: %s", async (path) => {
     const { url } = await serveFixture();
     const { status, text } = await rawRequest(url, path);
     expect(status).toBe(400);

@@ -12,7 +12,7 @@ import { parseReplay } from "../../../coordinator/simulator/experiment/replay_fi
 import { SCENARIO_REPLAY } from "../../../coordinator/simulator/experiment/scenario_replay.ts";
 import { DEFAULT_SCENARIO } from "../../../coordinator/simulator/world/scenario.ts";
 import { simulate } from "../../../coordinator/simulator/world/simulate.ts";
-import { fake, inFreshDirectory, planFile, scripted, sim } from "./fixture.ts";
+import { fake, enterTempDirectory, planFile, scriptFlags, sim } from "./fixture.ts";
 
 describe("hearsay sim with one seed", () => {
   test("prints the outcome of the simulation for the given seed", async () => {
@@ -69,7 +69,7 @@ describe("hearsay sim with one seed", () => {
 });
 
 describe("hearsay sim --seeds", () => {
-  test("--json prints the same result for any number of jobs", async () => {
+  test("--json prints the same result regardless of the number of worker threads", async () => {
     const args = ["--seeds", "1..60", "--loss", "0.5", "--truncate", "0.1", "--json"];
     const results = [];
     for (const jobs of ["1", "2"]) {
@@ -113,9 +113,9 @@ describe("hearsay sim --seeds", () => {
 });
 
 describe("hearsay sim failures", () => {
-  test("shrinks and saves a failure, and prints a command that reproduces it", async () => {
-    const directory = inFreshDirectory();
-    const failing = scripted({ failing: [9, 5], failingRobots: 3 });
+  test("reduces a failing scenario to a minimal case, saves it and prints a command that reproduces it", async () => {
+    const directory = enterTempDirectory();
+    const failing = scriptFlags({ failing: [9, 5], failingRobots: 3 });
     const { code, stdout } = await sim(["--seeds", "1..20", ...failing], fake);
     expect(code).toBe(1);
     expect(stdout).toContain(
@@ -144,9 +144,9 @@ describe("hearsay sim failures", () => {
   });
 
   test("--json includes the replay path and prints the replay command to stderr", async () => {
-    inFreshDirectory();
+    enterTempDirectory();
     const out = "found.json";
-    const args = ["--seed", "5", ...scripted({ failing: [5] }), "--json", "--out", out];
+    const args = ["--seed", "5", ...scriptFlags({ failing: [5] }), "--json", "--out", out];
     const { code, stdout, stderr } = await sim(args, fake);
     expect(code).toBe(1);
     expect(JSON.parse(stdout)).toMatchObject({
@@ -159,8 +159,15 @@ describe("hearsay sim failures", () => {
   });
 
   test("--no-shrink saves the original scenario", async () => {
-    inFreshDirectory();
-    const args = ["--seeds", "5", ...scripted({ failing: [5] }), "--no-shrink", "--out", "a.json"];
+    enterTempDirectory();
+    const args = [
+      "--seeds",
+      "5",
+      ...scriptFlags({ failing: [5] }),
+      "--no-shrink",
+      "--out",
+      "a.json",
+    ];
     const { code } = await sim(args, fake);
     expect(code).toBe(1);
     expect(parseReplay(readFileSync("a.json", "utf8"), SCENARIO_REPLAY)).toMatchObject({
@@ -169,13 +176,13 @@ describe("hearsay sim failures", () => {
   });
 
   test("names the replay file after a hash of the seed if the seed is not a safe file name", async () => {
-    inFreshDirectory();
-    const { stdout } = await sim(["--seed", "5 ../x", ...scripted({ failing: [5] })], fake);
+    enterTempDirectory();
+    const { stdout } = await sim(["--seed", "5 ../x", ...scriptFlags({ failing: [5] })], fake);
     expect(stdout).toMatch(/^replay: hearsay sim --replay runs\/sim-[0-9a-f]{16}\.json$/m);
   });
 
-  test("reports a worker crash and its seed range in one line", async () => {
-    const args = ["--seeds", "1..8", "--jobs", "1", ...scripted({ dieAt: 7 })];
+  test("prints a one-line error with the affected seeds when a worker thread crashes", async () => {
+    const args = ["--seeds", "1..8", "--jobs", "1", ...scriptFlags({ dieAt: 7 })];
     const { code, stdout, stderr } = await sim(args, fake);
     expect(code).toBe(1);
     expect(stdout).toMatch(/^simulated {3}6 of 8 seeds/);
@@ -227,7 +234,9 @@ const FLAGS: SimFlags = {
   shrink: true,
 };
 
-/** Returns the time at which faults end in a small run with these flags. */
+/**
+ * Runs a small simulation with the given flags and returns the time at which fault injection stops.
+ */
 async function faultEndMs(...args: string[]): Promise<number> {
   const { stdout } = await sim(["--robots", "2", "--words", "1", "--trace", "--json", ...args]);
   const steps = stdout
@@ -237,7 +246,7 @@ async function faultEndMs(...args: string[]): Promise<number> {
   return steps.find(({ kind }) => kind === "healed")!.atMs;
 }
 
-/** Zeroes the timing fields, which depend on the machine. */
+/** Returns a copy of `result` with its machine-dependent timing fields set to zero. */
 function withoutTimes(result: Record<string, unknown>): Record<string, unknown> {
   return { ...result, elapsedMs: 0, seedsPerSec: 0, eventsPerSec: 0 };
 }

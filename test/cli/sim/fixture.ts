@@ -54,26 +54,26 @@ export async function sim(
 export const fake: SimEnvironment = { simulator: FAKE_SIMULATOR };
 
 /** Writes a temporary file and returns its path. */
-export function fileWith(content: string): string {
+export function writeTempFile(content: string): string {
   const path = join(tempDirectory(), "file.json");
   writeFileSync(path, content);
   return path;
 }
 
 export function planFile(plan: FaultPlan): string {
-  return fileWith(JSON.stringify(plan));
+  return writeTempFile(JSON.stringify(plan));
 }
 
-/** Returns the flags that pass a script to the fake simulator. */
-export function scripted(
+/** Returns command-line flags that make the fake simulator follow the given script. */
+export function scriptFlags(
   content: Script,
   rules: FaultPlan["rules"] = [{ kind: "loss", rate: 0.5 }],
 ): string[] {
   return ["--faults", planFile({ seed: script(content), rules })];
 }
 
-/** Changes to a temporary directory for the rest of the test. */
-export function inFreshDirectory(): string {
+/** Switches the working directory to a new temporary directory for the rest of the test. */
+export function enterTempDirectory(): string {
   const before = process.cwd();
   const directory = tempDirectory();
   process.chdir(directory);

@@ -6,7 +6,7 @@ import { describe, expect, onTestFinished, test } from "vitest";
 import { eventually } from "../../support/eventually.ts";
 import { tempDirectory, hearsay } from "../../support/hearsay.ts";
 import {
-  inTerminal,
+  startInTerminal,
   noPseudoTerminal,
   type PseudoTerminal,
 } from "../../support/pseudo_terminal.ts";
@@ -16,7 +16,7 @@ const SHIM = join(import.meta.dirname, "../../../bin/hearsay.mjs");
 /** Starts `hearsay sim ARGS` on a terminal. */
 function simOnTerminal(...args: string[]): { terminal: PseudoTerminal; text: () => string } {
   const command = [process.execPath, SHIM, "sim", ...args];
-  const terminal = inTerminal(command, { columns: 120, rows: 40, cwd: tempDirectory() });
+  const terminal = startInTerminal(command, { columns: 120, rows: 40, cwd: tempDirectory() });
   onTestFinished(() => terminal.kill());
   return { terminal, text: () => terminal.chunks.map(({ text }) => text).join("") };
 }
@@ -47,7 +47,7 @@ describe.skipIf(noPseudoTerminal() !== undefined)("hearsay sim on a terminal", (
 });
 
 describe("hearsay sim with piped output", () => {
-  test("prints no progress bar and the same trace hash in separate processes", async () => {
+  test("omits the progress bar and prints the same trace hash each time it is run", async () => {
     const args = ["sim", "--seeds", "1..200", "--swarm", "--json"];
     const [one, two] = await Promise.all([
       hearsay([...args, "--jobs", "1"]),

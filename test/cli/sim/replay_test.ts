@@ -5,14 +5,14 @@ import { replayText } from "../../../coordinator/simulator/experiment/replay_fil
 import { SCENARIO_REPLAY } from "../../../coordinator/simulator/experiment/scenario_replay.ts";
 import { DEFAULT_SCENARIO, type Scenario } from "../../../coordinator/simulator/world/scenario.ts";
 import { simulate } from "../../../coordinator/simulator/world/simulate.ts";
-import { fileWith, planFile, sim } from "./fixture.ts";
+import { writeTempFile, planFile, sim } from "./fixture.ts";
 
 describe("--replay", () => {
   const scenario = { ...DEFAULT_SCENARIO, robots: 3, words: 4, convergenceRoundsMax: 60 };
   const violation = { checker: "fake", atMs: 2, robot: 1, what: "bad" };
 
   test("exits with code 0 and reports the mismatch if the violation is not reproduced", async () => {
-    const path = fileWith(
+    const path = writeTempFile(
       replayText(SCENARIO_REPLAY, { scenario, violation, trace: "0123456789abcdef" }),
     );
     const { code, stdout } = await sim(["--replay", path]);
@@ -31,13 +31,18 @@ describe("--replay", () => {
       violation: { ...violations[0]!, what: "old text" },
       trace,
     };
-    const { stdout } = await sim(["--replay", fileWith(replayText(SCENARIO_REPLAY, recorded))]);
+    const { stdout } = await sim([
+      "--replay",
+      writeTempFile(replayText(SCENARIO_REPLAY, recorded)),
+    ]);
     expect(stdout).toMatch(/^violation reproduced: /m);
   });
 
   test("prints JSON lines with --json", async () => {
     const { traceHash } = simulate(scenario);
-    const path = fileWith(replayText(SCENARIO_REPLAY, { scenario, violation, trace: traceHash }));
+    const path = writeTempFile(
+      replayText(SCENARIO_REPLAY, { scenario, violation, trace: traceHash }),
+    );
     const { stdout } = await sim(["--replay", path, "--json"]);
     const last = stdout.trimEnd().split("\n").at(-1)!;
     expect(JSON.parse(last)).toEqual({
@@ -52,9 +57,12 @@ describe("--replay", () => {
   test.for([
     ["{", /file.json: invalid JSON/],
     ["{}", /file.json: version must be 2/],
-    [`{"version":2,"kind":"test"}`, /file.json: this file is for hearsay test --replay$/m],
+    [
+      `{"version":2,"kind":"test"}`,
+      /file.json: this file must be opened with hearsay test --replay$/m,
+    ],
   ] as const)("rejects the invalid replay file %s", async ([content, problem]) => {
-    const { code, stdout, stderr } = await sim(["--replay", fileWith(content)]);
+    const { code, stdout, stderr } = await sim(["--replay", writeTempFile(content)]);
     expect({ code, stdout }).toEqual({ code: 2, stdout: "" });
     expect(stderr).toMatch(problem);
   });
@@ -63,13 +71,13 @@ describe("--replay", () => {
 test.for([
   [{ skippedTicks: [{ robot: 99, tick: 0 }] }, /unknown robot r100, expected r1 to r10$/],
   [{ plan: { rules: [{ kind: "mute", robots: ["r99"] }] } }, /unknown robot r99/],
-  [{ robots: 1_000_000 }, /about 2.2 GB needed, 1.0 GB available/],
+  [{ robots: 1_000_000 }, /about 2.2 GB of memory is needed, but only 1.0 GB is available/],
 ] as const)(
-  "applies the command-line validation rules to a scenario from a replay file: %j",
+  "rejects a replay file whose scenario has the invalid settings %j",
   async ([changed, problem]) => {
     const scenario = { ...DEFAULT_SCENARIO, ...changed } as Scenario;
     const violation = { checker: "fake", atMs: 2, robot: 1, what: "bad" };
-    const path = fileWith(
+    const path = writeTempFile(
       replayText(SCENARIO_REPLAY, { scenario, violation, trace: "0123456789abcdef" }),
     );
     const { code, stdout, stderr } = await sim(["--replay", path], { memoryBytes: 1e9 });
@@ -96,17 +104,17 @@ describe("--model vector", () => {
   });
 
   test("converges more slowly when updates can be dropped, and slower still when any message can be dropped", async () => {
-    const lossless = await roundsWith();
+    const lossless = await roundsToConverge();
     const plan = planFile({ rules: [{ kind: "loss", rate: 0.5, carrying: "update" }] });
-    const updates = await roundsWith("--faults", plan);
-    const all = await roundsWith("--loss", "0.5");
+    const updates = await roundsToConverge("--faults", plan);
+    const all = await roundsToConverge("--loss", "0.5");
     expect(updates).toBeGreaterThan(lossless);
     expect(all).toBeGreaterThan(updates);
   });
 });
 
 /** Returns the number of rounds that 500 robots need to converge with the given flags. */
-async function roundsWith(...args: string[]): Promise<number> {
+async function roundsToConverge(...args: string[]): Promise<number> {
   const { stdout } = await sim(["--model", "vector", "--robots", "500", "--json", ...args]);
   return (JSON.parse(stdout) as { rounds: { median: number } }).rounds.median;
 }

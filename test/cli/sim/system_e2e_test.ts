@@ -6,36 +6,36 @@ import { join } from "node:path";
 import { expect, test } from "vitest";
 
 import { tempDirectory } from "../../support/hearsay.ts";
-import { inFreshDirectory, sim } from "./fixture.ts";
+import { enterTempDirectory, sim } from "./fixture.ts";
 
 const COUNTER = join(import.meta.dirname, "../../../docs/examples/counter.ts");
 
 test("finds the bug in the example counter and replays the failure from another directory", async () => {
-  const directory = inFreshDirectory();
+  const directory = enterTempDirectory();
   const found = await sim(["--system", COUNTER, "--swarm", "--seeds", "1..60", "--jobs", "1"]);
   expect(found.code).toBe(1);
   expect(found.stdout).toContain(`system ${COUNTER}`);
   expect(found.stdout).toMatch(/smallest {4}\d robots?, 1 rule/);
   const [, replay] = /replay: hearsay sim --replay (\S+)/.exec(found.stdout)!;
-  inFreshDirectory();
+  enterTempDirectory();
   const again = await sim(["--replay", join(directory, replay!)]);
   expect(again.code).toBe(1);
   expect(again.stdout).toContain("trace matches the recording");
   expect(again.stdout).toContain('executes "add": 1');
 });
 
-test("passes without faults and includes the system path in the report", async () => {
+test("succeeds when no faults are injected and includes the module's path in the report", async () => {
   const result = await sim(["--system", COUNTER, "--robots", "3", "--json", "--jobs", "1"]);
   expect(result.code).toBe(0);
   expect(JSON.parse(result.stdout)).toMatchObject({ system: COUNTER, robots: 3, failures: 0 });
 });
 
 test.each([
-  ["export default 7;", "got undefined for create"],
-  ["export const x = 7;", "got no default export for create"],
-  ["export default { create() {}, operation() {}, converged() {} };", "for invariants"],
+  ["export default 7;", '"create" of the default export must be a function, got undefined'],
+  ["export const x = 7;", "the module has no default export"],
+  ["export default { create() {}, operation() {}, converged() {} };", 'property "invariants"'],
   ["throw new Error('no');", "import failed: Error: no"],
-])("rejects the invalid system module %j with a reason", async (code, problem) => {
+])("rejects the invalid system module %j and explains why", async (code, problem) => {
   const file = join(tempDirectory(), "system.mjs");
   writeFileSync(file, code);
   const result = await sim(["--system", file]);

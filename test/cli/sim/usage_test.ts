@@ -1,7 +1,7 @@
 /** Tests that `hearsay sim` rejects invalid input with a one-line error before simulating. */
 import { describe, expect, test } from "vitest";
 
-import { fileWith, planFile, sim } from "./fixture.ts";
+import { writeTempFile, planFile, sim } from "./fixture.ts";
 
 describe("hearsay sim usage errors", () => {
   const cases: [string[], RegExp][] = [
@@ -18,7 +18,7 @@ describe("hearsay sim usage errors", () => {
     [["--faults", "/nowhere"], /no such file$/],
     [
       ["--robots", "1000000"],
-      /1,000,000 robots with 64 words: about 2.2 GB needed, 1.0 GB available/,
+      /1,000,000 robots with 64 words: about 2.2 GB of memory is needed, but only 1.0 GB is available/,
     ],
     [["--model", "vector", "--corrupt", "0.1"], /this fault plan with --model vector/],
     [["--model", "vector", "--swarm"], /--swarm with --model vector/],
@@ -57,7 +57,7 @@ describe("hearsay sim usage errors", () => {
   });
 
   test("rejects an unknown fault kind", async () => {
-    const path = fileWith(JSON.stringify({ rules: [{ kind: "boom" }] }));
+    const path = writeTempFile(JSON.stringify({ rules: [{ kind: "boom" }] }));
     const { code, stderr } = await sim(["--faults", path]);
     expect(code).toBe(2);
     expect(stderr).toMatch(/rules\[0\].kind must be one of loss, .*, got "boom"$/m);

@@ -17,7 +17,7 @@ const LOSSY_BROADCAST = [
 ];
 
 /** Runs `hearsay test` in a new temporary directory. */
-async function test(...args: string[]): Promise<Finished & { readonly cwd: string }> {
+async function runTest(...args: string[]): Promise<Finished & { readonly cwd: string }> {
   const cwd = tempDirectory();
   return { ...(await hearsay(["test", ...args], { cwd })), cwd };
 }
@@ -26,7 +26,7 @@ const correctNode = (name: string): string => join(NODES, "correct", `${name}.ts
 
 describe("hearsay test --module", () => {
   it("prints VALID, saves all results and exits with code 0 for a correct node", async () => {
-    const { code, stdout, stderr, cwd } = await test(...ECHO, "--module", correctNode("echo"));
+    const { code, stdout, stderr, cwd } = await runTest(...ECHO, "--module", correctNode("echo"));
     expect(stderr).toBe("");
     expect(code).toBe(0);
     expect(stdout).toMatch(/^VALID {2}echo on 1 node/);
@@ -47,8 +47,8 @@ describe("hearsay test --module", () => {
     });
   });
 
-  it("reports the lost data, saves a minimal failing case and exits with code 1 for a faulty node", async () => {
-    const { code, stdout, cwd } = await test(...LOSSY_BROADCAST, "--seed", "1");
+  it("when a node is faulty, reports the lost data, saves a minimal failing case and exits with code 1", async () => {
+    const { code, stdout, cwd } = await runTest(...LOSSY_BROADCAST, "--seed", "1");
     expect(code).toBe(1);
     expect(stdout).toMatch(/^INVALID {2}broadcast on 5 nodes, seed 1/);
     expect(stdout).toMatch(/never received it|it was never sent to/);
@@ -59,10 +59,10 @@ describe("hearsay test --module", () => {
     expect(again.stdout).toMatch(/^INVALID {2}broadcast/);
   });
 
-  it("applies a fault plan and minimizes its rules when the test fails", async () => {
+  it("applies a fault plan and, when the test fails, reduces the plan to the rules that cause the failure", async () => {
     const deaf = { kind: "deaf", robots: ["n1"], afterMs: 500 };
     const faults = JSON.stringify({ rules: [{ kind: "slow", delayMs: 3 }, deaf] });
-    const { stdout, cwd } = await test(
+    const { stdout, cwd } = await runTest(
       ...LOSSY_BROADCAST.slice(0, -2),
       "--faults",
       faults,
@@ -75,8 +75,8 @@ describe("hearsay test --module", () => {
 
   it("writes identical files for the same seed", async () => {
     const [once, again] = await Promise.all([
-      test(...LOSSY_BROADCAST, "--seed", "7", "--no-shrink"),
-      test(...LOSSY_BROADCAST, "--seed", "7", "--no-shrink"),
+      runTest(...LOSSY_BROADCAST, "--seed", "7", "--no-shrink"),
+      runTest(...LOSSY_BROADCAST, "--seed", "7", "--no-shrink"),
     ]);
     for (const file of ["history.jsonl", "messages.jsonl", "results.json"]) {
       const [a, b] = [once, again].map(({ cwd }) =>
@@ -86,8 +86,8 @@ describe("hearsay test --module", () => {
     }
   });
 
-  it("runs multiple seeds with --runs", async () => {
-    const { code, stdout, cwd } = await test(
+  it("--runs repeats the test with different seeds", async () => {
+    const { code, stdout, cwd } = await runTest(
       ...LOSSY_BROADCAST,
       ..."--loss 0.01 --seed 1 --runs 8 --json --no-store".split(" "),
     );
@@ -100,9 +100,9 @@ describe("hearsay test --module", () => {
 
   it("enforces --expect thresholds", async () => {
     const args = [...LOSSY_BROADCAST, "--loss", "0", "--rate", "20", "--expect"];
-    const met = await test(...args, "servers.msgs-per-op<30,workload.lost-count=0");
+    const met = await runTest(...args, "servers.msgs-per-op<30,workload.lost-count=0");
     expect(met.code).toBe(0);
-    const unmet = await test(...args, "servers.msgs-per-op<0.5", "--no-shrink");
+    const unmet = await runTest(...args, "servers.msgs-per-op<0.5", "--no-shrink");
     expect(unmet.code).toBe(1);
     expect(unmet.stdout).toMatch(/expected servers\.msgs-per-op < 0\.5, got \d/);
   });
@@ -137,7 +137,7 @@ describe("hearsay test --module", () => {
 });
 
 /** Runs the echo workload against a module with the given source. */
-async function testSource(source: string): Promise<Finished> {
+async function runTestOnSource(source: string): Promise<Finished> {
   const cwd = tempDirectory();
   writeFileSync(join(cwd, "node.ts"), source);
   return hearsay(["test", ...ECHO, "--module", "node.ts", "--no-shrink"], { cwd });
@@ -160,7 +160,12 @@ describe("Maelstrom-compatible flags", () => {
       "end",
     ];
     const ignored = ["--username", "root", "--no-ssh", "--leave-db-running", "--logging-json"];
-    const { code, stderr, cwd } = await test(...ECHO.slice(0, 2), ...MODULE, ...named, ...ignored);
+    const { code, stderr, cwd } = await runTest(
+      ...ECHO.slice(0, 2),
+      ...MODULE,
+      ...named,
+      ...ignored,
+    );
     expect(code).toBe(0);
     expect(stderr.trim().split("\n")).toEqual([
       "hearsay: ignoring --no-ssh: nodes run locally without SSH",
@@ -173,7 +178,14 @@ describe("Maelstrom-compatible flags", () => {
   });
 
   it("supports --test-count and lets --node-count override --nodes", async () => {
-    const { code, stdout } = await test(...ECHO, ...MODULE, "--nodes", "x,y", "--test-count", "2");
+    const { code, stdout } = await runTest(
+      ...ECHO,
+      ...MODULE,
+      "--nodes",
+      "x,y",
+      "--test-count",
+      "2",
+    );
     expect(code).toBe(0);
     expect(stdout).toMatch(/^2 of 2 seeds passed/);
   });
@@ -181,7 +193,7 @@ describe("Maelstrom-compatible flags", () => {
 
 describe("misbehaving modules", () => {
   it("terminates the test and reports which node is stuck in an infinite loop", async () => {
-    const { code, stderr } = await testSource(
+    const { code, stderr } = await runTestOnSource(
       `export default (node) => node.on("echo", () => { for (;;); });`,
     );
     expect(code).not.toBe(0);
@@ -189,7 +201,7 @@ describe("misbehaving modules", () => {
   });
 
   it("reports a livelock when virtual time cannot advance", async () => {
-    const { code, stdout } = await testSource(
+    const { code, stdout } = await runTestOnSource(
       `export default (node) => {
         const again = () => node.after(0, again);
         node.on("echo", ({ body }) => { again(); return { type: "echo_ok", echo: body.echo }; });
@@ -199,8 +211,8 @@ describe("misbehaving modules", () => {
     expect(stdout).toContain("livelock");
   });
 
-  it("fails a node that calls process.exit()", async () => {
-    const { code, stdout } = await testSource(
+  it("fails the test when a node calls process.exit()", async () => {
+    const { code, stdout } = await runTestOnSource(
       `export default (node) => node.on("echo", () => process.exit(3));`,
     );
     expect(code).toBe(1);
@@ -208,7 +220,7 @@ describe("misbehaving modules", () => {
   });
 
   it("rejects a module that calls Math.random() on import", async () => {
-    const { code, stderr } = await testSource(
+    const { code, stderr } = await runTestOnSource(
       `const r = Math.random(); export default (node) => node.on("echo", () => r);`,
     );
     expect(code).toBe(2);
@@ -216,7 +228,7 @@ describe("misbehaving modules", () => {
   });
 
   it("warns about module-level state", async () => {
-    const { code, stderr } = await testSource(
+    const { code, stderr } = await runTestOnSource(
       `let requests = 0;
       export default (node) => node.on("echo", ({ body }) => ({ type: "echo_ok", echo: body.echo, ...(requests++, {}) }));`,
     );
@@ -278,16 +290,19 @@ describe("usage", () => {
     [["-w", "ech", "--bin", "x"], /Allowed choices are broadcast, echo/],
     [
       ["--nemesis", "rain", "--bin", "x"],
-      /Expected a comma-separated list of partition, one-way, kill, pause/,
+      /Expected a comma-separated list of faults. Valid faults are: faults\. Valid faults are: partition, one-way, kill, pause/,
     ],
     [["--concurrency", "n", "--bin", "x"], /such as 4n, got "n"/],
-    [["--availability", "most", "--bin", "x"], /must be total or a number from 0 to 1, got "most"/],
+    [
+      ["--availability", "most", "--bin", "x"],
+      /must be "total" or a number from 0 to 1, got "most"/,
+    ],
     [
       ["--consistency-models", "strong", "--bin", "x"],
-      /must be a list of .*serializable.*, got "strong"/,
+      /unknown consistency model "strong".*serializable/,
     ],
     [["--expect", "p50!400", "--bin", "x"], /each entry must be a metric/],
-    [["--nodes", "a,c7", "--bin", "x"], /unique names.*got "c7"/],
+    [["--nodes", "a,c7", "--bin", "x"], /must be unique.*got "c7"/],
     [["--nodes-file", "nothing.txt", "--bin", "x"], /--nodes-file nothing\.txt: ENOENT/],
     [["--rate", "many", "--bin", "x"], /Expected a number from 0/],
     [["--replay", "nothing.json"], /cannot read the replay file nothing\.json: no such/],
@@ -303,7 +318,7 @@ describe("usage", () => {
   ])(
     "prints a one-line error and exits with code 2 for the arguments %j",
     async (args, expected) => {
-      const { code, stdout, stderr } = await test(...args);
+      const { code, stdout, stderr } = await runTest(...args);
       expect(stderr).toMatch(expected);
       expect(stderr.trim().split("\n")).toHaveLength(1);
       expect(stdout).toBe("");
@@ -312,7 +327,7 @@ describe("usage", () => {
   );
 
   it("includes examples in --help", async () => {
-    const { code, stdout } = await test("--help");
+    const { code, stdout } = await runTest("--help");
     expect(code).toBe(0);
     expect(stdout).toContain("Examples:\n  hearsay test -w echo");
   });

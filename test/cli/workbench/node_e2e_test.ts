@@ -38,7 +38,7 @@ describe("program arguments", () => {
 });
 
 describe("module loading", () => {
-  it("runs TypeScript that imports hearsay/node types without the package installed", async () => {
+  it("runs a TypeScript module that imports types from hearsay/node even if hearsay is not installed", async () => {
     const node = startNode(`import type { Node } from "hearsay/node";
       export default function program(node: Node): void {
         node.on<{ echo: string }>("echo", ({ body }) => {
@@ -75,8 +75,16 @@ describe("module loading", () => {
 
 describe("load errors", () => {
   it.each([
-    ["export const x = 1;", 2, /the default export must be a function \(node\) => …, got none$/],
-    ["export default {};", 2, /the default export must be a function \(node\) => …, got object$/],
+    [
+      "export const x = 1;",
+      2,
+      /the default export must be a function that takes a node, got none$/,
+    ],
+    [
+      "export default {};",
+      2,
+      /the default export must be a function that takes a node, got object$/,
+    ],
     ["null.x; export default () => {};", 1, /import failed: TypeError: .* \(node\.ts:1\)$/],
     ["\nlet x = = 1;", 1, /import failed: SyntaxError: Expression expected \(node\.ts:2\)$/],
     [
@@ -111,7 +119,7 @@ describe("load errors", () => {
 });
 
 describe("program lookup", () => {
-  it("prefers a built-in program to a file with the same name and loads it on demand", async () => {
+  it("loads the built-in program when a file with the same name also exists", async () => {
     const requested: string[] = [];
     const named = {
       echo: {

@@ -79,7 +79,7 @@ test("encodes Buffers and Uint8Arrays as base64", async () => {
   ]);
 });
 
-test("ignores log() and close() after closing", async () => {
+test("ignores calls to log() and close() once the directory is closed", async () => {
   const directory = new RunDirectory(tempDirectory(), RUN);
   await directory.create();
   await directory.close();
@@ -92,7 +92,7 @@ test("close() resolves even if the event log cannot be written", async () => {
   const directory = new RunDirectory(tempDirectory(), RUN);
   const creating = directory.create();
   await creating;
-  // The log is opened asynchronously, so removing the directory makes that fail.
+  // The log file is opened asynchronously, so removing the directory now makes the open fail.
   await rm(directory.path, { recursive: true });
   directory.log({ kind: "sent", robot: "r1" });
   await expect(directory.close()).resolves.toBeUndefined();

@@ -22,7 +22,7 @@ describe("parseExpectations", () => {
     );
   });
 
-  test("accepts every listed metric", () => {
+  test("accepts every metric name in METRICS", () => {
     const read = parseExpectations(METRICS.map((metric) => `${metric}>=1`).join());
     expect(read.map(({ metric }) => metric)).toEqual(METRICS);
   });
@@ -40,7 +40,7 @@ describe("parseExpectations", () => {
   test.for(["p51<1", "servers.p50<1", "workload.<1", "latency<1", "constructor<1"])(
     "rejects the unknown metric in %j and lists the valid ones",
     (text) => {
-      expect(() => parseExpectations(text)).toThrow(/must be one of servers\.msgs-per-op .* rate/);
+      expect(() => parseExpectations(text)).toThrow(/must be one of servers\.msgs-per-op, .* rate/);
     },
   );
 });
@@ -58,7 +58,7 @@ test.for([
   expect(results.map((each) => each.met)).toEqual(met);
 });
 
-test("an expectation on a missing metric is unmet", () => {
+test("fails an expectation if the run does not report its metric", () => {
   const [result] = evaluate(parseExpectations("p50>=0"), () => undefined);
   expect(result).toMatchObject({ met: false, actual: undefined });
 });

@@ -59,7 +59,7 @@ describe("64-bit IDs", () => {
 describe("kafka log with nanosecond offsets", () => {
   const START_NS = 1_765_984_653_123_456_789n;
 
-  /** Single-node in-memory log. */
+  /** A node program that stores its Kafka-style logs in memory, without replication. */
   function log(node: Node): void {
     const sent = new Map<string, [offset: bigint, message: unknown][]>();
     const committed = new Map<string, number | bigint>();

@@ -45,7 +45,7 @@ describe("AppendLog records", () => {
     expect(logs.poll("x", 1, 10)).toEqual([1, 2].map((offset) => [offset, recordOf(offset)]));
   });
 
-  test("appends after the highest known offset despite gaps", () => {
+  test("appends after the highest known offset even if earlier offsets are missing", () => {
     const logs = new AppendLog();
     logs.putAt("x", 5, recordOf(5));
     expect(logs.append("x", recordOf(6))).toBe(6);
@@ -91,7 +91,7 @@ describe("AppendLog records", () => {
     );
   });
 
-  test("returns no records or commit for an unknown log", () => {
+  test("returns no records and no committed offset for an unknown log", () => {
     const logs = new AppendLog();
     expect([logs.poll("x", 0, 9), logs.contiguousEnd("x"), logs.committed("x")]).toEqual([
       [],
@@ -125,7 +125,7 @@ describe("AppendLog commits", () => {
     expect([...logs.keys()]).toEqual(["cx", "rc/a0", "rx/a0"]);
   });
 
-  test("tracks the versions of commits separately from those of records, with no gaps", () => {
+  test("tracks commit versions separately from record versions, and a commit leaves no version gap", () => {
     const logs = new AppendLog();
     logs.commit("x", 7);
     logs.putAt("x", 2, recordOf(2));
@@ -186,7 +186,7 @@ test("matches the golden encoding and digest", () => {
   logs.append("k", Uint8Array.of(1));
   logs.append("k", Uint8Array.of(2, 3));
   logs.commit("k", 300);
-  // Three entries, each encoded as length, key and value.
+  // The state has three entries, each encoded as a length, a key and a value.
   expect(hex(encodeState(logs))).toBe(
     ["03", "0502636bac02", "0805726b2f61300101", "0905726b2f6131020203"].join(""),
   );

@@ -11,7 +11,7 @@ import { Bitset } from "../../../robots/crdt/bitset.ts";
  * Generates a bitset size, biased toward byte and word boundaries, together with valid indexes for
  * that size.
  */
-const sized = fc
+const anySizeAndIndexes = fc
   .oneof(fc.nat(70), fc.constantFrom(31, 32, 33, 63, 64, 65, 96, 97, 1000))
   .chain((size) =>
     fc.tuple(fc.constant(size), fc.array(fc.nat(Math.max(0, size - 1)), { maxLength: size })),
@@ -28,20 +28,27 @@ function ascending(indexes: Iterable<number>): number[] {
 }
 
 /** Reference implementation of `nextBeyond`. */
-function nextOf(local: readonly number[], remote: readonly number[], from: number): number {
+function referenceNextBeyond(
+  local: readonly number[],
+  remote: readonly number[],
+  from: number,
+): number {
   return ascending(local).find((index) => index >= from && !remote.includes(index)) ?? -1;
 }
 
-/** Each step adds an index to an existing set, or takes a snapshot or clone of one. */
+/**
+ * Generates a sequence of steps, each of which adds an index to a set, takes a snapshot of a set,
+ * or clones a set.
+ */
 const anySteps = fc.constantFrom(33, 64, 65, 100).chain((size) => {
-  const anyAct = fc.oneof(fc.constantFrom("snapshot", "snapshot", "clone"), fc.nat(size - 1));
-  const steps = fc.array(fc.record({ of: fc.nat(), act: anyAct }), { maxLength: 40 });
+  const anyAction = fc.oneof(fc.constantFrom("snapshot", "snapshot", "clone"), fc.nat(size - 1));
+  const steps = fc.array(fc.record({ of: fc.nat(), act: anyAction }), { maxLength: 40 });
   return fc.record({ size: fc.constant(size), steps });
 });
 
 test("behaves like a Set of numbers", () => {
   fc.assert(
-    fc.property(sized, ([size, indexes]) => {
+    fc.property(anySizeAndIndexes, ([size, indexes]) => {
       const model = new Set<number>();
       const set = new Bitset(size);
       for (const index of indexes) {
@@ -58,7 +65,7 @@ test("behaves like a Set of numbers", () => {
 
 test("computes the set difference between bitsets of any two sizes", () => {
   fc.assert(
-    fc.property(sized, sized, ([size, local], [otherSize, remote]) => {
+    fc.property(anySizeAndIndexes, anySizeAndIndexes, ([size, local], [otherSize, remote]) => {
       const difference = ascending(local).filter((index) => !remote.includes(index));
       const [a, b] = [bitset(size, local), bitset(otherSize, remote)];
       expect([...a.minus(b)]).toEqual(difference);
@@ -74,14 +81,16 @@ describe("nextBeyond()", () => {
       const below =
         size === 0 ? fc.constant([]) : fc.array(fc.nat(size - 1), { maxLength: 2 * size });
       fc.assert(
-        fc.property(below, sized, (local, [otherSize, remote]) => {
+        fc.property(below, anySizeAndIndexes, (local, [otherSize, remote]) => {
           const [a, b] = [bitset(size, local), bitset(otherSize, remote)];
           for (let from = 0; from < size + 40; from++) {
-            expect(a.nextBeyond(b, from), `from ${from}`).toBe(nextOf(local, remote, from));
+            expect(a.nextBeyond(b, from), `from ${from}`).toBe(
+              referenceNextBeyond(local, remote, from),
+            );
           }
           for (let from = 0; from < otherSize + 40; from++) {
             expect(b.nextBeyond(a, from), `reversed, from ${from}`).toBe(
-              nextOf(remote, local, from),
+              referenceNextBeyond(remote, local, from),
             );
           }
         }),
@@ -91,7 +100,7 @@ describe("nextBeyond()", () => {
 
   test("yields the same indexes as minus() when called repeatedly", () => {
     fc.assert(
-      fc.property(sized, sized, ([size, local], [otherSize, remote]) => {
+      fc.property(anySizeAndIndexes, anySizeAndIndexes, ([size, local], [otherSize, remote]) => {
         const [a, b] = [bitset(size, local), bitset(otherSize, remote)];
         const steps: number[] = [];
         for (let i = a.nextBeyond(b, 0); i >= 0; i = a.nextBeyond(b, i + 1)) steps.push(i);
@@ -171,7 +180,7 @@ describe("snapshot()", () => {
 
   test("returns a copy that gives the same comparison results and encoding as the original", () => {
     fc.assert(
-      fc.property(sized, sized, ([size, local], [otherSize, remote]) => {
+      fc.property(anySizeAndIndexes, anySizeAndIndexes, ([size, local], [otherSize, remote]) => {
         const [a, b] = [bitset(size, local), bitset(otherSize, remote)];
         const [s, t] = [a.snapshot(), b.snapshot()];
         expect([...s.minus(t)]).toEqual([...a.minus(b)]);
@@ -221,7 +230,7 @@ describe("Bitset encoding", () => {
 
   test("round-trips any set", () => {
     fc.assert(
-      fc.property(sized, ([size, indexes]) => {
+      fc.property(anySizeAndIndexes, ([size, indexes]) => {
         const decoded = Bitset.fromBytes(size, bitset(size, indexes).toBytes());
         expect([...decoded!.values()]).toEqual(ascending(indexes));
         expect(decoded!.count).toBe(new Set(indexes).size);

@@ -84,7 +84,7 @@ test("200,000 short strings produce no full ID collisions and few 32-bit collisi
 test("mix32 maps distinct inputs to distinct outputs", () => {
   const mixed = new Set<number>();
   for (let i = 0; i < 2 ** 16; i++) mixed.add(mix32(i)).add(mix32(i << 16));
-  // The input 0 occurs twice, as both `i` and `i << 16`.
+  // Expect one duplicate, because `i` and `i << 16` are the same input when `i` is 0.
   expect(mixed.size).toBe(2 ** 17 - 1);
 });
 

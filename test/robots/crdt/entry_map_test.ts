@@ -10,8 +10,8 @@ import { EntryMap, type JoinResult } from "../../../robots/crdt/entry_map.ts";
 import { hex, Mirror } from "../../support/crdt_histories.ts";
 
 /**
- * Test CRDT in which the greater number wins. Odd and even numbers conflict, numbers above `nowMs`
- * are `ahead`, and 0 is the implicit value of an absent key.
+ * Test CRDT in which the greater number wins. Merging an odd number with an even one is a conflict,
+ * numbers above `nowMs` are rejected as `ahead`, and an absent key has the value 0.
  */
 class MaxMap extends EntryMap<{ readonly number: number }> {
   readonly joins: [key: string, number: number, now: number | undefined][] = [];
@@ -67,7 +67,7 @@ function createWatchedMap(): { map: MaxMap; changes: (string | undefined)[][] } 
   return { map, changes };
 }
 
-test("encodes an entry as key and value and looks it up by key", () => {
+test("encodes an entry as its key followed by its value, and looks up entries by key", () => {
   const map = new MaxMap();
   map.raise("k", 300);
   expect(map.entry("k")).toEqual(entryOf("k", 300));

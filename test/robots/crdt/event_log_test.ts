@@ -112,7 +112,7 @@ describe("EventLog delivery", () => {
     expect(appendEvent(cal).after).toEqual(new Map([["ann", 2]]));
   });
 
-  test("records a dependency on an author's latest event when only an earlier one is covered transitively", () => {
+  test("records a dependency on an author's latest event if the other dependencies imply only an earlier event", () => {
     const ann = new EventLog("ann");
     const bob = new EventLog("bob");
     const cal = new EventLog("cal");
@@ -145,7 +145,10 @@ describe("EventLog delivery", () => {
   });
 });
 
-/** Generates histories in which up to four authors append, partially sync and consume events. */
+/**
+ * Generates sequences of steps in which up to four authors append events, exchange some of them,
+ * and consume them.
+ */
 const histories = fc.array(
   fc.record({
     actor: fc.nat(3),
@@ -158,17 +161,17 @@ const histories = fc.array(
 
 type Steps = typeof histories extends fc.Arbitrary<infer T> ? T : never;
 
-/** Runs a history and returns the final logs and the causal past of each event. */
+/** Runs the given steps and returns the final logs and the causal predecessors of each event. */
 function runHistory(steps: Steps): { logs: EventLog[]; pasts: Map<string, Set<string>> } {
   const logs = ["a", "b", "c", "d"].map((author) => new EventLog(author));
   const delivered = logs.map((): string[] => []);
-  const pasts = new Map<string, Set<string>>();
+  const predecessors = new Map<string, Set<string>>();
   for (const { actor, from, parts, action } of steps) {
     const log = logs[actor]!;
     if (action === "append") {
       const event = appendEvent(log, actor);
       const own = event.seq > 1 ? [`${event.author}${event.seq - 1}`] : [];
-      pasts.set(labelOf(event), new Set([...delivered[actor]!, ...own]));
+      predecessors.set(labelOf(event), new Set([...delivered[actor]!, ...own]));
     } else if (action === "take") delivered[actor]!.push(...takeLabels(log));
     else {
       let at = 0;
@@ -177,26 +180,28 @@ function runHistory(steps: Steps): { logs: EventLog[]; pasts: Map<string, Set<st
       }
     }
   }
-  return { logs, pasts };
+  return { logs, pasts: predecessors };
 }
 
 describe("EventLog with random histories", () => {
   test("delivers each event after all of its causal predecessors, whatever the arrival order", () => {
     fc.assert(
       fc.property(histories, fc.integer(), (steps, seed) => {
-        const { logs, pasts } = runHistory(steps);
+        const { logs, pasts: predecessors } = runHistory(steps);
         const entries = logs.flatMap((log) => [...log.keys()].map((key) => log.entry(key)!));
         const reader = new EventLog("z");
         const deliveredLabels = new Set<string>();
         for (const entry of shuffled(entries, seed)) {
           reader.join(entry, 0);
           for (const name of takeLabels(reader)) {
-            const missing = [...pasts.get(name)!].filter((past) => !deliveredLabels.has(past));
+            const missing = [...predecessors.get(name)!].filter(
+              (past) => !deliveredLabels.has(past),
+            );
             expect(missing, `before ${name}`).toEqual([]);
             deliveredLabels.add(name);
           }
         }
-        expect(deliveredLabels.size, "every event is eventually delivered").toBe(pasts.size);
+        expect(deliveredLabels.size, "every event is eventually delivered").toBe(predecessors.size);
         expect(reader.gaps()).toEqual([]);
       }),
     );
@@ -323,7 +328,7 @@ test("matches the golden encoding and digest", () => {
   push(ann, bob);
   take(bob);
   appendEvent(bob, 2);
-  // Two entries, each encoded as length, key, dependencies and payload.
+  // The state has two entries, each encoded as a length, a key, the dependencies and the payload.
   expect(hex(encodeState(bob))).toBe(
     ["02", "0a06616e6e2f6131000101", "0f06626f622f61310103616e6e010102"].join(""),
   );

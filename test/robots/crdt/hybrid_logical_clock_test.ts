@@ -67,7 +67,7 @@ describe("HybridLogicalClock", () => {
     const clock = new HybridLogicalClock("a");
     clock.observe({ era: WALL_MS_MAX, wallMs: WALL_MS_MAX, counter: COUNTER_MAX });
     expect(() => clock.next(WALL_MS_MAX)).toThrow(
-      /^cannot issue timestamp: all \d+ eras are exhausted/,
+      /^cannot issue timestamp: the clock has reached its limit of \d+ resets/,
     );
     expect(() => clock.next(0)).toThrow(RangeError);
   });
@@ -95,7 +95,7 @@ describe("HybridLogicalClock", () => {
     expect(clock.next(6)).toEqual({ era: 0, wallMs: 6, counter: 0, node: "a" });
   });
 
-  test("issues timestamps later than any observed and within a minute of wall time", () => {
+  test("issues timestamps that are later than every observed timestamp and within a minute of wall time", () => {
     const steps = fc.array(
       fc.record({ nowMs: times, observes: fc.option(stamps, { nil: undefined }) }),
     );
@@ -122,7 +122,7 @@ describe("HybridLogicalClock", () => {
     );
   });
 
-  test("adopts a timestamp up to a minute ahead, but resets to local time if it is further ahead", () => {
+  test("adopts a remote timestamp that is up to a minute ahead, but resets to local time if the timestamp is further ahead", () => {
     const clock = new HybridLogicalClock("a");
     clock.observe({ era: 0, wallMs: FUTURE_MS_MAX + 10, counter: 0 });
     expect(clock.next(10)).toEqual({

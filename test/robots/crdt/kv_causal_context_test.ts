@@ -32,7 +32,7 @@ describe("KvMap.causalContext", () => {
     expect(a.seenBy.get("a")).toEqual(new Map([["b", 2]]));
   });
 
-  test("evicts the oldest peers beyond NODES_MAX", () => {
+  test("evicts the oldest peers when there are more than NODES_MAX", () => {
     const a = new KvMap("a");
     for (let i = 0; i < NODES_MAX + 9; i++) {
       a.causalContext.merge(new KvMap(`n${i}`).causalContext.encode(), "unknown", 100);
@@ -82,7 +82,7 @@ describe("KvMap.causalContext", () => {
     ).toEqual(["added", "added"]);
   });
 
-  test("keeps the tombstone of a deleted value that reappeared, even after merging a peer's causal context", () => {
+  test("keeps a tombstone after merging a peer's causal context if the deleted value has reappeared", () => {
     const [a, b] = [new KvMap("a"), new KvMap("b")];
     a.set("x", ONE, 10);
     const old = a.entry("x")!;

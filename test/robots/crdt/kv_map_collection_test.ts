@@ -58,7 +58,7 @@ describe("KvMap.collect", () => {
     expect(collected).toBeGreaterThan(15);
   });
 
-  test("retains a tombstone while a concurrent write that it overrides may still be in flight", () => {
+  test("retains a tombstone as long as a concurrent write to the deleted key may still be in flight", () => {
     const [a, b, c] = maps("a", "b", "c");
     a.set("x", ONE, 10);
     syncAll(a, b, c);
@@ -111,10 +111,12 @@ describe("KvMap.collect", () => {
   });
 });
 
-/**
- * Creates three replicas, of which a and b have garbage-collected a tombstone while c was offline.
- */
-function collectWithoutC(): { all: [KvMap, KvMap, KvMap]; old: Uint8Array; tombstone: Uint8Array } {
+/** Creates replicas a, b and c. Replicas a and b garbage-collect a tombstone while c is offline. */
+function collectWithOfflineReplica(): {
+  all: [KvMap, KvMap, KvMap];
+  old: Uint8Array;
+  tombstone: Uint8Array;
+} {
   const all = maps("a", "b", "c") as [KvMap, KvMap, KvMap];
   const [a, b, c] = all;
   a.set("x", ONE, 10);
@@ -147,7 +149,7 @@ describe("KvMap.collected", () => {
     expect([a.collected.size, a.join(b.entry("x")!, 20), a.has("x")]).toEqual([0, "added", true]);
   });
 
-  test("does not decrease when a lagging replica joins", () => {
+  test("the garbage-collected versions do not decrease when a lagging replica joins", () => {
     const [a, b, c, d] = maps("a", "b", "c", "d");
     d.set("x", ONE, 10);
     syncAll(a, b, d);
@@ -158,8 +160,8 @@ describe("KvMap.collected", () => {
 });
 
 describe("KvMap after tombstone collection", () => {
-  test("does not resurrect a key on a late duplicate of the old write", () => {
-    const { all, old } = collectWithoutC();
+  test("does not resurrect a deleted key when a duplicate of the old write arrives late", () => {
+    const { all, old } = collectWithOfflineReplica();
     const [a, b] = all;
     expect(a.check(old, 30)).toBe("added");
     expect(a.join(old, 30)).toBe("added");
@@ -170,7 +172,7 @@ describe("KvMap after tombstone collection", () => {
     expect([a.size, b.size]).toEqual([0, 0]);
   });
 
-  test("does not resurrect a key when several deleted writes arrive in sequence", () => {
+  test("does not resurrect a deleted key when several of its old writes arrive in sequence", () => {
     const [a, b] = maps("a", "b");
     a.set("x", ONE, 10);
     const first = a.entry("x")!;
@@ -192,12 +194,12 @@ describe("KvMap after tombstone collection", () => {
   });
 
   test("ignores a tombstone that arrives again after it was garbage-collected", () => {
-    const { all, tombstone } = collectWithoutC();
+    const { all, tombstone } = collectWithOfflineReplica();
     expect([all[0].join(tombstone, 30), all[0].size]).toEqual(["known", 0]);
   });
 
   test("does not resurrect a key when an offline replica returns with the old value", () => {
-    const { all, old } = collectWithoutC();
+    const { all, old } = collectWithOfflineReplica();
     const [a, b, c] = all;
     c.join(old, 30);
     expect(c.has("x")).toBe(true);
@@ -213,7 +215,7 @@ describe("KvMap after tombstone collection", () => {
     expect([a, b, c].map((map) => map.size)).toEqual([0, 0, 0]);
   });
 
-  test("starts a fresh vector clock when the key is written again", () => {
+  test("starts a new vector clock when a garbage-collected key is written again", () => {
     const [a, b] = maps("a", "b");
     a.set("x", ONE, 10);
     syncAll(a, b);
@@ -226,7 +228,7 @@ describe("KvMap after tombstone collection", () => {
   });
 
   test("accepts a new write to the deleted key from a replica that comes back online", () => {
-    const { all, old } = collectWithoutC();
+    const { all, old } = collectWithOfflineReplica();
     const [a, b, c] = all;
     c.join(old, 30);
     c.set("x", TWO, 30);
@@ -248,7 +250,7 @@ describe("KvMap after tombstone collection", () => {
   });
 
   test("renews the tombstone's grace period each time the deleted value reappears", () => {
-    const { all, old } = collectWithoutC();
+    const { all, old } = collectWithOfflineReplica();
     const [a, b] = all;
     const sizes: number[] = [];
     a.join(old, 30);
@@ -262,7 +264,7 @@ describe("KvMap after tombstone collection", () => {
   });
 
   test("cancels the tombstone's grace period when the key is written and deleted again", () => {
-    const { all, old } = collectWithoutC();
+    const { all, old } = collectWithOfflineReplica();
     const [a, b] = all;
     a.join(old, 30);
     a.set("x", TWO, 40);
@@ -273,8 +275,8 @@ describe("KvMap after tombstone collection", () => {
 });
 
 describe("KvMap timestamp validation", () => {
-  test("rejects a deleted write that reappears with an impossible future timestamp, without advancing the clock", () => {
-    const [a] = collectWithoutC().all;
+  test("rejects an old write to a deleted key and does not advance the clock if the write's timestamp is impossibly far in the future", () => {
+    const [a] = collectWithOfflineReplica().all;
     for (const value of [9, undefined]) {
       expect(a.join(forgedWrite(30, "a", [["a", 1]], value, 4.4e15), 30)).toBe("ahead");
     }
@@ -306,7 +308,7 @@ describe("KvMap under random faults", () => {
           const label = `seed ${seed}, key ${key}`;
           const latest = world.latest(key);
           const alive = world.currentWrite(first, key);
-          // A write concurrent with a deletion may survive it if the writer was considered dead.
+          // A write may survive a concurrent deletion if its writer was considered dead.
           if (alive !== undefined && alive !== latest) {
             const deletions = [...world.writes.values()].filter(({ isDelete }) => isDelete);
             expect(world.isolated, label).toBeDefined();

@@ -23,7 +23,7 @@ function setUp(): { a: KvMap; b: KvMap; old: Uint8Array } {
 }
 
 /** Syncs both maps until garbage collection completes. */
-function settle(a: KvMap, b: KvMap): void {
+function syncUntilCollected(a: KvMap, b: KvMap): void {
   for (let i = 0; i < 3; i++) {
     for (const [to, from] of [[a, b] as const, [b, a] as const]) {
       pull(to, from);
@@ -34,11 +34,11 @@ function settle(a: KvMap, b: KvMap): void {
 }
 
 describe("KvMap.forgetGenerations", () => {
-  test("causes peers to prune the same version metadata and leaves no garbage collection pending", () => {
+  test("propagates the pruning of version metadata to peers and leaves no garbage collection pending", () => {
     const { a, b } = setUp();
     expect([a.forgetGenerations("a", 1), a.forgetGenerations("a", 1)]).toEqual([true, false]);
     expect([a.isCollected, b.isCollected]).toEqual([false, true]);
-    settle(a, b);
+    syncUntilCollected(a, b);
     for (const map of [a, b]) {
       expect(map.isCollected).toBe(true);
       expect([map.versions.seen(), map.collected]).toEqual([
@@ -48,11 +48,11 @@ describe("KvMap.forgetGenerations", () => {
     }
   });
 
-  test("keeps a key deleted when a write from before a restart arrives again after its metadata was pruned", () => {
+  test("keeps a key deleted when a pre-restart write is redelivered after its version metadata has been pruned", () => {
     const { a, b, old } = setUp();
     a.delete("x", 20);
     a.forgetGenerations("a", 1);
-    settle(a, b);
+    syncUntilCollected(a, b);
     expect([a.size, b.size]).toEqual([1, 1]);
     b.join(old, 30);
     expect([b.has("x"), b.has("y")]).toEqual([false, true]);
@@ -65,7 +65,7 @@ describe("KvMap.forgetGenerations", () => {
     a.forgetGenerations("a", 1);
     a.set("x", ONE, 20);
     expect(a.history("x")!.clock.size, "b may not have seen all of a.1's writes").toBe(2);
-    settle(a, b);
+    syncUntilCollected(a, b);
     b.set("x", ONE, 30);
     b.set("y", ONE, 30);
     expect([...b.history("y")!.clock.keys()]).toEqual(["b.1"]);
@@ -76,7 +76,7 @@ describe("KvMap.forgetGenerations", () => {
   });
 });
 
-test("takeOver reassigns writes made before a restart without changing which write wins", () => {
+test("takeOver assigns a node's pre-restart writes to its new name without changing which write wins", () => {
   const [first, other] = [new KvMap("a.1"), new KvMap("b.1")];
   for (const key of ["x", "y", "z"]) first.set(key, ONE, 10);
   first.delete("z", 11);

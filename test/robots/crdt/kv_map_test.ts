@@ -43,7 +43,7 @@ function sync(a: KvMap, b: KvMap, nowMs: number): void {
   expect(encodeState(a)).toEqual(encodeState(b));
 }
 
-function pair(): [KvMap, KvMap] {
+function createPair(): [KvMap, KvMap] {
   return [new KvMap("a"), new KvMap("b")];
 }
 
@@ -80,7 +80,7 @@ describe("KvMap set and delete", () => {
   });
 
   test("replicates strings and replaces lone surrogates", () => {
-    const [a, b] = pair();
+    const [a, b] = createPair();
     for (const text of ["[1,2]", "é", "", "x".repeat(1000)]) {
       a.set("x", text, 5);
       push(a, b, 5);
@@ -92,8 +92,8 @@ describe("KvMap set and delete", () => {
 });
 
 describe("KvMap tombstones", () => {
-  test("does not resurrect a key on a late duplicate of the old write", () => {
-    const [a, b] = pair();
+  test("does not resurrect a deleted key when a duplicate of the old write arrives late", () => {
+    const [a, b] = createPair();
     a.set("x", Uint8Array.of(1), 10);
     const late = a.entry("x")!;
     push(a, b, 10);
@@ -104,7 +104,7 @@ describe("KvMap tombstones", () => {
   });
 
   test("lets a node with a slow clock delete a write from a node with a fast clock", () => {
-    const [fast, slow] = pair();
+    const [fast, slow] = createPair();
     fast.set("x", Uint8Array.of(1), 50_000);
     push(fast, slow, 1_000);
     slow.delete("x", 1_000);
@@ -117,7 +117,7 @@ describe("KvMap tombstones", () => {
       [20, 30, true],
       [30, 20, false],
     ] as const) {
-      const [a, b] = pair();
+      const [a, b] = createPair();
       a.set("x", Uint8Array.of(1), 10);
       sync(a, b, 10);
       a.delete("x", deletedMs);
@@ -135,8 +135,8 @@ describe("KvMap tombstones", () => {
 });
 
 describe("KvMap with clock skew", () => {
-  test("lets a writer that is an hour behind overwrite a value it has seen", () => {
-    const [a, b] = pair();
+  test("lets a node whose clock is an hour behind overwrite a value it has seen", () => {
+    const [a, b] = createPair();
     a.set("x", Uint8Array.of(1), HOUR_MS);
     push(a, b, 0);
     expect(b.get("x")).toEqual(Uint8Array.of(1));
@@ -150,7 +150,7 @@ describe("KvMap with clock skew", () => {
   });
 
   test("keeps accepting writes from a node whose clock was briefly a day ahead", () => {
-    const [a, b] = pair();
+    const [a, b] = createPair();
     b.set("once", Uint8Array.of(1), DAY_MS);
     for (const nowMs of [10, 20]) {
       b.set(`at ${nowMs}`, Uint8Array.of(1), nowMs);
@@ -161,7 +161,7 @@ describe("KvMap with clock skew", () => {
     expect(a.set("x", Uint8Array.of(1), 30).wallMs, "the peer's clock does not jump").toBe(30);
   });
 
-  test("timestamps a new write later than a deletion that a peer has already garbage-collected", () => {
+  test("gives a new write a later timestamp than a deletion that a peer has already garbage-collected", () => {
     const [a, b, c] = [new KvMap("a"), new KvMap("b"), new KvMap("c")];
     a.set("x", Uint8Array.of(1), DAY_MS);
     a.delete("x", DAY_MS);
@@ -189,7 +189,7 @@ describe("KvMap with clock skew", () => {
   });
 
   test("breaks same-millisecond ties by node name on every replica", () => {
-    const [a, b] = pair();
+    const [a, b] = createPair();
     a.set("x", Uint8Array.of(9), 10);
     b.set("x", Uint8Array.of(1), 10);
     sync(a, b, 10);
@@ -230,8 +230,8 @@ describe("KvMap with clock skew", () => {
 });
 
 describe("KvMap vector clocks", () => {
-  test("numbers each node's writes across all keys and records observed writes in the vector clock", () => {
-    const [a, b] = pair();
+  test("assigns each node's writes consecutive numbers across all keys and records observed writes in the vector clock", () => {
+    const [a, b] = createPair();
     a.set("y", Uint8Array.of(1), 10);
     a.set("x", Uint8Array.of(1), 10);
     push(a, b, 10);
@@ -240,7 +240,7 @@ describe("KvMap vector clocks", () => {
   });
 
   test("distinguishes concurrent writes from causal overwrites", () => {
-    const [a, b] = pair();
+    const [a, b] = createPair();
     a.set("x", Uint8Array.of(1), 10);
     b.set("x", Uint8Array.of(2), 20);
     push(b, a, 20);
@@ -255,7 +255,7 @@ describe("KvMap vector clocks", () => {
   });
 
   test("includes a write that lost a conflict in the vector clock of the next write", () => {
-    const [a, b] = pair();
+    const [a, b] = createPair();
     a.set("x", Uint8Array.of(1), 10);
     b.set("x", Uint8Array.of(2), 20);
     push(a, b, 20);
@@ -278,8 +278,8 @@ describe("KvMap.versions", () => {
     expect(map.versions.seen().get("b")).toBe(9);
   });
 
-  test("continues its version numbers after restoring its own writes from a peer", () => {
-    const [a, b] = pair();
+  test("continues numbering writes where it left off after restoring its own writes from a peer", () => {
+    const [a, b] = createPair();
     a.set("x", Uint8Array.of(1), 10);
     a.set("x", Uint8Array.of(2), 10);
     push(a, b, 10);
@@ -294,7 +294,7 @@ describe("KvMap.versions", () => {
   });
 
   test("treats overwritten versions as missing until it adopts the peer's version vector", () => {
-    const [a, b] = pair();
+    const [a, b] = createPair();
     for (const key of ["x", "y", "x", "z"]) a.set(key, Uint8Array.of(1), 10);
     push(a, b, 10);
     expect([b.versions.seen(), b.versions.beyond()]).toEqual([
@@ -309,8 +309,8 @@ describe("KvMap.versions", () => {
     ]);
   });
 
-  test("marks a missing version as seen when the write arrives after being overwritten", () => {
-    const [a, b] = pair();
+  test("marks a late write's version as seen even if the write has already been overwritten", () => {
+    const [a, b] = createPair();
     a.set("x", Uint8Array.of(1), 10);
     const late = a.entry("x")!;
     a.set("x", Uint8Array.of(2), 10);
@@ -332,12 +332,13 @@ describe("KvMap.versions", () => {
 });
 
 test("matches the golden encoding and digest", () => {
-  const [a, b] = pair();
+  const [a, b] = createPair();
   a.set("k", Uint8Array.of(7, 8), 300);
   push(a, b, 300);
   b.delete("k", 300);
   b.set("l", Uint8Array.of(9), 301);
-  // Two entries, each encoded as length, key, timestamp, vector clock and optional value.
+  // The state has two entries, each encoded as a length, a key, a timestamp, a vector clock and an
+  // optional value.
   expect(hex(encodeState(b))).toBe(
     ["02", "10016b00ac020101620201610101620100", "0f016c00ad0200016201016202010109"].join(""),
   );

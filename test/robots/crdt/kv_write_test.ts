@@ -1,5 +1,5 @@
 /**
- * Tests how KvMap handles writes from faulty nodes that are malformed or have identical timestamps.
+ * Tests how KvMap handles malformed writes and duplicate timestamps from faulty nodes.
  *
  * @module
  */
@@ -10,7 +10,7 @@ import { forgedWrite as forged } from "../../support/kv_world.ts";
 describe("KvMap writes from a faulty node", () => {
   const value = forged(5, "a", [["a", 1]], 1);
   const greater = forged(5, "a", [["a", 1]], 2);
-  // Identical to `value` except for the value type.
+  // The same write as `value`, but tagged as a string instead of bytes.
   const text = forged(5, "a", [["a", 1]], 1).fill(2, -3, -2);
   const tombstone = forged(5, "a", [["a", 1]]);
   const newerClock = forged(5, "a", [["a", 2]], 2);

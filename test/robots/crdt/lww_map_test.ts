@@ -105,7 +105,7 @@ test("deleting an absent key supersedes older writes that arrive later", () => {
   expect(b.get("k")).toEqual(Uint8Array.of(2));
 });
 
-test("breaks a timestamp tie in favor of a deletion, or otherwise the greater value", () => {
+test("breaks a timestamp tie by preferring a deletion over a value, and a greater value over a smaller one", () => {
   const stamp = { era: 0, wallMs: 1, counter: 0, node: "a" };
   const ascending = [entryOf(stamp, []), entryOf(stamp, [0]), entryOf(stamp, [9]), entryOf(stamp)];
   for (const [at, lesser] of ascending.entries()) {
@@ -156,8 +156,9 @@ test("matches the golden encoding and digest", () => {
   expect(hex(encodeState(map))).toBe("00");
   map.set("x", Uint8Array.of(7), 5);
   map.delete("y", 5);
-  // First entry (10 bytes): "x", era 0, 5 ms, counter 0, node "a", present, 1-byte value. Second
-  // entry (8 bytes): "y", counter 1, deleted.
+  // The first entry (10 bytes) sets "x" to a 1-byte value, with a timestamp of era 0, 5 ms, counter
+  // 0 and node "a". The second entry (8 bytes) deletes "y", with the same timestamp except for
+  // counter 1.
   expect(encodeState(map)).toEqual(
     fromHex("02 0a 0178 00 05 00 0161 01 0107 08 0179 00 05 01 0161 00"),
   );

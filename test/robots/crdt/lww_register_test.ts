@@ -90,7 +90,7 @@ test("breaks a timestamp tie in favor of the lexicographically greater value", (
   }
 });
 
-test("accepts a write from a clock far ahead, then overwrites it with a write timestamped at local time", () => {
+test("accepts a write from a node whose clock is far ahead, and can still overwrite it using the local time", () => {
   const register = new LwwRegister("a");
   const far = entryOf({ era: 0, wallMs: WALL_MS_MAX, counter: 0, node: "b" }, 1);
   expect([register.join(far, 100), register.get()]).toEqual(["added", Uint8Array.of(1)]);
@@ -146,7 +146,8 @@ test("matches the golden encoding and digest", () => {
   const register = new LwwRegister("a");
   expect(hex(encodeState(register))).toBe("00");
   register.set(Uint8Array.of(1, 2), 300);
-  // One 10-byte entry: empty key, era 0, 300 ms, counter 0, node "a", 2-byte value.
+  // The state has one 10-byte entry: an empty key, a timestamp (era 0, 300 ms, counter 0, node "a")
+  // and a 2-byte value.
   expect(encodeState(register)).toEqual(fromHex("01 0a 00 00 ac02 00 0161 020102"));
   expect(stateDigest(register)).toBe("1fa733be189d72e0");
 });

@@ -71,7 +71,7 @@ test("enforces the per-node maximum separately for increments and decrements", (
     const before = encodeState(counter);
     expect(() => counter.add(sign)).toThrow(
       new InvalidValueError(
-        `cannot add ${sign} to counter: remaining capacity in that direction is 0`,
+        `cannot add ${sign} to counter: the change exceeds the remaining capacity of 0`,
       ),
     );
     expect(encodeState(counter)).toEqual(before);
@@ -83,7 +83,7 @@ test("enforces the per-node maximum separately for increments and decrements", (
   }
 });
 
-test("limits the increments and the decrements of all nodes to a total of 2^53 - 1 each", () => {
+test("rejects an update that would raise the cluster-wide increment or decrement total above 2^53 - 1", () => {
   const counter = new PnCounter("a");
   counter.join(entryOf("b", COUNT_MAX, 0), 0);
   counter.join(entryOf("c", COUNT_MAX, 0), 0);
@@ -115,7 +115,7 @@ test("matches the golden encoding and digest", () => {
   expect(hex(encodeState(counter))).toBe("00");
   counter.add(4);
   counter.add(-300);
-  // One 5-byte entry: node "a", 4 added, 300 subtracted.
+  // The state has one 5-byte entry, which records that node "a" added 4 and subtracted 300.
   expect(encodeState(counter)).toEqual(fromHex("01 05 0161 04 ac02"));
   expect(stateDigest(counter)).toBe("e1309c34b1ae3103");
 });

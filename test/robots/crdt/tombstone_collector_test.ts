@@ -106,7 +106,7 @@ describe("TombstoneCollector.merge", () => {
     ]);
   });
 
-  test("leaves already stable tombstones for collect() to remove, unless a concurrent write would prevent that", () => {
+  test("leaves a tombstone that is already stable for collect() to remove, unless a concurrent write would block its removal", () => {
     const collector = new TombstoneCollector();
     collector.collect([], ALL_SEEN);
     collector.retain("x");

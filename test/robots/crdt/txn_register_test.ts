@@ -84,7 +84,7 @@ describe("TxnRegister", () => {
     expect([read(fast, "x"), read(slow, "x")]).toEqual([2, 2]);
   });
 
-  test("accepts a transaction from a clock a day ahead and lets a later commit supersede it", () => {
+  test("accepts a transaction from a node whose clock is a day ahead and lets a later commit supersede it", () => {
     const a = new TxnRegister("a");
     const b = new TxnRegister("b");
     const dayMs = 86_400_000;
@@ -230,7 +230,7 @@ test("matches the golden encoding and digest", () => {
   const a = new TxnRegister("a");
   a.commit(writes({ y: 2, x: 1 }), 300);
   a.commit(writes({ x: 3 }), 300);
-  // Two entries, each encoded as length, key, era, wall time, counter and writes.
+  // The state has two entries, each encoded as a length, a key, a timestamp and a list of writes.
   expect(hex(encodeState(a))).toBe(
     ["02", "1204612f613100ac0200", "020178010101790102", "0e04612f613200ac0201", "0101780103"].join(
       "",

@@ -26,7 +26,7 @@ interface Write {
 type Step = { readonly at: number; readonly syncPeer?: number | undefined };
 
 /** Runs a history of writes and syncs and returns the writes. */
-function writesOf(steps: readonly Step[]): Write[] {
+function runHistory(steps: readonly Step[]): Write[] {
   const nodes = ["a", "b", "c"].map((name) => ({
     name,
     clock: new Map() as VectorClock,
@@ -71,7 +71,7 @@ test("matches causal order in every 6-step history of two nodes", () => {
   let tried = 0;
   for (let number = 0; number < 4 ** 6; number++) {
     assertCausality(
-      writesOf(Array.from({ length: 6 }, (_, at) => choices[(number >> (2 * at)) & 3]!)),
+      runHistory(Array.from({ length: 6 }, (_, at) => choices[(number >> (2 * at)) & 3]!)),
     );
     tried += 1;
   }
@@ -82,7 +82,7 @@ test("matches causal order in random histories of three nodes", () => {
   const step = fc.record({ at: fc.nat(2), syncPeer: fc.option(fc.nat(2), { nil: undefined }) });
   fc.assert(
     fc.property(fc.array(step, { maxLength: 40 }), (steps) => {
-      expect(() => assertCausality(writesOf(steps))).not.toThrow();
+      expect(() => assertCausality(runHistory(steps))).not.toThrow();
     }),
   );
 });
@@ -108,7 +108,9 @@ test("tick increments the node's count without modifying its input", () => {
 test("tick throws when the count would overflow", () => {
   const full: VectorClock = new Map([["a", Number.MAX_SAFE_INTEGER]]);
   expect(() => tick(full, "a")).toThrow(
-    new InvalidValueError('cannot tick vector clock: the count of "a" would exceed 2^53 - 1'),
+    new InvalidValueError(
+      'cannot increment vector clock: the counter for node "a" would exceed 2^53 - 1',
+    ),
   );
   expect(compareClocks(full, tick(full, "b"))).toBe("before");
 });

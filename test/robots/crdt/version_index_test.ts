@@ -48,7 +48,7 @@ test("indexes the later entry when a faulty node reuses a version", () => {
   expect([versions.keyOf("a", 1), [...versions.newer(new Map())].length]).toEqual(["y", 1]);
 });
 
-test("never reuses a local version and requires a node name", () => {
+test("never reuses a version number for local writes, and rejects an empty node name", () => {
   const versions = new SupersedingVersionIndex("a");
   expect(versions.nextOwn()).toBe(1);
   versions.add("a", 1, "x");
@@ -57,7 +57,7 @@ test("never reuses a local version and requires a node name", () => {
   expect(() => new SupersedingVersionIndex("")).toThrow("node name must not be empty");
 });
 
-test("keeps a node's previous generation in the index only while entries from it are stored", () => {
+test("keeps a node's previous run in the index only as long as entries written during that run are stored", () => {
   const versions = new SupersedingVersionIndex("a.9");
   for (const [origin, key] of Object.entries({ "a.1": "x", "a.2": "y", "b.1": "z", "a.9": "w" })) {
     versions.add(origin, 3, key);
@@ -73,12 +73,12 @@ test("keeps a node's previous generation in the index only while entries from it
   expect(["a.1", "a.2", "b.1"].map((origin) => versions.highestReferenced(origin))).toEqual([
     0, 3, 5,
   ]);
-  // Late references to ended generations are ignored, and the current generation is unaffected.
+  // A late reference to a previous run of the node is ignored and does not affect the current run.
   versions.markReferenced("a.1", 7);
   expect([versions.highestReferenced("a.1"), versions.nextOwn()]).toEqual([0, 4]);
 });
 
-test("ignores a peer's claim that this node's current generation has ended", () => {
+test("ignores a peer's report that this node's current run has ended", () => {
   const versions = new SupersedingVersionIndex("a.9");
   versions.adopt(new Map([["a.", 9]]));
   expect([versions.seen().size, versions.lastGenerationOf("a")]).toEqual([0, 9]);

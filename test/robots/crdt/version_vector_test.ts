@@ -41,12 +41,15 @@ function read(bytes: Uint8Array): VersionVector | undefined {
   return reader.end ? vector : undefined;
 }
 
-/** All 27 vectors of three origins and versions up to 2. */
-const small = [0, 1, 2].flatMap((a) =>
+/** All 27 version vectors in which each of three nodes has a version from 0 to 2. */
+const smallVectors = [0, 1, 2].flatMap((a) =>
   [0, 1, 2].flatMap((b) => [0, 1, 2].map((c) => vectorOf(a, b, c))),
 );
 
-/** Builds a vector by merging, which prunes ended generations. */
+/**
+ * Builds a version vector by merging the given versions one at a time. Merging removes any node
+ * generation that is marked as ended.
+ */
 function mergeAll(versions: Iterable<readonly [origin: string, version: number]>): VersionVector {
   return [...versions].reduce<VersionVector>(
     (vector, [origin, version]) => mergeVersions(vector, new Map([[origin, version]])),
@@ -55,10 +58,10 @@ function mergeAll(versions: Iterable<readonly [origin: string, version: number]>
 }
 
 /**
- * All vectors in which two generations of one node have versions up to 2, and up to three
- * generations are marked as ended.
+ * Version vectors for a node that has restarted. They cover every combination of versions 0 to 2
+ * for two of its runs, with up to three runs marked as ended.
  */
-const generations = [0, 1, 2].flatMap((first) =>
+const vectorsWithRestarts = [0, 1, 2].flatMap((first) =>
   [0, 1, 2].flatMap((second) =>
     [0, 1, 2, 3].map((ended) => {
       const versions = Object.entries({ "a.1": first, "a.2": second, "a.": ended });
@@ -114,9 +117,9 @@ function assertLatticeLaws(a: VersionVector, b: VersionVector, c: VersionVector)
 describe("merge, meet and compare", () => {
   test("satisfy the distributive lattice laws for all vectors with three origins and versions up to 2", () => {
     let tried = 0;
-    for (const a of small) {
-      for (const b of small) {
-        for (const c of small) {
+    for (const a of smallVectors) {
+      for (const b of smallVectors) {
+        for (const c of smallVectors) {
           assertLatticeLaws(a, b, c);
           tried += 1;
         }
@@ -126,8 +129,9 @@ describe("merge, meet and compare", () => {
   });
 
   test("satisfy the lattice laws for vectors that mark node generations as ended", () => {
-    for (const a of generations)
-      for (const b of generations) for (const c of generations) assertLatticeLaws(a, b, c);
+    for (const a of vectorsWithRestarts)
+      for (const b of vectorsWithRestarts)
+        for (const c of vectorsWithRestarts) assertLatticeLaws(a, b, c);
     const seen = new Map(Object.entries({ "a.1": 7, "a.2": 9 }));
     expect(compareVersions(seen, new Map([["a.", 1]]))).toBe("concurrent");
     // A vector that marks a generation as ended is later than one that lists any specific version
@@ -200,7 +204,7 @@ describe("version vector encoding", () => {
   });
 
   test("rejects truncated input and accepts corrupted input only if it is canonical", () => {
-    for (const vector of small) {
+    for (const vector of smallVectors) {
       const bytes = encode(vector);
       for (let at = 0; at < bytes.length; at++) {
         expect(read(bytes.subarray(0, at))).toBeUndefined();

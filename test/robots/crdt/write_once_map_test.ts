@@ -167,7 +167,7 @@ describe("WriteOnceMap with a shared value pool", () => {
     );
   });
 
-  test("stores equal values only once, and differing values separately in each map", () => {
+  test("shares equal values between maps and stores differing values separately", () => {
     const common: (IndexedValue | undefined)[] = [];
     const [a, b, c] = Array.from({ length: 3 }, () => new WriteOnceMap(SIZE, common)) as [
       WriteOnceMap,

@@ -34,10 +34,10 @@ const anyNetwork: fc.Arbitrary<NetworkConfig> = fc.record({
   duplicateRate: fc.double({ min: 0, max: 0.5, noNaN: true }),
 });
 
-/** A simulated network of robots, each starting with only its own number. */
+/** A simulated network in which each robot starts with a single item, its own index. */
 class World {
   readonly robots: Robot<Summary, Update>[];
-  /** Every effect of every robot, in order. */
+  /** Log of the outputs that the robots have produced, in order. */
   readonly trace: [RobotId, Effect<Summary, Update>][] = [];
   readonly #network: NetworkConfig;
   readonly #random: Random;

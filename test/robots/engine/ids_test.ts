@@ -7,9 +7,9 @@ import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { isRobotId, messageId, robotId } from "../../../robots/engine/ids.ts";
 
-const SIXTY_FOUR = "x".repeat(64);
+const LONGEST_NAME = "x".repeat(64);
 
-test.each(["r1", "R_2.local", "web-1", "0", "_", ".", SIXTY_FOUR])(
+test.each(["r1", "R_2.local", "web-1", "0", "_", ".", LONGEST_NAME])(
   "accepts the robot ID %s",
   (name) => {
     expect(isRobotId(name)).toBe(true);
@@ -17,12 +17,12 @@ test.each(["r1", "R_2.local", "web-1", "0", "_", ".", SIXTY_FOUR])(
   },
 );
 
-test.each(["", "-1", "r 1", "r1\n", "é", "r{1}", "r:1", `${SIXTY_FOUR}x`])(
+test.each(["", "-1", "r 1", "r1\n", "é", "r{1}", "r:1", `${LONGEST_NAME}x`])(
   "rejects the robot ID %j",
   (name) => {
     expect(isRobotId(name)).toBe(false);
     expect(() => robotId(name)).toThrow(
-      `robot name must be 1 to 64 letters, digits, "_", "." or "-", got ${JSON.stringify(name)}`,
+      `robot name must be 1 to 64 characters (letters, digits, "_", "." or "-") and must not start with "-", got ${JSON.stringify(name)}`,
     );
   },
 );

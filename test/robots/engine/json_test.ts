@@ -8,7 +8,7 @@ import { describe, expect, it } from "vitest";
 import { parseJson, stringifyJson, successor } from "../../../robots/engine/json.ts";
 
 /** Generates integer literals of any length, biased toward 2^53 and powers of ten. */
-const digits = fc
+const anyIntegerLiteral = fc
   .oneof(
     fc.bigInt(),
     fc.bigInt({ min: 2n ** 53n - 3n, max: 2n ** 53n + 3n }),
@@ -19,17 +19,17 @@ const digits = fc
   .map(String);
 
 /** Generates JSON text with numbers in every notation. */
-const texts = fc.letrec<{ value: string }>((tie) => ({
+const anyJsonText = fc.letrec<{ value: string }>((tie) => ({
   value: fc.oneof(
     { depthSize: "small", withCrossShrink: true },
-    digits,
+    anyIntegerLiteral,
     fc.double({ noDefaultInfinity: true, noNaN: true }).map((number) => JSON.stringify(number)),
     fc.double({ noDefaultInfinity: true, noNaN: true }).map((number) => number.toExponential()),
-    fc.oneof(fc.string(), digits).map((text) => JSON.stringify(text)),
+    fc.oneof(fc.string(), anyIntegerLiteral).map((text) => JSON.stringify(text)),
     fc.constantFrom("null", "true", "1.0", "1e2"),
     fc.array(tie("value")).map((items) => `[${items.join(", ")}]`),
     fc
-      .dictionary(fc.oneof(fc.string(), digits), tie("value"))
+      .dictionary(fc.oneof(fc.string(), anyIntegerLiteral), tie("value"))
       .map((fields) =>
         Object.entries(fields).map(([key, value]) => `${JSON.stringify(key)}: ${value}`),
       )
@@ -44,25 +44,25 @@ const plain = fc.object({
 describe("JSON integers", () => {
   it("preserves every digit of an integer through parsing and serialization", () => {
     fc.assert(
-      fc.property(digits, (text) => {
+      fc.property(anyIntegerLiteral, (text) => {
         expect(stringifyJson(parseJson(text))).toBe(text);
         expect(stringifyJson(parseJson(`{"id":[${text}]}`))).toBe(`{"id":[${text}]}`);
       }),
     );
   });
 
-  it("parses integers to values that === compares correctly", () => {
+  it("parses integers into values that can be compared with ===", () => {
     fc.assert(
-      fc.property(digits, digits, (a, b) => {
+      fc.property(anyIntegerLiteral, anyIntegerLiteral, (a, b) => {
         expect(parseJson(a) === parseJson(b)).toBe(a === b);
         expect(parseJson(a)).toBe(parseJson(a));
       }),
     );
   });
 
-  it("successor() increments exactly across the safe integer boundary", () => {
+  it("successor() adds 1 without losing precision at the safe integer boundary", () => {
     fc.assert(
-      fc.property(digits, (text) => {
+      fc.property(anyIntegerLiteral, (text) => {
         const next = successor(parseJson(text) as number | bigint);
         expect(stringifyJson(next)).toBe(String(BigInt(text) + 1n));
         expect(next).toBe(parseJson(String(next)));
@@ -88,8 +88,8 @@ describe("JSON numbers with a fraction or exponent", () => {
   });
 
   it("serializes a large double with an exponent so that it stays a double", () => {
-    // Python's output for time.time() * 1e9. The double differs from the integer with the same
-    // digits.
+    // This is how Python prints time.time() * 1e9. The value of the double is not exactly equal to
+    // the integer with the same digits.
     const text = '{"ts":1.7659846531234568e+18}';
     expect(stringifyJson(parseJson(text))).toBe(text);
     expect(parseJson("1765984653123456800")).toBe(1765984653123456800n);
@@ -99,7 +99,7 @@ describe("JSON numbers with a fraction or exponent", () => {
 describe("compatibility with native JSON", () => {
   it("round-trips any parsed value", () => {
     fc.assert(
-      fc.property(texts, (text) => {
+      fc.property(anyJsonText, (text) => {
         const value = parseJson(text);
         expect(parseJson(stringifyJson(value))).toEqual(value);
         expect(parseJson(stringifyJson(value, 2))).toEqual(value);

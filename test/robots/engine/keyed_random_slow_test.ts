@@ -9,7 +9,7 @@ import { hash32, KeyedRandom } from "../../../robots/engine/random.ts";
 
 type Key = readonly [number, number, number, number];
 
-const BINS = 16;
+const BIN_COUNT = 16;
 
 /** Chi-square critical values for p = 0.0001, by degrees of freedom. */
 const CHI_SQUARE_MAX = { 15: 44.3, 255: 346.7 };
@@ -18,7 +18,7 @@ const int32 = fc.integer({ min: -(2 ** 31), max: 2 ** 31 - 1 });
 const anyKey = fc.tuple(int32, int32, int32, int32);
 
 /** Returns the first `count` numbers of the stream for `key`. */
-function numbersOf(draws: KeyedRandom, key: Key, count: number): number[] {
+function drawNumbers(draws: KeyedRandom, key: Key, count: number): number[] {
   draws.select(...key);
   return Array.from({ length: count }, draws.next);
 }
@@ -35,20 +35,20 @@ function histogram(bins: number, binOf: (draw: number) => number, draws: number)
   return counts;
 }
 
-/** Maps a pair of numbers to one of BINS ** 2 bins. */
-function pair(a: number, b: number): number {
-  return Math.floor(a * BINS) * BINS + Math.floor(b * BINS);
+/** Maps a pair of random numbers to a bin of a two-dimensional histogram. */
+function binOfPair(a: number, b: number): number {
+  return Math.floor(a * BIN_COUNT) * BIN_COUNT + Math.floor(b * BIN_COUNT);
 }
 
 test("returns the same numbers for a key regardless of numbers drawn for other keys", () => {
   const anyOtherDraws = fc.array(fc.tuple(anyKey, fc.nat(3)), { maxLength: 10 });
   fc.assert(
     fc.property(fc.string(), anyKey, anyOtherDraws, (seed, key, otherDraws) => {
-      const expected = numbersOf(new KeyedRandom(seed), key, 5);
+      const expected = drawNumbers(new KeyedRandom(seed), key, 5);
       const draws = new KeyedRandom(seed);
-      for (const [other, count] of otherDraws) numbersOf(draws, other, count);
-      expect(numbersOf(draws, key, 5)).toEqual(expected);
-      expect(numbersOf(draws, key, 2)).toEqual(expected.slice(0, 2));
+      for (const [other, count] of otherDraws) drawNumbers(draws, other, count);
+      expect(drawNumbers(draws, key, 5)).toEqual(expected);
+      expect(drawNumbers(draws, key, 2)).toEqual(expected.slice(0, 2));
     }),
   );
 });
@@ -56,11 +56,11 @@ test("returns the same numbers for a key regardless of numbers drawn for other k
 test("matches the golden values that replay files depend on", () => {
   const draws = new KeyedRandom("7");
   const numbers = [
-    numbersOf(draws, [0, 0, 0, 0], 2),
-    numbersOf(draws, [hash32("r1"), 3, 0, 0], 2),
-    numbersOf(draws, [1, 2, 3, 4], 2),
-    numbersOf(draws, [-1, 0x7fff_ffff, -(2 ** 31), 0xffff_ffff], 2),
-    numbersOf(new KeyedRandom(""), [0, 0, 0, 0], 2),
+    drawNumbers(draws, [0, 0, 0, 0], 2),
+    drawNumbers(draws, [hash32("r1"), 3, 0, 0], 2),
+    drawNumbers(draws, [1, 2, 3, 4], 2),
+    drawNumbers(draws, [-1, 0x7fff_ffff, -(2 ** 31), 0xffff_ffff], 2),
+    drawNumbers(new KeyedRandom(""), [0, 0, 0, 0], 2),
   ];
   expect(numbers).toMatchInlineSnapshot(`
     [
@@ -103,9 +103,9 @@ test("returns different numbers when the seed or any part of the key changes", (
       fc.pre(key[position] !== other);
       const draws = new KeyedRandom(seed);
       const changed = key.with(position, other) as unknown as Key;
-      const [one, two] = [numbersOf(draws, key, 2), numbersOf(draws, changed, 2)];
+      const [one, two] = [drawNumbers(draws, key, 2), drawNumbers(draws, changed, 2)];
       expect(one).not.toEqual(two);
-      expect(numbersOf(new KeyedRandom(`${seed}.`), key, 2)).not.toEqual(one);
+      expect(drawNumbers(new KeyedRandom(`${seed}.`), key, 2)).not.toEqual(one);
     }),
     { seed: 1 },
   );
@@ -117,13 +117,13 @@ test("returns different numbers when the seed or any part of the key changes", (
     [1, 2, 4, 3],
     [4, 3, 2, 1],
   ];
-  expect(new Set(orders.map((key) => numbersOf(draws, key, 1)[0])).size).toBe(orders.length);
+  expect(new Set(orders.map((key) => drawNumbers(draws, key, 1)[0])).size).toBe(orders.length);
 });
 
 test("returns numbers in [0, 1) with 32-bit resolution", () => {
   fc.assert(
     fc.property(fc.string(), anyKey, (seed, key) => {
-      for (const number of numbersOf(new KeyedRandom(seed), key, 20)) {
+      for (const number of drawNumbers(new KeyedRandom(seed), key, 20)) {
         expect(number).toBeGreaterThanOrEqual(0);
         expect(number).toBeLessThan(1);
         expect(Number.isInteger(number * 2 ** 32)).toBe(true);
@@ -146,15 +146,18 @@ const POSITIONS = ["first", "second", "third", "fourth"].map((name, position) =>
   position,
 }));
 
-/** Values for the three key parts that stay fixed. */
-const OTHERS = [0, 1, -7, hash32("r1")];
+/**
+ * A key consists of four integers. These values are used for the three that stay fixed while the
+ * fourth varies.
+ */
+const FIXED_KEY_PARTS = [0, 1, -7, hash32("r1")];
 
 describe.each(POSITIONS)("KeyedRandom when the $name key part varies", ({ position }) => {
   const DRAWS = 16_000;
 
   /** Yields sequences of keys in which one part counts up while the other parts stay fixed. */
   function* streams(): Generator<{ others: number; keyOf: (count: number) => Key }> {
-    for (const others of OTHERS) {
+    for (const others of FIXED_KEY_PARTS) {
       const key = [others, others, others, others] as const;
       yield { others, keyOf: (count) => key.with(position, count) as unknown as Key };
     }
@@ -164,9 +167,9 @@ describe.each(POSITIONS)("KeyedRandom when the $name key part varies", ({ positi
     for (const { others, keyOf } of streams()) {
       const draws = new KeyedRandom(`bins of ${others}`);
       for (const nth of [0, 1, 2]) {
-        const at = (count: number) => numbersOf(draws, keyOf(count), nth + 1)[nth]!;
-        const high = histogram(BINS, (i) => Math.floor(at(i) * BINS), DRAWS);
-        const low = histogram(BINS, (i) => (at(i) * 2 ** 32) % BINS, DRAWS);
+        const at = (count: number) => drawNumbers(draws, keyOf(count), nth + 1)[nth]!;
+        const high = histogram(BIN_COUNT, (i) => Math.floor(at(i) * BIN_COUNT), DRAWS);
+        const low = histogram(BIN_COUNT, (i) => (at(i) * 2 ** 32) % BIN_COUNT, DRAWS);
         expect(chiSquare(high), `number ${nth}, others ${others}`).toBeLessThan(CHI_SQUARE_MAX[15]);
         expect(chiSquare(low), `low, ${nth}, others ${others}`).toBeLessThan(CHI_SQUARE_MAX[15]);
       }
@@ -176,16 +179,16 @@ describe.each(POSITIONS)("KeyedRandom when the $name key part varies", ({ positi
   test("shows no correlation between nearby keys or consecutive draws", () => {
     for (const { others, keyOf } of streams()) {
       const draws = new KeyedRandom(`pairs of ${others}`);
-      const first = (count: number) => numbersOf(draws, keyOf(count), 1)[0]!;
+      const first = (count: number) => drawNumbers(draws, keyOf(count), 1)[0]!;
       for (const step of [1, 2, 256]) {
-        const pairs = histogram(BINS ** 2, (i) => pair(first(i), first(i + step)), DRAWS);
+        const pairs = histogram(BIN_COUNT ** 2, (i) => binOfPair(first(i), first(i + step)), DRAWS);
         expect(chiSquare(pairs), `step ${step}, others ${others}`).toBeLessThan(
           CHI_SQUARE_MAX[255],
         );
       }
       const within = histogram(
-        BINS ** 2,
-        (i) => pair(numbersOf(draws, keyOf(i), 1)[0]!, draws.next()),
+        BIN_COUNT ** 2,
+        (i) => binOfPair(drawNumbers(draws, keyOf(i), 1)[0]!, draws.next()),
         DRAWS,
       );
       expect(chiSquare(within), `within, others ${others}`).toBeLessThan(CHI_SQUARE_MAX[255]);
@@ -195,7 +198,9 @@ describe.each(POSITIONS)("KeyedRandom when the $name key part varies", ({ positi
   test("produces non-overlapping number sequences for adjacent keys", () => {
     for (const { others, keyOf } of streams()) {
       const draws = new KeyedRandom(`shared by ${others}`);
-      const numbers = Array.from({ length: 300 }, (_, i) => numbersOf(draws, keyOf(i), 10)).flat();
+      const numbers = Array.from({ length: 300 }, (_, i) =>
+        drawNumbers(draws, keyOf(i), 10),
+      ).flat();
       // A random collision occurs for about one seed in a thousand.
       expect(new Set(numbers).size, `others ${others}`).toBe(numbers.length);
     }
@@ -204,9 +209,9 @@ describe.each(POSITIONS)("KeyedRandom when the $name key part varies", ({ positi
 
 test("adjacent seeds produce uncorrelated numbers for the same key", () => {
   const firsts = Array.from({ length: 16_001 }, (_, seed) => {
-    return numbersOf(new KeyedRandom(`${seed}`), [1, 2, 3, 4], 1)[0]!;
+    return drawNumbers(new KeyedRandom(`${seed}`), [1, 2, 3, 4], 1)[0]!;
   });
-  const pairs = histogram(BINS ** 2, (i) => pair(firsts[i]!, firsts[i + 1]!), 16_000);
+  const pairs = histogram(BIN_COUNT ** 2, (i) => binOfPair(firsts[i]!, firsts[i + 1]!), 16_000);
   expect(chiSquare(pairs)).toBeLessThan(CHI_SQUARE_MAX[255]);
 });
 
@@ -227,8 +232,8 @@ describe("hash32()", () => {
   test("hashes robot names so that every 4-bit group of the hash is uniformly distributed, for any salt", () => {
     for (const salt of [0, 1, 0x9e37_79b9]) {
       for (let shift = 0; shift < 32; shift += 4) {
-        const binOf = (i: number) => (hash32(`r${i}`, salt) >>> shift) & (BINS - 1);
-        const bins = histogram(BINS, binOf, 16_000);
+        const binOf = (i: number) => (hash32(`r${i}`, salt) >>> shift) & (BIN_COUNT - 1);
+        const bins = histogram(BIN_COUNT, binOf, 16_000);
         expect(chiSquare(bins), `salt ${salt}, shift ${shift}`).toBeLessThan(CHI_SQUARE_MAX[15]);
       }
     }

@@ -21,8 +21,8 @@ test("advances past the local and received timestamps on every event", () => {
 });
 
 test("gives every event a higher timestamp than its causal predecessors", () => {
-  // Each step is either a local event on one of three nodes or a message between them. `past`
-  // tracks the true causal history.
+  // Each step is either a local event on one of three nodes or a message from one node to another.
+  // The test tracks the true causal history separately.
   const anySteps = fc.array(fc.record({ by: fc.nat(2), to: fc.option(fc.nat(2)) }));
   fc.assert(
     fc.property(anySteps, (steps) => {

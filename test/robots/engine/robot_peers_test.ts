@@ -21,7 +21,7 @@ function robotOf(id: RobotId, fanout = 1, items: readonly number[] = []) {
 }
 
 /** Returns a fake random number generator that always selects option `nth` out of `count`. */
-function always(nth: number, count: number): Random {
+function fixedRandom(nth: number, count: number): Random {
   return () => (nth + 0.5) / count;
 }
 
@@ -31,11 +31,11 @@ describe.each(NAMES.map((_, position) => position))(
     const self = NAMES[position]!;
     const others = NAMES.filter((name) => name !== self);
 
-    test("maps increasing random values to the other robots in the order they are listed", () => {
+    test("selects peers in list order as the random value increases, skipping the robot itself", () => {
       const robot = robotOf(self);
       robot.setPeers(new Roster(NAMES));
       const drawn = others.flatMap((_, nth) =>
-        receivers(runTick(robot, 0, always(nth, others.length))),
+        receivers(runTick(robot, 0, fixedRandom(nth, others.length))),
       );
       expect(drawn).toEqual(others);
     });
@@ -70,7 +70,7 @@ describe.each(NAMES.map((_, position) => position))(
   },
 );
 
-test("selects the same peers and draws as many random numbers as samplePeers, for any fanout", () => {
+test("matches samplePeers in both the peers selected and the random numbers consumed, for any fanout", () => {
   fc.assert(
     fc.property(fc.string(), fc.integer({ min: 1, max: 4 }), (seed, fanout) => {
       const robot = robotOf(NAMES[2]!, fanout);
@@ -88,7 +88,7 @@ test("a robot that is not in its own peer list can select any listed peer", () =
   const outside = robotOf(robotId("z"));
   outside.setPeers(new Roster(NAMES));
   const drawn = NAMES.flatMap((_, nth) =>
-    receivers(runTick(outside, 0, always(nth, NAMES.length))),
+    receivers(runTick(outside, 0, fixedRandom(nth, NAMES.length))),
   );
   expect(drawn).toEqual(NAMES);
 });
@@ -101,7 +101,7 @@ test.each([
   for (const fanout of [0, 1, 3]) {
     const robot = robotOf(A, fanout);
     if (ids !== undefined) robot.setPeers(new Roster(ids));
-    expect(runTick(robot, 0, always(0, 1))).toEqual([]);
+    expect(runTick(robot, 0, fixedRandom(0, 1))).toEqual([]);
   }
 });
 
@@ -127,7 +127,10 @@ test("multiple robots can share one peer list", () => {
   }
 });
 
-/** Sends a request from `from` and returns the reply recipients and the robot's items. */
+/**
+ * Delivers a request from the peer `from` to a new robot. Returns the recipients of the robot's
+ * replies and the items that it then has.
+ */
 function sendRequest(from: RobotId, roster: readonly RobotId[], sender?: number) {
   const robot = robotOf(A, 1, [1]);
   robot.setPeers(new Roster(roster));

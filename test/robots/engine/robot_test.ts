@@ -66,7 +66,7 @@ function itemsOf(of: Robot<Summary, Update>): number[] {
 }
 
 /** Runs one exchange from a to b and returns a transcript and both final states. */
-function exchangeBy(mode: Exchange, aItems: number[], bItems: number[]) {
+function runExchange(mode: Exchange, aItems: number[], bItems: number[]) {
   const a = robot({ id: A, items: aItems, exchange: mode });
   const b = robot({ id: B, items: bItems, exchange: mode });
   const flow: string[] = [];
@@ -99,7 +99,7 @@ describe("Robot exchange", () => {
   ])(
     "%s transfers items in the expected direction when both robots have new items",
     (mode, flow, a, b) => {
-      expect(exchangeBy(mode, [1], [2])).toEqual({ flow, a, b });
+      expect(runExchange(mode, [1], [2])).toEqual({ flow, a, b });
     },
   );
 
@@ -108,7 +108,7 @@ describe("Robot exchange", () => {
     ["pull", ["a: summary {1} wants", "b: update [2]"]],
     ["push", ["a: summary {1} offers"]],
   ])("%s sends no unnecessary messages when the peer is ahead", (mode, flow) => {
-    expect(exchangeBy(mode, [1], [1, 2]).flow).toEqual(flow);
+    expect(runExchange(mode, [1], [1, 2]).flow).toEqual(flow);
   });
 
   test.each<[Exchange, string[]]>([
@@ -116,13 +116,13 @@ describe("Robot exchange", () => {
     ["pull", ["a: summary {1,2} wants"]],
     ["push", ["a: summary {1,2} offers", "b: summary {1} wants", "a: update [2]"]],
   ])("%s sends no unnecessary messages when the peer is behind", (mode, flow) => {
-    expect(exchangeBy(mode, [1, 2], [1]).flow).toEqual(flow);
+    expect(runExchange(mode, [1, 2], [1]).flow).toEqual(flow);
   });
 
   test.each<Exchange>(["push-pull", "pull", "push"])(
     "%s sends only one summary when the states are equal",
     (mode) => {
-      expect(exchangeBy(mode, [1], [1]).flow).toHaveLength(1);
+      expect(runExchange(mode, [1], [1]).flow).toHaveLength(1);
     },
   );
 
@@ -132,8 +132,8 @@ describe("Robot exchange", () => {
   });
 });
 
-/** Creates effects that record `keep(message)` for each send. */
-function recorder(keep: (message: GossipMessage) => GossipMessage) {
+/** Creates effect handlers that pass each sent message through `keep` and record the result. */
+function createRecorder(keep: (message: GossipMessage) => GossipMessage) {
   const kept: GossipMessage[] = [];
   const effects: Effects<Summary, Update> = {
     draft: emptyDraft(),
@@ -152,15 +152,15 @@ function withThreePeers(): Robot<Summary, Update> {
 
 describe("Effects.send", () => {
   test("reuses the same message object for every send", () => {
-    const { kept, effects } = recorder((message) => message);
+    const { kept, effects } = createRecorder((message) => message);
     withThreePeers().tick(0, seededRandom("7"), effects);
     expect(kept).toHaveLength(3);
     for (const message of kept) expect(message).toBe(effects.draft);
     expect(effects.draft.seq, "the draft holds the last message").toBe(3);
   });
 
-  test("passes a message whose shallow copy is unaffected by later sends", () => {
-    const { kept, effects } = recorder((message) => ({ ...message }));
+  test("later sends do not modify a shallow copy of a sent message", () => {
+    const { kept, effects } = createRecorder((message) => ({ ...message }));
     withThreePeers().tick(0, seededRandom("7"), effects);
     expect(kept.map(({ seq, lamport }) => [seq, lamport])).toEqual([
       [1, 1],
@@ -171,7 +171,7 @@ describe("Effects.send", () => {
   });
 
   test("leaks no fields from the previous message when robots share a reusable message object", () => {
-    const { kept, effects } = recorder((message) => ({ ...message }));
+    const { kept, effects } = createRecorder((message) => ({ ...message }));
     const [a, b] = [
       robot({ items: [1], generation: 2 }),
       robot({ id: B, items: [3], generation: 4 }),
@@ -305,14 +305,14 @@ describe("Robot.receive", () => {
     expect(kinds(runTick(a, QUIET_MS, ALWAYS_FIRST))).toContain("done");
   });
 
-  test("sends and emits nothing when an update depends on a missing earlier update", () => {
+  test("sends no messages and emits no events when an update depends on a missing earlier update", () => {
     const a = robot({ items: [0], total: 1 });
     a.replica.merge = () => ({ kind: "gap" });
     expect(runReceive(a, update(0), 50)).toEqual([]);
     expect(kinds(runTick(a, QUIET_MS, ALWAYS_FIRST))).toContain("done");
   });
 
-  test("propagates an InvariantViolation with its evidence", () => {
+  test("propagates an InvariantViolation together with the details of the conflict", () => {
     const a = robot();
     a.replica.merge = () => {
       throw new InvariantViolation({

@@ -31,8 +31,8 @@ import {
 } from "../../support/fault_outcomes.ts";
 
 /**
- * Returns whether rule `index` fired on each of 1,000 messages, or `undefined` for dropped
- * messages.
+ * Sends 1,000 messages and returns, for each one, whether the rule at `index` fired. The entry for
+ * a dropped message is `undefined`.
  */
 function hits(index: number, ...rules: Rule[]): (boolean | undefined)[] {
   return series(1000, ...rules).map((outcome) => {
@@ -127,7 +127,7 @@ describe("fault determinism", () => {
     );
   });
 
-  test("a loss rule drops the same messages inside a time window as without one", () => {
+  test("adding a time window to a loss rule does not change which messages it drops inside that window", () => {
     const traffic = Array.from({ length: 300 }, (_, atMs) => ({ from: "a", to: "b", atMs }));
     const [wide, narrow] = [{}, { afterMs: 100, untilMs: 200 }].map((window) =>
       applyPlan({ rules: [{ kind: "loss", rate: 0.5, ...window }] }, "7", traffic).map(
@@ -144,7 +144,7 @@ describe("fault determinism", () => {
     expect(low.filter((kind, i) => kind === "drop" && high[i] !== "drop")).toEqual([]);
   });
 
-  test("uses independent randomness per seed, link, direction and duplicate rule", () => {
+  test("makes independent random choices for each seed, link, direction, and copy of a rule", () => {
     const loss: Rule = { kind: "loss", rate: 0.5 };
     const pattern = (seed: string, from: string, to: string, planSeed?: string) =>
       applyPlan(
@@ -163,7 +163,8 @@ describe("fault determinism", () => {
     ];
     expect(new Set(patterns).size).toBe(patterns.length);
     expect(pattern("8", "a", "b", "9"), "the plan's seed takes precedence").toBe(patterns[4]);
-    // If both rules shared their randomness, they would drop half instead of three quarters.
+    // If the two rules used the same random numbers, they would drop half of the messages instead
+    // of three quarters.
     const lost = series(1000, loss, loss).filter(({ kind }) => kind === "drop").length;
     expect(Math.abs(lost - 750)).toBeLessThan(70);
   });
@@ -197,7 +198,7 @@ describe("fault determinism", () => {
     for (const [seq, kind] of evaluateAll(seqs.toReversed())) expect(kind).toBe(forward.get(seq));
   });
 
-  test("reuses the outcome objects for pass, drop and reject", () => {
+  test("reuses the same 'pass', 'drop' and 'reject' outcome objects across messages", () => {
     for (const rule of [
       { kind: "loss", rate: 0 },
       { kind: "loss", rate: 1 },

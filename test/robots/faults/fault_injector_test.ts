@@ -51,7 +51,7 @@ describe("rule effects", () => {
     expect(Math.max(...delays) - Math.min(...delays)).toBeGreaterThan(9);
   });
 
-  test("a reorder rule delays each message by a different amount, even at rate 1", () => {
+  test("a reorder rule varies the delay between messages even when it affects all of them", () => {
     const delays = delaysOf(series(100, { kind: "reorder", rate: 1, delayMs: 10 }));
     expect(new Set(delays).size).toBe(100);
     expect(Math.max(...delays)).toBeLessThan(10);
@@ -90,7 +90,7 @@ describe("rule effects", () => {
     );
   });
 
-  test("does not fire on a message that is too short to truncate or corrupt", () => {
+  test("injects no fault when a message is too short to truncate or corrupt", () => {
     const plan: FaultPlan = {
       rules: [
         { kind: "truncate", rate: 1 },
@@ -121,20 +121,26 @@ describe("rule filters", () => {
     ["c", "d", "drop"],
     ["d", "e", "pass"],
     ["e", "a", "drop"],
-  ])("with groups {a, b} and {c}, the outcome from %s to %s is %s", (from, to, kind) => {
-    const rule: Rule = { kind: "partition", groups: [["a", "b"], ["c"]] };
-    expect(applyPlan({ rules: [rule] }, "7", [{ from, to, atMs: 0 }])[0]!.kind).toBe(kind);
-  });
+  ])(
+    "with a partition between {a, b} and {c}, a message from %s to %s has the outcome %s",
+    (from, to, kind) => {
+      const rule: Rule = { kind: "partition", groups: [["a", "b"], ["c"]] };
+      expect(applyPlan({ rules: [rule] }, "7", [{ from, to, atMs: 0 }])[0]!.kind).toBe(kind);
+    },
+  );
 
   test.each([
     ["a", "b", "drop"],
     ["b", "a", "pass"],
     ["a", "c", "pass"],
     ["c", "b", "pass"],
-  ])("with a one-way partition from a to b, the outcome from %s to %s is %s", (from, to, kind) => {
-    const rule: Rule = { kind: "cut", from: ["a"], to: ["b"] };
-    expect(applyPlan({ rules: [rule] }, "7", [{ from, to, atMs: 0 }])[0]!.kind).toBe(kind);
-  });
+  ])(
+    "with a one-way partition from a to b, a message from %s to %s has the outcome %s",
+    (from, to, kind) => {
+      const rule: Rule = { kind: "cut", from: ["a"], to: ["b"] };
+      expect(applyPlan({ rules: [rule] }, "7", [{ from, to, atMs: 0 }])[0]!.kind).toBe(kind);
+    },
+  );
 
   test("the 'carrying' filter selects messages by whether they contain an update", () => {
     const traffic = [true, false].map((carriesUpdate) => ({
@@ -175,7 +181,7 @@ describe("rule filters", () => {
 });
 
 describe("combined rules", () => {
-  test("accumulates delays independently for each copy", () => {
+  test("adds up delays separately for each copy of a duplicated message", () => {
     const both = singleOutcome({ kind: "delay", delayMs: 5 }, { kind: "delay", delayMs: 2 });
     expect(copiesOf(both)[0]!.delayMs).toBe(7);
     const outcome = singleOutcome(
@@ -214,7 +220,7 @@ describe("combined rules", () => {
     }
   });
 
-  test("counts only the dropping rule as fired when a message is dropped", () => {
+  test("records a dropped message only against the rule that dropped it", () => {
     const rules: Rule[] = [
       { kind: "duplicate", rate: 1, copies: 2 },
       { kind: "loss", rate: 1 },

@@ -103,7 +103,7 @@ describe("clock-jump", () => {
 describe("clock-freeze", () => {
   const freeze: ScheduledRule = { kind: "clock-freeze", everyMs: 1000, forMs: 100 };
 
-  test("holds the clock at the start of the freeze, then returns to true time", () => {
+  test("stops the clock during a freeze and restores the true time afterward", () => {
     const [atMs] = timesOf([freeze], 1000);
     expect(readAt([freeze], atMs! - 1, atMs!, atMs! + 50, atMs! + 99, atMs! + 101)).toEqual([
       atMs! - 1,
@@ -120,13 +120,13 @@ describe("clock-freeze", () => {
     expect(readAt([ended], atMs! + 9, atMs! + 10)).toEqual([atMs, atMs! + 10]);
   });
 
-  test("defers skew that starts during a freeze until the freeze ends", () => {
+  test("does not apply a new clock skew until the current freeze ends", () => {
     const [atMs] = timesOf([freeze], 1000);
     const skew: Rule = { kind: "clock-skew", skewMs: 7, afterMs: atMs! + 50 };
     expect(readAt([freeze, skew], atMs! + 60, atMs! + 101)).toEqual([atMs, atMs! + 108]);
   });
 
-  test("keeps the first frozen time when freezes from one rule overlap", () => {
+  test("keeps the clock stopped at the same time across overlapping freezes from one rule", () => {
     const always: ScheduledRule = { kind: "clock-freeze", everyMs: 100, forMs: 100 };
     const times = timesOf([always], 10_000);
     // Start time of the current chain of overlapping freezes.
@@ -151,7 +151,7 @@ describe("clock-freeze", () => {
     expect(fired).toEqual([2]);
   });
 
-  test("keeps the first frozen time when freezes from different rules overlap", () => {
+  test("keeps the clock stopped at the same time across overlapping freezes from different rules", () => {
     const long: ScheduledRule = { kind: "clock-freeze", everyMs: 1000, forMs: 130, untilMs: 1000 };
     const [atMs] = timesOf([long], 1000);
     const next: ScheduledRule = { ...long, everyMs: 100, forMs: 100, afterMs: atMs! + 20 };

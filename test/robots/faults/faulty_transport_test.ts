@@ -87,14 +87,14 @@ function createTransport(...rules: Rule[]): FaultyTransport {
 }
 
 describe("pass-through", () => {
-  test("forwards the same bytes and returns the inner promise for an empty plan", () => {
+  test("passes a send straight through to the inner transport when the fault plan is empty", () => {
     const transport = createTransport();
     expect(transport.send(B, BYTES, { label: LABEL })).toBe(inner.reply);
     expect(inner.sent[0]!.bytes).toBe(BYTES);
     expect(inner.sent[0]!.label).toBe(LABEL);
   });
 
-  test("forwards the same bytes and returns the inner promise when no rule fires", () => {
+  test("passes a send straight through to the inner transport when no rule fires", () => {
     const transport = createTransport(
       { kind: "loss", rate: 0 },
       { kind: "loss", rate: 1, to: ["c"] },
@@ -103,7 +103,7 @@ describe("pass-through", () => {
     expect(inner.sent[0]!.bytes).toBe(BYTES);
   });
 
-  test("delegates start, discard and self to the inner transport", async () => {
+  test("delegates start(), discard() and the `self` property to the inner transport", async () => {
     const transport = createTransport();
     expect(transport.self).toBe(A);
     expect(inner.handlers).toBeDefined();
@@ -146,7 +146,7 @@ describe("fault reporting", () => {
 });
 
 describe("rule inputs", () => {
-  test("detects updates from the message label and assumes none without a label", async () => {
+  test("uses a message's label to detect an update and treats an unlabeled message as having none", async () => {
     const transport = createTransport({ kind: "loss", rate: 1, carrying: "update" });
     for (const kind of ["summary", "update", "summary+update"]) {
       await transport.send(B, BYTES, { label: { id: "a-1-1", kind } });
@@ -167,7 +167,7 @@ describe("rule inputs", () => {
     expect(inner.sent).toHaveLength(1);
   });
 
-  test("derives partition sides from the shared seed only", () => {
+  test("uses only the shared seed to assign robots to the sides of a partition", () => {
     const robots = Array.from({ length: 20 }, (_, i) => (i === 0 ? "a" : `r${i}`));
     const reached = (seed: string, sharedSeed: string): string => {
       const transport = new FaultyTransport({
@@ -229,7 +229,7 @@ test("does not pad a message beyond the size limit", async () => {
 });
 
 describe("delay", () => {
-  test("resolves send immediately and delivers after the delay", async () => {
+  test("resolves send() immediately and delivers the message after the delay", async () => {
     const transport = createTransport({ kind: "delay", delayMs: 10 });
     await transport.send(B, BYTES, { label: LABEL });
     timers.advance(9.9);
@@ -292,7 +292,7 @@ describe("delay", () => {
     await transport.close();
   });
 
-  test("drops delayed messages beyond HELD_BYTES_MAX until earlier ones are delivered", async () => {
+  test("drops new messages while the delayed messages would exceed HELD_BYTES_MAX", async () => {
     const transport = createTransport({ kind: "delay", delayMs: 10 });
     const large = new Uint8Array(MESSAGE_BYTES_MAX);
     const fit = HELD_BYTES_MAX / MESSAGE_BYTES_MAX;
@@ -322,7 +322,7 @@ describe("send errors", () => {
     await expect(transport.send(B, BYTES)).rejects.toThrow(TransportClosedError);
   });
 
-  test("rejects a duplicated send when the inner transport fails", async () => {
+  test("send() rejects when the inner transport fails to send a duplicated message", async () => {
     inner.reply = Promise.reject(new Error("broken"));
     const transport = createTransport({ kind: "duplicate", rate: 1, copies: 2 });
     await expect(transport.send(B, BYTES)).rejects.toThrow("broken");

@@ -25,7 +25,10 @@ function delaysAt(rule: Rule, ...timesMs: number[]): number[] {
   return delaysOf(applyPlan({ rules: [rule] }, "7", traffic));
 }
 
-/** Returns the bytes delivered under a rule with rate 1, or `undefined` if they are unchanged. */
+/**
+ * Applies a rule that always fires and returns the delivered bytes, or `undefined` if they are
+ * unchanged.
+ */
 function deliveredBytes(rule: Rule, bytes: Uint8Array, seed = "7"): Uint8Array | undefined {
   const before = bytes.slice();
   const outcome = new FaultInjector({ rules: [rule] }, seed).decide("a", "b", 0, bytes);
@@ -66,7 +69,7 @@ describe("burst-loss", () => {
     expect(Math.abs(lost / 100_000 - 0.275)).toBeLessThan(0.015);
   });
 
-  test("starts each link outside a loss burst and tracks bursts separately per link", () => {
+  test("tracks loss bursts separately for each link, with no burst in progress at the start", () => {
     const stuck: Rule = { kind: "burst-loss", enterRate: 1, leaveRate: 0 };
     const never: Rule = { kind: "burst-loss", enterRate: 0, leaveRate: 0 };
     expect(lostOf(series(3, stuck))).toEqual([true, true, true]);
@@ -134,7 +137,7 @@ test("oversize-loss passes a message of exactly bytesMax and drops a larger one"
 });
 
 describe("replay and echo", () => {
-  test("replay delivers the original and a delayed copy", () => {
+  test("a replay rule delivers the original message and a delayed copy", () => {
     const outcome = singleOutcome(
       { kind: "delay", delayMs: 5 },
       { kind: "replay", rate: 1, delayMs: 100 },
@@ -143,13 +146,13 @@ describe("replay and echo", () => {
     expect(outcome).toMatchObject({ firings: [{ count: 1 }, { rule: 1, count: 1 }] });
   });
 
-  test("echo delivers once to the receiver and once to the sender", () => {
+  test("an echo rule delivers a message once to the receiver and once to the sender", () => {
     const outcome = singleOutcome({ kind: "echo", rate: 1 });
     expect(copiesOf(outcome).map(({ toSender }) => toSender)).toEqual([false, true]);
     expect(outcome).toMatchObject({ firings: [{ rule: 0, count: 1 }] });
   });
 
-  test("replay and echo fire at the configured rate", () => {
+  test("replay and echo rules fire at the configured rate", () => {
     for (const rule of [
       { kind: "replay", rate: 0.3, delayMs: 1 },
       { kind: "echo", rate: 0.3 },
@@ -198,7 +201,7 @@ describe("clog", () => {
   const rule: Rule = { kind: "clog", everyMs: 100, forMs: 30 };
   const times = Array.from({ length: 400 }, (_, i) => i);
 
-  test("delays only messages sent during a stall, until the stall ends", () => {
+  test("holds messages sent during a stall until it ends and does not delay other messages", () => {
     const delays = delaysAt(rule, ...times);
     expect(delays.filter((delayMs) => delayMs > 0)).toHaveLength(120);
     // The backlog is delivered all at once, at the same phase in every period.
@@ -244,7 +247,7 @@ describe("throttle", () => {
     expect(copiesOf(second!).map(({ delayMs }) => delayMs)).toEqual([100, 100]);
   });
 
-  test("queues only within the time window and caps the wait at DELAY_MS_MAX", () => {
+  test("queues messages only during the rule's time window and for at most DELAY_MS_MAX", () => {
     const until = { ...rule, afterMs: 100, untilMs: 250 };
     expect(delaysAt(until, 0, 0, 100, 100, 100, 260)).toEqual([0, 0, 0, 100, 150, 0]);
     const slowest: Rule = { kind: "throttle", messagesPerSec: 1000 / DELAY_MS_MAX };
@@ -274,7 +277,7 @@ describe("corruption", () => {
     expect(deliveredBytes(pad, new Uint8Array(MESSAGE_BYTES_MAX))).toBeUndefined();
   });
 
-  test("a blank rule sets consecutive bytes to zero", () => {
+  test("a 'blank' rule sets consecutive bytes to zero", () => {
     fc.assert(
       fc.property(anyBytes, anyCount, fc.string(), (given, count, seed) => {
         const bytes = given.map((byte) => byte || 1);
@@ -287,11 +290,11 @@ describe("corruption", () => {
     );
   });
 
-  test("a blank rule does not fire on bytes that are already zero", () => {
+  test("a 'blank' rule does not fire on bytes that are already zero", () => {
     expect(deliveredBytes({ kind: "blank", rate: 1, bytes: 4 }, new Uint8Array(4))).toBeUndefined();
   });
 
-  test("a garbage rule changes the message's content but not its length", () => {
+  test("a 'garbage' rule changes the message's content but not its length", () => {
     fc.assert(
       fc.property(anyBytes, fc.string(), (bytes, seed) => {
         const arrived = deliveredBytes({ kind: "garbage", rate: 1 }, bytes, seed)!;
@@ -299,7 +302,7 @@ describe("corruption", () => {
         expect(arrived).not.toEqual(bytes);
       }),
     );
-    // A single random byte would equal the original once in 256 tries.
+    // Try many seeds, because a random byte equals the original only once in 256 tries.
     for (let seed = 0; seed < 2000; seed++) {
       expect(
         deliveredBytes({ kind: "garbage", rate: 1 }, Uint8Array.of(7), String(seed)),

@@ -186,7 +186,7 @@ test.each([3, 4, 5, 10])(
 describe("majorities-ring", () => {
   // Seven is excluded: with symmetric links, seven robots cannot each have three neighbors.
   test.each([3, 4, 5, 6, 8, 9, 10])(
-    "connects each of %i robots to a different minimal majority",
+    "lets each of %i robots receive from a different minimal majority of the robots",
     (count) => {
       const senders = connectivity({ kind: "majorities-ring" }, robotsOf(count));
       expect(new Set(senders.values()).size).toBe(count);
@@ -201,7 +201,7 @@ describe("majorities-ring", () => {
     }
   });
 
-  test("does not partition two robots, because a majority needs both", () => {
+  test("drops nothing when there are only two robots, because a majority requires both", () => {
     expect(sizesOf(connectivity({ kind: "majorities-ring" }, robotsOf(2)))).toEqual([2, 2]);
   });
 });
@@ -220,7 +220,7 @@ describe("flapping", () => {
     expect(new Set(partitions).size).toBe(4);
   });
 
-  test("never heals when forMs equals everyMs", () => {
+  test("never heals the partition when its duration (forMs) equals its period (everyMs)", () => {
     const always: Rule = { kind: "flapping", everyMs: 100, forMs: 100 };
     for (const atMs of [0, 50, 99.9, 100]) {
       expect(groupsOf(connectivity(always, TEN, atMs))).toHaveLength(2);

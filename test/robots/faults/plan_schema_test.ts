@@ -74,7 +74,7 @@ test("the schema's output type matches FaultPlan field by field", () => {
     : never;
   expectTypeOf<Parsed>().toExtend<FaultPlan>();
   expectTypeOf<FaultPlan>().toExtend<Parsed>();
-  // The two checks above would miss an optional field that only one side has.
+  // The two checks above would miss an optional field that exists in only one of the two types.
   expectTypeOf<Fields<Parsed["rules"][number]>>().toEqualTypeOf<Fields<Rule>>();
   expectTypeOf<keyof Parsed>().toEqualTypeOf<keyof FaultPlan>();
 });
@@ -192,7 +192,7 @@ describe("validation messages", () => {
     expect(problem(rule)).toBe(expected);
   });
 
-  test("reports the index of an invalid rule that is not the first", () => {
+  test("reports the correct index when an invalid rule follows valid rules", () => {
     expect(problem(EVERY_RULE[0], EVERY_RULE[1], { kind: "truncate", rate: 2 })).toBe(
       "rules[2].rate must be a number from 0 to 1, got 2",
     );

@@ -97,7 +97,7 @@ test("drawNames names each rule after its kind and targets, and adds a number to
 });
 
 /** Exercises a rule with one minute of heavy activity and returns how often it fired. */
-function firings(rule: Rule): number {
+function countFirings(rule: Rule): number {
   const plan: FaultPlan = { ...examplePlan(), rules: [rule] };
   const injector = new FaultInjector(plan, "", EXAMPLE_ROBOTS);
   const { recordFiring } = injector;
@@ -135,6 +135,6 @@ function firings(rule: Rule): number {
   return injector.fired[0]!;
 }
 
-test.each(examplePlan().rules)("the $kind example fires within a minute", (rule) => {
-  expect(firings(rule)).toBeGreaterThan(0);
+test.each(examplePlan().rules)("the example $kind rule fires within a minute", (rule) => {
+  expect(countFirings(rule)).toBeGreaterThan(0);
 });

@@ -36,7 +36,7 @@ describe("fault times", () => {
     expect(Math.max(...offsets)).toBeLessThan(100);
   });
 
-  test("returns the same faults however the time range is split", () => {
+  test("returns the same faults whether a time range is queried all at once or in parts", () => {
     const anyCuts = fc.array(fc.double({ min: 0, max: 2000, noNaN: true }), { maxLength: 10 });
     fc.assert(
       fc.property(anyCuts, (cuts) => {

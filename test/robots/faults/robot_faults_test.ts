@@ -30,8 +30,11 @@ function createFaults<T>(
   return { faults, fired };
 }
 
-/** Asserts that `count` is within five standard deviations of 30% of 10,000. */
-function expectThreeInTen(count: number): void {
+/**
+ * Asserts that `count` is within five standard deviations of 3,000, the expected result of 10,000
+ * trials at a rate of 30%.
+ */
+function expectAbout30Percent(count: number): void {
   expect(Math.abs(count - 3000)).toBeLessThan(230);
 }
 
@@ -56,7 +59,7 @@ describe("TickFaults", () => {
     const { faults, fired } = createFaults(TickFaults, { kind: "tick-loss", rate: 0.3 });
     const lost = (robot: number) => MANY.map((tick) => faults.decide(robot, tick, 0).ticks === 0);
     const [first, second] = [lost(0), lost(1)];
-    expectThreeInTen(first.filter(Boolean).length);
+    expectAbout30Percent(first.filter(Boolean).length);
     expect(first).not.toEqual(second);
     expect(lost(0)).toEqual(first);
     const all = [...first, ...second, ...first];
@@ -71,7 +74,7 @@ describe("TickFaults", () => {
     });
     const ticks = MANY.map((tick) => faults.decide(0, tick, 0).ticks);
     expect(new Set(ticks)).toEqual(new Set([1, 3]));
-    expectThreeInTen(ticks.filter((count) => count === 3).length);
+    expectAbout30Percent(ticks.filter((count) => count === 3).length);
     expect(fired[0]).toBe(ticks.filter((count) => count === 3).length);
   });
 
@@ -79,7 +82,7 @@ describe("TickFaults", () => {
     const { faults } = createFaults(TickFaults, { kind: "tick-jitter", jitterMs: 30 });
     const delays = MANY.map((tick) => faults.decide(0, tick, 0).delayMs);
     expect(Math.max(...delays)).toBeLessThan(30);
-    expectThreeInTen(delays.filter((delayMs) => delayMs < 9).length);
+    expectAbout30Percent(delays.filter((delayMs) => delayMs < 9).length);
   });
 
   test("combines the effects of tick rules unless one skips the tick", () => {
@@ -109,7 +112,7 @@ describe("TickFaults", () => {
 });
 
 describe("LifecycleFaults", () => {
-  test("sums the delays of all matching late-start and slow rules", () => {
+  test("adds up the delays of all matching 'late-start' and 'slow' rules", () => {
     const { faults, fired } = createFaults(
       LifecycleFaults,
       { kind: "late-start", delayMs: 100, robots: ["r1", "r2"] },
@@ -179,14 +182,14 @@ describe("LifecycleFaults", () => {
 });
 
 describe("StoreFaults", () => {
-  test("delays responses to winner claims and drops them at the configured rate", () => {
+  test("delays or drops the response, as configured, when a robot tries to set the winner key", () => {
     const { faults, fired } = createFaults(
       StoreFaults,
       { kind: "claim-reply-loss", rate: 0.3 },
       { kind: "claim-delay", delayMs: 40, robots: ["r1"] },
     );
     const lost = MANY.filter((attempt) => faults.claim(1, attempt, 0).replyLost);
-    expectThreeInTen(lost.length);
+    expectAbout30Percent(lost.length);
     expect(faults.claim(0, 1, 0).delayMs).toBe(40);
     expect(fired[1]).toBe(1);
   });
@@ -194,11 +197,11 @@ describe("StoreFaults", () => {
   test("fails file writes at the configured rate", () => {
     const { faults, fired } = createFaults(StoreFaults, { kind: "write-error", rate: 0.3 });
     const failed = MANY.filter((attempt) => faults.failsToWrite(1, attempt, 0));
-    expectThreeInTen(failed.length);
+    expectAbout30Percent(failed.length);
     expect(fired).toEqual([failed.length]);
   });
 
-  test("reports the remaining time of periodic outages, identically for all robots", () => {
+  test("reports the same remaining outage time to all robots", () => {
     const { faults, fired } = createFaults(StoreFaults, {
       kind: "store-outage",
       everyMs: 100,
@@ -225,7 +228,7 @@ describe("StoreFaults", () => {
     expect(new Set(start).size).toBeGreaterThan(2);
   });
 
-  test("limits an outage to the rule's window and listed robots", () => {
+  test("applies a store outage only to the listed robots and only during the rule's time window", () => {
     const { faults } = createFaults(StoreFaults, {
       kind: "store-outage",
       everyMs: 100,

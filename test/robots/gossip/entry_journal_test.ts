@@ -13,13 +13,15 @@ import { FullDisk } from "../../apps/glomers/disks.ts";
 
 const FILE = "entries";
 
-/** Opens a journaled set. Opening another on the same disk simulates a restart. */
-function setOn(disk: MemoryDisk) {
+/**
+ * Opens a set that is backed by a journal. Calling it again with the same disk simulates a restart.
+ */
+function openSet(disk: MemoryDisk) {
   const set = new GSet();
   return { set, journal: new EntryJournal(new DiskJournal(disk, FILE), new Reconcilable(set)) };
 }
 
-function counterOn(disk: MemoryDisk, name: string) {
+function openCounter(disk: MemoryDisk, name: string) {
   const counter = new GCounter(name);
   return {
     counter,
@@ -30,36 +32,36 @@ function counterOn(disk: MemoryDisk, name: string) {
 describe("EntryJournal", () => {
   it("restores only the saved entries after a restart", () => {
     const disk = new MemoryDisk();
-    const { set, journal } = setOn(disk);
+    const { set, journal } = openSet(disk);
     set.add("x");
     set.add("é\ud800\n");
     journal.save();
     set.add("z");
-    const next = setOn(disk);
+    const next = openSet(disk);
     expect([...next.set.elements()]).toEqual(["x", "é\ufffd\n"]);
     next.set.add("z");
     next.journal.save();
-    expect(equalStates(setOn(disk).set, set)).toBe(true);
+    expect(equalStates(openSet(disk).set, set)).toBe(true);
   });
 
   it("writes new entries as one record and writes nothing if there are none", () => {
     const disk = new MemoryDisk();
-    const { set, journal } = setOn(disk);
+    const { set, journal } = openSet(disk);
     for (let n = 0; n < 50; n++) set.add(`element ${n}`);
     journal.save();
     journal.save();
     expect([...disk.records(FILE)]).toHaveLength(1);
-    const next = setOn(disk);
+    const next = openSet(disk);
     next.journal.save();
     next.set.add("element 7");
     next.journal.save();
     expect([...disk.records(FILE)]).toHaveLength(1);
   });
 
-  it("keeps the latest value and stays small across updates and restarts", () => {
+  it("the journal keeps a counter's latest value and stays small across many updates and restarts", () => {
     const disk = new MemoryDisk();
     for (let generation = 1; generation <= 3; generation++) {
-      const { counter, journal } = counterOn(disk, `node ${generation}`);
+      const { counter, journal } = openCounter(disk, `node ${generation}`);
       expect(counter.value).toBe(10_000 * (generation - 1));
       for (let n = 0; n < 10_000; n++) {
         counter.increment();
@@ -68,12 +70,12 @@ describe("EntryJournal", () => {
       const bytes = [...disk.records(FILE)].reduce((sum, { length }) => sum + length, 0);
       expect(bytes).toBeLessThan(70_000);
     }
-    expect(counterOn(disk, "another").counter.value).toBe(30_000);
+    expect(openCounter(disk, "another").counter.value).toBe(30_000);
   });
 
   it("throws on every save() while the disk is full", () => {
     const disk = new FullDisk();
-    const { set, journal } = setOn(disk);
+    const { set, journal } = openSet(disk);
     set.add("x");
     for (let tries = 0; tries < 2; tries++) expect(() => journal.save()).toThrow("no space left");
   });
@@ -83,7 +85,9 @@ describe("EntryJournal", () => {
     (...bytes) => {
       const disk = new MemoryDisk();
       disk.append(FILE, Uint8Array.from(bytes));
-      expect(() => setOn(disk)).toThrow("a record has invalid entries for this data type");
+      expect(() => openSet(disk)).toThrow(
+        "a record contains entries that are not valid for this data type",
+      );
     },
   );
 });

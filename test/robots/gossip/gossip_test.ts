@@ -15,13 +15,13 @@ import type { Node } from "../../../robots/node/node.ts";
 import { decodeMessage } from "../../../robots/runtime/envelope.ts";
 import { STRATEGY_NAMES } from "../../../robots/reconcile/strategy.ts";
 import { nodes, trial } from "../../workbench/parts/trial.ts";
-import { NodeHarness, readyNode } from "../node/fixture.ts";
+import { NodeHarness, startInitializedNode } from "../node/fixture.ts";
 
 const PEER = robotId("n2");
 const FROM_PEER = { from: PEER, generation: 1, seq: 1 };
 
 /** Creates an initialized node that replicates a set. */
-function setNode(
+function startSetNode(
   options: GossipOptions = {},
   randomValue = 0,
   id = "n1",
@@ -56,7 +56,7 @@ function pushedElements(bodies: readonly Body[]): string[][] {
 
 describe("push gossip", () => {
   it("batches writes for pushMs and sends one message per peer", async () => {
-    const { node, set } = setNode({ pushMs: 20 });
+    const { node, set } = startSetNode({ pushMs: 20 });
     await node.advance(100);
     node.bodies();
     set.add("x");
@@ -74,7 +74,7 @@ describe("push gossip", () => {
   });
 
   it("push() sends pending writes immediately and does not send them again", async () => {
-    const { node, set, gossip } = setNode({ pushMs: 20 });
+    const { node, set, gossip } = startSetNode({ pushMs: 20 });
     await node.advance(100);
     node.bodies();
     set.add("x");
@@ -101,7 +101,7 @@ describe("push gossip", () => {
   it.each([
     ["only local entries if forwarding is off", false],
     ["local and remote entries if forwarding is on", true],
-  ])("queues %s", (_, forwards) => {
+  ])("the push queue holds %s", (_, forwards) => {
     const [a, b] = [new GSet(), new GSet()];
     const [sender, receiver] = [
       new GossipReplica(a),
@@ -120,7 +120,7 @@ describe("push gossip", () => {
     [1, 1],
     [2, 0],
   ])("with two peers and a fanout of %i, forwards an entry %i times", async (fanout, times) => {
-    const [sender, receiver] = [setNode({}, 0, "n2"), setNode({ fanout, pushMs: 20 })];
+    const [sender, receiver] = [startSetNode({}, 0, "n2"), startSetNode({ fanout, pushMs: 20 })];
     await receiver.node.advance(100);
     receiver.node.bodies();
     sender.set.add("x");
@@ -163,7 +163,7 @@ describe("push gossip", () => {
 
 describe("anti-entropy", () => {
   it("sends one small sync request per period", async () => {
-    const { node, set } = setNode({ periodMs: 500 });
+    const { node, set } = startSetNode({ periodMs: 500 });
     set.add("a string too long to fit in a sync request".repeat(10));
     await node.advance(100);
     node.bodies();
@@ -187,11 +187,11 @@ describe("anti-entropy", () => {
   });
 
   it.each(STRATEGY_NAMES.filter((name) => name !== "delta"))(
-    "repairs lost pushes with the %s strategy",
+    "recovers entries from lost push messages using the %s strategy",
     async (strategy) => {
       const ids = ["n1", "n2"];
-      const a = setNode({ strategy }, 0, "n1", ids);
-      const b = setNode({ strategy }, 0, "n2", ids);
+      const a = startSetNode({ strategy }, 0, "n1", ids);
+      const b = startSetNode({ strategy }, 0, "n2", ids);
       for (let n = 0; n < 50; n++) (n % 2 ? a : b).set.add(`element ${n}`);
       await a.node.advance(100);
       await b.node.advance(100);
@@ -216,7 +216,7 @@ describe("anti-entropy", () => {
 describe("a gossiping node", () => {
   it("picks a new generation number on each start so that message IDs are not reused", async () => {
     const generations = [0.1, 0.2].map((randomValue) => {
-      const { node, set, gossip } = setNode({}, randomValue);
+      const { node, set, gossip } = startSetNode({}, randomValue);
       set.add("x");
       gossip.push();
       return decode(node.bodies()[0]!).generation;
@@ -226,13 +226,13 @@ describe("a gossiping node", () => {
   });
 
   it("sends a sync request immediately on startup", async () => {
-    const { node } = setNode();
+    const { node } = startSetNode();
     await node.advance(0);
     expect(node.bodies()).toHaveLength(1);
   });
 
   it("logs at most 20 rejected messages", () => {
-    const { node } = setNode();
+    const { node } = startSetNode();
     for (let n = 0; n < 1000; n++) node.receive({ type: "gossip", bytes: "AAAA" }, "n2");
     expect(node.logged).toHaveLength(20);
     expect(node.logged[0]).toBe("rejected gossip from n2: the checksum does not match (3 bytes)");
@@ -240,7 +240,7 @@ describe("a gossiping node", () => {
   });
 
   it("sends nothing after stop()", async () => {
-    const { node, set, gossip } = setNode();
+    const { node, set, gossip } = startSetNode();
     set.add("x");
     void gossip.stop();
     set.add("y");
@@ -251,7 +251,7 @@ describe("a gossiping node", () => {
   });
 
   it("sends no messages and sets no timers if it has no peers", async () => {
-    const { node, set } = setNode({}, 0, "n1", ["n1"]);
+    const { node, set } = startSetNode({}, 0, "n1", ["n1"]);
     set.add("x");
     expect(node.pendingTimers).toBe(0);
     await node.advance(1000);
@@ -310,7 +310,9 @@ describe("gossip options", () => {
 
   it("rejects out-of-range values", () => {
     for (const options of [{ periodMs: 0 }, { pushMs: -1 }, { fanout: 0 }, { fanout: NaN }]) {
-      const node = readyNode((self: Node) => void startGossip(self, new GSet(), options));
+      const node = startInitializedNode(
+        (self: Node) => void startGossip(self, new GSet(), options),
+      );
       expect(String(node.errors)).toMatch(/must be at least/);
     }
   });

@@ -116,7 +116,7 @@ describe("RobotNames", () => {
 });
 
 describe("ClusterClock", () => {
-  it("advances from the latest observed time and ignores invalid timestamps", () => {
+  it("keeps running from the latest timestamp it has observed and ignores invalid timestamps", () => {
     let localMs = 10;
     const clock = new ClusterClock(() => localMs);
     expect(clock.now()).toBe(10);

@@ -11,10 +11,10 @@ import { MeshWorld, type WorldNode } from "./mesh_world.ts";
 
 const HOUR_MS = 3_600_000;
 const IDS = ["a", "b", "c", "d", "e"];
-const WRITES = runs(100, 10_000);
+const WRITE_COUNT = runs(100, 10_000);
 
 /** Starts the nodes one by one, offsetting the clock of `skewedId` by `aheadMs`. */
-function meshWith(skewedId: string, aheadMs: number): [MeshWorld, WorldNode[]] {
+function startSkewedMesh(skewedId: string, aheadMs: number): [MeshWorld, WorldNode[]] {
   const world = new MeshWorld();
   const nodes = IDS.map((id) => {
     const node = world.start(id, {}, id === skewedId ? aheadMs : 0);
@@ -30,9 +30,9 @@ const CLOCKS = ["a", "c"].flatMap((skewedId) =>
 );
 
 describe.each(CLOCKS)("when the clock of %s is off by %i ms", (skewedId, aheadMs) => {
-  test(`the latest write wins in each of ${WRITES} rounds, even from a partitioned node`, () => {
-    const [world, nodes] = meshWith(skewedId, aheadMs);
-    for (let value = 0; value < WRITES; value++) {
+  test(`the latest write wins in each of ${WRITE_COUNT} rounds, even if it comes from a partitioned node`, () => {
+    const [world, nodes] = startSkewedMesh(skewedId, aheadMs);
+    for (let value = 0; value < WRITE_COUNT; value++) {
       const isolated = IDS[randomBelow(world.random, IDS.length)];
       const isPartitioned = world.random() < 0.2;
       if (isPartitioned) world.shouldDrop = (from, to) => from === isolated || to === isolated;
@@ -63,7 +63,10 @@ test("measures clock skew against the majority of nodes, or against the shared c
   expect(skewedIds(0, 999, -999)).toEqual([]);
 });
 
-/** Opens a node whose wall clock is `aheadMs` ahead. `Mesh` captures `Date.now` when it opens. */
+/**
+ * Starts a node whose wall clock is fast by `aheadMs`. `Date.now` only needs to be replaced
+ * briefly, because `Mesh.open()` keeps a reference to it.
+ */
 async function openSkewed(network: MemoryNetwork, id: string, aheadMs: number): Promise<Mesh> {
   const { now } = Date;
   Date.now = () => now() + aheadMs;
@@ -77,7 +80,7 @@ async function openSkewed(network: MemoryNetwork, id: string, aheadMs: number): 
 }
 
 test.each(CLOCKS)(
-  "status() reports only node %s as skewed when its clock is off by %i ms, until that node leaves",
+  "status() lists only node %s as skewed when its clock is off by %i ms, and stops listing it after it leaves",
   async (skewedId, aheadMs) => {
     vi.useFakeTimers();
     onTestFinished(() => void vi.useRealTimers());

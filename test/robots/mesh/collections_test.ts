@@ -6,19 +6,19 @@ import { MergedMap, type MergeRule, MeshCounter } from "../../../robots/mesh/mer
 import { VALUE_BYTES_MAX, type Value } from "../../../robots/mesh/values.ts";
 import { MeshWorld, type WorldNode } from "./mesh_world.ts";
 
-function pair(): [MeshWorld, WorldNode, WorldNode] {
+function startPair(): [MeshWorld, WorldNode, WorldNode] {
   const world = new MeshWorld();
   const nodes = [world.start("a"), world.start("b")] as const;
   world.advance(3000);
   return [world, ...nodes];
 }
 
-function merged(node: WorldNode, merge: MergeRule<number>): MergedMap<number> {
+function openMergedMap(node: WorldNode, merge: MergeRule<number>): MergedMap<number> {
   return new MergedMap(node.store, "scores", merge);
 }
 
 test("a map replicates JSON and bytes and lists entries by prefix", () => {
-  const [world, a, b] = pair();
+  const [world, a, b] = startPair();
   const [local, remote] = [new MeshMap(a.store, ""), new MeshMap(b.store, "")];
   const values: Record<string, Value> = {
     "x/1": { deep: [1, null, "é"] },
@@ -37,7 +37,7 @@ test("a map replicates JSON and bytes and lists entries by prefix", () => {
 });
 
 test("rejects an invalid key or value and keeps the previous value", () => {
-  const [, a] = pair();
+  const [, a] = startPair();
   const map = new MeshMap(a.store, "");
   map.set("x", 1);
   expect(() => map.set("x", new Uint8Array(VALUE_BYTES_MAX + 1))).toThrow("at most 102400 bytes");
@@ -50,7 +50,7 @@ test("rejects an invalid key or value and keeps the previous value", () => {
 });
 
 test("emits one change per key for a batch of writes", () => {
-  const [, a] = pair();
+  const [, a] = startPair();
   const changes: unknown[] = [];
   new MeshMap(a.store, "").onChange(({ key, value }) => changes.push([key, value]));
   for (const [key, value] of ["x1", "y2", "x3"]) a.core.state.set(`m\0${key}`, value!, 1);
@@ -62,7 +62,7 @@ test("emits one change per key for a batch of writes", () => {
 });
 
 test("treats a malformed stored value as absent", () => {
-  const [world, a, b] = pair();
+  const [world, a, b] = startPair();
   a.core.state.set("m\0x", "{", 1);
   a.core.emitChanges();
   const map = new MeshMap(b.store, "");
@@ -72,7 +72,7 @@ test("treats a malformed stored value as absent", () => {
 });
 
 test("a merged map is unaffected when readers or the merge function mutate values", () => {
-  const [world, a, b] = pair();
+  const [world, a, b] = startPair();
   type Times = Record<string, number>;
   const latest = (x: Times, y: Times): Times => {
     for (const key in y) x[key] = Math.max(x[key] ?? 0, y[key]!);
@@ -86,7 +86,7 @@ test("a merged map is unaffected when readers or the merge function mutate value
   expect(remote!.get("ann")).toEqual({ paris: 1, oslo: 2 });
 });
 
-test("a write wins over a previously read value despite clock skew", () => {
+test("a write replaces a value that the node has already read, even if the clocks are skewed", () => {
   const world = new MeshWorld();
   const a = new MeshMap(world.start("a", {}, 3_600_000).store, "");
   const b = new MeshMap(world.start("b").store, "");
@@ -100,7 +100,7 @@ test("a write wins over a previously read value despite clock skew", () => {
 });
 
 test("a counter sums concurrent additions across partitions and restarts", () => {
-  const [world, a, b] = pair();
+  const [world, a, b] = startPair();
   world.shouldDrop = () => true;
   new MeshCounter(a.store, "votes").add(3);
   new MeshCounter(b.store, "votes").add(-1);
@@ -139,8 +139,8 @@ test.each<[string, MergeRule<number>, [string, number][]]>([
     ],
   ],
 ])("a merged map converges to %s after a partition", (_label, merge, expected) => {
-  const [world, a, b] = pair();
-  const [local, remote] = [merged(a, merge), merged(b, merge)];
+  const [world, a, b] = startPair();
+  const [local, remote] = [openMergedMap(a, merge), openMergedMap(b, merge)];
   world.shouldDrop = () => true;
   local.add("ann", 7);
   local.add("ann", 3);
@@ -148,19 +148,20 @@ test.each<[string, MergeRule<number>, [string, number][]]>([
   remote.add("bob", 1);
   world.shouldDrop = () => false;
   world.advance(3000);
-  for (const map of [local, remote, merged(b, merge)]) expect([...map.entries()]).toEqual(expected);
+  for (const map of [local, remote, openMergedMap(b, merge)])
+    expect([...map.entries()]).toEqual(expected);
   expect([...local.entries({ prefix: "b" })]).toEqual([["bob", 1]]);
 });
 
-test("a sum counts each addition once when a node restarts without its state", () => {
-  const [world, a, b] = pair();
-  const remote = merged(b, "sum");
+test("a map that sums values counts each addition once, even if a node restarts without its state", () => {
+  const [world, a, b] = startPair();
+  const remote = openMergedMap(b, "sum");
   const seen: (number | undefined)[] = [];
   remote.onChange(({ value }) => seen.push(value));
-  merged(a, "sum").add("ann", 1);
+  openMergedMap(a, "sum").add("ann", 1);
   world.advance(1000);
   for (const delta of [2, 3, 4]) {
-    merged(world.start("a"), "sum").add("ann", delta);
+    openMergedMap(world.start("a"), "sum").add("ann", delta);
     // Wait until the restarted node has compacted the amounts that it added before the restart.
     world.advance(60_000);
   }
@@ -169,8 +170,8 @@ test("a sum counts each addition once when a node restarts without its state", (
 });
 
 test("deleting a key from a merged map resets its value", () => {
-  const [world, a, b] = pair();
-  const [local, remote] = [merged(a, "sum"), merged(b, "sum")];
+  const [world, a, b] = startPair();
+  const [local, remote] = [openMergedMap(a, "sum"), openMergedMap(b, "sum")];
   local.add("ann", 7);
   remote.add("ann", 9);
   world.advance(1000);
@@ -188,7 +189,7 @@ test("deleting a key from a merged map resets its value", () => {
 });
 
 test("a set replicates additions and deletions", () => {
-  const [world, a, b] = pair();
+  const [world, a, b] = startPair();
   const [local, remote] = [new MeshSet(a.store, "tags"), new MeshSet(b.store, "tags")];
   local.add("x");
   local.add({ deep: 1 });
@@ -198,8 +199,8 @@ test("a set replicates additions and deletions", () => {
   expect([...local.values()]).toEqual([{ deep: 1 }]);
 });
 
-test("a log has the same order on every node and resumes after a cursor", () => {
-  const [world, a, b] = pair();
+test("a log has the same order on every node and can be read starting from a cursor", () => {
+  const [world, a, b] = startPair();
   const [local, remote] = [a, b].map(
     ({ core, store }) => new MeshLog<string>(store, "chat", () => core.nowMs()),
   );
@@ -224,7 +225,7 @@ test("a log has the same order on every node and resumes after a cursor", () => 
   ]);
 });
 
-test("an ephemeral key disappears when its writer is declared dead and reappears if it recovers", () => {
+test("an ephemeral key disappears when its writer is declared dead and reappears when the writer recovers", () => {
   const world = new MeshWorld();
   const [a, b] = [world.start("a"), world.start("b")];
   world.start("c");
@@ -246,7 +247,7 @@ test("an ephemeral key disappears when its writer is declared dead and reappears
 });
 
 test("does not emit a second change event when a deleted key's tombstone is garbage-collected", () => {
-  const [world, a, b] = pair();
+  const [world, a, b] = startPair();
   const changes: unknown[] = [];
   new MeshMap(b.store, "").onChange(({ value }) => changes.push(value));
   const local = new MeshMap(a.store, "");

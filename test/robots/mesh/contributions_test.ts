@@ -70,7 +70,7 @@ describe("counter compaction", () => {
     );
   });
 
-  test("does not compact a node's only contribution or the contributions of other nodes", () => {
+  test("compaction skips other nodes' contributions and does nothing if the local node has only one", () => {
     expect(compactContributions(new Map([["a.1", 5]]), "a.2", SUM, false).size).toBe(0);
     expect(
       compactContributions(

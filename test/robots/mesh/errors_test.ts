@@ -23,7 +23,7 @@ import * as udp from "../../../robots/transport/udp/udp_transport.ts";
 import { tempDirectory } from "../../support/hearsay.ts";
 
 /** Returns the class and code of the error that `action` throws or rejects with. */
-async function errorOf(action: () => unknown): Promise<unknown[]> {
+async function captureError(action: () => unknown): Promise<unknown[]> {
   try {
     await action();
     return [];
@@ -36,9 +36,11 @@ async function errorOf(action: () => unknown): Promise<unknown[]> {
 test("pending and new operations on a closed mesh fail with MeshClosedError", async () => {
   const mesh = await Mesh.open({ id: "a" });
   mesh.set("x", 1);
-  const pending = [() => mesh.joined(), () => mesh.flush()].map(errorOf);
+  const pending = [() => mesh.joined(), () => mesh.flush()].map(captureError);
   await mesh.close();
-  const later = [() => mesh.set("x", 2), () => mesh.delete("x"), () => mesh.flush()].map(errorOf);
+  const later = [() => mesh.set("x", 2), () => mesh.delete("x"), () => mesh.flush()].map(
+    captureError,
+  );
   for (const error of [...pending, ...later])
     expect(await error).toEqual([MeshClosedError, "ERR_MESH_CLOSED"]);
 });
@@ -54,21 +56,21 @@ test("the nameConflict event carries a NameConflictError", async () => {
 });
 
 test("open() throws KeyRequiredError for a non-loopback address without an encryption key", async () => {
-  const error = await errorOf(() => Mesh.open({ id: "a", bind: "0.0.0.0:0" }));
+  const error = await captureError(() => Mesh.open({ id: "a", bind: "0.0.0.0:0" }));
   expect(error).toEqual([KeyRequiredError, "ERR_KEY_REQUIRED"]);
 });
 
 test("open() throws StorageLockedError if the directory is already in use", async () => {
   const dir = tempDirectory();
   await using owner = await Mesh.open({ id: "a", dir });
-  const error = await errorOf(() => Mesh.open({ id: owner.id, dir }));
+  const error = await captureError(() => Mesh.open({ id: owner.id, dir }));
   expect(error).toEqual([StorageLockedError, "ERR_STORAGE_LOCKED"]);
 });
 
 test("open() throws StorageUnavailableError if the dir option points to a file", async () => {
   const dir = join(tempDirectory(), "file");
   writeFileSync(dir, "");
-  const error = await errorOf(() => Mesh.open({ id: "a", dir }));
+  const error = await captureError(() => Mesh.open({ id: "a", dir }));
   expect(error).toEqual([StorageUnavailableError, "ERR_STORAGE_UNAVAILABLE"]);
 });
 
@@ -81,7 +83,7 @@ test.each<[string, (dir: string) => void]>([
     const dir = tempDirectory();
     write(dir);
     for (let attempt = 0; attempt < 2; attempt++) {
-      const error = await errorOf(() => Mesh.open({ id: "a", dir }));
+      const error = await captureError(() => Mesh.open({ id: "a", dir }));
       expect(error).toEqual([StorageCorruptError, "ERR_STORAGE_CORRUPT"]);
     }
   },
@@ -90,11 +92,11 @@ test.each<[string, (dir: string) => void]>([
 test("FileDisk reports a corrupt file with StorageCorruptError", async () => {
   const dir = tempDirectory();
   writeFileSync(join(dir, "log"), "not a journal");
-  const error = await errorOf(() => [...new FileDisk(dir).records("log")]);
+  const error = await captureError(() => [...new FileDisk(dir).records("log")]);
   expect(error).toEqual([StorageCorruptError, "ERR_STORAGE_CORRUPT"]);
 });
 
-test("send() on a closed transport rejects with the TransportClosedError that the entry points export", async () => {
+test("send() on a closed transport rejects with the publicly exported TransportClosedError", async () => {
   const transports = [
     new MemoryNetwork().transport("a"),
     new http.HttpTransport({ self: "a", address: "127.0.0.1:9" }),
@@ -102,7 +104,7 @@ test("send() on a closed transport rejects with the TransportClosedError that th
   ];
   for (const transport of transports) {
     await transport.close();
-    const error = await errorOf(() => transport.send(transport.self, Uint8Array.of(1)));
+    const error = await captureError(() => transport.send(transport.self, Uint8Array.of(1)));
     expect(error).toEqual([TransportClosedError, "ERR_TRANSPORT_CLOSED"]);
   }
   for (const entry of [http, redis, udp])

@@ -12,15 +12,15 @@ import { heapBytes, mutateDatagram } from "../../support/hostile.ts";
 import { runs } from "../../support/runs.ts";
 import { MeshWorld } from "./mesh_world.ts";
 
-const MESSAGES = runs(20_000, 1_000_000);
+const MESSAGE_COUNT = runs(20_000, 1_000_000);
 
 /** Message kind of a membership ping. */
 const PING = 1;
 
-/** Heap growth limit, which holds regardless of the number of messages. */
-const GROWTH_BYTES_MAX = 64 * 1024 * 1024;
+/** Maximum allowed heap growth, regardless of the number of messages. */
+const HEAP_GROWTH_BYTES_MAX = 64 * 1024 * 1024;
 
-test("recovers from forged, corrupted and replayed messages in bounded memory", () => {
+test("recovers from forged, corrupted and replayed messages without exceeding the memory limit", () => {
   const world = new MeshWorld();
   const nodes = ["a", "b", "c"].map((id) => world.start(id));
   const [a, b] = nodes;
@@ -35,11 +35,11 @@ test("recovers from forged, corrupted and replayed messages in bounded memory", 
   const recorded = world.dropped.map(({ bytes }) => bytes);
   const random = seededRandom("hostile");
   const before = heapBytes();
-  for (let i = 0; i < MESSAGES; i++) {
+  for (let i = 0; i < MESSAGE_COUNT; i++) {
     b!.core.receive(mutateDatagram(recorded[randomBelow(random, recorded.length)]!, random));
     if (i % 100 === 0) world.advance(10);
   }
-  expect(heapBytes() - before).toBeLessThan(GROWTH_BYTES_MAX);
+  expect(heapBytes() - before).toBeLessThan(HEAP_GROWTH_BYTES_MAX);
   world.until(() =>
     nodes.every(({ core }) => nodes.every((each) => core.isAlive(each.core.state.node))),
   );
@@ -53,7 +53,7 @@ test("bounds the member list under a flood of forged members and keeps replicati
   const [a, b] = nodes;
   world.advance(2000);
   const before = heapBytes();
-  for (let i = 0; i < MESSAGES; i++) {
+  for (let i = 0; i < MESSAGE_COUNT; i++) {
     const forged = {
       id: `x${i}`,
       generation: 1 + i,
@@ -66,7 +66,7 @@ test("bounds the member list under a flood of forged members and keeps replicati
     b!.core.receive(writer.number(i).bytes(new Uint8Array()).number(0).finish());
     if (i % 1000 === 0) world.advance(100);
   }
-  expect(heapBytes() - before).toBeLessThan(GROWTH_BYTES_MAX);
+  expect(heapBytes() - before).toBeLessThan(HEAP_GROWTH_BYTES_MAX);
   expect(b!.core.membership.members.length).toBeLessThan(5000);
   a!.store.set("m\0x", "still there");
   world.until(() => nodes.every(({ store }) => store.get("m\0x") === "still there"));

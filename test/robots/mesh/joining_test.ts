@@ -3,22 +3,23 @@ import { expect, test } from "vitest";
 
 import { MeshWorld } from "./mesh_world.ts";
 
-const KEYS = 6000;
+const KEY_COUNT = 6000;
 const VALUE = "x".repeat(1000);
 
 test("an empty node receives the state from one peer rather than from every peer", () => {
   const world = new MeshWorld();
   const nodes = ["a", "b", "c", "d"].map((id) => world.start(id));
-  for (let key = 0; key < KEYS; key++) nodes[key % nodes.length]!.store.set(`m\0${key}`, VALUE);
-  world.until(() => nodes.every(({ core }) => core.state.size === KEYS));
+  for (let key = 0; key < KEY_COUNT; key++)
+    nodes[key % nodes.length]!.store.set(`m\0${key}`, VALUE);
+  world.until(() => nodes.every(({ core }) => core.state.size === KEY_COUNT));
   world.advance(10_000);
   world.latencyMs = 50;
   world.sent.clear();
   const joined = world.start("e");
-  const tookMs = world.until(() => joined.core.state.size === KEYS);
+  const tookMs = world.until(() => joined.core.state.size === KEY_COUNT);
   expect(tookMs / world.latencyMs).toBeLessThan(20);
   const sentBytes = [...world.sent.values()].reduce((sum, bytes) => sum + bytes, 0);
-  expect(sentBytes / (KEYS * VALUE.length)).toBeLessThan(1.5);
+  expect(sentBytes / (KEY_COUNT * VALUE.length)).toBeLessThan(1.5);
 });
 
 test("the initial sync completes while a peer writes continuously", () => {

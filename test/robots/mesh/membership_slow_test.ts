@@ -1,10 +1,13 @@
-/** Tests that membership converges quickly and that slow or lossy members are not declared dead. */
+/**
+ * Tests that membership converges quickly and that delays or packet loss do not cause members to be
+ * declared dead.
+ */
 import { expect, test } from "vitest";
 
 import { runs, seeds } from "../../support/runs.ts";
 import { MeshWorld, type WorldNode } from "./mesh_world.ts";
 
-function meshOf(count: number, seed = "1"): [MeshWorld, WorldNode[]] {
+function startMesh(count: number, seed = "1"): [MeshWorld, WorldNode[]] {
   const world = new MeshWorld(seed);
   const nodes = Array.from({ length: count }, (_, i) => world.start(`n${i}`, { peers: ["n0"] }));
   world.until(() => nodes.every(({ core }) => core.membership.size === count));
@@ -20,7 +23,7 @@ function isInFirstHalf(id: string): boolean {
 }
 
 test("members discover each other through a single seed peer", () => {
-  const [, nodes] = meshOf(10);
+  const [, nodes] = startMesh(10);
   expect(nodes[3]!.events.filter((event) => event.endsWith("joined"))).toHaveLength(9);
 });
 
@@ -29,7 +32,7 @@ test.each([
   [100, 15_000, seeds(1, 50)],
 ])("a mesh of %i members detects a failure within %i ms", (count, maxMs, all) => {
   for (const seed of all) {
-    const [world, nodes] = meshOf(count, seed);
+    const [world, nodes] = startMesh(count, seed);
     world.advance(2000 + 2000 * world.random());
     world.kill("n1");
     const others = nodes.filter((_, i) => i !== 1);
@@ -46,7 +49,7 @@ test.each([
   [9, 10, 25_000],
 ])("detects the simultaneous failure of %i of %i members within %i ms", (deaths, count, maxMs) => {
   for (const seed of seeds(10, 1000)) {
-    const [world, nodes] = meshOf(count, seed);
+    const [world, nodes] = startMesh(count, seed);
     world.advance(2000 + 2000 * world.random());
     const dead = nodes.splice(0, deaths);
     for (let i = 0; i < deaths; i++) world.kill(`n${i}`);
@@ -58,7 +61,7 @@ test.each([
 const NODE_COUNT = runs(100, 1000);
 
 test(`${NODE_COUNT} nodes rediscover each other within 10 s of a simultaneous restart`, () => {
-  const [world, nodes] = meshOf(NODE_COUNT);
+  const [world, nodes] = startMesh(NODE_COUNT);
   const restarted = nodes.map((_, i) => world.start(`n${i}`, { peers: ["n0"] }));
   const all = restarted.map(({ core }) => core.state.node);
   const allCurrent = (): boolean =>
@@ -71,15 +74,15 @@ test(`${NODE_COUNT} nodes rediscover each other within 10 s of a simultaneous re
 });
 
 test("all members learn within a second that a node has left gracefully", () => {
-  const [world, nodes] = meshOf(5);
+  const [world, nodes] = startMesh(5);
   nodes[1]!.core.close();
   const others = nodes.filter((_, i) => i !== 1);
   expect(world.until(() => saw(others, "n1 left"))).toBeLessThan(1000);
 });
 
-test("declares none of 100 members dead during 30 s of 50% message loss", () => {
+test("no member of a 100-node mesh is declared dead during 30 s of 50% message loss", () => {
   for (const seed of seeds(1, 20)) {
-    const [world, nodes] = meshOf(100, seed);
+    const [world, nodes] = startMesh(100, seed);
     world.shouldDrop = () => world.random() < 0.5;
     world.advance(30_000);
     const events = nodes.flatMap((node) => node.events);
@@ -91,7 +94,7 @@ test("declares none of 100 members dead during 30 s of 50% message loss", () => 
 });
 
 test("both sides of a partition reconnect after it heals", () => {
-  const [world, nodes] = meshOf(6);
+  const [world, nodes] = startMesh(6);
   world.shouldDrop = (from, to) => isInFirstHalf(from) !== isInFirstHalf(to);
   world.until(() => nodes.every(({ core }) => core.membership.size === 3));
   world.shouldDrop = () => false;
@@ -100,8 +103,8 @@ test("both sides of a partition reconnect after it heals", () => {
   );
 });
 
-test("reports a restarted node as returned rather than as a new member", () => {
-  const [world, nodes] = meshOf(3);
+test("emits a 'returned' event rather than a 'joined' event for a restarted node", () => {
+  const [world, nodes] = startMesh(3);
   world.start("n1", { peers: ["n0"] });
   world.advance(3000);
   expect(nodes[2]!.events).toContain("n1 returned");
@@ -109,7 +112,7 @@ test("reports a restarted node as returned rather than as a new member", () => {
 });
 
 test("a stopped node emits no further membership events", () => {
-  const [world, nodes] = meshOf(3);
+  const [world, nodes] = startMesh(3);
   // High latency ensures that a probe is outstanding when the node stops.
   world.latencyMs = 400;
   world.advance(5000);
@@ -121,7 +124,7 @@ test("a stopped node emits no further membership events", () => {
 });
 
 test("a node that restarts with its clock set back detects that its generation number is too low", () => {
-  const [world] = meshOf(3);
+  const [world] = startMesh(3);
   const restarted = world.start("n1", { peers: ["n0"] }, -3_600_000);
   world.advance(3000);
   expect(restarted.events.some((event) => event.startsWith("superseded by"))).toBe(true);

@@ -47,15 +47,15 @@ test("replicates a write and emits change and peer events", async () => {
 });
 
 test.for<[Record<string, unknown>, string]>([
-  [{ id: undefined }, "id must be 1 to 64 letters"],
-  [{ bind: 99_999 }, "bind must be a port from 0 to 65535 or host:port, got 99999"],
+  [{ id: undefined }, "id must be 1 to 64 characters"],
+  [{ bind: 99_999 }, 'bind must be a port number (0 to 65535) or a "host:port" string, got 99999'],
   [{ bind: "somewhere" }, 'got "somewhere"'],
   [{ peers: [5001] }, "peers must be an array of strings"],
 ])("rejects invalid options: %j", async ([options, problem]) => {
   await expect(Mesh.open({ id: "a", ...options })).rejects.toThrow(problem);
 });
 
-test("accepts bind as a string and releases the port if open() fails", async () => {
+test("accepts a string for the bind option and releases the port if open() fails", async () => {
   const first = await Mesh.open({ id: "a", bind: "0" });
   const bind = first.status().address;
   await first.close();
@@ -64,7 +64,7 @@ test("accepts bind as a string and releases the port if open() fails", async () 
   expect(reopened.status().address).toBe(bind);
 });
 
-test("rejects oversized keys and values that JSON cannot represent", async () => {
+test("rejects keys that are too long and values that JSON cannot represent", async () => {
   await using mesh = await Mesh.open({ id: "a" });
   const values = [NaN, [1, Infinity], { tags: new Set([1]) }, { call: () => 1 }, new Map()];
   for (const value of values) {
@@ -75,7 +75,7 @@ test("rejects oversized keys and values that JSON cannot represent", async () =>
   expect(mesh.get("x")).toEqual({ at: "1970-01-01T00:00:00.000Z" });
 });
 
-test("close() rejects pending flushes and later writes", async () => {
+test("closing the mesh makes pending flushes and later writes fail", async () => {
   const mesh = await Mesh.open({ id: "alone" });
   mesh.set("message", "hello");
   const flushes = Promise.allSettled([mesh.flush(), mesh.flush()]);
@@ -119,7 +119,7 @@ test("rotates the encryption key without disrupting the mesh", async () => {
   const [a, b] = nodes as [Mesh, Mesh];
   const left = vi.fn<(event: PeerEvent) => void>();
   for (const mesh of nodes) mesh.on("peer", left);
-  expect(() => a.keyring.use(next)).toThrow("cannot use a key that was not added");
+  expect(() => a.keyring.use(next)).toThrow("cannot use a key that is not in the keyring");
   for (const step of ["add", "use"] as const) {
     for (const mesh of nodes) {
       mesh.keyring[step](next);
@@ -166,7 +166,7 @@ test.each<[string, object]>([
 test("rejects an unknown merge rule", async () => {
   const mesh = await open({ id: "a" });
   expect(() => mesh.map("x", { merge: "nope" as never })).toThrow(
-    'merge must be last, max, sum or a function, got "nope"',
+    'merge must be "last", "max", "sum" or a function, got "nope"',
   );
 });
 
@@ -174,7 +174,7 @@ test("requires an encryption key for a non-loopback address", async () => {
   await expect(Mesh.open({ id: "a", bind: { host: "0.0.0.0" } })).rejects.toThrow(/key/);
 });
 
-test("restores its state from the data directory without any peers and locks that directory", async () => {
+test("a node without peers locks its data directory and restores its state from it", async () => {
   const dir = tempDirectory();
   const first = await Mesh.open({ id: "a", dir });
   first.set("kept", [1, 2]);
@@ -199,7 +199,7 @@ test("three nodes converge under 30% packet loss", async () => {
   expect(nodes[0]!.status().keyCount).toBe(10);
 });
 
-test("the newer of two nodes with the same ID leaves when it joins through a third node", async () => {
+test("a node that joins with a duplicate ID leaves the mesh, even if it joined through a third node", async () => {
   const [first, other] = (await meshOf(["a", "b"])) as [Mesh, Mesh];
   const onConflict = vi.fn<(reason: Error) => void>();
   first.on("nameConflict", onConflict);
@@ -214,7 +214,7 @@ test("the newer of two nodes with the same ID leaves when it joins through a thi
   expect(onConflict).not.toHaveBeenCalled();
 });
 
-test("close() is idempotent and rejects a pending joined()", async () => {
+test("close() is idempotent and causes a pending joined() call to reject", async () => {
   const mesh = await Mesh.open({ id: "a", dir: tempDirectory() });
   const joined = mesh.joined();
   await Promise.all([mesh.close(), mesh.close()]);

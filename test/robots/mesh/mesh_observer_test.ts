@@ -47,7 +47,7 @@ async function watch(mesh: Mesh, options: Partial<MeshObserverOptions> = {}): Pr
   return { observer, events, saw };
 }
 
-test("an observer receives writes, messages, joins and failures from every member", async () => {
+test("an observer receives events for the writes, messages, joins and failures of every member", async () => {
   const keys = ["a strong test passphrase"];
   const a = await open("a", { keys });
   const b = await open("b", { keys, peers: [a.status().address] });

@@ -12,7 +12,7 @@ import { heapBytes } from "../../support/hostile.ts";
 import { runs } from "../../support/runs.ts";
 import { MeshWorld, type WorldNode } from "./mesh_world.ts";
 
-const RESTARTS = runs(100, 1000);
+const RESTART_COUNT = runs(100, 1000);
 const HOUR_MS = 3_600_000;
 /** First byte of a gossip message. */
 const GOSSIP = 2;
@@ -32,7 +32,7 @@ function sizesOf({ core: { state } }: WorldNode): Record<string, number> {
 }
 
 /** Returns the total bytes sent by all nodes during one idle minute. */
-function idleBytes(world: MeshWorld): number {
+function measureIdleBytes(world: MeshWorld): number {
   world.advance(60_000);
   world.sent.clear();
   world.advance(60_000);
@@ -52,27 +52,27 @@ function runGeneration(world: MeshWorld, id: string, round: number): WorldNode {
   return node;
 }
 
-test(`state size and idle traffic do not grow over ${RESTARTS} restarts`, () => {
+test(`state size and idle traffic do not grow over ${RESTART_COUNT} restarts`, () => {
   const world = new MeshWorld();
   const watcher = world.start("c");
   let early: ReturnType<typeof sizesOf> | undefined;
   let earlyBytes = 0;
-  for (let round = 1; round <= RESTARTS; round++) {
+  for (let round = 1; round <= RESTART_COUNT; round++) {
     runGeneration(world, round % 3 === 0 ? "b" : "a", round);
     // Sometimes restart the node again before any peer has seen it.
     world.advance(round % 10 === 0 ? 20_000 : world.random() * 3000);
     if (round === 20) {
-      earlyBytes = idleBytes(world);
+      earlyBytes = measureIdleBytes(world);
       early = sizesOf(watcher);
     }
   }
-  const lateBytes = idleBytes(world);
+  const lateBytes = measureIdleBytes(world);
   const late = sizesOf(watcher);
   for (const [metric, size] of Object.entries(late)) {
     expect(size, metric).toBeLessThanOrEqual(early![metric]! + 10);
   }
   expect(lateBytes).toBeLessThan(1.1 * earlyBytes);
-  expect(new MeshCounter(watcher.store, "votes").value).toBe(RESTARTS);
+  expect(new MeshCounter(watcher.store, "votes").value).toBe(RESTART_COUNT);
   expect(new MergedMap<number>(watcher.store, "best", Math.max).get("score")).toBe(6);
 });
 
@@ -91,7 +91,7 @@ test("a MeshCore that has been replaced is released from memory", async () => {
   expect(superseded.deref() === undefined).toBe(true);
 });
 
-test("keeps a node's writes when its clock is set back and it reuses a pruned generation number", () => {
+test("keeps a node's writes when a clock rollback makes it reuse a generation number that was already pruned", () => {
   const world = new MeshWorld();
   const watcher = world.start("b");
   world.start("a");
@@ -148,7 +148,9 @@ test("converges and keeps flushed writes when all nodes repeatedly restart at on
   expect(new MeshCounter(nodes[0]!.store, "votes").value).toBe(flushed.size);
 });
 
-/** Advances time until the metadata from earlier starts of node `id` has been pruned. */
+/**
+ * Advances time until the metadata that node `id` created before its last restart has been pruned.
+ */
 function waitForCollection(world: MeshWorld, id: string, { core: { state } }: WorldNode): void {
   world.until(() => state.versions.seen().has(`${id}.`) && state.isCollected, 300_000);
 }
@@ -165,8 +167,8 @@ test("a new node receives writes made before a restart, even after their metadat
 });
 
 /**
- * Creates a mesh in which node a's last write reached only node c, which is then isolated. Node b
- * has a journal.
+ * Creates a mesh in which the last write of node `a` reached only node `c`, and then isolates `c`.
+ * Node `b` has a journal.
  */
 function meshWithIsolatedWrite(): { world: MeshWorld; journal: Journal } {
   const world = new MeshWorld();
@@ -183,7 +185,9 @@ function meshWithIsolatedWrite(): { world: MeshWorld; journal: Journal } {
   return { world, journal };
 }
 
-/** Reads key x after the partition heals, and again after node a has pruned its old metadata. */
+/**
+ * Reads key `x` after the partition heals, and again after node `a` has pruned its old metadata.
+ */
 function readAfterHealing(node: WorldNode, world: MeshWorld): unknown[] {
   const map = new MeshMap(node.store, "");
   world.advance(120_000);
@@ -197,18 +201,18 @@ function readAfterHealing(node: WorldNode, world: MeshWorld): unknown[] {
 const KEPT = ["at risk", "at risk"];
 
 describe("pruning of metadata after a restart", () => {
-  test("postpones pruning while an unreachable member may have unreplicated writes", () => {
+  test("postpones pruning old metadata while an unreachable member may have unreplicated writes", () => {
     const { world } = meshWithIsolatedWrite();
     expect(readAfterHealing(world.start("a"), world)).toEqual(KEPT);
   });
 
-  test("postpones pruning while a seed peer is unreachable, even if it is in no member list", () => {
+  test("postpones pruning old metadata while a seed peer is unreachable, even if that peer is not a known member", () => {
     const { world, journal } = meshWithIsolatedWrite();
     world.start("b", { journal });
     expect(readAfterHealing(world.start("a"), world)).toEqual(KEPT);
   });
 
-  test("checks a member again before pruning if it may have received writes from a peer that later restarted", () => {
+  test("syncs with a member again before pruning if a restarted peer may have sent it new writes", () => {
     const world = new MeshWorld();
     const links = (...open: string[]) => {
       world.shouldDrop = (from, to) => !open.includes([from, to].sort().join(""));
@@ -250,7 +254,7 @@ test("an isolated node does not prune the metadata from before its restart", () 
   expect(new MeshMap(b.store, "").get("x")).toBe("at risk");
 });
 
-test("ignores delayed messages sent before a restart once the sender's old metadata is pruned", () => {
+test("ignores delayed messages from a node that has since restarted and pruned its old metadata", () => {
   const world = new MeshWorld();
   const [a, b] = [world.start("a"), world.start("b")];
   new MeshMap(b.store, "").set("x", "current");
@@ -307,7 +311,7 @@ test("a node with a journal restarts with a higher generation number even if its
   expect(new MeshMap(b.store, "").get("x")).toBe("flushed");
 });
 
-test("a persistent node applies a deletion it missed, even after the deleting node has left", () => {
+test("a node with a journal catches up on a missed deletion, even if the node that deleted the key has left", () => {
   const world = new MeshWorld();
   const [optionsA, optionsB] = [{ journal: journalInMemory() }, { journal: journalInMemory() }];
   const a = world.start("a", optionsA);

@@ -70,7 +70,7 @@ export class NodeHarness {
   async advance(ms: number): Promise<void> {
     const endMs = this.nowMs + ms;
     for (;;) {
-      await turn();
+      await nextTurn();
       const [next] = this.#timers.toSorted((a, b) => a.dueMs - b.dueMs);
       if (next === undefined || next.dueMs > endMs) break;
       this.#timers = this.#timers.filter((each) => each !== next);
@@ -82,7 +82,7 @@ export class NodeHarness {
 }
 
 /** Creates an initialized node and discards its `init_ok`. */
-export function readyNode(
+export function startInitializedNode(
   program: NodeProgram,
   options?: { args?: readonly string[]; random?: number },
 ): NodeHarness {
@@ -93,7 +93,7 @@ export function readyNode(
 }
 
 /** Waits one event-loop turn, so that pending promise callbacks run. */
-export function turn(): Promise<void> {
+export function nextTurn(): Promise<void> {
   return new Promise((resolve) => setImmediate(resolve));
 }
 
@@ -113,7 +113,7 @@ export interface NodeProcess {
   readonly child: ChildProcessWithoutNullStreams;
   readonly stdout: () => string;
   readonly stderr: () => string;
-  /** Exit code, or the signal that ended it. */
+  /** Resolves with the process's exit code, or with the name of the signal that killed it. */
   readonly closed: Promise<number | string | null>;
   send(body: Body): void;
   /** Returns the bodies of all messages that the process has sent. */

@@ -25,7 +25,7 @@ describe("LineReader", () => {
     fc.assert(fc.property(texts, chunkSizes, fc.constantFrom("\n", "\r\n"), expectSameLines));
   });
 
-  it("exposes the current unterminated line", () => {
+  it("exposes the partial line that has been read so far", () => {
     const recorder = new Recorder();
     recorder.reader.push(Buffer.from("one\n{}"));
     recorder.reader.push(Buffer.from("{}"));
@@ -34,7 +34,7 @@ describe("LineReader", () => {
     expect(recorder.reader.unfinished).toBe("");
   });
 
-  it("emits an unterminated final line once when the stream ends", () => {
+  it("emits a final line that has no newline exactly once, when the stream ends", () => {
     const recorder = new Recorder();
     recorder.reader.push(Buffer.from("one\ntwo"));
     recorder.reader.end();
@@ -61,7 +61,7 @@ describe("LineReader", () => {
     ]);
   });
 
-  it("reports an oversized line once, skips it in bounded memory and continues", () => {
+  it("reports an oversized line once, discards it without buffering it all, and continues with the next line", () => {
     const recorder = new Recorder();
     const before = process.memoryUsage().arrayBuffers;
     const chunk = Buffer.alloc(64 * 1024, "x");

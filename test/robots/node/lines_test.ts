@@ -5,7 +5,7 @@ import { describe, expect, it } from "vitest";
 
 import { LineWriter } from "../../../robots/node/line_writer.ts";
 import { parseMessage } from "../../../robots/node/parse_message.ts";
-import { ManualStream, turn } from "./fixture.ts";
+import { ManualStream, nextTurn } from "./fixture.ts";
 
 describe("parseMessage", () => {
   it.each([
@@ -45,28 +45,28 @@ describe("LineWriter", () => {
     await Promise.resolve();
     writer.write("b");
     expect(slow.writes).toEqual([]);
-    await turn();
+    await nextTurn();
     writer.write("c");
     writer.write("d");
-    await turn();
+    await nextTurn();
     expect(slow.writes).toEqual(["a\nb\n"]);
     slow.take();
-    await turn();
+    await nextTurn();
     expect(slow.writes).toEqual(["a\nb\n", "c\nd\n"]);
   });
 
-  it("signals backpressure when the buffer fills and again when it drains", async () => {
+  it("calls onBackpressure when the buffer fills and onDrain when it empties", async () => {
     const slow = new ManualStream();
     const { writer, events } = writerTo(slow);
     writer.write("first");
-    await turn();
+    await nextTurn();
     const long = "x".repeat(2 ** 20);
     writer.write(long);
-    await turn();
+    await nextTurn();
     writer.write(long);
     expect(events).toEqual(["backpressure"]);
     slow.take();
-    await turn();
+    await nextTurn();
     expect(events).toEqual(["backpressure", "drain"]);
     expect(slow.writes).toEqual(["first\n", `${long}\n${long}\n`]);
   });
@@ -75,7 +75,7 @@ describe("LineWriter", () => {
     const slow = new ManualStream();
     const { writer, events } = writerTo(slow);
     writer.write("first");
-    await turn();
+    await nextTurn();
     const long = "x".repeat(2 ** 20);
     for (let i = 0; i < 200; i++) writer.write(long);
     expect(events).toEqual([
@@ -85,18 +85,18 @@ describe("LineWriter", () => {
       ),
     ]);
     slow.take();
-    await turn();
+    await nextTurn();
     slow.destroy(new Error("gone"));
-    await turn();
+    await nextTurn();
     expect(slow.writes).toEqual(["first\n"]);
     expect(events).toHaveLength(2);
   });
 
-  it("flush writes buffered lines immediately and in order", async () => {
+  it("flush() writes buffered lines immediately and in order", async () => {
     const through = new PassThrough();
     const { writer } = writerTo(through);
     for (let i = 0; i < 3; i++) writer.write(`${i}`);
-    await turn();
+    await nextTurn();
     for (let i = 3; i < 5; i++) writer.write(`${i}`);
     writer.flush();
     writer.flush();
@@ -108,12 +108,12 @@ describe("LineWriter", () => {
     const slow = new ManualStream();
     const { writer, events } = writerTo(slow);
     writer.write("a");
-    await turn();
+    await nextTurn();
     slow.destroy(new Error("gone"));
-    await turn();
+    await nextTurn();
     writer.write("b");
     writer.flush();
-    await turn();
+    await nextTurn();
     expect(events).toEqual(["gone"]);
   });
 });

@@ -3,10 +3,13 @@ import { describe, expect, it } from "vitest";
 
 import { RpcError } from "../../../robots/node/message.ts";
 import type { Node } from "../../../robots/node/node.ts";
-import { NodeHarness, readyNode, turn } from "./fixture.ts";
+import { NodeHarness, startInitializedNode, nextTurn } from "./fixture.ts";
 
 /** Returns a program that waits for `ready` and then records gossip messages. */
-function collector(received: unknown[], ready: Promise<void>): (node: Node) => Promise<void> {
+function recordingProgram(
+  received: unknown[],
+  ready: Promise<void>,
+): (node: Node) => Promise<void> {
   return async (node) => {
     await ready;
     node.on("gossip", ({ body }) => void received.push(body.n));
@@ -25,11 +28,11 @@ describe("init", () => {
       { args: ["fast"] },
     );
     harness.init();
-    await turn();
+    await nextTurn();
     expect(seen).toEqual(["n1", ["n1", "n2", "n3"], ["n2", "n3"], ["fast"]]);
     expect(harness.sent).toEqual([]);
     go();
-    await turn();
+    await nextTurn();
     expect(harness.sent).toEqual([
       { src: "n1", dest: "c0", body: { type: "init_ok", in_reply_to: 1 } },
     ]);
@@ -52,7 +55,7 @@ describe("init", () => {
     harness.init();
     expect(harness.sent).toEqual([]);
     go();
-    await turn();
+    await nextTurn();
     expect(harness.sent).toHaveLength(2);
   });
 
@@ -61,25 +64,25 @@ describe("init", () => {
     (fields) => {
       const harness = new NodeHarness(() => expect.unreachable());
       harness.receive({ type: "init", msg_id: 7, ...fields });
-      const text = "init must have a node_id and node_ids";
+      const text = "the init message must have node_id and node_ids fields";
       const body = { type: "error", code: 12, text, in_reply_to: 7 };
       expect(harness.sent).toEqual([{ src: "n1", dest: "c1", body }]);
     },
   );
 
   it.each([{ node_ids: [] }, { node_ids: ["n2", "n3"] }, { node_ids: ["n1", "n2", "n2"] }])(
-    "rejects node_ids that omit the node or contain duplicates: %j",
+    "rejects a node_ids list that contains duplicates or lacks the node's own ID: %j",
     (fields) => {
       const harness = new NodeHarness(() => expect.unreachable());
       harness.receive({ type: "init", msg_id: 7, node_id: "n1", ...fields });
-      const text = "node_ids must include node_id and contain no duplicates";
+      const text = "node_ids must include node_id and must not contain duplicates";
       expect(harness.bodies()).toEqual([{ type: "error", code: 12, text, in_reply_to: 7 }]);
       expect(harness.node.id).toBe("");
     },
   );
 
   it("rejects a second init with a different node ID", () => {
-    const harness = readyNode(() => {});
+    const harness = startInitializedNode(() => {});
     harness.receive({ type: "init", msg_id: 2, node_id: "n2", node_ids: ["n2"] });
     expect(harness.bodies()).toMatchObject([{ type: "error", code: 12 }]);
     expect(harness.node.id).toBe("n1");
@@ -90,25 +93,25 @@ describe("messages during initialization", () => {
   it("buffers messages in order until the program is ready", async () => {
     const { promise: ready, resolve: go } = Promise.withResolvers<void>();
     const received: unknown[] = [];
-    const harness = new NodeHarness(collector(received, ready));
+    const harness = new NodeHarness(recordingProgram(received, ready));
     harness.receive({ type: "gossip", n: 1 }, "n2");
     harness.receive({ type: "gossip", n: 2 }, "n3");
     harness.init();
     harness.receive({ type: "gossip", n: 3 }, "n2");
-    await turn();
+    await nextTurn();
     expect(received).toEqual([]);
     go();
-    await turn();
+    await nextTurn();
     expect(received).toEqual([1, 2, 3]);
     expect(harness.bodies()).toEqual([{ type: "init_ok", in_reply_to: 1 }]);
   });
 
   it("drops messages beyond the buffer limit and logs once", async () => {
     const received: unknown[] = [];
-    const harness = new NodeHarness(collector(received, Promise.resolve()));
+    const harness = new NodeHarness(recordingProgram(received, Promise.resolve()));
     for (let n = 0; n < 10_005; n++) harness.receive({ type: "gossip", n }, "n2");
     harness.init();
-    await turn();
+    await nextTurn();
     expect(received).toHaveLength(10_000);
     expect(received.at(-1)).toBe(9999);
     expect(harness.logged).toEqual([
@@ -124,7 +127,7 @@ describe("messages during initialization", () => {
     harness.init();
     const [{ msg_id: id } = { msg_id: 0 }] = harness.bodies();
     harness.receive({ type: "read_ok", value: 5, in_reply_to: id! }, "lin-kv");
-    await turn();
+    await nextTurn();
     expect(seen).toEqual([5]);
     expect(harness.bodies()).toMatchObject([{ type: "init_ok" }]);
   });
@@ -132,7 +135,7 @@ describe("messages during initialization", () => {
 
 describe("handlers", () => {
   it("responds with the return value of a sync or async handler", async () => {
-    const harness = readyNode((node) => {
+    const harness = startInitializedNode((node) => {
       node.on("now", ({ body }) => ({ type: "now_ok", echo: body.echo }));
       node.on("later", async () => {
         await node.sleep(50);
@@ -151,7 +154,7 @@ describe("handlers", () => {
   });
 
   it("sends no response if the message has no msg_id or the handler returns nothing", async () => {
-    const harness = readyNode((node) => {
+    const harness = startInitializedNode((node) => {
       node.on("a", () => ({ type: "a_ok" }));
       node.on("b", () => {});
       node.on("c", async () => {});
@@ -160,13 +163,13 @@ describe("handlers", () => {
     harness.receive({ type: "b", msg_id: 2 });
     harness.receive({ type: "c", msg_id: 3 });
     harness.receive({ type: "unknown" });
-    await turn();
+    await nextTurn();
     expect(harness.sent).toEqual([]);
     expect(harness.errors).toEqual([]);
   });
 
   it("sends both an explicit reply and the handler's return value", () => {
-    const harness = readyNode((node) => {
+    const harness = startInitializedNode((node) => {
       node.on("twice", (request) => {
         node.reply(request, { type: "first" });
         return { type: "second" };
@@ -188,7 +191,7 @@ describe("handlers", () => {
       "thrown asynchronously",
       (node: Node) =>
         node.on("x", async () => {
-          await turn();
+          await nextTurn();
           throw node.error(14, "no");
         }),
     ],
@@ -200,15 +203,15 @@ describe("handlers", () => {
         }),
     ],
   ])("sends an error response for an RpcError %s", async (_when, program) => {
-    const harness = readyNode(program);
+    const harness = startInitializedNode(program);
     harness.receive({ type: "x", msg_id: 9 });
-    await turn();
+    await nextTurn();
     expect(harness.bodies()).toEqual([{ type: "error", code: 14, text: "no", in_reply_to: 9 }]);
     expect(harness.errors).toEqual([]);
   });
 
-  it("responds with not-supported to an unhandled type and logs it once", () => {
-    const harness = readyNode(() => {});
+  it("returns a not-supported error for an unhandled message type and logs the type only once", () => {
+    const harness = startInitializedNode(() => {});
     harness.receive({ type: "what", msg_id: 2 });
     harness.receive({ type: "what", msg_id: 3 });
     const error = { type: "error", code: 10, text: "what is not supported" };
@@ -220,7 +223,7 @@ describe("handlers", () => {
   });
 
   it("replaces the previous handler for the same type", () => {
-    const harness = readyNode((node) => {
+    const harness = startInitializedNode((node) => {
       node.on("x", () => ({ type: "old" }));
       node.on("x", () => ({ type: "new" }));
     });
@@ -230,7 +233,7 @@ describe("handlers", () => {
 });
 
 /** Returns a program that responds after `ms` milliseconds. */
-function slow(ms: number): (node: Node) => void {
+function slowProgram(ms: number): (node: Node) => void {
   return (node) => {
     node.on("handled", async () => {
       await node.sleep(ms);
@@ -252,7 +255,7 @@ describe("reply deadline", () => {
         // The deadline does not apply to peers, which stay connected.
         [4600, "n2", 1],
       ] as const) {
-        const harness = readyNode(slow(ms));
+        const harness = startInitializedNode(slowProgram(ms));
         harness.receive({ type, msg_id: 1 }, src);
         await harness.advance(5000);
         expect(harness.bodies()).toHaveLength(responses);
@@ -260,7 +263,7 @@ describe("reply deadline", () => {
     },
   );
 
-  it("measures the deadline from arrival, including time buffered during init", async () => {
+  it("measures the reply deadline from the request's arrival, including time spent waiting for initialization", async () => {
     const harness = new NodeHarness(async (node) => {
       await node.sleep(4600);
       node.on("early", () => ({ type: "ok" }));
@@ -268,7 +271,7 @@ describe("reply deadline", () => {
     harness.init();
     harness.receive({ type: "early", msg_id: 2 });
     await harness.advance(5000);
-    // init is exempt from the deadline, because its timeout is ten seconds.
+    // The reply deadline does not apply to the init message, which has a ten-second timeout.
     expect(harness.bodies()).toEqual([{ type: "init_ok", in_reply_to: 1 }]);
   });
 });
@@ -276,7 +279,7 @@ describe("reply deadline", () => {
 describe("shutdown", () => {
   it("end() stops timers, pending requests and running handlers", async () => {
     const done: string[] = [];
-    const harness = readyNode((node) => {
+    const harness = startInitializedNode((node) => {
       node.every(10, () => void done.push("every"));
       node.after(10, () => void done.push("after"));
       node.on("x", async () => {
@@ -285,7 +288,7 @@ describe("shutdown", () => {
         return { type: "x_ok" };
       });
       node.on("y", async () => {
-        await turn();
+        await nextTurn();
         node.log("still here");
         return { type: "y_ok" };
       });
@@ -304,7 +307,7 @@ describe("shutdown", () => {
   });
 
   it("settled() resolves once all running handlers have finished", async () => {
-    const harness = readyNode((node) => {
+    const harness = startInitializedNode((node) => {
       node.every(10, () => {});
       node.on("x", async () => {
         await node.sleep(50);
@@ -317,7 +320,7 @@ describe("shutdown", () => {
     await harness.advance(49);
     expect(settled).toBe(false);
     await harness.advance(1);
-    await turn();
+    await nextTurn();
     expect(settled).toBe(true);
     expect(harness.bodies()).toMatchObject([{ type: "x_ok" }]);
   });

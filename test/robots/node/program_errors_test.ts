@@ -2,7 +2,7 @@
 import { describe, expect, it } from "vitest";
 
 import type { Node } from "../../../robots/node/node.ts";
-import { readyNode, turn } from "./fixture.ts";
+import { startInitializedNode, nextTurn } from "./fixture.ts";
 
 const bug = new Error("bug");
 
@@ -22,7 +22,7 @@ describe("uncaught program errors", () => {
       "an async handler rejects",
       (node) =>
         node.on("x", async () => {
-          await turn();
+          await nextTurn();
           throw bug;
         }),
     ],
@@ -37,7 +37,7 @@ describe("uncaught program errors", () => {
       "an async timer rejects",
       (node) =>
         void node.after(0, async () => {
-          await turn();
+          await nextTurn();
           throw bug;
         }),
     ],
@@ -77,12 +77,12 @@ describe("uncaught program errors", () => {
     [
       "async initialization rejects",
       async () => {
-        await turn();
+        await nextTurn();
         throw bug;
       },
     ],
   ])("reports one error and stops when %s", async (_where, program) => {
-    const harness = readyNode(program);
+    const harness = startInitializedNode(program);
     harness.receive({ type: "x", msg_id: 2 });
     await harness.advance(1);
     harness.sent.length = 0;

@@ -3,7 +3,7 @@ import { describe, expect, it } from "vitest";
 
 import type { Body } from "../../../robots/node/message.ts";
 import type { KeyValue, Node } from "../../../robots/node/node.ts";
-import { type NodeHarness, readyNode, turn } from "./fixture.ts";
+import { type NodeHarness, startInitializedNode, nextTurn } from "./fixture.ts";
 
 /** The result of a call: its value, or its error code and message. */
 type Outcome = { readonly value: unknown } | { readonly code: number; readonly text: string };
@@ -15,7 +15,7 @@ function runAttempt(attempt: (node: Node) => Promise<unknown>): {
   outcomes: Outcome[];
 } {
   const outcomes: Outcome[] = [];
-  const harness = readyNode((node) => {
+  const harness = startInitializedNode((node) => {
     node.on("go", () => {
       attempt(node).then(
         (value) => outcomes.push({ value }),
@@ -31,13 +31,13 @@ function runAttempt(attempt: (node: Node) => Promise<unknown>): {
 }
 
 /** Runs a key-value call against a canned response and returns the request and the outcome. */
-async function outcomeOf(
+async function runKvCall(
   use: (kv: KeyValue) => Promise<unknown>,
   response: Body,
 ): Promise<[Body, Outcome | undefined]> {
   const { harness, requests, outcomes } = runAttempt((node) => use(node.kv("seq-kv")));
   harness.receive({ ...response, in_reply_to: 1 }, "seq-kv");
-  await turn();
+  await nextTurn();
   return [requests[0]!, outcomes[0]];
 }
 
@@ -65,7 +65,7 @@ describe("rpc", () => {
   ])("rejects on an error response: %j", async (fields, outcome) => {
     const { harness, outcomes } = runAttempt((node) => node.rpc("n2", { type: "ask" }));
     harness.receive({ type: "error", in_reply_to: 1, ...fields }, "n2");
-    await turn();
+    await nextTurn();
     expect(outcomes).toEqual([outcome]);
   });
 
@@ -80,13 +80,13 @@ describe("rpc", () => {
     await slow.harness.advance(1);
     expect(slow.outcomes).toMatchObject([{ code: 0 }]);
     slow.harness.receive({ type: "ask_ok", in_reply_to: 1 }, "n2");
-    await turn();
+    await nextTurn();
     expect(slow.outcomes).toHaveLength(1);
   });
 
   it("starts request IDs at a new random offset after each restart", () => {
     const ids = [0.1, 0.2].map((random) => {
-      const harness = readyNode(
+      const harness = startInitializedNode(
         (node) => node.on("go", () => void node.rpc("n2", { type: "ask" })),
         { random },
       );
@@ -101,7 +101,7 @@ describe("rpc", () => {
   });
 
   it("turns an RPC failure that a handler does not catch into an error response", async () => {
-    const harness = readyNode((node) =>
+    const harness = startInitializedNode((node) =>
       node.on("x", async () => {
         await node.rpc("n2", { type: "ask" });
         return { type: "x_ok" };
@@ -116,30 +116,30 @@ describe("rpc", () => {
 });
 
 describe("kv", () => {
-  it("read returns the value, or the fallback for a missing key", async () => {
-    expect(await outcomeOf((kv) => kv.read("k"), { type: "read_ok", value: [1] })).toEqual([
+  it("read() returns the stored value, or the fallback if the key does not exist", async () => {
+    expect(await runKvCall((kv) => kv.read("k"), { type: "read_ok", value: [1] })).toEqual([
       { type: "read", key: "k", msg_id: 1 },
       { value: [1] },
     ]);
     const missing = { type: "error", code: 20, text: "none" };
-    expect((await outcomeOf((kv) => kv.read("k", 0), missing))[1]).toEqual({ value: 0 });
-    expect((await outcomeOf((kv) => kv.read("k", undefined), missing))[1]).toEqual({
+    expect((await runKvCall((kv) => kv.read("k", 0), missing))[1]).toEqual({ value: 0 });
+    expect((await runKvCall((kv) => kv.read("k", undefined), missing))[1]).toEqual({
       value: undefined,
     });
-    expect((await outcomeOf((kv) => kv.read("k"), missing))[1]).toEqual({ code: 20, text: "none" });
+    expect((await runKvCall((kv) => kv.read("k"), missing))[1]).toEqual({ code: 20, text: "none" });
     const down = { type: "error", code: 11 };
-    expect((await outcomeOf((kv) => kv.read("k", 0), down))[1]).toMatchObject({ code: 11 });
+    expect((await runKvCall((kv) => kv.read("k", 0), down))[1]).toMatchObject({ code: 11 });
   });
 
-  it("write sends the key and value", async () => {
-    expect(await outcomeOf((kv) => kv.write(1, "v"), { type: "write_ok" })).toEqual([
+  it("write() sends the key and value to the service", async () => {
+    expect(await runKvCall((kv) => kv.write(1, "v"), { type: "write_ok" })).toEqual([
       { type: "write", key: 1, value: "v", msg_id: 1 },
       { value: undefined },
     ]);
   });
 
-  it("compareAndSet returns false on a mismatch or missing key and rejects on a timeout", async () => {
-    const [request, outcome] = await outcomeOf(
+  it("compareAndSet() returns false if the value differs or the key is missing, and rejects on a timeout", async () => {
+    const [request, outcome] = await runKvCall(
       (kv) => kv.compareAndSet("k", 1, 2, { create: true }),
       {
         type: "cas_ok",
@@ -149,12 +149,12 @@ describe("kv", () => {
     expect(outcome).toEqual({ value: true });
     for (const code of [20, 22]) {
       const response = { type: "error", code };
-      expect((await outcomeOf((kv) => kv.compareAndSet("k", 1, 2), response))[1]).toEqual({
+      expect((await runKvCall((kv) => kv.compareAndSet("k", 1, 2), response))[1]).toEqual({
         value: false,
       });
     }
     const lost = { type: "error", code: 0 };
-    expect((await outcomeOf((kv) => kv.compareAndSet("k", 1, 2), lost))[1]).toMatchObject({
+    expect((await runKvCall((kv) => kv.compareAndSet("k", 1, 2), lost))[1]).toMatchObject({
       code: 0,
     });
   });
@@ -168,15 +168,15 @@ describe("timestamp", () => {
     ] as const) {
       const { harness, outcomes } = runAttempt((node) => node.timestamp());
       harness.receive({ type: "ts_ok", ts, in_reply_to: 1 }, "lin-tso");
-      await turn();
+      await nextTurn();
       expect(outcomes).toEqual([outcome]);
     }
   });
 });
 
 describe("errors", () => {
-  it("creates and recognizes RPC errors through the node object", () => {
-    const { node } = readyNode(() => {});
+  it("node.error() creates RPC errors and node.isError() recognizes them", () => {
+    const { node } = startInitializedNode(() => {});
     const error = node.error("txn-conflict", "again");
     expect([error.code, error.message, error.definite]).toEqual([30, "again", true]);
     expect(node.error(1000).definite).toBe(false);
@@ -187,7 +187,7 @@ describe("errors", () => {
   });
 
   it("recognizes an RpcError from another copy of the module", () => {
-    const { node } = readyNode(() => {});
+    const { node } = startInitializedNode(() => {});
     const foreign = Object.assign(new Error("x"), { name: "RpcError", code: 14 });
     expect(node.isError(foreign, "abort")).toBe(true);
   });

@@ -7,14 +7,14 @@ import type { Node } from "../../../robots/node/node.ts";
 import { OptionsError } from "../../../robots/node/options_error.ts";
 import { runOnStdio } from "../../../robots/node/stdio.ts";
 import { eventually } from "../../support/eventually.ts";
-import { INIT, ManualStream, startNode, turn } from "./fixture.ts";
+import { INIT, ManualStream, startNode, nextTurn } from "./fixture.ts";
 
 const ECHO = `export default (node) => {
   node.on("echo", ({ body }) => ({ type: "echo_ok", echo: body.echo }));
 };`;
 
 describe("runOnStdio", () => {
-  it("responds to an unterminated last line and exits when stdin closes", async () => {
+  it("responds to a final request that has no trailing newline, and exits when stdin closes", async () => {
     const node = startNode(ECHO);
     node.send(INIT);
     node.child.stdin.end('{"src":"c1","dest":"n1","body":{"type":"echo","msg_id":2,"echo":"hä"}}');
@@ -89,7 +89,7 @@ describe("runOnStdio", () => {
     const ended = runOnStdio(program, { stdin, stdout, stderr: new PassThrough() });
     const send = async (body: Body): Promise<void> => {
       stdin.write(`${JSON.stringify({ src: "c1", dest: "n1", body })}\n`);
-      await turn();
+      await nextTurn();
     };
     await send(INIT);
     const echo = "x".repeat(2 ** 20);
@@ -144,7 +144,7 @@ describe("stdin closing", () => {
     expect(node.bodies()[1]).toEqual({ type: "slow_ok", in_reply_to: 2 });
   });
 
-  it("exits with 0 on empty input", async () => {
+  it("exits with code 0 if the input is empty", async () => {
     const node = startNode(ECHO);
     node.child.stdin.end();
     expect(await node.closed).toBe(0);
@@ -160,17 +160,20 @@ describe("uncaught errors", () => {
       "in a native timer",
       'node.on("go", () => void setTimeout(() => { throw new Error("a bug"); }));',
     ],
-  ])("prints the stack, flushes output and exits with 1 on an error %s", async (_where, line) => {
-    const node = startNode(`export default (node) => {
+  ])(
+    "prints the stack trace, flushes output and exits with code 1 after an error %s",
+    async (_where, line) => {
+      const node = startNode(`export default (node) => {
       for (let i = 0; i < 20_000; i++) node.send("c1", { type: "update", i });
       ${line}
     };`);
-    node.send(INIT);
-    node.send({ type: "go", msg_id: 2 });
-    expect(await node.closed).toBe(1);
-    expect(node.stderr()).toMatch(/^Error: a bug\n {4}at .*node\.ts:3:\d+/);
-    expect(node.bodies()).toHaveLength(20_001);
-  });
+      node.send(INIT);
+      node.send({ type: "go", msg_id: 2 });
+      expect(await node.closed).toBe(1);
+      expect(node.stderr()).toMatch(/^Error: a bug\n {4}at .*node\.ts:3:\d+/);
+      expect(node.bodies()).toHaveLength(20_001);
+    },
+  );
 
   it("prints a thrown value that is not an Error", async () => {
     const node = startNode('export default () => { throw "a string"; };');
@@ -181,7 +184,7 @@ describe("uncaught errors", () => {
 });
 
 describe("invalid arguments", () => {
-  it("prints one line and exits with 2 on an OptionsError", async () => {
+  it("prints a one-line message and exits with code 2 if the program throws an OptionsError", async () => {
     const stdin = new PassThrough();
     const stderr = new PassThrough();
     const ended = runOnStdio(

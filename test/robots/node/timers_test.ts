@@ -1,12 +1,12 @@
 /** Tests the node timers `every` and `after`. */
 import { describe, expect, it } from "vitest";
 
-import { readyNode } from "./fixture.ts";
+import { startInitializedNode } from "./fixture.ts";
 
 describe("timers", () => {
-  it("repeats without drift until canceled", async () => {
+  it("every() fires repeatedly without drifting until it is canceled", async () => {
     const atMs: number[] = [];
-    const harness = readyNode((node) => {
+    const harness = startInitializedNode((node) => {
       const cancel = node.every(100, () => {
         atMs.push(node.now());
         if (atMs.length === 3) cancel();
@@ -19,7 +19,9 @@ describe("timers", () => {
 
   it("skips calls missed during a pause and keeps the original schedule", async () => {
     const atMs: number[] = [];
-    const harness = readyNode((node) => void node.every(100, () => void atMs.push(node.now())));
+    const harness = startInitializedNode(
+      (node) => void node.every(100, () => void atMs.push(node.now())),
+    );
     harness.nowMs = 300;
     await harness.advance(0);
     harness.nowMs = 1234;
@@ -28,16 +30,16 @@ describe("timers", () => {
   });
 
   it("rejects non-numeric durations and periods below 1 ms", () => {
-    const node = readyNode(() => {}).node;
-    expect(() => node.every(0, () => {})).toThrow("periodMs must be >= 1, got 0");
+    const node = startInitializedNode(() => {}).node;
+    expect(() => node.every(0, () => {})).toThrow("periodMs must be at least 1, got 0");
     expect(() => node.every(NaN, () => {})).toThrow("got NaN");
-    expect(() => node.after(NaN, () => {})).toThrow("delayMs must be >= 0, got NaN");
+    expect(() => node.after(NaN, () => {})).toThrow("delayMs must be at least 0, got NaN");
     expect(() => node.after("5" as never, () => {})).toThrow(RangeError);
   });
 
   it("treats a negative delay as zero", async () => {
     let done = false;
-    const harness = readyNode((node) => void node.after(-5, () => void (done = true)));
+    const harness = startInitializedNode((node) => void node.after(-5, () => void (done = true)));
     expect(done).toBe(false);
     await harness.advance(0);
     expect(done).toBe(true);

@@ -17,7 +17,7 @@ test("passes through a result or error that arrives before the deadline", async 
   await expect(withDeadline(Promise.reject(failure), 10, "work")).rejects.toBe(failure);
 });
 
-test("clears its timer when the work resolves or rejects", async () => {
+test("clears its timer when the wrapped promise resolves or rejects", async () => {
   await withDeadline(Promise.resolve(), 10_000, "work");
   await withDeadline(Promise.reject(new Error("no")), 10_000, "work").catch(() => {});
   await Promise.resolve();
@@ -63,7 +63,7 @@ test("ignores a result that arrives after the deadline", async () => {
   expect(await limited).toBeInstanceOf(DeadlineExceededError);
 });
 
-test("sleep() resolves after its delay and not before", async () => {
+test("sleep() resolves only after its delay has elapsed", async () => {
   const awake = vi.fn<() => void>();
   void sleep(100).then(awake);
   await vi.advanceTimersByTimeAsync(99);

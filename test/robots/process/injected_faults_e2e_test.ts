@@ -70,7 +70,7 @@ test("skews the clock until the clock-skew rule expires", async () => {
   expect(Math.abs(monotonicNowMs() - later.now())).toBeLessThan(100);
 });
 
-test("applies rules that name no specific robots to a robot that joined later", async () => {
+test("applies rules without a robot filter to a robot that joined after the run started", async () => {
   const { make, fired } = await fixture({ kind: "slow", delayMs: 5 });
   expect(make({ robot: robotId("guest") }).slowMs()).toBe(5);
   expect(fired).toEqual([1]);
@@ -96,15 +96,15 @@ test("drops, duplicates and delays ticks", async () => {
   expect([lost.fired, duplicated.fired, late.fired]).toEqual([[1], [1], [2]]);
 });
 
-test("a claim-reply-loss rule sends the request for the winner key but drops the response", async () => {
+test("a claim-reply-loss rule lets the request to set the winner key through but drops its response", async () => {
   const { make, fired } = await fixture({ kind: "claim-reply-loss", rate: 1 });
   const send = vi.fn<() => Promise<ClaimOutcome>>(won);
-  await expect(make().claim(send)).rejects.toThrow(/claim response was lost/);
+  await expect(make().claim(send)).rejects.toThrow(/winner key was lost/);
   expect(send).toHaveBeenCalledOnce();
   expect(fired).toEqual([1]);
 });
 
-test("a claim-delay rule delays the response to a request for the winner key", async () => {
+test("a claim-delay rule delays the response when a robot tries to set the winner key", async () => {
   const { make } = await fixture({ kind: "claim-delay", delayMs: 50 });
   const beforeMs = performance.now();
   expect(await make().claim(won)).toBe("won");

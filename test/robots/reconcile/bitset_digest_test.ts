@@ -18,7 +18,7 @@ function bitset(indexes: readonly number[]): Bitset {
   return set;
 }
 
-test("selects missing items in order until the byte budget is reached, but always at least one", () => {
+test("selects missing items in order until the byte budget is reached, and always selects at least one", () => {
   const anyBytes = fc.array(fc.integer({ min: 1, max: 50 }), { minLength: SIZE, maxLength: SIZE });
   fc.assert(
     fc.property(anyIndexes, anyIndexes, fc.nat(300), anyBytes, (local, remote, bytesMax, bytes) => {

@@ -41,7 +41,7 @@ test("uses the gap between the two entry counts as a lower bound on the number o
   expect(more.bytes).toBeGreaterThan(few.bytes + 1000);
 });
 
-test("falls back to ID-based strategies when the cheapest makes no progress, then retries the cheapest", () => {
+test("falls back to ID-based strategies if the cheapest strategy makes no progress, and retries it if they also fail", () => {
   const without = new Set<StrategyName>();
   const choices = Array.from({ length: 4 }, () => {
     const { strategy } = chooseStrategy({ ...LARGE, origins: 5 }, without);

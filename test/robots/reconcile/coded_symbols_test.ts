@@ -16,7 +16,7 @@ import { EntryIndex } from "../../../robots/reconcile/entry_index.ts";
 import { checksum, isMapped } from "../../../robots/reconcile/symbol_mapping.ts";
 
 /** Builds an index with one entry per number. */
-function indexOf(numbers: Iterable<number>): EntryIndex {
+function buildIndex(numbers: Iterable<number>): EntryIndex {
   const index = new EntryIndex(new GSet());
   for (const number of numbers) index.changed(`${number}`, undefined, entryOf(number));
   return index;
@@ -42,7 +42,7 @@ function indexes(high: number, low: number): number[] {
 }
 
 test("symbol i is the XOR of the IDs mapped to index i", () => {
-  const index = indexOf(upTo(50));
+  const index = buildIndex(upTo(50));
   const { high, low, check } = new CodedSymbols(index).below(200);
   for (let i = 0; i < 200; i++) {
     const sum = [0, 0, 0] as [number, number, number];
@@ -62,7 +62,7 @@ test("incremental updates produce the same symbols as a rebuild", () => {
   fc.assert(
     fc.property(fc.uniqueArray(fc.nat(60)), fc.array(anyChange), (first, changes) => {
       const held = new Set(first);
-      const index = indexOf(held);
+      const index = buildIndex(held);
       const symbols = new CodedSymbols(index);
       let end = 0;
       for (const { number, more } of changes) {
@@ -72,23 +72,23 @@ test("incremental updates produce the same symbols as a rebuild", () => {
         end += more;
         symbols.below(end);
       }
-      expect(bytesOf(symbols, end)).toEqual(bytesOf(new CodedSymbols(indexOf(held)), end));
+      expect(bytesOf(symbols, end)).toEqual(bytesOf(new CodedSymbols(buildIndex(held)), end));
     }),
   );
 });
 
-test("computing more symbols preserves the existing ones and increases their number by at least an eighth", () => {
-  const symbols = new CodedSymbols(indexOf(upTo(300)));
+test("keeps the existing symbols and increases the symbol count by at least an eighth when more symbols are needed", () => {
+  const symbols = new CodedSymbols(buildIndex(upTo(300)));
   const few = bytesOf(symbols, 1000);
   expect(few.length).toBe(1000 * SYMBOL_BYTES);
   const more = bytesOf(symbols, 1001);
   expect(more.subarray(0, few.length)).toEqual(few);
   expect(symbols.end).toBe(1125);
-  expect(more).toEqual(bytesOf(new CodedSymbols(indexOf(upTo(300))), 1001));
+  expect(more).toEqual(bytesOf(new CodedSymbols(buildIndex(upTo(300))), 1001));
 });
 
 test("computes symbols lazily and never exceeds SYMBOLS_MAX", () => {
-  const index = indexOf([1]);
+  const index = buildIndex([1]);
   const symbols = new CodedSymbols(index);
   index.changed("2", undefined, entryOf(2));
   expect(symbols.end).toBe(0);
@@ -98,7 +98,7 @@ test("computes symbols lazily and never exceeds SYMBOLS_MAX", () => {
 });
 
 test("maps an ID to index i with probability about 1 / (1 + i / 2)", () => {
-  const index = indexOf(upTo(20_000));
+  const index = buildIndex(upTo(20_000));
   const share = (i: number): number => {
     let mapped = 0;
     for (let slot = 0; slot < index.slotsEnd; slot++) {

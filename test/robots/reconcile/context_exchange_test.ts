@@ -12,17 +12,17 @@ import { SyncSessions } from "../../../robots/reconcile/sync_sessions.ts";
 import { Reconcilable } from "../../../robots/reconcile/reconcilable.ts";
 import { STRATEGY_NAMES } from "../../../robots/reconcile/strategy.ts";
 import {
-  collectAmong,
+  collectTombstones,
   syncReplicas,
   KvGossip,
   type Replica,
-  replicaOf,
+  createReplica,
 } from "../../support/kv_gossip.ts";
 import { KEYS } from "../../support/kv_world.ts";
 import { runs } from "../../support/runs.ts";
 
 const ONE = Uint8Array.of(1);
-const SEEDS = Number(process.env["HEARSAY_SEEDS"] ?? runs(10, 30));
+const SEED_COUNT = Number(process.env["HEARSAY_SEEDS"] ?? runs(10, 30));
 const FIRST_SEED = Number(process.env["HEARSAY_FIRST_SEED"] ?? 0);
 
 function syncAll(...all: Replica[]): void {
@@ -30,14 +30,17 @@ function syncAll(...all: Replica[]): void {
 }
 
 /** Delivers `bytes` to `state` and returns "accepted" or the refusal reason. */
-function reasonOf(state: Entries, bytes: Uint8Array): string {
+function deliverMessage(state: Entries, bytes: Uint8Array): string {
   const result = new SyncSessions(new Reconcilable(state)).receive("b", bytes, 0);
   return result.kind === "refused" ? result.reason : result.kind;
 }
 
 describe.each(STRATEGY_NAMES)("tombstone collection with %s", (strategy) => {
   test("collects tombstones of keys that were overwritten before the first sync", () => {
-    const all = ["a", "b", "c"].map((name) => replicaOf(name, strategy)) as [Replica, ...Replica[]];
+    const all = ["a", "b", "c"].map((name) => createReplica(name, strategy)) as [
+      Replica,
+      ...Replica[],
+    ];
     const [{ map }] = all;
     for (let i = 0; i < 20; i++) {
       map.set(`k${i}`, ONE, 1000);
@@ -46,7 +49,7 @@ describe.each(STRATEGY_NAMES)("tombstone collection with %s", (strategy) => {
     }
     for (let round = 0; round < 6; round++) {
       syncAll(...all);
-      for (const replica of all) collectAmong(replica, all);
+      for (const replica of all) collectTombstones(replica, all);
     }
     expect(all.map((replica) => replica.map.size)).toEqual([0, 0, 0]);
     syncAll(...all);
@@ -57,13 +60,13 @@ describe.each(STRATEGY_NAMES)("tombstone collection with %s", (strategy) => {
   });
 
   test("converges when one replica collects a tombstone and then overwrites another key", () => {
-    const [a, b] = [replicaOf("a", strategy), replicaOf("b", strategy)];
+    const [a, b] = [createReplica("a", strategy), createReplica("b", strategy)];
     a.map.set("x", ONE, 1000);
     b.map.set("y", ONE, 1000);
     for (let i = 0; i < 3; i++) syncAll(a, b);
     a.map.delete("x", 1000);
     for (let i = 0; i < 3; i++) syncAll(a, b);
-    expect(collectAmong(a, [a, b]) + collectAmong(a, [a, b])).toBe(1);
+    expect(collectTombstones(a, [a, b]) + collectTombstones(a, [a, b])).toBe(1);
     for (let i = 0; i < 2; i++) a.map.set("y", ONE, 1000);
     expect(b.map.size).toBe(2);
     for (let i = 0; i < 4; i++) syncAll(a, b);
@@ -73,20 +76,20 @@ describe.each(STRATEGY_NAMES)("tombstone collection with %s", (strategy) => {
   });
 
   test("keeps collecting tombstones after adding a replica that never saw an idle node's writes", () => {
-    const [a, b] = [replicaOf("a", strategy), replicaOf("b", strategy)];
+    const [a, b] = [createReplica("a", strategy), createReplica("b", strategy)];
     a.map.set("x", ONE, 1000);
     a.map.delete("x", 1000);
     for (let i = 0; i < 3; i++) {
       syncAll(a, b);
-      for (const replica of [a, b]) collectAmong(replica, [a, b]);
+      for (const replica of [a, b]) collectTombstones(replica, [a, b]);
     }
     expect([a.map.size, b.map.size]).toEqual([0, 0]);
-    const c = replicaOf("c", strategy);
+    const c = createReplica("c", strategy);
     b.map.set("y", ONE, 1000);
     b.map.delete("y", 1000);
     for (let i = 0; i < 6; i++) {
       syncAll(a, b, c);
-      for (const replica of [a, b, c]) collectAmong(replica, [a, b, c]);
+      for (const replica of [a, b, c]) collectTombstones(replica, [a, b, c]);
     }
     expect([a, b, c].map(({ map }) => map.size)).toEqual([0, 0, 0]);
   });
@@ -96,7 +99,7 @@ describe("ContextExchange", () => {
   const [SMALL, LARGE] = [1024, 64 * 1024];
 
   test("does not send a context that exceeds the message size limit", () => {
-    const { sessions, map } = replicaOf("a", "auto");
+    const { sessions, map } = createReplica("a", "auto");
     expect(sessions.begin("b", 0).length).toBe(2);
     for (let i = 0; i < 300; i++) {
       const other = new KvMap(`node ${i}`);
@@ -110,19 +113,22 @@ describe("ContextExchange", () => {
   });
 
   test("rejects a causal context if it is malformed or the data type does not use one", () => {
-    const [, context] = replicaOf("b", "auto").sessions.begin("a", 0) as [Uint8Array, Uint8Array];
-    expect(reasonOf(new KvMap("a"), context)).toBe("accepted");
+    const [, context] = createReplica("b", "auto").sessions.begin("a", 0) as [
+      Uint8Array,
+      Uint8Array,
+    ];
+    expect(deliverMessage(new KvMap("a"), context)).toBe("accepted");
     for (let end = 2; end < context.length; end++) {
-      expect(reasonOf(new KvMap("a"), context.subarray(0, end))).toBe("malformed");
+      expect(deliverMessage(new KvMap("a"), context.subarray(0, end))).toBe("malformed");
     }
-    expect(reasonOf(new KvMap("a"), context.with(2, 3))).toBe("malformed");
-    expect(reasonOf(new GSet(), context)).toBe("unsupported");
+    expect(deliverMessage(new KvMap("a"), context.with(2, 3))).toBe("malformed");
+    expect(deliverMessage(new GSet(), context)).toBe("unsupported");
   });
 });
 
 test("replicas converge and collect all tombstones with mixed strategies and message loss", () => {
   let collected = 0;
-  for (let seed = FIRST_SEED; seed < FIRST_SEED + SEEDS; seed++) {
+  for (let seed = FIRST_SEED; seed < FIRST_SEED + SEED_COUNT; seed++) {
     const world = new KvGossip(seed);
     try {
       world.run();
@@ -134,7 +140,7 @@ test("replicas converge and collect all tombstones with mixed strategies and mes
       const alive = world.currentWrite(world.all[0]!, key);
       const label = `seed ${seed}, key ${key}`;
       if (alive !== undefined && alive !== latest) {
-        // A write concurrent with a deletion may survive it if the writer was considered dead.
+        // A write may survive a concurrent deletion if its writer was considered dead.
         expect(world.isolated, label).toBeDefined();
         const deletions = [...world.writes.values()].filter(({ isDelete }) => isDelete);
         expect(
@@ -145,5 +151,5 @@ test("replicas converge and collect all tombstones with mixed strategies and mes
     }
     collected += world.collected;
   }
-  expect(collected).toBeGreaterThan(SEEDS);
+  expect(collected).toBeGreaterThan(SEED_COUNT);
 });

@@ -19,7 +19,7 @@ import { ANY_TYPE, type AnyType } from "../../support/any_type.ts";
 import { type Link, runExchange } from "../../support/sync_exchange.ts";
 import { runs } from "../../support/runs.ts";
 
-const SEEDS = Number(process.env["HEARSAY_SEEDS"] ?? runs(4, 12));
+const SEED_COUNT = Number(process.env["HEARSAY_SEEDS"] ?? runs(4, 12));
 
 /**
  * Limit on gossip rounds. It is high because, at 50% message loss, an exchange of 12 consecutive
@@ -98,7 +98,7 @@ for (const type of ANY_TYPE) {
     });
 
     test.each(allowed)("converges with %s", (strategy) => {
-      for (let seed = 1; seed <= SEEDS; seed++) {
+      for (let seed = 1; seed <= SEED_COUNT; seed++) {
         const world = new World(type, strategy, seed);
         for (let round = 0; round < 6; round++) {
           world.write();

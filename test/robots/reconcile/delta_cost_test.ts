@@ -33,7 +33,7 @@ describe("delta overhead", () => {
     expect(idleBytes(delta, a, b)).toBe(2 + 2 + 1 + ORIGINS.length * (5 + 2) + 1);
   });
 
-  test("without superseded writes, the overhead is one query plus a length prefix per entry", () => {
+  test("limits the overhead to one query and a length prefix for each entry when no writes have been overwritten", () => {
     const logs = writers(210, ["r001"]);
     const [a, b] = [partialLog("a", logs, [200]), partialLog("b", logs, [210])];
     const missing = missingBytes(a, b);

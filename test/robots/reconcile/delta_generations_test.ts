@@ -20,12 +20,12 @@ import {
 import { runExchange } from "../../support/sync_exchange.ts";
 import { CONTENT } from "../../support/version_states.ts";
 
-const GENERATIONS = 20;
+const GENERATION_COUNT = 20;
 
 /** Builds a map in which node `a` has restarted repeatedly and written `keys` keys in each run. */
 function mapAfterRestarts(node: string, keys: number): KvMap {
   const map = new KvMap(node);
-  for (let generation = 1; generation <= GENERATIONS; generation++) {
+  for (let generation = 1; generation <= GENERATION_COUNT; generation++) {
     const writer = new KvMap(`a.${generation.toString(36)}`);
     for (const key of map.keys()) writer.join(map.entry(key)!, 1000 * generation);
     for (let i = 0; i < keys; i++)
@@ -39,15 +39,15 @@ function mapAfterRestarts(node: string, keys: number): KvMap {
  * Creates two replicas. One has pruned the version metadata of all previous runs of node `a`, and
  * the other has only some of that node's early writes.
  */
-function pair(keys: number): [Reconcilable, Reconcilable] {
+function createPair(keys: number): [Reconcilable, Reconcilable] {
   const pruned = mapAfterRestarts("b.1", keys);
   const joining = new KvMap("c.1");
   for (const key of pruned.keys()) {
     if (key < "11") joining.join(pruned.entry(key)!, 1e6);
   }
   joining.set("own", CONTENT, 1e6);
-  expect(pruned.forgetGenerations("a", GENERATIONS)).toBe(true);
-  expect(pruned.versions.seen()).toEqual(new Map([["a.", GENERATIONS]]));
+  expect(pruned.forgetGenerations("a", GENERATION_COUNT)).toBe(true);
+  expect(pruned.versions.seen()).toEqual(new Map([["a.", GENERATION_COUNT]]));
   return [new Reconcilable(pruned), new Reconcilable(joining)];
 }
 
@@ -60,7 +60,7 @@ describe("delta strategy after the metadata of a node's previous runs is pruned"
   test.each(["initiates", "responds"])(
     "converges without version gaps when the new replica %s",
     (role) => {
-      const [pruned, joining] = pair(10);
+      const [pruned, joining] = createPair(10);
       const sessions = createSessionPair(delta, pruned, joining, WIDE);
       if (role === "initiates") sessions.reverse();
       runExchange(...sessions);
@@ -75,7 +75,7 @@ describe("delta strategy after the metadata of a node's previous runs is pruned"
   test("converges over a lossy link with small messages", () => {
     const random = seededRandom("1");
     for (let run = 0; run < 10; run++) {
-      const states = pair(20 + run);
+      const states = createPair(20 + run);
       const sessions = createSessionPair(delta, ...states, NARROW);
       const link = { random, loss: 0.3, duplicate: 0.1, reorder: 0.2 };
       syncUntilEqual(states, sessions, link, 200);

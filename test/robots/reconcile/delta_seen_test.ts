@@ -23,8 +23,9 @@ import { forgedWrite } from "../../support/kv_world.ts";
 import { runExchange } from "../../support/sync_exchange.ts";
 import { CONTENT, mapWithGaps, mapOf } from "../../support/version_states.ts";
 
-/** Kinds of response messages that state which version ranges they cover. See delta.ts. */
+/** Message kind for one part of a response that spans several messages. See delta.ts. */
 const PART = FIRST_STRATEGY_KIND + 2;
+/** Message kind for a response that fits in a single message. */
 const COMPLETE = FIRST_STRATEGY_KIND + 4;
 
 /** Returns whether `a` has seen every version that `b` has. */
@@ -62,7 +63,7 @@ describe("delta strategy with overwritten versions", () => {
     expect(runExchange(left, right).messages).toBe(1);
   });
 
-  test("does not mark a version as seen until another node's write that replaced it has arrived", () => {
+  test("does not mark an overwritten version as seen until the newer write from another node has arrived", () => {
     // Node c overwrites the value that node b wrote to the key.
     const b = new KvMap("b");
     b.set("key", CONTENT, 1000);
@@ -81,7 +82,7 @@ describe("delta strategy with overwritten versions", () => {
     expect(a.entries.versions!.seen().get("b")).toBe(undefined);
   });
 
-  test("does not mark versions as seen while an entry is being rejected for its future timestamp", () => {
+  test("does not mark versions as seen if an entry is rejected because its timestamp is in the future", () => {
     const b = new KvMap("b");
     b.set("x", CONTENT, 1000);
     b.join(forgedWrite(1000, "b", [["b", 2]], 7, 1e9), 1e9);
@@ -155,7 +156,7 @@ describe("delta strategy with a peer that falsely claims to have sent versions",
   }
 
   test.each([PART, COMPLETE])(
-    "still receives later writes whose versions a peer falsely claimed to have sent (message kind %i)",
+    "still receives new writes after a peer falsely reports having already sent them (message kind %i)",
     (kind) => {
       const b = mapOf("b", 2, 1);
       const a = new Reconcilable(new KvMap("a"));

@@ -98,8 +98,8 @@ test("never exceeds the message size limit when an entry is close to that limit"
   for (let size = 370; size < 520; size++) {
     const map = new KvMap("a node with a long name");
     map.set("small", CONTENT, 1000);
-    // Overwriting this key leaves a version gap before the large entry, so the message with that
-    // entry must also encode a version range.
+    // Overwrite this key to leave a version gap before the large entry. The message that carries
+    // the large entry then also needs space for a version range.
     map.set("twice", CONTENT, 1000);
     map.set("large", new Uint8Array(size), 1000);
     map.set("twice", CONTENT, 1000);
@@ -134,7 +134,7 @@ test("resumes an interrupted paginated exchange at the same page", () => {
   expect(pageOf(second)).not.toEqual(pageOf(first));
 });
 
-test("includes entries from the other writers in the first response even if one writer has a large backlog", () => {
+test("includes every writer's entries in the first response, even if one writer has a large backlog", () => {
   const names = ["busy", "calm", "zeal"];
   const [busy, calm, zeal] = writers(2000, names) as [EventLog, EventLog, EventLog];
   const full = partialLog("b", [busy, calm, zeal], [2000, 3, 3]);
@@ -187,7 +187,7 @@ describe("delta with small messages over a faulty link", () => {
     expect(exchanges).toBeGreaterThan(10);
   });
 
-  test("transfers a map with a version gap before every entry at 50% message loss", () => {
+  test("transfers a map whose entries have nonconsecutive versions despite 50% message loss", () => {
     const pair = [
       new Reconcilable(new KvMap("a")),
       new Reconcilable(mapWithGaps("b", 1500)),
@@ -246,7 +246,7 @@ describe("delta with a malicious peer", () => {
   const queryHeader = (): ByteWriter => message(CODE, QUERY).fixed(1, 1);
   const MAX = 2 ** 53 - 1;
 
-  test("replies with only a query when the peer claims to have every version", () => {
+  test("replies with a query and no entries when the peer claims to have every version", () => {
     const all = message(CODE, FIRST_STRATEGY_KIND).fixed(1, 1).fixed(0, 1).number(ORIGINS.length);
     for (const origin of ORIGINS) all.text(origin).number(MAX);
     const result = delta.createSession(anyLog(), NARROW).receive(all.number(0).finish(), 0);
@@ -307,7 +307,7 @@ describe("delta with a malicious peer", () => {
     expect(result).toEqual({ kind: "refused", reason: "malformed" });
   });
 
-  test("merges the valid entries of a message that has a conflicting entry, and refuses the message if it is resent", () => {
+  test("merges the other entries when one entry in a message conflicts, and refuses the message if it is resent", () => {
     const forged = new EventLog(ORIGINS[0]!);
     const honest = new EventLog("else");
     honest.append(Uint8Array.of(7));

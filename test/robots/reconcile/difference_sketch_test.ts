@@ -18,7 +18,7 @@ function entryOf(name: string): Uint8Array {
   return new ByteWriter().text(name).finish();
 }
 
-function indexOf(names: Iterable<string>): EntryIndex {
+function buildIndex(names: Iterable<string>): EntryIndex {
   const index = new EntryIndex(new GSet());
   for (const name of names) index.changed(name, undefined, entryOf(name));
   return index;
@@ -35,21 +35,21 @@ function bytesOf(sketch: DifferenceSketch): Uint8Array {
 }
 
 /**
- * Returns the relative estimation error for states with `common` shared and `differing` unshared
- * entries.
+ * Returns the relative error of the estimate for two states that share `common` entries and differ
+ * in `differing` entries.
  */
-function errorOf(common: number, differing: number, seed: number): number {
+function measureRelativeError(common: number, differing: number, seed: number): number {
   const both = makeNames("both", common);
   const half = Math.ceil(differing / 2);
-  const a = new DifferenceSketch(indexOf([...both, ...makeNames(`a${seed}`, half)]));
-  const b = new DifferenceSketch(indexOf([...both, ...makeNames(`b${seed}`, differing - half)]));
+  const a = new DifferenceSketch(buildIndex([...both, ...makeNames(`a${seed}`, half)]));
+  const b = new DifferenceSketch(buildIndex([...both, ...makeNames(`b${seed}`, differing - half)]));
   expect(a.estimate(bytesOf(b))).toBe(b.estimate(bytesOf(a)));
   return a.estimate(bytesOf(b)) / differing - 1;
 }
 
 test.each([1, 10, 100, 1000, 20_000])("estimates %i differences without bias", (differing) => {
   const errors = Array.from({ length: 40 }, (_, seed) =>
-    errorOf(seed === 0 ? 5000 : 0, differing, seed),
+    measureRelativeError(seed === 0 ? 5000 : 0, differing, seed),
   );
   const mean = errors.reduce((sum, error) => sum + error, 0) / errors.length;
   const deviation = Math.sqrt(errors.reduce((sum, e) => sum + e * e, 0) / errors.length);
@@ -58,7 +58,7 @@ test.each([1, 10, 100, 1000, 20_000])("estimates %i differences without bias", (
 });
 
 test("estimates zero differences for large equal states", () => {
-  const sketch = new DifferenceSketch(indexOf(makeNames("x", 30_000)));
+  const sketch = new DifferenceSketch(buildIndex(makeNames("x", 30_000)));
   expect(sketch.estimate(bytesOf(sketch))).toBe(0);
 });
 
@@ -66,20 +66,20 @@ test("incremental updates produce the same sketch as a rebuild", () => {
   fc.assert(
     fc.property(fc.array(fc.nat(30)), fc.array(fc.nat(30)), (first, changes) => {
       const held = new Set(first.map(String));
-      const index = indexOf(held);
+      const index = buildIndex(held);
       const sketch = new DifferenceSketch(index);
       for (const name of changes.map(String)) {
         const before = held.delete(name) ? entryOf(name) : undefined;
         if (before === undefined) held.add(name);
         index.changed(name, before, before === undefined ? entryOf(name) : undefined);
       }
-      expect(bytesOf(sketch)).toEqual(bytesOf(new DifferenceSketch(indexOf(held))));
+      expect(bytesOf(sketch)).toEqual(bytesOf(new DifferenceSketch(buildIndex(held))));
     }),
   );
 });
 
 test("a sketch round-trips through its encoding", () => {
-  const bytes = bytesOf(new DifferenceSketch(indexOf(makeNames("x", 100))));
+  const bytes = bytesOf(new DifferenceSketch(buildIndex(makeNames("x", 100))));
   expect(bytes.length).toBe(SKETCH_BYTES);
   const reader = new ByteReader(bytes);
   expect(readSketch(reader)).toEqual(bytes);

@@ -129,7 +129,7 @@ test("uses about four bytes per ID for 10,000 entries", () => {
   expect(bytes / 10_000).toBeLessThan(4.1);
 });
 
-test("eventually syncs two entries on different replicas whose truncated IDs collide", () => {
+test("eventually syncs two entries whose truncated IDs collide when each starts on a different replica", () => {
   const [first, second] = findCollision();
   const [a, b] = [new GSet(), new GSet()];
   a.add(first);
@@ -141,7 +141,7 @@ test("eventually syncs two entries on different replicas whose truncated IDs col
   expect(syncUntilEqual(pair, sessions, {}, 3)).toBeLessThanOrEqual(3);
 });
 
-test("transfers both entries when their truncated IDs collide on the same replica", () => {
+test("transfers two entries whose truncated IDs collide when both start on the same replica", () => {
   const [a, b] = [new GSet(), new GSet()];
   for (const element of findCollision()) b.add(element);
   const pair = [new Reconcilable(a), new Reconcilable(b)] as const;
@@ -178,8 +178,8 @@ test("makes progress despite overwritten entries when limited to one reply per m
 });
 
 /**
- * Finds two elements whose IDs share the first four bytes. 200,000 elements contain about five such
- * pairs.
+ * Finds two set elements whose IDs share their first four bytes. About five such pairs are expected
+ * among 200,000 elements.
  */
 function findCollision(): [string, string] {
   const set = new GSet();

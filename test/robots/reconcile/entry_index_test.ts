@@ -50,7 +50,7 @@ test("tracks random changes to a map from any initial state", () => {
   );
 });
 
-test("finds exactly the indexed IDs among 20,000 entries", () => {
+test("finds every indexed ID, and no others, in an index of 20,000 entries", () => {
   const state = new GSet();
   const index = new EntryIndex(state);
   for (let i = 0; i < 20_000; i++) state.add(String(i));

@@ -17,13 +17,18 @@ import {
 import { ANY_TYPE, type AnyType } from "../../support/any_type.ts";
 import { runs } from "../../support/runs.ts";
 
-const SEEDS = Number(process.env["HEARSAY_SEEDS"] ?? runs(1, 4));
-const MESSAGES = 150;
+const SEED_COUNT = Number(process.env["HEARSAY_SEEDS"] ?? runs(1, 4));
+const MESSAGE_COUNT = 150;
 const LIMITS = { messageBytesMax: 1024, burstMessagesMax: 8 };
 const NOW_MS = 1_000_000;
 
 /** Creates a state by applying `times` random operations. */
-function stateOf(type: AnyType, node: string, times: number, random: Random): Reconcilable {
+function createRandomState(
+  type: AnyType,
+  node: string,
+  times: number,
+  random: Random,
+): Reconcilable {
   const { state, act } = type.make(node);
   for (let i = 0; i < times; i++) act(random, NOW_MS);
   return new Reconcilable(state);
@@ -32,13 +37,13 @@ function stateOf(type: AnyType, node: string, times: number, random: Random): Re
 /** Captures the messages of a real exchange in both directions. */
 function captureMessages(type: AnyType, strategy: StrategyName, random: Random): Uint8Array[] {
   const sessions = ["x", "y"].map((node) => {
-    return strategyOf(strategy).createSession(stateOf(type, node, 40, random), LIMITS);
+    return strategyOf(strategy).createSession(createRandomState(type, node, 40, random), LIMITS);
   });
   const all: Uint8Array[] = [];
   let waiting: { to: number; bytes: Uint8Array }[] = sessions[0]!
     .begin(NOW_MS)
     .map((bytes) => ({ to: 1, bytes }));
-  while (waiting.length > 0 && all.length < MESSAGES) {
+  while (waiting.length > 0 && all.length < MESSAGE_COUNT) {
     const next: typeof waiting = [];
     for (const { to, bytes } of waiting) {
       all.push(bytes);
@@ -124,12 +129,12 @@ describe.each(STRATEGY_NAMES)("%s", (strategy) => {
   test.each(types.map((type) => [type.name, type] as const))(
     "handles fuzzed %s messages without throwing or exceeding its limits",
     (name, type) => {
-      for (let seed = 1; seed <= SEEDS; seed++) {
+      for (let seed = 1; seed <= SEED_COUNT; seed++) {
         const random = seededRandom(`hostile ${strategy} ${name} ${seed}`);
         const messages = captureMessages(type, strategy, random);
-        const state = stateOf(type, "n", 30, random);
+        const state = createRandomState(type, "n", 30, random);
         const session = strategyOf(strategy).createSession(state, LIMITS);
-        for (let i = 0; i < MESSAGES; i++) {
+        for (let i = 0; i < MESSAGE_COUNT; i++) {
           if (random() < 0.2) session.begin(NOW_MS);
           receiveAndCheck(session, state, mutate(messages, random));
         }
@@ -140,7 +145,7 @@ describe.each(STRATEGY_NAMES)("%s", (strategy) => {
   );
 
   test("rejects messages that are oversized, empty or truncated, or that use an unknown strategy", () => {
-    const state = stateOf(types[0]!, "n", 30, seededRandom("1"));
+    const state = createRandomState(types[0]!, "n", 30, seededRandom("1"));
     const session = strategyOf(strategy).createSession(state, LIMITS);
     const code = STRATEGY_CODES[strategy];
     const huge = new Uint8Array(LIMITS.messageBytesMax + 1).fill(code);

@@ -17,7 +17,10 @@ function idsOf(set: Highest): EntryId[] {
   return [...set.keys()].map((key) => entryId(set.entry(key)!)).sort(compareIds);
 }
 
-/** Queries the trie for `range`, in the same format as {@linkcode expected}. */
+/**
+ * Queries the trie for `range` and returns the result in a form that can be compared with the
+ * reference model.
+ */
 function queryTrie(trie: IdTrie, index: Reconcilable["index"], range: IdRange) {
   const within = [...trie.within(range)];
   for (const { id, slot } of within) {
@@ -26,14 +29,17 @@ function queryTrie(trie: IdTrie, index: Reconcilable["index"], range: IdRange) {
   return { sum: trie.sum(range), ids: within.map(({ id }) => id), rank: trie.rank(range.from) };
 }
 
-function expected(ids: readonly EntryId[], { from, to }: IdRange) {
+function queryReferenceModel(ids: readonly EntryId[], { from, to }: IdRange) {
   const inside = ids.filter((id) => compareIds(id, from) >= 0 && compareIds(id, to) < 0);
   const xor = (half: "high" | "low") => inside.reduce((all, id) => all ^ id[half], 0);
   const sum = { count: inside.length, high: xor("high"), low: xor("low") };
   return { sum, ids: inside, rank: ids.filter((id) => compareIds(id, from) < 0).length };
 }
 
-/** Generates range bounds: random IDs, node boundaries, the extremes, and indexes of stored IDs. */
+/**
+ * Generates a range bound, which is a random ID, a trie node boundary, either end of the ID space,
+ * or the position of a stored ID.
+ */
 const anyBound = fc.oneof(
   fc.record({ high: fc.nat(2 ** 32 - 1), low: fc.nat(2 ** 32 - 1) }),
   fc.record({ high: fc.nat(15).map((digit) => digit * 2 ** 28), low: fc.constant(0) }),
@@ -68,8 +74,8 @@ test("answers range queries like a sorted list after random changes", () => {
         for (const [a, b] of ranges) {
           const bounds = [boundOf(a, ids), boundOf(b, ids)].sort(compareIds);
           const range = { from: bounds[0]!, to: bounds[1]! };
-          expect(queryTrie(trie, state.index, range)).toEqual(expected(ids, range));
-          expect(queryTrie(rebuilt, state.index, range)).toEqual(expected(ids, range));
+          expect(queryTrie(trie, state.index, range)).toEqual(queryReferenceModel(ids, range));
+          expect(queryTrie(rebuilt, state.index, range)).toEqual(queryReferenceModel(ids, range));
         }
         expect(ids.map((_, rank) => trie.at(rank))).toEqual(ids);
         expect(hashOf(trie.sum(ALL))).toEqual(hashOfAll(state.index));
@@ -91,7 +97,9 @@ describe("IdTrie depth", () => {
     for (let times = 0; times < 20; times++) {
       const bounds = [0, 0].map(() => ({ high: Math.floor(random() * 2 ** 32), low: 0 }));
       const [from, to] = bounds.sort(compareIds) as [EntryId, EntryId];
-      expect(queryTrie(trie, state.index, { from, to })).toEqual(expected(ids, { from, to }));
+      expect(queryTrie(trie, state.index, { from, to })).toEqual(
+        queryReferenceModel(ids, { from, to }),
+      );
       const rank = Math.floor(random() * ids.length);
       if (ids.length > 0) expect(trie.at(rank)).toEqual(ids[rank]);
     }

@@ -38,10 +38,10 @@ function idOf(name: string): EntryId {
   return entryId(new ByteWriter().text(name).finish());
 }
 
-/** Finds `count` names whose IDs satisfy `fits`. */
-function namesWhere(count: number, fits: (id: EntryId) => boolean): string[] {
+/** Finds `count` names whose IDs satisfy `predicate`. */
+function findNames(count: number, predicate: (id: EntryId) => boolean): string[] {
   const names: string[] = [];
-  for (let i = 0; names.length < count; i++) if (fits(idOf(`${i}`))) names.push(`${i}`);
+  for (let i = 0; names.length < count; i++) if (predicate(idOf(`${i}`))) names.push(`${i}`);
   return names;
 }
 
@@ -50,8 +50,8 @@ function repliesOf(result: ReceiveResult): readonly Uint8Array[] {
   return result.replies;
 }
 
-/** Appends 16 child hashes that match no real node. */
-function hashes(writer: ByteWriter): ByteWriter {
+/** Appends 16 fake child hashes that do not match any real tree node. */
+function appendFakeHashes(writer: ByteWriter): ByteWriter {
   return writer.raw(new Uint8Array(16 * 8).fill(7));
 }
 
@@ -62,8 +62,8 @@ test("sends all differing nodes at the same tree level in one message", () => {
   expect(stats.messages).toBeLessThanOrEqual(stats.hops + 1);
 });
 
-test("sends an empty ID list to request a subtree in which it has no entries", () => {
-  const names = namesWhere(2000, () => true);
+test("requests all entries of a locally empty subtree by sending an empty ID list", () => {
+  const names = findNames(2000, () => true);
   const some = names.filter((name) => idOf(name).high >>> 28 !== 0xf);
   const [a, b] = [stateOf(some), stateOf(names)];
   const [one, other] = [merkle.createSession(a, NARROW), merkle.createSession(b, NARROW)];
@@ -82,7 +82,7 @@ test("sends an empty ID list to request a subtree in which it has no entries", (
 
 test("keeps splitting beyond the trie's leaf level when many IDs share a long prefix", () => {
   // Simulate a malicious writer that crafts more IDs for one bucket than fit in a message.
-  const names = namesWhere(150, ({ high }) => high >>> 24 === 0xab);
+  const names = findNames(150, ({ high }) => high >>> 24 === 0xab);
   const [a, b] = [stateOf(names.slice(0, 100)), stateOf(names.slice(50))];
   const stats = runExchange(merkle.createSession(a, NARROW), merkle.createSession(b, NARROW));
   expect(stats.largestBytes).toBeLessThanOrEqual(NARROW.messageBytesMax);
@@ -98,12 +98,15 @@ describe("merkle message validation", () => {
     ["with an empty list of ID nodes", header(IDS).fixed(0, 1)],
     [
       "with hashes below the deepest tree level",
-      hashes(header(HASHES).fixed(16, 1).raw(new Uint8Array(8))),
+      appendFakeHashes(header(HASHES).fixed(16, 1).raw(new Uint8Array(8))),
     ],
     ["with IDs below the last level", header(IDS).fixed(17, 1).raw(new Uint8Array(9)).number(0)],
-    ["with nonzero prefix padding", hashes(header(HASHES).fixed(1, 1).fixed(0x11, 1))],
-    ["with a duplicate root", hashes(hashes(header(HASHES).fixed(0, 1)))],
-    ["with unsorted prefixes", hashes(hashes(header(HASHES).fixed(2, 1).fixed(2, 1)).fixed(1, 1))],
+    ["with nonzero prefix padding", appendFakeHashes(header(HASHES).fixed(1, 1).fixed(0x11, 1))],
+    ["with a duplicate root", appendFakeHashes(appendFakeHashes(header(HASHES).fixed(0, 1)))],
+    [
+      "with unsorted prefixes",
+      appendFakeHashes(appendFakeHashes(header(HASHES).fixed(2, 1).fixed(2, 1)).fixed(1, 1)),
+    ],
     ["with only half of a node's child hashes", header(HASHES).fixed(0, 1).raw(new Uint8Array(64))],
     ["with duplicate IDs", header(IDS).fixed(0, 1).number(2).fixed(1).fixed(1).fixed(1).fixed(1)],
   ])("rejects a message %s", (_, writer) => {
@@ -116,10 +119,10 @@ describe("merkle message validation", () => {
     const state = setOf(["x", 100]);
     const valid = [
       header(ROOT).fixed(1).fixed(2),
-      hashes(header(HASHES).fixed(0, 1)),
-      hashes(header(HASHES).fixed(1, 1).fixed(0x10, 1)),
-      hashes(hashes(header(HASHES).fixed(2, 1).fixed(1, 1)).fixed(2, 1)),
-      hashes(header(HASHES).fixed(15, 1).raw(new Uint8Array(8))),
+      appendFakeHashes(header(HASHES).fixed(0, 1)),
+      appendFakeHashes(header(HASHES).fixed(1, 1).fixed(0x10, 1)),
+      appendFakeHashes(appendFakeHashes(header(HASHES).fixed(2, 1).fixed(1, 1)).fixed(2, 1)),
+      appendFakeHashes(header(HASHES).fixed(15, 1).raw(new Uint8Array(8))),
       header(IDS).fixed(16, 1).raw(new Uint8Array(8)).number(1).fixed(0, 1),
       header(IDS).fixed(0, 1).number(2).fixed(1).fixed(1).fixed(1).fixed(2),
     ];

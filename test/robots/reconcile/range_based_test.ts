@@ -10,14 +10,14 @@ import { STRATEGY_CODES } from "../../../robots/reconcile/strategy.ts";
 import { NARROW, testRangeHashStrategy, pairOf, setOf } from "../../support/narrowing.ts";
 import { runExchange } from "../../support/sync_exchange.ts";
 
-/** Tags for the data that accompanies an ID range in a message. */
+/** Tag for an ID range that needs no comparison and carries no data. */
 const SKIP = 0;
 const HASH = 1;
 const IDS = 2;
 const hash = [1, 2, 3, 4, 5, 6, 7, 8];
 
 /** Returns the header byte of a range bound. */
-function head(content: number, shared: number, bytes: number): number {
+function headerByte(content: number, shared: number, bytes: number): number {
   return content + 3 * (shared + 9 * bytes);
 }
 
@@ -30,8 +30,8 @@ function deliver(bytes: readonly number[], kind = 3) {
 
 /**
  * An exchange takes eight network hops: the root hash, four eight-way splits, the ID lists, the
- * request and the entries. Two more are allowed for unevenly distributed IDs, where a split shrinks
- * the range only for the replica that made it.
+ * request and the entries. Allow two more hops, because unevenly distributed IDs can require extra
+ * splits.
  */
 testRangeHashStrategy(rangeBased, 10);
 
@@ -47,53 +47,68 @@ test("batches all differing ranges into one message", () => {
 
 describe("range_based message validation", () => {
   test.each([
-    ["the full range", [head(HASH, 0, 0), ...hash]],
-    ["a range at the start", [head(HASH, 0, 1), 0x20, ...hash]],
-    ["a range in the middle", [head(SKIP, 0, 1), 0x20, head(HASH, 0, 2), 0x21, 7, ...hash]],
-    ["two ranges", [head(HASH, 0, 1), 0x20, ...hash, head(HASH, 1, 2), 7, ...hash]],
-    ["a range at the end", [head(SKIP, 0, 1), 0x20, head(HASH, 0, 0), ...hash]],
-    ["a single ID", [head(SKIP, 0, 8), 1, 2, 3, 4, 5, 6, 7, 8, head(IDS, 7, 8), 9, 1, 8]],
-    ["an empty ID list", [head(IDS, 0, 0), 0]],
+    ["the full range", [headerByte(HASH, 0, 0), ...hash]],
+    ["a range at the start", [headerByte(HASH, 0, 1), 0x20, ...hash]],
+    [
+      "a range in the middle",
+      [headerByte(SKIP, 0, 1), 0x20, headerByte(HASH, 0, 2), 0x21, 7, ...hash],
+    ],
+    ["two ranges", [headerByte(HASH, 0, 1), 0x20, ...hash, headerByte(HASH, 1, 2), 7, ...hash]],
+    ["a range at the end", [headerByte(SKIP, 0, 1), 0x20, headerByte(HASH, 0, 0), ...hash]],
+    [
+      "a single ID",
+      [headerByte(SKIP, 0, 8), 1, 2, 3, 4, 5, 6, 7, 8, headerByte(IDS, 7, 8), 9, 1, 8],
+    ],
+    ["an empty ID list", [headerByte(IDS, 0, 0), 0]],
   ])("accepts a message with %s", (_, bytes) => {
     expect(deliver(bytes).kind).toBe("accepted");
   });
 
   test.each([
-    ["with an unknown kind", [head(HASH, 0, 0), ...hash], 4],
+    ["with an unknown kind", [headerByte(HASH, 0, 0), ...hash], 4],
     ["with no ranges", []],
-    ["with only a skipped range", [head(SKIP, 0, 1), 0x20]],
-    ["that skips the entire ID space", [head(SKIP, 0, 0)]],
+    ["with only a skipped range", [headerByte(SKIP, 0, 1), 0x20]],
+    ["that skips the entire ID space", [headerByte(SKIP, 0, 0)]],
     [
       "with consecutive skipped ranges",
-      [head(SKIP, 0, 1), 1, head(SKIP, 0, 1), 2, head(HASH, 0, 0), ...hash],
+      [headerByte(SKIP, 0, 1), 1, headerByte(SKIP, 0, 1), 2, headerByte(HASH, 0, 0), ...hash],
     ],
-    ["with a trailing skipped range", [head(HASH, 0, 1), 1, ...hash, head(SKIP, 0, 1), 2]],
-    ["with a missing hash", [head(HASH, 0, 0)]],
-    ["with descending bounds", [head(HASH, 0, 1), 2, ...hash, head(HASH, 0, 1), 1, ...hash]],
-    ["with an empty range", [head(HASH, 0, 1), 2, ...hash, head(HASH, 1, 1), ...hash]],
-    ["with the full range twice", [head(HASH, 0, 0), ...hash, head(HASH, 0, 0), ...hash]],
+    [
+      "with a trailing skipped range",
+      [headerByte(HASH, 0, 1), 1, ...hash, headerByte(SKIP, 0, 1), 2],
+    ],
+    ["with a missing hash", [headerByte(HASH, 0, 0)]],
+    [
+      "with descending bounds",
+      [headerByte(HASH, 0, 1), 2, ...hash, headerByte(HASH, 0, 1), 1, ...hash],
+    ],
+    ["with an empty range", [headerByte(HASH, 0, 1), 2, ...hash, headerByte(HASH, 1, 1), ...hash]],
+    [
+      "with the full range twice",
+      [headerByte(HASH, 0, 0), ...hash, headerByte(HASH, 0, 0), ...hash],
+    ],
     [
       "with a range past the end of the ID space",
-      [head(HASH, 0, 0), ...hash, head(HASH, 0, 8), ...hash, ...hash],
+      [headerByte(HASH, 0, 0), ...hash, headerByte(HASH, 0, 8), ...hash, ...hash],
     ],
-    ["with a trailing zero in a bound", [head(HASH, 0, 2), 1, 0, ...hash]],
+    ["with a trailing zero in a bound", [headerByte(HASH, 0, 2), 1, 0, ...hash]],
     [
       "with a range bound that understates its shared prefix length",
-      [head(HASH, 0, 1), 1, ...hash, head(HASH, 0, 2), 1, 2, ...hash],
+      [headerByte(HASH, 0, 1), 1, ...hash, headerByte(HASH, 0, 2), 1, 2, ...hash],
     ],
-    ["with a shared prefix longer than its bound", [head(HASH, 5, 4), 1, ...hash]],
-    ["with a nine-byte bound", [head(HASH, 0, 8) + 27, ...hash, ...hash]],
-    ["with a shared prefix on the end marker", [head(HASH, 1, 0), ...hash]],
-    ["with duplicate IDs", [head(IDS, 0, 0), 2, ...hash, ...hash]],
-    ["with IDs outside their range", [head(IDS, 0, 1), 1, 1, 0, 0, 0, 0, 0, 0, 0, 2]],
-    ["with fewer IDs than declared", [head(IDS, 0, 0), 2, ...hash]],
+    ["with a shared prefix longer than its bound", [headerByte(HASH, 5, 4), 1, ...hash]],
+    ["with a nine-byte bound", [headerByte(HASH, 0, 8) + 27, ...hash, ...hash]],
+    ["with a shared prefix on the end marker", [headerByte(HASH, 1, 0), ...hash]],
+    ["with duplicate IDs", [headerByte(IDS, 0, 0), 2, ...hash, ...hash]],
+    ["with IDs outside their range", [headerByte(IDS, 0, 1), 1, 1, 0, 0, 0, 0, 0, 0, 0, 2]],
+    ["with fewer IDs than declared", [headerByte(IDS, 0, 0), 2, ...hash]],
   ])("rejects a message %s", (_, bytes, kind = 3) => {
     expect(deliver(bytes, kind)).toEqual({ kind: "refused", reason: "malformed" });
   });
 
   test("decodes 8-byte range bounds that differ only in the last byte", () => {
-    // Adjacent bounds enclose exactly one ID.
-    const bytes = [head(SKIP, 0, 8), ...hash, head(IDS, 7, 8), 9, 1, 8];
+    // The two bounds are consecutive IDs, so the range between them contains exactly one ID.
+    const bytes = [headerByte(SKIP, 0, 8), ...hash, headerByte(IDS, 7, 8), 9, 1, 8];
     const result = deliver(bytes);
     // The reply requests the missing entry by the lower half of its ID.
     expect(result).toMatchObject({ kind: "accepted", items: 0 });

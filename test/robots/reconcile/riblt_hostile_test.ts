@@ -19,7 +19,7 @@ import { ENTRIES, FIRST_STRATEGY_KIND } from "../../../robots/reconcile/entry_tr
 import { numberedStrings, RibltPeer, createPeerPair } from "../../support/riblt_peers.ts";
 import { runExchange } from "../../support/sync_exchange.ts";
 
-const SMALL: Limits = { messageBytesMax: MESSAGE_BYTES_MIN, burstMessagesMax: 4 };
+const SMALL_LIMITS: Limits = { messageBytesMax: MESSAGE_BYTES_MIN, burstMessagesMax: 4 };
 
 const OPEN = FIRST_STRATEGY_KIND;
 const MORE = FIRST_STRATEGY_KIND + 1;
@@ -36,7 +36,9 @@ interface SymbolsFields {
 
 const DIGEST = { high: 7, low: 9 };
 
-/** Builds a message of garbage symbols in which symbol 0 matches the digest. */
+/**
+ * Builds a message of invalid symbols. Only the first symbol is consistent with the state digest.
+ */
 function symbolsMessage(fields: SymbolsFields = {}): Uint8Array {
   const { digest = DIGEST, count = 5, from = 0, needed = 9, following = 0, symbols = 9 } = fields;
   const writer = new ByteWriter().fixed(STRATEGY_CODES.riblt, 1).fixed(SYMBOLS, 1);
@@ -183,11 +185,11 @@ test("enforces the symbol limit when a peer never stops sending symbols", () => 
 });
 
 test("limits the size of its response, however many symbols are requested", () => {
-  const peer = new RibltPeer(numberedStrings("x", 100), SMALL);
+  const peer = new RibltPeer(numberedStrings("x", 100), SMALL_LIMITS);
   const respond = (bytes: Uint8Array) => peer.session.receive(bytes, 0);
   const far = 2 * (100 + 5) + 1024;
   const good = respond(moreMessage(peer, 5, far, 0, far));
-  expect(good.kind === "accepted" && good.replies.length).toBe(SMALL.burstMessagesMax);
+  expect(good.kind === "accepted" && good.replies.length).toBe(SMALL_LIMITS.burstMessagesMax);
   const refusals = [
     moreMessage(peer, 5, far + 1, 0, 1),
     moreMessage(peer, 5, far, far, 1),
@@ -215,7 +217,7 @@ test("limits the size of its response, however many symbols are requested", () =
   expect(other.state.symbols.end).toBe(2 * (1 + 5) + 1024);
 });
 
-test("restarts the exchange when removing local entries puts already received symbols over the symbol limit", () => {
+test("restarts the exchange if removing local entries lowers the symbol limit below the number of symbols already received", () => {
   const peer = new RibltPeer(numberedStrings("x", 100));
   peer.session.begin(0);
   const bytes = symbolsMessage({ from: 1200, symbols: 2, following: 1 });

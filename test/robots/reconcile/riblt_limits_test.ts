@@ -15,7 +15,7 @@ function setOf(from: number, to: number): GSet {
   return set;
 }
 
-/** Wraps a session to record its largest burst of replies. */
+/** Wraps a session to record the largest number of replies that it sends to a single message. */
 function trackBursts(session: SyncSession): SyncSession & { burstMax: number } {
   const watched = {
     burstMax: 0,

@@ -23,7 +23,7 @@ import {
 } from "../../support/riblt_peers.ts";
 import { runExchange } from "../../support/sync_exchange.ts";
 
-const SMALL: Limits = { messageBytesMax: MESSAGE_BYTES_MIN, burstMessagesMax: 4 };
+const SMALL_LIMITS: Limits = { messageBytesMax: MESSAGE_BYTES_MIN, burstMessagesMax: 4 };
 
 const OPEN = FIRST_STRATEGY_KIND;
 const MORE = FIRST_STRATEGY_KIND + 1;
@@ -64,7 +64,7 @@ function sum(numbers: (number | undefined)[]): number {
 }
 
 /** Runs exchanges until both replicas are equal. */
-function untilEqual(a: RibltPeer, b: RibltPeer, begin: () => void, roundsMax: number): void {
+function syncUntilEqual(a: RibltPeer, b: RibltPeer, begin: () => void, roundsMax: number): void {
   for (let round = 0; !a.hasSameEntries(b); round++) {
     expect(round).toBeLessThan(roundsMax);
     begin();
@@ -91,7 +91,8 @@ describe("riblt overhead", () => {
       let firstTime = 0;
       const rounds = 25;
       for (let seed = 0; seed < rounds; seed++) {
-        // With even seeds, both replicas are missing entries. With odd seeds, only one is.
+        // With an even seed, both replicas are missing entries. With an odd seed, only one replica
+        // is missing entries.
         const half = seed % 2 === 0 ? differences / 2 : 0;
         const [a, b] = createPeerPair(2000, half, differences - half, LIMITS, `${seed}`);
         const [sessionA, sessionB] = [
@@ -115,7 +116,7 @@ describe("riblt overhead", () => {
     },
   );
 
-  test("sends each missing entry once and uses four bytes to request it", () => {
+  test("requests each missing entry with a four-byte ID and transfers it only once", () => {
     const [a, b] = createPeerPair(500, 40, 60);
     const [sessionA, sessionB] = [new CountingSession(a.session), new CountingSession(b.session)];
     runExchange(sessionA, sessionB);
@@ -136,24 +137,24 @@ describe("riblt overhead", () => {
 
 describe("riblt limits", () => {
   test("respects the message size and burst limits", () => {
-    const [a, b] = createPeerPair(300, 400, 900, SMALL);
+    const [a, b] = createPeerPair(300, 400, 900, SMALL_LIMITS);
     let largest = 0;
-    untilEqual(
+    syncUntilEqual(
       a,
       b,
       () => (largest = Math.max(largest, runExchange(a.session, b.session).largestBytes)),
       100,
     );
-    expect(largest).toBeLessThanOrEqual(SMALL.messageBytesMax);
-    const [c, d] = createPeerPair(0, 0, 5000, SMALL);
+    expect(largest).toBeLessThanOrEqual(SMALL_LIMITS.messageBytesMax);
+    const [c, d] = createPeerPair(0, 0, 5000, SMALL_LIMITS);
     const result = d.session.receive(c.session.begin(0)[0]!, 0);
-    expect(result.kind === "accepted" && result.replies.length).toBe(SMALL.burstMessagesMax);
+    expect(result.kind === "accepted" && result.replies.length).toBe(SMALL_LIMITS.burstMessagesMax);
   });
 
   test("transfers a large difference in batches without fetching the symbols again", () => {
-    const [a, b] = createPeerPair(0, 0, 3000, SMALL);
+    const [a, b] = createPeerPair(0, 0, 3000, SMALL_LIMITS);
     const [sessionA, sessionB] = [new CountingSession(a.session), new CountingSession(b.session)];
-    untilEqual(a, b, () => runExchange(sessionA, sessionB), 50);
+    syncUntilEqual(a, b, () => runExchange(sessionA, sessionB), 50);
     expect(sessionB.bytes.get(SYMBOLS)).toBeLessThan(3000 * 1.8 * SYMBOL_BYTES);
     expect(sessionA.messages.get(OPEN)).toBeLessThanOrEqual(2);
   });
@@ -181,15 +182,15 @@ function dropRequests(session: SyncSession, message: Uint8Array, nowMs: number) 
 }
 
 describe("riblt over a faulty link", () => {
-  test.each([SMALL, LIMITS])("converges with limits %o", (limits) => {
-    const anyCount = fc.nat(limits === SMALL ? 150 : 600);
+  test.each([SMALL_LIMITS, LIMITS])("converges with limits %o", (limits) => {
+    const anyCount = fc.nat(limits === SMALL_LIMITS ? 150 : 600);
     fc.assert(
       fc.property(anyCount, anyCount, anyCount, fc.nat(), (common, onlyA, onlyB, seed) => {
         const [a, b] = createPeerPair(common, onlyA, onlyB, limits);
         const random = seededRandom(`${seed}`);
         const link = { random, loss: 0.5, duplicate: 0.3, reorder: 0.3 };
         let round = 0;
-        untilEqual(
+        syncUntilEqual(
           a,
           b,
           () => {
@@ -204,7 +205,7 @@ describe("riblt over a faulty link", () => {
   });
 
   test("requests only the missing symbols after a message is lost", () => {
-    const [a, b] = createPeerPair(0, 0, 150, { ...SMALL, burstMessagesMax: 16 });
+    const [a, b] = createPeerPair(0, 0, 150, { ...SMALL_LIMITS, burstMessagesMax: 16 });
     const result = b.session.receive(a.session.begin(0)[0]!, 0);
     const symbols = result.kind === "accepted" ? result.replies : [];
     expect(symbols.length).toBeGreaterThan(4);
@@ -220,7 +221,7 @@ describe("riblt over a faulty link", () => {
   });
 
   test("replies only once when a batch of symbol messages is delivered twice", () => {
-    const [a, b] = createPeerPair(0, 0, 4000, SMALL);
+    const [a, b] = createPeerPair(0, 0, 4000, SMALL_LIMITS);
     const result = b.session.receive(a.session.begin(0)[0]!, 0);
     const symbols = result.kind === "accepted" ? result.replies : [];
     const replies = [...symbols, ...symbols].map((message) => {
@@ -231,7 +232,7 @@ describe("riblt over a faulty link", () => {
   });
 
   test("converges when the peer adds entries during an exchange", () => {
-    const [a, b] = createPeerPair(100, 300, 300, SMALL);
+    const [a, b] = createPeerPair(100, 300, 300, SMALL_LIMITS);
     let changes = 0;
     const changing: SyncSession = {
       begin: (nowMs) => b.session.begin(nowMs),
@@ -240,12 +241,12 @@ describe("riblt over a faulty link", () => {
         return b.session.receive(message, nowMs);
       },
     };
-    untilEqual(a, b, () => expect(runExchange(a.session, changing).refusals).toEqual([]), 60);
+    syncUntilEqual(a, b, () => expect(runExchange(a.session, changing).refusals).toEqual([]), 60);
     expect(changes).toBe(20);
   });
 
   test("converges when the peer removes entries during an exchange", () => {
-    const [a, b] = createPeerPair(0, 0, 3000, SMALL);
+    const [a, b] = createPeerPair(0, 0, 3000, SMALL_LIMITS);
     const result = b.session.receive(a.session.begin(0)[0]!, 0);
     if (result.kind === "accepted")
       for (const message of result.replies) a.session.receive(message, 0);
@@ -256,14 +257,14 @@ describe("riblt over a faulty link", () => {
   });
 
   test("converges when the initiator removes entries during an exchange", () => {
-    const [a, b] = createPeerPair(0, 3000, 3000, SMALL);
+    const [a, b] = createPeerPair(0, 3000, 3000, SMALL_LIMITS);
     for (let round = 0; round < 3; round++) {
       const result = b.session.receive(a.session.begin(0)[0]!, 0);
       // Drop all but the last message.
       if (result.kind === "accepted") a.session.receive(result.replies.at(-1)!, 0);
     }
     for (const element of a.set.elements()) a.set.prune(element);
-    untilEqual(a, b, () => expect(runExchange(a.session, b.session).refusals).toEqual([]), 60);
+    syncUntilEqual(a, b, () => expect(runExchange(a.session, b.session).refusals).toEqual([]), 60);
   });
 
   test("converges when entries are added between exchanges", () => {

@@ -112,7 +112,7 @@ describe("SyncSessions after tombstone collection", () => {
 });
 
 test.each(["few", "many"])(
-  "full_state does not send received entries back when the replica with %s entries initiates",
+  "full_state does not echo received entries back to the sender when the replica with %s entries starts the exchange",
   (initiator) => {
     const [few, many] = [setOf(5000, 5001), setOf(0, 2000)];
     const options = { strategy: "full_state" } as const;
@@ -127,7 +127,7 @@ test.each(["few", "many"])(
 );
 
 describe("SyncSessions limits", () => {
-  test("refuses a peer's messages for the rest of the second once it exceeds the rate limit", () => {
+  test("refuses messages from a peer that exceeds the rate limit until the one-second window ends", () => {
     const local = createSessions(setOf(0, 3));
     const handshake = createSessions(setOf(0, 3)).begin("a", 0)[0]!;
     const deliver = (nowMs: number): string => {

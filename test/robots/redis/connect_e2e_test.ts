@@ -8,7 +8,7 @@ import { close, connect, type ConnectOptions, whenReady } from "../../../robots/
 import { probe } from "../../../coordinator/run/redis_server/probe.ts";
 import { parseRedisUrl, redactRedisUrl } from "../../../robots/redis/url.ts";
 import { UserError } from "../../../robots/platform/user_error.ts";
-import { selfSigned } from "../../support/certificate.ts";
+import { createSelfSignedCertificate } from "../../support/certificate.ts";
 import { BOUNDED_MS, eventually } from "../../support/eventually.ts";
 import { freshRun, redisUrl, startRedis } from "../../support/redis.ts";
 
@@ -22,7 +22,7 @@ async function open(url: string, options: ConnectOptions = {}): Promise<Redis> {
 }
 
 /** Returns the error that `promise` rejects with and the elapsed milliseconds. */
-async function failure(promise: Promise<unknown>): Promise<{ error: Error; ms: number }> {
+async function captureFailure(promise: Promise<unknown>): Promise<{ error: Error; ms: number }> {
   const beforeMs = performance.now();
   try {
     await promise;
@@ -65,7 +65,7 @@ describe("connect (commands role)", () => {
     const other = await open(redisUrl);
     const key = freshRun();
     proxy.dropReplies = true;
-    const single = failure(redis.xadd(key, "*", "n", "1"));
+    const single = captureFailure(redis.xadd(key, "*", "n", "1"));
     const pipeline = redis.pipeline().xadd(key, "*", "n", "2").xadd(key, "*", "n", "3").exec();
     await eventually(async () => (await other.xlen(key)) === 3);
     proxy.dropReplies = false;
@@ -84,7 +84,7 @@ describe("connect (commands role)", () => {
   it("rejects commands while disconnected instead of queuing them", async () => {
     const redis = connect(redisUrl);
     onTestFinished(() => redis.disconnect());
-    const { error } = await failure(redis.ping());
+    const { error } = await captureFailure(redis.ping());
     expect(error.message).toMatch("enableOfflineQueue");
     await whenReady(redis, READY_MS);
     expect(await redis.ping()).toBe("PONG");
@@ -94,7 +94,7 @@ describe("connect (commands role)", () => {
     const { url, pid } = await startRedis();
     const redis = await open(url, { commandTimeoutMs: 200 });
     process.kill(pid, "SIGSTOP");
-    const { error, ms } = await failure(redis.ping());
+    const { error, ms } = await captureFailure(redis.ping());
     process.kill(pid, "SIGCONT");
     expect(error.message).toBe("Command timed out");
     expect(ms).toBeGreaterThan(150);
@@ -133,7 +133,7 @@ describe("connect (blocking role)", () => {
   it("rejects a blocking read when the connection is lost", async () => {
     const proxy = await startLossyProxy(redisUrl);
     const redis = await open(proxy.url, { role: "blocking" });
-    const read = failure(redis.xread("BLOCK", 1_000, "STREAMS", freshRun(), "$"));
+    const read = captureFailure(redis.xread("BLOCK", 1_000, "STREAMS", freshRun(), "$"));
     proxy.disconnect();
     expect((await read).error.name).toBe("MaxRetriesPerRequestError");
     await whenReady(redis, READY_MS);
@@ -144,7 +144,7 @@ describe("connect (blocking role)", () => {
     const { url, pid } = await startRedis();
     const redis = await open(url, { role: "blocking", blockMsMax: 100 });
     process.kill(pid, "SIGSTOP");
-    const { error, ms } = await failure(redis.xread("BLOCK", 100, "STREAMS", "key", "$"));
+    const { error, ms } = await captureFailure(redis.xread("BLOCK", 100, "STREAMS", "key", "$"));
     expect(error.message).toBe("Command timed out");
     expect(ms).toBeLessThan(BOUNDED_MS);
   });
@@ -169,7 +169,7 @@ describe("whenReady", () => {
   it("rejects with the last connection error on timeout", async () => {
     const redis = connect("redis://127.0.0.1:1");
     onTestFinished(() => redis.disconnect());
-    const { error, ms } = await failure(whenReady(redis, 200));
+    const { error, ms } = await captureFailure(whenReady(redis, 200));
     expect(error.message).toMatch("ECONNREFUSED");
     expect(ms).toBeLessThan(BOUNDED_MS);
   });
@@ -177,7 +177,7 @@ describe("whenReady", () => {
   it("rejects immediately if the client is closed", async () => {
     const redis = await open(redisUrl);
     await close(redis);
-    const { ms } = await failure(whenReady(redis, READY_MS));
+    const { ms } = await captureFailure(whenReady(redis, READY_MS));
     expect(ms).toBeLessThan(BOUNDED_MS);
   });
 });
@@ -189,12 +189,12 @@ describe("close", () => {
     const replies = [redis.set(key, "1", "EX", 10), redis.get(key)];
     await close(redis);
     expect(await Promise.all(replies)).toEqual(["OK", "1"]);
-    expect((await failure(redis.ping())).error.message).toBe("Connection is closed.");
+    expect((await captureFailure(redis.ping())).error.message).toBe("Connection is closed.");
   });
 
   it("does not wait for a blocked read", async () => {
     const redis = await open(redisUrl, { role: "blocking", blockMsMax: 2 * BOUNDED_MS });
-    const read = failure(redis.xread("BLOCK", 2 * BOUNDED_MS, "STREAMS", freshRun(), "$"));
+    const read = captureFailure(redis.xread("BLOCK", 2 * BOUNDED_MS, "STREAMS", freshRun(), "$"));
     const beforeMs = performance.now();
     await close(redis);
     expect(performance.now() - beforeMs).toBeLessThan(BOUNDED_MS);
@@ -214,7 +214,7 @@ describe("close", () => {
 
   it("rejects queued commands when called between reconnect attempts", async () => {
     const redis = connect("redis://127.0.0.1:1", { role: "bullmq" });
-    const waiting = failure(redis.ping());
+    const waiting = captureFailure(redis.ping());
     await eventually(() => redis.status === "reconnecting");
     await close(redis);
     expect(redis.status).toBe("end");
@@ -230,7 +230,7 @@ describe("close", () => {
 
 describe("rediss://", () => {
   it("requires a trusted CA, and a client certificate if the server requests one", async (context) => {
-    const { cert, key } = selfSigned(context);
+    const { cert, key } = createSelfSignedCertificate(context);
     // Terminate TLS in a proxy, because not every Redis build supports it.
     const pem = readFileSync(cert);
     const settings = { cert: pem, key: readFileSync(key), ca: pem, requestCert: true };
@@ -257,11 +257,11 @@ describe("rediss://", () => {
 
     const untrusted = connect(url, { env: {} });
     onTestFinished(() => untrusted.disconnect());
-    expect((await failure(whenReady(untrusted, 500))).error.message).toMatch("self-signed");
+    expect((await captureFailure(whenReady(untrusted, 500))).error.message).toMatch("self-signed");
 
     const anonymous = connect(url, { env: { HEARSAY_REDIS_CA: cert } });
     onTestFinished(() => anonymous.disconnect());
-    const { error } = await failure(whenReady(anonymous, 500));
+    const { error } = await captureFailure(whenReady(anonymous, 500));
     expect(error.message).toMatch(/certificate required|ECONNRESET|handshake/i);
   });
 

@@ -75,7 +75,7 @@ test("skips invalid entries and continues reading", async () => {
   expect(await reader.read(1)).toEqual([]);
 });
 
-test("rejects when events cannot be appended", async () => {
+test("throws when events cannot be appended to the stream", async () => {
   const { redis, keys } = await fixture();
   await redis.set(keys.events, "no stream");
   await expect(appendEvents(redis, keys, sent(1, 3))).rejects.toThrow("WRONGTYPE");

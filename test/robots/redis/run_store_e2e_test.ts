@@ -121,7 +121,7 @@ test("restore() adds missing data without overwriting existing data", async () =
   expect((await store.share(R2))?.toString()).toBe("of r2");
 });
 
-test("restore() recreates a lost run with a new epoch", async () => {
+test("restore() recreates a run that Redis has lost and gives it a new epoch ID", async () => {
   const store = await freshStore();
   await store.create(RUN_CONFIG);
   await store.open();
@@ -133,7 +133,7 @@ test("restore() recreates a lost run with a new epoch", async () => {
   const expected = { state: "running", epoch, faultsVersion: undefined, robots: [R1] };
   expect(await store.poll()).toEqual(expected);
   expect(epoch).not.toBe(run.epoch);
-  // A later restore adds its own data and keeps the new epoch.
+  // A second call to restore() adds its own data without changing the epoch ID again.
   expect(await store.restore(run, new Map([[R2, Buffer.from("other")]]))).toBe(epoch);
   expect((await store.share(R2))?.toString()).toBe("other");
 });

@@ -36,7 +36,7 @@ test("exactly one of 50 robots wins when they claim the winner key concurrently 
   expect(await readWinner(clients[0]!, keys)).toEqual(claims[outcomes.indexOf("won")]);
 });
 
-test("the winner still wins when the same process retries its request", async () => {
+test("the winning robot still wins when it retries its request to set the winner key", async () => {
   const keys = runKeys(freshRun());
   const redis = await open();
   expect(await claimWinner(redis, keys, claimOf("r1"))).toBe("won");
@@ -65,13 +65,13 @@ test("readWinner() returns undefined until a robot has won", async () => {
 });
 
 test.each(["junk", "null", "7", "{}", '{"claimant":"r 1","boot":1,"digest":""}'])(
-  "rejects a claim when the winner key holds the invalid value %s",
+  "claimWinner() throws when the winner key holds the invalid value %s",
   async (junk) => {
     const keys = runKeys(freshRun());
     const redis = await open();
     await redis.set(keys.winner, junk);
     await expect(claimWinner(redis, keys, claimOf("r1"))).rejects.toThrow(
-      `${keys.winner} must be JSON with claimant, boot and digest, got ${JSON.stringify(junk)}`,
+      `${keys.winner} must be JSON with the fields "claimant", "boot" and "digest", got ${JSON.stringify(junk)}`,
     );
   },
 );

@@ -13,7 +13,7 @@ import { EventBuffer } from "../../../robots/runtime/events.ts";
 import { MemoryNetwork } from "../../../robots/transport/memory_network.ts";
 import { eventually } from "../../support/eventually.ts";
 
-test("quarantines a rejected message with its reason and processes the next one", async () => {
+test("quarantines an invalid message, records the reason, and processes the next message", async () => {
   const [a, b] = [robotId("a"), robotId("b")];
   const network = new MemoryNetwork();
   const set = new GSet();

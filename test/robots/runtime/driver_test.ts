@@ -29,12 +29,12 @@ import {
 } from "../../../robots/transport/transport.ts";
 import { runReceive, sends, runTick } from "../../support/effects.ts";
 
-const WORDS = 30;
+const WORD_COUNT = 30;
 const QUIET_MS = 100;
-const codec = secretCodec(WORDS);
+const codec = secretCodec(WORD_COUNT);
 
 /** A network with manually triggered delivery. */
-class World {
+class ManualNetwork {
   readonly #due: (() => void)[] = [];
   readonly network: MemoryNetwork;
   nowMs = 0;
@@ -74,12 +74,12 @@ interface TestRobotOptions {
 }
 
 async function startRobot(
-  world: World,
+  world: ManualNetwork,
   name: string,
   options: TestRobotOptions = {},
 ): Promise<TestRobot> {
   const id = robotId(name);
-  const replica = new SecretReplica(id, WORDS);
+  const replica = new SecretReplica(id, WORD_COUNT);
   replica.merge(updateOf(options.words ?? []), { from: id, generation: 0, seq: 0 });
   const { exchange = "push-pull", fanout = 1 } = options;
   const times = { quietMs: QUIET_MS, nowMs: 0 };
@@ -135,7 +135,7 @@ function total(events: ReturnType<EventBuffer["drain"]>, kind: EventKind) {
 }
 
 /** Encodes a message from r9, which is not a peer. */
-function forged(update: SecretUpdate, seq = 1): Uint8Array {
+function forgeMessage(update: SecretUpdate, seq = 1): Uint8Array {
   const message: Message<SecretSummary, SecretUpdate> = {
     from: robotId("r9"),
     generation: 1,
@@ -150,16 +150,16 @@ function forged(update: SecretUpdate, seq = 1): Uint8Array {
 }
 
 const NAMES = ["a", "b", "c"];
-const SECRET = updateOf(Array(WORDS).keys())
+const SECRET = updateOf(Array(WORD_COUNT).keys())
   .map(({ value }) => Buffer.from(value).toString())
   .join("");
 
 for (const exchange of ["push-pull", "push", "pull"] as const) {
   test(`three robots converge on the secret with ${exchange}, and each calls done once`, async () => {
-    const world = new World();
+    const world = new ManualNetwork();
     const robots = await Promise.all(
       NAMES.map((name, i) => {
-        const words = [...Array(WORDS).keys()].filter((index) => index % 3 === i);
+        const words = [...Array(WORD_COUNT).keys()].filter((index) => index % 3 === i);
         return startRobot(world, name, { words, peers: NAMES, exchange });
       }),
     );
@@ -179,8 +179,8 @@ for (const exchange of ["push-pull", "push", "pull"] as const) {
 }
 
 test("does not call the done callback before the quiet period ends", async () => {
-  const world = new World();
-  const a = await startRobot(world, "a", { words: Array(WORDS).keys() });
+  const world = new ManualNetwork();
+  const a = await startRobot(world, "a", { words: Array(WORD_COUNT).keys() });
   world.nowMs = QUIET_MS - 1;
   a.driver.tick();
   expect(a.done).toBe(0);
@@ -189,8 +189,8 @@ test("does not call the done callback before the quiet period ends", async () =>
   expect(a.done).toBe(1);
 });
 
-test("reports equal totals of sent and received messages and updates", async () => {
-  const world = new World();
+test("reports as many messages and updates received as were sent", async () => {
+  const world = new ManualNetwork();
   const robots = await Promise.all(
     NAMES.map((name, i) => startRobot(world, name, { words: [i, 10 + i], peers: NAMES })),
   );
@@ -210,21 +210,25 @@ test("reports equal totals of sent and received messages and updates", async () 
 });
 
 test("includes the number of known words in 'merged' events", async () => {
-  const world = new World();
+  const world = new ManualNetwork();
   const a = await startRobot(world, "a", { words: [0] });
-  await world.network.transport(robotId("r9")).send(a.id, forged(updateOf([1, 2])));
+  await world.network.transport(robotId("r9")).send(a.id, forgeMessage(updateOf([1, 2])));
   world.settle();
   const merged = a.events.drain().find(({ kind }) => kind === "merged");
-  expect(merged).toMatchObject({ count: 2, known: 3, total: WORDS, peers: ["r9"] });
+  expect(merged).toMatchObject({ count: 2, known: 3, total: WORD_COUNT, peers: ["r9"] });
 });
 
 test("quarantines undecodable bytes and keeps running", async () => {
-  const world = new World();
+  const world = new ManualNetwork();
   const a = await startRobot(world, "a");
   const outside = world.network.transport(robotId("r9"));
-  const garbage = [Buffer.from("garbage"), forged(updateOf([1])).slice(0, -1), Buffer.alloc(0)];
+  const garbage = [
+    Buffer.from("garbage"),
+    forgeMessage(updateOf([1])).slice(0, -1),
+    Buffer.alloc(0),
+  ];
   for (const bytes of garbage) await outside.send(a.id, bytes);
-  await outside.send(a.id, forged(updateOf([3])));
+  await outside.send(a.id, forgeMessage(updateOf([3])));
   world.settle();
   expect(a.quarantined.map(({ evidence }) => Buffer.from(evidence))).toEqual(
     garbage.map((bytes) => Buffer.from(bytes)),
@@ -239,8 +243,8 @@ test("quarantines undecodable bytes and keeps running", async () => {
 });
 
 test("quarantines input that the transport reports as malformed", async () => {
-  const world = new World();
-  const { transport, handlers } = spy();
+  const world = new ManualNetwork();
+  const { transport, handlers } = createSpyTransport();
   const a = await startRobot(world, "a", { transport });
   handlers().malformed(Buffer.from("evidence"), "no body", "1-0");
   expect(a.quarantined).toEqual([
@@ -249,12 +253,12 @@ test("quarantines input that the transport reports as malformed", async () => {
 });
 
 test("stops permanently after an invariant violation", async () => {
-  const world = new World();
+  const world = new ManualNetwork();
   const a = await startRobot(world, "a", { words: [0], peers: ["b"] });
   await startRobot(world, "b");
   const outside = world.network.transport(robotId("r9"));
-  const poison = forged([{ index: 0, value: Buffer.from("conflicting value") }], 7);
-  for (const bytes of [poison, forged(updateOf([1]), 8), poison, Buffer.from("garbage")]) {
+  const poison = forgeMessage([{ index: 0, value: Buffer.from("conflicting value") }], 7);
+  for (const bytes of [poison, forgeMessage(updateOf([1]), 8), poison, Buffer.from("garbage")]) {
     await outside.send(a.id, bytes);
   }
   world.settle();
@@ -275,8 +279,8 @@ test("stops permanently after an invariant violation", async () => {
 });
 
 test("reports messages dropped by a full inbox as 'rejected' and other drops as 'lost', with a count and reason", async () => {
-  const world = new World();
-  const { transport, handlers } = spy();
+  const world = new ManualNetwork();
+  const { transport, handlers } = createSpyTransport();
   const a = await startRobot(world, "a", { transport });
   handlers().lost(robotId("b"), 3, "inbox-full");
   handlers().lost(robotId("c"), 2, "unreachable");
@@ -289,8 +293,8 @@ test("reports messages dropped by a full inbox as 'rejected' and other drops as 
 });
 
 test("labels every message with its ID and payload kind", async () => {
-  const world = new World();
-  const { transport, labels } = spy();
+  const world = new ManualNetwork();
+  const { transport, labels } = createSpyTransport();
   const a = await startRobot(world, "a", { transport, peers: ["b"] });
   a.driver.tick();
   a.driver.tick();
@@ -301,8 +305,8 @@ test("labels every message with its ID and payload kind", async () => {
 });
 
 test("encodes a separate buffer for each peer in a tick", async () => {
-  const world = new World();
-  const { transport, sent } = spy();
+  const world = new ManualNetwork();
+  const { transport, sent } = createSpyTransport();
   const a = await startRobot(world, "a", { transport, peers: ["b", "c", "d"], fanout: 3 });
   a.driver.tick();
   const decoded = sent.map((bytes) => decodeMessage(bytes, codec));
@@ -314,9 +318,9 @@ test("encodes a separate buffer for each peer in a tick", async () => {
 });
 
 test("calls the 'failed' callback when the transport rejects a send", async () => {
-  const world = new World();
+  const world = new ManualNetwork();
   const broken = new Error("permanent failure");
-  const { transport } = spy(() => Promise.reject(broken));
+  const { transport } = createSpyTransport(() => Promise.reject(broken));
   const a = await startRobot(world, "a", { transport, peers: ["b"] });
   a.driver.tick();
   await Promise.resolve();
@@ -324,14 +328,14 @@ test("calls the 'failed' callback when the transport rejects a send", async () =
 });
 
 test("ignores messages, ticks and send failures after stop", async () => {
-  const world = new World();
+  const world = new ManualNetwork();
   const late = Promise.withResolvers<void>();
-  const { transport, handlers, labels } = spy(() => late.promise);
+  const { transport, handlers, labels } = createSpyTransport(() => late.promise);
   const a = await startRobot(world, "a", { transport, peers: ["b"] });
   a.driver.tick();
   await a.driver.stop();
   late.reject(new Error("closed"));
-  handlers().message(forged(updateOf([1])), "1");
+  handlers().message(forgeMessage(updateOf([1])), "1");
   a.driver.tick();
   await late.promise.catch(() => {});
   await Promise.resolve();
@@ -341,21 +345,26 @@ test("ignores messages, ticks and send failures after stop", async () => {
   expect(total(a.events.drain(), "ticked").count).toBe(1);
 });
 
-test("keeps a response with a summary and an update within the message size limit", () => {
+test("does not exceed the message size limit when a response has both a summary and an update", () => {
   for (const [words, bytes] of [
     [1000, 4096],
     [200_000, 6],
   ] as const) {
-    expect(largestResponse(words, bytes), `${words} words`).toBeLessThanOrEqual(MESSAGE_BYTES_MAX);
+    expect(largestResponseSize(words, bytes), `${words} words`).toBeLessThanOrEqual(
+      MESSAGE_BYTES_MAX,
+    );
   }
 });
 
-test("keeps a response within the size limit for a secret of WORDS_MAX words", () => {
-  expect(largestResponse(WORDS_MAX, 16)).toBeLessThanOrEqual(MESSAGE_BYTES_MAX);
+test("does not exceed the message size limit when the secret has the maximum number of words", () => {
+  expect(largestResponseSize(WORDS_MAX, 16)).toBeLessThanOrEqual(MESSAGE_BYTES_MAX);
 });
 
-/** Returns the encoded size of a response between two robots that hold alternating words. */
-function largestResponse(words: number, bytes: number): number {
+/**
+ * Returns the encoded size of a gossip response when each of two robots knows every other word of
+ * the secret.
+ */
+function largestResponseSize(words: number, bytes: number): number {
   const value = new Uint8Array(bytes);
   const [requester, responder] = [0, 1].map((parity) => {
     const id = robotId(`r${parity}`);
@@ -372,7 +381,7 @@ function largestResponse(words: number, bytes: number): number {
 }
 
 /** Creates a transport that records the driver's calls. */
-function spy(send: () => Promise<void> = () => Promise.resolve()) {
+function createSpyTransport(send: () => Promise<void> = () => Promise.resolve()) {
   let registered: TransportHandlers | undefined;
   const labels: unknown[] = [];
   const sent: Uint8Array[] = [];

@@ -51,7 +51,7 @@ const messages: fc.Arbitrary<SecretMessage> = fc.record({
 });
 
 /** Converts a message to plain data for comparison. */
-function plain({ summary, update, ...rest }: SecretMessage): unknown {
+function toPlainData({ summary, update, ...rest }: SecretMessage): unknown {
   return {
     ...rest,
     summary: summary && [...summary.values()],
@@ -86,7 +86,7 @@ test("round-trips every combination of summary, update and flags", () => {
   fc.assert(
     fc.property(messages, (message) => {
       const decoded = decodeMessage(encode(message), codec);
-      expect(decoded.ok && plain(decoded.message)).toStrictEqual(plain(message));
+      expect(decoded.ok && toPlainData(decoded.message)).toStrictEqual(toPlainData(message));
     }),
   );
 });
@@ -146,7 +146,7 @@ test("encodes standard protobuf that ends with a CRC-32 of the preceding bytes",
   );
 });
 
-test("matches reference bytes from the protobuf specification and Python's zlib.crc32", () => {
+test("produces the bytes expected from the protobuf specification and Python's zlib.crc32", () => {
   const message = { ...sample, summary: undefined, update: undefined };
   expect(encode(message).toString("hex")).toBe("0a02723110021803200428017d015518cc");
 });
@@ -156,30 +156,35 @@ function envelopeWith(fields: object): Uint8Array {
   return Envelope.encode({ from: "r1", generation: 1, seq: 1, lamport: 1, ...fields }).finish();
 }
 
-/** Returns the decoding error for `body` with a valid checksum appended. */
-function problemOf(body: Uint8Array): string | undefined {
+/** Appends a valid checksum to `body`, decodes it, and returns the error message, if any. */
+function decodeError(body: Uint8Array): string | undefined {
   const decoded = decodeMessage(withChecksum(body), codec);
   return decoded.ok ? undefined : decoded.problem;
 }
 
 test("reports an invalid sender, summary, update or envelope", () => {
-  expect(problemOf(envelopeWith({}))).toBeUndefined();
+  expect(decodeError(envelopeWith({}))).toBeUndefined();
   for (const from of ["", "-b", "r 1", "x".repeat(65), "r1\n", "__proto__ "]) {
-    expect(problemOf(envelopeWith({ from })), `sender ${from}`).toBe("no valid sender");
+    expect(decodeError(envelopeWith({ from })), `sender ${from}`).toBe(
+      "the sender ID is missing or invalid",
+    );
   }
   const invalidBytes = Buffer.from("nonsense");
-  expect(problemOf(envelopeWith({ summary: invalidBytes }))).toBe("the summary does not decode");
-  expect(problemOf(envelopeWith({ summary: Buffer.alloc(0) }))).toBe("the summary does not decode");
-  expect(problemOf(envelopeWith({ update: invalidBytes }))).toBe("the update does not decode");
-  expect(problemOf(Buffer.from([0xff, 0xff]))).toBe("not a protobuf envelope");
+  expect(decodeError(envelopeWith({ summary: invalidBytes }))).toBe("cannot decode the summary");
+  expect(decodeError(envelopeWith({ summary: Buffer.alloc(0) }))).toBe("cannot decode the summary");
+  expect(decodeError(envelopeWith({ update: invalidBytes }))).toBe("cannot decode the update");
+  expect(decodeError(Buffer.from([0xff, 0xff]))).toBe("not a protobuf envelope");
   const other = secretCodec(WORDS + 1).encodeSummary(new Bitset(WORDS + 1));
-  expect(problemOf(envelopeWith({ summary: other }))).toBe("the summary does not decode");
+  expect(decodeError(envelopeWith({ summary: other }))).toBe("cannot decode the summary");
 });
 
 test("rejects an oversized message before parsing it", () => {
   const padding = Buffer.alloc(MESSAGE_BYTES_MAX);
   const decoded = decodeMessage(withChecksum(padding), codec);
-  expect(decoded).toEqual({ ok: false, problem: `more than ${MESSAGE_BYTES_MAX} bytes` });
+  expect(decoded).toEqual({
+    ok: false,
+    problem: `the message is larger than ${MESSAGE_BYTES_MAX} bytes`,
+  });
 });
 
 test("never throws on random bytes, with or without a valid checksum", () => {
@@ -206,12 +211,12 @@ test("never throws on a mutated message with a valid checksum", () => {
 });
 
 test.each([
-  ["empty words", repeated([0x42, 0x7f, ...Array<number>(127).fill(0)], 130)],
-  ["one update of empty words", envelopeWith({ update: repeated([0x0a, 0x00], 130_000) })],
+  ["empty words", repeatBytes([0x42, 0x7f, ...Array<number>(127).fill(0)], 130)],
+  ["one update of empty words", envelopeWith({ update: repeatBytes([0x0a, 0x00], 130_000) })],
   ["nested groups", Buffer.alloc(130_000, 0x0b)],
-  ["unknown fields", repeated([0xa0, 0x06, 0x01], 130_000)],
-  ["empty summaries", repeated([0x3a, 0x00], 130_000)],
-  ["out-of-bounds lengths", repeated([0x42, 0xff, 0xff, 0xff, 0xff, 0x0f], 130_000)],
+  ["unknown fields", repeatBytes([0xa0, 0x06, 0x01], 130_000)],
+  ["empty summaries", repeatBytes([0x3a, 0x00], 130_000)],
+  ["out-of-bounds lengths", repeatBytes([0x42, 0xff, 0xff, 0xff, 0xff, 0x0f], 130_000)],
   ["unterminated varints", Buffer.alloc(130_000, 0xff)],
 ])("processes adversarial input in under a second: %s", (_name, body) => {
   const bytes = withChecksum(body);
@@ -232,7 +237,7 @@ test("kindOf identifies summaries, updates and messages with both", () => {
 });
 
 /** Repeats `unit` to fill at most `bytesMax` bytes. */
-function repeated(unit: readonly number[], bytesMax: number): Buffer {
+function repeatBytes(unit: readonly number[], bytesMax: number): Buffer {
   const times = Math.max(1, Math.floor(bytesMax / unit.length));
   return Buffer.concat(Array<Buffer>(times).fill(Buffer.from(unit)));
 }

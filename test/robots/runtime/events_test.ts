@@ -17,7 +17,7 @@ import {
 
 const R2 = robotId("r2");
 
-/** Maximum message IDs and peers sampled per event. */
+/** Maximum number of message IDs or peers sampled per event. */
 const SAMPLES_MAX = 16;
 
 function buffer(): EventBuffer {
@@ -60,7 +60,7 @@ test("counts the messages that carried an update", () => {
   expect(events.drain()).toMatchObject([{ count: 5, payloads: 4 }]);
 });
 
-test("samples the first distinct IDs and peers while counting all occurrences", () => {
+test("keeps only the first few distinct message IDs and peers but counts every occurrence", () => {
   const events = buffer();
   for (let i = 0; i < 100; i++) {
     events.add("received", i, { messageId: `r2-1-${i >> 1}`, peer: robotId(`r${i % 3}`) });
@@ -112,7 +112,7 @@ test("does not modify events after they are drained", () => {
   expect(events.drain()).toEqual([]);
 });
 
-test("drains requeued events unchanged, before newer ones", () => {
+test("returns requeued events unchanged and ahead of newer events", () => {
   const events = buffer();
   events.add("sent", 1);
   events.add("started", 2, { alone: true });
@@ -166,7 +166,7 @@ test("preserves counts across any sequence of drains and requeues", () => {
   );
 });
 
-test("buffers only one event per kind when never drained", () => {
+test("holds only one aggregated event per kind even if the buffer is never drained", () => {
   const events = buffer();
   for (let i = 0; i < 10_000; i++) {
     events.add(EVENT_KINDS[i % EVENT_KINDS.length]!, i, { messageId: `id-${i}` });

@@ -13,26 +13,26 @@ import type { SecretUpdate } from "../../../robots/secret/secret_replica.ts";
 
 const { Summary, Update } = hearsay.v1;
 
-const WORDS = 100;
-const codec = secretCodec(WORDS);
+const WORD_COUNT = 100;
+const codec = secretCodec(WORD_COUNT);
 
-const indexes = fc.uniqueArray(fc.nat(WORDS - 1));
+const indexes = fc.uniqueArray(fc.nat(WORD_COUNT - 1));
 const updates: fc.Arbitrary<SecretUpdate> = fc
-  .uniqueArray(fc.tuple(fc.nat(WORDS - 1), fc.uint8Array({ maxLength: 40 })), {
+  .uniqueArray(fc.tuple(fc.nat(WORD_COUNT - 1), fc.uint8Array({ maxLength: 40 })), {
     selector: ([index]) => index,
   })
   .map((list) =>
     list.map(([index, value]) => ({ index, value })).sort((a, b) => a.index - b.index),
   );
 
-function bitsetOf(list: Iterable<number>, size = WORDS): Bitset {
+function bitsetOf(list: Iterable<number>, size = WORD_COUNT): Bitset {
   const set = new Bitset(size);
   for (const index of list) set.add(index);
   return set;
 }
 
 /** Converts an update to plain values for comparison. */
-function plain(update: SecretUpdate | undefined): [number, string][] | undefined {
+function toPlainValues(update: SecretUpdate | undefined): [number, string][] | undefined {
   return update?.map(({ index, value }) => [index, Buffer.from(value).toString("hex")]);
 }
 
@@ -41,7 +41,7 @@ test("round-trips a summary", () => {
     fc.property(indexes, (list) => {
       const decoded = codec.decodeSummary(codec.encodeSummary(bitsetOf(list)));
       expect([...decoded!.values()]).toEqual([...list].sort((a, b) => a - b));
-      expect(decoded!.size).toBe(WORDS);
+      expect(decoded!.size).toBe(WORD_COUNT);
     }),
   );
 });
@@ -49,7 +49,9 @@ test("round-trips a summary", () => {
 test("round-trips an update, including empty words and empty updates", () => {
   fc.assert(
     fc.property(updates, (update) => {
-      expect(plain(codec.decodeUpdate(codec.encodeUpdate(update)))).toEqual(plain(update));
+      expect(toPlainValues(codec.decodeUpdate(codec.encodeUpdate(update)))).toEqual(
+        toPlainValues(update),
+      );
     }),
   );
 });
@@ -68,7 +70,7 @@ test("encodes equal summaries and updates to identical bytes", () => {
 
 test("produces bytes that the generated protobuf decoder can read", () => {
   const summary = Summary.decode(codec.encodeSummary(bitsetOf([0, 9])));
-  expect(summary.wordCount).toBe(WORDS);
+  expect(summary.wordCount).toBe(WORD_COUNT);
   expect([...summary.known]).toEqual([0b1, 0b10]);
   const { words } = Update.decode(codec.encodeUpdate([{ index: 7, value: Buffer.from("seven") }]));
   expect(words).toHaveLength(1);
@@ -88,30 +90,30 @@ test("encodes a summary in one bit per word plus at most 20 bytes", () => {
 test("rejects a summary whose word count differs from the secret's", () => {
   fc.assert(
     fc.property(indexes, fc.integer({ min: 0, max: 2 ** 32 - 1 }), (list, wordCount) => {
-      fc.pre(wordCount !== WORDS);
+      fc.pre(wordCount !== WORD_COUNT);
       const bytes = Summary.encode({ wordCount, known: bitsetOf(list).toBytes() }).finish();
       expect(codec.decodeSummary(bytes)).toBeUndefined();
     }),
   );
 });
 
-/** Decodes a summary with these bytes as its bitset. */
-function known(bytes: readonly number[]): Bitset | undefined {
+/** Builds a summary message whose bitset consists of `bytes`, and decodes it. */
+function decodeBitset(bytes: readonly number[]): Bitset | undefined {
   return codec.decodeSummary(
-    Summary.encode({ wordCount: WORDS, known: Uint8Array.from(bytes) }).finish(),
+    Summary.encode({ wordCount: WORD_COUNT, known: Uint8Array.from(bytes) }).finish(),
   );
 }
 
 test("rejects a summary that has bits set beyond the last word", () => {
   const twelve = Array<number>(12).fill(0xff);
-  expect(known([...twelve, 0x0f])?.count).toBe(100);
-  expect(known([...twelve, 0x1f])).toBeUndefined();
-  expect(known([...twelve, 0, 0x01])).toBeUndefined();
-  expect(known(Array<number>(1000).fill(0))).toBeUndefined();
+  expect(decodeBitset([...twelve, 0x0f])?.count).toBe(100);
+  expect(decodeBitset([...twelve, 0x1f])).toBeUndefined();
+  expect(decodeBitset([...twelve, 0, 0x01])).toBeUndefined();
+  expect(decodeBitset(Array<number>(1000).fill(0))).toBeUndefined();
 });
 
 test("rejects an update with an out-of-range index", () => {
-  for (const index of [WORDS, WORDS + 1, 2 ** 31, 2 ** 32 - 1]) {
+  for (const index of [WORD_COUNT, WORD_COUNT + 1, 2 ** 31, 2 ** 32 - 1]) {
     const bytes = Update.encode({ words: [{ index, value: Buffer.from("x") }] }).finish();
     expect(codec.decodeUpdate(bytes), `index ${index}`).toBeUndefined();
   }
@@ -119,7 +121,7 @@ test("rejects an update with an out-of-range index", () => {
 
 test("rejects an update with duplicate or descending indexes", () => {
   fc.assert(
-    fc.property(fc.array(fc.nat(WORDS - 1), { minLength: 2, maxLength: 12 }), (list) => {
+    fc.property(fc.array(fc.nat(WORD_COUNT - 1), { minLength: 2, maxLength: 12 }), (list) => {
       const ascends = list.every((index, i) => i === 0 || index > list[i - 1]!);
       const words = list.map((index) => ({ index, value: Buffer.from("same") }));
       const decoded = codec.decodeUpdate(Update.encode({ words }).finish());
@@ -147,14 +149,14 @@ test("never throws or returns an invalid value for truncated, corrupted or rando
   );
   fc.assert(
     fc.property(mutations, (bytes) => {
-      const summary = codec.decodeSummary(bytes) ?? new Bitset(WORDS);
-      expect(summary.size).toBe(WORDS);
-      expect([...summary.values()].filter((index) => index >= WORDS)).toEqual([]);
+      const summary = codec.decodeSummary(bytes) ?? new Bitset(WORD_COUNT);
+      expect(summary.size).toBe(WORD_COUNT);
+      expect([...summary.values()].filter((index) => index >= WORD_COUNT)).toEqual([]);
       const update = codec.decodeUpdate(bytes);
       let last = -1;
       for (const { index, value } of update ?? []) {
         expect(index).toBeGreaterThan(last);
-        expect(index).toBeLessThan(WORDS);
+        expect(index).toBeLessThan(WORD_COUNT);
         expect(value).toBeInstanceOf(Uint8Array);
         last = index;
       }

@@ -8,7 +8,7 @@ import { expect, test } from "vitest";
 import { seededRandom } from "../../../robots/engine/random.ts";
 import { distributeShares, assignWords } from "../../../robots/secret/distribute.ts";
 
-/** Arbitrary inputs with `copies <= robots`. */
+/** Generates inputs in which the number of copies does not exceed the number of robots. */
 const inputs = fc
   .tuple(fc.nat(200), fc.integer({ min: 1, max: 20 }), fc.string())
   .chain(([words, robots, seed]) =>
@@ -30,7 +30,7 @@ test("assigns each word to exactly the requested number of distinct robots", () 
   );
 });
 
-test("keeps share sizes within one word of each other when copies is 1", () => {
+test("gives all robots the same number of words, to within one, when each word has a single copy", () => {
   fc.assert(
     fc.property(inputs, ({ words, robots, seed }) => {
       const sizes = distributeShares(words, robots, 1, seededRandom(seed)).map(
@@ -53,7 +53,7 @@ test("gives each robot at least floor(words / robots) words", () => {
   );
 });
 
-test("gives every robot every word when copies equals robots", () => {
+test("gives every word to every robot when the number of copies equals the number of robots", () => {
   const all = [0, 1, 2, 3, 4, 5, 6];
   expect(distributeShares(7, 3, 3, seededRandom("x"))).toEqual([all, all, all]);
 });
@@ -122,7 +122,7 @@ test("assignWords matches distributeShares and scales to 2^31 robots", () => {
     }),
   );
   const assigned: [number, number][] = [];
-  // A per-robot array of this size would not fit in memory.
+  // An array with one element for each of 2^31 robots would not fit in memory.
   assignWords(2, 2 ** 31, 2, seededRandom("x"), (robot, index) => assigned.push([robot, index]));
   expect(assigned.map(([, index]) => index)).toEqual(expect.arrayContaining([0, 1]));
   expect(assigned).toHaveLength(4);
@@ -141,7 +141,8 @@ test("assigns a word's second copy uniformly among the robots that do not hold t
   }
   expect(counts[0]).toBe(TRIALS);
   for (const count of counts.slice(1)) {
-    // Binomial(2000, 1/4): mean 500, standard deviation 19.4.
+    // The count follows a Binomial(2000, 1/4) distribution, with a mean of 500 and a standard
+    // deviation of 19.4.
     expect(Math.abs(count - TRIALS / 4)).toBeLessThan(5 * 19.4);
   }
 });

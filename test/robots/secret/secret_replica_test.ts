@@ -18,7 +18,7 @@ import {
 
 const ROBOT = robotId("r1");
 const SOURCE = { from: robotId("r2"), generation: 3, seq: 4 };
-const WORDS = 24;
+const WORD_COUNT = 24;
 
 /** Returns the secret's word at `index`. */
 function word(index: number): { index: number; value: Uint8Array } {
@@ -29,7 +29,7 @@ function updateOf(indexes: Iterable<number>): SecretUpdate {
   return [...new Set(indexes)].sort((a, b) => a - b).map(word);
 }
 
-function replicaOf(indexes: Iterable<number>, words = WORDS): SecretReplica {
+function replicaOf(indexes: Iterable<number>, words = WORD_COUNT): SecretReplica {
   const replica = new SecretReplica(ROBOT, words);
   replica.merge(updateOf(indexes), SOURCE);
   return replica;
@@ -37,7 +37,7 @@ function replicaOf(indexes: Iterable<number>, words = WORDS): SecretReplica {
 
 /** Serializes the observable state of a replica. */
 function stateOf(replica: SecretReplica): string {
-  const all = replica.missing(new Bitset(WORDS)) ?? [];
+  const all = replica.missing(new Bitset(WORD_COUNT)) ?? [];
   return JSON.stringify({
     read: Buffer.from(replica.read()).toString("hex"),
     words: Buffer.from(encodeUpdate(all)).toString("hex"),
@@ -46,7 +46,7 @@ function stateOf(replica: SecretReplica): string {
   });
 }
 
-const indexes = fc.uniqueArray(fc.nat(WORDS - 1));
+const indexes = fc.uniqueArray(fc.nat(WORD_COUNT - 1));
 const updates = fc.array(indexes, { maxLength: 8 });
 
 test("reaches the same state regardless of update order and duplication", () => {
@@ -65,7 +65,7 @@ test("reaches the same state regardless of update order and duplication", () => 
   fc.assert(
     fc.property(histories, ({ list, one, other }) => {
       const [a, b] = [one, other].map((order) => {
-        const replica = new SecretReplica(ROBOT, WORDS);
+        const replica = new SecretReplica(ROBOT, WORD_COUNT);
         for (const i of order) replica.merge(updateOf(list[i]!), SOURCE);
         return replica;
       });
@@ -81,7 +81,7 @@ test("merging through any chain of other replicas gives the same bytes as mergin
     fc.property(fc.array(indexes, { minLength: 1, maxLength: 5 }), fc.nat(), (shares, rotation) => {
       const relays = shares.map((share) => replicaOf(share));
       const order = relays.map((_, i) => relays[(i + rotation) % relays.length]!);
-      const last = new SecretReplica(ROBOT, WORDS);
+      const last = new SecretReplica(ROBOT, WORD_COUNT);
       let before: SecretReplica | undefined;
       for (const relay of [...order, last]) {
         const update = before?.missing(relay.summarize());
@@ -96,7 +96,7 @@ test("merging through any chain of other replicas gives the same bytes as mergin
 test("never loses a known word during a merge", () => {
   fc.assert(
     fc.property(updates, (list) => {
-      const replica = new SecretReplica(ROBOT, WORDS);
+      const replica = new SecretReplica(ROBOT, WORD_COUNT);
       let before: number[] = [];
       for (const update of list) {
         const outcome = replica.merge(updateOf(update), SOURCE);
@@ -104,14 +104,14 @@ test("never loses a known word during a merge", () => {
         expect(now).toEqual(expect.arrayContaining(before));
         const added = now.length - before.length;
         expect(outcome).toEqual(added > 0 ? { kind: "applied", items: added } : { kind: "known" });
-        expect(replica.progress()).toEqual({ known: now.length, total: WORDS });
+        expect(replica.progress()).toEqual({ known: now.length, total: WORD_COUNT });
         before = now;
       }
     }),
   );
 });
 
-test("reports a repeated update as known and leaves the state unchanged", () => {
+test("returns 'known' for a repeated update and leaves the state unchanged", () => {
   fc.assert(
     fc.property(indexes, indexes, (first, second) => {
       const replica = replicaOf(first);
@@ -126,7 +126,7 @@ test("reports a repeated update as known and leaves the state unchanged", () => 
 test("throws an error with the conflict's details and leaves the state unchanged if any word in an update conflicts", () => {
   const conflicts = fc
     .tuple(
-      fc.uniqueArray(fc.nat(WORDS - 1), { minLength: 1 }),
+      fc.uniqueArray(fc.nat(WORD_COUNT - 1), { minLength: 1 }),
       indexes,
       fc.uint8Array({ maxLength: 9 }),
     )
@@ -146,7 +146,7 @@ test("throws an error with the conflict's details and leaves the state unchanged
       const update = updateOf([...others, culprit]).map((item) =>
         item.index === culprit ? { index: culprit, value: forged } : item,
       );
-      const violation = violationOf(() => replica.merge(update, SOURCE));
+      const violation = captureViolation(() => replica.merge(update, SOURCE));
       expect(stateOf(replica)).toBe(before);
       const { knownValue, givenValue, ...rest } = violation.evidence;
       expect(rest).toEqual({
@@ -162,22 +162,22 @@ test("throws an error with the conflict's details and leaves the state unchanged
 });
 
 test("merges none of an update's words if the last one conflicts", () => {
-  const replica = replicaOf([WORDS - 1]);
+  const replica = replicaOf([WORD_COUNT - 1]);
   const before = stateOf(replica);
   const update = [
-    ...updateOf(Array(WORDS - 1).keys()),
-    { index: WORDS - 1, value: Buffer.from("?") },
+    ...updateOf(Array(WORD_COUNT - 1).keys()),
+    { index: WORD_COUNT - 1, value: Buffer.from("?") },
   ];
-  violationOf(() => replica.merge(update, SOURCE));
+  captureViolation(() => replica.merge(update, SOURCE));
   expect(stateOf(replica)).toBe(before);
   expect(replica.progress().known).toBe(1);
 });
 
-test("treats a prefix or extension of a known word as a conflict", () => {
+test("reports a conflict if an incoming word is a truncated or extended version of the stored word", () => {
   const replica = replicaOf([0]);
   const value = word(0).value;
   for (const given of [value.subarray(0, -1), Buffer.concat([value, Buffer.from("x")])]) {
-    const violation = violationOf(() => replica.merge([{ index: 0, value: given }], SOURCE));
+    const violation = captureViolation(() => replica.merge([{ index: 0, value: given }], SOURCE));
     expect(Buffer.from(violation.evidence.givenValue)).toEqual(given);
   }
 });
@@ -195,7 +195,7 @@ test("passes words between replicas in one process without copying", () => {
   const [sender, receiver] = [replicaOf([]), replicaOf([])];
   sender.merge(words, SOURCE);
   receiver.merge(sender.missing(receiver.summarize())!, SOURCE);
-  const forwarded = receiver.missing(new Bitset(WORDS))!;
+  const forwarded = receiver.missing(new Bitset(WORD_COUNT))!;
   expect(forwarded).toHaveLength(2);
   for (const [i, each] of forwarded.entries()) expect(each).toBe(words[i]);
 });
@@ -207,8 +207,8 @@ test("replicas with shared word storage behave like independent replicas", () =>
   fc.assert(
     fc.property(anyMerges, (merges) => {
       const common: (Word | undefined)[] = [];
-      const sharing = [0, 1, 2].map(() => new SecretReplica(ROBOT, WORDS, common));
-      const alone = [0, 1, 2].map(() => new SecretReplica(ROBOT, WORDS));
+      const sharing = [0, 1, 2].map(() => new SecretReplica(ROBOT, WORD_COUNT, common));
+      const alone = [0, 1, 2].map(() => new SecretReplica(ROBOT, WORD_COUNT));
       for (const [to, index, text] of merges) {
         const update = [{ index, value: Buffer.from(text) }];
         const results = [sharing, alone].map((replicas) => {
@@ -237,7 +237,7 @@ test("replicas with shared word storage store equal words only once", () => {
   expect(Buffer.from(b.read()).toString()).toBe("hello");
 });
 
-test("summarize() returns a snapshot, whereas known is a live view", () => {
+test("summarize() returns a snapshot, whereas the `known` property is a live view", () => {
   fc.assert(
     fc.property(updates, (list) => {
       const replica = replicaOf([]);
@@ -257,7 +257,7 @@ test("word() returns the bytes of a known word and undefined otherwise", () => {
   fc.assert(
     fc.property(indexes, (some) => {
       const replica = replicaOf(some);
-      for (let index = 0; index < WORDS + 2; index++) {
+      for (let index = 0; index < WORD_COUNT + 2; index++) {
         const given = replica.word(index);
         const expected = some.includes(index) ? Buffer.from(word(index).value) : undefined;
         expect(given && Buffer.from(given)).toEqual(expected);
@@ -320,7 +320,7 @@ test("keeps an update of one-byte words within UPDATE_BYTES_MAX", () => {
   expect(encodeUpdate(update).length).toBeLessThanOrEqual(UPDATE_BYTES_MAX);
 });
 
-test("suspend() throws if a word differs from the shared storage", () => {
+test("suspend() throws if one of the replica's words differs from the copy in shared storage", () => {
   const common: Word[] = [];
   const [one, other] = [new SecretReplica(ROBOT, 2, common), new SecretReplica(ROBOT, 2, common)];
   one.merge([{ index: 0, value: Uint8Array.of(1) }], SOURCE);
@@ -332,7 +332,7 @@ test("suspend() throws if a word differs from the shared storage", () => {
 });
 
 /** Returns the `InvariantViolation` that `act` is expected to throw. */
-function violationOf(act: () => unknown): InvariantViolation {
+function captureViolation(act: () => unknown): InvariantViolation {
   try {
     act();
   } catch (error) {

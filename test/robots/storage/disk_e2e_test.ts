@@ -10,7 +10,7 @@ import { DISK_VARIABLE, FileDisk } from "../../../robots/storage/file_disk.ts";
 import type { Node } from "../../../robots/node/node.ts";
 import type { Disk } from "../../../robots/storage/disk_contract.ts";
 import { tempDirectory } from "../../support/hearsay.ts";
-import { INIT, readyNode, startNode } from "../node/fixture.ts";
+import { INIT, startInitializedNode, startNode } from "../node/fixture.ts";
 
 /** Creates empty storage and returns a function that opens it, as a restarted node would. */
 type StorageFactory = () => () => Disk;
@@ -62,7 +62,7 @@ describe.each([
     "rejects the invalid file name %j",
     (name) => {
       const disk = createStorage()();
-      const message = "file name must be 1 to 64 characters from a-z, 0-9, _ and -";
+      const message = 'file name must be 1 to 64 characters (a-z, 0-9, "_" or "-")';
       expect(() => [...disk.records(name)]).toThrow(message);
       expect(() => [...disk.texts(name)]).toThrow(message);
       expect(() => disk.write(name, [])).toThrow(message);
@@ -102,7 +102,7 @@ const START_COUNTER = `export default (node) => {
 describe("node.disk", () => {
   it("loses its data on restart if no storage is configured", () => {
     for (let generation = 0; generation < 2; generation++) {
-      expect([...readyNode(recordStart).node.disk.texts("starts")]).toEqual(["n1"]);
+      expect([...startInitializedNode(recordStart).node.disk.texts("starts")]).toEqual(["n1"]);
     }
   });
 
@@ -134,7 +134,7 @@ describe("node.disk", () => {
     expect(lines.filter((line) => line.startsWith("    at "))).toEqual([]);
   });
 
-  it("keeps data across simulated crashes, separately for each node and run", async () => {
+  it("keeps data across simulated crashes and does not share it between nodes or runs", async () => {
     const plan = {
       ...DEFAULT_PLAN,
       workload: "echo" as const,

@@ -28,7 +28,7 @@ function add(journal: Journal, ...texts: readonly string[]): void {
   for (const text of texts) journal.append(Buffer.from(text));
 }
 
-/** Reopens the journal and returns its records, then checks that it still accepts appends. */
+/** Reopens the journal, checks that it still accepts appends, and returns the recovered records. */
 async function recover(open: Open, directory: string): Promise<string[]> {
   const next = await open(directory);
   const texts = textsOf(next);
@@ -53,7 +53,7 @@ describe.each(Object.entries(JOURNALS))("Journal (%s)", (_kind, open) => {
     expect(await recover(open, directory)).toEqual(texts);
   });
 
-  it("replaces the records with a snapshot and keeps those appended while it was being written", async () => {
+  it("a snapshot replaces the existing records but keeps records that are appended while it is being written", async () => {
     const directory = tempDirectory();
     const journal = await open(directory);
     add(journal, "1", "2");
@@ -82,7 +82,7 @@ it("a buffered journal loses unflushed records on restart", async () => {
 });
 
 /** Writes a journal with three flushes and returns its bytes and frame boundaries. */
-async function threeFlushes(): Promise<{ bytes: Buffer; ends: number[] }> {
+async function writeThreeFrames(): Promise<{ bytes: Buffer; ends: number[] }> {
   const directory = tempDirectory();
   const journal = await openJournal(directory);
   const path = join(directory, "journal");
@@ -99,7 +99,7 @@ async function threeFlushes(): Promise<{ bytes: Buffer; ends: number[] }> {
 const RECORDS_BY_FLUSH = [[], ["a"], ["a", "bc"], ["a", "bc", "", "d"]];
 
 /** Creates a directory whose journal file contains `bytes`. */
-function directoryOf(bytes: Uint8Array): string {
+function createJournalDirectory(bytes: Uint8Array): string {
   const directory = join(tempDirectory(), "journal");
   mkdirSync(directory);
   writeFileSync(join(directory, "journal"), bytes);
@@ -108,22 +108,22 @@ function directoryOf(bytes: Uint8Array): string {
 
 describe.each(Object.entries(FILE_JOURNALS))("journal file recovery (%s)", (kind, open) => {
   it("loses only the incomplete frame when truncated at any byte", async () => {
-    const { bytes, ends } = await threeFlushes();
+    const { bytes, ends } = await writeThreeFrames();
     for (let length = ends[0]!; length <= bytes.length; length++) {
       const completeFrames = ends.findLastIndex((end) => end <= length);
-      expect(await recover(open, directoryOf(bytes.subarray(0, length)))).toEqual(
+      expect(await recover(open, createJournalDirectory(bytes.subarray(0, length)))).toEqual(
         RECORDS_BY_FLUSH[completeFrames],
       );
     }
   });
 
-  it("does not report corruption for a torn record that itself contains a journal", async () => {
+  it("does not report corruption if a partially written record contains the bytes of another journal", async () => {
     const directory = tempDirectory();
     const journal = await openJournal(directory);
-    journal.append((await threeFlushes()).bytes);
+    journal.append((await writeThreeFrames()).bytes);
     await journal.close();
     const torn = readFileSync(join(directory, "journal")).subarray(0, -TRAILER_BYTES - 1);
-    expect(await recover(open, directoryOf(torn))).toEqual([]);
+    expect(await recover(open, createJournalDirectory(torn))).toEqual([]);
   });
 
   it("keeps every acknowledged record after kill -9", async () => {
@@ -159,7 +159,7 @@ describe.each(Object.entries(FILE_JOURNALS))("journal file recovery (%s)", (kind
       for (let bit = 0; bit < 8 * bytes.length; bit += 7) {
         const corrupted = Buffer.from(bytes);
         corrupted[bit >> 3]! ^= 1 << (bit & 7);
-        const directory = directoryOf(corrupted);
+        const directory = createJournalDirectory(corrupted);
         if (bit >= 8 * (bytes.length - TRAILER_BYTES))
           expect(await recover(open, directory)).toEqual(["a", "bc"]);
         else {
@@ -173,17 +173,17 @@ describe.each(Object.entries(FILE_JOURNALS))("journal file recovery (%s)", (kind
   );
 
   it("discards a corrupted last frame if the journal was not closed", async () => {
-    const { bytes, ends } = await threeFlushes();
+    const { bytes, ends } = await writeThreeFrames();
     for (let at = ends[2]!; at < ends[3]!; at++) {
       const torn = Buffer.from(bytes.subarray(0, ends[3])).fill(0, at);
-      expect(await recover(open, directoryOf(torn))).toEqual(RECORDS_BY_FLUSH[2]);
+      expect(await recover(open, createJournalDirectory(torn))).toEqual(RECORDS_BY_FLUSH[2]);
     }
   });
 
   it.each(["", "hearsay", "unrelated user data"])(
-    "rejects and preserves a non-journal file containing %j",
+    "refuses to open a non-journal file containing %j and leaves it unchanged",
     async (text) => {
-      const directory = directoryOf(Buffer.from(text));
+      const directory = createJournalDirectory(Buffer.from(text));
       await expect(recover(open, directory)).rejects.toThrow("not a journal file");
       expect(readFileSync(join(directory, "journal"), "utf8")).toBe(text);
     },

@@ -71,7 +71,7 @@ function add(journal: Journal, number: number): void {
 }
 
 /** Reads the journal from a copy of the directory, because the original may still be locked. */
-async function numbersIn(directory: string): Promise<number[]> {
+async function readNumbers(directory: string): Promise<number[]> {
   const copy = join(tempDirectory(), "copy");
   cpSync(directory, copy, { recursive: true, filter: (path) => !path.endsWith(".lock") });
   const journal = await openJournal(copy);
@@ -80,7 +80,10 @@ async function numbersIn(directory: string): Promise<number[]> {
   return numbers;
 }
 
-/** Appends numbers with a snapshot in between, reporting each number once it is flushed. */
+/**
+ * Appends numbers to a journal and takes a snapshot partway through. Calls `flushed` with the
+ * latest number after each flush.
+ */
 async function runWorkload(directory: string, flushed: (last: number) => void): Promise<void> {
   const journal = await openJournal(directory);
   const append = async (number: number): Promise<void> => {
@@ -137,7 +140,7 @@ it.each([
     const directory = tempDirectory();
     const result = await runUntilHalt(steps, directory);
     await crash();
-    const numbers = await numbersIn(directory);
+    const numbers = await readNumbers(directory);
     expect(numbers).toEqual(numbers.map((__, i) => numbers[0]! + i));
     expect([undefined, 1, 2]).toContain(numbers[0]);
     expect(numbers.at(-1) ?? 0).toBeGreaterThanOrEqual(result.flushed);
@@ -159,7 +162,7 @@ describe("a journal on a failing disk", () => {
     await expect(journal.flush()).rejects.toThrow("simulated disk failure");
     add(journal, 3);
     await expect(journal.flush()).rejects.toThrow("simulated disk failure");
-    expect((await numbersIn(directory)).slice(0, 1)).toEqual([1]);
+    expect((await readNumbers(directory)).slice(0, 1)).toEqual([1]);
     await expect(journal.close()).rejects.toThrow("simulated disk failure");
   });
 
@@ -173,11 +176,14 @@ describe("a journal on a failing disk", () => {
     expect(readdirSync(directory)).toEqual([".lock", "journal"]);
     add(journal, 2);
     await journal.close();
-    expect(await numbersIn(directory)).toEqual([1, 2]);
+    expect(await readNumbers(directory)).toEqual([1, 2]);
   });
 });
 
-/** Makes the disk fail once, after `successes` operations and `fraction` of the next one. */
+/**
+ * Makes one disk operation fail. The first `successes` operations succeed, and the next one fails
+ * after completing `fraction` of its work.
+ */
 function failAfter(successes: number, fraction: number): void {
   let left = successes;
   interceptor.enterWith(async (operation) => {

@@ -1,6 +1,6 @@
 /**
- * A child process that appends consecutive numbers to a journal until it is killed. Snapshots
- * contain only the latest number. It prints the latest number after each flush.
+ * A child process that appends consecutive numbers to a journal until it is killed, printing the
+ * latest number after each flush. Its snapshots contain only the latest number.
  *
  * @module
  */

@@ -13,14 +13,17 @@ describe("makeDirectories()", () => {
     for (const each of [path, join(path, "..")]) expect(statSync(each).mode & 0o777).toBe(0o700);
   });
 
-  it("throws if a parent is a file", () => {
+  it("throws if a parent path is a file rather than a directory", () => {
     const file = join(tempDirectory(), "file");
     writeFileSync(file, "");
     expect(() => makeDirectories(join(file, "below"))).toThrow("ENOTDIR");
   });
 
-  it.runIf(process.platform === "linux")("throws instead of hanging under /proc", () => {
-    expect(() => makeDirectories("/proc/nope/below")).toThrow("ENOENT");
-    expect(() => makeDirectories("/proc/self/nope")).toThrow("ENOENT");
-  });
+  it.runIf(process.platform === "linux")(
+    "throws instead of hanging when asked to create a directory in /proc",
+    () => {
+      expect(() => makeDirectories("/proc/nope/below")).toThrow("ENOENT");
+      expect(() => makeDirectories("/proc/self/nope")).toThrow("ENOENT");
+    },
+  );
 });

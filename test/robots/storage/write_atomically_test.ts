@@ -52,7 +52,7 @@ test("replaces a file that has different content", async () => {
   expect(await readFile(path, "utf8")).toBe("secret");
 });
 
-test("an interrupted write leaves only a temporary file, and a retry completes it", async () => {
+test("an interrupted write leaves only a temporary file, and retrying the write succeeds", async () => {
   const directory = tempDirectory();
   const path = join(directory, "secret.txt");
   const crash = new Error("crash");
@@ -89,7 +89,7 @@ test("removes stale temporary files only if they belong to the same writer and t
   expect((await readdir(directory)).sort()).toEqual([...unrelated, "secret.txt"].sort());
 });
 
-test("keeps the temporary file of a writer whose name has the same prefix", async () => {
+test("does not remove the temporary file of another writer whose name starts with the same prefix", async () => {
   const directory = tempDirectory();
   await writeFile(join(directory, ".secret.txt.r1.b.17.tmp"), "half");
   await writeAtomically(join(directory, "secret.txt"), Buffer.from("secret"), "r1");

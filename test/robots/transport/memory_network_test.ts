@@ -11,14 +11,17 @@ import type { Transport, TransportHandlers } from "../../../robots/transport/tra
 const A = robotId("a");
 const B = robotId("b");
 
-let turns: (() => void)[];
+let scheduledDeliveries: (() => void)[];
 let network: MemoryNetwork;
 let a: Transport;
 let lost: number;
 
-/** Runs the deliveries scheduled so far. Any that they schedule in turn wait for the next call. */
-function turn(): void {
-  for (const deliver of turns.splice(0)) deliver();
+/**
+ * Runs the deliveries scheduled so far. Deliveries scheduled during this call wait for the next
+ * one.
+ */
+function runDeliveries(): void {
+  for (const deliver of scheduledDeliveries.splice(0)) deliver();
 }
 
 function handlers(message: TransportHandlers["message"] = () => {}): TransportHandlers {
@@ -32,9 +35,12 @@ function open(id: RobotId, message?: TransportHandlers["message"]): Transport {
 }
 
 beforeEach(() => {
-  turns = [];
+  scheduledDeliveries = [];
   lost = 0;
-  network = new MemoryNetwork({ inboxMax: 3, schedule: (deliver) => turns.push(deliver) });
+  network = new MemoryNetwork({
+    inboxMax: 3,
+    schedule: (deliver) => scheduledDeliveries.push(deliver),
+  });
   a = open(A);
 });
 
@@ -44,8 +50,8 @@ test("delivers all queued messages together and asynchronously, never inside sen
   void a.send(B, Uint8Array.of(1));
   void a.send(B, Uint8Array.of(2));
   expect(received).toEqual([]);
-  expect(turns).toHaveLength(1);
-  turn();
+  expect(scheduledDeliveries).toHaveLength(1);
+  runDeliveries();
   expect(received).toEqual([1, 2]);
 });
 
@@ -59,22 +65,22 @@ test("yields between deliveries when two robots keep replying to each other", ()
   });
   void reopened.send(B, Uint8Array.of(1));
   for (let i = 0; i < 10; i++) {
-    expect(turns).toHaveLength(1);
-    turn();
+    expect(scheduledDeliveries).toHaveLength(1);
+    runDeliveries();
   }
   expect(replies).toBe(5);
 });
 
-test("delivers a message that a robot sends to itself asynchronously", () => {
+test("delivers asynchronously even when a robot sends a message to itself", () => {
   let received = 0;
   const b = open(B, () => {
     received += 1;
     void b.send(B, Uint8Array.of(1));
   });
   void b.send(B, Uint8Array.of(1));
-  turn();
+  runDeliveries();
   expect(received).toBe(1);
-  turn();
+  runDeliveries();
   expect(received).toBe(2);
 });
 
@@ -83,7 +89,7 @@ test("drops messages to a full inbox and notifies the sender", () => {
   for (let i = 0; i < 5; i++) void a.send(B, Uint8Array.of(i));
   expect(network.backlog(B)).toBe(3);
   expect(lost).toBe(2);
-  turn();
+  runDeliveries();
   expect(network.backlog(B)).toBe(0);
 });
 
@@ -91,7 +97,7 @@ test("silently drops a message to an unknown robot", async () => {
   await a.send(B, Uint8Array.of(1));
   expect(lost).toBe(0);
   open(B, () => expect.unreachable());
-  turn();
+  runDeliveries();
 });
 
 test("copies a pooled Buffer on send", () => {
@@ -100,7 +106,7 @@ test("copies a pooled Buffer on send", () => {
   const bytes = Buffer.from([1, 2]);
   void a.send(B, bytes);
   bytes.fill(0);
-  turn();
+  runDeliveries();
   expect([...received[0]!]).toEqual([1, 2]);
 });
 
@@ -111,22 +117,22 @@ test("keeps undelivered messages for the robot's next transport if the current o
     void b.close();
   });
   for (let i = 1; i <= 3; i++) void a.send(B, Uint8Array.of(i));
-  turn();
+  runDeliveries();
   expect(first).toEqual([1]);
   expect(network.backlog(B)).toBe(2);
   const second: number[] = [];
   open(B, (bytes) => second.push(bytes[0]!));
-  turn();
+  runDeliveries();
   expect(second).toEqual([2, 3]);
 });
 
-test("closing a replaced transport does not affect its successor", () => {
+test("closing a robot's old transport does not affect its new one", () => {
   const first = open(B, () => expect.unreachable());
   let received = 0;
   open(B, () => (received += 1));
   void first.close();
   void a.send(B, Uint8Array.of(1));
-  turn();
+  runDeliveries();
   expect(received).toBe(1);
 });
 
@@ -137,7 +143,7 @@ test("discard() removes a queued message", async () => {
     void b.discard("2");
   });
   for (let i = 1; i <= 3; i++) void a.send(B, Uint8Array.of(i));
-  turn();
+  runDeliveries();
   expect(received).toEqual([1, 3]);
 });
 
@@ -148,7 +154,7 @@ test("continues with the next message after a handler throws", () => {
     if (bytes[0] === 1) throw new Error("reader");
   });
   for (let i = 1; i <= 3; i++) void a.send(B, Uint8Array.of(i));
-  expect(turn).toThrow("reader");
-  turn();
+  expect(runDeliveries).toThrow("reader");
+  runDeliveries();
   expect(received).toEqual([1, 2, 3]);
 });

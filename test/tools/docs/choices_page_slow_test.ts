@@ -6,24 +6,26 @@ import { expect, it } from "vitest";
 import {
   broadcastCells,
   BROADCAST_CONFIGS,
-  broadcastLine,
+  measureBroadcast,
   LOG_CONFIGS,
-  logLine,
+  measureLog,
 } from "../../../tools/docs/choices_page.ts";
 
 const PAGE = readFileSync(join(import.meta.dirname, "../../../docs/glomers.md"), "utf8");
 
-/** Configurations that are quick to measure. `npm run choices` regenerates the whole table. */
-const QUICK = ["hub, 440 ms, --slack-ms 25", "hub, 1700 ms, --slack-ms 20"];
+/**
+ * Configurations that are fast enough to measure in a test. `npm run choices` measures all of them.
+ */
+const FAST_CONFIGS = ["hub, 440 ms, --slack-ms 25", "hub, 1700 ms, --slack-ms 20"];
 
-it.each(QUICK)("the documented results for %s match a new measurement", async (label) => {
+it.each(FAST_CONFIGS)("the documented results for %s match a new measurement", async (label) => {
   const choice = BROADCAST_CONFIGS.find((each) => each.label === label);
-  expect(PAGE).toContain(`\n| ${broadcastCells(await broadcastLine(choice!)).join(" | ")} |\n`);
+  expect(PAGE).toContain(`\n| ${broadcastCells(await measureBroadcast(choice!)).join(" | ")} |\n`);
 });
 
 it("the documented results for --ack all match a new measurement", async () => {
   const choice = LOG_CONFIGS.find(({ args, periodMs }) => args.includes("all") && periodMs === 20);
-  expect(PAGE).toContain(`\n| ${(await logLine(choice!)).join(" | ")} |\n`);
+  expect(PAGE).toContain(`\n| ${(await measureLog(choice!)).join(" | ")} |\n`);
 });
 
 it("every configuration has a table row", () => {

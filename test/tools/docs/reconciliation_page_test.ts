@@ -29,7 +29,7 @@ function resultOf(strategy: StrategyName, differences: number): StrategyCost {
 }
 
 describe("measureStrategies", () => {
-  test("measures every strategy and difference count deterministically", () => {
+  test("produces deterministic results for every strategy and every number of differing entries", () => {
     expect(results).toHaveLength(4 * STRATEGY_NAMES.length);
     const again = [...measureStrategies({ ...QUICK_PLAN, differences: () => [10] })];
     expect(again).toEqual(results.filter(({ differences }) => differences === 10));

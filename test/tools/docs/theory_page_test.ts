@@ -89,7 +89,8 @@ describe("theory page", () => {
     ]);
     for (const [name, svg] of files) {
       expect(svg).not.toMatch(/NaN|undefined|Infinity/);
-      // 2 panels x 3 exchange modes x (6 loss rates or 2 robot counts), plus 1 point in the legend.
+      // Expect one point per panel (2), exchange mode (3) and x value (6 loss rates or 2 cluster
+      // sizes). The legend adds one more.
       const points = name === "theory-loss.svg" ? 36 : 12;
       expect(svg.match(/<circle r="3.5"/g)).toHaveLength(points + 1);
       expect(svg.match(/<circle r="4"/g)).toHaveLength(points + 1);
@@ -97,7 +98,7 @@ describe("theory page", () => {
     expect(chartFiles(SMALL_PLAN, results)).toEqual(files);
   });
 
-  test("measured rounds and payloads are close to the predictions", () => {
+  test("the measured numbers of rounds and payload messages are close to the predictions", () => {
     const rows = comparisons(SMALL_PLAN, results);
     expect(rows).toHaveLength(9);
     for (const { rounds, live, expected } of rows) {

@@ -1,5 +1,5 @@
 /**
- * Swaps the responses to concurrent requests, so it fails only with multiple clients. Expected
+ * Swaps the responses to concurrent requests. The bug appears only with multiple clients. Expected
  * anomaly: `wrong-echo`.
  *
  * @module

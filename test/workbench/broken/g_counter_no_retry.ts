@@ -1,5 +1,5 @@
 /**
- * Sends each addition to its peers once, without retrying after drops. Expected anomaly:
+ * Sends each addition to its peers only once and never retransmits it. Expected anomaly:
  * `final-read`.
  *
  * @module

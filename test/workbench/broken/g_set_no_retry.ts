@@ -1,5 +1,5 @@
 /**
- * Sends each element to its peers once, without retrying after drops. Expected anomaly: `lost`.
+ * Sends each element to its peers only once and never retransmits it. Expected anomaly: `lost`.
  *
  * @module
  */

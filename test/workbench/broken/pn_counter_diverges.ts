@@ -1,7 +1,7 @@
 /**
- * Applies every tenth addition locally without responding or replicating it. Each node's total is
- * valid on its own, but the nodes disagree. Expected anomaly: `diverged`. Maelstrom misses this
- * bug.
+ * Applies every tenth addition locally but neither acknowledges nor replicates it. Each node's
+ * total is valid on its own, but the nodes disagree. Expected anomaly: `diverged`. Maelstrom misses
+ * this bug.
  *
  * @module
  */

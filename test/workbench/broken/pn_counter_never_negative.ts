@@ -1,5 +1,5 @@
 /**
- * Clamps reads to zero, so it fails only when the sum is negative. Expected anomaly: `final-read`.
+ * Returns 0 whenever the counter is negative. Expected anomaly: `final-read`.
  *
  * @module
  */

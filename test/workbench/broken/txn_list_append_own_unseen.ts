@@ -1,6 +1,6 @@
 /**
- * Reads from the transaction's initial snapshot, missing its own appends. Expected anomaly:
- * `internal`.
+ * Serves reads from the initial snapshot, so a transaction does not see its own appends. Expected
+ * anomaly: `internal`.
  *
  * @module
  */

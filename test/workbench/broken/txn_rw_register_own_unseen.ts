@@ -1,6 +1,7 @@
 /**
- * Reads from the transaction's initial snapshot, missing its own writes. Expected anomaly:
- * `unseen-own-write`. Maelstrom misses this bug at read uncommitted and read committed.
+ * Serves reads from the initial snapshot, so a transaction does not see its own writes. Expected
+ * anomaly: `unseen-own-write`. Maelstrom misses this bug at the read uncommitted and read committed
+ * levels.
  *
  * @module
  */

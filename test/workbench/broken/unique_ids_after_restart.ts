@@ -1,5 +1,5 @@
 /**
- * Resets its counter on restart, so it fails only when nodes are killed. Expected anomaly:
+ * Resets its ID counter on restart. The bug appears only when nodes are killed. Expected anomaly:
  * `duplicated`.
  *
  * @module

@@ -1,6 +1,6 @@
 /**
- * Counter stored in `seq-kv`. Since reads may be stale, each is preceded by a unique write, which
- * advances the node to the newest state.
+ * Counter stored in `seq-kv`. Because the store may return stale values, the node writes a unique
+ * value before each read, which forces the store to serve its latest state.
  *
  * @module
  */

@@ -51,8 +51,8 @@ const onStartup = {
     keepAlive();
   },
   has_children() {
-    // Spawn an unmarked child in the same group, a child in its own group and an orphaned
-    // grandchild.
+    // Spawn three hard-to-kill processes: a child without the HEARSAY_NODE marker, a child in its
+    // own process group, and an orphaned grandchild.
     spawn("sleep", ["600"], { stdio: "inherit", env: { ...process.env, HEARSAY_NODE: "" } });
     spawn("sleep", ["601"], { stdio: "inherit", detached: true });
     spawn("sh", ["-c", "setsid sleep 602 &"], { stdio: "inherit", detached: true });

@@ -53,8 +53,9 @@ export function serializableNode(storeKey: string): (node: Node) => void {
 }
 
 /**
- * Creates a node that runs each transaction on a snapshot and commits after a random delay. Aborting
- * on a write-write conflict gives snapshot isolation. Overwriting loses updates.
+ * Creates a node that runs each transaction on a snapshot and commits it after a random delay. On a
+ * write-write conflict, the node either aborts, which provides snapshot isolation, or overwrites,
+ * which loses updates.
  */
 export function snapshotNode(onConflict: "abort" | "overwrite"): (node: Node) => void {
   return (node) => {

@@ -28,8 +28,8 @@ export const BAD_LINKS: Partial<TestPlan> = {
 };
 
 /**
- * Frequent kills and pauses. Affected clients block for up to five seconds, so the plan has more
- * clients and a longer time limit.
+ * Test settings that kill and pause nodes frequently. Affected clients block for up to five
+ * seconds, so these settings also add clients and extend the time limit.
  */
 export const KILLS_AND_PAUSES: Partial<TestPlan> = {
   nemesis: { faults: ["kill", "pause"], intervalMs: 500 },

@@ -26,22 +26,26 @@ export type ModerationVerdict =
   | { readonly kind: "censored"; readonly text: string }
   | { readonly kind: "rejected"; readonly reason: string };
 
-/** Entries of the `obscenity` data set that are slurs in any language and cause rejection. */
+/**
+ * Entries of the `obscenity` data set that are slurs in any language. Messages that contain one are
+ * rejected.
+ */
 const SLURS = ["africoon", "arabush", "chingchong", "nigger"];
 
-/** Matches that count as profanity even inside another word. */
-const UNMISTAKABLE = /^(f+u+c+k+|b+i+t+c+h+|c+u+n+t+|n+i+g+e+r+|n+i+g+a+)$/;
+/** Words that count as profanity even when they appear inside another word. */
+const ALWAYS_PROFANE = /^(f+u+c+k+|b+i+t+c+h+|c+u+n+t+|n+i+g+e+r+|n+i+g+a+)$/;
 
 /**
- * English prefixes and suffixes that may surround a profane word. A match surrounded by any other
- * letters is part of an unrelated word, such as the Swedish "avslut".
+ * English prefixes that may precede a profane word. A match preceded by any other letters is part
+ * of an unrelated word, such as the Swedish "avslut".
  */
-const BEFORE = /(?:^|[^\p{L}\p{N}])(ape|bat|bull|chicken|dip|horse)?$/u;
-const AFTER =
+const PREFIX_PATTERN = /(?:^|[^\p{L}\p{N}])(ape|bat|bull|chicken|dip|horse)?$/u;
+/** English suffixes that may follow a profane word. */
+const SUFFIX_PATTERN =
   /^(bags?|ed|ers?|es|face|hat|heads?|holes?|ies|ing|load|storm|ty|wipe|y)?(?:'?s)?(?:$|[^\p{L}\p{N}])/u;
 
 /** Upper bound on the length of an affix. */
-const AFFIX_MAX = 10;
+const AFFIX_LENGTH_MAX = 10;
 
 interface Match extends Span {
   readonly isRejected: boolean;
@@ -63,8 +67,8 @@ interface Match extends Span {
 export class Moderator {
   readonly #profanity = new RegExpMatcher({
     ...englishDataset.build(),
-    // The text is already normalized. The library's own homoglyph mapping would flag ordinary
-    // Russian and other text.
+    // Skip the library's homoglyph mapping. The text is already normalized, and that mapping would
+    // flag harmless words in Russian and other languages.
     blacklistMatcherTransformers: englishRecommendedBlacklistMatcherTransformers.slice(-1),
     whitelistMatcherTransformers: englishRecommendedWhitelistMatcherTransformers,
   });
@@ -121,12 +125,12 @@ export class Moderator {
       let end = match.endIndex + 1;
       // The library collapses repeated letters, so extend the match over them.
       while (text[end] === text[end - 1]) end++;
-      const before = BEFORE.exec(text.slice(Math.max(0, start - AFFIX_MAX), start));
-      const after = AFTER.exec(text.slice(end, end + AFFIX_MAX));
+      const before = PREFIX_PATTERN.exec(text.slice(Math.max(0, start - AFFIX_LENGTH_MAX), start));
+      const after = SUFFIX_PATTERN.exec(text.slice(end, end + AFFIX_LENGTH_MAX));
       if (before !== null && after !== null) {
         start -= before[1]?.length ?? 0;
         end += after[1]?.length ?? 0;
-      } else if (!UNMISTAKABLE.test(text.slice(start, end))) return [];
+      } else if (!ALWAYS_PROFANE.test(text.slice(start, end))) return [];
       const { phraseMetadata } = englishDataset.getPayloadWithPhraseMetadata(match);
       return [{ start, end, isRejected: SLURS.includes(phraseMetadata?.originalWord ?? "") }];
     });

@@ -21,13 +21,13 @@ const LEETSPEAK: Readonly<Record<string, string>> = {
 };
 
 /** Matches words that may contain leetspeak, excluding plain numbers and trailing punctuation. */
-const DISGUISED = /(?<![a-z0-9@$!|])(?=[0-9@$!|]*[a-z])[a-z0-9@$!|]*[a-z0-9@$]/g;
+const LEETSPEAK_WORD = /(?<![a-z0-9@$!|])(?=[0-9@$!|]*[a-z])[a-z0-9@$!|]*[a-z0-9@$]/g;
 
 /** Matches single letters with separators, such as "s h i t". */
-const SPACED =
+const SPACED_WORD =
   /(?<![\p{L}\p{N}@$])[\p{L}\p{N}@$](?:[^\p{L}\p{N}@$]{1,3}[\p{L}\p{N}@$]){2,}(?![\p{L}\p{N}@$])/gu;
 
-/** Longer runs of the same character are collapsed to this length. */
+/** Maximum length of a run of the same character. Longer runs are shortened to this length. */
 export const REPEATS_MAX = 3;
 
 /** A normalized character and its range in the original text (`end` is exclusive). */
@@ -46,7 +46,7 @@ export class NormalizedText {
     this.text = chars
       .map(({ char }) => char)
       .join("")
-      .replaceAll(DISGUISED, (word) =>
+      .replaceAll(LEETSPEAK_WORD, (word) =>
         word.replaceAll(/[^a-z]/g, (sign) => LEETSPEAK[sign] ?? sign),
       );
   }
@@ -71,7 +71,7 @@ export class NormalizedText {
 
   /** Yields each spaced-out word with its separators removed. */
   *spacedWords(): Generator<NormalizedText, void> {
-    for (const { 0: run, index } of this.text.matchAll(SPACED)) {
+    for (const { 0: run, index } of this.text.matchAll(SPACED_WORD)) {
       const chars = this.#chars.slice(index, index + run.length);
       yield new NormalizedText(chars.filter(({ char }) => /[\p{L}\p{N}@$]/u.test(char)));
     }

@@ -15,7 +15,7 @@ export interface Span {
 const LETTER = "[\\p{L}\\p{N}]";
 
 /** Separator between the words of a phrase. */
-const GAP = "[^\\p{L}\\p{N}]{1,3}";
+const WORD_SEPARATOR = "[^\\p{L}\\p{N}]{1,3}";
 
 export class WordMatcher {
   readonly #patterns: ReadonlyMap<Verb, RegExp>;
@@ -46,13 +46,13 @@ function patternOf(words: readonly string[]): RegExp {
 }
 
 /**
- * Builds the pattern for a word. Each letter must appear as spelled or be stretched to
- * `REPEATS_MAX` repeats.
+ * Builds the regular expression source for a word. It also matches stretched spellings, in which a
+ * letter is repeated `REPEATS_MAX` times.
  */
 function sourceOf(word: string): string {
   return NormalizedText.of(word).text.replaceAll(/(.)\1*/gsu, (run, char: string) => {
     if (char === "*") return `${LETTER}*`;
-    if (char === " ") return GAP;
+    if (char === " ") return WORD_SEPARATOR;
     const one = `\\u{${char.codePointAt(0)!.toString(16)}}`;
     const count = Array.from(run).length;
     return `(?:${one}{${REPEATS_MAX}}|${one}{${count}})`;

@@ -39,7 +39,7 @@ export function readWords(list: string): Word[] {
     const [, verb, text] = /^\s*(\S+)\s+(.*?)\s*$/.exec(line) ?? [];
     if (VERBS.includes(verb as Verb) && /[^*\s]/.test(text ?? ""))
       return [{ verb: verb as Verb, text: text! }];
-    const rule = "be censor, reject or allow followed by a word";
+    const rule = "be 'censor WORD', 'reject WORD' or 'allow WORD'";
     throw new RangeError(`word list line ${i + 1} must ${rule}, got ${JSON.stringify(line)}`);
   });
 }

@@ -41,8 +41,8 @@ export class SecretPopulation implements Population<SecretSummary, SecretUpdate,
   readonly #startedUs: Float64Array;
 
   /**
-   * @param sharedState Reuse one object for all robots. Only one robot can then be accessed at a
-   *   time.
+   * @param sharedState Whether to reuse one object for all robots. If true, only one robot can be
+   *   accessed at a time.
    */
   constructor(scenario: Scenario, sharedState = false) {
     const { robots, words, copies, seed } = scenario;

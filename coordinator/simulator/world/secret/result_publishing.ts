@@ -1,6 +1,6 @@
 /**
- * Simulates claiming the winner key and writing the output file, using the production state machine
- * in robots/secret/winner_protocol.ts.
+ * Simulates how robots compete for the winner key and write the output file. Uses the production
+ * state machine in robots/secret/winner_protocol.ts.
  *
  * @module
  */
@@ -29,8 +29,8 @@ const RETRY_US = 200_000;
 const HEARTBEAT_US = 250_000;
 
 /**
- * Size of the range of attempt numbers reserved for each start of a robot, which keeps the numbers
- * unique across restarts.
+ * Each time a robot starts, it gets a new range of this many attempt numbers, so that the numbers
+ * stay unique across restarts.
  */
 const ATTEMPTS_PER_GENERATION = 1 << 20;
 
@@ -47,7 +47,10 @@ interface Attempt {
   claimPending: boolean;
   /** Faults injected into the current request for the winner key. */
   claimFaults: ClaimFaults;
-  /** The reply in flight; `undefined` if it was dropped or the store was unavailable. */
+  /**
+   * The store's reply on its way to the robot, or `undefined` if the reply was dropped or the store
+   * was unavailable.
+   */
   reply: ClaimOutcome | undefined;
 }
 
@@ -79,7 +82,11 @@ export class ResultPublishing {
     return this.#announced;
   }
 
-  /** Deletes the winner key; its holder will claim it again. @returns Whether the key was set. */
+  /**
+   * Deletes the winner key. The robot that held it will try to set it again.
+   *
+   * @returns Whether the key existed.
+   */
   forget(nowUs: number): boolean {
     if (this.#storedClaim === undefined) return false;
     this.#storedClaim = undefined;
@@ -96,7 +103,7 @@ export class ResultPublishing {
     this.#attempts.delete(robot);
   }
 
-  /** Handles a publishing {@linkcode EVENT} for a running robot. */
+  /** Handles an {@linkcode EVENT} that is part of publishing a running robot's result. */
   perform(kind: number, robot: number, generation: number, nowUs: number): void {
     const attempt = this.#attempts.get(robot);
     if (attempt === undefined) {
@@ -163,7 +170,7 @@ export class ResultPublishing {
     }
   }
 
-  /** Claims the winner key again, after any pending request has completed. */
+  /** Tries to set the winner key again, after any pending request has completed. */
   #reassert(robot: number, attempt: Attempt, nowUs: number): void {
     if (!attempt.steps.holds) return;
     if (!attempt.claimPending) this.#sendClaim(robot, attempt, nowUs);

@@ -32,10 +32,9 @@ export interface RobotStates {
   /** Starts or restarts a robot with empty state. */
   begin(index: number, generation: number, clockMs: number): void;
   end(index: number): void;
-  /**
-   * The prefetch methods read a robot's engine or replica state only to load it into the CPU cache.
-   */
+  /** Loads a robot's engine state into the CPU cache. */
   prefetchEngine(index: number): number;
+  /** Loads a robot's replica state into the CPU cache. */
   prefetchReplica(index: number): number;
 }
 

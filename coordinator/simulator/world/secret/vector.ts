@@ -27,11 +27,9 @@ const ROUNDS_MAX = 10_000;
 /** Fraction of free memory that the model may use. */
 const MEMORY_FRACTION = 0.9;
 
-/**
- * Bytes per robot for its ID hash and progress markers. Simulating message loss adds `LOSS_BYTES`
- * per robot.
- */
+/** Size of each robot's ID hash and progress markers, in bytes. */
 const ROBOT_BYTES = 6;
+/** Additional memory that each robot needs when message loss is simulated, in bytes. */
 const LOSS_BYTES = 12;
 
 export interface VectorOptions {
@@ -60,10 +58,9 @@ export interface VectorOptions {
 export interface VectorOutcome {
   /** Number of rounds needed to converge, or `undefined` if the round limit was reached first. */
   readonly rounds: number | undefined;
-  /**
-   * Number of messages sent, including dropped ones. `payloads` counts those that carried words.
-   */
+  /** Number of messages sent, including dropped ones. */
   readonly messages: number;
+  /** Number of sent messages that contained words of the secret. */
   readonly payloads: number;
   /** Number of robots that know every word, initially and after each round. */
   readonly complete: readonly number[];

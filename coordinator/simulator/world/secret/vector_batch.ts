@@ -8,11 +8,9 @@
 /** Exchanges per batch, chosen so that the working set fits in the L1 cache. */
 export const BATCH = 256;
 
-/**
- * Direction flags of an exchange. `GETS` means that the initiator receives new words from its peer,
- * and `GIVES` means that it sends new words to its peer.
- */
+/** Flag that is set if the initiator of an exchange receives new words from its peer. */
 export const GETS = 1;
+/** Flag that is set if the initiator of an exchange sends new words to its peer. */
 export const GIVES = 2;
 
 /**

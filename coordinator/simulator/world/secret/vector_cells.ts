@@ -23,7 +23,7 @@ function sizesOf(words: number, fields: number): { cell: number; external: numbe
   return { cell: Math.ceil((width + fields) / ALIGNMENT) * ALIGNMENT, external: width };
 }
 
-/** Returns the bytes stored per robot. */
+/** Returns the storage size of one robot, in bytes. */
 export function cellBytes(words: number, fields: number): number {
   const { cell, external } = sizesOf(words, fields);
   return (cell + external) * Int32Array.BYTES_PER_ELEMENT;
@@ -41,7 +41,10 @@ export class VectorCells {
   readonly data: Int32Array;
   readonly size: number;
   readonly fieldsAt: number;
-  /** Current bitsets, with offset `#nowAt` and stride `#nowSize`. May alias `data`. */
+  /**
+   * The current bitset of every robot. The first starts at index `#nowAt`, and they are `#nowSize`
+   * integers apart. This may be the same array as `data`.
+   */
   readonly #now: Int32Array;
   readonly #nowSize: number;
   readonly #nowAt: number;
@@ -68,7 +71,7 @@ export class VectorCells {
     this.#now[this.#offsetOf(robot) + (index >>> 5)]! |= 1 << (index & 31);
   }
 
-  /** The indexes of the words that `robot` knows, ascending. */
+  /** Returns the indexes of the words that `robot` knows, in ascending order. */
   words(robot: number): number[] {
     const bits = this.#width * 32;
     const start = this.#offsetOf(robot);
@@ -121,8 +124,8 @@ export class VectorCells {
   }
 
   /**
-   * Gives robot `to` the words that robot `from` knew at the start of the round. Returns how many
-   * were new.
+   * Copies the words that robot `from` knew at the start of the round to the receiving robot.
+   * Returns the number of words that were new to the receiver.
    */
   learn(to: number, from: number, trace: TraceHash): number {
     const { data, size } = this;

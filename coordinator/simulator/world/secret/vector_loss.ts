@@ -47,9 +47,11 @@ export class VectorLoss {
   /** Number of replies that each robot had sent by the start of the round. */
   readonly #sentBefore: Int32Array;
   /**
-   * Senders and receivers of this round's deferred updates (the third message of each exchange).
+   * Sender of each update that was deferred in this round. Only the third message of an exchange is
+   * deferred.
    */
   readonly #deferredFrom: Int32Array;
+  /** Receiver of each update that was deferred in this round. */
   readonly #deferredTo: Int32Array;
   #deferredCount = 0;
   #deferredSent = 0;

@@ -36,11 +36,13 @@ export interface VectorSetting {
 }
 
 /**
- * Progress levels: a robot knows no words, some words or all words. At one byte per robot, the
- * levels of a million robots fit in the CPU cache.
+ * Progress level of a robot that knows no words. Each level is stored in one byte, so the levels of
+ * a million robots fit in the CPU cache.
  */
 const NOTHING = 0;
+/** Progress level of a robot that knows some but not all of the words. */
 const SOME = 1;
+/** Progress level of a robot that knows every word. */
 const ALL = 2;
 
 /** State of all robots between rounds. */
@@ -80,7 +82,7 @@ export class VectorWorld {
     this.#peers = new FirstDraws(`${seed}:peers`);
     assignWords(words, robots, copies, seededRandom(`${seed}:deal`), (robot, index) => {
       this.#cells.add(robot, index);
-      this.#gained(robot, 1);
+      this.#recordNewWords(robot, 1);
     });
   }
 
@@ -109,7 +111,7 @@ export class VectorWorld {
     return this.#trace.text;
   }
 
-  /** The indexes of the words that `robot` knows, ascending. */
+  /** Returns the indexes of the words that `robot` knows, in ascending order. */
   words(robot: number): number[] {
     return this.#cells.words(robot);
   }
@@ -216,11 +218,11 @@ export class VectorWorld {
 
   #learn(to: number, from: number): void {
     const words = this.#cells.learn(to, from, this.#trace);
-    if (words > 0) this.#gained(to, words);
+    if (words > 0) this.#recordNewWords(to, words);
   }
 
-  /** Updates the counters after `robot` has learned `words` new words. */
-  #gained(robot: number, words: number): void {
+  /** Updates the counters after `robot` has learned the given number of new words. */
+  #recordNewWords(robot: number, words: number): void {
     this.#known += words;
     const all = this.#cells.knowsAll(robot);
     this.#levels[robot] = all ? ALL : SOME;

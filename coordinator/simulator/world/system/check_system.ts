@@ -11,6 +11,6 @@ export function validateSystem(value: unknown): string | undefined {
   const fields = value as Readonly<Record<string, unknown>> | undefined | null;
   const missing = FUNCTIONS.find((name) => typeof fields?.[name] !== "function");
   if (missing === undefined) return undefined;
-  const got = value === undefined ? "no default export" : typeof fields?.[missing];
-  return `the default export must have the functions ${FUNCTIONS.join(", ")}, got ${got} for ${missing}`;
+  if (value === undefined) return "the module has no default export";
+  return `property "${missing}" of the default export must be a function, got ${typeof fields?.[missing]}`;
 }

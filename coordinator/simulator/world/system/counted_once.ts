@@ -8,7 +8,7 @@
 import type { MeshCounter } from "../../../../robots/mesh/merged_map.ts";
 import type { Invariant } from "./system.ts";
 
-/** Numbers of increments that a node has made since it last started. */
+/** Tracks how many times a node has incremented the counter since it last started. */
 export interface Counts {
   readonly made: number;
   readonly acknowledged: number;

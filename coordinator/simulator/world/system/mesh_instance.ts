@@ -18,7 +18,7 @@ export interface MeshInstance {
    */
   readonly core: MeshCore;
   readonly store: MeshStore;
-  /** Calls `done` once all writes are durable. A node without a disk never calls it. */
+  /** Calls `done` once all writes are durable. If the node has no disk, `done` is never called. */
   readonly flush: (done: () => void) => void;
 }
 

@@ -1,6 +1,6 @@
 /**
- * The mesh as a simulated system. Under faults, clients set and delete keys, increment a counter
- * and announce their presence. No acknowledged write may be lost.
+ * Defines the mesh as a system for the simulator. While faults are injected, clients set and delete
+ * keys, increment a counter and announce their presence. Acknowledged writes must never be lost.
  *
  * @module
  */
@@ -15,8 +15,8 @@ import { startMeshInstance, BYTES } from "./mesh_instance.ts";
 import { noLostWrite, type Write } from "./no_lost_write.ts";
 import type { System, SystemNode } from "./system.ts";
 
-/** A small key space makes write conflicts likely. */
-const KEYS = 5;
+/** Number of distinct keys. It is small so that write conflicts are likely. */
+const KEY_COUNT = 5;
 
 export type MeshOperation =
   | { readonly kind: "set"; readonly key: string; readonly value: number }
@@ -87,7 +87,7 @@ const meshSystem: System<Uint8Array, MeshOperation, MeshNode> = {
     const roll = random();
     if (roll < 0.1) return { kind: "appear" };
     if (roll < 0.3) return { kind: "count" };
-    const key = `k${randomBelow(random, KEYS)}`;
+    const key = `k${randomBelow(random, KEY_COUNT)}`;
     if (roll < 0.5) return { kind: "delete", key };
     return { kind: "set", key, value: randomBelow(random, 1000) };
   },

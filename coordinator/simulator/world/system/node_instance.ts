@@ -40,7 +40,7 @@ export class NodeInstance<M, Operation, Node extends SystemNode<M, Operation>> i
   undefined,
   M
 > {
-  /** `undefined` until the node has started. */
+  /** The wrapped node, or `undefined` until it has started. */
   node: Node | undefined;
   readonly #options: NodeInstanceOptions<M, Operation, Node>;
   /** Latest reading of the node's wall clock. */

@@ -117,7 +117,10 @@ export interface System<
 > {
   /** Creates a node. Called on the first start and on every restart. */
   create(environment: SystemEnvironment<Message>): Node;
-  /** Generates a client operation from `random`. Called on each node's tick until faults end. */
+  /**
+   * Generates a random client operation. Called on every tick of every node until the fault phase
+   * ends.
+   */
   operation(random: Random): Operation;
   /** Creates fresh invariants for one run. */
   invariants(): readonly Invariant<Node, Operation>[];

@@ -4,12 +4,12 @@
  * @module
  */
 import type { Playhead } from "./playhead.ts";
-import { LEFT } from "./stage.ts";
+import { LEFT_MARGIN } from "./stage.ts";
 import type { View } from "./view.ts";
 
 /**
- * Keeps the crosshairs at the playhead. They are separate elements, so moving them needs no canvas
- * redraw.
+ * Keeps each chart's crosshair at the playback position. Crosshairs are separate DOM elements, so
+ * they can move without a canvas redraw.
  */
 export function followPlayhead(view: View, playhead: Playhead): void {
   const lines = [...document.querySelectorAll<HTMLElement>(".crosshair")];
@@ -18,7 +18,7 @@ export function followPlayhead(view: View, playhead: Playhead): void {
     const fraction = (atS - view.fromS) / view.widthS;
     line.hidden = atS < view.fromS || atS > view.toS;
     // Use calc(), because reading the element's width would force a reflow in every frame.
-    line.style.left = `calc(${LEFT}px + ${fraction.toFixed(5)} * (100% - ${LEFT}px))`;
+    line.style.left = `calc(${LEFT_MARGIN}px + ${fraction.toFixed(5)} * (100% - ${LEFT_MARGIN}px))`;
   };
   const positionAll = (): void => {
     for (const line of lines) position(line);

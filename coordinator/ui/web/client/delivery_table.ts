@@ -32,8 +32,9 @@ export class DeliveryTable {
   /** Outcome of each delivery, as an index into {@linkcode DELIVERY_OUTCOMES}. */
   #outcomes = new Uint8Array(GROUP_SIZE);
   #copies = new Uint8Array(GROUP_SIZE);
-  /** Earliest send time and latest arrival time in each group of deliveries. */
+  /** Earliest send time in each group of deliveries. */
   readonly #startedS: number[] = [];
+  /** Latest arrival time in each group of deliveries. */
   readonly #endedS: number[] = [];
 
   add(message: number, fromS: number, toS: number, outcome: number, isCopy: boolean): void {

@@ -8,10 +8,13 @@
 import { distanceTo, type Line } from "./line.ts";
 import type { Messages } from "./messages.ts";
 import { type DeliveryOutcome, isLost } from "./delivery_outcome.ts";
-import { carriesWords, type RunFacts } from "./run.ts";
-import { drawTimes, LEFT, type Sheet, TOP, xOf } from "./stage.ts";
+import { carriesWords, type RunMetadata } from "./run.ts";
+import { drawTimes, LEFT_MARGIN, type Sheet, TOP_MARGIN, xOf } from "./stage.ts";
 
-/** Maximum number of visible arrows. More would overlap and take longer than a frame to draw. */
+/**
+ * Maximum number of arrows to draw. Beyond this limit, the arrows overlap and drawing takes longer
+ * than one frame.
+ */
 const ARROWS_MAX = 1200;
 /** Maximum number of arrows labeled with their message type. */
 const LABELS_MAX = 60;
@@ -51,11 +54,18 @@ export interface Lanes {
 
 export type ClientLanes = "shared" | "separate" | "hidden";
 
-/** Assigns lanes to nodes, then services, then clients, each in natural sort order. */
-export function lanesOf(names: readonly string[], facts: RunFacts, clients: ClientLanes): Lanes {
+/**
+ * Assigns each participant a lane in the diagram. Nodes come first, then services, then clients,
+ * and each group is in natural sort order.
+ */
+export function lanesOf(
+  names: readonly string[],
+  metadata: RunMetadata,
+  clients: ClientLanes,
+): Lanes {
   const rank = (name: string): number =>
-    facts.nodes.includes(name) ? 0 : facts.services.includes(name) ? 1 : 2;
-  const all = [...new Set([...facts.nodes, ...names])];
+    metadata.nodes.includes(name) ? 0 : metadata.services.includes(name) ? 1 : 2;
+  const all = [...new Set([...metadata.nodes, ...names])];
   const byName = new Intl.Collator("en", { numeric: true });
   all.sort((a, b) => rank(a) - rank(b) || byName.compare(a, b));
   const others = all.filter((name) => rank(name) < 2);
@@ -73,12 +83,12 @@ function laneHeight({ names }: Pick<Lanes, "names">): number {
 }
 
 export function diagramHeight(lanes: Lanes): number {
-  return TOP + Math.ceil(laneHeight(lanes) * Math.max(1, lanes.names.length));
+  return TOP_MARGIN + Math.ceil(laneHeight(lanes) * Math.max(1, lanes.names.length));
 }
 
 export interface Diagram {
   readonly messages: Messages;
-  readonly facts: RunFacts;
+  readonly metadata: RunMetadata;
   readonly lanes: Lanes;
   /** One flag per message, 1 if it matches the search. `undefined` if no search is active. */
   readonly found: Uint8Array | undefined;
@@ -105,11 +115,11 @@ export function deliveriesWithin(
 }
 
 export function drawDiagram(diagram: Diagram, sheet: Sheet): void {
-  const { facts, lanes, selected } = diagram;
+  const { metadata, lanes, selected } = diagram;
   const { view } = sheet;
   drawTimes(
     sheet,
-    facts.faults.filter(({ kind }) => kind === "cut"),
+    metadata.faults.filter(({ kind }) => kind === "cut"),
   );
   drawOutages(diagram, sheet);
   drawLanes(lanes, sheet);
@@ -124,7 +134,10 @@ export function drawDiagram(diagram: Diagram, sheet: Sheet): void {
   drawLaneNames(lanes, sheet);
 }
 
-/** Returns the delivery whose arrow is closest to a point, if within the hit radius. */
+/**
+ * Returns the delivery whose arrow is closest to the given point, or `undefined` if no arrow is
+ * close enough.
+ */
 export function deliveryAt(
   diagram: Diagram,
   x: number,
@@ -145,7 +158,7 @@ export function deliveryAt(
 function lineOf({ messages, lanes }: Diagram, delivery: number, sheet: Sheet): Line {
   const { message, fromS, toS } = messages.deliveries.at(delivery);
   const height = laneHeight(lanes);
-  const yOf = (name: number): number => TOP + (lanes.of[name]! + 0.5) * height;
+  const yOf = (name: number): number => TOP_MARGIN + (lanes.of[name]! + 0.5) * height;
   const y1 = yOf(messages.src[message]!);
   const y2 = yOf(messages.dest[message]!);
   return { x1: xOf(fromS, sheet), y1, x2: xOf(toS, sheet), y2 };
@@ -157,8 +170,8 @@ function drawLanes(lanes: Lanes, { context, width, color }: Sheet): void {
   context.lineWidth = 1;
   context.beginPath();
   for (let i = 0; i < lanes.names.length; i += lanesPerName(height)) {
-    const y = Math.round(TOP + (i + 0.5) * height) + 0.5;
-    context.moveTo(LEFT, y);
+    const y = Math.round(TOP_MARGIN + (i + 0.5) * height) + 0.5;
+    context.moveTo(LEFT_MARGIN, y);
     context.lineTo(width, y);
   }
   context.stroke();
@@ -173,27 +186,29 @@ function lanesPerName(height: number): number {
 function drawLaneNames({ names }: Pick<Lanes, "names">, sheet: Sheet): void {
   const { context, color } = sheet;
   context.fillStyle = color("paper");
-  context.fillRect(0, 0, LEFT, sheet.height);
+  context.fillRect(0, 0, LEFT_MARGIN, sheet.height);
   context.fillStyle = color("ink");
   const height = laneHeight({ names });
   const every = lanesPerName(height);
   for (const [i, name] of names.entries()) {
-    if (i % every === 0) context.fillText(name, 4, TOP + (i + 0.5) * height, LEFT - 10);
+    if (i % every === 0)
+      context.fillText(name, 4, TOP_MARGIN + (i + 0.5) * height, LEFT_MARGIN - 10);
   }
 }
 
 /** Shades the intervals in which nodes were down or paused. */
-function drawOutages({ facts, lanes }: Diagram, sheet: Sheet): void {
+function drawOutages({ metadata, lanes }: Diagram, sheet: Sheet): void {
   const { context, width, view, color } = sheet;
   const height = laneHeight(lanes);
-  for (const { kind, fromS, toS, nodes } of facts.faults) {
+  for (const { kind, fromS, toS, nodes } of metadata.faults) {
     if (toS < view.fromS || fromS > view.toS) continue;
-    const from = Math.max(LEFT, xOf(fromS, sheet));
+    const from = Math.max(LEFT_MARGIN, xOf(fromS, sheet));
     context.fillStyle = color(`fault-${kind}`);
     for (const node of nodes) {
       const lane = lanes.names.indexOf(node);
       const to = Math.min(width, xOf(toS, sheet));
-      if (lane >= 0) context.fillRect(from, TOP + lane * height, Math.max(1, to - from), height);
+      if (lane >= 0)
+        context.fillRect(from, TOP_MARGIN + lane * height, Math.max(1, to - from), height);
     }
   }
 }
@@ -257,7 +272,7 @@ function drawNames(diagram: Diagram, deliveries: readonly number[], sheet: Sheet
     const lost = isLost(outcome);
     context.fillStyle = sheet.color(lost ? "bad" : "ink");
     // Center the label on the visible part of the arrow.
-    const x = (Math.max(LEFT, x1) + Math.min(sheet.width, x2)) / 2;
+    const x = (Math.max(LEFT_MARGIN, x1) + Math.min(sheet.width, x2)) / 2;
     const y = x2 > x1 ? y1 + ((x - x1) / (x2 - x1)) * (y2 - y1) : (y1 + y2) / 2;
     // Skip labels that would overlap.
     if (taken.some((label) => Math.abs(label[0] - x) < 70 && Math.abs(label[1] - y) < 12)) continue;
@@ -286,7 +301,7 @@ function drawHeatMap(diagram: Diagram, deliveries: readonly number[], sheet: She
   const { messages, lanes, found } = diagram;
   const { deliveries: all } = messages;
   const height = laneHeight(lanes);
-  const columns = Math.max(1, Math.ceil(width - LEFT));
+  const columns = Math.max(1, Math.ceil(width - LEFT_MARGIN));
   const counts = new Uint32Array(columns * lanes.names.length);
   const ticks = new Map<string, Set<number>>([
     ["ink", new Set()],
@@ -294,7 +309,7 @@ function drawHeatMap(diagram: Diagram, deliveries: readonly number[], sheet: She
   ]);
   let maxCount = 1;
   const cellOf = (name: number, atS: number): number => {
-    const column = Math.floor(xOf(atS, sheet) - LEFT);
+    const column = Math.floor(xOf(atS, sheet) - LEFT_MARGIN);
     return column < 0 || column >= columns ? -1 : lanes.of[name]! * columns + column;
   };
   const add = (cell: number, message: number): void => {
@@ -311,8 +326,8 @@ function drawHeatMap(diagram: Diagram, deliveries: readonly number[], sheet: She
   }
   const paint = (cell: number, share: number): void => {
     const lane = Math.floor(cell / columns);
-    const x = LEFT + (cell % columns);
-    context.fillRect(x, TOP + (lane + 0.5 - share / 2) * height, 1, share * height);
+    const x = LEFT_MARGIN + (cell % columns);
+    context.fillRect(x, TOP_MARGIN + (lane + 0.5 - share / 2) * height, 1, share * height);
   };
   context.fillStyle = color("know");
   for (const [cell, count] of counts.entries()) {

@@ -24,8 +24,8 @@ export type Network = Readonly<Record<(typeof SLIDERS)[number][0], number>>;
 const REQUEST_TIMEOUT_MS = 5000;
 
 /**
- * Maximum wait for a command's effect to appear. Robots poll for faults every 250 ms and report
- * every 200 ms.
+ * Maximum time to wait for a command's effect to appear on the page. Robots poll for faults every
+ * 250 ms and report their state every 200 ms.
  */
 const EFFECT_TIMEOUT_MS = 3000;
 
@@ -87,12 +87,12 @@ export function bindFaultControls(
     const { selected } = player;
     const endS = run?.endS ?? 0;
     const isPartitioned =
-      run?.facts.faults.some(({ fromS, toS }) => fromS <= endS && endS < toS) ?? false;
+      run?.metadata.faults.some(({ fromS, toS }) => fromS <= endS && endS < toS) ?? false;
     const isDown = selected !== undefined && isDownNow(selected);
     return {
       isPartitioned,
       isDown,
-      robot: selected === undefined ? undefined : run?.facts.nodes[selected],
+      robot: selected === undefined ? undefined : run?.metadata.nodes[selected],
     };
   };
   player.playhead.onChange(() => labelButtons(stateNow()));

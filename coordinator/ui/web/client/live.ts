@@ -1,5 +1,5 @@
 /**
- * Entry point of the live page. Plays a run as the server streams it.
+ * Entry point of the live page, which displays a run while the server is streaming it.
  *
  * @module
  */
@@ -8,7 +8,7 @@ import { find } from "./dom.ts";
 import { type MessageView, showMessages } from "./message_view.ts";
 import { bindFaultControls, type Network, showNetwork } from "./fault_controls.ts";
 import { Player } from "./player.ts";
-import { Run, type RunBlock, type RunFacts } from "./run.ts";
+import { Run, type RunBlock, type RunMetadata } from "./run.ts";
 import { subscribeToEvents, showStatus } from "./server_events.ts";
 
 interface TimedBlock {
@@ -52,19 +52,19 @@ function start(): void {
   if (controls !== null) {
     bindFaultControls(player, () => run, `commands${location.search}`);
   }
-  const onFacts = (data: string): void => {
-    const { title, facts, isFresh, network } = JSON.parse(data) as {
+  const onMetadata = (data: string): void => {
+    const { title, metadata, isFresh, network } = JSON.parse(data) as {
       title: string;
-      facts: RunFacts;
+      metadata: RunMetadata;
       isFresh: boolean;
       network: Network;
     };
     if (controls !== null) showNetwork(network);
     find("#title").textContent = title;
     if (isFresh) blocks = [];
-    run = new Run(facts);
+    run = new Run(metadata);
     for (const block of blocks) applyBlock(block);
-    const { knownFromS = 0 } = facts;
+    const { knownFromS = 0 } = metadata;
     playhead.startS = knownFromS;
     const remark = knownFromS > 0 ? `history before ${knownFromS.toFixed(0)} s was discarded` : "";
     player.show([{ name: "", run, remark }]);
@@ -105,7 +105,7 @@ function start(): void {
       if (controls !== null) find("#command-error").textContent = "";
       updateStatus();
     },
-    facts: onFacts,
+    metadata: onMetadata,
     block: (data) => {
       onBlock(data);
       follow();

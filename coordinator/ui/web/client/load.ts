@@ -6,7 +6,7 @@
 import { find } from "./dom.ts";
 import type { MessageBlock } from "./messages.ts";
 import type { RobotBlock } from "./robots.ts";
-import { Run, type RunFacts } from "./run.ts";
+import { Run, type RunMetadata } from "./run.ts";
 
 /**
  * Decodes an element that contains base64-encoded, gzipped JSON, and removes the element to free
@@ -23,7 +23,7 @@ export async function unpack(block: Element): Promise<unknown> {
 
 /** Loads the embedded run without its messages. */
 export async function loadRun(): Promise<Run> {
-  const run = new Run((await unpack(find("#facts"))) as RunFacts);
+  const run = new Run((await unpack(find("#metadata"))) as RunMetadata);
   for (const block of unpackAll(".robots-block")) run.robots.add((await block) as RobotBlock);
   return run;
 }
@@ -36,7 +36,7 @@ export async function readMessages(run: Run): Promise<void> {
   for (const block of unpackAll(".messages-block")) {
     run.addMessages((await block) as MessageBlock);
   }
-  run.messages.end(run.facts.endS);
+  run.messages.end(run.metadata.endS);
 }
 
 /**

@@ -36,21 +36,22 @@ export function search(messages: Messages, query: string): Uint8Array | undefine
 }
 
 /**
- * Returns the next (1) or previous (-1) delivery in order of send time, wrapping around at either
- * end. If nothing is selected, the search starts at `fromS`.
+ * Returns the next or previous delivery in order of send time, wrapping around at either end. If
+ * nothing is selected, the search starts at `fromS`.
  */
 export function stepThrough(
   { fromS: sentS, messages }: DeliveryTable,
   candidates: number[],
   selected: number | undefined,
   fromS: number,
-  by: 1 | -1,
+  direction: 1 | -1,
 ): number | undefined {
   candidates.sort((a, b) => sentS[a]! - sentS[b]! || messages[a]! - messages[b]!);
   const current = selected === undefined ? -1 : candidates.indexOf(selected);
-  if (current >= 0) return candidates[(current + by + candidates.length) % candidates.length];
+  if (current >= 0)
+    return candidates[(current + direction + candidates.length) % candidates.length];
   const after = candidates.findIndex((delivery) => sentS[delivery]! >= fromS);
-  if (by === 1) return candidates[after < 0 ? 0 : after];
+  if (direction === 1) return candidates[after < 0 ? 0 : after];
   return candidates.at(after < 0 ? -1 : after - 1);
 }
 
@@ -132,7 +133,7 @@ function hasValue(body: string, value: string): boolean {
   if (!body.includes(value)) return false;
   if (/^[[{]/.test(value)) return true;
   let key = "";
-  for (const [leaf, name] of body.matchAll(LEAVES)) {
+  for (const [leaf, name] of body.matchAll(JSON_TOKENS)) {
     if (leaf === value && !MESSAGE_ID_KEYS.includes(key)) return true;
     // A JSON object key applies only to the token that immediately follows it.
     key = name ?? "";
@@ -144,7 +145,7 @@ function hasValue(body: string, value: string): boolean {
  * Matches JSON keys (captured) and scalar values. In a truncated body the last token includes the
  * ellipsis, so it never equals a search value.
  */
-const LEAVES = /("(?:[^"\\]|\\.)*"):|"(?:[^"\\]|\\.)*(?:"|$)|[^\s"[\]{},:]+/g;
+const JSON_TOKENS = /("(?:[^"\\]|\\.)*"):|"(?:[^"\\]|\\.)*(?:"|$)|[^\s"[\]{},:]+/g;
 
 const MESSAGE_ID_KEYS = ['"msg_id"', '"in_reply_to"'];
 

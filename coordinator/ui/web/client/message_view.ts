@@ -36,12 +36,12 @@ export function showMessages(
   const clients = find("#clients", HTMLSelectElement);
   const query = find("#query", HTMLInputElement);
   const lostOnly = find("#show", HTMLSelectElement);
-  const diagramOf = ({ messages, facts }: Run, selected?: number): Diagram => {
+  const diagramOf = ({ messages, metadata }: Run, selected?: number): Diagram => {
     clients.hidden = messages.names.every(
-      (name) => facts.nodes.includes(name) || facts.services.includes(name),
+      (name) => metadata.nodes.includes(name) || metadata.services.includes(name),
     );
-    const lanes = lanesOf(messages.names, facts, clients.value as ClientLanes);
-    return { messages, facts, lanes, found: search(messages, query.value), selected };
+    const lanes = lanesOf(messages.names, metadata, clients.value as ClientLanes);
+    return { messages, metadata, lanes, found: search(messages, query.value), selected };
   };
   let run = first;
   let diagram = diagramOf(run);
@@ -73,9 +73,11 @@ export function showMessages(
         (!isLostOnly || deliveries.isLost(delivery)),
     );
   };
-  const step = (by: 1 | -1): void => {
+  const step = (direction: 1 | -1): void => {
     const candidates = applyFilters(deliveriesWithin(diagram, 0, Infinity));
-    select(stepThrough(diagram.messages.deliveries, candidates, diagram.selected, view.fromS, by));
+    select(
+      stepThrough(diagram.messages.deliveries, candidates, diagram.selected, view.fromS, direction),
+    );
   };
   const updateList = (): void => {
     const { messages } = diagram;

@@ -12,8 +12,8 @@ const DUPLICATED = DELIVERY_OUTCOMES.indexOf("duplicated");
 const IN_FLIGHT = DELIVERY_OUTCOMES.indexOf("in flight");
 
 /**
- * Columnar block of new messages and message events. Names are indexed in order of first
- * appearance.
+ * A block of new messages and message events, stored as parallel arrays. Participant names are
+ * numbered in order of first appearance.
  */
 export interface MessageBlock {
   readonly names: readonly string[];
@@ -28,13 +28,13 @@ export interface MessageBlock {
   /** Outcome of each event, as an index into `DELIVERY_OUTCOMES`. */
   readonly outcomes: readonly number[];
   /**
-   * Back-reference to each event's message: 0 introduces a new message, 1 is the most recent one,
-   * and so on.
+   * For each event, the message that it refers to: 0 means a new message, 1 the most recent
+   * message, 2 the one before that, and so on.
    */
   readonly backRefs: readonly number[];
 }
 
-/** Columnar message store, indexed by message number. */
+/** Stores messages in parallel arrays indexed by message number. */
 export class Messages {
   readonly names: string[] = [];
   readonly src: number[] = [];

@@ -16,7 +16,7 @@ import { REAL_TIME, SPEEDS } from "./speeds.ts";
 /** Fade-out duration, in wall-clock seconds. */
 const FADE_S = 0.6;
 const RING_SIZE_MAX = 640;
-/** Viewport height reserved for the controls below the ring, in pixels. */
+/** Vertical space reserved for the controls below the ring of robots, in pixels. */
 const CONTROLS_HEIGHT = 370;
 const RING_SIZE_MIN = 300;
 /** Canvas height when there are no robots. */
@@ -37,7 +37,7 @@ const CONDITION_LABELS = {
 } as const;
 
 export interface Panel {
-  /** Title above the ring when several runs are compared. */
+  /** Title shown above the ring of robots when several runs are compared. */
   readonly name: string;
   /** Note displayed below the headline. */
   readonly remark?: string;
@@ -50,7 +50,7 @@ export class Player {
   selected: number | undefined;
   /** Index of the selected delivery in the active panel. */
   #delivery: number | undefined;
-  /** Index of the panel with the most recent selection. */
+  /** Index of the panel in which the user last selected a robot or message. */
   #activePanel = 0;
   readonly #rings: HTMLElement;
   readonly #redrawAxis: () => void;
@@ -115,7 +115,7 @@ export class Player {
 
   /** Gossip interval, in seconds. */
   get #roundS(): number {
-    return this.#panels[0]?.run.facts.roundS ?? DEFAULT_ROUND_S;
+    return this.#panels[0]?.run.metadata.roundS ?? DEFAULT_ROUND_S;
   }
 
   #moment(panel: number): Moment {
@@ -157,12 +157,12 @@ export class Player {
         "Ring of robots. Use the up and down arrow keys to select a robot.",
       );
       canvas.addEventListener("keydown", (event) => {
-        const by = { ArrowUp: -1, ArrowDown: 1 }[event.key];
+        const direction = { ArrowUp: -1, ArrowDown: 1 }[event.key];
         const count = this.#panels[i]?.run.robots.count ?? 0;
-        if (by === undefined || count === 0) return;
+        if (direction === undefined || count === 0) return;
         event.preventDefault();
-        const from = this.selected ?? (by === 1 ? -1 : count);
-        this.#select(i, { robot: (from + by + count) % count, delivery: undefined });
+        const from = this.selected ?? (direction === 1 ? -1 : count);
+        this.#select(i, { robot: (from + direction + count) % count, delivery: undefined });
       });
       return redraw;
     });
@@ -193,7 +193,7 @@ export class Player {
     find("#play").setAttribute("aria-label", isPlaying ? "Pause" : "Play");
     find("#play").dataset["playing"] = String(isPlaying);
     const axis = find("#axis", HTMLCanvasElement);
-    const hasRounds = this.#panels[0]?.run.facts.roundS !== undefined;
+    const hasRounds = this.#panels[0]?.run.metadata.roundS !== undefined;
     const round = hasRounds ? `round ${Math.floor((atS + 1e-6) / this.#roundS)}` : "";
     const seconds = `${atS.toFixed(2)} s`;
     axis.setAttribute("aria-valuenow", atS.toFixed(3));
@@ -216,7 +216,7 @@ export class Player {
     const { total } = run.robots;
     const knowledge = total === 0 ? "" : ` and knows ${known} of ${total} words`;
     const where = name === "" ? "" : `${name}: `;
-    return `${where}${run.facts.nodes[this.selected]} ${CONDITION_LABELS[condition]}${knowledge}.`;
+    return `${where}${run.metadata.nodes[this.selected]} ${CONDITION_LABELS[condition]}${knowledge}.`;
   }
 
   #listen(axis: HTMLCanvasElement): void {
@@ -236,9 +236,9 @@ export class Player {
       if (playhead.isPlaying) playhead.pause();
       else this.play();
     };
-    const step = (by: 1 | -1): void => {
+    const step = (direction: 1 | -1): void => {
       playhead.pause();
-      playhead.seek(this.#nextEventS(by));
+      playhead.seek(this.#nextEventS(direction));
     };
     find("#play").addEventListener("click", toggle);
     find("#back").addEventListener("click", () => step(-1));
@@ -265,22 +265,25 @@ export class Player {
     });
   }
 
-  /** Returns the time of the next (1) or previous (-1) send or arrival. */
-  #nextEventS(by: 1 | -1): number {
+  /** Returns the time of the next or previous event at which a message is sent or arrives. */
+  #nextEventS(direction: 1 | -1): number {
     const { atS } = this.playhead;
-    const [from, to] = by === 1 ? [atS, atS + this.#roundS] : [atS - this.#roundS, atS];
+    const [from, to] = direction === 1 ? [atS, atS + this.#roundS] : [atS - this.#roundS, atS];
     const times = this.#panels
       .flatMap(({ run }) => run.messages.deliveries.list(from, to))
       .flatMap(({ fromS, toS }) => [fromS, toS])
-      .filter((timeS) => (timeS - atS) * by > 1e-6);
-    if (times.length === 0) return atS + by * this.#roundS;
+      .filter((timeS) => (timeS - atS) * direction > 1e-6);
+    if (times.length === 0) return atS + direction * this.#roundS;
     return times.reduce((a, b) => (Math.abs(b - atS) < Math.abs(a - atS) ? b : a));
   }
 }
 
-/** Returns the headline text after the robot count. Side-by-side panels use a shorter form. */
-function headlineSuffix(name: string, { facts }: Run): string {
-  const { words } = facts.gossip ?? {};
+/**
+ * Returns the part of the headline that follows the robot count, such as "are up". Side-by-side
+ * panels use a shorter form.
+ */
+function headlineSuffix(name: string, { metadata }: Run): string {
+  const { words } = metadata.gossip ?? {};
   if (words === undefined) return "are up";
   if (name !== "") return words === 1 ? "know it" : "know all";
   return words === 1 ? "know the word" : `know all ${words} words`;

@@ -53,7 +53,10 @@ export class Playhead {
     this.#notify();
   }
 
-  /** Starts playback, rewinding first if a finished run is at its end. */
+  /**
+   * Starts playback. If playback has already reached the end of a finished run, it restarts from
+   * the beginning.
+   */
   play(): void {
     this.isPaused = false;
     if (this.#atS >= this.endS && !this.isLive) this.#atS = this.startS;

@@ -14,7 +14,7 @@ async function start(): Promise<void> {
     const run = await loadRun();
     const player = new Player();
     player.show([{ name: "", run }]);
-    player.playhead.seek(run.facts.endS);
+    player.playhead.seek(run.metadata.endS);
     await new Promise<void>((resolve) => {
       requestAnimationFrame(() => setTimeout(resolve));
     });

@@ -6,20 +6,20 @@
 import { isUp, type Knowledge } from "./robots.ts";
 import { drawTraffic, type Moment, trafficAt, deliveryNear } from "./ring_messages.ts";
 import { separateGroups, type RingLayout, layOutRing } from "./ring_layout.ts";
-import type { FaultFacts, Run } from "./run.ts";
+import type { FaultMetadata, Run } from "./run.ts";
 import type { Surface } from "./surface.ts";
 
-/** Minimum circle radius for drawing the robot's name, in pixels. */
+/** A robot's name is drawn only if its circle has at least this radius, in pixels. */
 const LABELED_RADIUS_MIN = 12;
 
 /**
  * Number of color shades used to show a robot's progress. All robots with the same shade are drawn
  * as one path, which keeps large rings fast.
  */
-const SHADES = 12;
+const SHADE_COUNT = 12;
 
 /** Gap between the sides of a partition, as a fraction of the ring size. */
-const GAP = 0.1;
+const PARTITION_GAP = 0.1;
 
 /**
  * Draws the ring and returns the sampling interval: 1 if every message was drawn, 2 for every other
@@ -47,30 +47,38 @@ export function hitTest(
   const distance = (robot: number): number =>
     Math.hypot(layout.x[robot]! - x, layout.y[robot]! - y);
   const hitRadius = Math.max(layout.radius, 8) + 4;
-  const robots = [...run.facts.nodes.keys()].filter((robot) => distance(robot) <= hitRadius);
+  const robots = [...run.metadata.nodes.keys()].filter((robot) => distance(robot) <= hitRadius);
   const [nearest] = robots.sort((a, b) => distance(a) - distance(b));
   if (nearest !== undefined) return { robot: nearest, delivery: undefined };
   return { robot: undefined, delivery: deliveryNear(trafficAt(run, moment, layout), x, y) };
 }
 
-function layoutAt({ facts }: Run, { atS, fadeS }: Moment, { width, height }: Surface): RingLayout {
+function layoutAt(
+  { metadata }: Run,
+  { atS, fadeS }: Moment,
+  { width, height }: Surface,
+): RingLayout {
   const size = Math.min(width, height);
-  const partition = facts.faults.findLast(
+  const partition = metadata.faults.findLast(
     ({ groups, fromS, toS }) => groups !== undefined && fromS <= atS && atS < toS + fadeS,
   );
-  const inner = size * (1 - GAP);
-  const layout = layOutRing(facts.nodes.length, inner);
+  const inner = size * (1 - PARTITION_GAP);
+  const layout = layOutRing(metadata.nodes.length, inner);
   if (partition === undefined) return layout;
-  // Animate the groups apart when the partition starts, and back when it heals.
+  // Move the groups apart gradually when the partition starts, and back together when it heals.
   const separation = Math.min(
     (atS - partition.fromS) / fadeS,
     1 - (atS - partition.toS) / fadeS,
     1,
   );
-  return separateGroups(layout, groupsOf(partition, facts.nodes), separation * GAP * size * 0.75);
+  return separateGroups(
+    layout,
+    groupsOf(partition, metadata.nodes),
+    separation * PARTITION_GAP * size * 0.75,
+  );
 }
 
-function groupsOf({ groups = [] }: FaultFacts, nodes: readonly string[]): number[] {
+function groupsOf({ groups = [] }: FaultMetadata, nodes: readonly string[]): number[] {
   const byName = new Map(groups.flatMap((group, i) => group.map((name) => [name, i] as const)));
   return nodes.map((name) => byName.get(name) ?? -1);
 }
@@ -81,11 +89,11 @@ function drawRobots(
   layout: RingLayout,
   sheet: Surface,
 ): void {
-  const { robots, facts } = run;
+  const { robots, metadata } = run;
   const { context, color } = sheet;
-  const states = facts.nodes.map((_, robot) => robots.at(robot, atS));
+  const states = metadata.nodes.map((_, robot) => robots.at(robot, atS));
   const shadeOf = ({ known }: Knowledge): number =>
-    robots.total === 0 ? 0 : Math.round((known / robots.total) * SHADES);
+    robots.total === 0 ? 0 : Math.round((known / robots.total) * SHADE_COUNT);
   const circles = (matches: (state: Knowledge) => boolean, radius = layout.radius): void => {
     context.beginPath();
     for (const [robot, state] of states.entries()) {
@@ -110,11 +118,11 @@ function drawRobots(
     context.fill();
   }
   context.fillStyle = color("empty");
-  circles((state) => isUp(state) && shadeOf(state) < SHADES);
+  circles((state) => isUp(state) && shadeOf(state) < SHADE_COUNT);
   context.fill();
   context.fillStyle = color("know");
-  for (let shade = 1; shade <= SHADES; shade++) {
-    context.globalAlpha = shade / SHADES;
+  for (let shade = 1; shade <= SHADE_COUNT; shade++) {
+    context.globalAlpha = shade / SHADE_COUNT;
     circles((state) => isUp(state) && shadeOf(state) === shade);
     context.fill();
   }
@@ -145,7 +153,7 @@ const INACTIVE_OUTLINES = [
 ] as const;
 
 function drawNames(
-  { facts, robots }: Run,
+  { metadata, robots }: Run,
   states: readonly Knowledge[],
   layout: RingLayout,
   { context, color }: Surface,
@@ -157,7 +165,7 @@ function drawNames(
     const outline = INACTIVE_OUTLINES.find(([condition]) => condition === state.condition)?.[1];
     const isDark = state.known * 2 > robots.total;
     context.fillStyle = color(outline ?? (isDark ? "on-know" : "ink"));
-    context.fillText(facts.nodes[robot]!, layout.x[robot]!, layout.y[robot]! + 1);
+    context.fillText(metadata.nodes[robot]!, layout.x[robot]!, layout.y[robot]! + 1);
   }
   context.textAlign = "start";
 }

@@ -6,8 +6,9 @@
  */
 
 export interface RingLayout {
-  /** Coordinates relative to the center of the ring, in pixels. */
+  /** Horizontal position of each robot relative to the center of the ring, in pixels. */
   readonly x: Float64Array;
+  /** Vertical position of each robot relative to the center of the ring, in pixels. */
   readonly y: Float64Array;
   /** Radius of each robot's circle. */
   readonly radius: number;

@@ -1,5 +1,6 @@
 /**
- * Draws the messages on the ring that are in flight or were just delivered or dropped.
+ * Draws the messages that travel between robots in the ring view, including those that were just
+ * delivered or dropped.
  *
  * @module
  */
@@ -57,7 +58,8 @@ export function trafficAt(run: Run, { atS, fadeS }: Moment, layout: RingLayout):
       const delivery = deliveries.at(number);
       const { outcome, fromS } = delivery;
       const lost = isLost(outcome);
-      // Animate dropped messages to the halfway point, even if they were dropped immediately.
+      // Show a dropped message traveling halfway to its receiver, even if it was dropped
+      // immediately.
       const toS = lost ? Math.max(delivery.toS, fromS + fadeS / 3) : delivery.toS;
       const end = lost && outcome !== "refused" ? 0.5 : 1;
       const progress = Math.min(1, (atS - fromS) / Math.max(1e-9, toS - fromS)) * end;
@@ -157,7 +159,7 @@ function dotRadius(radius: number, payload: boolean): number {
   return payload ? Math.min(4.5, radius * 0.6) : Math.min(2.5, radius * 0.4);
 }
 
-/** Draws a message dot. Duplicates are hollow. */
+/** Draws a message as a dot. A duplicate is drawn as a hollow dot. */
 function drawDot(
   context: CanvasRenderingContext2D,
   x: number,

@@ -41,11 +41,12 @@ export class Robots {
   readonly count: number;
   /** Total number of words, or 0 if the run does not track words. */
   readonly total: number;
-  /**
-   * Timestamps of the samples in `shares`, which tracks the average fraction of the words that each
-   * robot knows.
-   */
+  /** Time of each sample in `shares`. */
   readonly sharesAtS: number[];
+  /**
+   * Progress samples. Each one is the fraction of the words that a robot knows, averaged over all
+   * robots.
+   */
   readonly shares: number[] = [0];
   readonly #changes: readonly Changes[];
   #outages: Outage[] | undefined;

@@ -7,20 +7,20 @@ import { type MessageBlock, Messages } from "./messages.ts";
 import { type RobotBlock, Robots } from "./robots.ts";
 
 /** Run metadata. Times are in seconds since the start of the run. */
-export interface RunFacts {
+export interface RunMetadata {
   readonly endS: number;
   /** Earliest time for which events are still available. @default 0 */
   readonly knownFromS?: number;
   readonly nodes: readonly string[];
   /** Names of the services that nodes can call, such as key-value stores. */
   readonly services: readonly string[];
-  readonly faults: readonly FaultFacts[];
+  readonly faults: readonly FaultMetadata[];
   /** Gossip interval, if the system gossips in rounds. */
   readonly roundS?: number;
-  readonly gossip?: GossipFacts;
+  readonly gossip?: GossipMetadata;
 }
 
-export interface FaultFacts {
+export interface FaultMetadata {
   readonly kind: "cut" | "kill" | "pause";
   readonly fromS: number;
   readonly toS: number;
@@ -31,7 +31,7 @@ export interface FaultFacts {
   readonly groups?: readonly (readonly string[])[];
 }
 
-export interface GossipFacts {
+export interface GossipMetadata {
   /** Number of words in the secret. */
   readonly words: number;
   /** Type of the messages that carry words of the secret. */
@@ -53,8 +53,8 @@ export interface RunBlock {
 }
 
 export class Run {
-  readonly facts: RunFacts;
-  /** Duration so far. Increases during a live run. */
+  readonly metadata: RunMetadata;
+  /** Duration of the run so far, in seconds. It keeps increasing while the run is live. */
   endS: number;
   readonly messages = new Messages();
   readonly robots: Robots;
@@ -64,10 +64,14 @@ export class Run {
    */
   readonly #slots: number[] = [];
 
-  constructor(facts: RunFacts) {
-    this.facts = facts;
-    this.endS = facts.endS;
-    this.robots = new Robots(facts.nodes.length, facts.gossip?.words ?? 0, facts.knownFromS);
+  constructor(metadata: RunMetadata) {
+    this.metadata = metadata;
+    this.endS = metadata.endS;
+    this.robots = new Robots(
+      metadata.nodes.length,
+      metadata.gossip?.words ?? 0,
+      metadata.knownFromS,
+    );
   }
 
   add({ messages, robots }: RunBlock): void {
@@ -79,7 +83,7 @@ export class Run {
     this.messages.add(messages);
     const { names } = this.messages;
     for (const name of names.slice(this.#slots.length)) {
-      this.#slots.push(this.facts.nodes.indexOf(name));
+      this.#slots.push(this.metadata.nodes.indexOf(name));
     }
   }
 
@@ -95,9 +99,9 @@ export class Run {
  * no secret.
  */
 export function carriesWords(
-  { facts, messages }: Pick<Run, "facts" | "messages">,
+  { metadata, messages }: Pick<Run, "metadata" | "messages">,
   message: number,
 ): boolean {
-  const { gossip } = facts;
+  const { gossip } = metadata;
   return gossip === undefined || messages.typeOf(message) === gossip.payload;
 }

@@ -8,13 +8,16 @@ import { type Surface, createSurface } from "./surface.ts";
 import { formatSeconds, ticks, type View } from "./view.ts";
 
 /** Left margin for lane labels, in pixels. */
-export const LEFT = 76;
+export const LEFT_MARGIN = 76;
 /** Top margin for time labels, in pixels. */
-export const TOP = 20;
+export const TOP_MARGIN = 20;
 
 /** Pointer movement below this distance counts as a click rather than a drag. */
 const CLICK_PIXELS = 4;
-/** Wheel sensitivity: three notches roughly halve the visible range. */
+/**
+ * Zoom sensitivity of the mouse wheel. Scrolling three notches roughly halves the visible time
+ * range.
+ */
 const WHEEL_ZOOM = 0.0022;
 const KEY_PAN = 0.2;
 const KEY_ZOOM = 0.6;
@@ -29,8 +32,8 @@ export interface Scene {
   readonly draw: (sheet: Sheet) => void;
   readonly click: (x: number, y: number, sheet: Sheet) => void;
   readonly hover?: (x: number, y: number, sheet: Sheet) => void;
-  /** Selects the next (1) or previous (-1) item. */
-  readonly step: (by: 1 | -1) => void;
+  /** Selects the next item if the argument is 1, or the previous item if it is -1. */
+  readonly step: (direction: 1 | -1) => void;
 }
 
 /** Draws a scene on a canvas. Returns a function that redraws it, at most once a frame. */
@@ -47,7 +50,7 @@ export function createStage(canvas: HTMLCanvasElement, view: View, scene: Scene)
 }
 
 export function xOf(atS: number, { width, view }: Sheet): number {
-  return LEFT + ((atS - view.fromS) / view.widthS) * (width - LEFT);
+  return LEFT_MARGIN + ((atS - view.fromS) / view.widthS) * (width - LEFT_MARGIN);
 }
 
 /** Draws the background: fault shading, grid lines and time labels. */
@@ -62,9 +65,14 @@ export function drawTimes(
   context.globalAlpha = 0.6;
   for (const { kind, fromS, toS } of faults) {
     if (toS < view.fromS || fromS > view.toS) continue;
-    const from = Math.max(LEFT, xOf(fromS, sheet));
+    const from = Math.max(LEFT_MARGIN, xOf(fromS, sheet));
     context.fillStyle = color(`fault-${kind}`);
-    context.fillRect(from, TOP, Math.max(1, Math.min(width, xOf(toS, sheet)) - from), height - TOP);
+    context.fillRect(
+      from,
+      TOP_MARGIN,
+      Math.max(1, Math.min(width, xOf(toS, sheet)) - from),
+      height - TOP_MARGIN,
+    );
   }
   context.globalAlpha = 1;
   context.fillStyle = color("soft");
@@ -73,11 +81,15 @@ export function drawTimes(
   context.beginPath();
   for (const atS of ticks(view.fromS, view.toS, width / 90)) {
     const x = Math.round(xOf(atS, sheet)) + 0.5;
-    context.moveTo(x, TOP);
+    context.moveTo(x, TOP_MARGIN);
     context.lineTo(x, height);
     const isLast = x > width - 50;
     context.textAlign = isLast ? "right" : "start";
-    context.fillText(`${formatSeconds(atS, view.widthS)} s`, isLast ? x - 3 : x + 3, TOP / 2);
+    context.fillText(
+      `${formatSeconds(atS, view.widthS)} s`,
+      isLast ? x - 3 : x + 3,
+      TOP_MARGIN / 2,
+    );
   }
   context.textAlign = "start";
   context.stroke();
@@ -90,7 +102,7 @@ function listen(
   sheet: () => Sheet | undefined,
 ): void {
   const fractionAt = (x: number): number =>
-    Math.max(0, Math.min(1, (x - LEFT) / Math.max(1, canvas.clientWidth - LEFT)));
+    Math.max(0, Math.min(1, (x - LEFT_MARGIN) / Math.max(1, canvas.clientWidth - LEFT_MARGIN)));
   let down: { x: number; y: number; last: number } | undefined;
   canvas.addEventListener("pointerdown", ({ offsetX, offsetY, pointerId }) => {
     down = { x: offsetX, y: offsetY, last: offsetX };
@@ -102,7 +114,7 @@ function listen(
       if (now !== undefined) scene.hover?.(offsetX, offsetY, now);
       return;
     }
-    view.pan((down.last - offsetX) / Math.max(1, canvas.clientWidth - LEFT));
+    view.pan((down.last - offsetX) / Math.max(1, canvas.clientWidth - LEFT_MARGIN));
     down.last = offsetX;
   });
   canvas.addEventListener("pointerup", ({ offsetX, offsetY }) => {

@@ -1,14 +1,15 @@
 /**
- * Draws the seekable time axis: actual and predicted progress, with faults above.
+ * Draws the player's timeline, which shows actual and predicted progress below a row of fault
+ * markers.
  *
- * A chart library such as uPlot would add 50 KB to every report and replace only the grid and two
- * curves.
+ * The chart is drawn by hand because a library such as uPlot would add 50 KB to every report just
+ * to draw a grid and two curves.
  *
  * @module
  */
 import type { Outage } from "./robots.ts";
 import type { Run } from "./run.ts";
-import { LEFT } from "./stage.ts";
+import { LEFT_MARGIN } from "./stage.ts";
 import type { Surface } from "./surface.ts";
 import { ticks } from "./view.ts";
 
@@ -65,11 +66,11 @@ export function drawTimeAxis(runs: readonly NamedRun[], moment: AxisMoment, shee
 }
 
 function axisX(atS: number, { endS }: AxisMoment, width: number): number {
-  return LEFT + (atS / Math.max(endS, 1e-9)) * (width - LEFT - RIGHT_MARGIN);
+  return LEFT_MARGIN + (atS / Math.max(endS, 1e-9)) * (width - LEFT_MARGIN - RIGHT_MARGIN);
 }
 
 export function axisTime(x: number, { endS }: AxisMoment, width: number): number {
-  return ((x - LEFT) / Math.max(1, width - LEFT - RIGHT_MARGIN)) * endS;
+  return ((x - LEFT_MARGIN) / Math.max(1, width - LEFT_MARGIN - RIGHT_MARGIN)) * endS;
 }
 
 interface Plot {
@@ -78,15 +79,15 @@ interface Plot {
 }
 
 function drawFaultLanes(
-  { facts }: Run,
+  { metadata }: Run,
   outages: readonly Outage[],
   moment: AxisMoment,
   { context, width, color }: Surface,
 ): number {
-  const partitions = facts.faults.filter(({ kind }) => kind === "cut");
+  const partitions = metadata.faults.filter(({ kind }) => kind === "cut");
   const lanes = [
     { name: "partition", spans: partitions },
-    { name: outageLabel(facts.nodes, outages), spans: outages.filter(({ fromS }) => fromS > 0) },
+    { name: outageLabel(metadata.nodes, outages), spans: outages.filter(({ fromS }) => fromS > 0) },
   ].filter(({ spans }) => spans.length > 0);
   context.textAlign = "right";
   for (const [lane, { name, spans }] of lanes.entries()) {
@@ -97,7 +98,7 @@ function drawFaultLanes(
       const to = axisX(Math.min(toS, moment.endS), moment, width);
       context.fillRect(from, y - BAR / 2, Math.max(2, to - from), BAR);
     }
-    context.fillText(name, LEFT - 8, y);
+    context.fillText(name, LEFT_MARGIN - 8, y);
   }
   context.textAlign = "start";
   return lanes.length;
@@ -121,7 +122,7 @@ function drawTicks(moment: AxisMoment, { top, bottom }: Plot, sheet: Surface): v
   context.lineWidth = 1;
   context.beginPath();
   for (const y of [top, (top + bottom) / 2, bottom]) {
-    context.moveTo(LEFT, Math.round(y) + 0.5);
+    context.moveTo(LEFT_MARGIN, Math.round(y) + 0.5);
     context.lineTo(width - RIGHT_MARGIN, Math.round(y) + 0.5);
   }
   context.stroke();
@@ -138,13 +139,13 @@ function labelYAxis(plot: Plot, { context, color }: Surface): void {
   context.textAlign = "right";
   context.fillStyle = color("soft");
   for (const share of [0, 0.5, 1]) {
-    context.fillText(`${share * 100}%`, LEFT - 8, heightOf(share, plot));
+    context.fillText(`${share * 100}%`, LEFT_MARGIN - 8, heightOf(share, plot));
   }
   context.textAlign = "start";
 }
 
-function drawExpected({ facts }: Run, moment: AxisMoment, plot: Plot, sheet: Surface): void {
-  const expected = facts.gossip?.expected;
+function drawExpected({ metadata }: Run, moment: AxisMoment, plot: Plot, sheet: Surface): void {
+  const expected = metadata.gossip?.expected;
   if (expected === undefined) return;
   const { context, width, color } = sheet;
   context.setLineDash([2, 5]);
@@ -188,7 +189,7 @@ function drawProgressCurve({ robots }: Run, moment: AxisMoment, plot: Plot, shee
 }
 
 /** Number of buckets in the message histogram. */
-const BARS = 200;
+const HISTOGRAM_BUCKETS = 200;
 
 /**
  * Draws a histogram of sent messages. It replaces the progress curve for systems that have no
@@ -196,19 +197,20 @@ const BARS = 200;
  */
 function drawActivity({ messages }: Run, moment: AxisMoment, plot: Plot, sheet: Surface): void {
   const { context, width, color } = sheet;
-  const sent = messages.activity(moment.endS, BARS);
+  const sent = messages.activity(moment.endS, HISTOGRAM_BUCKETS);
   const maxCount = sent.reduce((a, b) => Math.max(a, b), 1);
-  const barS = moment.endS / BARS;
+  const barS = moment.endS / HISTOGRAM_BUCKETS;
   context.fillStyle = color("know");
   for (const [i, count] of sent.entries()) {
     const from = axisX(i * barS, moment, width);
     const top = heightOf(count / maxCount, plot);
-    context.fillRect(from, top, axisX(barS, moment, width) - LEFT - 1, plot.bottom - top);
+    context.fillRect(from, top, axisX(barS, moment, width) - LEFT_MARGIN - 1, plot.bottom - top);
   }
 }
 
 /**
- * Height of the first curve label, as a fraction of the plot. Further labels are stacked below it.
+ * Vertical position of the first curve label, as a fraction of the plot's height. Further labels
+ * are stacked below it.
  */
 const FIRST_LABEL_LEVEL = 0.88;
 const LABEL_SPACING = 0.2;

@@ -65,7 +65,11 @@ export class View {
     this.show(this.#fromS + fraction * this.widthS, this.#toS + fraction * this.widthS);
   }
 
-  /** Scales the range by `factor` around the point at `fraction` of its width. */
+  /**
+   * Scales the visible time range by `factor`.
+   *
+   * @param fraction Position of the point that stays fixed, from 0 (left edge) to 1 (right edge).
+   */
   zoom(factor: number, fraction = 0.5): void {
     const atS = this.#fromS + fraction * this.widthS;
     const widthS = Math.max(WIDTH_S_MIN, this.widthS * factor);

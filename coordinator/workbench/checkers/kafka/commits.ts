@@ -14,8 +14,8 @@ interface Commit {
   readonly offset: JsonNumber;
   readonly invokedAt: number;
   /**
-   * Completion index, or Infinity for an indeterminate commit, which may take effect at any later
-   * time.
+   * History index at which the commit completed. It is Infinity if the outcome is unknown, because
+   * such a commit may take effect at any later time.
    */
   readonly doneAt: number;
   readonly at: number;
@@ -23,11 +23,12 @@ interface Commit {
 
 /**
  * Reports these anomalies:
- * - `committed-backwards`: a listed offset is below one acknowledged before the listing was
- *   invoked, and no commit of that exact offset explains it. A server may keep either the highest
- *   or the latest offset.
- * - `committed-unsent`: a listed offset exceeds every attempted commit and every observed offset.
- *   Skipped if an indeterminate poll may have read an indeterminate send.
+ * - `committed-backwards`: `list_committed_offsets` returned an offset lower than one that was
+ *   already committed. This is allowed if a client may have committed the lower offset last,
+ *   because a server may keep either the highest or the latest offset.
+ * - `committed-unsent`: `list_committed_offsets` returned an offset higher than any that a client
+ *   observed or tried to commit. This check is skipped if operations with unknown outcomes may have
+ *   sent and polled a message at that offset.
  */
 export function checkCommits(operations: readonly LogOperation[], findings: LogFindings): void {
   const listings = operations.filter(({ listed }) => listed !== undefined);
@@ -66,22 +67,23 @@ export function checkCommits(operations: readonly LogOperation[], findings: LogF
 const NOTHING_COMMITTED = -1;
 
 class Commits {
-  readonly #done: Commit[] = [];
+  readonly #acknowledged: Commit[] = [];
   readonly #byOffset = new Map<JsonNumber, Commit[]>();
   /**
-   * For each prefix of `#done`, the commit with the highest offset and the latest invocation index.
+   * Running maximums over `#acknowledged`. Each entry holds the commit with the highest offset so far and
+   * the highest invocation index so far.
    */
   readonly #runningMax: { greatest: Commit; lastInvokedAt: number }[] = [];
   highestAttempted: JsonNumber = 0;
 
-  /** Adds a commit. Must be called in completion order. */
+  /** Records a commit. Commits must be added in the order in which they completed. */
   add(commit: Commit): void {
     const { offset, invokedAt, doneAt } = commit;
     this.highestAttempted = greater(this.highestAttempted, offset);
     this.#byOffset.set(offset, [...(this.#byOffset.get(offset) ?? []), commit]);
     if (doneAt === Infinity) return;
     const { greatest = commit, lastInvokedAt = invokedAt } = this.#runningMax.at(-1) ?? {};
-    this.#done.push(commit);
+    this.#acknowledged.push(commit);
     this.#runningMax.push({
       greatest: greatest.offset >= offset ? greatest : commit,
       lastInvokedAt: Math.max(lastInvokedAt, invokedAt),
@@ -93,13 +95,14 @@ class Commits {
   }
 
   /**
-   * Returns the highest commit and the latest invocation among commits acknowledged before `at`.
+   * Summarizes the commits acknowledged before history index `at`. Returns the one with the highest
+   * offset, along with the index of the most recent invocation.
    */
   before(at: number): { greatest: Commit; lastInvokedAt: number } | undefined {
-    let [low, high] = [0, this.#done.length];
+    let [low, high] = [0, this.#acknowledged.length];
     while (low < high) {
       const middle = (low + high) >>> 1;
-      if (this.#done[middle]!.doneAt < at) low = middle + 1;
+      if (this.#acknowledged[middle]!.doneAt < at) low = middle + 1;
       else high = middle;
     }
     return this.#runningMax[low - 1];

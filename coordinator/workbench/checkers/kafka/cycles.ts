@@ -10,10 +10,9 @@ import { isTransaction } from "./operations.ts";
 import type { LogOperation } from "./operations.ts";
 
 /**
- * Reports both kinds of cycle, along with Elle's names for the isolation levels they violate.
- *
- * Checking single edges is enough for real time: every such cycle contains a poll that completed
- * before the corresponding send was invoked. A history without any dependency is reported as
+ * Reports `G1c` and `G1c-realtime` cycles, along with Elle's names for the isolation levels they
+ * violate. Real-time cycles need no graph search, because each one contains a poll that returned a
+ * message before it was sent. A history without any dependency is reported as
  * `empty-transaction-graph`, which Jepsen treats as a failure.
  */
 export function checkCycles(
@@ -22,7 +21,10 @@ export function checkCycles(
   findings: LogFindings,
 ): void {
   const transactions = operations.filter(isTransaction);
-  /** Write-read edges, from writer to readers, among operations that both send and poll. */
+  /**
+   * Maps each operation to the operations that read its messages. Only operations that both send
+   * and poll are included.
+   */
   const readers = new Map<LogOperation, LogOperation[]>();
   let hasDependency = hasRealtimeEdge(transactions);
   for (const reader of transactions)

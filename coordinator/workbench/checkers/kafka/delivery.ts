@@ -1,5 +1,6 @@
 /**
- * Detects lost, unseen and phantom messages, aborted reads and precommitted reads.
+ * Detects delivery anomalies: messages that were lost or never polled, and polls that returned a
+ * message that was never sent, failed to send or was not yet committed.
  *
  * @module
  */
@@ -28,8 +29,8 @@ export function writersOf(operations: readonly LogOperation[]): Writers {
 /**
  * Reports these anomalies:
  * - `lost-write`: a message was never polled, although a later message in the log was.
- * - `unseen`: acknowledged messages that no ok poll returned. Reported once per key.
- * - `G1a` (aborted read): an ok poll returned a message whose send failed.
+ * - `unseen`: acknowledged messages that no successful poll returned. Reported once per key.
+ * - `G1a` (aborted read): a successful poll returned a message whose send failed.
  * - `precommitted-read`: an operation polled a message that it sent itself.
  * - `phantom`: a poll returned a message that was never sent. Jepsen throws in this case.
  */
@@ -74,7 +75,8 @@ function checkLostWrites(
   for (const [key, seen] of read) {
     const log = logs.get(key);
     if (log === undefined) continue;
-    // The highest log index at which a polled message first appears.
+    // Find the furthest position in the log that any poll reached. For a duplicated message, use
+    // its first position.
     let bound = -1;
     for (const identity of seen) bound = Math.max(bound, log.first.get(identity) ?? -1);
     for (let index = 0; index <= bound; index++) {

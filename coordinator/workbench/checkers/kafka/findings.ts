@@ -14,16 +14,21 @@ export const LOG_FINDINGS_SHOWN_MAX = 32;
 
 export interface LogFinding {
   readonly key?: string;
-  /** History indexes of the relevant completions, in display order. */
+  /**
+   * History indexes at which the operations involved in the anomaly completed, in display order.
+   */
   readonly operations: readonly number[];
-  /** The messages involved: a consecutive pair, or all conflicting messages. */
+  /**
+   * The messages involved in the anomaly: either two that were seen one after the other, or a group
+   * that conflict with each other.
+   */
   readonly values?: readonly Json[];
   /**
    * Log offsets involved in the anomaly. If there are as many offsets as `values`, they correspond
    * by position.
    */
   readonly offsets?: readonly JsonNumber[];
-  /** For a skip anomaly, the messages that were skipped. */
+  /** The messages that the client skipped, if this is an anomaly such as `poll-skip`. */
   readonly skipped?: readonly Json[];
 }
 
@@ -35,7 +40,10 @@ export interface LogAnomaly {
 export class LogFindings {
   readonly #all = new Map<string, { count: number; shown: LogFinding[] }>();
 
-  /** Counts an anomaly. `finding` may be expensive, so it is called only if the example is kept. */
+  /**
+   * Records one occurrence of an anomaly. The `finding` callback builds an example, which may be
+   * expensive, so it is not called once enough examples have been collected.
+   */
   add(name: string, finding: () => LogFinding): void {
     const anomaly = this.#all.get(name) ?? { count: 0, shown: [] };
     anomaly.count++;

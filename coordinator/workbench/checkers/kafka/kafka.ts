@@ -11,26 +11,27 @@ import { checkCycles } from "./cycles.ts";
 import { checkDelivery, writersOf } from "./delivery.ts";
 import { LogFindings } from "./findings.ts";
 import type { LogAnomaly } from "./findings.ts";
-import { checkLogs, logsOf, readByOk } from "./log.ts";
+import { checkLogs, logsOf, polledMessages } from "./log.ts";
 import type { Log, MessageSets } from "./log.ts";
 import { logOperationsOf } from "./operations.ts";
 import { checkOrder } from "./order.ts";
 
 export interface KafkaResult {
   readonly valid: Verdict;
-  /**
-   * Sorted names of all anomalies found. `badErrorTypes` is the subset that invalidates the
-   * history.
-   */
+  /** Sorted names of all anomalies found. */
   readonly errorTypes: readonly string[];
+  /** Names of the anomalies that make the history invalid. */
   readonly badErrorTypes: readonly string[];
   readonly anomalies: Readonly<Record<string, LogAnomaly>>;
   /** Notes on why the verdict differs from Jepsen's or is unknown. */
   readonly remarks: readonly string[];
 }
 
-/** Allowed anomalies: other clients' sends may interleave with the sends of one operation. */
-const ALLOWED: ReadonlySet<string> = new Set(["int-send-skip"]);
+/**
+ * Anomalies that do not make a history invalid. One operation's messages need not be adjacent in
+ * the log, because other clients may send at the same time.
+ */
+const ALLOWED_ANOMALIES: ReadonlySet<string> = new Set(["int-send-skip"]);
 
 /**
  * Checks a history of `assign`, `send` and `poll` operations and, in strict mode, `commit_offsets`
@@ -60,7 +61,7 @@ const ALLOWED: ReadonlySet<string> = new Set(["int-send-skip"]);
 export function kafka(history: readonly HistoryEvent[], mode: CheckMode): KafkaResult {
   const strict = mode === "strict";
   const operations = logOperationsOf(history);
-  const read = readByOk(operations);
+  const read = polledMessages(operations);
   const logs = logsOf(operations, read);
   const findings = new LogFindings();
   checkLogs(logs, operations, findings);
@@ -73,7 +74,7 @@ export function kafka(history: readonly HistoryEvent[], mode: CheckMode): KafkaR
   // treat it as an anomaly.
   if (strict) delete anomalies["empty-transaction-graph"];
   const errorTypes = Object.keys(anomalies);
-  const badErrorTypes = errorTypes.filter((name) => !ALLOWED.has(name));
+  const badErrorTypes = errorTypes.filter((name) => !ALLOWED_ANOMALIES.has(name));
   const remarks = remarksOn(logs, read, anomalies);
   const idle = strict && ![...read.values()].some(({ size }) => size > 0);
   if (idle) remarks.push("no poll returned any messages");

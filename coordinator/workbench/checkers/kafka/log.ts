@@ -1,6 +1,7 @@
 /**
- * Reconstructs each key's log from all polls and all committed sends. Offset gaps are allowed. Two
- * messages at one offset, or one message at two offsets, is an anomaly.
+ * Reconstructs each key's log from all polls and all committed sends. Gaps between offsets are
+ * allowed, but it is an anomaly if two messages share an offset or one message appears at two
+ * offsets.
  *
  * @module
  */
@@ -13,7 +14,8 @@ import type { LogOperation, KafkaRecord } from "./operations.ts";
 type Identity = number | string;
 
 /**
- * The messages observed at one offset. More than one is an anomaly and makes the order ambiguous.
+ * The messages observed at one offset. A correct log has only one; if there are several, their
+ * order is ambiguous.
  */
 export interface LogEntry {
   readonly offset: JsonNumber;
@@ -25,19 +27,20 @@ export interface Log {
   readonly entries: readonly LogEntry[];
   /** Returns a message's index in the log, or `undefined` if it is unknown. */
   indexOf(identity: Identity): number | undefined;
-  /** The first and last index at which each message appears. */
+  /** The first index at which each message appears. */
   readonly first: ReadonlyMap<Identity, number>;
+  /** The last index at which each message appears. */
   readonly last: ReadonlyMap<Identity, number>;
 }
 
-/** Message identities by key. */
+/** Maps each log key to a set of message identifiers. */
 export type MessageSets = ReadonlyMap<string, ReadonlySet<Identity>>;
 
 /**
  * Collects the messages returned by successful polls. A key whose polls were all empty maps to an
  * empty set.
  */
-export function readByOk(operations: readonly LogOperation[]): MessageSets {
+export function polledMessages(operations: readonly LogOperation[]): MessageSets {
   const read = new Map<string, Set<Identity>>();
   for (const { type, polled } of operations) {
     if (type !== "ok") continue;
@@ -155,10 +158,10 @@ function witnesses(
 }
 
 /**
- * Sort key for conflicting messages at one offset. The choice is arbitrary but affects other
- * anomalies, so it matches Jepsen's: Clojure hash set order, which compares the Murmur3 hash of the
- * 64-bit integer five bits at a time, low bits first. Non-integers sort last, in order of
- * appearance.
+ * Returns a sort key for messages that share an offset. Their order affects which other anomalies
+ * are reported, so it must match Jepsen's. Jepsen uses the iteration order of a Clojure hash set,
+ * which compares the Murmur3 hashes of 64-bit integers five bits at a time, starting with the low
+ * bits. Non-integers sort last, in order of appearance.
  */
 function hashOrder(value: Json): number {
   if (typeof value !== "number" || !Number.isSafeInteger(value)) return LAST;

@@ -12,7 +12,7 @@ export interface KafkaRecord {
   /** The offset in the key's log, or `undefined` if unknown. */
   readonly offset: JsonNumber | undefined;
   readonly value: Json;
-  /** Map key for comparing values. @see identityOf */
+  /** Canonical form of the value, used for comparisons and as a Map key. @see identityOf */
   readonly identity: number | string;
 }
 
@@ -20,24 +20,24 @@ export interface KafkaRecord {
 export interface LogOperation {
   readonly process: number;
   readonly type: Completion;
-  /**
-   * Positions of the invocation and the completion in the history. `completedAt` is Infinity if the
-   * operation never completed.
-   */
+  /** Index of the invocation in the history. */
   readonly invokedAt: number;
+  /** Index of the completion in the history, or Infinity if the operation never completed. */
   readonly completedAt: number;
   /**
-   * History index shown in reports: that of the completion, or of the invocation if the operation
-   * never completed.
+   * History index that identifies the operation in reports. It points to the completion if there is
+   * one, and otherwise to the invocation.
    */
   readonly at: number;
-  /** Messages by key, in operation order. A polled key may have an empty list. */
+  /** The messages sent to each key, in order. */
   readonly sent: ReadonlyMap<string, readonly KafkaRecord[]>;
+  /** The messages polled from each key, in order. A list may be empty. */
   readonly polled: ReadonlyMap<string, readonly KafkaRecord[]>;
   /** The client's new set of keys, for `assign` and `subscribe`. */
   readonly assigned: readonly string[] | undefined;
-  /** Committed or listed offsets by key. */
+  /** The offset committed for each key by a `commit_offsets` operation. */
   readonly committed: ReadonlyMap<string, JsonNumber> | undefined;
+  /** The offset returned for each key by a `list_committed_offsets` operation. */
   readonly listed: ReadonlyMap<string, JsonNumber> | undefined;
   readonly listedKeys: readonly string[];
 }

@@ -16,7 +16,7 @@ interface Observation {
   readonly at: number;
 }
 
-/** The last message of each key that a process has sent or read. */
+/** Maps each key to the last message that a process sent to it or read from it. */
 type Positions = Map<string, Observation>;
 
 /**
@@ -60,7 +60,8 @@ export function checkOrder(
       checkInternalOrder(log, key, messages, at, "send", findings);
       if (type === "fail") continue;
       const next = { message: messages[0], at };
-      // Other clients may send in between, so a gap is not an anomaly.
+      // Other clients may write to the log between two sends, so a gap in the offsets is not an
+      // anomaly.
       compare(log, key, sends.get(key), next, [undefined, "nonmonotonic-send"], findings);
       sends.set(key, { message: messages.at(-1), at });
     }

@@ -1,7 +1,7 @@
 /**
- * Selects the indeterminate operations worth trying: those that produce a state required by a
- * pending operation, directly or transitively. Any other would be overwritten without being
- * observed.
+ * Chooses which operations with unknown outcomes the search should try. Such an operation matters
+ * only if it leads, directly or through others, to a state that a pending operation requires.
+ * Otherwise, its effect would be overwritten before being observed.
  *
  * @module
  */
@@ -9,7 +9,9 @@ import { listAt } from "./feasibility.ts";
 import type { Machine } from "./model.ts";
 import type { IndeterminateOperations } from "./indeterminate.ts";
 
-/** Finds the indeterminate operations that could enable a pending operation. */
+/**
+ * Finds operations with unknown outcomes that could produce the state a pending operation requires.
+ */
 export class Candidates {
   readonly #machine: Machine;
   readonly #indeterminate: IndeterminateOperations;
@@ -25,13 +27,15 @@ export class Candidates {
   }
 
   /**
-   * Returns the kinds of indeterminate operation that were invoked before `frontAt` and could make
-   * one of the `waiting` actions legal, in sorted order.
+   * Returns the kinds of indeterminate operation that could produce a state required by one of the
+   * `waiting` actions. Only operations invoked before `frontAt` are considered. The result is
+   * sorted.
    */
   of(waiting: readonly number[], frontAt: number): number[] {
     const needed = new Set(waiting.map((action) => this.#machine.requiredState(action)));
     const kinds: number[] = [];
-    // `needed` grows during iteration, which computes the transitive closure.
+    // The loop also visits the states that it adds to `needed`, so it computes the transitive
+    // closure.
     for (const state of needed) {
       for (const kind of this.#byResultingState.get(state) ?? []) {
         if (this.#indeterminate.firstAt(kind) >= frontAt) continue;

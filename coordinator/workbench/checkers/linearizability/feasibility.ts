@@ -1,5 +1,5 @@
 /**
- * Cheap checks for operations that cannot be linearized in any order.
+ * Quickly detects operations that cannot be linearized in any order, without running a full search.
  *
  * @module
  */

@@ -1,7 +1,7 @@
 /**
- * Tracks which indeterminate operations a partial linearization has used. Operations with the same
- * effect form a kind. Using the earliest-invoked one first is always safe, so a count per kind is
- * enough.
+ * Tracks which indeterminate operations (those with an unknown outcome) are part of a partial
+ * linearization. Operations with the same effect are grouped into a "kind". It is always safe to
+ * use the operations of a kind in invocation order, so only the number used needs to be stored.
  *
  * @module
  */
@@ -10,7 +10,10 @@ import { Rows } from "./rows.ts";
 /** Indicates that no indeterminate operation has been linearized yet. */
 export const NONE_USED = -1;
 
-/** An operation that may have happened at any time after its invocation, or never. */
+/**
+ * An operation with an unknown outcome. It may have taken effect at any time after its invocation,
+ * or not at all.
+ */
 export interface IndeterminateOperation {
   readonly action: number;
   readonly invokedAt: number;
@@ -19,8 +22,9 @@ export interface IndeterminateOperation {
 }
 
 /**
- * Indeterminate operations grouped into kinds, numbered by first invocation. A usage is a multiset
- * of kinds, interned as a linked list of (kind, count, rest) in descending order of kind.
+ * Groups indeterminate operations with the same effect into "kinds", which are numbered in order of
+ * first invocation. A "usage" records how many operations of each kind have been linearized. It is
+ * stored as an interned linked list of (kind, count, rest) nodes, in descending order of kind.
  */
 export class IndeterminateOperations {
   readonly actions: readonly number[];
@@ -29,7 +33,7 @@ export class IndeterminateOperations {
   readonly #usages = new Rows(3);
   readonly #row = new Int32Array(3);
 
-  /** @param operations Must be in invocation order. */
+  /** @param operations The indeterminate operations, in invocation order. */
   constructor(operations: Iterable<IndeterminateOperation>) {
     const kinds = new Map<number, IndeterminateOperation[]>();
     for (const operation of operations) {
@@ -46,20 +50,23 @@ export class IndeterminateOperations {
     return this.#operations[kind]![0]!.invokedAt;
   }
 
-  /** Returns the index of the last operation of `kind` among the used operations in `usage`. */
+  /**
+   * Returns the index of the most recently used operation of the given kind, according to `usage`.
+   */
   lastUsed(usage: number, kind: number): number {
     return this.#operations[kind]![this.#times(usage, kind) - 1]!.index;
   }
 
   /**
-   * Returns whether an operation of `kind` that is not in `usage` was invoked before `beforeAt`.
+   * Returns whether there is an unused operation of the given kind that was invoked before
+   * `beforeAt`.
    */
   isAvailable(usage: number, kind: number, beforeAt: number): boolean {
     const next = this.#operations[kind]![this.#times(usage, kind)];
     return next !== undefined && next.invokedAt < beforeAt;
   }
 
-  /** Returns `usage` extended by one operation of `kind`. */
+  /** Returns a copy of `usage` in which one more operation of the given kind is marked as used. */
   use(usage: number, kind: number): number {
     const above: number[] = [];
     let rest = usage;
@@ -76,7 +83,7 @@ export class IndeterminateOperations {
     return result;
   }
 
-  /** Returns whether `usage` is a sub-multiset of `other`. */
+  /** Returns whether every operation used in `usage` is also used in `other`. */
   isSubset(usage: number, other: number): boolean {
     let a = usage;
     let b = other;

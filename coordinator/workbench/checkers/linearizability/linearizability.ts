@@ -14,18 +14,18 @@ import { formatOperation, type Nonlinearizable, reportOperation, buildReport } f
 import { type SearchResult, search, type SearchLimits } from "./search.ts";
 
 /**
- * Maximum number of search states (configurations) stored per key, at up to 100 bytes each. A valid
- * history needs about one per operation.
+ * Maximum number of search states (configurations) stored per key. Each takes up to 100 bytes, and
+ * a valid history needs about one per operation.
  */
 const CONFIGURATIONS_MAX = 2_000_000;
 
-/** Maximum number of search steps per key, which take about ten seconds. */
+/** Maximum number of search steps per key. Reaching this limit takes about ten seconds. */
 const STEPS_MAX = 200_000_000;
 
 export interface LinearizabilityOptions {
   readonly model: SequentialModel;
   /**
-   * Whether values are `[key, value]` pairs, with each key an independent object.
+   * Whether operation values are `[key, value]` pairs. If so, each key is checked independently.
    *
    * @default false
    */
@@ -48,14 +48,14 @@ export interface KeyResult {
   readonly configurations: number;
   readonly steps: number;
   readonly failure?: Nonlinearizable;
-  /** For an `unknown` verdict, the limit that was reached and the progress made. */
+  /** Explains an `unknown` verdict: which limit was reached and how far the search got. */
   readonly reason?: string;
 }
 
 export interface LinearizabilityResult {
   readonly valid: Verdict;
   readonly failures: readonly Json[];
-  /** Per-key results, ordered by each key's first operation. */
+  /** The result for each key, in the order in which the keys first appear in the history. */
   readonly results: readonly KeyResult[];
 }
 

@@ -1,24 +1,27 @@
 /**
- * Sequential specifications. `Machine` interns a model's states and calls as small integers, so
- * that a search can store millions of configurations.
+ * Defines models, which specify how an object behaves when operations run one at a time. `Machine`
+ * maps a model's states and calls to small integers so that millions of search states fit in
+ * memory.
  *
  * @module
  */
 import type { Json } from "../history.ts";
 import { canonical } from "../json_values.ts";
 
-/** An operation passed to a model. Calls with equal JSON must have the same effect. */
+/**
+ * An operation passed to a model. Calls that serialize to the same JSON must have the same effect.
+ */
 export interface Call {
   readonly f: string;
-  /** The completion's value, or only the argument if `known` is false. */
+  /** The operation's result, or its argument if `known` is false. */
   readonly value: Json;
-  /** Whether the operation completed, so that `value` has the result. */
+  /** Whether the operation completed. If so, `value` holds its result. */
   readonly known: boolean;
 }
 
 /**
- * A call's required state (`needs`, any if omitted) and resulting state (`leaves`, unchanged if
- * omitted).
+ * Describes the effect of a call. `needs` is the state that the call requires; if omitted, any
+ * state is allowed. `leaves` is the state after the call; if omitted, the state is unchanged.
  */
 export interface Transition {
   readonly needs?: Json;
@@ -28,7 +31,7 @@ export interface Transition {
 /** Whether a call is read-only, an unconditional write or a conditional update. */
 export type Effect = "none" | "overwrite" | "update";
 
-/** A sequential object whose calls are {@linkcode Transition}s. */
+/** Specifies an object's sequential behavior by mapping each call to a {@linkcode Transition}. */
 export interface SequentialModel {
   readonly init: Json;
   /**
@@ -46,8 +49,8 @@ export const IMPOSSIBLE = -1;
 const ANY = -2;
 
 /**
- * A model with numbered states and actions. State 0 is the initial state. Equal calls share an
- * action.
+ * Wraps a model so that its states and calls are represented by integers. The integer for a call is
+ * its "action", and equal calls have the same action. State 0 is the initial state.
  */
 export class Machine {
   readonly #model: SequentialModel;

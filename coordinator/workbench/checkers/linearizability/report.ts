@@ -11,11 +11,11 @@ import { IMPOSSIBLE, type Machine } from "./model.ts";
 import type { SearchResult } from "./search.ts";
 import type { TimedAction } from "./window.ts";
 
-/** An operation in a report, located by its zero-based history indexes. */
+/** An operation as shown in a report, including its zero-based position in the history. */
 export interface ReportedOperation {
   readonly process: number;
   readonly f: string;
-  /** The completion's value, or the argument if the operation is indeterminate. */
+  /** The operation's result, or its argument if the outcome is unknown. */
   readonly value: Json;
   readonly invokedAt: number;
   /** History index of the completion, or null if the operation's outcome is unknown. */
@@ -35,14 +35,15 @@ export interface Nonlinearizable {
   /** The operation that cannot be linearized. */
   readonly operation: ReportedOperation;
   /**
-   * Length in events of the shortest nonlinearizable prefix, using the eventual outcomes of
-   * operations still pending at that point.
+   * Number of events in the shortest prefix of the history that is not linearizable. Operations
+   * still pending at the end of the prefix are assigned their eventual outcomes.
    */
   readonly prefixEvents: number;
   /** Up to 8 states that were possible when the operation had to take effect. */
   readonly states: readonly PossibleState[];
   /**
-   * The last operation invoked before `operation` completed that could produce the required state.
+   * The most recent operation that could produce the state that `operation` requires. Only
+   * operations invoked before `operation` completed are considered.
    */
   readonly fitsAfter: ReportedOperation | null;
   /**
@@ -52,13 +53,14 @@ export interface Nonlinearizable {
   readonly fitsAfterLater: ReportedOperation | null;
   /** Concurrent operations that are not in the longest partial linearization. */
   readonly open: readonly ReportedOperation[];
-  /** Length of the longest partial linearization. `lastPlaced` holds its final operations. */
+  /** Number of operations in the longest partial linearization. */
   readonly placed: number;
+  /** The last few operations of the longest partial linearization. */
   readonly lastPlaced: readonly ReportedOperation[];
   readonly explanation: string;
 }
 
-/** Maximum number of linearized or concurrent operations listed. */
+/** Maximum length of each list of operations in a report. */
 const LISTED_MAX = 16;
 
 /** Builds a failure report from the result of an unsuccessful search. */
@@ -92,7 +94,7 @@ export function buildReport(
   );
   const before = enablers.findLast((index) => actions[index]!.invokedAt < completedAt);
   const after = enablers.find((index) => actions[index]!.invokedAt > completedAt);
-  const facts = {
+  const details = {
     operation: reportAt(front),
     prefixEvents: completedAt + 1,
     states,
@@ -103,7 +105,7 @@ export function buildReport(
     lastPlaced: longest.order.slice(-LISTED_MAX).map(reportAt),
   };
   const isLegalInitially = machine.step(0, actions[front]!.action) !== IMPOSSIBLE;
-  return { ...facts, explanation: explain(facts, isExhausted, isLegalInitially) };
+  return { ...details, explanation: explain(details, isExhausted, isLegalInitially) };
 }
 
 export function reportOperation(operation: Operation): ReportedOperation {
@@ -123,10 +125,10 @@ export function formatOperation(operation: ReportedOperation): string {
   return `process ${operation.process}'s ${f} ${stringifyJson(value)} (${events})`;
 }
 
-type Facts = Omit<Nonlinearizable, "explanation">;
+type FailureDetails = Omit<Nonlinearizable, "explanation">;
 
-function explain(facts: Facts, isExhausted: boolean, isLegalInitially: boolean): string {
-  const { operation, states, fitsAfter, fitsAfterLater } = facts;
+function explain(details: FailureDetails, isExhausted: boolean, isLegalInitially: boolean): string {
+  const { operation, states, fitsAfter, fitsAfterLater } = details;
   const possibleStates = states.map(({ state, leftBy }) => {
     return `${stringifyJson(state)} (${leftBy === null ? "initial state" : `written by ${formatOperation(leftBy)}`})`;
   });

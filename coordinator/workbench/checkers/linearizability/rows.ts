@@ -10,7 +10,7 @@ const INITIAL_ROWS = 64;
 /** Hash slots per row. A load factor of at most 0.5 keeps probe sequences short. */
 const SLOTS_PER_ROW = 2;
 
-/** A set of rows of `width` 32-bit integers. */
+/** A set of rows, where each row is a tuple of `width` 32-bit integers. */
 export class Rows {
   readonly #width: number;
   #count = 0;
@@ -33,7 +33,8 @@ export class Rows {
   }
 
   /**
-   * Returns the index of the row equal to the first `width` values, appending the row if it is new.
+   * Looks up the row formed by the first `width` elements of `values` and returns its index. The
+   * row is added if it is not yet in the set.
    */
   indexOf(values: ArrayLike<number>): number {
     const words = this.#words;

@@ -38,8 +38,8 @@ export interface Linearization {
 
 export interface SearchResult {
   /**
-   * `linearized` if a linearization exists, `stuck` if none does, otherwise the limit that was
-   * reached.
+   * Outcome of the search: `linearized` if a linearization exists, or `stuck` if none does. Any
+   * other value names the limit that stopped the search.
    */
   readonly kind: "linearized" | "stuck" | "configurations" | "steps" | "memory";
   /**
@@ -58,8 +58,8 @@ export interface SearchResult {
    */
   readonly isExhausted: boolean;
   /**
-   * One partial linearization for each state that is possible at the furthest point reached, up to
-   * `ENDS_MAX`.
+   * Up to `ENDS_MAX` partial linearizations that got furthest through the history. Each ends in a
+   * different state.
    */
   readonly ends: readonly Linearization[];
   readonly configurations: number;
@@ -85,7 +85,7 @@ const WORDS_MAX = 2 ** 25;
  * Offset of the bitmask in an encoded configuration. The first two words hold the next operation to
  * linearize and the model state.
  */
-const MASK_AT = 2;
+const MASK_OFFSET = 2;
 
 const NONE = -1;
 
@@ -104,8 +104,9 @@ class Search {
   readonly #actions: readonly TimedAction[];
   readonly #window: OperationWindow;
   readonly #indeterminate: IndeterminateOperations;
-  /** Each operation's action and read-only flag, indexed by completion rank. */
+  /** The model action of each operation, in completion order. */
   readonly #actionOf: Int32Array;
+  /** Whether each operation is read-only, in completion order. */
   readonly #isReadOnly: Uint8Array;
   readonly #candidates: Candidates;
 
@@ -117,18 +118,15 @@ class Search {
   #usage = NONE_USED;
   readonly #linearized: number[] = [];
 
-  /**
-   * The (front, state, bitmask) tuples visited so far, and the most recent configuration stored for
-   * each.
-   */
+  /** The search positions visited so far, each encoded in the same way as `#row`. */
   readonly #rows: Rows;
+  /** The most recent configuration stored for each entry of `#rows`. */
   readonly #lastOfRow: number[] = [];
-  /**
-   * Parallel arrays that store each configuration's index in `#rows`, the indeterminate operations
-   * it used, its partial linearization and its linked-list pointers.
-   */
+  /** Index in `#rows` of each stored configuration. */
   readonly #rowOf: number[] = [];
+  /** The indeterminate operations that each stored configuration has used. */
   readonly #usageOf: number[] = [];
+  /** The partial linearization that led to each stored configuration. */
   readonly #prefixOf: number[] = [];
   readonly #earlierOfRow: number[] = [];
   readonly #nextAtFront: number[] = [];
@@ -137,27 +135,27 @@ class Search {
   #end = NONE;
 
   /**
-   * Configurations are kept in one linked list per front (the next operation to linearize). These
-   * arrays hold each list's head, its tail and a cursor for each of the two expansion passes.
+   * Head of each linked list of configurations. Configurations share a list if they have the same
+   * next operation to linearize.
    */
-  readonly #first: Int32Array;
-  readonly #last: Int32Array;
+  readonly #listHeads: Int32Array;
+  /** Tail of each linked list of configurations. */
+  readonly #listTails: Int32Array;
+  /** The last configuration in each list that `#tryPending` has expanded. */
   readonly #tried: Int32Array;
+  /** The last configuration in each list that `#tryIndeterminate` has expanded. */
   readonly #triedIndeterminate: Int32Array;
-  /**
-   * The furthest position in the history that the search has reached, and the furthest that may
-   * still have untried steps.
-   */
+  /** The furthest position in the history that the search has reached. */
   #furthest = 0;
-  #deepest = 0;
+  /** The furthest position in the history that may still have unexplored alternatives. */
+  #furthestUnexplored = 0;
   #steps = 0;
   #stepsMax: number;
-  /**
-   * State of `#checkFeasibility`: the operation last checked, the step at which to check again, and
-   * the operation found to be infeasible, if any.
-   */
+  /** The operation that `#checkFeasibility` examined last. */
   #checkedFront = NONE;
+  /** The step count at which `#checkFeasibility` may run again. */
   #nextCheckStep = 0;
+  /** The operation that has been proved impossible to linearize, if any. */
   #infeasibleFront = NONE;
   #kind: SearchResult["kind"] | undefined;
 
@@ -174,10 +172,10 @@ class Search {
     );
     this.#indeterminate = new IndeterminateOperations(indeterminateWrites(machine, actions));
     this.#candidates = new Candidates(machine, this.#indeterminate);
-    this.#row = new Int32Array(MASK_AT + Math.ceil(slots / 32));
+    this.#row = new Int32Array(MASK_OFFSET + Math.ceil(slots / 32));
     this.#rows = new Rows(this.#row.length);
-    this.#first = new Int32Array(ranks.length).fill(NONE);
-    this.#last = new Int32Array(ranks.length).fill(NONE);
+    this.#listHeads = new Int32Array(ranks.length).fill(NONE);
+    this.#listTails = new Int32Array(ranks.length).fill(NONE);
     this.#tried = new Int32Array(ranks.length).fill(NONE);
     this.#triedIndeterminate = new Int32Array(ranks.length).fill(NONE);
   }
@@ -189,21 +187,21 @@ class Search {
         this.#kind = "steps";
         break;
       }
-      const front = this.#deepest;
-      const untried = this.#after(this.#tried[front]!, front);
+      const front = this.#furthestUnexplored;
+      const untried = this.#nextInList(this.#tried[front]!, front);
       if (untried !== NONE) {
         this.#tried[front] = untried;
         this.#tryPending(untried);
         continue;
       }
-      const indeterminate = this.#after(this.#triedIndeterminate[front]!, front);
+      const indeterminate = this.#nextInList(this.#triedIndeterminate[front]!, front);
       if (indeterminate !== NONE) {
         this.#triedIndeterminate[front] = indeterminate;
         this.#tryIndeterminate(indeterminate);
       } else if (front === 0) {
         this.#kind = "stuck";
       } else {
-        this.#deepest -= 1;
+        this.#furthestUnexplored -= 1;
         this.#checkFeasibility();
       }
     }
@@ -211,8 +209,8 @@ class Search {
   }
 
   /**
-   * Checks whether the operation that blocks the search can never be linearized, to avoid needless
-   * backtracking.
+   * Avoids needless backtracking by checking whether the operation that blocks the search is
+   * impossible to linearize.
    */
   #checkFeasibility(): void {
     if (this.#checkedFront === this.#furthest || this.#steps < this.#nextCheckStep) return;
@@ -226,8 +224,8 @@ class Search {
   }
 
   /** Returns the configuration after `tried` in the list for `front`. */
-  #after(tried: number, front: number): number {
-    return tried === NONE ? this.#first[front]! : this.#nextAtFront[tried]!;
+  #nextInList(tried: number, front: number): number {
+    return tried === NONE ? this.#listHeads[front]! : this.#nextAtFront[tried]!;
   }
 
   /**
@@ -252,7 +250,7 @@ class Search {
     this.#load(from);
     const frontAt = this.#frontAt();
     const usage = this.#usageOf[from]!;
-    for (const kind of this.#candidates.of(this.#waiting(), frontAt)) {
+    for (const kind of this.#candidates.of(this.#pendingActions(), frontAt)) {
       if (this.#kind !== undefined) return;
       this.#load(from);
       const before = this.#row[1]!;
@@ -266,8 +264,11 @@ class Search {
     }
   }
 
-  /** Returns the pending, unlinearized actions that depend on the state. */
-  #waiting(): number[] {
+  /**
+   * Returns the pending actions that have not been linearized yet and are legal only in a
+   * particular state.
+   */
+  #pendingActions(): number[] {
     const waiting: number[] = [];
     for (let slot = 0; slot < this.#window.slots; slot++) {
       const rank = this.#window.open[slot]!;
@@ -331,7 +332,7 @@ class Search {
       const before = front;
       for (; front < ranks.length && this.#isLinearized(this.#window.slotOf(front)); front++) {
         const slot = this.#window.slotOf(front);
-        this.#row[MASK_AT + (slot >>> 5)]! &= ~(1 << (slot & 31));
+        this.#row[MASK_OFFSET + (slot >>> 5)]! &= ~(1 << (slot & 31));
       }
       this.#row[0] = front;
       if (front === before || front === ranks.length) return;
@@ -340,8 +341,8 @@ class Search {
   }
 
   /**
-   * Memoizes the current configuration. Returns {@linkcode NONE} if it is subsumed or a limit is
-   * reached.
+   * Stores the current configuration. Returns {@linkcode NONE} if an earlier configuration makes it
+   * redundant or a search limit has been reached.
    */
   #memoize(prefix: number): number {
     const row = this.#rows.indexOf(this.#row);
@@ -357,11 +358,11 @@ class Search {
     this.#earlierOfRow.push(last);
     this.#nextAtFront.push(NONE);
     const front = this.#row[0]!;
-    if (this.#last[front] === NONE) this.#first[front] = configuration;
-    else this.#nextAtFront[this.#last[front]!] = configuration;
-    this.#last[front] = configuration;
+    if (this.#listTails[front] === NONE) this.#listHeads[front] = configuration;
+    else this.#nextAtFront[this.#listTails[front]!] = configuration;
+    this.#listTails[front] = configuration;
     if (front > this.#furthest) this.#furthest = front;
-    if (front > this.#deepest) this.#deepest = front;
+    if (front > this.#furthestUnexplored) this.#furthestUnexplored = front;
     if (configuration + 1 >= this.#limits.configurationsMax) this.#kind = "configurations";
     else if (this.#steps >= this.#stepsMax) this.#kind = "steps";
     else if ((row + 1) * this.#row.length >= WORDS_MAX) this.#kind = "memory";
@@ -371,12 +372,12 @@ class Search {
   #linearize(rank: number, state: number): void {
     const slot = this.#window.slotOf(rank);
     this.#row[1] = state;
-    this.#row[MASK_AT + (slot >>> 5)]! |= 1 << (slot & 31);
+    this.#row[MASK_OFFSET + (slot >>> 5)]! |= 1 << (slot & 31);
     this.#linearized.push(this.#window.ranks[rank]!);
   }
 
   #isLinearized(slot: number): boolean {
-    return ((this.#row[MASK_AT + (slot >>> 5)]! >>> (slot & 31)) & 1) === 1;
+    return ((this.#row[MASK_OFFSET + (slot >>> 5)]! >>> (slot & 31)) & 1) === 1;
   }
 
   #step(state: number, action: number): number {
@@ -402,7 +403,7 @@ class Search {
     const ends = new Map<number, Linearization>();
     let longest: Linearization = { state: 0, order: [] };
     let depth = NONE;
-    let configuration = this.#first[this.#furthest]!;
+    let configuration = this.#listHeads[this.#furthest]!;
     for (; configuration !== NONE; configuration = this.#nextAtFront[configuration]!) {
       const state = this.#rows.at(this.#rowOf[configuration]!, 1);
       const prefix = this.#prefixOf[configuration]!;

@@ -1,13 +1,14 @@
 /**
- * Tracks the operations that are pending at each completion in a history. Each occupies a reusable
- * slot while pending, so a set of them takes a few bits regardless of the history's length.
+ * Tracks which operations are pending at each point in a history. Each pending operation occupies a
+ * reusable slot, so a set of pending operations fits in a few bits, no matter how long the history
+ * is.
  *
  * @module
  */
 
 /**
- * The interval in which an operation may take effect. `completedAt` is Infinity if it is
- * indeterminate.
+ * The interval in which an operation may take effect. `completedAt` is Infinity if the operation's
+ * outcome is unknown.
  */
 export interface OperationSpan {
   readonly invokedAt: number;
@@ -22,51 +23,52 @@ export interface TimedAction extends OperationSpan {
 export const NO_OPERATION = -1;
 
 /**
- * A sliding window over a history, positioned just before the completion of its front operation.
- * Operations are identified by rank, their position in completion order.
+ * A sliding window that holds the operations that are pending just before a given operation
+ * completes. Operations are identified by their rank, which is their position in completion order.
  */
 export class OperationWindow {
-  /** Indexes of the completed spans, in completion order. */
+  /** Indexes of the completed operations, in completion order. */
   readonly ranks: readonly number[];
   /** Peak number of concurrent operations. */
   readonly slots: number;
   /**
-   * The operation in each slot, identified by its position in completion order, or
-   * {@linkcode NO_OPERATION}.
+   * The operation that occupies each slot, or {@linkcode NO_OPERATION} if the slot is free.
+   * Operations are numbered in completion order.
    */
   readonly open: Int32Array;
   readonly #slotOf: Int32Array;
-  /**
-   * The operations in invocation order and, for each operation, how many had been invoked when it
-   * completed.
-   */
-  readonly #arrivals: Int32Array;
-  readonly #arrived: Int32Array;
+  /** The operations, sorted by invocation time. */
+  readonly #invocationOrder: Int32Array;
+  /** For each operation, the number of operations that were invoked before it completed. */
+  readonly #invokedCounts: Int32Array;
   #front = 0;
 
   constructor(spans: readonly OperationSpan[]) {
     const indexes = [...spans.keys()].filter((index) => spans[index]!.completedAt !== Infinity);
     this.ranks = indexes.toSorted((a, b) => spans[a]!.completedAt - spans[b]!.completedAt);
     const invokedAt = this.ranks.map((index) => spans[index]!.invokedAt);
-    const arrivals = [...invokedAt.keys()].sort((a, b) => invokedAt[a]! - invokedAt[b]!);
-    this.#arrivals = Int32Array.from(arrivals);
-    this.#arrived = new Int32Array(arrivals.length);
-    this.#slotOf = new Int32Array(arrivals.length);
+    const invocationOrder = [...invokedAt.keys()].sort((a, b) => invokedAt[a]! - invokedAt[b]!);
+    this.#invocationOrder = Int32Array.from(invocationOrder);
+    this.#invokedCounts = new Int32Array(invocationOrder.length);
+    this.#slotOf = new Int32Array(invocationOrder.length);
     const free: number[] = [];
     let slots = 0;
-    let arrived = 0;
+    let invokedCount = 0;
     for (const [rank, index] of this.ranks.entries()) {
       const { completedAt } = spans[index]!;
-      while (arrived < arrivals.length && invokedAt[arrivals[arrived]!]! < completedAt) {
-        this.#slotOf[arrivals[arrived]!] = free.pop() ?? slots++;
-        arrived += 1;
+      while (
+        invokedCount < invocationOrder.length &&
+        invokedAt[invocationOrder[invokedCount]!]! < completedAt
+      ) {
+        this.#slotOf[invocationOrder[invokedCount]!] = free.pop() ?? slots++;
+        invokedCount += 1;
       }
-      this.#arrived[rank] = arrived;
+      this.#invokedCounts[rank] = invokedCount;
       free.push(this.#slotOf[rank]!);
     }
     this.slots = slots;
     this.open = new Int32Array(slots).fill(NO_OPERATION);
-    if (arrivals.length > 0) this.#arrive(0, this.#arrived[0]!);
+    if (invocationOrder.length > 0) this.#fillSlots(0, this.#invokedCounts[0]!);
   }
 
   slotOf(rank: number): number {
@@ -81,21 +83,21 @@ export class OperationWindow {
     while (this.#front < rank) {
       this.open[this.#slotOf[this.#front]!] = NO_OPERATION;
       this.#front += 1;
-      this.#arrive(this.#arrived[this.#front - 1]!, this.#arrived[this.#front]!);
+      this.#fillSlots(this.#invokedCounts[this.#front - 1]!, this.#invokedCounts[this.#front]!);
     }
     while (this.#front > rank) {
-      const last = this.#arrived[this.#front]!;
-      for (let i = this.#arrived[this.#front - 1]!; i < last; i++) {
-        this.open[this.#slotOf[this.#arrivals[i]!]!] = NO_OPERATION;
+      const last = this.#invokedCounts[this.#front]!;
+      for (let i = this.#invokedCounts[this.#front - 1]!; i < last; i++) {
+        this.open[this.#slotOf[this.#invocationOrder[i]!]!] = NO_OPERATION;
       }
       this.#front -= 1;
       this.open[this.#slotOf[this.#front]!] = this.#front;
     }
   }
 
-  #arrive(from: number, to: number): void {
+  #fillSlots(from: number, to: number): void {
     for (let i = from; i < to; i++) {
-      const rank = this.#arrivals[i]!;
+      const rank = this.#invocationOrder[i]!;
       this.open[this.#slotOf[rank]!] = rank;
     }
   }

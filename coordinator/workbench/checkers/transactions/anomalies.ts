@@ -50,8 +50,8 @@ const IMPLIES: Readonly<Record<string, readonly string[]>> = {
 };
 
 /**
- * Problems with the test rather than the system: the history has no dependencies, or a value was
- * written twice, so its writer is ambiguous.
+ * Anomalies that indicate a problem with the test rather than with the system under test. Either no
+ * transaction depends on another, or a value was written twice and its writer cannot be identified.
  */
 export const INCONCLUSIVE: ReadonlySet<string> = new Set([
   "empty-transaction-graph",

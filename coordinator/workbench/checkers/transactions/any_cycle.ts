@@ -1,6 +1,6 @@
 /**
- * Finds a short cycle of any kind in O(vertices + edges), which is enough to prove that a
- * consistency model is violated.
+ * Finds a short cycle of any kind in linear time. One cycle is enough to prove that a consistency
+ * model is violated.
  *
  * @module
  */
@@ -8,14 +8,17 @@ import { Workspace, components } from "./components.ts";
 import { HUB, antiRelations, relationsBetween } from "./graph.ts";
 import type { Graph } from "./graph.ts";
 
-/** A closed walk: edge `i` leads from vertex `i` to the next, the last one to the first. */
+/**
+ * A cycle in the graph. Edge `i` leads from vertex `i` to vertex `i + 1`, and the last edge leads
+ * back to the first vertex.
+ */
 export interface Cycle {
   readonly vertices: readonly number[];
   /** Relation bitmask of each edge. */
   readonly relations: readonly number[];
 }
 
-/** Finds a cycle whose edges each have a relation in the mask `free`. */
+/** Finds a cycle that uses only the dependency types in the bitmask `free`. */
 export function anyCycle(
   graph: Graph,
   free: number,
@@ -43,7 +46,10 @@ export function anyNonadjacentCycle(
   return cycle && { ...cycle, vertices: cycle.vertices.map((vertex) => vertex >> 1) };
 }
 
-/** Splits each vertex in two: odd if it was reached by an anti-dependency, even otherwise. */
+/**
+ * Returns a graph with two copies of each vertex. Anti-dependency edges lead to the odd-numbered
+ * copy, and all other edges lead to the even-numbered copy.
+ */
 function splitVertices(graph: Graph, allowed: number): Graph {
   const anti = antiRelations(allowed);
   const free = allowed & ~anti;
@@ -77,7 +83,7 @@ function splitVertices(graph: Graph, allowed: number): Graph {
   return { vertices, start, to, relations };
 }
 
-/** Returns the cycle through `vertices`, with all relations of each edge. */
+/** Builds a cycle from its vertices by looking up the relations of each edge. */
 export function cycleThrough(graph: Graph, vertices: readonly number[]): Cycle {
   const relations = vertices.map((from, at) =>
     relationsBetween(graph, from, vertices[(at + 1) % vertices.length]!),

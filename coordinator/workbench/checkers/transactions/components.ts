@@ -1,6 +1,6 @@
 /**
- * Strongly connected components by an iterative version of Tarjan's algorithm (1972), in O(vertices
- * + edges). Every cycle lies within one component.
+ * Finds strongly connected components in linear time, using an iterative version of Tarjan's
+ * algorithm (1972). Every cycle lies within one component.
  *
  * @module
  */

@@ -15,11 +15,11 @@ export type AntiDependencies = "none" | "one" | "apart" | "several";
 export interface CycleKind {
   readonly name: string;
   /**
-   * Bitmask of the relations that may occur any number of times in the cycle. `antiDependencies`
-   * constrains the others.
+   * Bitmask of the relations that may occur any number of times in the cycle. Anti-dependencies are
+   * limited separately by `antiDependencies`.
    */
   readonly free: number;
-  /** Relation masks that must each match at least one edge. */
+  /** Relations that the cycle must contain. Each bitmask must match at least one edge. */
   readonly required: readonly number[];
   readonly antiDependencies: AntiDependencies;
 }
@@ -62,8 +62,9 @@ export const KINDS: readonly CycleKind[] = BASE.flatMap((kind) => [
 ]).toSorted((a, b) => DEPTHS[a.name]! - DEPTHS[b.name]!);
 
 /**
- * Derives the process or realtime variant of a kind. Realtime variants that allow anti-dependencies
- * also allow those inferred from real time.
+ * Returns the `-process` or `-realtime` variant of a cycle kind. If the kind allows
+ * anti-dependencies, its `-realtime` variant also allows anti-dependencies inferred from real-time
+ * order.
  */
 function withOrder(kind: CycleKind, relation: number, suffix: string): CycleKind {
   const { name, free, required, antiDependencies } = kind;

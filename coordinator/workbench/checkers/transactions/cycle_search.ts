@@ -31,7 +31,7 @@ interface Path {
   readonly vertex: number;
   readonly before: Path | undefined;
   readonly length: number;
-  /** Bitmask of the cycle kind's unmet requirements. */
+  /** Bitmask of the required relations that the path does not contain yet. */
   readonly unmet: number;
   /**
    * Number of anti-dependency edges that the path still needs to form the requested kind of cycle.
@@ -106,7 +106,10 @@ function firstPath(vertex: number, kind: CycleKind): Path {
   };
 }
 
-/** Returns the path's earlier visit to its last vertex, if any. */
+/**
+ * If the path has visited its last vertex before, returns the part of the path up to that earlier
+ * visit.
+ */
 function firstVisit(path: Path): Path | undefined {
   for (let at = path.before; at !== undefined; at = at.before) {
     if (at.vertex === path.vertex) return at;
@@ -125,8 +128,8 @@ function verticesAfter(path: Path, loopStart: Path): number[] {
 }
 
 /**
- * For a path that loops back to a vertex other than its start, searches the loop alone for a cycle
- * of `kind`.
+ * Handles a path that has looped back to one of its intermediate vertices by searching only that
+ * loop for a cycle of the given kind.
  */
 function searchLoop(
   subgraph: Subgraph,
@@ -144,7 +147,7 @@ function searchLoop(
       trieOrder(inside, ({ to }) => hashes[to]!),
     );
   }
-  // Elle tries the loop's first vertex twice, which does not affect the result.
+  // Elle starts from the loop's first vertex twice, but doing so once gives the same result.
   for (const start of loop) {
     const found = searchFrom({ order: loop, out }, hashes, start, kind, budget);
     if (found !== undefined) return found;
@@ -153,8 +156,8 @@ function searchLoop(
 }
 
 /**
- * Extends `path` along an edge as an anti-dependency, a required relation or a free relation, and
- * appends the results to `longer`.
+ * Extends `path` by one edge and appends the new paths to `longer`. There may be several, because
+ * the edge can count as an anti-dependency, a required relation or an unrestricted relation.
  */
 function extend(path: Path, { to, relations }: Neighbor, kind: CycleKind, longer: Path[]): void {
   const { unmet, rwNeeded, rule } = path;

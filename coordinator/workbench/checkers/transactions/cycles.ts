@@ -23,15 +23,19 @@ import { indexHash } from "./visiting_order.ts";
  * Maximum component size for the search that enumerates paths. Larger components, and those with
  * synthetic hub vertices, have too many paths.
  */
-const PATHWISE_MAX = 256;
+const PATH_SEARCH_VERTICES_MAX = 256;
 /**
- * Maximum number of edges that each of the two search algorithms may follow per cycle kind, which
- * takes a few seconds in total. Separate budgets keep a frequent anomaly from hiding others.
+ * Maximum number of edges that the path search may follow. Each cycle kind has its own budget so
+ * that a frequent anomaly cannot hide the others.
  */
-const PATHWISE_STEPS = 250_000;
-const STATEWISE_STEPS = 4_000_000;
+const PATH_SEARCH_STEPS_MAX = 250_000;
+/**
+ * Maximum number of edges that the state search may follow per cycle kind. This keeps the total
+ * search time to a few seconds.
+ */
+const STATE_SEARCH_STEPS_MAX = 4_000_000;
 
-/** A cycle and its name; the vertices are transactions. */
+/** A cycle of transactions, labeled with the name of its anomaly. */
 export interface NamedCycle extends Cycle {
   readonly name: string;
 }
@@ -54,7 +58,7 @@ export function namedCycles(
   const found: NamedCycle[] = [];
   for (const members of components(graph, all | HUB, false, searches.workspace)) {
     const part = inducedSubgraph(graph, members, scratch);
-    const isPathwise = members.length <= PATHWISE_MAX && members.at(-1)! < transactions;
+    const isPathwise = members.length <= PATH_SEARCH_VERTICES_MAX && members.at(-1)! < transactions;
     const hashes = isPathwise
       ? members.map((member) => indexHash(completions[member]!))
       : undefined;
@@ -73,7 +77,7 @@ class Searches {
   readonly #budgets = new Map(
     KINDS.map((kind) => [
       kind,
-      { paths: { steps: PATHWISE_STEPS }, states: { steps: STATEWISE_STEPS } },
+      { paths: { steps: PATH_SEARCH_STEPS_MAX }, states: { steps: STATE_SEARCH_STEPS_MAX } },
     ]),
   );
   readonly #impossible = new Map<string, ReadonlySet<string>>();
@@ -98,8 +102,8 @@ class Searches {
   }
 
   /**
-   * Returns the cycle kinds that need no search, because they are forbidden by a model that is not
-   * violated.
+   * Returns the cycle kinds that cannot occur, because the history satisfies a consistency model
+   * that forbids them.
    */
   impossibleGiven(violated: ReadonlySet<ConsistencyModel>): ReadonlySet<string> {
     const satisfied = ACYCLIC.map(({ model }) => model).filter((model) => !violated.has(model));
@@ -122,7 +126,7 @@ function cyclesOf(
   const present = graph.relations.reduce((mask, relations) => mask | relations, 0);
   const acyclic = new Set<string>();
   for (const { model, anomaly, free, antiDependenciesApart } of ACYCLIC) {
-    // Models that differ only in relations absent from the graph share a result.
+    // Reuse the result if two models differ only in relations that the graph does not contain.
     const cacheKey = `${free & present} ${antiDependenciesApart}`;
     if (violated.has(model) || acyclic.has(cacheKey)) continue;
     const cycle = antiDependenciesApart
@@ -145,8 +149,8 @@ function cyclesOf(
     const unlabeled = cycleThrough(graph, vertices);
     let cycle = labelEdges(unlabeled, precedence);
     let name = nameOf(cycle);
-    // Elle labels an edge rw even if realtime would suffice, and then discards the cycle. Relabel
-    // it instead.
+    // If an edge is both an anti-dependency and a real-time edge, Elle labels it as an
+    // anti-dependency and may then discard the cycle. Relabel the edge so that the cycle is kept.
     if (name !== kind.name && (present & kind.free & RW_REALTIME) !== 0) {
       cycle = labelEdges(unlabeled, antiDependenciesLast(precedence));
       name = nameOf(cycle);
@@ -174,7 +178,10 @@ function labelEdges(cycle: Cycle, precedence: readonly number[]): Cycle {
   return { vertices: cycle.vertices, relations };
 }
 
-/** Removes hub vertices. Each edge into a hub becomes an edge to the next transaction. */
+/**
+ * Removes the synthetic hub vertices from a cycle, so that each edge leads directly to the next
+ * transaction.
+ */
 function withoutHubs(cycle: Cycle, transactions: number): Cycle {
   const kept = (_: number, at: number): boolean => cycle.vertices[at]! < transactions;
   return { vertices: cycle.vertices.filter(kept), relations: cycle.relations.filter(kept) };

@@ -28,7 +28,10 @@ export function findAborted(
   }));
 }
 
-/** Reports `G1b` if the version is another transaction's non-final write to the key. */
+/**
+ * Reports `G1b` (intermediate read) if a transaction read a value that another transaction wrote
+ * and then overwrote.
+ */
 export function findIntermediate(
   { writer, overwritten, versions, keys }: Transactions,
   reader: number,
@@ -63,7 +66,9 @@ export function reportUnwritten(
   }));
 }
 
-/** Reports `duplicate-writes` and returns whether there were any. */
+/**
+ * Reports values that were written twice (`duplicate-writes`) and returns whether there were any.
+ */
 export function findDuplicateWrites(
   transactions: Transactions,
   findings: AnomalyFindings,

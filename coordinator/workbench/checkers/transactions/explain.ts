@@ -11,8 +11,8 @@ import { formatValue } from "./format.ts";
 import type { Transactions } from "./transactions.ts";
 
 /**
- * Evidence for an edge: the key, the value the source transaction read or wrote, and the next
- * value.
+ * Evidence for a dependency between two transactions: the key, the value that the first one read or
+ * wrote, and the value that replaced it.
  */
 export interface Reason {
   readonly key: Json;
@@ -21,7 +21,7 @@ export interface Reason {
   readonly next?: Json;
   /** Whether the source transaction wrote the value rather than read it. */
   readonly wrote?: boolean;
-  /** Evidence for the version order, if it is not obvious. */
+  /** Explains how `value` is known to precede `next`. Omitted if the order is obvious. */
   readonly shownBy?: string;
 }
 

@@ -13,7 +13,10 @@ import type { ConsistencyModel } from "./models.ts";
 import { addProcessOrder, addRealtimeOrder } from "./time_order.ts";
 import type { Transactions } from "./transactions.ts";
 
-/** Returns the extra relation that `models` require: REALTIME, PROCESS or 0. */
+/**
+ * Returns the kind of ordering edges needed to check `models`: REALTIME, PROCESS, or 0 if none are
+ * needed.
+ */
 export function requiredOrder(models: readonly ConsistencyModel[]): number {
   return orderNeeded(forbiddenBy(models));
 }

@@ -25,15 +25,16 @@ export interface TransactionCheckOptions {
 }
 
 export interface InvolvedTransaction {
-  /** Zero-based number in invocation order, written as T0, T1, ... in explanations. */
+  /**
+   * The transaction's zero-based position in invocation order. Explanations refer to transactions
+   * as T0, T1 and so on.
+   */
   readonly transaction: number;
   readonly process: number;
   readonly type: "ok" | "fail" | "info";
-  /**
-   * Positions of the invocation and the completion in the history. `completedAt` is null if the
-   * transaction never completed.
-   */
+  /** Index of the invocation in the history. */
   readonly invokedAt: number;
+  /** Index of the completion in the history, or null if the transaction never completed. */
   readonly completedAt: number | null;
   readonly value: Json;
 }
@@ -44,7 +45,7 @@ export interface CycleStep {
   readonly to: number;
   readonly relation: "ww" | "wr" | "rw" | "process" | "realtime";
   readonly key?: Json;
-  /** The value that `from` wrote or read; null is the initial state. */
+  /** The value that transaction `from` wrote or read, or null for the key's initial state. */
   readonly value?: Json;
   /** The subsequent value, written by `to`. */
   readonly next?: Json;
@@ -67,7 +68,7 @@ export interface TransactionsResult {
   readonly counts: Readonly<Record<string, number>>;
   /** The weakest models that the anomalies rule out. */
   readonly not: readonly ConsistencyModel[];
-  /** Stronger models that are ruled out as a consequence. */
+  /** Stronger consistency models that are also ruled out, because they imply a model in `not`. */
   readonly alsoNot: readonly ConsistencyModel[];
 }
 

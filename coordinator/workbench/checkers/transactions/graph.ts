@@ -10,21 +10,33 @@ export const WR = 2;
 export const RW = 4;
 export const PROCESS = 8;
 export const REALTIME = 16;
-/** An edge out of a hub, a synthetic vertex. It inherits the relation of the edge into the hub. */
+/**
+ * Marks an edge that leaves a synthetic hub vertex. Such an edge has the same relation as the edge
+ * that entered the hub.
+ */
 export const HUB = 32;
 /** An anti-dependency inferred from the real-time order of a key's writes. */
 export const RW_REALTIME = 64;
 
-/** Returns the anti-dependency relations available to a search with the mask `free`. */
+/**
+ * Returns the bitmask of anti-dependency relations that a search may follow. It includes
+ * `RW_REALTIME` only if `free` does.
+ */
 export function antiRelations(free: number): number {
   return RW | (free & RW_REALTIME);
 }
 
-/** Initial and maximum chunk sizes. Growing adds a chunk, so existing edges are never copied. */
+/**
+ * Capacity of the first chunk of edges. The graph grows by adding chunks, so existing edges are
+ * never copied.
+ */
 const INITIAL_CHUNK_EDGES = 1024;
 const CHUNK_EDGES_MAX = 1 << 18;
 
-/** Largest edge list that uses insertion sort. The built-in sort is faster for longer lists. */
+/**
+ * Maximum number of edges to sort with insertion sort. The built-in sort is faster for longer
+ * lists.
+ */
 const INSERTION_SORT_MAX = 32;
 /** Exclusive upper bound on relation masks, used to pack a target and its mask into one number. */
 const RELATIONS_END = 128;
@@ -37,8 +49,8 @@ const RELATIONS_END = 128;
 const ALL_TO_ALL_MAX = 4096;
 
 /**
- * Graph builder that accepts edges in any order, including duplicates. Vertices numbered `vertices`
- * and above are hubs.
+ * Graph builder that accepts edges in any order and allows duplicates. Synthetic hub vertices are
+ * numbered after the regular vertices.
  */
 export class Edges {
   readonly #vertices: number;
@@ -80,8 +92,8 @@ export class Edges {
       for (const from of sources) for (const to of targets) this.link(from, to, relations);
       return;
     }
-    // Hub i of the first chain reaches targets 0 to i; hub i of the second reaches targets i and
-    // above.
+    // Build two chains of synthetic vertices. In the first, vertex i leads to targets 0 through i.
+    // In the second, it leads to all targets from i onward.
     const upTo = this.#addHubChain(targets, -1);
     const fromOn = this.#addHubChain(targets, 1);
     const indexOf = new Map(targets.map((target, at) => [target, at]));
@@ -105,7 +117,8 @@ export class Edges {
 
   graph(): Graph {
     const vertices = this.#vertices + this.#hubs;
-    // Offset of each vertex's edges. Also serves as the write cursor while filling them in.
+    // Holds the offset of each vertex's first edge. The offsets also serve as write cursors while
+    // the edges are filled in.
     const start = new Int32Array(vertices + 1);
     for (const { from, count } of this.#chunks) {
       for (let i = 0; i < count; i++) start[from[i]! + 1]!++;
@@ -120,7 +133,8 @@ export class Edges {
         relations[at] = chunk.relations[i]!;
       }
     }
-    // Each cursor now points to the next vertex's first edge, so shift them by one.
+    // Each cursor now points to the next vertex's first edge, so shift the array by one to restore
+    // the start offsets.
     start.copyWithin(1, 0, vertices);
     start[0] = 0;
     let edges = 0;
@@ -214,10 +228,11 @@ export function relationsBetween(graph: Graph, from: number, to: number): number
 }
 
 /**
- * Returns the subgraph induced by the sorted `members`, renumbered by position. Allocates only the
- * result.
+ * Returns the subgraph induced by `members`, which must be sorted. Each vertex is renumbered to its
+ * index in `members`. No temporary memory is allocated.
  *
- * @param newIndex Scratch array with -1 for each vertex, restored before returning.
+ * @param newIndex Scratch array that must contain -1 for each vertex. It is restored before the
+ *   function returns.
  */
 export function inducedSubgraph(
   graph: Graph,

@@ -39,7 +39,7 @@ export class Groups {
     return members.reverse();
   }
 
-  /** Calls `visit` for each group that is non-empty in both this and `other`. */
+  /** Calls `visit` for each group that has members in both this collection and `other`. */
   join(other: Groups, visit: (left: readonly number[], right: readonly number[]) => void): void {
     for (let group = 0; group < this.#last.length; group++) {
       if (this.#last[group] === NONE || other.#last[group] === NONE) continue;

@@ -57,24 +57,27 @@ export function checkListAppend(
   const { stateOf, states } = readStates(transactions, orders, mode === "strict");
   findLostUpdates(transactions, stateOf, states, findings);
   const edges = new Edges(transactions.count);
-  const links = linksOf(transactions, orders);
-  addEdges(transactions, links, edges);
+  const lookup = createStateLookup(transactions, orders);
+  addEdges(transactions, lookup, edges);
   findCycles(transactions, edges, PRECEDENCE, models, findings, (cycle) =>
     explainCycle(transactions, cycle, {
       wrote: "appended",
-      find: createReasonFinder(transactions, links),
+      find: createReasonFinder(transactions, lookup),
     }),
   );
   return findings.result(models);
 }
 
-/** Elle's precedence for labeling an edge that has several relations. */
+/**
+ * If an edge has several relations, it is labeled with the first match in this list, as in Elle.
+ */
 const PRECEDENCE = [WW, WR, RW, REALTIME, PROCESS] as const;
 
 /**
- * Version order lookups. A state is a version number, or `initial + key` for a key's initial state.
+ * Functions that look up which state of a list an operation saw. A state is identified by its
+ * version number, or by `initial + key` if the list is still empty.
  */
-interface Links {
+interface StateLookup {
   /** Returns the state of the list before an append. */
   readonly before: (micro: number) => number;
   /**
@@ -86,7 +89,7 @@ interface Links {
   readonly writerOf: (state: number) => number;
 }
 
-function linksOf(transactions: Transactions, orders: ListOrders): Links {
+function createStateLookup(transactions: Transactions, orders: ListOrders): StateLookup {
   const { key, version, versions, lists, writer, outcome } = transactions;
   const initial = versions.count;
   return {
@@ -94,7 +97,7 @@ function linksOf(transactions: Transactions, orders: ListOrders): Links {
     before: (micro) => {
       const order = orders.order[key[micro]!]!;
       const rank = orders.rank[version[micro]!] ?? NO_INDEX;
-      // An append that was never read comes after all others.
+      // If the appended element was never read, it must come after all the elements that were.
       return order[(rank === NO_INDEX ? order.length : rank) - 1] ?? initial + key[micro]!;
     },
     seen: (micro) => {
@@ -109,22 +112,22 @@ function linksOf(transactions: Transactions, orders: ListOrders): Links {
   };
 }
 
-function addEdges(transactions: Transactions, links: Links, edges: Edges): void {
+function addEdges(transactions: Transactions, lookup: StateLookup, edges: Edges): void {
   const { count, outcome, start, writes, keys } = transactions;
-  const readers = new Groups(links.initial + keys.length);
-  const followers = new Groups(links.initial + keys.length);
+  const readers = new Groups(lookup.initial + keys.length);
+  const followers = new Groups(lookup.initial + keys.length);
   for (let t = 0; t < count; t++) {
     if (outcome[t] === FAIL) continue;
     for (let m = start[t]!; m < start[t + 1]!; m++) {
       if (writes[m] === 1) {
-        const before = links.before(m);
-        const writtenBy = links.writerOf(before);
+        const before = lookup.before(m);
+        const writtenBy = lookup.writerOf(before);
         if (writtenBy !== NO_INDEX) edges.link(writtenBy, t, WW);
         followers.add(before, t);
       } else if (outcome[t] === OK) {
-        const seen = links.seen(m);
+        const seen = lookup.seen(m);
         if (seen === NO_INDEX) continue;
-        const writtenBy = links.writerOf(seen);
+        const writtenBy = lookup.writerOf(seen);
         if (writtenBy !== NO_INDEX) edges.link(writtenBy, t, WR);
         readers.add(seen, t);
       }
@@ -135,14 +138,14 @@ function addEdges(transactions: Transactions, links: Links, edges: Edges): void 
 
 function createReasonFinder(
   transactions: Transactions,
-  links: Links,
+  lookup: StateLookup,
 ): (from: number, to: number, relation: number) => Reason | undefined {
   const { start, writes, key, keys, version, versions } = transactions;
   const valueOf = (state: number): Reason["value"] =>
-    state < links.initial ? versions.values[state]! : null;
+    state < lookup.initial ? versions.values[state]! : null;
   const hasRead = (from: number, state: number): boolean => {
     for (let m = start[from]!; m < start[from + 1]!; m++) {
-      if (writes[m] === 0 && links.seen(m) === state) return true;
+      if (writes[m] === 0 && lookup.seen(m) === state) return true;
     }
     return false;
   };
@@ -150,8 +153,8 @@ function createReasonFinder(
     for (let m = start[to]!; m < start[to + 1]!; m++) {
       const appends = writes[m] === 1;
       if (appends === (relation === WR)) continue;
-      const state = appends ? links.before(m) : links.seen(m);
-      if (relation === RW ? !hasRead(from, state) : links.writerOf(state) !== from) continue;
+      const state = appends ? lookup.before(m) : lookup.seen(m);
+      if (relation === RW ? !hasRead(from, state) : lookup.writerOf(state) !== from) continue;
       const reason = { key: keys[key[m]!]!, value: valueOf(state) };
       return appends ? { ...reason, next: versions.values[version[m]!]! } : reason;
     }

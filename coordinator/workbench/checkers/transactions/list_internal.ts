@@ -18,10 +18,11 @@ interface Expected {
 }
 
 /**
- * Reports `internal` (a read contradicts the transaction's earlier reads and appends),
- * `future-read` (a read contains the transaction's later append) and, in strict mode,
- * `unseen-own-write` (a read omits one of the transaction's appends or does not end with its
- * latest).
+ * Reports these anomalies:
+ * - `internal`: a read contradicts the transaction's earlier reads and appends.
+ * - `future-read`: a read contains an element that the transaction appends later.
+ * - `unseen-own-write` (strict mode only): a read omits an element that the transaction appended,
+ *   or does not end with the most recent one.
  */
 export function checkListInternal(
   transactions: Transactions,
@@ -79,8 +80,8 @@ function findInternal(
 }
 
 /**
- * State after a read of null. Elle accepts any next read unless an append comes first, in which
- * case it treats the list as having been empty. Strict mode always treats it as empty.
+ * Expected state of a list after a read returned null. Strict mode treats the list as empty. Elle
+ * does so only if an append follows, and otherwise accepts any result for the next read.
  */
 const AFTER_NULL: Expected = { isExact: true, elements: [] };
 

@@ -9,10 +9,9 @@ import { FAIL, NO_INDEX, OK, identity } from "./transactions.ts";
 import type { Transactions } from "./transactions.ts";
 import { setOrder } from "./visiting_order.ts";
 
-/**
- * Sentinels for a read that returned null and for a read that is not a prefix of the longest read.
- */
+/** Marks a read that returned null. */
 export const NULL_READ = -1;
+/** Marks a read whose result is not a prefix of the longest list read from the same key. */
 export const INCOMPATIBLE_READ = -2;
 
 export interface ListOrders {
@@ -21,14 +20,14 @@ export interface ListOrders {
    * none.
    */
   readonly longest: readonly (readonly Json[])[];
-  /** Each key's longest read as deduplicated version numbers. */
+  /** For each key, the version numbers of the elements in `longest`, with duplicates removed. */
   readonly read: readonly (readonly number[])[];
   /**
-   * Each key's version order. Equals `read`, except that a key's only append is included even if
-   * never read.
+   * The order of each key's versions. This is the same as `read`, except that if a key has only one
+   * append, that version is included even if it was never read.
    */
   readonly order: readonly (readonly number[])[];
-  /** The index of a version in `order`; {@linkcode NO_INDEX} when it is not there. */
+  /** The index of each version in `order`, or {@linkcode NO_INDEX} if it is absent. */
   readonly rank: Int32Array;
   /**
    * For each successful read, its length if it is a prefix of the key's longest read. Otherwise
@@ -107,8 +106,8 @@ function breakTies(
 }
 
 /**
- * Returns the version of each key's only non-failed append: -1 if there is none, -2 if there are
- * several.
+ * For each key with exactly one append that did not fail, returns the version of that append. The
+ * entry is -1 if the key has no such append, and -2 if it has several.
  */
 function loneAppends({
   count,

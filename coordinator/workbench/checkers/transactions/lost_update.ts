@@ -1,5 +1,6 @@
 /**
- * Lost updates: two transactions read the same state of a key, and both wrote that key.
+ * Detects lost updates, which occur when two transactions read the same state of a key and then
+ * both write to it.
  *
  * @module
  */
@@ -9,7 +10,7 @@ import { NO_INDEX, OK } from "./transactions.ts";
 import type { Transactions } from "./transactions.ts";
 
 /**
- * Reports `lost-update` for each state that several ok transactions read and then updated.
+ * Reports `lost-update` for each state that several successful transactions read and then updated.
  *
  * @param stateOf Maps a read to a number below `states` that identifies its key and value.
  */
@@ -22,8 +23,8 @@ export function findLostUpdates(
   const firstUpdate = new Int32Array(states).fill(NO_INDEX);
   const updates = new Map<number, number[]>();
   const keyOf = new Map<number, number>();
-  // Per key: the last transaction to read it and the state it first read (NO_INDEX once its update
-  // is counted).
+  // For each key, track which transaction read it last and which state that transaction saw first.
+  // The state is reset to NO_INDEX once the transaction's write has been counted.
   const readBy = new Int32Array(keys.length).fill(NO_INDEX);
   const readState = new Int32Array(keys.length);
   for (let t = 0; t < count; t++) {

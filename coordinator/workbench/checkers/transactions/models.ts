@@ -132,12 +132,12 @@ const FORBIDS: Readonly<Partial<Record<ConsistencyModel, readonly string[]>>> = 
 };
 
 /**
- * Anomalies added for strict mode. No model allows them: in Adya's formalism, transactions read
- * their own writes and every version has a writer.
+ * Additional anomalies that strict mode detects. No model allows them, because Adya's formalism
+ * assumes that transactions read their own writes and that every version has a writer.
  */
 const NEVER_ALLOWED: readonly string[] = ["unseen-own-write", "unwritten-value"];
 
-/** All models, the strongest first. */
+/** All consistency models, from strongest to weakest. */
 export const MODELS: readonly ConsistencyModel[] = Object.keys(IMPLIES).filter(isModel);
 
 /** Looks up a model by name or alias. */

@@ -16,31 +16,31 @@ import { NO_INDEX, OK } from "./transactions.ts";
 import type { Transactions } from "./transactions.ts";
 
 /**
- * Number of writes examined before and after a value's first completed access. It is rare for more
- * clients than this to write one key concurrently, and the limit cannot hide a stale read of a
- * single key.
+ * Number of neighboring writes to examine in each direction when looking for the values that follow
+ * a given value. It is rare for more clients than this to write one key concurrently. Stale reads
+ * of a single key are detected regardless of this limit.
  */
 const NEARBY_WRITES = 16;
 
-/** A written value and the interval in which the register must have held it, as history indexes. */
+/** A written value and the range of history indexes during which the register must have held it. */
 interface Span {
   readonly version: number;
   readonly writer: number;
   readonly writtenFrom: number;
   /**
-   * The earliest-completing transaction that accessed the value, or {@linkcode NO_INDEX} if none
-   * completed.
+   * Of the transactions that accessed the value, the one that completed first, or
+   * {@linkcode NO_INDEX} if none completed.
    */
   readonly firstDone: number;
   readonly completedFirst: number;
-  /** The last-invoked transaction that accessed the value. */
+  /** Of the transactions that accessed the value, the one that was invoked last. */
   readonly lastStarted: number;
   readonly invokedLast: number;
 }
 
 /**
- * Evidence for a version order: transaction `earlier` accessed the first value and completed before
- * `later`, which accessed the second, was invoked.
+ * Evidence that one value preceded another. Transaction `earlier` accessed the first value, `later`
+ * accessed the second, and `earlier` completed before `later` was invoked.
  */
 export interface RealtimeEvidence {
   readonly earlier: number;
@@ -68,7 +68,8 @@ export function addRealtimeVersions(
   }
   for (const spans of byKey) {
     for (const [span, next] of successors(spans)) {
-      // This is a stale read, which the edge in the opposite direction explains more clearly.
+      // Skip this edge. It indicates a stale read, which the edge in the opposite direction
+      // explains more clearly.
       if (isBefore(next.writer, span.writer)) continue;
       for (const accessor of [span.writer, ...readers.of(span.version)])
         if (!isBefore(accessor, next.writer)) edges.link(accessor, next.writer, RW_REALTIME);
@@ -114,8 +115,8 @@ function spanOf(
 }
 
 /**
- * Yields each value of a key paired with its possible immediate successors. The successor with the
- * earliest completed access is always included.
+ * Yields pairs of values in which the second may have directly replaced the first. For each value,
+ * the pairs always include the successor returned by `firstDoneAfter`.
  */
 function* successors(spans: Span[]): Generator<readonly [Span, Span]> {
   if (spans.length < 2) return;
@@ -133,11 +134,14 @@ function* successors(spans: Span[]): Generator<readonly [Span, Span]> {
   }
 }
 
-/** Returns a function that finds a value's successor with the earliest completed access. */
+/**
+ * Returns a lookup function. Among the values that must follow a given value, it finds the one
+ * whose first read or write completed earliest.
+ */
 function firstDoneAfter(spans: readonly Span[]): (span: Span) => Span | undefined {
   const byLast = spans.toSorted((a, b) => a.invokedLast - b.invokedLast);
-  // Track the two earliest-completed spans of each suffix, because one may be the queried span
-  // itself.
+  // For each suffix of the list, remember the two spans that completed first. Two are needed
+  // because the first may be the span being looked up.
   const first: Span[] = [];
   const second: (Span | undefined)[] = [];
   for (let at = byLast.length - 1; at >= 0; at--) {

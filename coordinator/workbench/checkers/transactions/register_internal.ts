@@ -21,10 +21,10 @@ export function checkRegisterInternal(
   findings: AnomalyFindings,
 ): void {
   const { count, outcome, start, writes, key, version, versions, keys } = transactions;
-  // For each key, track the last transaction that accessed it and the version it saw. A second pair
-  // of arrays tracks only writes.
+  // For each key, track the last transaction that accessed it and the version that it saw.
   const accessedBy = new Int32Array(keys.length).fill(-1);
   const lastSeen = new Int32Array(keys.length);
+  // For each key, track the last transaction that wrote it and the version that it wrote.
   const writtenBy = new Int32Array(keys.length).fill(-1);
   const written = new Int32Array(keys.length);
   for (let t = 0; t < count; t++) {

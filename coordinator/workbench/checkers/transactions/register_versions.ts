@@ -1,6 +1,7 @@
 /**
- * Infers each register's version order as Maelstrom configures Elle to: the initial null comes
- * first, and a value that a transaction writes follows the value it read (writes-follow-reads).
+ * Infers the order of each register's values, using the same rules as Maelstrom. The initial null
+ * comes first, and a value that a transaction writes comes after the value it read
+ * (writes-follow-reads).
  *
  * @module
  */
@@ -13,12 +14,14 @@ import { NO_INDEX, OK } from "./transactions.ts";
 import type { Transactions } from "./transactions.ts";
 
 /**
- * A transaction's external read of a key (its first access, if that is a read) and its final write.
+ * Summarizes how a transaction used a key: the value it read before any write of its own, and the
+ * last value it wrote.
  */
 export interface KeyAccess {
   readonly key: number;
-  /** The versions read and written, or {@linkcode NO_INDEX}. */
+  /** The version that was read, or {@linkcode NO_INDEX} if there is none. */
   readonly read: number;
+  /** The version that was written last, or {@linkcode NO_INDEX} if there is none. */
   readonly written: number;
 }
 
@@ -49,7 +52,7 @@ export function externalAccesses(
   return accesses;
 }
 
-/** Largest transaction for which a linear search is faster than a Map. */
+/** Maximum transaction length for which a linear search is faster than a Map lookup. */
 const LINEAR_SEARCH_MAX = 16;
 
 /** Pairs of non-null versions in which `before[i]` directly precedes `after[i]`. */

@@ -74,7 +74,9 @@ export function checkRwRegister(
   return !strict && result.valid === "unknown" ? { ...result, valid: false } : result;
 }
 
-/** Elle's precedence for labeling an edge that has several relations. */
+/**
+ * If an edge has several relations, it is labeled with the first match in this list, as in Elle.
+ */
 const PRECEDENCE = [WR, WW, RW, RW_REALTIME, REALTIME, PROCESS] as const;
 
 function checkReads(transactions: Transactions, strict: boolean, findings: AnomalyFindings): void {
@@ -95,11 +97,13 @@ function checkReads(transactions: Transactions, strict: boolean, findings: Anoma
 
 /** An index of the transactions that accessed each version. */
 interface AccessIndex {
-  /** Readers and writers, grouped by version. */
+  /** The transactions that read each version. */
   readonly readers: Groups;
+  /** The transactions that wrote each version. */
   readonly writers: Groups;
-  /** Readers of the initial state and writers of non-null values, grouped by key. */
+  /** The transactions that read each key's initial state. */
   readonly initialReaders: Groups;
+  /** The transactions that wrote a non-null value to each key. */
   readonly keyWriters: Groups;
 }
 
@@ -129,8 +133,8 @@ function indexAccesses(transactions: Transactions, strict: boolean): AccessIndex
 }
 
 /**
- * Adds the ww, wr and rw edges. Returns a predicate for whether one version directly precedes
- * another.
+ * Adds the write-write, write-read and read-write edges. Returns a function that tests whether one
+ * version directly precedes another.
  */
 function addEdges(
   { versions }: Transactions,

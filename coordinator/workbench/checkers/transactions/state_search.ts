@@ -15,17 +15,21 @@ import type { Graph } from "./graph.ts";
  * Number of states needed to track a path's anti-dependencies: their count (0, 1 or more), combined
  * with whether the last edge was an anti-dependency.
  */
-const TAKEN_STATES = 6;
+const ANTI_DEPENDENCY_STATES = 6;
 const UNSEEN = -1;
 const START = -2;
 
 /**
- * Edge budget per start vertex in the first pass. Most cycles are short, so in a huge component
- * many shallow searches find more than a few exhaustive ones.
+ * Maximum number of edges to follow from each start vertex in the first pass. Most cycles are
+ * short, so in a large component, many shallow searches are more effective than a few exhaustive
+ * ones.
  */
 const SHALLOW_STEPS = 1000;
 
-/** Cycle search that reuses its memory, four bytes per vertex and state. */
+/**
+ * Searches for cycles, reusing one buffer across searches. The buffer takes four bytes per (vertex,
+ * state) pair.
+ */
 export class StateSearch {
   /** Parent of each search node. All entries are {@linkcode UNSEEN} between searches. */
   #parent = new Int32Array(0);
@@ -35,7 +39,7 @@ export class StateSearch {
    * found within the budget.
    */
   find(graph: Graph, kind: CycleKind, budget: Budget): number[] | undefined {
-    const states = TAKEN_STATES << kind.required.length;
+    const states = ANTI_DEPENDENCY_STATES << kind.required.length;
     if (graph.vertices * states > this.#parent.length) {
       this.#parent = new Int32Array(graph.vertices * states).fill(UNSEEN);
     }
@@ -100,7 +104,8 @@ function searchFrom(
 }
 
 /**
- * Returns the states reachable by following an edge as an anti-dependency or as another relation.
+ * Returns the possible search states after following an edge. The edge may count either as an
+ * anti-dependency or as another relation.
  */
 function statesAfter(
   state: number,
@@ -108,8 +113,8 @@ function statesAfter(
   kind: CycleKind,
   mustBeAnti: boolean,
 ): number[] {
-  const taken = state % TAKEN_STATES;
-  const met = Math.trunc(state / TAKEN_STATES);
+  const taken = state % ANTI_DEPENDENCY_STATES;
+  const met = Math.trunc(state / ANTI_DEPENDENCY_STATES);
   const count = taken >> 1;
   if ((relations & HUB) !== 0) return [state];
   const after: number[] = [];
@@ -121,11 +126,11 @@ function statesAfter(
   if ((relations & anti) !== 0 && mayTake) {
     // Prefer a plain rw relation to one inferred from real time.
     const nowMet = (relations & RW) === 0 ? metAfter(met, relations & anti, kind) : met;
-    after.push(nowMet * TAKEN_STATES + ((Math.min(2, count + 1) << 1) | 1));
+    after.push(nowMet * ANTI_DEPENDENCY_STATES + ((Math.min(2, count + 1) << 1) | 1));
   }
   const free = relations & kind.free & ~anti;
   if (free === 0 || mustBeAnti) return after;
-  after.push(metAfter(met, free, kind) * TAKEN_STATES + (count << 1));
+  after.push(metAfter(met, free, kind) * ANTI_DEPENDENCY_STATES + (count << 1));
   return after;
 }
 
@@ -138,8 +143,8 @@ function metAfter(met: number, relations: number, { required }: CycleKind): numb
 }
 
 function isAccepting(state: number, kind: CycleKind, needed: number): boolean {
-  const taken = state % TAKEN_STATES;
-  const met = Math.trunc(state / TAKEN_STATES);
+  const taken = state % ANTI_DEPENDENCY_STATES;
+  const met = Math.trunc(state / ANTI_DEPENDENCY_STATES);
   if (met !== (1 << kind.required.length) - 1 || taken >> 1 < needed) return false;
   return kind.antiDependencies !== "apart" || (taken & 1) === 0;
 }

@@ -21,7 +21,7 @@ export function addProcessOrder({ count, outcome, operations }: Transactions, ed
 }
 
 /**
- * Adds real-time edges from each ok transaction to those invoked after it completed. As in Elle,
+ * Adds real-time edges from each successful transaction to those invoked after it completed. As in Elle,
  * transitively implied edges are omitted, so no transaction has more incoming edges than there are
  * processes.
  */

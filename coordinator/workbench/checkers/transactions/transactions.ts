@@ -1,6 +1,6 @@
 /**
- * A history of transactions as flat arrays. Every micro-operation, key and version has a number; a
- * version is a value of a key that was written or read.
+ * Stores a history of transactions in flat arrays. Micro-operations, keys and versions are all
+ * identified by number. A version is a (key, value) pair that some transaction wrote or read.
  *
  * @module
  */
@@ -11,9 +11,11 @@ import type { HistoryEvent, Json, Operation } from "../history.ts";
 /** Sentinel for a missing index. */
 export const NO_INDEX = -1;
 
-/** The outcomes of transactions. */
+/** Outcome code of a transaction that committed. */
 export const OK = 0;
+/** Outcome code of a transaction that may or may not have committed. */
 export const INFO = 1;
+/** Outcome code of a transaction that definitely failed. */
 export const FAIL = 2;
 
 /** A parsed history. The micro-operations of transaction `t` are `[start[t], start[t + 1])`. */
@@ -21,20 +23,24 @@ export interface Transactions {
   readonly operations: readonly Operation[];
   readonly count: number;
   readonly outcome: Uint8Array;
-  /** History index of each completion. Incomplete transactions get indexes past the end. */
+  /**
+   * History index at which each transaction completed. Transactions that never completed get
+   * indexes beyond the end of the history.
+   */
   readonly completions: Float64Array;
   readonly start: Int32Array;
-  /** Per micro-operation: 1 for a write, 0 for a read. */
+  /** Whether each micro-operation is a write (1) or a read (0). */
   readonly writes: Uint8Array;
   readonly key: Int32Array;
-  /** Per micro-operation: the version written or, for registers, read. */
+  /** The version that each micro-operation wrote, or the version that it read from a register. */
   readonly version: Int32Array;
-  /** Per micro-operation: the list that was read, if any. */
+  /** The list that each micro-operation read, if any. */
   readonly lists: readonly (readonly Json[] | null)[];
   readonly keys: readonly Json[];
   readonly versions: VersionTable;
-  /** Per version: its writer, and whether that transaction later wrote the key again. */
+  /** The transaction that wrote each version. */
   readonly writer: Int32Array;
+  /** Whether each version was later overwritten by the transaction that wrote it. */
   readonly overwritten: Uint8Array;
   /** Versions written more than once, which indicates a bug in the test. */
   readonly writtenTwice: readonly (readonly [version: number, first: number, second: number])[];
@@ -80,7 +86,7 @@ export function identity(value: Json): null | boolean | JsonNumber | string {
 
 /**
  * Parses a history of transactions, each an array of `[f, key, value]` where `f` is `r` or
- * `writeName`. Reads are ignored unless the transaction is ok.
+ * `writeName`. Reads are ignored unless the transaction succeeded.
  *
  * @throws RangeError if a transaction is malformed. Callers must validate node responses first.
  */
@@ -90,7 +96,10 @@ export function transactionsOf(
 ): Transactions {
   const operations = operationsOf(history);
   const count = operations.length;
-  const micros = operations.reduce((sum, operation) => sum + microsOf(operation).length, 0);
+  const micros = operations.reduce(
+    (sum, operation) => sum + microOperationsOf(operation).length,
+    0,
+  );
   const lists: (readonly Json[] | null)[] = [];
   const writes = new Uint8Array(micros);
   const key = new Int32Array(micros);
@@ -106,7 +115,7 @@ export function transactionsOf(
     const ok = operation.type === "ok";
     outcome[t] = ok ? OK : operation.type === "info" ? INFO : FAIL;
     completions[t] = Math.min(operation.completedAt, history.length + t);
-    for (const micro of microsOf(operation)) {
+    for (const micro of microOperationsOf(operation)) {
       if (!isList(micro) || micro.length < 2) {
         throw invalidHistory(operation, "a micro-operation must be [f, key, value]");
       }
@@ -114,7 +123,7 @@ export function transactionsOf(
       const value = micro[2] ?? null;
       const isWrite = f === writeName;
       if (!isWrite && f !== "r")
-        throw invalidHistory(operation, `micro-operations must be r or ${writeName}`);
+        throw invalidHistory(operation, `micro-operation type must be "r" or "${writeName}"`);
       const name = identity(micro[1]!);
       let number = keyNumbers.get(name);
       if (number === undefined) {
@@ -180,7 +189,7 @@ function isList(value: Json): value is readonly Json[] {
  * Returns the micro-operations from the response if the transaction succeeded, otherwise from the
  * request.
  */
-function microsOf(operation: Operation): readonly Json[] {
+function microOperationsOf(operation: Operation): readonly Json[] {
   const value = operation.type === "ok" ? operation.value : operation.argument;
   if (!isList(value))
     throw invalidHistory(operation, "a transaction must be an array of micro-operations");

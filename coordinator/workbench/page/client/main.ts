@@ -8,7 +8,7 @@ import { find } from "../../../ui/web/client/dom.ts";
 import { readMessages, loadRun, unpack } from "../../../ui/web/client/load.ts";
 import { showMessages } from "../../../ui/web/client/message_view.ts";
 import { Player } from "../../../ui/web/client/player.ts";
-import type { RunFacts } from "../../../ui/web/client/run.ts";
+import type { RunMetadata } from "../../../ui/web/client/run.ts";
 import { createStage } from "../../../ui/web/client/stage.ts";
 import { View } from "../../../ui/web/client/view.ts";
 import type { OperationRow } from "./operation_row.ts";
@@ -18,7 +18,10 @@ import { pluralize } from "../../../../robots/engine/format.ts";
 /** Minimum padding around the time range of an anomaly. */
 const MARGIN_S_MIN = 0.05;
 
-/** Padding as a fraction of the anomaly's duration, so that its effects are visible too. */
+/**
+ * Padding around an anomaly's time range, as a fraction of its duration. It keeps the surrounding
+ * events in view.
+ */
 const MARGIN = 0.15;
 
 async function start(): Promise<void> {
@@ -26,14 +29,14 @@ async function start(): Promise<void> {
   try {
     const run = await loadRun();
     await readMessages(run);
-    const { facts, messages } = run;
+    const { metadata, messages } = run;
     const operations: OperationRow[] = [];
     for (const block of document.querySelectorAll(".operations-block")) {
       for (const row of (await unpack(block)) as OperationRow[]) operations.push(row);
     }
-    const view = new View(facts.endS);
+    const view = new View(metadata.endS);
     const player = new Player();
-    const highlightOperations = startTimeline(view, facts, operations);
+    const highlightOperations = startTimeline(view, metadata, operations);
     const { search: searchMessages } = showMessages(player.playhead, run, view);
     player.show([{ name: "", run }]);
     bindNavigation(view, highlightOperations, searchMessages);
@@ -47,10 +50,10 @@ async function start(): Promise<void> {
 /** Sets up the timeline and returns a function that highlights operations by history index. */
 function startTimeline(
   view: View,
-  facts: RunFacts,
+  metadata: RunMetadata,
   operations: readonly OperationRow[],
 ): (events: ReadonlySet<number>) => void {
-  const timeline = timelineOf(operations, facts.endS);
+  const timeline = timelineOf(operations, metadata.endS);
   const detail = find("#operation");
   let marked = new Set<Bar>();
   let pinned: Bar | undefined;
@@ -65,7 +68,7 @@ function startTimeline(
   };
   const redraw = createStage(find("#timeline", HTMLCanvasElement), view, {
     height: () => timelineHeight(timeline),
-    draw: (sheet) => drawTimeline(timeline, facts.faults, marked, sheet),
+    draw: (sheet) => drawTimeline(timeline, metadata.faults, marked, sheet),
     click: (x, y, sheet) => {
       const bar = barAt(timeline, x, y, sheet);
       if (bar !== undefined) pin(bar);
@@ -95,7 +98,10 @@ function startTimeline(
   };
 }
 
-/** Makes clicks on anomalies and charts navigate the diagram and the timeline. */
+/**
+ * Adds click handlers to the anomalies and charts. A click moves the diagram and the timeline to
+ * the corresponding time.
+ */
 function bindNavigation(
   view: View,
   highlightOperations: (events: ReadonlySet<number>) => void,

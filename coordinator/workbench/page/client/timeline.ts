@@ -1,19 +1,25 @@
 /**
- * Draws the operation timeline: one bar per operation, from invocation to completion, with
- * processes in rows.
+ * Draws the operation timeline. Each operation is a bar that spans from its invocation to its
+ * completion, in the row of its client process.
  *
  * @module
  */
-import type { RunFacts } from "../../../ui/web/client/run.ts";
+import type { RunMetadata } from "../../../ui/web/client/run.ts";
 import type { OperationRow } from "./operation_row.ts";
-import { drawTimes, LEFT, type Sheet, TOP, xOf } from "../../../ui/web/client/stage.ts";
+import {
+  drawTimes,
+  LEFT_MARGIN,
+  type Sheet,
+  TOP_MARGIN,
+  xOf,
+} from "../../../ui/web/client/stage.ts";
 
 const ROW_HEIGHT = 16;
 const ROWS_MAX = 1000;
 /** Minimum bar width for drawing a label. */
-const TEXT_PIXELS = 40;
+const LABELED_BAR_WIDTH_MIN = 40;
 /** Minimum bar width, so that short operations stay visible and clickable. */
-const BAR_PIXELS = 2;
+const BAR_WIDTH_MIN = 2;
 
 /** Position of an operation in the timeline. Incomplete operations extend to the end of the run. */
 export interface Bar {
@@ -63,12 +69,12 @@ export function timelineOf(operations: readonly OperationRow[], endS: number): T
 }
 
 export function timelineHeight({ rows }: Timeline): number {
-  return TOP + ROW_HEIGHT * Math.max(1, rows.length);
+  return TOP_MARGIN + ROW_HEIGHT * Math.max(1, rows.length);
 }
 
 export function drawTimeline(
   { bars, rows }: Timeline,
-  faults: RunFacts["faults"],
+  faults: RunMetadata["faults"],
   marked: ReadonlySet<Bar>,
   sheet: Sheet,
 ): void {
@@ -77,14 +83,19 @@ export function drawTimeline(
   context.fillStyle = color("ink");
   for (const [i, clients] of rows.entries()) {
     const more = clients.length > 1 ? ` +${clients.length - 1}` : "";
-    context.fillText(`${clients[0]}${more}`, 4, TOP + (i + 0.5) * ROW_HEIGHT, LEFT - 10);
+    context.fillText(
+      `${clients[0]}${more}`,
+      4,
+      TOP_MARGIN + (i + 0.5) * ROW_HEIGHT,
+      LEFT_MARGIN - 10,
+    );
   }
   for (const bar of bars) {
     if (bar.toS < view.fromS || bar.fromS > view.toS) continue;
     const [, , f, type, , completedUs, argument, value] = bar.operation;
-    const from = Math.max(LEFT, xOf(bar.fromS, sheet));
-    const barWidth = Math.max(BAR_PIXELS, Math.min(width, xOf(bar.toS, sheet)) - from);
-    const y = TOP + bar.row * ROW_HEIGHT + 2;
+    const from = Math.max(LEFT_MARGIN, xOf(bar.fromS, sheet));
+    const barWidth = Math.max(BAR_WIDTH_MIN, Math.min(width, xOf(bar.toS, sheet)) - from);
+    const y = TOP_MARGIN + bar.row * ROW_HEIGHT + 2;
     context.fillStyle = color(type);
     // Make incomplete operations translucent, because their end time is unknown.
     context.globalAlpha = completedUs < 0 ? 0.35 : 1;
@@ -95,7 +106,7 @@ export function drawTimeline(
       context.lineWidth = 2;
       context.strokeRect(from, y, barWidth, ROW_HEIGHT - 4);
     }
-    if (barWidth < TEXT_PIXELS) continue;
+    if (barWidth < LABELED_BAR_WIDTH_MIN) continue;
     context.fillStyle = color("on-bar");
     context.fillText(`${f} ${value || argument}`.slice(0, 80), from + 3, y + 6.5, barWidth - 6);
   }
@@ -103,11 +114,13 @@ export function drawTimeline(
 
 /** Returns the topmost bar at a point. */
 export function barAt({ bars }: Timeline, x: number, y: number, sheet: Sheet): Bar | undefined {
-  const row = Math.floor((y - TOP) / ROW_HEIGHT);
+  const row = Math.floor((y - TOP_MARGIN) / ROW_HEIGHT);
   return bars.findLast((bar) => {
     if (bar.row !== row) return false;
-    const from = xOf(bar.fromS, sheet) - BAR_PIXELS;
-    return x >= from && x <= Math.max(from + 2 * BAR_PIXELS, xOf(bar.toS, sheet)) + BAR_PIXELS;
+    const from = xOf(bar.fromS, sheet) - BAR_WIDTH_MIN;
+    return (
+      x >= from && x <= Math.max(from + 2 * BAR_WIDTH_MIN, xOf(bar.toS, sheet)) + BAR_WIDTH_MIN
+    );
   });
 }
 

@@ -11,7 +11,7 @@ import { tempDirectory } from "../../../support/hearsay.ts";
  * Golden journal in the original file format. Never regenerate it; add a sibling directory for each
  * new format.
  */
-const FIRST = join(import.meta.dirname, "golden/first");
+const ORIGINAL_FORMAT_DIR = join(import.meta.dirname, "golden/first");
 
 const ann = { author: "ann.1", orderMs: 1_700_000_000_001, wallMs: 1_700_000_000_000 };
 const bob = { author: "bob.1", orderMs: 1_700_000_000_005, wallMs: 1_600_000_000_000 };
@@ -48,9 +48,9 @@ it("returns all events in order after reopening", async () => {
   await journal.close();
 });
 
-it("reads and appends to a journal in the original file format", async () => {
+it("can read and append to a journal written in the original file format", async () => {
   const directory = tempDirectory();
-  cpSync(FIRST, directory, { recursive: true });
+  cpSync(ORIGINAL_FORMAT_DIR, directory, { recursive: true });
   expect([...readJournal(directory)]).toEqual(EVENTS);
   await write(directory);
   expect([...readJournal(directory)]).toEqual([...EVENTS, ...EVENTS]);
@@ -61,7 +61,7 @@ it("writes journals that are compatible with the original file format", async ()
   await write(directory);
   // Ignore the 8-byte trailer, which readers of the original format discard as an incomplete write.
   expect(readFileSync(join(directory, "chat")).subarray(0, -8)).toEqual(
-    readFileSync(join(FIRST, "chat")),
+    readFileSync(join(ORIGINAL_FORMAT_DIR, "chat")),
   );
 });
 

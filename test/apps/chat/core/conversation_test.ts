@@ -14,7 +14,7 @@ import { randomBelow, seededRandom } from "../../../../robots/engine/random.ts";
 import { seeds } from "../../../support/runs.ts";
 
 /** Creates a participant whose events are appended to `all`. */
-function writer(name: string, all: ChatEvent[], nowMs = (): number => 1000): Chat {
+function createParticipant(name: string, all: ChatEvent[], nowMs = (): number => 1000): Chat {
   const log = new SharedLog(
     {
       entries: () => [][Symbol.iterator](),
@@ -36,7 +36,7 @@ function generateEvents(seed: string, count = 60): ChatEvent[] {
   const random = seededRandom(seed);
   const all: ChatEvent[] = [];
   const clock = (): number => 1000 + randomBelow(random, 100);
-  const people = ["ann", "bob", "cal"].map((name) => writer(name, all, clock));
+  const people = ["ann", "bob", "cal"].map((name) => createParticipant(name, all, clock));
   for (const person of people) person.execute({ kind: "join", name: person.author });
   while (all.length < count) {
     const person = people[randomBelow(random, people.length)]!;
@@ -112,7 +112,7 @@ describe("Conversation with a malicious author", () => {
 
   it("does not advance the clock to a far-future timestamp", () => {
     const sent: ChatEvent[] = [];
-    const ann = writer("ann", sent);
+    const ann = createParticipant("ann", sent);
     ann.receive({ ...MALLORY, kind: "message", text: "boo", seen: {}, orderMs: TIME_MS_MAX });
     ann.execute({ kind: "join", name: "ann" });
     expect(sent).toMatchObject([{ orderMs: 1000, seen: {} }]);
@@ -120,7 +120,7 @@ describe("Conversation with a malicious author", () => {
 
   it("ignores implausibly high sequence numbers when computing missing events and dependencies", () => {
     const sent: ChatEvent[] = [];
-    const [ann, bob] = [writer("ann", sent), writer("bob", sent)];
+    const [ann, bob] = [createParticipant("ann", sent), createParticipant("bob", sent)];
     ann.execute({ kind: "join", name: "ann" });
     const bogus = { ...MALLORY, kind: "message", text: "boo" } as const;
     const bogusEvents = [
@@ -161,7 +161,7 @@ describe("Conversation", () => {
     expect(conversation.missingAt("ann", false)).toEqual([{ author: "bob.1", from: 2, to: last }]);
   });
 
-  it("treats recently received events as provisional and later as stable", () => {
+  it("treats new events as provisional until the quiet period has passed", () => {
     const conversation = conversationOf(all.slice(0, -1));
     expect(conversation.stableCount(QUIET_MS)).toBe(19);
     conversation.receive(all.at(-1)!, QUIET_MS);
@@ -169,10 +169,10 @@ describe("Conversation", () => {
     expect(conversation.stableCount(2 * QUIET_MS)).toBe(20);
   });
 
-  it("gives a name to the first participant who uses it and adds a suffix for later ones", () => {
+  it("assigns a name to the first participant who uses it and adds a suffix for later users of that name", () => {
     const events: ChatEvent[] = [];
     for (const id of ["k1", "k2", "k3"])
-      writer(id, events).execute({ kind: "join", name: "alice" });
+      createParticipant(id, events).execute({ kind: "join", name: "alice" });
     const view = viewOf(conversationOf(events.reverse()), { nowMs: 0, isAlive: () => true });
     const labels = view.participants.map(({ label }) => label);
     expect(labels.sort()).toEqual(["alice", "alice#k2", "alice#k3"]);
@@ -180,7 +180,7 @@ describe("Conversation", () => {
 
   it("keeps a name reserved after its owner switches to another name", () => {
     const events: ChatEvent[] = [];
-    const [alice, other] = [writer("k1", events), writer("k2", events)];
+    const [alice, other] = [createParticipant("k1", events), createParticipant("k2", events)];
     alice.execute({ kind: "join", name: "alice" });
     other.execute({ kind: "join", name: "alice" });
     for (const name of ["bob", "Robert"]) alice.execute({ kind: "rename", name });

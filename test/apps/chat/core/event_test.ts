@@ -26,13 +26,13 @@ function reasonOf(command: Command, name?: string): string {
 }
 
 describe("decide", () => {
-  it("timestamps an event after everything its author has seen", () => {
+  it("gives an event a later timestamp than any event its author has seen", () => {
     const event = eventOf({ kind: "say", text: "hello" });
     expect(event).toMatchObject({ kind: "message", seq: 4, orderMs: 101, wallMs: 50 });
     expect(eventOf({ kind: "say", text: "hello" }, { nowMs: 200 }).orderMs).toBe(200);
   });
 
-  it("rejects sending before joining, joining twice and renaming to the current name", () => {
+  it("rejects a message sent before joining, a second join, and a rename to the current name", () => {
     expect(reasonOf({ kind: "say", text: "hello" })).toBe("join the chat first");
     expect(reasonOf({ kind: "join", name: "ann" }, "ann")).toBe("already joined as ann");
     expect(reasonOf({ kind: "rename", name: "ann" }, "ann")).toBe("your name is already ann");

@@ -75,9 +75,18 @@ describe("validateName", () => {
     ["", "not be blank"],
     [" alice", "not have leading, trailing or consecutive spaces"],
     ["al  ice", "not have leading, trailing or consecutive spaces"],
-    ["alice:", `consist of letters, numbers, emoji, spaces and _ . ' -, got ":"`],
-    ["<b>", `consist of letters, numbers, emoji, spaces and _ . ' -, got "<"`],
-    ["al\u200fice", `consist of letters, numbers, emoji, spaces and _ . ' -, got "\u200f"`],
+    [
+      "alice:",
+      `contain only letters, numbers, emoji, spaces, underscores, periods, apostrophes and hyphens, got ":"`,
+    ],
+    [
+      "<b>",
+      `contain only letters, numbers, emoji, spaces, underscores, periods, apostrophes and hyphens, got "<"`,
+    ],
+    [
+      "al\u200fice",
+      `contain only letters, numbers, emoji, spaces, underscores, periods, apostrophes and hyphens, got "\u200f"`,
+    ],
     ["...", "contain a letter, number or emoji"],
     ["alice\u202e", "not override text direction, got U+202E at character 6"],
     ["x".repeat(NAME_BYTES_MAX + 1), "be at most 64 bytes, got 65"],

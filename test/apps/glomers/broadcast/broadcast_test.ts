@@ -11,9 +11,9 @@ import {
   names,
   type Plan,
   withFaults,
-  trial,
+  runTrial,
 } from "./broadcast_trial.ts";
-import { NodeHarness, readyNode } from "../../../robots/node/fixture.ts";
+import { NodeHarness, startInitializedNode } from "../../../robots/node/fixture.ts";
 import { withoutDisk } from "../disks.ts";
 import { runs } from "../../../support/runs.ts";
 
@@ -47,14 +47,14 @@ const KILL_SCENARIOS: readonly (readonly [label: string, plan: Plan])[] = [
 describe("broadcast", () => {
   it.each(SCENARIOS)("delivers every element to every node: %s", async (_, plan) => {
     for (let seed = 1; seed <= runs(5, 20); seed++) {
-      const { outcome } = await trial(program, { ...FIVE, ...plan, seed: String(seed) });
+      const { outcome } = await runTrial(program, { ...FIVE, ...plan, seed: String(seed) });
       expect({ seed, problems: outcome.problems }).toEqual({ seed, problems: [] });
       expect(outcome.valid).toBe(true);
     }
   });
 
   it("stops sending once all elements are acknowledged", async () => {
-    const { lastServerMs } = await trial(program, { ...FIVE, ...BAD_LINKS });
+    const { lastServerMs } = await runTrial(program, { ...FIVE, ...BAD_LINKS });
     expect(lastServerMs).toBeLessThan(14_000);
   });
 });
@@ -73,7 +73,7 @@ describe("broadcast request handling", () => {
     { type: "tell" },
     { type: "confirm", news: "x" },
   ])("rejects the malformed request %j without crashing", async (body) => {
-    const node = readyNode(program);
+    const node = startInitializedNode(program);
     node.receive({ ...body, msg_id: 2 });
     expect(node.bodies()).toMatchObject([{ type: "error", code: 12, in_reply_to: 2 }]);
     await node.advance(5000);
@@ -82,7 +82,7 @@ describe("broadcast request handling", () => {
   });
 
   it("accepts null as an element", () => {
-    const node = readyNode(program);
+    const node = startInitializedNode(program);
     node.receive({ type: "broadcast", msg_id: 2, message: null });
     node.receive({ type: "read", msg_id: 3 });
     expect(node.bodies()).toMatchObject([{ type: "broadcast_ok" }, { messages: [null] }]);
@@ -106,11 +106,11 @@ describe("broadcast request handling", () => {
 describe("broadcast without a disk", () => {
   const disklessProgram = withoutDisk(program);
 
-  it("loses no elements to kills when links are reliable", async () => {
+  it("loses no elements when nodes are killed, provided that links are reliable", async () => {
     for (let seed = 1; seed <= runs(5, 20); seed++) {
       const plan = { ...FIVE, ...withFaults("kill"), seed: String(seed) };
       // Use a full mesh, so that at least one neighbor survives each kill.
-      const tested = await trial(disklessProgram, { ...plan, topology: "total" });
+      const tested = await runTrial(disklessProgram, { ...plan, topology: "total" });
       expect({ seed, forgotten: lostWrites(tested) }).toEqual({ seed, forgotten: [] });
     }
   });
@@ -119,7 +119,7 @@ describe("broadcast without a disk", () => {
     "converges after %s and loses only elements accepted by killed nodes",
     async (_, plan) => {
       for (let seed = 1; seed <= runs(5, 20); seed++) {
-        const tested = await trial(disklessProgram, { ...FIVE, ...plan, seed: String(seed) });
+        const tested = await runTrial(disklessProgram, { ...FIVE, ...plan, seed: String(seed) });
         const [first, ...others] = finalReads(tested);
         for (const read of others) expect(read, `seed ${seed}`).toEqual(first);
         const kills = tested.outcome.record.faultEvents.filter(({ f }) => f === "kill");

@@ -14,7 +14,7 @@ import type { NodeProgram } from "../../../../robots/node/node.ts";
 
 export type Plan = Partial<TestPlan>;
 
-/** 10% loss and 10% duplication. */
+/** Test settings that drop 10% of messages and duplicate 10%. */
 export const BAD_LINKS: Plan = { faults: badLinks(0.1, 0.1) };
 
 /** Returns test settings that inject the given faults at an interval suited to short runs. */
@@ -27,7 +27,7 @@ export function names(count: number): string[] {
 }
 
 /** Runs the workload of challenges 3d and 3e, with overrides from `plan`. */
-export function trial(
+export function runTrial(
   program: NodeProgram,
   plan: Plan,
   options: Pick<VirtualTestOptions, "script"> = {},

@@ -5,7 +5,7 @@ import { describe, expect, it } from "vitest";
 import { parseExpectations } from "../../../../coordinator/workbench/expectation.ts";
 import { badLinks } from "../../../../coordinator/workbench/plan.ts";
 import type { Node } from "../../../../robots/node/node.ts";
-import { NodeHarness, readyNode } from "../../../robots/node/fixture.ts";
+import { NodeHarness, startInitializedNode } from "../../../robots/node/fixture.ts";
 import program from "../../../../apps/glomers/broadcast/hub.ts";
 import {
   BAD_LINKS,
@@ -14,7 +14,7 @@ import {
   names,
   type Plan,
   withFaults,
-  trial,
+  runTrial,
 } from "./broadcast_trial.ts";
 import { withoutDisk } from "../disks.ts";
 import { runs } from "../../../support/runs.ts";
@@ -47,7 +47,7 @@ const KILL_SCENARIOS: readonly (readonly [label: string, plan: Plan])[] = [
 ];
 
 /** Creates node n1 of a cluster whose hub is n0. */
-function secondNode(args: readonly string[]): NodeHarness {
+function createNonHubNode(args: readonly string[]): NodeHarness {
   const node = new NodeHarness(program, { args });
   node.init(["n0", "n1", "n2"]);
   node.bodies();
@@ -58,7 +58,7 @@ function secondNode(args: readonly string[]): NodeHarness {
  * Simulates a slow start by delaying batches to the hub by up to 60 ms during the first four
  * seconds.
  */
-function warmingUp(node: Node): void {
+function simulateSlowStart(node: Node): void {
   const on = node.on.bind(node);
   const late: Node["on"] = (type, handler) =>
     on(type, (request: Parameters<typeof handler>[0]) => {
@@ -71,7 +71,7 @@ function warmingUp(node: Node): void {
 describe("hub broadcast", () => {
   it.each(SCENARIOS)("delivers every element to every node despite %s", async (_, plan) => {
     for (let seed = 1; seed <= runs(3, 20); seed++) {
-      const { outcome } = await trial(program, { ...SMALL, ...plan, seed: String(seed) });
+      const { outcome } = await runTrial(program, { ...SMALL, ...plan, seed: String(seed) });
       expect({ seed, problems: outcome.problems }).toEqual({ seed, problems: [] });
       expect(outcome.valid).toBe(true);
     }
@@ -81,15 +81,19 @@ describe("hub broadcast", () => {
     "loses only writes that a killed node had recently accepted, with no disk and %s",
     async (_, plan) => {
       for (let seed = 1; seed <= runs(3, 20); seed++) {
-        const tested = await trial(withoutDisk(program), { ...SMALL, ...plan, seed: String(seed) });
+        const tested = await runTrial(withoutDisk(program), {
+          ...SMALL,
+          ...plan,
+          seed: String(seed),
+        });
         const [first, ...others] = finalReads(tested);
         for (const read of others) expect(read, `seed ${seed}`).toEqual(first);
         const kills = tested.outcome.record.faultEvents.filter(({ f }) => f === "kill");
         for (const { node, atMs } of lostWrites(tested)) {
           const end = kills.find(({ atNs, nodes }) => atNs / 1e6 >= atMs && nodes!.includes(node));
           expect(end, `seed ${seed}: ${node} at ${atMs}`).toBeDefined();
-          // On reliable links, a write is at risk for one epoch at the node and one more at the
-          // hub, which may also be killed.
+          // Even with reliable links, a kill can lose a write during the epoch it spends at the
+          // receiving node or the epoch it spends at the hub.
           if (plan.faults === undefined) expect(end!.atNs / 1e6 - atMs).toBeLessThan(2000);
         }
       }
@@ -99,11 +103,11 @@ describe("hub broadcast", () => {
   it("converges after the hub fails permanently", async () => {
     const plan = { ...SMALL, ...BAD_LINKS, concurrency: 18 };
     for (let seed = 1; seed <= runs(2, 5); seed++) {
-      const { script } = await trial(program, { ...plan, seed: String(seed) });
+      const { script } = await runTrial(program, { ...plan, seed: String(seed) });
       const [atNs] = script.operations.filter(({ atNs: ns }) => ns > 2e9).map(({ atNs: ns }) => ns);
       const faultEvents = [{ atNs: atNs!, f: "kill", what: "kill n0", nodes: ["n0"] }] as const;
       const more = { script: { ...script, faultEvents } };
-      const tested = await trial(program, { ...plan, seed: String(seed) }, more);
+      const tested = await runTrial(program, { ...plan, seed: String(seed) }, more);
       const reads = finalReads(tested);
       expect(reads.length).toBeGreaterThanOrEqual(8);
       for (const read of reads) expect(read, `seed ${seed}`).toEqual(reads[0]);
@@ -125,7 +129,7 @@ describe("hub broadcast", () => {
     async (_, args, expected) => {
       for (let seed = 1; seed <= runs(1, 2); seed++) {
         const plan = { args, expectations: parseExpectations(expected), seed: String(seed) };
-        const { outcome, lastServerMs } = await trial(program, plan);
+        const { outcome, lastServerMs } = await runTrial(program, plan);
         expect({ seed, problems: outcome.problems }).toEqual({ seed, problems: [] });
         expect(outcome.valid).toBe(true);
         expect(lastServerMs).toBeLessThan(26_000);
@@ -137,12 +141,12 @@ describe("hub broadcast", () => {
     const expectations = parseExpectations("servers.msgs-per-op<=0.32,p50<1000,max<2000");
     const args = ["--epoch-ms=1700", "--slack-ms=20"];
     const plan = { args, expectations, delivery: "maelstrom" as const };
-    const { outcome } = await trial(warmingUp, plan);
+    const { outcome } = await runTrial(simulateSlowStart, plan);
     expect(outcome.problems).toEqual([]);
   });
 
   it("sends at most two extra broadcasts for batches that arrive just after a long epoch ends", async () => {
-    const node = readyNode(program, { args: ["--epoch-ms=2000"] });
+    const node = startInitializedNode(program, { args: ["--epoch-ms=2000"] });
     const waits: number[] = [];
     for (let epoch = 1; epoch <= 3; epoch++) {
       await node.advance(2000 * epoch + 10 - node.nowMs);
@@ -158,7 +162,7 @@ describe("hub broadcast", () => {
     "sends a batch %i ms before the deadline, as set by --slack-ms",
     async (slackMs) => {
       const args = [`--slack-ms=${slackMs}`, "--epoch-ms=400"];
-      const node = secondNode(args);
+      const node = createNonHubNode(args);
       node.receive({ type: "broadcast", msg_id: 1, message: 1 });
       await node.advance(0);
       expect(node.bodies()).toMatchObject([{ type: "broadcast_ok" }, { type: "gather" }]);
@@ -182,14 +186,14 @@ describe("hub broadcast", () => {
     const expectations = parseExpectations(`servers.msgs-per-op<=${messagesMax}`);
     for (let seed = 7000; seed < 7000 + runs(1, 6); seed++) {
       const plan = { args, faults: badLinks(0.3), expectations, seed: String(seed) };
-      const { outcome } = await trial(program, plan);
+      const { outcome } = await runTrial(program, plan);
       expect({ seed, problems: outcome.problems }).toEqual({ seed, problems: [] });
       expect(outcome.valid).toBe(true);
     }
   });
 
   it("accepts null as an element and rejects a request without one", () => {
-    const node = secondNode([]);
+    const node = createNonHubNode([]);
     node.receive({ type: "broadcast", msg_id: 1 });
     expect(node.bodies()).toMatchObject([{ type: "error", code: 12 }]);
     node.receive({ type: "broadcast", msg_id: 2, message: null });
@@ -209,7 +213,7 @@ describe("hub broadcast", () => {
     { type: "repair", state: "?" },
     { type: "repair", state: "?", bytes: [5] },
   ])("ignores the malformed peer message %j", async (body) => {
-    const node = secondNode([]);
+    const node = createNonHubNode([]);
     node.receive(body, "n0");
     await node.advance(1000);
     node.bodies();
@@ -219,20 +223,20 @@ describe("hub broadcast", () => {
   });
 
   it.each(["--slack-ms=101", "--slack-ms=-1", "--slack-ms=0.5"])("rejects %s", (option) => {
-    const node = readyNode(program, { args: [option] });
+    const node = startInitializedNode(program, { args: [option] });
     expect(String(node.errors)).toMatch("--slack-ms must be an integer from 0 to 100");
   });
 
   it("handles a high request rate on one and two nodes", async () => {
     for (const count of [1, 2]) {
-      const { outcome } = await trial(program, { ...SMALL, nodes: names(count), rate: 200 });
+      const { outcome } = await runTrial(program, { ...SMALL, nodes: names(count), rate: 200 });
       expect(outcome.valid).toBe(true);
     }
   });
 
   it("produces the same trace for the same seed", async () => {
     const plan = { ...SMALL, ...BAD_LINKS, ...withFaults("kill", "partition") };
-    const [first, second] = [await trial(program, plan), await trial(program, plan)];
+    const [first, second] = [await runTrial(program, plan), await runTrial(program, plan)];
     expect(second.trace).toBe(first.trace);
   });
 });

@@ -74,7 +74,7 @@ describe("Repairs", () => {
     expect(a.sent).toEqual([]);
   });
 
-  it("needs one message to compare digests and two for a sync session when replicas already match", () => {
+  it("sends only one message for a digest check, and two for a sync session, if the replicas already match", () => {
     const [a, b] = [side("a", numbers(0, 50)), side("b", numbers(0, 50))];
     a.repairs.sendDigest("b", 0);
     expect(exchange(a, b, 0)).toBe(1);

@@ -15,11 +15,11 @@ import {
   type Plan,
   trial,
 } from "../../../workbench/parts/trial.ts";
-import { turn } from "../../../robots/node/fixture.ts";
+import { nextTurn } from "../../../robots/node/fixture.ts";
 import { runs } from "../../../support/runs.ts";
 
 describe("Chain", () => {
-  it("assigns consecutive offsets and accepts only commits of existing offsets", () => {
+  it("assigns consecutive offsets and rejects commits of offsets that do not exist", () => {
     const chain = new Chain();
     const first = chain.apply({
       id: "1",
@@ -38,18 +38,18 @@ describe("Chain", () => {
 });
 
 /** Creates a store that drops some requests and some responses. */
-function unreliable(random: () => number): KeyValue {
+function createUnreliableStore(random: () => number): KeyValue {
   const values = new Map<unknown, unknown>();
   const loses = (): boolean => random() < 0.2;
   return {
     async read(key, otherwise) {
-      await turn();
+      await nextTurn();
       if (loses()) throw new Error("no response");
       return values.get(key) ?? otherwise;
     },
     write: () => Promise.reject(new Error("not used")),
     async compareAndSet(key, _from, to) {
-      await turn();
+      await nextTurn();
       if (loses()) throw new Error("no response");
       const isFree = !values.has(key);
       if (isFree) values.set(key, to);
@@ -66,7 +66,7 @@ function createReplica(store: KeyValue, name: string): ChainReplica {
     name,
     now: () => 0,
     after: (_, action) => setImmediate(action),
-    sleep: turn,
+    sleep: nextTurn,
     isFailure: () => true,
   });
 }
@@ -74,11 +74,11 @@ function createReplica(store: KeyValue, name: string): ChainReplica {
 describe("ChainReplica", () => {
   it("writes each record exactly once and converges when store responses are lost", async () => {
     for (let seed = 0; seed < runs(5, 20); seed++) {
-      const store = unreliable(seededRandom(String(seed)));
+      const store = createUnreliableStore(seededRandom(String(seed)));
       const replicas = ["n0", "n1", "n2"].map((name) => createReplica(store, name));
       const acknowledged = await Promise.all(
         Array.from({ length: 60 }, async (_, n) => {
-          for (let wait = 0; wait < n; wait++) await turn();
+          for (let wait = 0; wait < n; wait++) await nextTurn();
           return [await replicas[n % 3]!.send("k", n), n] as const;
         }),
       );
@@ -92,7 +92,7 @@ describe("ChainReplica", () => {
 
   it("reads several blocks in parallel when it is far behind", async () => {
     let [reads, inFlight, inFlightMax] = [0, 0, 0];
-    const store = unreliable(() => 1);
+    const store = createUnreliableStore(() => 1);
     const writer = createReplica(store, "n0");
     for (let n = 0; n < 500; n++) await writer.send("k", n);
     const read: KeyValue["read"] = async (...args) => {

@@ -12,7 +12,7 @@ import { LaneLog } from "../../../../apps/glomers/kafka/lane_log.ts";
 import kafkaLanes from "../../../../apps/glomers/kafka/lanes.ts";
 import { MemoryDisk } from "../../../../robots/storage/disk.ts";
 import { nodes } from "../../../workbench/parts/trial.ts";
-import { NodeHarness, turn } from "../../../robots/node/fixture.ts";
+import { NodeHarness, nextTurn } from "../../../robots/node/fixture.ts";
 
 /** Starts the first of two nodes from the contents of `disk`. */
 function openLanes(disk: MemoryDisk): { lanes: LaneLog; journal: LaneJournal } {
@@ -26,7 +26,7 @@ function entriesOf(lanes: LaneLog): unknown[] {
 }
 
 /** Saves two local entries and one remote entry, then adds one unsaved entry to each node's log. */
-function partlySaved(): { disk: MemoryDisk; saved: unknown } {
+function createPartlySavedJournal(): { disk: MemoryDisk; saved: unknown } {
   const disk = new MemoryDisk();
   const { lanes, journal } = openLanes(disk);
   lanes.complete(false);
@@ -46,7 +46,7 @@ function partlySaved(): { disk: MemoryDisk; saved: unknown } {
 
 describe("LaneJournal", () => {
   it("restores saved entries after a restart and does not reuse their offsets", () => {
-    const { disk, saved } = partlySaved();
+    const { disk, saved } = createPartlySavedJournal();
     const { lanes } = openLanes(disk);
     expect(entriesOf(lanes)).toEqual(saved);
     lanes.markReplicated(2);
@@ -56,7 +56,7 @@ describe("LaneJournal", () => {
   });
 
   it("writes each entry once across restarts", () => {
-    const { disk } = partlySaved();
+    const { disk } = createPartlySavedJournal();
     for (let n = 0; n < 3; n++) {
       const { lanes, journal } = openLanes(disk);
       journal.save();
@@ -96,14 +96,14 @@ describe("kafka-lanes with --ack all", () => {
     const first = pullOf();
     driven.bodies();
     pulled(first, { base: 0, entries: [record(1)], promise: 1, isWhole: false });
-    await turn();
+    await nextTurn();
     const second = pullOf();
     expect(types()).toEqual(["saved", "lanes_pull"]);
     pulled(second, { base: 1, entries: [record(2)], promise: 2, isWhole: true });
-    await turn();
+    await nextTurn();
     driven.bodies();
     driven.receive({ type: "lanes_pull", msg_id: 3, session: 8, has: [0, 2] }, "n2");
-    await turn();
+    await nextTurn();
     expect(types()).toEqual(["saved", "lanes_pulled"]);
     for (const key of ["k", "l", "m"]) driven.receive({ type: "send", msg_id: 4, key, msg: key });
     await driven.advance(20);
@@ -114,16 +114,16 @@ describe("kafka-lanes with --ack all", () => {
     const driven = new NodeHarness(kafkaLanes, { args: ["--ack", "all"] });
     driven.init(["n1"]);
     driven.receive({ type: "send", msg_id: 4, key: "k", msg: "m" });
-    await turn();
+    await nextTurn();
     expect(driven.bodies()).toMatchObject([{ type: "init_ok" }, { type: "send_ok" }]);
     driven.receive({ type: "commit_offsets", msg_id: 5, offsets: { k: 1 } });
-    await turn();
+    await nextTurn();
     const next = new NodeHarness(kafkaLanes, { args: ["--ack", "all"] });
     next.node.disk.write("lanes", driven.node.disk.records("lanes"));
     next.init(["n1"]);
     next.receive({ type: "list_committed_offsets", msg_id: 6, keys: ["k"] });
     next.receive({ type: "poll", msg_id: 7, offsets: { k: 0 } });
-    await turn();
+    await nextTurn();
     expect(next.bodies().slice(1)).toMatchObject([
       { type: "list_committed_offsets_ok", offsets: { k: 1 } },
       { type: "poll_ok", msgs: { k: [[1, "m"]] } },

@@ -193,7 +193,7 @@ describe("LaneLink", () => {
     expect(cluster.sentCount).toBe(sentCount);
   });
 
-  it("replicates a single record in two messages", () => {
+  it("needs only two messages to replicate a record", () => {
     const cluster = new LaneCluster({ size: 2 });
     cluster.lanes[0]!.send("a", 1);
     cluster.settle();
@@ -266,7 +266,7 @@ describe("LaneLink", () => {
     expect(link.dueMs(0)).toBe(Infinity);
   });
 
-  it("considers a peer unresponsive only while a response is outstanding", () => {
+  it("considers a peer unresponsive only while waiting for a response from it", () => {
     const lanes = new LaneLog(2, 0, false);
     lanes.complete(false);
     const link = new LaneLink({ lanes, local: 0, remote: 1, periodMs: 0 });

@@ -15,7 +15,7 @@ import {
   type Plan,
   trial,
 } from "../../../workbench/parts/trial.ts";
-import { NodeHarness, turn } from "../../../robots/node/fixture.ts";
+import { NodeHarness, nextTurn } from "../../../robots/node/fixture.ts";
 import { seeds } from "../../../support/runs.ts";
 
 const LANES = "../../apps/glomers/kafka/lanes";
@@ -92,7 +92,7 @@ describe("kafka-lanes workload", () => {
               seed,
             });
             expect({ seed, problems: outcome.problems }).toEqual({ seed, problems: [] });
-            // Allow for one message per update and peer, its response, and retransmissions.
+            // Allow for one message to each peer per update, plus responses and retransmissions.
             const limit = size * size;
             expect(outcome.net.servers.msgCount / outcome.stats.count).toBeLessThan(limit);
           }
@@ -111,7 +111,7 @@ describe("kafka-lanes workload", () => {
     }
   });
 
-  it("serves every operation except listing offsets during a partition", async () => {
+  it("keeps serving all operations during a partition, except for listing committed offsets", async () => {
     const nemesis = { faults: ["partition" as const], intervalMs: 3000 };
     const { outcome } = await trial(LANES, { ...REFERENCE, nemesis, timeLimitMs: 9000 });
     const { byF } = outcome.stats;
@@ -135,7 +135,7 @@ const EMPTY_BATCH = { base: 0, entries: [], promise: 0, isWhole: true };
  * Creates one node of a two-node cluster. `join` delivers the peer's response to the node's
  * recovery request.
  */
-function oneOfTwo(...args: string[]): {
+function createNodeWithPeer(...args: string[]): {
   driven: NodeHarness;
   join: (body: object) => Promise<void>;
 } {
@@ -149,7 +149,7 @@ function oneOfTwo(...args: string[]): {
     ];
     const response = { session: 7, parts, held: 0, isKnown: false, ...body };
     driven.receive({ type: "lanes_pulled", in_reply_to: pull!.msg_id!, ...response }, "n2");
-    await turn();
+    await nextTurn();
   };
   return { driven, join };
 }
@@ -158,28 +158,28 @@ const SEND: Body = { type: "send", msg_id: 9, key: "k", msg: "m" };
 
 describe("kafka-lanes node", () => {
   it("delays client requests until it has recovered from all peers, and rejects them on timeout", async () => {
-    const { driven, join } = oneOfTwo();
+    const { driven, join } = createNodeWithPeer();
     driven.receive(SEND);
-    await turn();
+    await nextTurn();
     expect(driven.sent.map(({ body }) => body.type)).toEqual(
       ["init_ok", "lanes_pull"].toReversed(),
     );
     await join({});
     expect(driven.bodies()).toMatchObject([{ type: "send_ok", offset: 2 }]);
 
-    const { driven: alone } = oneOfTwo();
+    const { driven: alone } = createNodeWithPeer();
     alone.receive(SEND);
     await alone.advance(5000);
     expect(alone.bodies().filter(({ type }) => type === "error")).toMatchObject([{ code: 11 }]);
   });
 
   it("accepts a late response to an earlier recovery request", async () => {
-    const { driven, join } = oneOfTwo();
+    const { driven, join } = createNodeWithPeer();
     await driven.advance(150);
     expect(driven.sent.filter(({ body }) => body.type === "lanes_pull")).toHaveLength(2);
     await join({});
     driven.receive(SEND);
-    await turn();
+    await nextTurn();
     expect(driven.bodies()).toMatchObject([{ type: "send_ok" }]);
   });
 
@@ -197,7 +197,7 @@ describe("kafka-lanes node", () => {
       const parts = batches.map((batch, lane) => [lane, batch]);
       const response = { session: 7, parts, held: 0, isKnown: false };
       driven.receive({ type: "lanes_pulled", in_reply_to: requestId!, ...response }, peer);
-      await turn();
+      await nextTurn();
     };
     const entries = [["r", 5, "k", 1]];
     await join("n2", EMPTY_BATCH, { ...EMPTY_BATCH, entries, promise: 5 }, EMPTY_BATCH);
@@ -209,16 +209,16 @@ describe("kafka-lanes node", () => {
   });
 
   it("does not reuse offsets that it assigned before a restart", async () => {
-    const { driven, join } = oneOfTwo();
+    const { driven, join } = createNodeWithPeer();
     await join({ isKnown: true });
     driven.bodies();
     driven.receive(SEND);
-    await turn();
+    await nextTurn();
     expect(driven.bodies()[0]!["offset"]).toBeGreaterThan(2 ** 32);
   });
 
   it("with --ack all, acknowledges a record only after the peer has received it", async () => {
-    const { driven, join } = oneOfTwo("--ack", "all");
+    const { driven, join } = createNodeWithPeer("--ack", "all");
     await join({});
     driven.bodies();
     driven.receive(SEND);
@@ -233,33 +233,33 @@ describe("kafka-lanes node", () => {
     };
     const rest = { again: false, wants: false, asked: 0, answers: 0, atMs: 0, echoMs: null };
     driven.receive({ ...envelope, ...rest, held: 0 }, "n2");
-    await turn();
+    await nextTurn();
     expect(driven.bodies()).toEqual([]);
     driven.receive({ ...envelope, ...rest, held: 1 }, "n2");
-    await turn();
+    await nextTurn();
     expect(driven.bodies()).toMatchObject([{ type: "send_ok", offset: 2 }]);
   });
 
   it("rejects an unknown session, and rejoins when its own session is rejected", async () => {
-    const { driven, join } = oneOfTwo();
+    const { driven, join } = createNodeWithPeer();
     await join({});
     driven.bodies();
     const message = { type: "lanes", batch: EMPTY_BATCH, held: 0, again: false, wants: true };
     driven.receive({ ...message, from: 8, to: 0 }, "n2");
-    await turn();
+    await nextTurn();
     expect(driven.bodies()).toEqual([{ type: "lanes_stranger", session: 8 }]);
     // These messages refer to a session from before a restart and must be ignored.
     driven.receive({ ...message, from: 8, to: 1 }, "n2");
     driven.receive({ type: "lanes_stranger", session: 5 }, "n2");
-    await turn();
+    await nextTurn();
     expect(driven.bodies()).toEqual([]);
     driven.receive({ type: "lanes_stranger", session: 0 }, "n2");
-    await turn();
+    await nextTurn();
     expect(driven.bodies()).toMatchObject([{ type: "lanes_pull" }]);
   });
 
   it("ignores recovery requests from a peer's previous session", async () => {
-    const { driven, join } = oneOfTwo();
+    const { driven, join } = createNodeWithPeer();
     await join({});
     driven.bodies();
     const pull = (session: number) => {
@@ -269,12 +269,12 @@ describe("kafka-lanes node", () => {
     expect([pull(8), pull(8), pull(7), pull(9), pull(8)]).toEqual([1, 1, 0, 1, 0]);
   });
 
-  it("rejects invalid options and commits past the end of the log", async () => {
-    const { driven, join } = oneOfTwo();
+  it("rejects invalid options, and rejects a commit past the end of the log", async () => {
+    const { driven, join } = createNodeWithPeer();
     await join({});
     driven.bodies();
     driven.receive({ type: "commit_offsets", msg_id: 4, offsets: { k: 0 } });
-    await turn();
+    await nextTurn();
     expect(driven.bodies()).toMatchObject([{ type: "error", code: 22 }]);
     for (const args of [
       ["--ack", "some"],
@@ -282,6 +282,6 @@ describe("kafka-lanes node", () => {
       ["--list", "0"],
       ["--x", "1"],
     ])
-      expect(oneOfTwo(...args).driven.errors).toHaveLength(1);
+      expect(createNodeWithPeer(...args).driven.errors).toHaveLength(1);
   });
 });

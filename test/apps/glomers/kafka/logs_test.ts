@@ -4,7 +4,7 @@ import { describe, expect, it } from "vitest";
 import { KeyLogs, POLLED_MAX, POLLED_PER_KEY_MAX } from "../../../../apps/glomers/kafka/logs.ts";
 import kafkaSingle from "../../../../apps/glomers/kafka/single.ts";
 import { nodes, trial } from "../../../workbench/parts/trial.ts";
-import { readyNode } from "../../../robots/node/fixture.ts";
+import { startInitializedNode } from "../../../robots/node/fixture.ts";
 
 describe("KeyLogs", () => {
   it("polls from the requested offset or the next existing one", () => {
@@ -83,7 +83,7 @@ describe("Kafka on one node", () => {
   );
 
   it("rejects malformed requests without crashing", () => {
-    const node = readyNode(kafkaSingle);
+    const node = startInitializedNode(kafkaSingle);
     const code = (body: { readonly type: string; readonly [field: string]: unknown }) => {
       node.receive({ ...body, msg_id: 1 });
       return node.bodies()[0]?.["code"];
@@ -100,7 +100,7 @@ describe("Kafka on one node", () => {
   });
 
   it("rejects the entire commit if any offset is past the end of its log", () => {
-    const node = readyNode(kafkaSingle);
+    const node = startInitializedNode(kafkaSingle);
     node.receive({ type: "send", msg_id: 1, key: "k", msg: "a" });
     node.receive({ type: "commit_offsets", msg_id: 2, offsets: { k: 0, other: 0 } });
     node.receive({ type: "list_committed_offsets", msg_id: 3, keys: ["k", "other"] });

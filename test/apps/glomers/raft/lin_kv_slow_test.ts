@@ -6,14 +6,14 @@ import { describe, expect, it } from "vitest";
 
 import linKvRaft, { Registers } from "../../../../apps/glomers/raft/lin_kv.ts";
 import type { Content } from "../../../../robots/node/node.ts";
-import { NodeHarness, readyNode, turn } from "../../../robots/node/fixture.ts";
+import { NodeHarness, startInitializedNode, nextTurn } from "../../../robots/node/fixture.ts";
 import {
   availabilityIn,
   partitionEvent,
   ALL_FAULTS,
   nodes,
   faultEvent,
-  trial,
+  runTrial,
 } from "./raft_trial.ts";
 
 const OK = { type: "write_ok" };
@@ -23,7 +23,7 @@ function code(number: number): Partial<Content> {
 }
 
 describe("Registers", () => {
-  it("reads, writes and compares arbitrary JSON values", () => {
+  it("supports read, write and cas on arbitrary JSON values", () => {
     const registers = new Registers();
     expect(registers.read(1)).toMatchObject(code(20));
     expect(registers.apply(["write", 1, { a: [1], b: null }])).toEqual(OK);
@@ -35,7 +35,7 @@ describe("Registers", () => {
     expect(registers.read(1)).toEqual({ type: "read_ok", value: null });
   });
 
-  it("leaves a register unchanged when a compare-and-set finds another value or no key", () => {
+  it("changes nothing when a compare-and-set fails because the value differs or the key is missing", () => {
     const registers = new Registers();
     expect(registers.apply(["cas", "x", 0, 1, false])).toMatchObject(code(20));
     expect(registers.read("x")).toMatchObject(code(20));
@@ -58,7 +58,7 @@ describe("Registers", () => {
 
 /** Creates a node and runs it for `ms` without any peer messages. */
 async function isolatedNode(ms: number): Promise<NodeHarness> {
-  const driven = readyNode(linKvRaft);
+  const driven = startInitializedNode(linKvRaft);
   await driven.advance(ms);
   driven.bodies();
   return driven;
@@ -92,7 +92,7 @@ describe("request timeouts", () => {
 });
 
 describe("lin-kv leader", () => {
-  it("appends a request once even when the commit is slow", async () => {
+  it("appends a request to the log only once, even if it takes a long time to commit", async () => {
     const node = await isolatedNode(0);
     await node.advance(310);
     for (const type of ["raft_pre_vote_answer", "raft_vote_answer"])
@@ -110,8 +110,8 @@ describe("lin-kv node", () => {
     ["read", {}, "key"],
     ["write", { key: 1 }, "value"],
     ["cas", { key: 1, from: 1 }, "to"],
-  ])("names the missing field in %s %j", (type, fields, field) => {
-    const node = readyNode(linKvRaft);
+  ])("reports which field is missing from the %s request %j", (type, fields, field) => {
+    const node = startInitializedNode(linKvRaft);
     node.receive({ type, msg_id: 7, ...fields });
     expect(node.bodies()).toMatchObject([
       { ...code(12), text: `request is missing the field ${field}` },
@@ -119,7 +119,7 @@ describe("lin-kv node", () => {
   });
 
   it("rejects Raft messages from non-members", () => {
-    const node = readyNode(linKvRaft);
+    const node = startInitializedNode(linKvRaft);
     const vote = { type: "raft_vote", msg_id: 7, term: 9, lastIndex: 0, lastTerm: 0 };
     node.receive(vote, "c9");
     expect(node.bodies()).toMatchObject([code(10)]);
@@ -132,7 +132,7 @@ describe("lin-kv node", () => {
     node.bodies();
     node.receive({ type: "write", msg_id: 7, key: 1, value: 5 });
     node.receive({ type: "read", msg_id: 8, key: 1 });
-    await turn();
+    await nextTurn();
     expect(node.bodies()).toMatchObject([OK, { type: "read_ok", value: 5 }]);
   });
 
@@ -147,7 +147,7 @@ describe("lin-kv node", () => {
     ]) {
       node.bodies();
       node.receive({ type: "raft_readable", generation, numbers: [1], index: 0 }, "n2");
-      await turn();
+      await nextTurn();
       expect(node.bodies()).toHaveLength(responses!);
     }
   });
@@ -158,7 +158,7 @@ describe("lin-kv on Raft", () => {
 
   it.each([3, 5])("is linearizable under all faults on %d nodes", async (count) => {
     for (const seed of seeds) {
-      const tested = await trial(linKvRaft, { ...ALL_FAULTS, nodes: nodes(count), seed });
+      const tested = await runTrial(linKvRaft, { ...ALL_FAULTS, nodes: nodes(count), seed });
       const { problems, valid } = tested.outcome;
       expect({ seed, problems, valid }).toEqual({ seed, problems: [], valid: true });
     }
@@ -166,13 +166,13 @@ describe("lin-kv on Raft", () => {
 
   it("produces the same trace for the same seed", async () => {
     const plan = { ...ALL_FAULTS, seed: "1" };
-    const [first, second] = [await trial(linKvRaft, plan), await trial(linKvRaft, plan)];
+    const [first, second] = [await runTrial(linKvRaft, plan), await runTrial(linKvRaft, plan)];
     expect(second.trace).toBe(first.trace);
   });
 
   it("completes operations without waiting for a heartbeat", async () => {
     const args = ["--heartbeat-ms", "1000", "--election-ms", "2000"];
-    const tested = await trial(linKvRaft, { args, timeLimitMs: 10_000 });
+    const tested = await runTrial(linKvRaft, { args, timeLimitMs: 10_000 });
     const startedNs = new Map<number, number>();
     const latenciesMs: number[] = [];
     for (const { process: id, type, timeNs = 0 } of tested.outcome.record.history) {
@@ -180,13 +180,13 @@ describe("lin-kv on Raft", () => {
       else if (startedNs.get(id)! > 5e9) latenciesMs.push((timeNs - startedNs.get(id)!) / 1e6);
     }
     expect(latenciesMs.length).toBeGreaterThan(100);
-    // Four 10 ms hops (to the leader, to a majority, and back), plus two if a batch was already in
-    // flight.
+    // An operation takes four 10 ms hops (to the leader, to its followers, and back), plus two more
+    // if it must wait for a batch that is already in flight.
     expect(Math.max(...latenciesMs)).toBeLessThanOrEqual(60);
   });
 
   it("completes every operation when there are no faults", async () => {
-    const tested = await trial(linKvRaft, { nodes: nodes(5) });
+    const tested = await runTrial(linKvRaft, { nodes: nodes(5) });
     expect(availabilityIn(tested, 0, 5000).share).toBe(1);
     expect(tested.outcome.valid).toBe(true);
   });
@@ -194,7 +194,7 @@ describe("lin-kv on Raft", () => {
   it("stays available with a majority and loses no data when all nodes are killed", async () => {
     const ids = nodes(5);
     const plan = { nodes: ids, timeLimitMs: 12_000, concurrency: 20 };
-    const { script } = await trial(linKvRaft, plan);
+    const { script } = await runTrial(linKvRaft, plan);
     const faultEvents = [
       faultEvent(2000, "kill", ["n0", "n1"]),
       faultEvent(4000, "restart", ["n0", "n1"]),
@@ -203,7 +203,7 @@ describe("lin-kv on Raft", () => {
       faultEvent(8000, "kill", ids),
       faultEvent(9000, "restart", ids),
     ];
-    const tested = await trial(linKvRaft, plan, { ...script, faultEvents });
+    const tested = await runTrial(linKvRaft, plan, { ...script, faultEvents });
     expect(tested.outcome.problems).toEqual([]);
     expect(availabilityIn(tested, 0, 2000 - 50).share).toBe(1);
     // Clients of the two failed nodes time out. Start measuring only after an election has had time

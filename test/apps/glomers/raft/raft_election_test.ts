@@ -10,7 +10,7 @@ import {
   Cluster,
   ELECTION_MS,
   entries,
-  LONG_MS,
+  ELECTION_MS_MAX,
   Member,
   preVote,
   vote,
@@ -48,12 +48,12 @@ describe("Raft voting", () => {
       for (const request of [vote, preVote]) {
         const member = new Member("a");
         member.receive("c", append(2, { entries: entries(1, 2) }));
-        expect(member.receive("b", request(4, last), LONG_MS)).toMatchObject({ granted });
+        expect(member.receive("b", request(4, last), ELECTION_MS_MAX)).toMatchObject({ granted });
       }
     },
   );
 
-  it("denies its vote after voting for itself, even after a restart", () => {
+  it("refuses to vote for another candidate once it has voted for itself, even after a restart", () => {
     const cluster = new Cluster(["a", "b", "c"]);
     cluster.elect("a");
     expect(cluster.leaders).toEqual(["a"]);
@@ -78,11 +78,19 @@ describe("Raft voting", () => {
 
   it("counts a duplicated vote only once", () => {
     const member = new Member("a", { ids: FIVE });
-    member.raft.tick(LONG_MS);
+    member.raft.tick(ELECTION_MS_MAX);
     for (const from of ["b", "b", "c"])
-      member.raft.receive(from, { type: "raft_pre_vote_answer", term: 1, granted: true }, LONG_MS);
+      member.raft.receive(
+        from,
+        { type: "raft_pre_vote_answer", term: 1, granted: true },
+        ELECTION_MS_MAX,
+      );
     for (const from of ["b", "b", "b"])
-      member.raft.receive(from, { type: "raft_vote_answer", term: 1, granted: true }, LONG_MS);
+      member.raft.receive(
+        from,
+        { type: "raft_vote_answer", term: 1, granted: true },
+        ELECTION_MS_MAX,
+      );
     expect(member.raft.role).toBe("candidate");
   });
 });
@@ -111,10 +119,10 @@ describe("Raft pre-vote", () => {
     const cluster = new Cluster(["a", "b", "c"]);
     cluster.elect("a");
     cluster.isolated.add("c");
-    cluster.advance(20 * LONG_MS, ["a", "c"]);
+    cluster.advance(20 * ELECTION_MS_MAX, ["a", "c"]);
     expect(cluster.of("c").raft.role).toBe("pre-candidate");
     cluster.isolated.clear();
-    cluster.advance(LONG_MS, ["a", "c"]);
+    cluster.advance(ELECTION_MS_MAX, ["a", "c"]);
     expect(cluster.ids.map((id) => cluster.of(id).raft.term)).toEqual([1, 1, 1]);
     expect(cluster.leaders).toEqual(["a"]);
   });

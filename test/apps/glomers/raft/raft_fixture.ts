@@ -19,7 +19,7 @@ export const HEARTBEAT_MS = 50;
 export const ELECTION_MS = 300;
 
 /** Upper bound of the randomized election timeout. */
-export const LONG_MS = 2 * ELECTION_MS;
+export const ELECTION_MS_MAX = 2 * ELECTION_MS;
 
 export interface Sent {
   readonly from: string;
@@ -36,8 +36,8 @@ export interface MemberOptions {
 }
 
 /**
- * A Raft member from startup until its next restart. Its state machine records the applied
- * commands.
+ * Test wrapper around one Raft member, with a state machine that records the applied commands. A
+ * restart creates a new instance.
  */
 export class Member {
   readonly raft: Raft<string>;
@@ -45,7 +45,10 @@ export class Member {
   readonly disk: MemoryDisk;
   applied: Json[] = [];
   readonly readable: (readonly [ticket: string, index: number])[] = [];
-  /** Ordered record of side effects: `save` or the type of a sent message. */
+  /**
+   * Side effects in the order in which they occurred. Each is either `save` or the type of a sent
+   * message.
+   */
   readonly actions: string[] = [];
   readonly #sent: Sent[] = [];
 
@@ -149,10 +152,10 @@ export function appendResponse(term: number, fields: Partial<AppendResponse> = {
 /** Makes `member` the leader of `term` with votes from b and c. */
 export function makeLeader(member: Member, term: number): void {
   member.raft.receive("b", { type: "raft_vote_answer", term: term - 1, granted: false }, 0);
-  member.raft.tick(LONG_MS);
+  member.raft.tick(ELECTION_MS_MAX);
   for (const type of ["raft_pre_vote_answer", "raft_vote_answer"] as const)
     for (const from of ["b", "c"])
-      member.raft.receive(from, { type, term, granted: true }, LONG_MS);
+      member.raft.receive(from, { type, term, granted: true }, ELECTION_MS_MAX);
   if (member.raft.role !== "leader" || member.raft.term !== term)
     throw new Error(`${member.id} must be the leader of term ${term}, got ${member.raft.role}`);
 }
@@ -198,7 +201,7 @@ export class Cluster {
     }
   }
 
-  /** Advances time with instant message delivery. */
+  /** Advances the clock, delivering all messages without delay. */
   advance(ms: number, ids: readonly string[] = this.ids): void {
     for (const endMs = this.nowMs + ms; this.nowMs < endMs; this.nowMs += HEARTBEAT_MS / 5) {
       for (const id of ids) this.act(id, ({ raft }) => raft.tick(this.nowMs));
@@ -208,7 +211,7 @@ export class Cluster {
 
   /** Triggers an election timeout on this member only. */
   elect(id: string): void {
-    this.nowMs += LONG_MS;
+    this.nowMs += ELECTION_MS_MAX;
     this.act(id, ({ raft }) => raft.tick(this.nowMs));
     this.deliver();
   }

@@ -7,7 +7,7 @@ import { describe, expect, it } from "vitest";
 import { randomBelow, seededRandom } from "../../../../robots/engine/random.ts";
 import type { Random } from "../../../../robots/engine/random.ts";
 import type { Json } from "../../../../robots/engine/json.ts";
-import { Cluster, HEARTBEAT_MS, LONG_MS, type Member } from "./raft_fixture.ts";
+import { Cluster, HEARTBEAT_MS, ELECTION_MS_MAX, type Member } from "./raft_fixture.ts";
 import { runs } from "../../../support/runs.ts";
 
 const SEEDS = runs(30, 100);
@@ -49,7 +49,7 @@ class Fuzzer {
     // Occasionally restart the whole cluster.
     else if (roll < 0.985) for (const each of cluster.ids) cluster.kill(each);
     else if (roll < 0.995) cluster.kill(id);
-    else cluster.nowMs += LONG_MS;
+    else cluster.nowMs += ELECTION_MS_MAX;
     cluster.network.splice(0, cluster.network.length - NETWORK_MAX);
     this.check();
   }
@@ -145,7 +145,7 @@ function assertThat(holds: boolean, description: string): void {
 
 describe.each(["a", "abc", "abcd", "abcde"])("Raft with members %s", (names) => {
   const ids = names.split("");
-  it("preserves safety under random faults and makes progress after healing", () => {
+  it("preserves safety under random faults and makes progress once the faults stop", () => {
     let committed = 0;
     let reads = 0;
     for (let seed = 1; seed <= SEEDS; seed++) {
@@ -153,11 +153,11 @@ describe.each(["a", "abc", "abcd", "abcde"])("Raft with members %s", (names) => 
       for (let step = 0; step < STEPS; step++) fuzzer.step();
       const { cluster } = fuzzer;
       cluster.isolated.clear();
-      for (let i = 0; i < 20 && cluster.leaders.length !== 1; i++) cluster.advance(LONG_MS);
-      cluster.advance(LONG_MS);
+      for (let i = 0; i < 20 && cluster.leaders.length !== 1; i++) cluster.advance(ELECTION_MS_MAX);
+      cluster.advance(ELECTION_MS_MAX);
       const leader = cluster.leaders[0]!;
       cluster.propose(leader, "last");
-      cluster.advance(LONG_MS);
+      cluster.advance(ELECTION_MS_MAX);
       fuzzer.check();
       const states = ids.map((id) => cluster.of(id).applied);
       for (const state of states) expect(state).toEqual(states[0]);

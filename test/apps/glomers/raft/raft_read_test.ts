@@ -1,7 +1,7 @@
 /** Tests that ReadIndex reads observe all earlier commits without appending a log entry. */
 import { describe, expect, it } from "vitest";
 
-import { appendResponse, Cluster, HEARTBEAT_MS, LONG_MS } from "./raft_fixture.ts";
+import { appendResponse, Cluster, HEARTBEAT_MS, ELECTION_MS_MAX } from "./raft_fixture.ts";
 
 describe("a Raft read", () => {
   it("waits for a majority to acknowledge a new heartbeat round", () => {
@@ -38,7 +38,7 @@ describe("a Raft read", () => {
     cluster.deliver();
     expect([cluster.of("a").raft.state.commit, cluster.of("b").raft.state.commit]).toEqual([2, 1]);
     // Elect b, whose commit index is still 1, and drop its no-op entry.
-    cluster.nowMs += LONG_MS;
+    cluster.nowMs += ELECTION_MS_MAX;
     cluster.act("b", ({ raft }) => raft.tick(cluster.nowMs));
     for (;;) {
       const sent = cluster.network.shift();
@@ -56,7 +56,7 @@ describe("a Raft read", () => {
     expect(b.readable).toEqual([["r", 3]]);
   });
 
-  it("shares one heartbeat round with other reads that arrived during the previous round", () => {
+  it("shares a single heartbeat round with all other reads that queued up during the previous round", () => {
     const cluster = new Cluster(["a", "b", "c"]);
     cluster.elect("a");
     cluster.network = [];

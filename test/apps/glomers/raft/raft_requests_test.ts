@@ -6,7 +6,7 @@ import { reachedByMajority } from "../../../../apps/glomers/raft/progress.ts";
 import { RaftSessions } from "../../../../apps/glomers/raft/sessions.ts";
 
 describe("RaftSessions", () => {
-  it("admits each request once, in any order", () => {
+  it("accepts each request only once, regardless of arrival order", () => {
     const sessions = new RaftSessions();
     const admitted = [2, 1, 2, 3, 1].map((number) => sessions.admit(["n1", 1, number, 1]));
     expect(admitted).toEqual([true, true, false, true, false]);
@@ -29,7 +29,7 @@ describe("RaftSessions", () => {
     expect(sessions.admit(["n1", 2, 1, 1])).toBe(false);
   });
 
-  it("discards finished requests and round-trips through a snapshot", () => {
+  it("forgets finished requests and can be restored from a snapshot", () => {
     const sessions = new RaftSessions();
     for (let number = 1; number <= 1000; number++)
       sessions.admit(["n1", 1, number, Math.max(1, number - 2)]);

@@ -1,7 +1,7 @@
 /** Tests Raft log compaction and snapshot installation. */
 import { describe, expect, it } from "vitest";
 
-import { append, Cluster, entries, LONG_MS, Member, vote } from "./raft_fixture.ts";
+import { append, Cluster, entries, ELECTION_MS_MAX, Member, vote } from "./raft_fixture.ts";
 
 describe("a Raft snapshot", () => {
   const logMax = 10;
@@ -41,7 +41,7 @@ describe("a Raft snapshot", () => {
     }
     expect(cluster.of("a").raft.state.log.base.index).toBeGreaterThan(30);
     cluster.isolated.clear();
-    cluster.advance(LONG_MS, ["a"]);
+    cluster.advance(ELECTION_MS_MAX, ["a"]);
     const c = cluster.of("c");
     expect(c.actions.filter((action) => action === "save").length).toBeGreaterThan(0);
     expect(c.applied).toEqual(commands);
@@ -58,7 +58,7 @@ describe("a Raft snapshot", () => {
     expect(member.terms).toEqual([1, 1, 1]);
   });
 
-  it("keeps the log entries that follow the snapshot only if the terms match at its last index", () => {
+  it("preserves later log entries only if the log agrees with the snapshot's last index and term", () => {
     for (const [term, left] of [
       [1, [1]],
       [2, []],

@@ -9,7 +9,7 @@ import {
   entries,
   HEARTBEAT_MS,
   makeLeader,
-  LONG_MS,
+  ELECTION_MS_MAX,
   Member,
   vote,
 } from "./raft_fixture.ts";
@@ -32,12 +32,12 @@ describe("a leader", () => {
     expect(cluster.of("c").applied).toEqual(["x", "y"]);
   });
 
-  it("steps down without a majority, and its uncommitted entries are overwritten", () => {
+  it("steps down when it cannot reach a majority, and has its uncommitted entries overwritten", () => {
     const cluster = new Cluster(["a", "b", "c"]);
     cluster.elect("a");
     cluster.isolated.add("a");
     cluster.propose("a", "lost");
-    cluster.advance(LONG_MS, ["a"]);
+    cluster.advance(ELECTION_MS_MAX, ["a"]);
     expect(cluster.of("a").applied).toEqual([]);
     expect(cluster.leaders).toEqual([]);
     expect(cluster.of("a").raft.propose(["refused"], cluster.nowMs)).toBe(false);
@@ -51,10 +51,10 @@ describe("a leader", () => {
 
   it("commits immediately in a single-node cluster", () => {
     const member = new Member("a", { ids: ["a"] });
-    member.raft.tick(LONG_MS);
-    expect(member.raft.propose(["x"], LONG_MS)).toBe(true);
+    member.raft.tick(ELECTION_MS_MAX);
+    expect(member.raft.propose(["x"], ELECTION_MS_MAX)).toBe(true);
     expect(member.applied).toEqual(["x"]);
-    member.raft.read("r", LONG_MS);
+    member.raft.read("r", ELECTION_MS_MAX);
     expect(member.readable).toEqual([["r", 2]]);
   });
 
@@ -73,11 +73,11 @@ describe("a leader", () => {
     expect(cluster.of("a").applied).toEqual([1, 2, 3]);
   });
 
-  it("sends only heartbeats to an unresponsive follower until it responds", () => {
+  it("stops sending entries to an unresponsive follower until it answers a heartbeat", () => {
     const cluster = new Cluster(["a", "b", "c"]);
     cluster.elect("a");
     cluster.isolated.add("c");
-    cluster.advance(LONG_MS, ["a"]);
+    cluster.advance(ELECTION_MS_MAX, ["a"]);
     cluster.propose("a", "x");
     const toC = cluster.network.filter(({ to }) => to === "c").map(({ message }) => message);
     expect(toC).toMatchObject([{ type: "raft_append", entries: [] }]);
@@ -93,7 +93,7 @@ describe("a leader", () => {
     member.receive("e", append(2, { entries: entries(1, 2) }));
     makeLeader(member, 4);
     const agreeUpTo = (from: string, index: number): void =>
-      member.raft.receive(from, appendResponse(4, { index }), LONG_MS);
+      member.raft.receive(from, appendResponse(4, { index }), ELECTION_MS_MAX);
     // A majority has "2.1" but no entry of term 4, so a member with a term 3 log could still be
     // elected.
     agreeUpTo("b", 2);
@@ -109,10 +109,10 @@ describe("a leader", () => {
   it("ignores responses from other terms and from non-members", () => {
     const member = new Member("a");
     makeLeader(member, 2);
-    member.raft.receive("b", appendResponse(1, { index: 1 }), LONG_MS);
-    member.raft.receive("x", appendResponse(2, { index: 1 }), LONG_MS);
+    member.raft.receive("b", appendResponse(1, { index: 1 }), ELECTION_MS_MAX);
+    member.raft.receive("x", appendResponse(2, { index: 1 }), ELECTION_MS_MAX);
     expect(member.raft.state.commit).toBe(0);
-    member.raft.receive("b", appendResponse(2, { index: 1 }), LONG_MS);
+    member.raft.receive("b", appendResponse(2, { index: 1 }), ELECTION_MS_MAX);
     expect(member.raft.state.commit).toBe(1);
   });
 
@@ -120,8 +120,8 @@ describe("a leader", () => {
     const member = new Member("a");
     makeLeader(member, 1);
     const many = Array.from({ length: UNCOMMITTED_MAX - 1 }, (_, i) => i);
-    expect(member.raft.propose(many, LONG_MS)).toBe(true);
-    expect(member.raft.propose([1], LONG_MS)).toBe(false);
+    expect(member.raft.propose(many, ELECTION_MS_MAX)).toBe(true);
+    expect(member.raft.propose([1], ELECTION_MS_MAX)).toBe(false);
     expect(member.raft.state.log.size).toBe(UNCOMMITTED_MAX);
   });
 });
@@ -138,7 +138,7 @@ describe("a follower", () => {
     expect(member.terms).toEqual([1, 1, 1, 1]);
   });
 
-  it("truncates its log only from the first conflicting entry", () => {
+  it("truncates its log at the first conflicting entry and keeps the entries that match", () => {
     const member = new Member("a");
     member.receive("b", append(1, { entries: entries(1, 1, 1) }));
     // A delayed, shorter append must not truncate the log.

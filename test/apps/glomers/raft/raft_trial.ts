@@ -26,7 +26,7 @@ export function nodes(count: number): string[] {
 }
 
 /** Runs a short test in strict mode, with a small log limit so that snapshots are exercised. */
-export function trial(
+export function runTrial(
   program: NodeProgram,
   plan: Partial<TestPlan>,
   script?: Script,
@@ -57,7 +57,7 @@ export function faultEvent(
   return { atNs: atMs * NS_PER_MS, f, what: `${f} ${targets.join(", ")}`, nodes: targets };
 }
 
-/** Returns a fault event that partitions `away` from the other nodes in both directions. */
+/** Returns a fault event that isolates the nodes in `away` from all others, in both directions. */
 export function partitionEvent(
   atMs: number,
   all: readonly string[],
@@ -72,7 +72,10 @@ export function partitionEvent(
 /** Application-level errors, which still show that the service is available. */
 const APPLICATION_ERRORS: readonly unknown[] = ["key-does-not-exist", "precondition-failed"];
 
-/** Counts the operations invoked in a time window and the fraction that were served. */
+/**
+ * Returns the number of operations invoked in a time window and the fraction of them that were
+ * served.
+ */
 export function availabilityIn(
   { outcome }: TestResult,
   fromMs: number,

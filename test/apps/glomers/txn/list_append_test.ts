@@ -3,8 +3,8 @@ import { describe, expect, it } from "vitest";
 
 import type { CheckMode } from "../../../../coordinator/workbench/checkers/history.ts";
 import txnListAppend, { Lists } from "../../../../apps/glomers/txn/list_append.ts";
-import { readyNode } from "../../../robots/node/fixture.ts";
-import { availabilityIn, ALL_FAULTS, nodes, trial } from "../raft/raft_trial.ts";
+import { startInitializedNode } from "../../../robots/node/fixture.ts";
+import { availabilityIn, ALL_FAULTS, nodes, runTrial } from "../raft/raft_trial.ts";
 
 describe("Lists", () => {
   it("applies a transaction whose reads observe its own appends", () => {
@@ -50,7 +50,7 @@ describe("txn-list-append on Raft", () => {
   it.each([undefined, 1, [1], [["r", 1]], [["w", 1, 1]], [null]])(
     "rejects the malformed transaction %j",
     (txn) => {
-      const node = readyNode(txnListAppend);
+      const node = startInitializedNode(txnListAppend);
       node.receive({ type: "txn", msg_id: 7, txn });
       expect(node.bodies()).toMatchObject([{ type: "error", code: 12 }]);
     },
@@ -62,7 +62,10 @@ describe("txn-list-append on Raft", () => {
       for (let n = 1; n <= 10; n++) {
         const seed = `${judgement} ${n}`;
         const plan = { ...ALL_FAULTS, workload: "txn-list-append" as const, judgement, seed };
-        const tested = await trial(txnListAppend, { ...plan, nodes: nodes(n % 2 === 0 ? 3 : 5) });
+        const tested = await runTrial(txnListAppend, {
+          ...plan,
+          nodes: nodes(n % 2 === 0 ? 3 : 5),
+        });
         const { problems, valid } = tested.outcome;
         expect({ seed, problems, valid }).toEqual({ seed, problems: [], valid: true });
       }
@@ -70,7 +73,7 @@ describe("txn-list-append on Raft", () => {
   );
 
   it("completes every operation when there are no faults", async () => {
-    const tested = await trial(txnListAppend, { workload: "txn-list-append" });
+    const tested = await runTrial(txnListAppend, { workload: "txn-list-append" });
     expect(availabilityIn(tested, 0, 5000).share).toBe(1);
   });
 });

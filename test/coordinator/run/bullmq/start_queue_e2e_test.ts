@@ -1,5 +1,6 @@
 /**
- * Tests that each start job is processed once, by a host with spare capacity.
+ * Tests that each request to start a robot is processed exactly once, by a host with spare
+ * capacity.
  *
  * @module
  */
@@ -42,7 +43,7 @@ function fixture(url = redisUrl) {
   };
 }
 
-test("deduplicates start jobs that are already queued", async () => {
+test("does not enqueue a second job for a robot that already has one queued", async () => {
   const { queue, host } = fixture();
   for (let i = 0; i < 5; i++) await queue.ensure([R1, R2, R1]);
   await queue.ensure([LAST]);
@@ -73,7 +74,7 @@ test("passes a job from a host at capacity to a host with spare capacity", async
   expect(available.requested).toEqual([R1]);
 });
 
-test("passes a job to another host even when the declining host's clock is ahead", async () => {
+test("passes a job to another host even if the host that declined it has a clock that is ahead", async () => {
   const { queue, host } = fixture();
   const { now } = Date;
   const clock = vi.spyOn(Date, "now").mockImplementation(() => now() + 600_000);
@@ -151,7 +152,7 @@ test("processes jobs enqueued during an outage once Redis is back", async () => 
   expect(requested).toEqual([R1, R2]);
 });
 
-test("closes in bounded time while Redis is down", async () => {
+test("close() does not hang while Redis is down", async () => {
   const { url, pid, exited } = await startRedis();
   const { queue, host } = fixture(url);
   const { worker, requested } = host();

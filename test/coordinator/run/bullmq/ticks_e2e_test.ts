@@ -109,7 +109,7 @@ test("close() removes the scheduler, closes all connections and stops ticking", 
   expect(dueTimes).toHaveLength(after);
 });
 
-test("two tick queues of one run keep independent intervals", async () => {
+test("two tick queues in the same run each tick at their own interval", async () => {
   const run = runKeys(freshRun());
   const counts = [0, 0];
   const both = [100, 1000].map(
@@ -149,7 +149,7 @@ test("calls onLate at most once per interval while Redis is down", async () => {
   expect(lateMs[2]! - lateMs[0]!).toBeGreaterThan(900);
 });
 
-test("closes in bounded time while Redis is down", async () => {
+test("close() does not hang while Redis is down", async () => {
   const { url, pid, exited } = await startRedis();
   const { ticks, dueTimes } = await fixture(50, url);
   await eventually(() => dueTimes.length > 0);

@@ -1,6 +1,6 @@
 /**
- * Tests that standalone robots claim only free slots (robot names) and that no two claim the same
- * slot.
+ * Tests that a standalone robot takes only a name that is not in use, and that no two robots take
+ * the same name.
  */
 import { spawn } from "node:child_process";
 import { once } from "node:events";
@@ -43,14 +43,14 @@ async function withLiveHolders<T>(
 }
 
 describe("claimAnySlot()", () => {
-  test("claims the first robot slot that has no lease", async () => {
+  test("acquires the lease of the first robot that is not running", async () => {
     const testRun = await makeRun({ robots: 3 });
     await testRun.leases.acquire(r1, "there/1");
     expect(await claimAnySlot(claimant(testRun))).toEqual({ robot: r2, lastGeneration: 0 });
     expect((await testRun.leases.holders([r2])).get(r2)).toBe(`here/${process.pid}`);
   });
 
-  test("assigns different slots to processes that claim concurrently", async () => {
+  test("assigns different robots to processes that start at the same time", async () => {
     const testRun = await makeRun({ robots: 8 });
     const claimants = Array.from({ length: 8 }, (_, i) =>
       claimant(testRun, process.pid, `box-${i}`),
@@ -61,22 +61,22 @@ describe("claimAnySlot()", () => {
     expect([...robots].every((robot) => /^r[1-8]$/.test(robot))).toBe(true);
   });
 
-  test("takes over a dead local process's slot immediately", async () => {
+  test("immediately takes over a robot whose process on this machine has died", async () => {
     const testRun = await makeRun({ robots: 2 });
     await testRun.leases.acquire(r1, "there/1");
     await testRun.leases.acquire(r2, `here/${await deadPid()}`);
-    // Remove the TTL, so that waiting for expiry cannot succeed.
+    // Remove the TTL, so that the test fails if the code waits for the lease to expire.
     await testRun.store.redis.persist(testRun.store.keys.lease(r2));
     expect((await claimAnySlot(claimant(testRun))).robot).toBe(r2);
   });
 
-  test("prefers a dead local process's slot to an unused slot", async () => {
+  test("prefers a robot whose local process has died to a robot that has no lease", async () => {
     const testRun = await makeRun({ robots: 2 });
     await testRun.leases.acquire(r2, `here/${await deadPid()}`);
     expect((await claimAnySlot(claimant(testRun))).robot).toBe(r2);
   });
 
-  test("reclaims a lease left under its own PID and renews it", async () => {
+  test("takes over and renews a lease left by an earlier process with the same PID", async () => {
     const testRun = await makeRun({ robots: 2 });
     const { store } = testRun;
     await store.redis.set(store.keys.lease(r2), `here/${process.pid}`, "PX", 1000);
@@ -96,7 +96,7 @@ describe("claimAnySlot()", () => {
     expect(performance.now() - startedMs).toBeGreaterThan(500);
   });
 
-  test("creates a new slot when all slots are held", async () => {
+  test("adds a new robot when all existing robots are running", async () => {
     const testRun = await makeRun({ robots: 2 });
     const holders = new Map([
       [r1, "there/1"],
@@ -106,7 +106,7 @@ describe("claimAnySlot()", () => {
     expect(slot).toEqual({ robot: r3, lastGeneration: 0 });
   });
 
-  test("creates a different new slot for each of two processes that join concurrently", async () => {
+  test("gives different robot names to two processes that join at the same time", async () => {
     const testRun = await makeRun({ robots: 1 });
     const join = (host: string): Promise<unknown> =>
       claimAnySlot(claimant(testRun, process.pid, host));
@@ -130,7 +130,7 @@ describe("claimAnySlot()", () => {
 });
 
 describe("claimSlot()", () => {
-  test("returns undefined while another process holds the slot", async () => {
+  test("returns undefined while another process holds the robot's lease", async () => {
     const testRun = await makeRun({ robots: 1 });
     await testRun.leases.acquire(r1, "there/1");
     expect(await claimSlot(claimant(testRun), r1)).toBeUndefined();

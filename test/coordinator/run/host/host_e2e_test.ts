@@ -1,5 +1,5 @@
 /**
- * Tests a host's restarts and lease handling with real robot processes.
+ * Tests how a host restarts robots and handles their leases, using real robot processes.
  *
  * @module
  */
@@ -28,7 +28,7 @@ async function fixture() {
   return { host, store, leases, isIn };
 }
 
-test("keeps a killed robot's lease during its downtime and restarts it on resume", async () => {
+test("keeps a killed robot's lease while the robot is down and restarts the robot on a resume command", async () => {
   const { host, leases, isIn } = await fixture();
   expect(host.execute({ command: "kill", robot: r1, forMs: LONG_MS })).toBe(true);
   await eventually(isIn(r1, "restarting", 1));

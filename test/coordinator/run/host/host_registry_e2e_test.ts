@@ -1,5 +1,5 @@
 /**
- * Tests host failure detection by heartbeat counters.
+ * Tests that heartbeat counters are used to detect failed hosts.
  *
  * @module
  */

@@ -55,7 +55,7 @@ test("dispatches each command sent after the first refresh exactly once", async 
   expect(commands).toEqual([`pause ${r1}`, `resume ${r2}`]);
 });
 
-test("calls onOverdue even while Redis is unavailable", async () => {
+test("reports that the run has exceeded its timeout even while Redis is unavailable", async () => {
   const { store, keeper, isOverdue } = await fixture(-60_000);
   store.redis.disconnect();
   keeper.start();

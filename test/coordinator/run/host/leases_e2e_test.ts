@@ -26,7 +26,7 @@ async function fixture() {
   return { redis, keys, leases: new Leases(redis, keys) };
 }
 
-test("grants a lease to exactly one of many callers, and to the same caller when they all retry", async () => {
+test("grants a lease to exactly one of many callers and gives the same result when they retry", async () => {
   const { leases } = await fixture();
   const hosts = Array.from({ length: 20 }, (_, i) => `host/${i}`);
   const got = await Promise.all(hosts.map((host) => leases.acquire(R1, host)));
@@ -87,7 +87,7 @@ test("returns empty results for an empty list of robots", async () => {
   expect(await leases.holders([])).toEqual(new Map());
 });
 
-test("rejects on a closed connection instead of reporting leases as lost or free", async () => {
+test("throws when the connection is closed instead of reporting leases as lost or free", async () => {
   const { leases, redis } = await fixture();
   await leases.acquire(R1, "a");
   await close(redis);

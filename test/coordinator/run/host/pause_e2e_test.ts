@@ -42,7 +42,8 @@ test.runIf(linux)(
   async () => {
     const { pid } = start("setInterval(() => {}, 1000);");
     pauseUntilClosed(pid)();
-    // Completing a second pause proves that the first had time to take effect.
+    // Pause and resume the process again, to be sure that the first pause has had time to take
+    // effect.
     const resume = pauseUntilClosed(pid);
     await eventually(() => isStopped(pid));
     resume();

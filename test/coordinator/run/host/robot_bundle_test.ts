@@ -83,7 +83,7 @@ describe("RobotBundle", () => {
 });
 
 describe("RobotBundle build failures", () => {
-  test("rejects on a syntax error and succeeds once it is fixed", async () => {
+  test("fails to build a source file with a syntax error and succeeds once the error is fixed", async () => {
     await source("robots/word.ts", "export const word: string = ;");
     await expect(new RobotBundle(root).build()).rejects.toThrow(/word\.ts/);
     expect(new RobotBundle(root).exists).toBe(false);
@@ -98,17 +98,20 @@ describe("RobotBundle build failures", () => {
     await expect(new RobotBundle(root).build()).rejects.toThrow("import.meta");
   });
 
-  test("rejects when the cache path is a file", async () => {
+  test("fails to build when the cache path is a file instead of a directory", async () => {
     await mkdir(join(root, ".cache"));
     await writeFile(join(root, ".cache/robot"), "not a directory");
     await expect(new RobotBundle(root).build()).rejects.toThrow("EEXIST");
   });
 
-  test.skipIf(process.getuid?.() === 0)("rejects when the repository is read-only", async () => {
-    await chmod(root, 0o555);
-    await expect(new RobotBundle(root).build()).rejects.toThrow("EACCES");
-    await chmod(root, 0o755);
-  });
+  test.skipIf(process.getuid?.() === 0)(
+    "fails to build when the repository is read-only",
+    async () => {
+      await chmod(root, 0o555);
+      await expect(new RobotBundle(root).build()).rejects.toThrow("EACCES");
+      await chmod(root, 0o755);
+    },
+  );
 });
 
 describe("robotProgram", () => {

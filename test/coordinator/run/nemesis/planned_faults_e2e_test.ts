@@ -43,7 +43,7 @@ async function fixture(...rules: Rule[]) {
   return { nemesis, store, commands, deletedShares, control };
 }
 
-test("issues kill and pause commands that name the rule that fired", async () => {
+test("includes the description of the triggering rule in kill and pause commands", async () => {
   const crash: Rule = { kind: "crash", everyMs: 100, downMs: 70, robots: [R1] };
   const pause: Rule = { kind: "pause", everyMs: 100, forMs: 30, robots: [R2] };
   const { commands } = await fixture({ kind: "loss", rate: 1 }, crash, pause);
@@ -79,11 +79,11 @@ test("does not pause a robot twice, and resumes all robots when the plan changes
   expect(commands.slice(-2).map(({ robot }) => robot)).toEqual([R1, R2]);
 });
 
-test("deletes a robot's share of the secret only if its words have other copies, and notifies every host", async () => {
+test("deletes a robot's share of the secret only if other robots have the same words, and notifies every host", async () => {
   const rule: Rule = { kind: "crash-amnesia", everyMs: 100, downMs: 5, robots: [R1] };
   const { commands, store, deletedShares, control } = await fixture(rule);
-  // Wait for the rule to fire at least twice. The share must not be deleted, because it holds the
-  // only copy of its words.
+  // Wait for the rule to fire at least twice. The robot's share of the secret must not be deleted,
+  // because no other robot has its words.
   await sleep(300);
   expect(await store.redis.hlen(store.keys.shares)).toBe(2);
   const share = (await store.share(R1))!;

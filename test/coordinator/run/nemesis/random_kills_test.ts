@@ -14,7 +14,7 @@ afterEach(() => void vi.useRealTimers());
 const ROBOTS = ["a", "b", "c"].map(robotId);
 
 /** Returns the robots killed during the given number of intervals. */
-async function killed(seed: string, intervals: number): Promise<RobotId[]> {
+async function collectKills(seed: string, intervals: number): Promise<RobotId[]> {
   const victims: RobotId[] = [];
   const stop = startRandomKills({
     everyMs: 200,
@@ -28,21 +28,21 @@ async function killed(seed: string, intervals: number): Promise<RobotId[]> {
 }
 
 test("kills one robot at the end of each interval", async () => {
-  expect(await killed("x", 0)).toEqual([]);
-  expect(await killed("x", 7)).toHaveLength(7);
+  expect(await collectKills("x", 0)).toEqual([]);
+  expect(await collectKills("x", 7)).toHaveLength(7);
 });
 
-test("chooses victims uniformly and deterministically for a seed", async () => {
-  const victims = await killed("x", 300);
-  expect(await killed("x", 300)).toEqual(victims);
-  expect(await killed("y", 300)).not.toEqual(victims);
+test("picks robots to kill uniformly at random and repeats the same choices for the same seed", async () => {
+  const victims = await collectKills("x", 300);
+  expect(await collectKills("x", 300)).toEqual(victims);
+  expect(await collectKills("y", 300)).not.toEqual(victims);
   for (const robot of ROBOTS) {
     // Binomial(300, 1/3): mean 100, standard deviation 8.2.
     expect(Math.abs(victims.filter((it) => it === robot).length - 100)).toBeLessThan(5 * 8.2);
   }
 });
 
-test("skips an interval when there are no robots or listing them fails", async () => {
+test("skips a kill when the list of robots is empty or cannot be read", async () => {
   const responses: (() => readonly RobotId[] | Promise<readonly RobotId[]>)[] = [
     () => [],
     () => Promise.reject(new Error("Redis is unavailable")),

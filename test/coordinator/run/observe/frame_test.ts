@@ -56,7 +56,7 @@ describe("frame", () => {
     ]);
   });
 
-  test("renders only ASCII with the ASCII glyph set", () => {
+  test("outputs only ASCII characters when the ASCII glyph set is selected", () => {
     const text = draw(BUSY, { glyphs: ASCII }).join("\n");
     expect(text).toMatch(/^[\x20-\x7e\n]*$/);
     expect(text).toContain(" r2    ################-----------------  50%");
@@ -77,7 +77,7 @@ describe("frame", () => {
     expect(lines.join("\n")).toContain("2 of 2 robots know every word, all after 0.0 s");
   });
 
-  test("shows a violation's reason with control sequences removed", () => {
+  test("strips terminal control sequences from an invariant violation message", () => {
     const reason = "word 3 is \u001b[31mother\u0007";
     const events = [{ kind: "invariant-violated", robot: "r1", reason }] as const;
     const text = draw(viewOf({ known: [1], events })).join("\n");
@@ -85,7 +85,7 @@ describe("frame", () => {
     expect(text).toContain("word 3 is other");
   });
 
-  test("summarizes the fault rules that do not fit", () => {
+  test("summarizes the fault rules that do not fit on the screen", () => {
     const rules = Array.from({ length: 6 }, (_, i) => `rule ${i}`);
     const text = draw(viewOf({ known: [1], rules })).join("\n");
     expect(text).toContain("rule 2");

@@ -8,7 +8,7 @@ import { describe, expect, onTestFinished, test } from "vitest";
 import { tempDirectory, onSharedRedis } from "../../../support/hearsay.ts";
 import { eventually } from "../../../support/eventually.ts";
 import {
-  inTerminal,
+  startInTerminal,
   noPseudoTerminal,
   type PseudoTerminal,
   type PseudoTerminalOptions,
@@ -22,7 +22,7 @@ const ROWS = 24;
 
 function start(args: readonly string[], options: Partial<PseudoTerminalOptions> = {}) {
   const command = [process.execPath, SHIM, "run", ...args];
-  const terminal = inTerminal(command, { columns: COLUMNS, rows: ROWS, ...options });
+  const terminal = startInTerminal(command, { columns: COLUMNS, rows: ROWS, ...options });
   onTestFinished(() => terminal.kill());
   return terminal;
 }
@@ -51,7 +51,7 @@ const LINES = [
   /^ health {5}\d+ restarts? · \d+ violations? · \d+ quarantined$/,
 ];
 
-describe.skipIf(noPseudoTerminal())(`hearsay run on a terminal (${noPseudoTerminal()})`, () => {
+describe.skipIf(noPseudoTerminal())("hearsay run on a terminal", () => {
   test("redraws complete lines in place, sends logs to a file and ends with the result", async () => {
     const run = freshRun();
     const dir = tempDirectory();

@@ -48,7 +48,7 @@ function draw(outcome: Partial<RunOutcome>, glyphs = UNICODE): string[] {
   );
 }
 
-test("formats a successful run", () => {
+test("formats the summary of a successful run", () => {
   expect(draw({})).toEqual([
     "",
     " ✓ r7 reconstructed the secret",
@@ -64,7 +64,7 @@ test("formats a successful run", () => {
   ]);
 });
 
-test("formats a failed run", () => {
+test("formats the summary of a failed run", () => {
   const nothing = { winner: null, file: null, bytes: null, sha256: null, convergedMs: null };
   const lines = draw({ result: { ...RESULT, ...nothing }, problems: ["no winner"] });
   expect(lines).toContain(" ✗ the run failed");
@@ -74,7 +74,7 @@ test("formats a failed run", () => {
   expect(lines).toContain("   converged  never (at least one robot was always missing words)");
 });
 
-test("renders only ASCII with the ASCII glyph set", () => {
+test("outputs only ASCII characters when the ASCII glyph set is selected", () => {
   expect(draw({}, ASCII).join("\n")).toMatch(/^[\x20-\x7e\n]*$/);
 });
 

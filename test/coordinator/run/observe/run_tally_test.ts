@@ -73,7 +73,7 @@ describe("RunTally", () => {
     expect(tally.convergedAtMs).toBe(7);
   });
 
-  test("keeps the reason a robot is blocked until the robot makes progress or restarts", () => {
+  test("remembers why a robot is blocked until it makes progress or restarts", () => {
     const hindered = { kind: "hindered", robot: "r1", reason: "cannot claim" } as const;
     const blockedReason = (...events: HearsayEvent[]): string | undefined =>
       tallyOf({ ...hindered, generation: 1 }, ...events).robots.get("r1")?.blockedReason;

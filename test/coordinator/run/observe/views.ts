@@ -26,7 +26,7 @@ export interface ViewOptions {
   readonly backlogs?: Readonly<Record<string, number>>;
   readonly state?: RunView["state"];
   readonly run?: string;
-  /** The host of each robot, r1 first. @default vm */
+  /** Host name of each robot, starting with r1. By default, every robot runs on the host "vm". */
   readonly hosts?: readonly string[];
 }
 

@@ -33,7 +33,7 @@ test("assigns every robot, up to the total capacity", () => {
   );
 });
 
-test("assigns robot counts that differ by at most one to hosts with spare capacity", () => {
+test("gives all hosts with spare capacity the same number of robots, to within one", () => {
   fc.assert(
     fc.property(hosts, robots, (list, count) => {
       fc.pre(list.length > 0);
@@ -44,7 +44,7 @@ test("assigns robot counts that differ by at most one to hosts with spare capaci
   );
 });
 
-test("assigns a host at least two fewer robots than another host only if it is at capacity", () => {
+test("gives a host less than an even share of the robots only if it is at capacity", () => {
   fc.assert(
     fc.property(hosts, robots, (list, count) => {
       const shares = fairShares(list, count);

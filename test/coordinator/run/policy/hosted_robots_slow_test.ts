@@ -15,7 +15,10 @@ import { hostSystem } from "./hosts/host_system.ts";
 
 const SLOTS = 7;
 
-/** Scales faults to last 10 to 30 s, which is several lease periods. */
+/**
+ * Base scenario. Its long gossip interval makes faults last 10 to 30 s, which is several lease
+ * periods.
+ */
 const BASE = { ...DEFAULT_SCENARIO, system: "hosts", gossipMs: 2000, latencyJitterMs: 0 };
 
 function scenarioOf(seed: string, settledMs: number): Scenario {
@@ -25,7 +28,7 @@ function scenarioOf(seed: string, settledMs: number): Scenario {
   return { ...scenario, plan: { rules }, convergenceRoundsMax: settledMs / BASE.gossipMs };
 }
 
-test("each robot runs on one host, fails over, and is rebalanced after faults end", () => {
+test("runs each robot on one host, moves it when that host fails, and rebalances after the faults end", () => {
   const run = simulateSystem(hostSystem({ slots: SLOTS, broken: 0 }));
   for (const seed of seeds(200, 3000))
     expect(run(scenarioOf(seed, 24_000)).violations, `seed ${seed}`).toEqual([]);

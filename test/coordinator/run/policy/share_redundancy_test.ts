@@ -17,16 +17,16 @@ function shares(assignments: Record<string, number[]>): Map<string, Uint8Array> 
   return new Map(Object.entries(assignments).map(([robot, indexes]) => [robot, share(indexes)]));
 }
 
-test("a share is redundant when each of its words is in another share", () => {
+test("a robot's share of the secret is redundant when other robots have all of its words", () => {
   expect(isShareRedundant(shares({ r1: [0, 1], r2: [0, 2], r3: [1, 3] }), "r1", WORDS)).toBe(true);
 });
 
-test("a share is not redundant when it holds the only copy of a word", () => {
+test("a robot's share of the secret is not redundant when it contains the only copy of a word", () => {
   expect(isShareRedundant(shares({ r1: [0, 1], r2: [0, 2], r3: [2, 3] }), "r1", WORDS)).toBe(false);
   expect(isShareRedundant(shares({ r1: [3] }), "r1", WORDS)).toBe(false);
 });
 
-test("a missing or empty share is redundant", () => {
+test("treats a missing or empty share of the secret as redundant", () => {
   expect(isShareRedundant(shares({ r2: [0, 1, 2, 3] }), "r1", WORDS)).toBe(true);
   expect(isShareRedundant(shares({ r1: [], r2: [0] }), "r1", WORDS)).toBe(true);
 });

@@ -11,7 +11,7 @@ import {
   findRedis,
   type FoundRedis,
 } from "../../../../coordinator/run/redis_server/find.ts";
-import { noRedis } from "../../../../coordinator/run/redis_server/no_redis.ts";
+import { noRedisMessage } from "../../../../coordinator/run/redis_server/no_redis.ts";
 import { cachedRedis, unpackRedis } from "../../../../coordinator/run/redis_server/unpack.ts";
 import { UserError } from "../../../../robots/platform/user_error.ts";
 import { cacheDir, redisBinary, redisUrl, startRedis } from "../../../support/redis.ts";
@@ -21,8 +21,8 @@ const NOWHERE = "redis://:hunter2@127.0.0.1:1";
 const NO_PATH = { PATH: "/nonexistent" };
 
 /**
- * Calls `findRedis`, by default with nothing available, and stops the server when the test
- * finishes.
+ * Calls `findRedis` and stops the resulting server when the test ends. Unless `options` overrides
+ * the defaults, there is no Redis server to find.
  */
 async function find(options: Partial<FindOptions>): Promise<FoundRedis> {
   const directory = options.cacheDir ?? (await temporaryDirectory());
@@ -43,7 +43,7 @@ async function temporaryDirectory(): Promise<string> {
   return directory;
 }
 
-/** Creates a directory with a wrapper script `name` that runs the real server. */
+/** Creates a directory containing a script called `name` that runs the real redis-server binary. */
 async function directoryWithServer(name: string): Promise<string> {
   const directory = await temporaryDirectory();
   const { path, libraryPath = "" } = redisBinary();
@@ -82,7 +82,7 @@ describe("findRedis with a configured URL", () => {
     const { url } = await startRedis({ extraArgs });
     const { warnings } = await find({ url });
     expect(warnings).toEqual([
-      `Redis at ${url} runs with hz 10: BullMQ ticks will be late at intervals below 100 ms (1/hz); run \`CONFIG SET hz 100\` or use --ticks timer`,
+      `Redis at ${url} has hz set to 10, so BullMQ ticks will be late if the gossip interval is below 100 ms; run \`CONFIG SET hz 100\` or use --ticks timer`,
       `Redis at ${url} will evict keys when it reaches its limit of 9437184 bytes (maxmemory-policy allkeys-lru); run \`CONFIG SET maxmemory-policy noeviction\``,
     ]);
   });
@@ -137,10 +137,13 @@ describe("findRedis without a running server", () => {
     expect(redisOnPath({ PATH: `${redis}:${valkey}` })?.path).toBe(join(valkey, "valkey-server"));
   });
 
-  it.skipIf(cachedRedis(cacheDir) === undefined)("starts the cached server", async () => {
-    const { source } = await find({ cacheDir });
-    expect(source).toMatch(/^private Redis .* \(unpacked from the distribution's packages\)$/);
-  });
+  it.skipIf(cachedRedis(cacheDir) === undefined)(
+    "starts the cached redis-server binary",
+    async () => {
+      const { source } = await find({ cacheDir });
+      expect(source).toMatch(/^private Redis .* \(unpacked from the distribution's packages\)$/);
+    },
+  );
 
   it("fails with a one-line error that lists each source it tried and explains how to install Redis", async () => {
     const directory = await temporaryDirectory();
@@ -153,7 +156,9 @@ describe("findRedis without a running server", () => {
     const { message, exitCode } = error as UserError;
     expect(exitCode).toBe(1);
     expect(message).not.toContain("\n");
-    expect(message).toMatch(/^cannot find or start a Redis >= 6.2: install /);
+    expect(message).toMatch(
+      /^cannot find or start a Redis server \(version 6.2 or later\): install /,
+    );
     for (const reason of [
       "127.0.0.1:6379: cannot reach Redis at redis://127.0.0.1:1: connection refused",
       "PATH: none",
@@ -174,12 +179,12 @@ describe("findRedis without a running server", () => {
     const directory = await temporaryDirectory();
     await writeFile(join(directory, manager), "");
     await chmod(join(directory, manager), 0o755);
-    expect(noRedis(["a: b"], { PATH: directory }, platform)).toContain(command);
+    expect(noRedisMessage(["a: b"], { PATH: directory }, platform)).toContain(command);
   });
 });
 
 describe("unpackRedis", () => {
-  it("replaces a broken cached server with a working one, even when called concurrently", async (context) => {
+  it("replaces a broken cached redis-server binary with a working one, even when called concurrently", async (context) => {
     if (!hasApt()) context.skip("requires apt-get");
     if (!(await isReachable("deb.debian.org", 80)))
       context.skip("requires access to deb.debian.org");

@@ -134,7 +134,7 @@ exec "${binary.path}" "$@"
 });
 
 describe("stop", () => {
-  it("is idempotent and removes the process and its directory", async () => {
+  it("stops the server, removes its directory, and is safe to call twice", async () => {
     const server = await startRedis();
     const directory = await directoryOf(await client(server.url));
     expect(processesMatching(directory)).not.toEqual([]);

@@ -92,7 +92,7 @@ test("rejects data that does not fit in maxmemory", async () => {
   const { url } = await startRedis({ extraArgs: ["--maxmemory", "50mb"] });
   await checkRequirements(url, { run, bytes: 1e6 });
   expect(await failureReason(url, { bytes: 1e8 })).toMatch(
-    /^\d+ of 52428800 bytes \(maxmemory\) are in use, and 100000000 more are needed$/,
+    /^\d+ of 52428800 bytes \(maxmemory\) are in use, and the run needs 100000000 more bytes$/,
   );
 });
 

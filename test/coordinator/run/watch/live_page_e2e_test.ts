@@ -9,14 +9,20 @@ import { openWatched, startChromium } from "../../../../tools/chromium.ts";
 import { monotonicNowMs } from "../../../../robots/platform/clock.ts";
 import { eventually } from "../../../support/eventually.ts";
 
-function noFacts(): { endS: number; services: []; faults: [] } {
+function emptyMetadata(): { endS: number; services: []; faults: [] } {
   return { endS: 0, services: [], faults: [] };
 }
 
 it("shows the waiting, live, stale and disconnected states", async () => {
   const feed = new LiveFeed();
   const startedAtMs = monotonicNowMs();
-  const live = new LiveRun({ feed, title: "a mesh", names: [], startedAtMs, facts: noFacts });
+  const live = new LiveRun({
+    feed,
+    title: "a mesh",
+    names: [],
+    startedAtMs,
+    metadata: emptyMetadata,
+  });
   const server = await serveRun({ live, feed, shows: {}, port: 0, host: "127.0.0.1" });
   const browser = await startChromium();
   try {
@@ -50,7 +56,13 @@ it("keeps showing the latest events when the server trims its history or restart
   const startedAtMs = monotonicNowMs() - RUN_AGE_MS;
   const start = async (port: number): Promise<{ live: LiveRun; server: PageServer }> => {
     const feed = new LiveFeed();
-    const live = new LiveRun({ feed, title: "a run", names: ["a"], startedAtMs, facts: noFacts });
+    const live = new LiveRun({
+      feed,
+      title: "a run",
+      names: ["a"],
+      startedAtMs,
+      metadata: emptyMetadata,
+    });
     const server = await serveRun({ live, feed, shows: {}, port, host: "127.0.0.1" });
     return { live, server };
   };
@@ -99,7 +111,13 @@ it("keeps showing the latest events when the server trims its history or restart
 it("disconnects while the tab is hidden and reports a rejected connection", async () => {
   const feed = new LiveFeed();
   const startedAtMs = monotonicNowMs();
-  const live = new LiveRun({ feed, title: "a run", names: ["a"], startedAtMs, facts: noFacts });
+  const live = new LiveRun({
+    feed,
+    title: "a run",
+    names: ["a"],
+    startedAtMs,
+    metadata: emptyMetadata,
+  });
   const serve = (port: number): Promise<PageServer> =>
     serveRun({ live, feed, shows: {}, port, host: "0.0.0.0" });
   const server = await serve(0);
@@ -131,7 +149,13 @@ it("disconnects while the tab is hidden and reports a rejected connection", asyn
 it("sends one command for a double click and times out an unanswered command", async () => {
   const feed = new LiveFeed();
   const startedAtMs = monotonicNowMs();
-  const live = new LiveRun({ feed, title: "a run", names: ["a"], startedAtMs, facts: noFacts });
+  const live = new LiveRun({
+    feed,
+    title: "a run",
+    names: ["a"],
+    startedAtMs,
+    metadata: emptyMetadata,
+  });
   const commands: unknown[] = [];
   const execute = (command: unknown): Promise<void> => {
     commands.push(command);

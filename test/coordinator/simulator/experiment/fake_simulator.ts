@@ -13,7 +13,8 @@ import { hash32 } from "../../../../robots/engine/random.ts";
 export const FAKE_SIMULATOR = new URL("fake_simulator.ts", import.meta.url);
 
 /**
- * Behavior of the fake, passed as JSON in `plan.seed` because no other code interprets that field.
+ * Controls how the fake simulator behaves. It is passed as JSON in `plan.seed`, because no other
+ * code interprets that field.
  */
 export interface Script {
   /**

@@ -33,7 +33,10 @@ function parseReplay(text: string) {
   return parse(text, SCENARIO_REPLAY);
 }
 
-/** Returns a replay file with the field at `path` replaced, or removed if `value` is undefined. */
+/**
+ * Returns the text of a replay file in which the field at `path` is set to `value`. If `value` is
+ * undefined, the field is removed.
+ */
 function withField(path: string, value: unknown): string {
   const content = JSON.parse(textOf(SCENARIOS[1]!)) as Record<string, unknown>;
   const keys = path.split(".");
@@ -44,7 +47,7 @@ function withField(path: string, value: unknown): string {
   return JSON.stringify(content);
 }
 
-test("round-trips a failure through a replay file", () => {
+test("reads back the same failing scenario that was written to a replay file", () => {
   for (const scenario of SCENARIOS) {
     expect(parseReplay(textOf(scenario))).toMatchObject({
       ok: true,
@@ -57,7 +60,7 @@ test("writes each skipped tick on its own line", () => {
   expect(textOf(SCENARIOS[1]!)).toContain('\n      {"robot":0,"tick":3}\n');
 });
 
-test("writeReplay creates the parent directory but not its ancestors", async () => {
+test("writeReplay creates a missing parent directory, but not recursively", async () => {
   const directory = tempDirectory();
   const path = join(directory, "runs", "sim.json");
   await writeReplay(path, "text");

@@ -1,7 +1,7 @@
 /** Tests that the recording of a simulated run includes every message outcome and robot outage. */
 import { expect, it } from "vitest";
 
-import { factsOf } from "../../../../coordinator/ui/recording/run_facts.ts";
+import { buildRunMetadata } from "../../../../coordinator/ui/recording/run_metadata.ts";
 import { RunRecording } from "../../../../coordinator/simulator/experiment/run_recording.ts";
 import {
   DEFAULT_SCENARIO,
@@ -38,7 +38,7 @@ it("records the same message and outage counts as the simulator under mixed faul
   };
   let run: Run | undefined;
   const recording = new RunRecording(scenario, (block) => run!.add(block));
-  run = new Run(factsOf(scenario, 2000));
+  run = new Run(buildRunMetadata(scenario, 2000));
   const { messages, virtualMs } = simulate(scenario, {
     recorder: (step) => {
       countStep(step);

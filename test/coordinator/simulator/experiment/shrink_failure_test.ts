@@ -1,4 +1,7 @@
-/** Tests that a shrunk scenario fails for the same reason as the original. */
+/**
+ * Tests that a scenario still fails for the same reason after it has been reduced to a minimal
+ * case.
+ */
 import { describe, expect, test } from "vitest";
 
 import { shrink } from "../../../../coordinator/simulator/experiment/shrink.ts";

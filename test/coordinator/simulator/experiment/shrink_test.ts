@@ -54,7 +54,7 @@ function violation(atMs = 444.4): Violation {
   return { checker: "fake", atMs, robot: 0, what: "bad" };
 }
 
-/** Fails every scenario that satisfies `condition`. */
+/** Returns a check that reports a violation for every scenario that satisfies `condition`. */
 function failsWhen(condition: (scenario: Scenario) => boolean): Fails {
   return (scenario) => (condition(scenario) ? violation() : undefined);
 }

@@ -1,6 +1,7 @@
 /**
- * Tests that sweep results do not depend on the thread count and survive aborts and worker crashes.
- * Uses real threads with a fake simulator.
+ * Tests that running a range of seeds gives the same results with any number of threads, and that
+ * partial results are kept after an abort or a worker crash. Uses real threads with a fake
+ * simulator.
  */
 import { expect, test } from "vitest";
 

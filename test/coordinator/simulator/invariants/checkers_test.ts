@@ -19,8 +19,8 @@ function indexes(count: number): number[] {
 }
 
 /**
- * Returns the initial words of three robots, which overlap and together cover the secret.
- * `withComplete` adds a fourth robot that has the whole secret.
+ * Returns the initial words of three robots. The three sets overlap and together cover the secret.
+ * If `withComplete` is true, a fourth robot with the whole secret is added.
  */
 function shares(words: number, withComplete = false): number[][] {
   const three = [0, 1, 2].map((robot) =>
@@ -66,7 +66,7 @@ function setup(options: Partial<TestClusterOptions> = {}) {
   return { cluster, checkers, honesty, rounds };
 }
 
-/** Makes the first robot win and write its result. */
+/** Makes the first robot take the winner key and write the output file. */
 function write({ cluster, checkers }: ReturnType<typeof setup>) {
   const winner = cluster.members[0]!;
   checkers.claimed(winner, "won", cluster.nowMs);
@@ -155,7 +155,7 @@ const VIOLATIONS: Record<string, (run: ReturnType<typeof setup>) => void> = {
   convergence: ({ checkers }) => checkers.ended([], 0),
 };
 
-test("every checker has a violation test case", () => {
+test("every checker has a test case that violates its invariant", () => {
   const { all } = secretCheckers(setup().cluster.truth);
   expect(all.map(({ name }) => name).toSorted()).toEqual(Object.keys(VIOLATIONS).toSorted());
 });

@@ -20,7 +20,10 @@ function setup(overrides: Partial<GroundTruth> = {}, ...shares: number[][]) {
   return { checker, robots, first: robots[0]! };
 }
 
-/** Returns the violations when r1, which knows words 1 and 2, replies to r2 with `sent`. */
+/**
+ * Has r1, which knows words 1 and 2, send the given replies to r2, and returns the resulting
+ * violations.
+ */
 function checkReplies(
   request: Partial<SecretMessage>,
   ...sent: [to: number, Partial<SecretMessage>][]

@@ -13,7 +13,8 @@ import { violationMessages, setOf } from "./fixtures.ts";
 import { TestCluster } from "./test_cluster.ts";
 
 /**
- * Large words force updates to be split; the 45,000- and 45,084-byte words fill one update exactly.
+ * The words are large so that they do not all fit in one update. Together, the 45,000-byte and
+ * 45,084-byte words fill an update exactly.
  */
 const WORDS = [40_000, 6, 50_000, 1, 0, 30_000, 20, 33_000, 90_113, 45_000, 45_084, 12].map(
   (length, index) => new Uint8Array(length).fill(index),

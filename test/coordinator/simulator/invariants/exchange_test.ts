@@ -20,7 +20,7 @@ function setup(overrides: Partial<GroundTruth> = {}, ...shares: number[][]) {
   return { checker, robots, first: robots[0]! };
 }
 
-/** The opening push-pull message of a robot that knows words 1 and 2. */
+/** The first message of a push-pull exchange, sent by a robot that knows words 1 and 2. */
 const OPENING = { wantsUpdate: true, offersUpdate: true, summary: setOf([1, 2]) };
 
 /** Simulates one tick in which r1 sends the given messages. */

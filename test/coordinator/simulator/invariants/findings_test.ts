@@ -8,12 +8,12 @@ import {
   Findings,
   indexesOf,
   sameBytes,
-  wordsOf,
+  formatWords,
 } from "../../../../coordinator/simulator/invariants/findings.ts";
 import { setOf } from "./fixtures.ts";
 
 function names(count: number): string {
-  return wordsOf(Array.from({ length: count }, (_, index) => index));
+  return formatWords(Array.from({ length: count }, (_, index) => index));
 }
 
 function bytes(...of: number[]): Uint8Array {
@@ -28,7 +28,7 @@ test("Findings records only the first violation and keeps the same violations ar
   expect(list).toEqual([{ checker: "mine", atMs: 3, robot: 1, what: "first" }]);
 });
 
-test("wordsOf lists word indexes and truncates long lists", () => {
+test("formatWords lists word indexes and truncates long lists", () => {
   expect([0, 1, 2].map(names)).toEqual(["no words", "word 0", "words 0, 1"]);
   expect(names(8)).toBe("words 0, 1, 2, 3, 4, 5, 6, 7");
   expect(names(10)).toBe("words 0, 1, 2, 3, 4, 5, 6, 7 and 2 more");

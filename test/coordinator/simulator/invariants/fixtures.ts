@@ -84,7 +84,10 @@ export function entriesOf(...indexes: readonly number[]): IndexedValue[] {
   return indexes.map((index) => ({ index, value: wordAt(index) }));
 }
 
-/** Builds a message from the robot at index `from`; empty by default. */
+/**
+ * Builds a message sent by the robot at index `from`. The message is empty unless `content` is
+ * given.
+ */
 export function messageFrom(from: number, content: Partial<SecretMessage> = {}): SecretMessage {
   return {
     from: robotId(`r${from + 1}`),
@@ -99,7 +102,7 @@ export function messageFrom(from: number, content: Partial<SecretMessage> = {}):
   };
 }
 
-/** Delivers and merges an update with `words`, calling the checker's hooks. */
+/** Delivers the given words to a robot as an update, merges them, and calls the checker's hooks. */
 export function deliverWords(
   checker: Checker,
   robot: FakeRobot,

@@ -26,7 +26,7 @@ function setup(...knows: number[]) {
   return { checker, robot };
 }
 
-/** Delivers an update to `robot`, with `act` standing in for its merge logic. */
+/** Delivers an update to `robot`, and calls `act` in place of the robot's merge logic. */
 function deliverUpdate(
   checker: Immutable,
   robot: FakeRobot,

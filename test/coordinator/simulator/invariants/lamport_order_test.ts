@@ -19,7 +19,7 @@ function setup() {
   return { checker, a, b, sends, receives };
 }
 
-test("accepts timestamps that increase for each robot between restarts", () => {
+test("passes if each robot's timestamps keep increasing until it restarts", () => {
   const { checker, a, b, sends, receives } = setup();
   sends(a, 1);
   sends(a, 3);

@@ -44,8 +44,18 @@ test.each<[string, Partial<SecretMessage>, number, string]>([
     "r2 must use message ID r2-3-2 next, got r1-3-2",
   ],
   ["the sender as its recipient", { seq: 2 }, 1, "r2 sent message 2 to itself"],
-  ["an unknown recipient", { seq: 2 }, 3, "r2 must send to robots 1 to 3, got 4"],
-  ["a negative recipient index", { seq: 2 }, -1, "r2 must send to robots 1 to 3, got 0"],
+  [
+    "an unknown recipient",
+    { seq: 2 },
+    3,
+    "r2 must send only to robots 1 through 3, but sent to robot 4",
+  ],
+  [
+    "a negative recipient index",
+    { seq: 2 },
+    -1,
+    "r2 must send only to robots 1 through 3, but sent to robot 0",
+  ],
 ])("reports a message with %s", (_name, content, to, what) => {
   const { checker, sends } = setup();
   sends({ seq: 1 });
@@ -66,7 +76,7 @@ test.each([3, 2])(
     robot.generation = generation;
     checker.generationStarted(robot, 9);
     expect(violationMessages(checker)).toEqual([
-      `r2 must increase its generation on restart, got ${generation} after 3`,
+      `r2 must increase its generation on restart, but it went from 3 to ${generation}`,
     ]);
   },
 );

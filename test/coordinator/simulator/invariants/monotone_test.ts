@@ -88,7 +88,7 @@ describe.each(Object.entries(HOOKS))("%s hook", (_name, callHook) => {
   });
 });
 
-test("reports a merged word that was not in the update", () => {
+test("reports a robot that gains a word that was not in the update it received", () => {
   const { checker, robot } = setup(1);
   const message = messageFrom(1, { update: entriesOf(2, 4) });
   checker.receiving(robot, message, 0);
@@ -106,7 +106,7 @@ test("reports a partially merged update", () => {
   expect(violationMessages(checker)).toEqual(["r1 did not merge word 4 of an update"]);
 });
 
-test("reports a word gained from a message addressed to another robot", () => {
+test("reports a robot that gains a word from a message addressed to another robot", () => {
   const { checker, robot } = setup(1);
   const other = new FakeRobot(1, [2]);
   checker.generationStarted(other, 0);
@@ -116,7 +116,7 @@ test("reports a word gained from a message addressed to another robot", () => {
   expect(violationMessages(checker)).toEqual(["r2 gained word 5 without receiving it"]);
 });
 
-test("reports a word gained after the message handler returned", () => {
+test("reports a robot that gains a word after its message handler has returned", () => {
   const { checker, robot } = setup(1);
   deliverWords(checker, robot, [2]);
   deliverWords(checker, robot, []);
@@ -203,7 +203,7 @@ test("reports violations that involve the word at index 0", () => {
   }
 });
 
-test("reports a word gained from a message that arrived before the robot restarted", () => {
+test("reports a robot that gains a word from a message it received before restarting", () => {
   const { checker, robot } = setup(1);
   checker.receiving(robot, messageFrom(1, { update: entriesOf(5) }), 0);
   checker.generationEnded(robot, false, 1);

@@ -36,7 +36,7 @@ test("passes as long as every word is persisted or known to a running robot", ()
   expect(violationMessages(checker)).toEqual([]);
 });
 
-test("reports a crash of the last robot that knows a word", () => {
+test("reports a violation when the only robot that knows a word crashes", () => {
   const { checker, robots } = setup([0, 1, 2], [3, 4, 5], [6, 7, 0]);
   deliverWords(checker, robots[1]!, [1, 2]);
   checker.forgot(0, 3);
@@ -94,7 +94,7 @@ test("does not count words that were received but not merged", () => {
   expect(violationMessages(checker)).toHaveLength(1);
 });
 
-test("reports a word that is missing once all robots have started", () => {
+test("reports a violation if all robots have started and none of them has a particular word", () => {
   const { checker } = setup([0, 1, 2], [3, 4, 5], [7]);
   expect(violationMessages(checker)).toEqual(["no robot has word 6 after all robots have started"]);
 });

@@ -15,7 +15,10 @@ function setup(...knows: number[]) {
   const robot = new FakeRobot(0, knows);
   robot.clockMs = 1000;
   checker.generationStarted(robot);
-  /** Ticks at local time `clockMs`, and reports done if `done` is set. */
+  /**
+   * Runs one tick at local time `clockMs`. If `done` is true, the robot reports that it is done
+   * during the tick.
+   */
   const tick = (clockMs: number, done = false) => {
     robot.clockMs = clockMs;
     checker.ticking(robot);
@@ -60,7 +63,7 @@ test("fails if a robot reports done too soon after a backward clock jump", () =>
   tick(400);
   tick(499, true);
   expect(violationMessages(checker)).toEqual([
-    "r1 must be quiet for 100 ms before reporting done, got 99 ms",
+    "r1 must wait 100 ms after its last new word before reporting done, but waited 99 ms",
   ]);
 });
 
@@ -86,7 +89,7 @@ test.each([
   deliverWords(checker, robot, ALL);
   tick(clockMs, true);
   expect(violationMessages(checker)).toEqual([
-    "r1 must be quiet for 100 ms before reporting done, got 99 ms",
+    "r1 must wait 100 ms after its last new word before reporting done, but waited 99 ms",
   ]);
 });
 
@@ -103,7 +106,7 @@ test("fails if a robot reports done twice without restarting", () => {
   const { checker, tick } = setup(...ALL);
   tick(1100, true);
   tick(1200, true);
-  expect(violationMessages(checker)).toEqual(["r1 reported done twice in one generation"]);
+  expect(violationMessages(checker)).toEqual(["r1 reported done twice without restarting"]);
 });
 
 test("fails if a restarted robot claims the winner key before reporting done again", () => {

@@ -61,11 +61,11 @@ describe("SingleWinner passes when", () => {
       ["r1 done", "r1 won", "r1 writes", "key-lost", "r2 done", "r2 won", "r1 lost", "r2 writes"],
     ],
     [
-      "the reply to an earlier claim arrives after the store loses the winner key",
+      "the store loses the winner key while its reply to a robot is still in flight",
       ["r1 done", "r2 done", "key-lost", "r2 won", "r1 won", "r2 lost"],
     ],
     [
-      "a repeated claim may have been processed before the store lost the winner key",
+      "a robot's second request for the winner key may have been processed before the store lost the key",
       ["r1 done", "r1 won", "key-lost", "r2 done", "r2 won", "r1 won"],
     ],
     [
@@ -109,27 +109,27 @@ describe("SingleWinner fails when", () => {
     [
       "a robot writes the file without claiming the winner key",
       ["r2 done", "r2 writes"],
-      "r2 wrote the file without a valid claim",
+      "r2 wrote the file without holding the winner key",
     ],
     [
       "a robot writes the file after failing to claim the winner key",
       ["r1 done", "r2 done", "r1 won", "r2 lost", "r2 writes"],
-      "r2 wrote the file without a valid claim",
+      "r2 wrote the file without holding the winner key",
     ],
     [
       "a robot writes the file after losing the winner key to another robot",
       ["r1 done", "r1 won", "key-lost", "r1 lost", "r1 writes"],
-      "r1 wrote the file without a valid claim",
+      "r1 wrote the file without holding the winner key",
     ],
     [
       "a restarted robot writes the file without claiming the winner key again",
       ["r1 done", "r1 won", "r1 crashes", "r1 restarts", "r1 writes"],
-      "r1 wrote the file without a valid claim",
+      "r1 wrote the file without holding the winner key",
     ],
     [
       "a robot writes the file twice without restarting",
       ["r1 done", "r1 won", "r1 writes", "r1 writes"],
-      "r1 wrote the file twice in one generation",
+      "r1 wrote the file twice without restarting",
     ],
     [
       "all robots are done but none has written the file",

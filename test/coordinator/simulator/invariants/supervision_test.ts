@@ -50,7 +50,7 @@ test("reports a robot whose state changes when it rejects a message", () => {
       checker: "supervision",
       atMs: 7,
       robot: 0,
-      what: "r1 changed state on a rejected message: from 1 word to 2",
+      what: "r1 rejected a message, but its state changed from 1 word to 2",
     },
   ]);
 });
@@ -84,7 +84,7 @@ test("reports robots that are down at the end of the run", () => {
       checker: "supervision",
       atMs: 1000,
       robot: -1,
-      what: "every robot must be up at the end: r1 down for 500 ms, r3 down for 100 ms",
+      what: "every robot must be running when the run ends: r1 down for 500 ms, r3 down for 100 ms",
     },
   ]);
 });

@@ -1,5 +1,5 @@
 /**
- * A small cluster of real robots that tests step manually, with checkers attached.
+ * A small cluster of real robots with checkers attached. Tests advance it one step at a time.
  *
  * @module
  */

@@ -19,7 +19,7 @@ import { parsePlan } from "../../../../robots/faults/plan_schema.ts";
 
 describe("URL fragment", () => {
   it.each(LESSON.map(({ title, settings }) => [title, settings] as const))(
-    "round-trips the settings of the lesson step %s",
+    "preserves the settings of lesson step %s when they are encoded and parsed again",
     (_, step) => {
       const settings = { ...DEFAULT_SETTINGS, ...step };
       expect(parseFragment(toFragment(settings))).toEqual(settings);

@@ -24,7 +24,7 @@ function loadMessage(store: InFlight<SecretSummary, SecretUpdate>, slot: number)
   return into;
 }
 
-test("round-trips every message field for all flag combinations", () => {
+test("stores and loads every message field unchanged, for all flag combinations", () => {
   const store = new InFlight<SecretSummary, SecretUpdate>();
   const bytes = new Uint8Array([1, 2]);
   for (const wantsUpdate of [true, false]) {

@@ -15,7 +15,7 @@ import { TimingWheel } from "../../../../coordinator/simulator/world/timing_whee
 import { RULE_KINDS } from "../../../../robots/faults/plan.ts";
 import { runScenario, scenarioWith, stepsOf } from "./steps.ts";
 
-/** Step kinds that only faults produce. */
+/** Kinds of steps that occur only when a fault is injected. */
 const FAULTS: ReadonlySet<SimulationStep["kind"]> = new Set([
   "lost",
   "rejected",

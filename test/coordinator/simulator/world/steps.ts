@@ -25,7 +25,8 @@ export interface Recording {
 }
 
 /**
- * Builds a scenario with three robots, six words and, if there are rules, a one-second fault phase.
+ * Builds a scenario with three robots and six words. If any fault rules are given, they are active
+ * for one second.
  */
 export function scenarioWith(rules: readonly Rule[], overrides: Partial<Scenario> = {}): Scenario {
   const scenario = {

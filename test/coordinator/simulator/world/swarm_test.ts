@@ -50,7 +50,7 @@ describe("swarmScenario", () => {
     ).toBe(500);
   });
 
-  test("generates scenarios for 500 seeds that match a recorded hash", () => {
+  test("keeps generating the same scenarios for 500 fixed seeds", () => {
     expect(hash32(JSON.stringify(SCENARIOS))).toBe(-389_958_880);
   });
 

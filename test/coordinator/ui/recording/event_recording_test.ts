@@ -10,8 +10,8 @@ import { describeRule } from "../../../../robots/faults/describe.ts";
 import type { Rule } from "../../../../robots/faults/plan.ts";
 import { EventBuffer, type HearsayEvent } from "../../../../robots/runtime/events.ts";
 
-const FACTS = { endS: 10, nodes: ["r1", "r2"], services: [], faults: [] };
-const [R1, R2] = FACTS.nodes.map(robotId) as [
+const METADATA = { endS: 10, nodes: ["r1", "r2"], services: [], faults: [] };
+const [R1, R2] = METADATA.nodes.map(robotId) as [
   ReturnType<typeof robotId>,
   ReturnType<typeof robotId>,
 ];
@@ -25,9 +25,9 @@ const PLANNED: HearsayEvent = {
 };
 
 function runOf(events: readonly HearsayEvent[]): Run {
-  const recording = new EventRecording({ startedAtMs: 1000, names: FACTS.nodes });
+  const recording = new EventRecording({ startedAtMs: 1000, names: METADATA.nodes });
   for (const event of events) recording.apply(event);
-  const run = new Run({ ...FACTS, gossip: { words: 4, payload: "words" } });
+  const run = new Run({ ...METADATA, gossip: { words: 4, payload: "words" } });
   run.add(recording.take());
   run.messages.end(10);
   return run;

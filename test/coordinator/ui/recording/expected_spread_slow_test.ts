@@ -6,7 +6,7 @@ import {
   expectedPeriods,
   expectedShares,
 } from "../../../../coordinator/ui/recording/expected_spread.ts";
-import { expectationOf } from "../../../../coordinator/ui/recording/run_facts.ts";
+import { expectationOf } from "../../../../coordinator/ui/recording/run_metadata.ts";
 import {
   DEFAULT_SCENARIO,
   type Scenario,

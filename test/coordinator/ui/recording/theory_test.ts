@@ -21,7 +21,8 @@ import { type Random, randomBelow, seededRandom } from "../../../../robots/engin
 const RUNS = 60;
 
 /**
- * Simulates one rumor in synchronous rounds. Returns the rounds and the payload messages per robot.
+ * Simulates the spread of one rumor in synchronous rounds. Returns the number of rounds and the
+ * number of payload messages per robot.
  */
 function simulateRumor(
   robots: number,
@@ -100,7 +101,7 @@ describe.each(EXCHANGES)("%s", (exchange) => {
     }
   });
 
-  test("needs more rounds as loss increases but still informs every robot", () => {
+  test("predicts that higher message loss takes more rounds but that the rumor still reaches every robot", () => {
     let before = 0;
     for (const loss of [0, 0.1, 0.3, 0.6, 0.9]) {
       const { rounds, informed } = spreadLossy(500, exchange, loss);

@@ -24,7 +24,7 @@ describe("clipLine", () => {
     [3, "ab…"],
     [1, "…"],
     [0, ""],
-  ])("truncates to %i columns as %j", (columns, clipped) => {
+  ])("truncating a line to %i columns gives %j", (columns, clipped) => {
     expect(text(clipLine(line, columns, "…"))).toBe(clipped);
   });
 

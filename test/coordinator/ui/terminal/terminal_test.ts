@@ -24,7 +24,7 @@ describe("canRedraw", () => {
 });
 
 describe("hasColor", () => {
-  test("returns true on a terminal unless NO_COLOR is non-empty", () => {
+  test("returns true on a terminal if NO_COLOR is unset or empty", () => {
     expect(hasColor(terminal, {})).toBe(true);
     expect(hasColor(terminal, { NO_COLOR: "" })).toBe(true);
     expect(hasColor(terminal, { NO_COLOR: "1" })).toBe(false);

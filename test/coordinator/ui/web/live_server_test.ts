@@ -16,7 +16,7 @@ afterEach(async () => {
 });
 
 function runOn(feed: LiveFeed, startedAtMs = monotonicNowMs()): LiveRun {
-  return new LiveRun({ feed, title: "a run", names: ["r1"], startedAtMs, facts: noFacts });
+  return new LiveRun({ feed, title: "a run", names: ["r1"], startedAtMs, metadata: emptyMetadata });
 }
 
 async function serve(
@@ -58,7 +58,7 @@ function statusFor(url: string, host: string): Promise<number | undefined> {
   });
 }
 
-function noFacts(): { endS: number; services: []; faults: [] } {
+function emptyMetadata(): { endS: number; services: []; faults: [] } {
   return { endS: 0, services: [], faults: [] };
 }
 

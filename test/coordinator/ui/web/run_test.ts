@@ -8,7 +8,7 @@ import { diagramHeight } from "../../../../coordinator/ui/web/client/diagram.ts"
 import { separateGroups, layOutRing } from "../../../../coordinator/ui/web/client/ring_layout.ts";
 import { carriesWords, Run } from "../../../../coordinator/ui/web/client/run.ts";
 
-const FACTS = {
+const METADATA = {
   endS: 10,
   nodes: ["r1", "r2", "r3"],
   services: [],
@@ -31,17 +31,17 @@ describe("Run", () => {
     fc.assert(
       fc.property(fc.array(change), fc.nat(1_000_000), (changes, queryUs) => {
         const writer = new BlockWriter();
-        const expected = FACTS.nodes.map(() => ({ condition: "absent", known: 0 }));
+        const expected = METADATA.nodes.map(() => ({ condition: "absent", known: 0 }));
         let atUs = 0;
         for (const { stepUs, robot, condition, known } of changes) {
           atUs += stepUs;
           writer.robot(atUs, robot, condition, known);
           if (atUs <= queryUs) expected[robot] = { condition, known };
         }
-        const run = new Run(FACTS);
+        const run = new Run(METADATA);
         run.add(writer.take());
         const atS = queryUs / 1e6;
-        expect(FACTS.nodes.map((_, robot) => run.robots.at(robot, atS))).toEqual(expected);
+        expect(METADATA.nodes.map((_, robot) => run.robots.at(robot, atS))).toEqual(expected);
         const sum = expected.reduce((total, { known }) => total + known, 0);
         expect(run.robots.shareAt(atS)).toBeCloseTo(sum / 12);
         expect(run.robots.completeAt(atS)).toBe(expected.filter(({ known }) => known === 4).length);
@@ -50,13 +50,13 @@ describe("Run", () => {
   });
 
   it("finds in-flight messages whose send and arrival are recorded in different blocks", () => {
-    const run = new Run(FACTS);
+    const run = new Run(METADATA);
     const writer = new BlockWriter();
     const count = 3000;
-    const facts = { src: "r1", dest: "r3", body };
+    const metadata = { src: "r1", dest: "r3", body };
     for (let i = 0; i < 2 * count; i++) {
-      if (i < count) writer.message(i * 1000, "sent", i, facts);
-      if (i >= 5 && i < count + 5) writer.message(i * 1000, "received", i - 5, facts);
+      if (i < count) writer.message(i * 1000, "sent", i, metadata);
+      if (i >= 5 && i < count + 5) writer.message(i * 1000, "received", i - 5, metadata);
       if (i % 1000 === 0) run.add(writer.take());
     }
     run.add(writer.take());

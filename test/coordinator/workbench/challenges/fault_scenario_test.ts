@@ -49,14 +49,14 @@ describe("addFaults()", () => {
     expect(addFaults(PLAN, { survives: [] }, all)).toBe(PLAN);
   });
 
-  it("drops performance targets only when a fault is added", () => {
+  it("disables the performance targets only when a fault is added", () => {
     expect(
       addFaults(PLAN, { survives: ALL_FAULT_KINDS }, { ...NONE, loss: 0.1 }).expectations,
     ).toEqual([]);
     expect(addFaults(PLAN, { survives: [] }, { ...NONE, loss: 0.1 }).expectations).toHaveLength(1);
   });
 
-  it("drops the availability requirement for kills and pauses", () => {
+  it("disables the availability requirement when nodes are killed or paused", () => {
     expect(withFault("one-way").availability).toBe("total");
     expect(withFault("kill").availability).toBeUndefined();
     expect(withFault("pause").availability).toBeUndefined();

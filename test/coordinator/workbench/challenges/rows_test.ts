@@ -1,7 +1,7 @@
 /** Tests that the challenge definitions match the official Gossip Glomers settings. */
 import { describe, expect, it } from "vitest";
 
-import { planOfRow, type RowRequest } from "../../../../cli/glomers/plan.ts";
+import { planForChallenge, type RowRequest } from "../../../../cli/glomers/plan.ts";
 import { maelstromCommand } from "../../../../coordinator/workbench/challenges/maelstrom.ts";
 import { ALL_FAULT_KINDS } from "../../../../coordinator/workbench/challenges/challenge.ts";
 import { ROWS, rowsNamed } from "../../../../coordinator/workbench/challenges/rows.ts";
@@ -17,7 +17,7 @@ const NO_FAULTS: RowRequest = { delivery: "exact", nemesis: [], loss: 0, duplica
 
 function planOf(id: string): TestPlan {
   const [row] = rowsNamed([id]);
-  return planOfRow(row!, "1", NO_FAULTS);
+  return planForChallenge(row!, "1", NO_FAULTS);
 }
 
 /** Official settings of a challenge. Omitted fields use Maelstrom's defaults. */
@@ -172,10 +172,10 @@ describe("program arguments", () => {
   it("selects the program's arguments according to the delivery mode", () => {
     const [row] = rowsNamed(["3d"]);
     const argsOf = (delivery: Delivery): readonly string[] =>
-      planOfRow(row!, "1", { ...NO_FAULTS, delivery }).args;
+      planForChallenge(row!, "1", { ...NO_FAULTS, delivery }).args;
     expect(argsOf("maelstrom")).toEqual(row!.args);
     expect(argsOf("exact")).toEqual(row!.exactArgs);
-    expect(planOfRow(row!, "1", { ...NO_FAULTS, delivery: "maelstrom" }).delivery).toBe(
+    expect(planForChallenge(row!, "1", { ...NO_FAULTS, delivery: "maelstrom" }).delivery).toBe(
       "maelstrom",
     );
   });
@@ -199,7 +199,10 @@ describe("rowsNamed()", () => {
     expect(ids("*")).toEqual(ROWS.map(({ id }) => id));
   });
 
-  it.each(["3", "3f", "", "[a-z]*", ".*"])("throws for the unmatched pattern %j", (pattern) => {
-    expect(() => rowsNamed(["1", pattern])).toThrow(/expected one of 1, 2, 3a/);
-  });
+  it.each(["3", "3f", "", "[a-z]*", ".*"])(
+    "throws when the pattern %j matches no challenge",
+    (pattern) => {
+      expect(() => rowsNamed(["1", pattern])).toThrow(/expected one of 1, 2, 3a/);
+    },
+  );
 });

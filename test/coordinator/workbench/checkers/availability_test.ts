@@ -12,7 +12,7 @@ const historyOf = (ok: number, notOk: number) => [
   ...Array.from({ length: notOk }, () => done(0, "read", null, null, "info")).flat(),
 ];
 
-test("reports counts and a valid verdict when there is no goal", () => {
+test("counts operations and passes when no availability goal is set", () => {
   expect(availability(historyOf(3, 1), "compat")).toEqual({
     valid: true,
     okCount: 3,
@@ -22,13 +22,13 @@ test("reports counts and a valid verdict when there is no goal", () => {
   });
 });
 
-test("total availability fails on any indeterminate or incomplete operation", () => {
+test("misses a goal of total availability if any operation has an unknown outcome or never completes", () => {
   expect(availability(historyOf(3, 0), "compat", "total").valid).toBe(true);
   expect(availability(historyOf(3, 1), "compat", "total").valid).toBe(false);
   expect(availability(historyOf(3, 0).slice(0, -1), "compat", "total").valid).toBe(false);
 });
 
-test("treats a fractional goal as an inclusive lower bound", () => {
+test("passes when the success rate is at least the availability goal", () => {
   expect(availability(historyOf(3, 1), "compat", 0.75).valid).toBe(true);
   expect(availability(historyOf(3, 1), "compat", 0.8).valid).toBe(false);
 });
@@ -54,13 +54,13 @@ test("computes the same availability as recorded Maelstrom runs", () => {
     expect(availability(historyOf(ok, all - ok), "compat").okFraction).toBe(Math.fround(fraction));
 });
 
-test("an empty history with a goal is valid in compat mode and unknown in strict mode", () => {
+test("reports an empty history as valid in compat mode and unknown in strict mode when a goal is set", () => {
   expect(availability([], "compat", "total")).toMatchObject({ valid: true, okFraction: 1 });
   expect(availability([], "strict", "total").valid).toBe("unknown");
   expect(availability([], "strict").valid).toBe(true);
 });
 
-test("rejects a goal outside 0 to 1", () => {
+test("rejects an availability goal that is not between 0 and 1", () => {
   expect(() => availability([], "compat", 90)).toThrow(
     "availability goal must be a fraction from 0 to 1, got 90",
   );

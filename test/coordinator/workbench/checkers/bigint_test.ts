@@ -1,4 +1,4 @@
-/** Tests that checkers distinguish and report integers beyond double precision. */
+/** Tests that the checkers correctly compare and print integers that are too large for a double. */
 import { describe, expect, it } from "vitest";
 
 import { echo } from "../../../../coordinator/workbench/checkers/echo.ts";
@@ -29,27 +29,27 @@ function ids(...all: readonly Json[]) {
   return uniqueIds(historyOf(...all.map((id) => ["generate", null, id] as const)), "strict");
 }
 
-it("the unique ID checker distinguishes adjacent bigints", () => {
+it("the unique ID checker distinguishes bigints that differ by one", () => {
   expect(ids(TWO, ONE, 7)).toMatchObject({ valid: true, range: [7, TWO] });
   expect(ids(ONE, TWO, ONE).duplicated).toMatchObject([{ id: ONE, count: 2 }]);
   // A bigint differs from both its string form and the equivalent double.
   expect(ids(ONE, String(ONE), Number(ONE)).valid).toBe(true);
 });
 
-it("the echo checker distinguishes adjacent bigints", () => {
+it("the echo checker distinguishes bigints that differ by one", () => {
   const check = (received: Json) =>
     echo(historyOf(["echo", ONE, { echo: received }]), "strict").valid;
   expect([check(ONE), check(TWO)]).toEqual([true, false]);
 });
 
-it("the set checker distinguishes adjacent bigints", () => {
+it("the set checker distinguishes bigints that differ by one", () => {
   const read = (...elements: readonly Json[]) =>
     setFull(historyOf(["add", ONE, ONE], ["add", TWO, TWO], ["read", null, elements]), "strict");
   expect(read(ONE, TWO).valid).toBe(true);
   expect(read(TWO)).toMatchObject({ valid: false, lost: [ONE] });
 });
 
-it("the linearizability checker distinguishes and reports adjacent bigints", () => {
+it("the linearizability checker compares and prints bigints without losing precision", () => {
   const read = (value: Json) =>
     checkLinearizability(
       historyOf(["write", ONE, ONE], ["cas", [ONE, TWO], [ONE, TWO]], ["read", null, value]),
@@ -65,7 +65,7 @@ function readOf(value: Json): Call {
   return ["txn", [["r", "x", null]], [["r", "x", value]]];
 }
 
-it("the transaction checkers distinguish and report adjacent bigints", () => {
+it("the transaction checkers compare and print bigints without losing precision", () => {
   const [writes, appends] = ["w", "append"].map((f) => [
     [f, "x", ONE],
     [f, "x", TWO],
@@ -102,7 +102,7 @@ function log(...operations: readonly Call[]) {
 }
 
 describe("Kafka checker", () => {
-  it("orders bigint offsets exactly", () => {
+  it("orders bigint offsets without losing precision", () => {
     const sent = [send(ONE, "a"), send(TWO, "b")] as const;
     expect(log(...sent, poll([ONE, "a"], [TWO, "b"])).valid).toBe(true);
     expect(log(...sent, poll([TWO, "b"], [ONE, "a"])).badErrorTypes).toEqual([
@@ -113,7 +113,7 @@ describe("Kafka checker", () => {
     });
   });
 
-  it("compares committed bigint offsets exactly", () => {
+  it("compares committed bigint offsets without losing precision", () => {
     const sent = [send(ONE, "a"), send(TWO, "b"), poll([ONE, "a"], [TWO, "b"])] as const;
     expect(log(...sent, commit(TWO), listing(TWO)).valid).toBe(true);
     expect(log(...sent, commit(TWO), listing(ONE)).badErrorTypes).toEqual(["committed-backwards"]);
@@ -123,7 +123,7 @@ describe("Kafka checker", () => {
   });
 });
 
-it("compareJson sorts bigints among other numbers", () => {
+it("compareJson sorts a mix of bigints and numbers by value", () => {
   const inOrder = [null, true, -TWO, -ONE, -1.5, 0, 7, Number.MAX_SAFE_INTEGER, ONE, TWO, "1"];
   expect(inOrder.toReversed().toSorted(compareJson)).toEqual(inOrder);
   expect(new Set(inOrder.map(identityOf)).size).toBe(inOrder.length);

@@ -11,7 +11,7 @@ import type {
   Json,
   Verdict,
 } from "../../../../coordinator/workbench/checkers/history.ts";
-import { casesOf, done, tally } from "./oracle.ts";
+import { loadCases, done, tally } from "./oracle.ts";
 
 interface ReferenceResult {
   readonly "valid?": Verdict;
@@ -31,7 +31,7 @@ function checkStrict(...history: readonly HistoryEvent[][]): [Verdict, string[]]
 }
 
 test("matches Maelstrom's results on all recorded histories", () => {
-  const cases = casesOf<ReferenceResult>("counter");
+  const cases = loadCases<ReferenceResult>("counter");
   expect(cases).toHaveLength(100);
   for (const { results, history } of cases) {
     const { valid, acceptable, finalReads } = counter(history, "compat");
@@ -39,10 +39,10 @@ test("matches Maelstrom's results on all recorded histories", () => {
   }
 });
 
-test("strict mode differs from Maelstrom only on violations of its extra rules", () => {
+test("strict mode disagrees with Maelstrom only when one of its additional checks fails", () => {
   const rules: string[] = [];
   const changed: string[] = [];
-  for (const { results, history } of casesOf<ReferenceResult>("counter")) {
+  for (const { results, history } of loadCases<ReferenceResult>("counter")) {
     const strict = counter(history, "strict");
     rules.push(...new Set(strict.errors.map(({ kind }) => kind)));
     if (strict.valid !== results["valid?"]) changed.push(`${results["valid?"]} to ${strict.valid}`);
@@ -76,7 +76,7 @@ test("treats an increment that never completed as indeterminate", () => {
   ]);
 });
 
-test("reports an invalid final read with the nearest possible sums", () => {
+test("reports the closest valid counter values when a final read is wrong", () => {
   const history = [add(2), add(5, "info"), finalRead(2), finalRead(4)].flat();
   expect(counter(history, "compat").errors).toEqual([
     { kind: "final-read", operation: 7, value: 4, nearest: [2, 7] },
@@ -174,7 +174,7 @@ test("accepts exactly the values that some subset of the increments can produce"
   );
 });
 
-test("accepts histories from a correct replicated counter in both modes", () => {
+test("accepts histories from a correct replicated counter in both compat and strict mode", () => {
   const step = fc.record({
     kind: fc.constantFrom("add", "indeterminate", "fail", "read", "gossip"),
     at: fc.nat(2),

@@ -23,7 +23,7 @@ test("accepts a correct echo of any JSON payload", () => {
   );
 });
 
-test("reports the operation whose response does not match", () => {
+test("reports an operation whose echoed payload differs from the one sent", () => {
   const { valid, errors } = echo([...echoed("a", "a"), ...echoed("b", "B")], "compat");
   expect(valid).toBe(false);
   expect(errors).toMatchObject([{ operation: 2, expected: "b", type: "ok" }]);

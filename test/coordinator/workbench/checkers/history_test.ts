@@ -43,7 +43,7 @@ describe("operationsOf", () => {
     ]);
   });
 
-  test("preserves timestamps and the final flag", () => {
+  test("preserves each operation's timestamps and its `final` flag", () => {
     const [read] = operationsOf([
       { ...event(0, "invoke"), timeNs: 5, final: true },
       { ...event(0, "ok"), timeNs: 9 },

@@ -7,7 +7,7 @@ import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { latencies, quantiles } from "../../../../coordinator/workbench/checkers/latency.ts";
 
-test("uses the sorted value at index min(floor(n * q), n - 1)", () => {
+test("computes quantiles by indexing into the sorted values, without interpolation", () => {
   const values = Array.from({ length: 100 }, (_, at) => 100 - at);
   expect(quantiles(values)).toEqual({ "0": 1, "0.5": 51, "0.95": 96, "0.99": 100, "1": 100 });
   expect(quantiles([2, 10])).toEqual({ "0": 2, "0.5": 10, "0.95": 10, "0.99": 10, "1": 10 });

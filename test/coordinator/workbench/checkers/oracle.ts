@@ -21,7 +21,7 @@ export interface OracleCase<Results> {
 }
 
 /** Loads the cases from a file in test/oracle. */
-export function casesOf<Results>(name: string): OracleCase<Results>[] {
+export function loadCases<Results>(name: string): OracleCase<Results>[] {
   const file = new URL(`../../../oracle/${name}.jsonl.gz`, import.meta.url);
   const lines = gunzipSync(readFileSync(file)).toString().trim().split("\n");
   return lines.map((line) => {
@@ -42,7 +42,7 @@ interface Recorded<Results> extends Omit<OracleCase<Results>, "history"> {
   })[];
 }
 
-/** Returns an invocation immediately followed by its completion. */
+/** Returns the two history events of a completed operation: its invocation and its completion. */
 export function done(
   process: number,
   f: string,

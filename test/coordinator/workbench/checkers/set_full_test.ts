@@ -11,7 +11,7 @@ import type {
   Verdict,
 } from "../../../../coordinator/workbench/checkers/history.ts";
 import { setFull } from "../../../../coordinator/workbench/checkers/set_full.ts";
-import { casesOf, done, tally } from "./oracle.ts";
+import { loadCases, done, tally } from "./oracle.ts";
 
 interface ReferenceResult {
   readonly "valid?": Verdict;
@@ -32,7 +32,7 @@ function violations(...history: readonly HistoryEvent[][]): string[] {
 }
 
 test("matches Jepsen's results on all recorded histories", () => {
-  const cases = casesOf<ReferenceResult>("set_full");
+  const cases = loadCases<ReferenceResult>("set_full");
   expect(cases).toHaveLength(160);
   for (const { results, history } of cases) {
     const actual = setFull(history, "compat");
@@ -48,7 +48,8 @@ test("matches Jepsen's results on all recorded histories", () => {
       stale: actual.stale,
       "stable-latencies": actual.stableLatencies,
       "lost-latencies": actual.lostLatencies,
-      // Jepsen never reports duplicates, because it tests for a multiplicity below 1.
+      // Jepsen never reports duplicates, because it mistakenly looks for elements that occur less
+      // than once.
       duplicated: {},
       "duplicated-count": 0,
     }).toEqual({
@@ -59,10 +60,10 @@ test("matches Jepsen's results on all recorded histories", () => {
   }
 });
 
-test("strict mode differs from Jepsen only on violations of its extra rules", () => {
+test("strict mode disagrees with Jepsen only when one of its additional checks fails", () => {
   const rules: string[] = [];
   const changed: string[] = [];
-  for (const { results, history, source } of casesOf<ReferenceResult>("set_full")) {
+  for (const { results, history, source } of loadCases<ReferenceResult>("set_full")) {
     const strict = setFull(history, "strict");
     for (const { kind } of strict.breaches) rules.push(kind);
     if (strict.valid === results["valid?"]) continue;
@@ -73,7 +74,7 @@ test("strict mode differs from Jepsen only on violations of its extra rules", ()
   expect(tally(changed)).toEqual(CHANGED_VERDICTS);
 });
 
-test("reports an element missing from the last read as lost, with its latency", () => {
+test("reports an element as lost, along with its latency, when the last read omits it", () => {
   const times = [0, 1, 2, 3, 8, 9].map((ms) => ms * 1e6);
   const history = [added("a"), read(["a"]), read([])]
     .flat()
@@ -121,7 +122,7 @@ test("treats an element as missing only in reads invoked after it was acknowledg
   expect(seen).toMatchObject({ valid: false, lost: [1] });
 });
 
-test("accepts an indeterminate add that is never read", () => {
+test("allows an element to be absent if the outcome of adding it is unknown", () => {
   const history = [done(1, "broadcast", 1, 1, "info"), added(2), read([2])].flat();
   expect(setFull(history, "strict")).toMatchObject({ valid: true, neverRead: [1], stableCount: 1 });
 });
@@ -141,7 +142,7 @@ test("resets an element's state when it is added again", () => {
   expect(setFull(unread, "compat")).toMatchObject({ valid: "unknown", neverRead: [1] });
 });
 
-test("duplicates in a read fail strict mode but are only counted in compat mode", () => {
+test("strict mode rejects duplicate elements in a read, whereas compat mode only counts them", () => {
   const history = [added(1), added(2), read([1, 2, 1, 1])].flat();
   const compat = setFull(history, "compat");
   expect(compat).toMatchObject({ valid: true, duplicatedCount: 1 });
@@ -149,7 +150,7 @@ test("duplicates in a read fail strict mode but are only counted in compat mode"
   expect(violations(history)).toEqual(["duplicated [1]"]);
 });
 
-test("strict mode rejects elements read before any add is invoked", () => {
+test("strict mode rejects a read that returns an element before any client tries to add it", () => {
   expect(violations(added(1), read([1, 9]))).toEqual(["phantom [9]"]);
   expect(violations(added(1), read([1, 2]), added(2), read([1, 2]))).toEqual(["phantom [2]"]);
   const [begin, end] = added(2, 1);
@@ -164,7 +165,7 @@ test("strict mode rejects a read of an element if every attempt to add it failed
   expect(violations(added(1), indeterminate, failed, read([1, 2]))).toEqual([]);
 });
 
-test("strict mode rejects an element that disappears between one process's reads", () => {
+test("strict mode reports an element that disappears between two reads by the same process", () => {
   expect(violations(added(1), read([1]), read([]), read([1]))).toEqual(["forgotten [1]"]);
   // An element that was never added is reported once, and not again when it disappears.
   expect(violations(added(1), read([1, 9]), read([1]))).toEqual(["phantom [9]"]);
@@ -183,12 +184,13 @@ test("strict mode rejects a final read that omits a known element", () => {
 
 test("throws if a successful read does not return an array", () => {
   expect(() => setFull(read(7), "compat")).toThrow(
-    "invalid history at event 1: an ok read must return an array",
+    "invalid history at event 1: a successful read must return an array",
   );
 });
 
-test("accepts histories from a correct replicated G-set in both modes", () => {
-  // Each process has its own replica. A step adds to it, reads it or merges it into another.
+test("accepts histories from a correct replicated G-set in both compat and strict mode", () => {
+  // Each process has its own replica. In each step, a process adds an element, reads its replica or
+  // merges it into another replica.
   const step = fc.record({
     kind: fc.constantFrom("add", "indeterminate", "read", "gossip"),
     at: fc.nat(3),
@@ -217,8 +219,8 @@ test("finds the same stable and lost elements as a naive reference implementatio
   const event = fc.record({ add: fc.boolean(), process: fc.nat(4), kept: fc.nat() });
   fc.assert(
     fc.property(fc.array(event, { maxLength: 40 }), (events) => {
-      const history = overlapping(events);
-      const { stable, lost } = byDefinition(history);
+      const history = concurrentHistory(events);
+      const { stable, lost } = referenceResult(history);
       const actual = setFull(history, "compat");
       expect([actual.stableCount, actual.lost]).toEqual([stable.length, lost]);
     }),
@@ -227,7 +229,7 @@ test("finds the same stable and lost elements as a naive reference implementatio
 });
 
 /** Builds a concurrent history in which each process alternates between invoking and completing. */
-function overlapping(
+function concurrentHistory(
   events: readonly { add: boolean; process: number; kept: number }[],
 ): HistoryEvent[] {
   const open = new Map<number, HistoryEvent>();
@@ -250,7 +252,7 @@ function overlapping(
   return history;
 }
 
-function byDefinition(history: readonly HistoryEvent[]): { stable: Json[]; lost: Json[] } {
+function referenceResult(history: readonly HistoryEvent[]): { stable: Json[]; lost: Json[] } {
   const invocations = new Map<number, number>();
   const reads: { from: number; to: number; values: Json[] }[] = [];
   const known = new Map<Json, number>();
@@ -282,7 +284,7 @@ function byDefinition(history: readonly HistoryEvent[]): { stable: Json[]; lost:
   return { stable, lost };
 }
 
-/** Number of recorded histories with each kind of strict violation. */
+/** Number of recorded histories in which strict mode finds each kind of violation. */
 const EXPECTED_VIOLATIONS = {
   duplicated: 12,
   "failed-yet-read": 17,
@@ -291,7 +293,7 @@ const EXPECTED_VIOLATIONS = {
   phantom: 21,
 };
 
-/** Number of verdicts that strict mode changes, by the bug that produced the history. */
+/** Number of verdicts that strict mode changes, grouped by the bug that produced the history. */
 const CHANGED_VERDICTS = {
   "dup: true to false": 9,
   "flaky: true to false": 7,

@@ -7,7 +7,7 @@ import { expect, test } from "vitest";
 import { stats } from "../../../../coordinator/workbench/checkers/stats.ts";
 import { done } from "./oracle.ts";
 
-test("counts completions per operation, sorted by name", () => {
+test("counts the outcomes of each operation type and sorts the types by name", () => {
   const history = [
     ...done(0, "write", 1),
     ...done(0, "read", null, 1),

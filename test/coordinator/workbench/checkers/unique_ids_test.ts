@@ -8,7 +8,7 @@ import { expect, test } from "vitest";
 import type { Json } from "../../../../coordinator/workbench/checkers/history.ts";
 import { compareJson, identityOf } from "../../../../coordinator/workbench/checkers/json_values.ts";
 import { uniqueIds } from "../../../../coordinator/workbench/checkers/unique_ids.ts";
-import { casesOf, done } from "./oracle.ts";
+import { loadCases, done } from "./oracle.ts";
 
 interface ReferenceResult {
   readonly "valid?": boolean;
@@ -21,8 +21,8 @@ interface ReferenceResult {
 
 const generated = (id: Json) => done(0, "generate", null, id);
 
-test("matches Jepsen's results on all recorded histories in both modes", () => {
-  const cases = casesOf<ReferenceResult>("unique_ids");
+test("matches Jepsen's results on all recorded histories in both compat and strict mode", () => {
+  const cases = loadCases<ReferenceResult>("unique_ids");
   expect(cases).toHaveLength(50);
   for (const { results, history } of cases) {
     const actual = uniqueIds(history, "compat");
@@ -40,7 +40,7 @@ test("matches Jepsen's results on all recorded histories in both modes", () => {
   }
 });
 
-test("locates duplicate IDs regardless of object key order", () => {
+test("detects duplicate IDs that are objects with their keys in a different order", () => {
   const history = [{ a: 1, b: [2] }, "7", 7, { b: [2], a: 1 }].flatMap(generated);
   const { valid, duplicated } = uniqueIds(history, "compat");
   expect(valid).toBe(false);

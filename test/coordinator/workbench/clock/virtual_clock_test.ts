@@ -6,7 +6,7 @@ import { sleep } from "../../../../coordinator/workbench/clock/clock.ts";
 import { VirtualClock } from "../../../../coordinator/workbench/clock/virtual_clock.ts";
 
 describe("VirtualClock", () => {
-  it("fires timers by deadline, breaking ties in insertion order", async () => {
+  it("fires timers in deadline order, and in insertion order when deadlines are equal", async () => {
     await fc.assert(
       fc.asyncProperty(fc.array(fc.integer({ min: 0, max: 20 })), async (times) => {
         const clock = new VirtualClock();
@@ -39,7 +39,7 @@ describe("VirtualClock", () => {
     expect(seen).toEqual(["later at 5", "at 6"]);
   });
 
-  it("skips canceled timers and never fires synchronously", async () => {
+  it("skips canceled timers and never fires a timer synchronously", async () => {
     const clock = new VirtualClock();
     const seen: string[] = [];
     clock.at(1, () => seen.push("never"))();
@@ -65,7 +65,7 @@ describe("VirtualClock", () => {
     await expect(clock.run(() => new Promise(() => {}))).rejects.toThrow(/no timers are pending/);
   });
 
-  it("propagates errors from the work function", async () => {
+  it("rethrows an error from the function passed to run()", async () => {
     const clock = new VirtualClock();
     await expect(clock.run(() => Promise.reject(new Error("broken")))).rejects.toThrow("broken");
   });

@@ -1,4 +1,7 @@
-/** Tests the wall clock's ordering, precision, idle CPU use and fairness to I/O. */
+/**
+ * Tests that the real-time clock fires timers in order and on time, without wasting CPU or starving
+ * I/O.
+ */
 import { once } from "node:events";
 import { PassThrough } from "node:stream";
 import * as fc from "fast-check";
@@ -10,8 +13,8 @@ import { eventually } from "../../../support/eventually.ts";
 
 let clock: WallClock;
 
-/** Measures how late 200 timers fire. Returns the delays in ascending order. */
-async function latenessNs(): Promise<number[]> {
+/** Sets 200 timers and measures how late each one fires. Returns the delays in ascending order. */
+async function measureLatenessNs(): Promise<number[]> {
   const lateNs: number[] = [];
   for (let i = 0; i < 200; i++) {
     const dueNs = clock.nowNs() + (0.1 + (i % 50) / 10) * NS_PER_MS;
@@ -40,7 +43,7 @@ describe("WallClock", () => {
     expect(done).toBe("yes");
   });
 
-  it("fires timers by deadline, breaking ties in insertion order", async () => {
+  it("fires timers in deadline order, and in insertion order when deadlines are equal", async () => {
     const done: number[] = [];
     const dueNs = clock.nowNs() + 5 * NS_PER_MS;
     for (const i of [3, 4, 5]) clock.at(dueNs + 1, () => void done.push(i));
@@ -50,10 +53,10 @@ describe("WallClock", () => {
     expect(done).toEqual([0, 1, 2, 3, 4, 5]);
   });
 
-  it("never fires early and has a median delay below 1 ms", async () => {
+  it("never fires a timer early, and the median timer is less than 1 ms late", async () => {
     // Retry, since a busy machine can delay a single measurement.
     await eventually(async () => {
-      const lateNs = await latenessNs();
+      const lateNs = await measureLatenessNs();
       expect(lateNs[0]).toBeGreaterThanOrEqual(0);
       return lateNs[100]! < NS_PER_MS;
     });
@@ -113,7 +116,7 @@ describe("WallClock", () => {
 });
 
 describe("TimerQueue", () => {
-  it("returns pending timers by deadline, breaking ties in insertion order", () => {
+  it("returns timers in deadline order, and in insertion order when deadlines are equal", () => {
     const entry = fc.record({ dueNs: fc.nat({ max: LATEST_NS }), isCancelled: fc.boolean() });
     fc.assert(fc.property(fc.array(entry), assertStableOrder));
   });

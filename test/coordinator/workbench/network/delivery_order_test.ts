@@ -57,7 +57,7 @@ describe("maelstrom delivery", () => {
     expect(await arrivalsOf("maelstrom", SLOW, later)).toEqual(["slow 100", "later 110"]);
   });
 
-  it("delivers queued messages by deadline, breaking ties in send order", async () => {
+  it("delivers queued messages in order of due time, breaking ties by the order in which they were sent", async () => {
     const waiting = [
       { label: "third", sentMs: 1, dueMs: 300 },
       { label: "second", sentMs: 2, dueMs: 200 },
@@ -81,7 +81,10 @@ describe("maelstrom delivery", () => {
   });
 });
 
-/** Floods new messages to its neighbors and responds without waiting. */
+/**
+ * A node program that forwards each new message to its neighbors without waiting for
+ * acknowledgments.
+ */
 function flood(node: Node): void {
   const seen = new Set<unknown>();
   let neighbors: readonly string[] = [];
@@ -102,7 +105,7 @@ function flood(node: Node): void {
   node.on<{ message: unknown }>("gossip", ({ src, body }) => learn(body.message, src));
 }
 
-describe("flooding a 25-node tree at 100 operations per second with 100 ms latency", () => {
+describe("broadcast over a 25-node tree at 100 operations per second with 100 ms latency", () => {
   const plan: TestPlan = {
     ...DEFAULT_PLAN,
     workload: "broadcast",

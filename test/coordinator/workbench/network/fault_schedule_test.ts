@@ -26,7 +26,7 @@ describe("nemesisSchedule", () => {
     expect(scheduleOf([])).toEqual([]);
   });
 
-  it.each(FAULT_KINDS)("alternates %s and recovery at the configured mean interval", (fault) => {
+  it.each(FAULT_KINDS)("starts and ends %s faults at the configured mean interval", (fault) => {
     const faultEvents = scheduleOf([fault]);
     const names = new Set(faultEvents.map(({ f }) => f));
     expect(names.size).toBe(2);
@@ -123,8 +123,8 @@ describe("randomPartition", () => {
     );
   });
 
-  // With 7 or 11 nodes, symmetric links cannot give every node a bare majority, so each sees one
-  // extra node.
+  // With 7 or 11 nodes, two-way links cannot connect every node to exactly the smallest majority,
+  // so each node can reach one more.
   it.each([
     [3, 2],
     [4, 3],

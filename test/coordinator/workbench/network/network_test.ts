@@ -1,6 +1,6 @@
 /**
- * Tests that a message's outcome depends only on the seed, its link and its sequence number on that
- * link.
+ * Tests latency, loss, duplication and partitions in the simulated network. What happens to a
+ * message must depend only on the seed, the link and the message's sequence number.
  */
 import { describe, expect, it } from "vitest";
 
@@ -163,7 +163,7 @@ describe("loss and duplication", () => {
 });
 
 describe("partitions", () => {
-  it("drops messages at delivery time, only in the blocked direction", async () => {
+  it("drops messages that arrive during a partition, but only in the blocked direction", async () => {
     const { clock, network, send, settle, events, arrivals } = createNetwork({
       latency: { meanMs: 100, distribution: "constant" },
     });

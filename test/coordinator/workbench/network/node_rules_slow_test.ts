@@ -96,8 +96,8 @@ it("produces the same trace for the same plan and seed, and a different trace fo
 });
 
 /**
- * Creates a program that records each start time and the number of earlier starts found on its
- * disk.
+ * Creates a node program that records when it starts and how many earlier starts are recorded on
+ * its disk.
  */
 function startRecorder(): { program: NodeProgram; generations: string[] } {
   const generations: string[] = [];

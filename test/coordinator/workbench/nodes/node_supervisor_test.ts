@@ -1,6 +1,6 @@
 /**
- * Tests that a node receives `init` before any peer message, and that earlier messages are buffered
- * rather than dropped.
+ * Tests that a node receives `init` first. Peer messages that arrive while it is starting must be
+ * buffered rather than dropped.
  */
 import { describe, expect, it } from "vitest";
 
@@ -149,7 +149,7 @@ describe("message buffering before init", () => {
       expect(pair.crashes).toEqual([]);
     }));
 
-  it("drops messages beyond the buffer limit", () =>
+  it("drops further messages once the buffer is full", () =>
     run(async (pair) => {
       const started = pair.supervisor.start();
       await pair.arrive();
@@ -183,7 +183,7 @@ describe("init", () => {
     [undefined, '{"type":"init_ok"}', "none"],
     [7, '{"type":"init_ok","in_reply_to":7}', "7"],
     ["1", '{"type":"init_ok","in_reply_to":"1"}', '"1"'],
-  ])("explains a timeout caused by in_reply_to %j", (id, wrote, got) =>
+  ])("explains that init timed out because the response had in_reply_to %j", (id, wrote, got) =>
     run(async (pair) => {
       const started = pair.supervisor.start();
       await pair.arrive();
@@ -195,7 +195,7 @@ describe("init", () => {
     }),
   );
 
-  it("explains a timeout caused by not swapping src and dest", () =>
+  it("explains that init timed out because the node did not swap src and dest", () =>
     run(async (pair) => {
       const started = pair.supervisor.start();
       await pair.arrive();
@@ -206,7 +206,7 @@ describe("init", () => {
       );
     }));
 
-  it("explains a timeout caused by a missing newline", () =>
+  it("explains that init timed out because the response did not end with a newline", () =>
     run(async (pair) => {
       const started = pair.supervisor.start();
       await pair.arrive();

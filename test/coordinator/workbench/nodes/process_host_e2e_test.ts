@@ -51,7 +51,7 @@ describe("processHost", () => {
     expect([node.bad, node.crashes]).toEqual([[], []]);
   });
 
-  it("forwards the sender's original line unchanged, and adds an ID to messages that have no such line", async () => {
+  it("forwards a node's JSON line unchanged, and serializes any other message with its ID", async () => {
     const node = start("any", { bin: "cat", args: [] });
     const body = { type: "x" };
     node.host.deliver("n0", { id: 7, src: "n0", dest: "n1", body, line: '{ "not": "this" }' });
@@ -74,7 +74,7 @@ describe("processHost", () => {
     });
   });
 
-  it("ignores output after a kill and can restart the node", async () => {
+  it("ignores a killed node's remaining output and allows the node to be restarted", async () => {
     const node = start("floods");
     await eventually(() => node.has("noise"));
     await node.host.kill("n0");
@@ -87,7 +87,7 @@ describe("processHost", () => {
     await eventually(() => node.messages.length > length);
   });
 
-  it("preserves the disk across restarts unless wiped, and deletes it on stop", async () => {
+  it("keeps a node's disk across restarts unless it is wiped, and deletes it when the host stops", async () => {
     const script = join(directory, "disk.sh");
     const lines = [
       "#!/bin/sh",
@@ -278,7 +278,7 @@ describe("unresponsive programs", () => {
     expect([node.messages, node.bad, node.crashes]).toEqual([[], [], []]);
   });
 
-  it("drops excess input and reports once when a node does not read stdin", async () => {
+  it("drops excess messages and reports a single error when a node does not read stdin", async () => {
     const node = start("deaf");
     const text = "x".repeat(1 << 20);
     for (let i = 0; i < 3 * (BACKLOG_CHARACTERS_MAX / text.length); i++)
@@ -326,7 +326,7 @@ describe("runaway programs", () => {
   });
 
   it.each(["ignores_signals", "has_children"])(
-    "leaves no processes after stop() (%s)",
+    "leaves no processes running after stop() (%s)",
     async (mode) => {
       const node = start(mode);
       await eventually(() => node.has("init_ok"));

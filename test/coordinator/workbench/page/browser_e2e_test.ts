@@ -103,6 +103,6 @@ test("zooms, pans and selects with the keyboard", async () => {
 });
 
 test("shows an error when the embedded data is corrupted", async () => {
-  const page = await open([], (html) => html.replace(/(?<=id="facts">)[^<]*/, "no data"));
+  const page = await open([], (html) => html.replace(/(?<=id="metadata">)[^<]*/, "no data"));
   expect(await page.textContent("#status")).toMatch(/^Cannot display the replay: /);
 });

@@ -54,7 +54,7 @@ describe("Messages", () => {
     ]);
   });
 
-  test("matches a delivery to its send event in an earlier data block", async () => {
+  test("matches a delivery to its send event when they are stored in different data blocks", async () => {
     const count = 30_000;
     const events = [
       ...Array.from({ length: count }, (_, i) => event(i, i / 1000, "sent")),
@@ -114,7 +114,7 @@ describe("Messages", () => {
     expect(found(`=${JSON.stringify(bodies[6]).length}`)).toEqual([]);
   });
 
-  test("steps through deliveries in send order and wraps around", async () => {
+  test("steps through messages in the order they were sent and wraps around at the end", async () => {
     const { deliveries } = await read([
       event(0, 1, "sent"),
       event(1, 2, "sent"),
@@ -131,16 +131,16 @@ describe("Messages", () => {
 });
 
 describe("lanesOf", () => {
-  const facts = { endS: 1, nodes: ["n0", "n1"], services: ["lin-kv"], faults: [] };
+  const metadata = { endS: 1, nodes: ["n0", "n1"], services: ["lin-kv"], faults: [] };
   const names = ["c10", "n1", "lin-kv", "c9", "n0"];
 
   test("orders nodes before services, and can show, merge or hide clients", () => {
-    expect(lanesOf(names, facts, "separate").names).toEqual(["n0", "n1", "lin-kv", "c9", "c10"]);
-    expect(lanesOf(names, facts, "shared")).toEqual({
+    expect(lanesOf(names, metadata, "separate").names).toEqual(["n0", "n1", "lin-kv", "c9", "c10"]);
+    expect(lanesOf(names, metadata, "shared")).toEqual({
       names: ["n0", "n1", "lin-kv", "clients"],
       of: [3, 1, 2, 3, 0],
     });
-    expect(lanesOf(names, facts, "hidden").of).toEqual([-1, 1, 2, -1, 0]);
+    expect(lanesOf(names, metadata, "hidden").of).toEqual([-1, 1, 2, -1, 0]);
   });
 });
 

@@ -67,7 +67,7 @@ describe("renderPage", () => {
     expect(page).toContain("n0 | n1 (1.000 s to 2.000 s)");
   });
 
-  test("groups anomalies by type and links those with events to the diagram", async () => {
+  test("groups anomalies by type and links each to the message diagram if it refers to history events", async () => {
     const problems: Anomaly[] = [
       lost(0),
       lost(1),

@@ -27,7 +27,7 @@ describe("logScale", () => {
     expect(toY(10_000)).toBeCloseTo(TOP);
   });
 
-  test("spans only the powers of ten that enclose the values", () => {
+  test("extends the axis only to the nearest powers of ten below and above the values", () => {
     expect(valuesOf(logScale([0, 2000, 5000]))).toEqual([0, 1000, 2000, 5000, 10_000]);
     expect(valuesOf(logScale([0.000_2, 0.5]))[0]).toBe(10 ** -4);
     expect(valuesOf(logScale([10]))).toEqual([10, 20, 50, 100]);

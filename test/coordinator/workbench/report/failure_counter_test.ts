@@ -11,7 +11,10 @@ import { reportLines } from "../../../../coordinator/workbench/report/failure_li
 import { pnCounter } from "../../../../coordinator/workbench/workloads/counters.ts";
 import { operation, NO_TRAFFIC, recordOf, messageEvents } from "../fixtures.ts";
 
-/** Returns the explanation lines that follow the problem and its operation. */
+/**
+ * Returns the report lines that explain an incorrect counter value, without the heading and the
+ * read itself.
+ */
 function explain(
   history: readonly HistoryEvent[],
   events: readonly MessageEvent[] = [],
@@ -68,7 +71,7 @@ test("reports the addition that was counted twice and the duplicated message tha
   expect(explain(history, duplicated.slice(0, 3))).toEqual(lines.slice(0, 3));
 });
 
-test("lists at most three possibly lost additions and counts the rest", () => {
+test("lists at most three additions that may have been lost and counts the rest", () => {
   const many = Array.from({ length: 9 }, (_, at) => add(0, 1000 + 10 * at, 1)).flat();
   expect(explain([...many, ...final(1, 20_000, 8)])).toEqual([
     "acknowledged: n0 9 (9 additions); total 9",

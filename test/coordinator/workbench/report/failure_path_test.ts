@@ -39,7 +39,7 @@ test("traces a value from the client to every node that receives it", () => {
   });
 });
 
-test("counts dropped messages by reason, including duplicated messages", () => {
+test("counts dropped messages by cause, including dropped duplicates", () => {
   const lost = (id: number, atMs: number, reason: EnvelopeLossReason) =>
     messageEvents(id, "n0", "n1", atMs, gossip([7]), reason);
   const duplicated = messageEvents(4, "n0", "n2", 50, gossip([7]));

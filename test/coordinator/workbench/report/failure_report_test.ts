@@ -253,7 +253,7 @@ const fault = (atMs: number, f: "kill" | "restart" | "pause" | "resume", node: s
   nodes: [node],
 });
 
-test("lists the faults that affected the nodes between the reported operations", () => {
+test("lists the faults that affected the nodes between the first and last operation of an anomaly", () => {
   const workload = workloadOf({
     valid: false,
     problems: [{ anomaly: "nonlinearizable", what: "key 0: lost", events: [0, 2] }],

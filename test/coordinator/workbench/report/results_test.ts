@@ -39,7 +39,7 @@ describe("recorded Maelstrom runs", () => {
   const sets = runs.filter(({ results }) => "stable-latencies" in results.workload);
 
   test.for(sets)(
-    "matches Maelstrom's stable latencies for $name",
+    "matches Maelstrom's 'stable-latencies' result for $name",
     ({ history, results: { workload } }) => {
       const { stableLatencies } = setFull(history, "compat");
       expect(stableLatencies).toEqual(workload["stable-latencies"]);

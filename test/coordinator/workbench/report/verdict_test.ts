@@ -41,7 +41,7 @@ test("a run without problems is valid", () => {
   expect(results).toMatchObject({ "valid?": true, seed: "7", hearsay: "1.2.3", complaints: [] });
 });
 
-test("propagates an invalid or unknown workload verdict", () => {
+test("marks the run as invalid or unknown if the workload's checker does", () => {
   const lost = { anomaly: "lost", what: "7 is lost", events: [0], value: 7 };
   const failed = workloadOf({ valid: false, problems: [lost], results: { "lost-count": 1 } });
   expect(check(recordOf({ history: validHistory }), failed)).toMatchObject({
@@ -81,7 +81,7 @@ test("a malformed response invalidates the run only in strict mode", () => {
 describe("success requirements", () => {
   const history = [...validHistory, ...operation(0, "cas", [4, 5], 1, 1, { type: "fail" })];
 
-  test("requires at least one success for every checked operation type", () => {
+  test("requires each operation type to succeed at least once unless it is exempt", () => {
     const { valid, problems } = check(recordOf({ history }));
     expect(valid).toBe(false);
     expect(problems).toEqual([
@@ -94,7 +94,7 @@ describe("success requirements", () => {
     expect(check(recordOf({ history }), workloadOf({ unchecked: ["cas"] })).valid).toBe(true);
   });
 
-  test("lists operation types that never succeeded, with their errors, before an inconclusive checker result", () => {
+  test("reports operation types that never succeeded first when the checker's result is inconclusive", () => {
     const refused = history.map((event) =>
       event.type === "fail" ? { ...event, error: ["not-supported", "not now"] } : event,
     );
@@ -109,7 +109,7 @@ describe("success requirements", () => {
     ]);
   });
 
-  test("enforces the availability target, excluding unchecked operations in strict mode", () => {
+  test("enforces the availability target, and ignores exempt operation types in strict mode", () => {
     const workload = workloadOf({ unchecked: ["cas"] });
     const plan = { availability: "total" as const };
     const compat = check(recordOf({ plan, history }), workload);

@@ -18,7 +18,7 @@ const PLAN: TestPlan = {
   latency: { meanMs: 20, distribution: "exponential" },
 };
 
-/** Responds asynchronously after a delay, so that concurrent runs interleave. */
+/** An echo node that responds asynchronously after a delay, so that concurrent runs interleave. */
 function echo(node: Node): void {
   node.on("echo", async ({ body }) => {
     await node.sleep(node.random());

@@ -39,7 +39,10 @@ function echo(node: Node): void {
   node.on("echo", ({ body }) => ({ type: "echo_ok", echo: body["echo"] }));
 }
 
-/** Responds after `ms`, bypassing the node library's suppression of late responses. */
+/**
+ * Creates a node that responds after `ms` milliseconds. It sends the response directly, because the
+ * node library would suppress a late one.
+ */
 function respondAfter(ms: number, slowCount = Infinity): NodeProgram {
   return (node) => {
     let requests = 0;
@@ -140,7 +143,7 @@ describe("clients", () => {
     expect(tested.outcome.valid).toBe(true);
   });
 
-  it("records definite errors as 'fail' and indefinite errors as 'info'", async () => {
+  it("records 'fail' for errors that guarantee the operation had no effect, and 'info' for other errors", async () => {
     const codes = [11, 13, 14, 1000, "eleven"];
     let requests = 0;
     const tested = await run({ nodes: ["n0"], concurrency: 1 }, (node) => {
@@ -335,7 +338,7 @@ describe("determinism", () => {
     expect(other.trace).not.toBe(once.trace);
   });
 
-  it("reproduces the history and trace from a recorded script", async () => {
+  it("produces the same history and trace when the recorded operations and faults are replayed", async () => {
     const original = await run(noisy, gossip);
     const replayed = await run(noisy, gossip, original.script);
     expect(historyOf(replayed)).toEqual(historyOf(original));

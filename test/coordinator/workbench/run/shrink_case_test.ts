@@ -1,4 +1,4 @@
-/** Tests shrinking a failed run and saving it as a replay file. */
+/** Tests reducing a failing run to a minimal case and saving it as a replay file. */
 import { describe, expect, it } from "vitest";
 
 import {
@@ -25,7 +25,8 @@ const PLAN: TestPlan = {
 };
 
 /**
- * Sends each element to its peers once without retries, so any dropped message loses the element.
+ * A deliberately buggy node that sends each element to its peers only once. If a message is
+ * dropped, its receiver never gets the element.
  */
 function sendOnce(node: Node): void {
   const seen = new Set<unknown>();
@@ -39,7 +40,7 @@ function sendOnce(node: Node): void {
 }
 
 describe("shrink", () => {
-  it("reduces a failure to one operation and one fault", async () => {
+  it("reduces a failing run to one operation and one fault", async () => {
     const failed = await testInVirtualTime({ plan: PLAN, program: sendOnce });
     expect(anomalyOf(failed)).toBe("lost");
     const { case: small, tested } = await shrink(failed, { program: sendOnce });
@@ -80,7 +81,7 @@ function read(text: string) {
 }
 
 describe("replay files", () => {
-  it("reproduces the same trace after a round trip through the file", async () => {
+  it("reproduces the same trace after the test case is saved and loaded", async () => {
     const { outcome, script, trace } = await testInVirtualTime({ plan: PLAN, program: sendOnce });
     const { plan } = outcome.record;
     const file = { plan, script, trace, module: "n.ts", anomaly: "lost" };
@@ -94,7 +95,7 @@ describe("replay files", () => {
     ["{", /^invalid JSON/],
     ["{}", /^version must be 2/],
     [`{"version":1,"plan":{},"script":{}}`, /^version 1 replay files are no longer supported/],
-    [`{"version":2,"kind":"scenario"}`, /^this file is for hearsay sim --replay$/],
+    [`{"version":2,"kind":"scenario"}`, /^this file must be opened with hearsay sim --replay$/],
     [`{"version":2,"kind":"test","hearsay":"1"}`, /^trace must be .*, got nothing$/],
   ])("rejects an invalid file with a one-line error: %s", (text, expected) => {
     expect(() => read(text)).toThrow(expected);

@@ -61,7 +61,7 @@ describe("cas", () => {
       expect(step(cas(a, 2), b).response["code"]).toBe(22);
   });
 
-  test("fails with error 22 and quotes both values on a mismatch", () => {
+  test("fails with error 22 and reports both values when the current value is not the expected one", () => {
     const text = 'current value {"a":1} is not "1"';
     expect(step(cas("1", 2), { a: 1 })).toEqual({ response: { type: "error", code: 22, text } });
   });
@@ -77,7 +77,7 @@ describe("cas", () => {
     expect(step(cas(1, 2, create), 3).response["code"]).toBe(22);
   });
 
-  test("fails with error 20 on a missing key without create_if_not_exists", () => {
+  test("fails with error 20 if the key is missing and create_if_not_exists is not set", () => {
     for (const create of [{}, { create_if_not_exists: false }, { create_if_not_exists: null }]) {
       const response = { type: "error", code: 20, text: "key does not exist" };
       expect(step(cas(null, 2, create), undefined)).toEqual({ response });
@@ -103,12 +103,15 @@ test("treats an omitted value as null", () => {
 });
 
 describe("invalid requests", () => {
-  test.each(["read", "write", "cas"])("rejects %s without a key with error 12", (type) => {
-    const text = `cannot ${type}: request has no key`;
-    const response = { type: "error", code: 12, text };
-    const body = { type, value: 1, from: 1, to: 1 };
-    expect(keyValueRequest(request("n0", body))).toEqual({ kind: "refused", response });
-  });
+  test.each(["read", "write", "cas"])(
+    "responds with error 12 to a %s request that has no key",
+    (type) => {
+      const text = `cannot ${type}: request has no key`;
+      const response = { type: "error", code: 12, text };
+      const body = { type, value: 1, from: 1, to: 1 };
+      expect(keyValueRequest(request("n0", body))).toEqual({ kind: "refused", response });
+    },
+  );
 
   test.each(["ts", "toString", ""])("rejects the unknown type %j with error 10", (type) => {
     const refused = keyValueRequest(request("n0", { type, key: 1 }));

@@ -99,7 +99,7 @@ describe("two replicas", () => {
     expect(store.handle(read, choices(0, 1, 1))).toMatchObject({ value: 2 });
   });
 
-  test("orders a new write after all merged writes", () => {
+  test("gives a new write a higher timestamp than any write merged from another replica", () => {
     const store = new LwwKv();
     for (const value of [1, 2, 3]) store.handle(write(value), choices(0, 0, 0));
     store.handle(write(4), choices(0, 1, 1));

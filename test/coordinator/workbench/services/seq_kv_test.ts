@@ -83,14 +83,14 @@ describe("per-client ordering", () => {
     expect(clients.read("n1", "x", OLDEST)).toBe(10);
   });
 
-  test("reaches the newest state after repeated reads", () => {
+  test("eventually returns the newest value to a client that keeps reading", () => {
     const clients = storeWithWrites(10);
     const random = seededRandom("1");
     const reads = Array.from({ length: 200 }, () => clients.read("n1", "x", random));
     expect(reads.at(-1)).toBe(10);
   });
 
-  test("serves one of the retained states to a client that is more than 32 changes behind", () => {
+  test("moves a client forward to a recent state if it is more than 32 changes behind", () => {
     const clients = storeWithWrites(10);
     expect(clients.read("n1", "x", OLDEST)).toBeUndefined();
     for (let value = 11; value <= 100; value++) clients.write("n0", "x", value, OLDEST);
@@ -147,7 +147,7 @@ interface PlannedOperation {
   readonly client: string;
   readonly key: string;
   readonly f: "read" | "write" | "cas";
-  /** Number of operations since the value that a compare-and-set expects was generated. */
+  /** For a compare-and-set, how many operations ago its expected value was generated. */
   readonly ago: number;
 }
 
@@ -165,8 +165,8 @@ test("produces sequentially consistent histories for random operations", () => {
       const random = seededRandom(seed);
       const states: ReadonlyMap<string, Json>[] = [new Map()];
       const seen = new Map<string, number>();
-      // Values are unique, so every successful write or cas creates a state. Other operations only
-      // observe one key.
+      // Values are unique, so every successful `write` or `cas` creates a new state. Any other
+      // operation only observes the value of one key.
       for (const [n, { client, key, f, ago }] of operations.entries()) {
         const newest = states.length - 1;
         let matches: (value: Json | undefined) => boolean;
@@ -199,7 +199,7 @@ test("produces sequentially consistent histories for random operations", () => {
   );
 });
 
-test("keeps reads monotonic after the client table overflows", () => {
+test("keeps reads monotonic when there are more clients than the store can track", () => {
   const clients = storeWithWrites(10);
   expect(clients.read("n1", "x", NEWEST)).toBe(10);
   for (let n = 0; n <= CLIENTS_MAX; n++) clients.read(`made-up-${n}`, "x", OLDEST);

@@ -21,7 +21,8 @@ interface ScheduledRequest {
 }
 
 /**
- * Sends requests to the services. Returns the messages that n0 and n1 received and the total sent.
+ * Sends requests to the services. Returns the messages that n0 and n1 received, along with the
+ * total number of messages sent.
  */
 async function exchange(
   messages: readonly ScheduledRequest[],
@@ -45,7 +46,7 @@ async function exchange(
   return { responses, sent };
 }
 
-/** End time, well after the last response. */
+/** Time at which the simulation ends, long after all requests have been answered. */
 const END_MS = 1_000_000;
 
 function sendAll(
@@ -62,7 +63,7 @@ function sendAll(
 
 const WRITE: Body = { type: "write", msg_id: 1, key: "x", value: 1 };
 
-test("attaches every service with its own state", async () => {
+test("attaches every built-in service to the network and keeps their data separate", async () => {
   const { responses } = await exchange([
     { body: WRITE },
     ...SERVICES.map((dest) => ({ atMs: 1, dest, body: { type: "read", msg_id: 2, key: "x" } })),
@@ -85,7 +86,7 @@ describe("service responses", () => {
     expect(responses).toEqual([{ atNs: 100 * NS_PER_MS, src: "lin-kv", body }]);
   });
 
-  test("reflects the state at the time the request arrives", async () => {
+  test("responds with the value stored at the time the request arrives", async () => {
     const read = { type: "read", msg_id: 2, key: "x" };
     const { responses } = await exchange(
       [
@@ -107,7 +108,7 @@ describe("service responses", () => {
     expect(responses.map(({ body }) => body)).toEqual([{ type: "write_ok" }]);
   });
 
-  test("drops a response to an unknown sender", async () => {
+  test("drops the response if the request came from an unknown sender", async () => {
     expect(await exchange([{ src: "n9", body: WRITE }])).toEqual({ responses: [], sent: 2 });
   });
 });
@@ -122,7 +123,7 @@ function reads(src: string, atMs = 100): ScheduledRequest[] {
   return Array.from({ length: 5 }, (_, n) => ({ atMs: atMs + n, src, dest: "seq-kv", body: read }));
 }
 
-describe("seeded staleness", () => {
+describe("stale reads chosen by the seed", () => {
   const writes: ScheduledRequest[] = Array.from({ length: 20 }, (_, n) => ({
     atMs: n,
     dest: "seq-kv",

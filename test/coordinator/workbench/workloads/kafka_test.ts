@@ -61,22 +61,25 @@ describe.each(runsOf("kf-"))("$name", ({ run, expected }) => {
 });
 
 describe.each(SEEDS)("generator with seed %s", (seed) => {
-  test.each(MODES)("sends unique messages and finishes once all are polled (%s)", (judgement) => {
-    const plan = { ...PLAN, seed, judgement };
-    const workload = kafka(plan);
-    const { history, isOver } = play(workload, plan, 3000, logNode());
-    expect(isOver).toBe(true);
-    expect(workload.check(history)).toMatchObject({ valid: true, problems: [] });
-    const sent = history.filter(({ f, type }) => f === "send" && type === "invoke");
-    const names = sent.map(({ value }) => JSON.stringify(value));
-    expect(new Set(names).size).toBe(sent.length);
-    expect(sent.length).toBeGreaterThan(900);
-    const writes = sent.map(({ value }) => (value as [[string, string, number]])[0]);
-    expect(Math.max(...writes.map(([, , message]) => message))).toBe(PLAN.maxWritesPerKey);
-    const kinds = new Set(history.map(({ f }) => f));
-    const own = judgement === "strict" ? ["commit_offsets", "list_committed_offsets"] : [];
-    expect(kinds).toEqual(new Set(["crash", "assign", "poll", "send", ...own]));
-  });
+  test.each(MODES)(
+    "sends unique messages and finishes once all of them have been polled (%s mode)",
+    (judgement) => {
+      const plan = { ...PLAN, seed, judgement };
+      const workload = kafka(plan);
+      const { history, isOver } = play(workload, plan, 3000, logNode());
+      expect(isOver).toBe(true);
+      expect(workload.check(history)).toMatchObject({ valid: true, problems: [] });
+      const sent = history.filter(({ f, type }) => f === "send" && type === "invoke");
+      const names = sent.map(({ value }) => JSON.stringify(value));
+      expect(new Set(names).size).toBe(sent.length);
+      expect(sent.length).toBeGreaterThan(900);
+      const writes = sent.map(({ value }) => (value as [[string, string, number]])[0]);
+      expect(Math.max(...writes.map(([, , message]) => message))).toBe(PLAN.maxWritesPerKey);
+      const kinds = new Set(history.map(({ f }) => f));
+      const own = judgement === "strict" ? ["commit_offsets", "list_committed_offsets"] : [];
+      expect(kinds).toEqual(new Set(["crash", "assign", "poll", "send", ...own]));
+    },
+  );
 });
 
 test("the same seed gives the same operations", () => {
@@ -84,7 +87,7 @@ test("the same seed gives the same operations", () => {
   expect(one).toEqual(other);
 });
 
-test("reports lost-write and never finishes the final polls when a message is lost", () => {
+test("reports a lost write, and keeps polling in the final phase, when the log loses a message", () => {
   const lossy = logNode();
   const node: StubNode = (content) => {
     const response = lossy(content);
@@ -155,7 +158,7 @@ describe("LogClient", () => {
     ]);
   });
 
-  test("resumes after the committed offset in strict mode", () => {
+  test("resumes polling after the committed offset in strict mode", () => {
     const listed = { f: "list_committed_offsets", value: ["a", "b"] };
     expect(requestsFor("strict", listed, assign, poll)).toEqual([
       { type: "list_committed_offsets", keys: ["a", "b"] },
@@ -163,7 +166,7 @@ describe("LogClient", () => {
     ]);
   });
 
-  test("keeps its offsets for keys that remain assigned", () => {
+  test("keeps its read position for keys that remain assigned after a reassignment", () => {
     const other = { f: "assign", value: ["a", "c"] };
     expect(requestsFor("strict", assign, poll, other, poll).at(-1)).toEqual({
       type: "poll",

@@ -31,7 +31,7 @@ describe.each(runsOf("lk-"))("$name", ({ run, expected }) => {
     expect(verdicts(actual["results"])).toEqual(verdicts(expected["results"]));
   });
 
-  test("reports each nonlinearizable key and refers to valid history events", () => {
+  test("reports each nonlinearizable key along with the history events involved", () => {
     expect(problems).toHaveLength((expected["failures"] as Json[]).length);
     for (const { anomaly, what, events } of problems) {
       expect(anomaly).toBe("nonlinearizable");
@@ -43,7 +43,7 @@ describe.each(runsOf("lk-"))("$name", ({ run, expected }) => {
 });
 
 describe("generator", () => {
-  test("assigns two threads per node to each key, half of them readers", () => {
+  test("gives each key twice as many client threads as there are nodes, half of which only read", () => {
     const invocations = generate(PLAN, 50);
     expect(invocations.map(keysOf)).toEqual([[0], [0], [0], [0], [1], [1], [1], [1]]);
     const [reader, writer] = [["read"], ["cas", "write"]];
@@ -53,7 +53,7 @@ describe("generator", () => {
     expect(writes / 200).toBeCloseTo(1 / 3, 1);
   });
 
-  test("lets threads both read and write when there are too few to form a full group", () => {
+  test("lets every thread both read and write when there are fewer than two threads per node", () => {
     for (const concurrency of [1, 3, 5]) {
       const invocations = generate({ ...PLAN, concurrency }, 50);
       expect(kindsOf(invocations.at(-1)!)).toEqual(["cas", "read", "write"]);
@@ -79,7 +79,7 @@ describe("generator", () => {
     ]);
   });
 
-  test("does not switch keys merely because more than 20 threads share one", () => {
+  test("keeps using the same key when a single group has more than 20 threads", () => {
     const nodes = Array.from({ length: 25 }, (_, at) => `n${at}`);
     expect(keysOf(generate({ ...PLAN, nodes, concurrency: 50 }, 5).flat())).toEqual([0]);
   });
@@ -127,7 +127,7 @@ describe("client", () => {
 });
 
 describe("key-does-not-exist errors", () => {
-  test("strict mode reports a violation if the key was written", () => {
+  test("strict mode rejects a key-does-not-exist error for a key that was written", () => {
     const { valid, problems } = checkMissingKey("strict", "read", [3, null]);
     expect(valid).toBe(false);
     expect(problems[0]!.what).toContain("key 3: process 1's read null (events 2 to 3)");
@@ -135,11 +135,11 @@ describe("key-does-not-exist errors", () => {
     expect(checkMissingKey("strict", "cas", [3, [1, 2]]).valid).toBe(false);
   });
 
-  test("compat mode ignores the error", () => {
+  test("compat mode ignores key-does-not-exist errors", () => {
     expect(checkMissingKey("compat", "read", [3, null]).valid).toBe(true);
   });
 
-  test("strict mode accepts the error for a key that was never written", () => {
+  test("strict mode accepts a key-does-not-exist error for a key that was never written", () => {
     expect(checkMissingKey("strict", "read", [4, null]).valid).toBe(true);
   });
 });

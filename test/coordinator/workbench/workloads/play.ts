@@ -17,7 +17,10 @@ import type {
 } from "../../../../coordinator/workbench/workload.ts";
 import { perform, workerOf } from "../../../support/perform.ts";
 
-/** In-memory node. Throws {@linkcode RejectedError} to fail the operation. */
+/**
+ * A function that stands in for a node. It throws {@linkcode RejectedError} to make an operation
+ * fail.
+ */
 export type StubNode = (content: Content) => Content;
 
 /** Signals that an operation definitely failed. */

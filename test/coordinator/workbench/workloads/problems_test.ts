@@ -15,26 +15,26 @@ import { uniqueIds } from "../../../../coordinator/workbench/workloads/unique_id
 import { PROBLEMS_MAX } from "../../../../coordinator/workbench/workloads/verdicts.ts";
 import { done } from "../checkers/oracle.ts";
 
-const compat = (factory: WorkloadFactory, history: readonly HistoryEvent[]) =>
+const checkCompat = (factory: WorkloadFactory, history: readonly HistoryEvent[]) =>
   factory(DEFAULT_PLAN).check(history);
 const strict = (factory: WorkloadFactory, history: readonly HistoryEvent[]) =>
   factory({ ...DEFAULT_PLAN, judgement: "strict" }).check(history);
 
-/** Adds timestamps 250 ms apart. */
-const timed = (history: readonly HistoryEvent[]) =>
+/** Returns a copy of the history with timestamps that are 250 ms apart. */
+const withTimestamps = (history: readonly HistoryEvent[]) =>
   history.map((event, at) => ({ ...event, timeNs: at * 250_000_000 }));
 
 const final = { final: true };
 const finalRead = (value: number) => done(1, "read", null, value, "ok", final);
 
 test("reports when a lost element was acknowledged, when it was last read and which reads missed it", () => {
-  const history = timed([
+  const history = withTimestamps([
     ...done(0, "broadcast", 7),
     ...done(1, "read", null, [7]),
     ...done(0, "read", null, [7], "ok", final),
     ...done(1, "read", null, [], "ok", final),
   ]);
-  const { valid, problems } = compat(broadcast, history);
+  const { valid, problems } = checkCompat(broadcast, history);
   expect(valid).toBe(false);
   expect(problems).toEqual([
     {
@@ -51,7 +51,7 @@ test("reports when a lost element was acknowledged, when it was last read and wh
 
 test("describes lost elements that were never read or never acknowledged", () => {
   const never = [...done(0, "add", 7), ...done(0, "read", null, [], "ok", final)];
-  expect(compat(gSet, never).problems).toMatchObject([
+  expect(checkCompat(gSet, never).problems).toMatchObject([
     {
       what: expect.stringMatching(
         /^7 was acknowledged .* event 1, never read, .*; missing from all final/,
@@ -63,7 +63,7 @@ test("describes lost elements that were never read or never acknowledged", () =>
     ...done(1, "read", null, [7]),
     ...done(1, "read", null, []),
   ];
-  expect(compat(gSet, seen).problems).toMatchObject([
+  expect(checkCompat(gSet, seen).problems).toMatchObject([
     { what: expect.stringMatching(/^7 was first read by process 1 at event 3, .* event 4$/) },
   ]);
 });
@@ -76,7 +76,7 @@ test("truncates the list of processes whose final read lacks an element", () => 
       done(reader, "read", null, reader === 8 ? [7] : [], "ok", final),
     ),
   ];
-  expect(compat(gSet, history).problems[0]!.what).toMatch(
+  expect(checkCompat(gSet, history).problems[0]!.what).toMatch(
     /; missing from 8 of 9 final reads: processes 0, 1, 2, 3, 4 and 3 more$/,
   );
 });
@@ -87,7 +87,7 @@ test("limits the number of lost elements listed and reports the total", () => {
     ...elements.flatMap((element) => done(0, "add", element)),
     ...done(0, "read", null, []),
   ];
-  const { problems } = compat(gSet, history);
+  const { problems } = checkCompat(gSet, history);
   expect(problems.length).toBeLessThanOrEqual(PROBLEMS_MAX + 1);
   expect(problems.at(-1)!.what).toMatch(/^\d+ more \(30 total\)$/);
   expect(problems.at(-1)!.count).toBe(30 - (problems.length - 1));
@@ -95,7 +95,7 @@ test("limits the number of lost elements listed and reports the total", () => {
 });
 
 test("returns an unknown verdict with operation counts when no element became permanently visible", () => {
-  const { valid, problems } = compat(broadcast, done(0, "broadcast", 1, 1, "info"));
+  const { valid, problems } = checkCompat(broadcast, done(0, "broadcast", 1, 1, "info"));
   expect(valid).toBe("unknown");
   const what = "no stable elements: 1 adds invoked, 0 acknowledged, 0 successful reads";
   expect(problems).toEqual([{ anomaly: "nothing-stable", what, events: [] }]);
@@ -113,7 +113,7 @@ test("strict mode reports set anomalies that compat mode ignores", () => {
     ...done(0, "read", null, [1], "ok", final),
     ...done(1, "read", null, [1, 2, 3], "ok", final),
   ];
-  expect(compat(broadcast, history).valid).toBe(true);
+  expect(checkCompat(broadcast, history).valid).toBe(true);
   const { valid, results, problems } = strict(broadcast, history);
   expect(valid).toBe(false);
   expect(results).toMatchObject({
@@ -135,7 +135,7 @@ test("strict mode reports set anomalies that compat mode ignores", () => {
 test("reports incorrect and missing echo responses", () => {
   const wrong = done(0, "echo", "a", { type: "echo_ok", echo: "b", in_reply_to: 1 });
   const missing = done(1, "echo", "c", "c", "info");
-  expect(compat(echo, [...wrong, ...missing]).problems).toMatchObject([
+  expect(checkCompat(echo, [...wrong, ...missing]).problems).toMatchObject([
     {
       what: 'process 0 at event 0 sent "a" and got {"type":"echo_ok","echo":"b","in_reply_to":1}',
       events: [0, 1],
@@ -145,25 +145,23 @@ test("reports incorrect and missing echo responses", () => {
   ]);
 });
 
-/** Returns the part of the problem description after "and got". */
-const describedError = (error: Json, type: "info" | "fail" = "info") => {
+/** Returns the text that the report uses to describe an echo operation's error. */
+const describeError = (error: Json, type: "info" | "fail" = "info") => {
   const [invoked, ended] = done(0, "echo", "a", "a", type);
-  const { problems } = compat(echo, [invoked!, { ...ended!, error }]);
+  const { problems } = checkCompat(echo, [invoked!, { ...ended!, error }]);
   return problems[0]!.what.split(" and got ")[1];
 };
 
 test("describes the error or timeout that ended an echo operation", () => {
-  expect(describedError("net-timeout")).toBe("no response within 5 s");
-  expect(describedError(["unknown", "custom"])).toBe('an error with a nonstandard code: "custom"');
-  expect(describedError(["not-supported", "echo?"], "fail")).toBe(
-    'error 10 not-supported: "echo?"',
-  );
+  expect(describeError("net-timeout")).toBe("no response within 5 s");
+  expect(describeError(["unknown", "custom"])).toBe('an error with a nonstandard code: "custom"');
+  expect(describeError(["not-supported", "echo?"], "fail")).toBe('error 10 not-supported: "echo?"');
 });
 
 test("truncates the report for a long ID that is duplicated many times", () => {
   const id = "x".repeat(10_000);
   const history = Array.from({ length: 500 }, (_, at) => done(at, "generate", null, id)).flat();
-  const { valid, problems } = compat(uniqueIds, history);
+  const { valid, problems } = checkCompat(uniqueIds, history);
   expect(valid).toBe(false);
   expect(problems).toHaveLength(1);
   expect(problems[0]!.what).toMatch(
@@ -175,15 +173,15 @@ test("truncates the report for a long ID that is duplicated many times", () => {
 
 test("reports how many duplicate IDs were omitted from the list", () => {
   const history = Array.from({ length: 200 }, (_, at) => done(0, "generate", null, at % 100));
-  const { problems } = compat(uniqueIds, history.flat());
+  const { problems } = checkCompat(uniqueIds, history.flat());
   expect(problems).toHaveLength(PROBLEMS_MAX + 1);
   expect(problems.at(-1)!.what).toBe("90 more (100 total)");
 });
 
 test("reports how far an incorrect final counter value is from the valid totals", () => {
   const adds = [...done(0, "add", 4), ...done(0, "add", -1)];
-  expect(compat(pnCounter, [...adds, ...finalRead(3)]).problems).toEqual([]);
-  expect(compat(pnCounter, [...adds, ...finalRead(1)]).problems).toEqual([
+  expect(checkCompat(pnCounter, [...adds, ...finalRead(3)]).problems).toEqual([]);
+  expect(checkCompat(pnCounter, [...adds, ...finalRead(1)]).problems).toEqual([
     {
       anomaly: "final-read",
       what: "the final read by process 1 at event 5 returned 1, expected 3 (2 too low)",
@@ -191,7 +189,7 @@ test("reports how far an incorrect final counter value is from the valid totals"
     },
   ]);
   const open = done(2, "add", 4, 4, "info");
-  expect(compat(pnCounter, [...adds, ...open, ...finalRead(5)]).problems[0]!.what).toBe(
+  expect(checkCompat(pnCounter, [...adds, ...open, ...finalRead(5)]).problems[0]!.what).toBe(
     "the final read by process 1 at event 7 returned 5, which is not a possible sum of the additions (nearest: 3 or 7)",
   );
 });
@@ -219,7 +217,7 @@ test("strict mode reports counter anomalies that compat mode ignores", () => {
     valid: "unknown",
     problems: [{ anomaly: "no-final-read" }],
   });
-  expect(compat(gCounter, unanswered).valid).toBe(true);
+  expect(checkCompat(gCounter, unanswered).valid).toBe(true);
 });
 
 test("limits the number of incorrect reads listed and reports the total", () => {
@@ -242,9 +240,9 @@ test("strict mode returns an unknown verdict with a reason when the history is e
   }
 });
 
-test("reports an invalid history as a problem instead of throwing", () => {
+test("reports a malformed history as a problem instead of throwing", () => {
   for (const factory of [echo, uniqueIds, broadcast, gSet, gCounter, pnCounter]) {
-    const { valid, results, problems } = compat(factory, done(0, "read", null).slice(1));
+    const { valid, results, problems } = checkCompat(factory, done(0, "read", null).slice(1));
     expect(valid).toBe("unknown");
     const what = "invalid history at event 0: process 0 has no pending operation to complete";
     expect(results).toEqual({ "valid?": "unknown", error: what });
@@ -252,8 +250,10 @@ test("reports an invalid history as a problem instead of throwing", () => {
   }
   const noList = done(0, "read", null, 3);
   const deep = JSON.parse("[".repeat(50_000) + "]".repeat(50_000)) as Json;
-  expect(compat(uniqueIds, done(0, "generate", null, deep)).problems).toMatchObject([
+  expect(checkCompat(uniqueIds, done(0, "generate", null, deep)).problems).toMatchObject([
     { anomaly: "unreadable-history" },
   ]);
-  expect(compat(broadcast, noList).problems[0]!.what).toContain("an ok read must return an array");
+  expect(checkCompat(broadcast, noList).problems[0]!.what).toContain(
+    "a successful read must return an array",
+  );
 });

@@ -14,7 +14,7 @@ import { gCounter, pnCounter } from "../../../../coordinator/workbench/workloads
 import { echo } from "../../../../coordinator/workbench/workloads/echo.ts";
 import { gSet } from "../../../../coordinator/workbench/workloads/g_set.ts";
 import { uniqueIds } from "../../../../coordinator/workbench/workloads/unique_ids.ts";
-import { casesOf } from "../checkers/oracle.ts";
+import { loadCases } from "../checkers/oracle.ts";
 import { recordedRuns } from "../oracle_runs.ts";
 
 type Results = { readonly [key: string]: Json };
@@ -43,7 +43,7 @@ describe.each(runs)("$name", ({ factory, history, recorded }) => {
   const { valid, results, problems } = check(factory, history);
 
   test("matches Maelstrom's results", () => {
-    expect(comparable(results)).toEqual(comparable(recorded));
+    expect(normalizeResults(results)).toEqual(normalizeResults(recorded));
   });
 
   test("reports problems that refer to existing history events if the run did not pass", () => {
@@ -62,7 +62,7 @@ test.each<[string, (of: string | undefined) => WorkloadFactory]>([
   ["unique_ids", () => uniqueIds],
   ["counter", (of) => (of === "g-counter" ? gCounter : pnCounter)],
 ])("matches Maelstrom's results for the %s histories", (file, factoryOf) => {
-  for (const { id, workload, history, results } of casesOf<Results>(file)) {
+  for (const { id, workload, history, results } of loadCases<Results>(file)) {
     const actual = check(factoryOf(workload), history).results;
     const same = Object.fromEntries(Object.keys(results).map((key) => [key, actual[key]!]));
     expect({ id, ...same }).toEqual({ id, ...results });
@@ -75,10 +75,10 @@ function check(factory: WorkloadFactory, history: readonly HistoryEvent[]) {
 }
 
 /**
- * Removes incidental differences: history indexes (shifted by nemesis events), the order of echo
- * errors and the order of equally stale elements.
+ * Normalizes results for comparison with Maelstrom's. Ignores history indexes (which Maelstrom also
+ * assigns to fault events), the order of echo errors and the order of equally stale elements.
  */
-function comparable({ "worst-stale": worstStale, errors, ...rest }: Results): object {
+function normalizeResults({ "worst-stale": worstStale, errors, ...rest }: Results): object {
   const stale = (worstStale ?? []) as readonly Results[];
   const wrong = errors as readonly Results[] | null | undefined;
   return {

@@ -98,7 +98,7 @@ test("the final phase reads once per thread", () => {
     expect(factory(DEFAULT_PLAN)).not.toHaveProperty("finalSource");
 });
 
-test("the broadcast workload sends the topology first and is the only one that treats reads as idempotent", () => {
+test("only the broadcast workload sends a topology and treats reads as idempotent", () => {
   const workload = broadcast({ ...DEFAULT_PLAN, nodes: ["a", "b"], topology: "line" });
   expect(workload.setupRequest!()).toEqual({
     type: "topology",

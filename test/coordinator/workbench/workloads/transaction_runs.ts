@@ -61,7 +61,7 @@ export function testOperations(factory: WorkloadFactory, write: string): void {
     { seed, keyCount: 3, maxTxnLength: 9, maxWritesPerKey: 5 },
     { seed, keyCount: 100, maxWritesPerKey: 300 },
   ]);
-  test.each(plans)("respects the plan's limits: %o", (more) => {
+  test.each(plans)("generates transactions within the configured limits: %o", (more) => {
     const plan: TestPlan = { ...DEFAULT_PLAN, ...more };
     const workload = factory(plan);
     const { history } = play(workload, plan, 1000, serialNode());
@@ -83,7 +83,8 @@ export function testOperations(factory: WorkloadFactory, write: string): void {
       if (value === maxWritesPerKey) retired++;
     }
     expect(Math.max(...written.values())).toBeLessThanOrEqual(maxWritesPerKey);
-    // There are `keyCount` active keys, and a new key appears only when one is retired.
+    // Only `keyCount` keys are in use at a time, and a new key appears only when an old one reaches
+    // its write limit.
     const newest = Math.max(...steps.map(([, key]) => key));
     expect(newest).toBeLessThan(keyCount + retired);
     expect(newest).toBeGreaterThanOrEqual(keyCount - 1);
@@ -100,7 +101,10 @@ export function testOperations(factory: WorkloadFactory, write: string): void {
   });
 }
 
-/** Returns a function that sends `requested` from a new client and responds with the given steps. */
+/**
+ * Returns a function that runs the `requested` transaction on a new client, using the function's
+ * argument as the node's response.
+ */
 export function responderFor(factory: WorkloadFactory, requested: Json) {
   return (txn: Json, judgement: CheckMode = "compat"): PerformResult => {
     const client = factory({ ...DEFAULT_PLAN, judgement }).newClient(workerOf());

@@ -30,7 +30,7 @@ const REQUESTED = [
 const respondWith = responderFor(txnListAppend, REQUESTED);
 
 describe("client", () => {
-  test.each([[null], [[]], [[1, 2]]])("accepts the read value %j", (read) => {
+  test.each([[null], [[]], [[1, 2]]])("accepts a read that returns %j", (read) => {
     const txn = [["r", 1, read], REQUESTED[1]];
     expect(respondWith(txn)).toEqual({
       requests: [{ type: "txn", txn: REQUESTED }],
@@ -42,7 +42,7 @@ describe("client", () => {
     ["a non-array", 5, "txn must be an array of the 2 requested steps, got 5"],
     ["a missing step", [["r", 1, null]], "txn must be an array of the 2 requested steps"],
     [
-      "a scalar read value",
+      "a read that returns a number instead of a list",
       [
         ["r", 1, 5],
         ["append", 1, 7],
@@ -50,7 +50,7 @@ describe("client", () => {
       "txn[0][2] must be an array or null, got 5",
     ],
     [
-      "a changed element",
+      "a response that changes the appended element",
       [
         ["r", 1, []],
         ["append", 1, 8],
@@ -58,7 +58,7 @@ describe("client", () => {
       'txn[1] must be ["append",1,7] as requested',
     ],
     [
-      "a changed key",
+      "a response that changes a key",
       [
         ["r", "1", []],
         ["append", 1, 7],

@@ -34,7 +34,7 @@ const REQUESTED = [
 const respondWith = responderFor(txnRwRegister, REQUESTED);
 
 describe("client", () => {
-  test.each([[null], [5], ["x"], [[1]]])("accepts the read value %j", (read) => {
+  test.each([[null], [5], ["x"], [[1]]])("accepts a read that returns %j", (read) => {
     const txn = [["r", 1, read], REQUESTED[1]];
     expect(respondWith(txn).done).toEqual({ type: "ok", value: txn });
   });
@@ -44,14 +44,14 @@ describe("client", () => {
     ["an extra step", [...REQUESTED, ["r", 2, null]]],
     ["a non-array step", [5, ["w", 1, 7]]],
     [
-      "a changed write value",
+      "a response that changes the written value",
       [
         ["r", 1, 5],
         ["w", 1, 8],
       ],
     ],
     [
-      "a changed write key",
+      "a response that changes the written key",
       [
         ["r", 1, 5],
         ["w", 2, 7],

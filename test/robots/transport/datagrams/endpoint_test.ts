@@ -14,7 +14,7 @@ import { type UdpNode, type JoinOptions, UdpWorld } from "../../../support/udp_w
 const NAMES = ["r1", "r2", "r3"];
 
 /** Approximate duration of the fault phase, during which messages are sent. */
-const FAULTS_MS = 3000;
+const FAULT_PHASE_MS = 3000;
 
 /**
  * Time to wait after the faults end. It allows for all retransmissions, even at maximum backoff.
@@ -24,7 +24,7 @@ const RECOVERY_MS = 30_000;
 const LINK_KINDS = RULE_KINDS.filter((kind) => /message|partition/.test(familyOf(kind) ?? ""));
 
 /** Generates a plan with one to four random message or partition faults. */
-function drawPlan(seed: string): FaultPlan {
+function randomFaultPlan(seed: string): FaultPlan {
   const random = seededRandom(`${seed}:plan`);
   const draws = new KeyedRandom(seed);
   const rules = Array.from({ length: 1 + randomBelow(random, 4) }, (_, i) => {
@@ -54,7 +54,7 @@ function textOf(bytes: Uint8Array): string {
 }
 
 /** Creates two nodes that know each other's address. */
-function pair(world: UdpWorld, options: JoinOptions = {}): [UdpNode, UdpNode] {
+function createPair(world: UdpWorld, options: JoinOptions = {}): [UdpNode, UdpNode] {
   const a = world.join("a", options);
   const b = world.join("b", options);
   a.endpoint.setAddress(b.id, "b");
@@ -63,28 +63,33 @@ function pair(world: UdpWorld, options: JoinOptions = {}): [UdpNode, UdpNode] {
 }
 
 describe("Endpoint under random faults", () => {
-  test.each(seeds(60, 5000))("each message arrives once and unchanged, seed %s", (seed) => {
-    const world = new UdpWorld(seed, drawPlan(seed));
-    const keys = Number(seed) % 4 === 0 ? [KEY] : [];
-    const nodes = NAMES.map((name) => world.join(name, { keys }));
-    for (const { endpoint } of nodes) for (const { id } of nodes) endpoint.setAddress(id, id);
-    const random = seededRandom(seed);
-    const sent = new Map<UdpNode, string[]>(nodes.map((node) => [node, []]));
-    for (let number = 0; number < 60; number++) {
-      world.timers.advance(random() * (FAULTS_MS / 30));
-      const from = nodes[randomBelow(random, nodes.length)]!;
-      const to = nodes[randomBelow(random, nodes.length)]!;
-      const bytes = payload(number, random() < 0.8 ? 50 : randomBelow(random, 20_000));
-      void from.endpoint.send(to.id, bytes);
-      sent.get(to)!.push(hexOf(bytes));
-    }
-    world.heal();
-    world.timers.advance(RECOVERY_MS);
-    for (const node of nodes) {
-      expect(node.lost, "messages reported lost").toBe(0);
-      expect(node.received.map(({ bytes }) => hexOf(bytes)).sort()).toEqual(sent.get(node)!.sort());
-    }
-  });
+  test.each(seeds(60, 5000))(
+    "each message arrives exactly once and unchanged (seed %s)",
+    (seed) => {
+      const world = new UdpWorld(seed, randomFaultPlan(seed));
+      const keys = Number(seed) % 4 === 0 ? [KEY] : [];
+      const nodes = NAMES.map((name) => world.join(name, { keys }));
+      for (const { endpoint } of nodes) for (const { id } of nodes) endpoint.setAddress(id, id);
+      const random = seededRandom(seed);
+      const sent = new Map<UdpNode, string[]>(nodes.map((node) => [node, []]));
+      for (let number = 0; number < 60; number++) {
+        world.timers.advance(random() * (FAULT_PHASE_MS / 30));
+        const from = nodes[randomBelow(random, nodes.length)]!;
+        const to = nodes[randomBelow(random, nodes.length)]!;
+        const bytes = payload(number, random() < 0.8 ? 50 : randomBelow(random, 20_000));
+        void from.endpoint.send(to.id, bytes);
+        sent.get(to)!.push(hexOf(bytes));
+      }
+      world.heal();
+      world.timers.advance(RECOVERY_MS);
+      for (const node of nodes) {
+        expect(node.lost, "messages reported lost").toBe(0);
+        expect(node.received.map(({ bytes }) => hexOf(bytes)).sort()).toEqual(
+          sent.get(node)!.sort(),
+        );
+      }
+    },
+  );
 });
 
 describe("Endpoint under 30% packet loss", () => {
@@ -93,7 +98,7 @@ describe("Endpoint under 30% packet loss", () => {
   /** Returns the latencies of the delivered messages in ascending order. */
   function latenciesMs(unreliable: boolean): number[] {
     const world = new UdpWorld("7", { rules: [{ kind: "loss", rate: 0.3 }] });
-    const [a, b] = pair(world);
+    const [a, b] = createPair(world);
     void a.endpoint.send(b.id, payload(0, 10));
     world.timers.advance(5000);
     const times: number[] = [];
@@ -123,7 +128,7 @@ describe("Endpoint under 30% packet loss", () => {
 describe("Link", () => {
   test("sends nothing while idle", () => {
     const world = new UdpWorld("7");
-    const [a, b] = pair(world);
+    const [a, b] = createPair(world);
     for (let i = 0; i < 10; i++) void a.endpoint.send(b.id, payload(i, 10));
     world.timers.advance(1000);
     expect(b.received).toHaveLength(10);
@@ -135,18 +140,18 @@ describe("Link", () => {
 
   test("packs small messages into shared datagrams", () => {
     const world = new UdpWorld("7");
-    const [a, b] = pair(world);
+    const [a, b] = createPair(world);
     void a.endpoint.send(b.id, payload(0, 10));
     world.timers.advance(1000);
     const before = world.datagrams;
     for (let i = 0; i < 100; i++) void a.endpoint.send(b.id, payload(i, 50));
     world.timers.advance(1000);
     expect(b.received).toHaveLength(101);
-    // Five data datagrams and one acknowledgment.
+    // Expect five datagrams with messages and one with an acknowledgment.
     expect(world.datagrams - before).toBe(6);
   });
 
-  test("sends few datagrams to a peer that never responds and reports the messages as lost", () => {
+  test("limits retransmissions to a peer that never responds and reports the messages as lost", () => {
     const world = new UdpWorld("7");
     const a = world.join("a");
     a.endpoint.setAddress("b" as RobotId, "b");
@@ -157,9 +162,9 @@ describe("Link", () => {
     expect(world.timers.pending).toBe(0);
   });
 
-  test("gives up on an unresponsive peer and recovers when it returns", () => {
+  test("gives up on an unresponsive peer and resumes delivery when the peer comes back", () => {
     const world = new UdpWorld("7");
-    const [a, b] = pair(world);
+    const [a, b] = createPair(world);
     void a.endpoint.send(b.id, payload(0, 10));
     world.timers.advance(1000);
     a.medium.setPlan({ rules: [{ kind: "loss", rate: 1 }] });
@@ -168,8 +173,8 @@ describe("Link", () => {
     expect(a.lost).toBe(1000);
     expect(world.timers.pending).toBe(0);
     world.heal();
-    // Send enough messages to overflow b's receive window if b is still waiting for dropped
-    // segments.
+    // Send enough messages that the receiver's window would overflow if it were still waiting for
+    // the dropped segments.
     for (let i = 0; i < 1000; i++) void a.endpoint.send(b.id, payload(i, 1000));
     world.timers.advance(1000);
     expect(b.received).toHaveLength(1001);
@@ -182,7 +187,7 @@ describe.each([
 ])("peer restarts %s", (_label, keys) => {
   test("reconnects to a restarted peer without delivering messages sent before the restart", () => {
     const world = new UdpWorld("7");
-    const [a, b] = pair(world, { keys });
+    const [a, b] = createPair(world, { keys });
     void a.endpoint.send(b.id, Buffer.from("first"));
     world.timers.advance(1000);
     b.endpoint.close();
@@ -204,7 +209,7 @@ describe.each([
     world.sniff = (datagram, _from, to) => {
       if (to === "b") recorded.push(datagram);
     };
-    const [a, b] = pair(world, { keys });
+    const [a, b] = createPair(world, { keys });
     for (let i = 0; i < 1000; i++) {
       void a.endpoint.send(b.id, payload(i, 10), i % 2 === 0);
       world.timers.advance(10);
@@ -242,7 +247,7 @@ describe("encryption keys", () => {
 
   test("key rotation loses no messages", () => {
     const world = new UdpWorld("7");
-    const [a, b] = pair(world, { keys: [KEY] });
+    const [a, b] = createPair(world, { keys: [KEY] });
     const steps = [
       () => a.keys.add(NEXT_KEY),
       () => b.keys.add(NEXT_KEY),

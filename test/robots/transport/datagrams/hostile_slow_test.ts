@@ -26,13 +26,13 @@ import { runs } from "../../../support/runs.ts";
 import { type UdpNode, UdpWorld } from "../../../support/udp_world.ts";
 
 const KEY = new Uint8Array(32).fill(7);
-const DATAGRAMS = runs(20_000, 1_000_000);
+const DATAGRAM_COUNT = runs(20_000, 1_000_000);
 
 /**
- * Heap growth limit, allowing for thousands of peers with incomplete messages. It holds regardless
- * of the number of datagrams.
+ * Maximum allowed heap growth, regardless of the number of datagrams. It leaves room for thousands
+ * of peers with incomplete messages.
  */
-const GROWTH_BYTES_MAX = 256 * 1024 * 1024;
+const HEAP_GROWTH_BYTES_MAX = 256 * 1024 * 1024;
 
 const NOISE = randomize(new Uint8Array(1100), seededRandom("noise"));
 
@@ -66,12 +66,12 @@ test("rejects all forged, corrupted and replayed datagrams when a key is set", (
   const [received, met] = [b.received.length, b.peers.length];
   const random = seededRandom("hostile");
   const before = heapBytes();
-  for (let i = 0; i < DATAGRAMS; i++) {
+  for (let i = 0; i < DATAGRAM_COUNT; i++) {
     const datagram = mutateDatagram(recorded[randomBelow(random, recorded.length)]!, random);
     b.endpoint.receive(datagram, `x${randomBelow(random, 10_000)}`);
     if (i % 1000 === 0) world.timers.advance(10);
   }
-  expect(heapBytes() - before).toBeLessThan(GROWTH_BYTES_MAX);
+  expect(heapBytes() - before).toBeLessThan(HEAP_GROWTH_BYTES_MAX);
   expect(b.received).toHaveLength(received);
   expect(b.peers).toHaveLength(met);
   void a.endpoint.send(b.id, Buffer.from("still there"));
@@ -112,9 +112,7 @@ describe("without encryption", () => {
       this.#victim.endpoint.receive(sealHello(this.#key, new Uint8Array(12), local), local.id);
     }
 
-    /**
-     * Sends a datagram with a valid checksum whose content has invalid fields or is random noise.
-     */
+    /** Sends a datagram that has a valid checksum but contains invalid fields or random bytes. */
     attack(content = this.#content()): void {
       if (this.#session === undefined) return;
       const datagram = this.#session.seal(content);
@@ -135,7 +133,7 @@ describe("without encryption", () => {
     }
   }
 
-  test("survives malformed segments from many peers in bounded memory", () => {
+  test("handles malformed segments from many peers without crashing or exceeding the memory limit", () => {
     const world = new UdpWorld("7");
     const victim = world.join("v");
     const honestPeer = world.join("f");
@@ -144,7 +142,7 @@ describe("without encryption", () => {
     const random = seededRandom("hostile");
     const attacker = new Attacker(world, victim, random);
     const before = heapBytes();
-    for (let i = 0; i < DATAGRAMS; i++) {
+    for (let i = 0; i < DATAGRAM_COUNT; i++) {
       // Connect often at first, to exceed the maximum number of peers that the victim tracks.
       if (i % (i < 20_000 ? 4 : 100) === 0) attacker.connect();
       attacker.attack();
@@ -152,7 +150,7 @@ describe("without encryption", () => {
       victim.received.length = 0;
       victim.peers.length = 0;
     }
-    expect(heapBytes() - before).toBeLessThan(GROWTH_BYTES_MAX);
+    expect(heapBytes() - before).toBeLessThan(HEAP_GROWTH_BYTES_MAX);
     world.sniff = () => {};
     void honestPeer.endpoint.send(victim.id, Buffer.from("still there"));
     world.timers.advance(1000);

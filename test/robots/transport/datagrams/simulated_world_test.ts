@@ -17,10 +17,10 @@ import { RETRY_DEFAULTS } from "../../../../robots/transport/datagrams/congestio
 import { runs } from "../../../support/runs.ts";
 
 /** Time by which all retransmissions have finished. Faults end after 1.5 s. */
-const LATE_MS = 10_000;
+const DELIVERY_DEADLINE_MS = 10_000;
 
 /** A sent message and its recipient. */
-interface Sent {
+interface SentMessage {
   readonly to: string;
   readonly text: string;
 }
@@ -31,7 +31,7 @@ class TestNode implements SystemNode<Uint8Array, number> {
   /** Number of messages reported as lost because their recipient crashed. */
   lost = 0;
   readonly endpoint: Endpoint;
-  /** Whether `LATE_MS` has elapsed. */
+  /** Whether enough time has passed for all retransmissions to finish. */
   isLate = false;
   readonly #name: string;
   readonly #others: readonly string[];
@@ -55,7 +55,7 @@ class TestNode implements SystemNode<Uint8Array, number> {
       },
       onPeer() {},
     });
-    environment.after(LATE_MS, () => (this.isLate = true));
+    environment.after(DELIVERY_DEADLINE_MS, () => (this.isLate = true));
     for (const other of this.#others) this.endpoint.setAddress(robotId(other), other);
   }
 
@@ -64,7 +64,7 @@ class TestNode implements SystemNode<Uint8Array, number> {
   }
 
   /** Sends the next message to the peer selected by `number`. */
-  operate(number: number): Sent {
+  operate(number: number): SentMessage {
     const to = this.#others[number % this.#others.length]!;
     const text = `${this.#name}: ${(this.#sent += 1)}`;
     void this.endpoint.send(robotId(to), Buffer.from(text));
@@ -73,7 +73,7 @@ class TestNode implements SystemNode<Uint8Array, number> {
 }
 
 /** Checks exactly-once delivery, tracking which process sent and received each message. */
-class EachArrivesOnce implements Invariant<TestNode, number> {
+class ExactlyOnceDelivery implements Invariant<TestNode, number> {
   readonly name = "each_arrives_once";
   readonly #present = new Map<string, TestNode>();
   readonly #sent: { readonly from: TestNode; readonly to: TestNode; readonly text: string }[] = [];
@@ -85,7 +85,7 @@ class EachArrivesOnce implements Invariant<TestNode, number> {
   }
 
   afterOperation({ node }: { node: TestNode }, _number: number, result: unknown): undefined {
-    const { to, text } = result as Sent;
+    const { to, text } = result as SentMessage;
     const receiver = this.#present.get(to);
     if (receiver !== undefined) this.#sent.push({ from: node, to: receiver, text });
   }
@@ -106,12 +106,12 @@ class EachArrivesOnce implements Invariant<TestNode, number> {
 const system: System<Uint8Array, number, TestNode> = {
   create: (environment) => new TestNode(environment),
   operation: (random) => randomBelow(random, 100),
-  invariants: () => [new EachArrivesOnce()],
+  invariants: () => [new ExactlyOnceDelivery()],
   converged: (nodes) => nodes.every(({ isLate }) => isLate),
   codec: { encode: (datagram) => datagram, decode: (datagram) => datagram },
 };
 
-test("each message between surviving processes is either delivered once or reported as lost", () => {
+test("each message is delivered once or reported as lost, unless its sender or receiver crashes", () => {
   const simulate = simulateSystem(system);
   let restarts = 0;
   for (let seed = 1; seed <= runs(100, 5000); seed++) {

@@ -18,7 +18,7 @@ import {
 import { PostMedium, urlOf } from "../../../../robots/transport/http/post_medium.ts";
 import { robotId } from "../../../../robots/engine/ids.ts";
 import { randomize } from "../../../../robots/faults/corruption.ts";
-import { selfSigned } from "../../../support/certificate.ts";
+import { createSelfSignedCertificate } from "../../../support/certificate.ts";
 import { eventually } from "../../../support/eventually.ts";
 import { runs } from "../../../support/runs.ts";
 
@@ -55,7 +55,7 @@ async function listen(server: Server, port = 0): Promise<number> {
 }
 
 /** Starts two servers with one transport each. */
-async function pair(options: Partial<HttpTransportOptions> = {}, secure?: object) {
+async function startPair(options: Partial<HttpTransportOptions> = {}, secure?: object) {
   const servers = [0, 1].map(() => (secure ? createSecureServer(secure) : createServer()));
   const scheme = secure ? "https" : "http";
   const receivers: Receiver[] = [];
@@ -75,8 +75,8 @@ function request(options: RequestInit, headers: Record<string, string> = {}): Re
   return new Request("http://127.0.0.1/gossip", { method: "POST", ...options, headers: all });
 }
 
-test("batches messages into few requests over keep-alive connections", async () => {
-  const { a, b, servers } = await pair();
+test("batches many messages into a small number of requests over keep-alive connections", async () => {
+  const { a, b, servers } = await startPair();
   let [requests, connections] = [0, 0];
   servers[1]!.on("request", () => (requests += 1)).on("connection", () => (connections += 1));
   await a.transport.send(b.transport.self, Buffer.from("hello"));
@@ -88,7 +88,7 @@ test("batches messages into few requests over keep-alive connections", async () 
   expect(connections).toBeLessThanOrEqual(2);
 });
 
-test("delivers a message to a server that starts after it was sent", async () => {
+test("delivers a message that was sent before the receiving server started", async () => {
   const server = createServer();
   const port = await listen(server);
   await new Promise((resolve) => server.close(resolve));
@@ -101,7 +101,7 @@ test("delivers a message to a server that starts after it was sent", async () =>
   expect(b.texts).toEqual(["a: hello"]);
 });
 
-test("backs off from a server that is not a peer until a request arrives from its address", async () => {
+test("backs off from an unrelated HTTP server and resumes sending when a request arrives from that address", async () => {
   let requests = 0;
   const server = createServer((_, response) => {
     requests += 1;
@@ -138,7 +138,7 @@ test("does not hang if a server responds with a protocol upgrade", async () => {
 
 test("delivers each message once under 30% packet loss", async () => {
   const plan = { rules: [{ kind: "loss", rate: 0.3 } as const] };
-  const { a, b } = await pair({
+  const { a, b } = await startPair({
     keys: [KEY],
     through: (inner) => new FaultyTransport({ inner, plan, seed: inner.self }),
   });
@@ -149,9 +149,9 @@ test("delivers each message once under 30% packet loss", async () => {
 });
 
 test("delivers over HTTPS with a custom CA", async (context) => {
-  const files = selfSigned(context);
+  const files = createSelfSignedCertificate(context);
   const [cert, key] = [files.cert, files.key].map((file) => readFileSync(file, "utf8"));
-  const { a, b } = await pair({ ca: cert! }, { cert, key });
+  const { a, b } = await startPair({ ca: cert! }, { cert, key });
   await a.transport.send(b.transport.self, Buffer.from("hello"));
   await eventually(() => b.texts.length === 1);
   expect(b.texts).toEqual(["a: hello"]);
@@ -177,7 +177,7 @@ test("delivers messages through handle() on a server that uses the Fetch API", a
   expect([a.texts, b.texts]).toEqual([["a: to myself"], ["a: hello"]]);
 });
 
-test("rejects invalid requests with the matching status code", async () => {
+test("rejects invalid requests with the appropriate HTTP status code", async () => {
   const { transport } = await open("a", "127.0.0.1:8081");
   const body = pack([Uint8Array.of(1, 2, 3)]);
   const statuses: [number, Request][] = [
@@ -198,7 +198,7 @@ test("rejects invalid requests with the matching status code", async () => {
 
 test("rejects a malformed address, or a non-loopback address without a key", () => {
   expect(() => new HttpTransport({ self: "a", address: "10.0.0.1:8081" })).toThrow(
-    'cannot listen on non-loopback address http://10.0.0.1:8081/gossip: set a cluster key or "insecure: true"',
+    'cannot listen on non-loopback address http://10.0.0.1:8081/gossip without encryption: set a cluster key or pass "insecure: true"',
   );
   expect(() => new HttpTransport({ self: "a", address: "a b" })).toThrow(
     'address must be host:port or an HTTP URL, got "a b"',

@@ -69,7 +69,7 @@ function fixture(limits: Partial<OutboxOptions> = {}) {
 }
 
 /** Waits one event loop turn. */
-function turn(): Promise<void> {
+function nextTurn(): Promise<void> {
   return new Promise((resolve) => {
     setImmediate(resolve);
   });
@@ -84,7 +84,7 @@ test("combines messages added in the same event loop turn into one batch with on
   const { add, batches } = fixture();
   for (const text of ["a", "b", "c"]) void add(text);
   expect(batches).toEqual([]);
-  await turn();
+  await nextTurn();
   expect(batches).toHaveLength(1);
   expect(batches[0]!.messageCount).toBe(3);
   expect(batches[0]!.entries).toMatchObject([
@@ -93,28 +93,28 @@ test("combines messages added in the same event loop turn into one batch with on
   expect(textsOf(batches)).toEqual(["a", "b", "c"]);
 });
 
-test("lists consecutive messages of the same kind once in an entry's labels and omits unlabeled messages", async () => {
+test("an entry's list of message kinds omits consecutive duplicates and unlabeled messages", async () => {
   const { outbox, batches } = fixture();
   for (const kind of ["summary", "summary", "update", "summary"]) {
     void outbox.add(Buffer.from("x"), { id: kind, kind });
   }
   void outbox.add(Buffer.from("x"), undefined);
-  await turn();
+  await nextTurn();
   const [entry] = batches[0]!.entries;
   expect(entry!.kinds).toEqual(["summary", "update", "summary"]);
   expect(entry!.ids).toHaveLength(4);
   expect(entry!.messages).toHaveLength(5);
 });
 
-test("queues messages while two batches are in flight and sends them when one completes", async () => {
+test("queues messages while two batches are in flight and sends them when either batch completes", async () => {
   const { add, batches, deliveries, inFlightPeak } = fixture();
   for (const text of ["a", "b", "c", "d"]) {
     void add(text);
-    await turn();
+    await nextTurn();
   }
   expect(batches.map((batch) => textsOf([batch]))).toEqual([["a"], ["b"]]);
   deliveries[0]!.complete();
-  await turn();
+  await nextTurn();
   expect(textsOf(batches.slice(2))).toEqual(["c", "d"]);
   expect(inFlightPeak()).toBe(IN_FLIGHT_MAX);
 });
@@ -122,7 +122,7 @@ test("queues messages while two batches are in flight and sends them when one co
 test("starts a new stream entry when the current one has the maximum number of messages", async () => {
   const { add, batches } = fixture({ entryMessagesMax: 3 });
   for (let i = 0; i < 8; i++) void add(`${i}`);
-  await turn();
+  await nextTurn();
   expect(batches).toHaveLength(1);
   expect(batches[0]!.entries.map(({ messages }) => messages.length)).toEqual([3, 3, 2]);
 });
@@ -130,7 +130,7 @@ test("starts a new stream entry when the current one has the maximum number of m
 test("starts a new stream entry at the byte limit and gives an oversized message its own entry", async () => {
   const { add, batches } = fixture({ entryBytesMax: 10 });
   for (const size of [4, 6, 1, 25, 9, 1, 1]) void add("x".repeat(size));
-  await turn();
+  await nextTurn();
   expect(batches[0]!.entries.map(({ bytes }) => bytes)).toEqual([10, 1, 25, 10, 1]);
 });
 
@@ -152,13 +152,13 @@ test("sends arbitrary messages once and in order, without exceeding the limits o
           sent.push(text);
           promises.push(add(text));
         }
-        await turn();
+        await nextTurn();
         if (burst % 2 === 1) deliveries[0]?.complete();
       }
       const closing = outbox.close();
       while (deliveries.length > 0) {
         deliveries[0]!.complete();
-        await turn();
+        await nextTurn();
       }
       await Promise.all([closing, ...promises]);
       expect(textsOf(batches)).toEqual(sent);
@@ -182,7 +182,7 @@ test("splits a large backlog into batches of bounded size", async () => {
   for (const text of all) void add(text);
   for (let rounds = 0; textsOf(batches).length < all.length; rounds++) {
     expect(rounds).toBeLessThan(10);
-    await turn();
+    await nextTurn();
     deliveries[0]?.complete();
   }
   expect(textsOf(batches)).toEqual(all);
@@ -192,15 +192,15 @@ test("splits a large backlog into batches of bounded size", async () => {
 test("add() resolves only after its message has been sent", async () => {
   const { add, deliveries, settled } = fixture();
   void add("a");
-  await turn();
+  await nextTurn();
   void add("b");
-  await turn();
+  await nextTurn();
   expect([...settled]).toEqual([]);
   deliveries[1]!.complete();
-  await turn();
+  await nextTurn();
   expect([...settled]).toEqual(["b"]);
   deliveries[0]!.complete();
-  await turn();
+  await nextTurn();
   expect([...settled]).toEqual(["b", "a"]);
 });
 
@@ -208,13 +208,13 @@ test("add() stays pending for a message that overflowed into a second batch", as
   const { add, deliveries, settled } = fixture();
   for (let i = 0; i < BATCH_MESSAGES; i++) void add(`${i}`);
   void add("left over");
-  await turn();
+  await nextTurn();
   void add("one more");
-  await turn();
+  await nextTurn();
   expect(deliveries).toHaveLength(2);
   expect(textsOf([deliveries[1]!.batch])).toEqual(["left over"]);
   deliveries[0]!.complete();
-  await turn();
+  await nextTurn();
   expect(settled.has("left over")).toBe(false);
 });
 
@@ -226,7 +226,7 @@ test("reports new messages as lost while the queue is full and accepts more once
   const dropped = outbox.add(bytes, undefined);
   expect(losses).toEqual([[1, "outbox-full"]]);
   await dropped;
-  await turn();
+  await nextTurn();
   expect(deliveries[0]!.batch.messageCount).toBeGreaterThanOrEqual(BATCH_MESSAGES);
   void outbox.add(bytes, undefined);
   expect(losses).toHaveLength(1);
@@ -249,11 +249,14 @@ test("close() sends all queued messages and settles every promise", async () => 
   const all = Array.from({ length: 3 * BATCH_MESSAGES }, (_, i) => `${i}`);
   const promises = all.map(add);
   const closing = outbox.close();
-  const early = await Promise.race([closing.then(() => "closed"), turn().then(() => "waiting")]);
+  const early = await Promise.race([
+    closing.then(() => "closed"),
+    nextTurn().then(() => "waiting"),
+  ]);
   expect(early).toBe("waiting");
   for (let rounds = 0; rounds < 10; rounds++) {
     deliveries[0]?.complete();
-    await turn();
+    await nextTurn();
   }
   await Promise.all([closing, ...promises]);
   expect(textsOf(batches)).toEqual(all);
@@ -271,12 +274,12 @@ test("close() on an idle outbox resolves immediately and is idempotent", async (
 test("a stalled batch does not block later batches", async () => {
   const { add, batches, deliveries } = fixture();
   void add("stuck");
-  await turn();
+  await nextTurn();
   for (let i = 0; i < 5; i++) {
     void add(`${i}`);
-    await turn();
+    await nextTurn();
     deliveries[1]!.complete();
-    await turn();
+    await nextTurn();
   }
   expect(textsOf(batches)).toEqual(["stuck", "0", "1", "2", "3", "4"]);
 });

@@ -13,7 +13,7 @@ import { StreamReader } from "../../../../robots/transport/redis/stream_reader.t
 import { BOUNDED_MS, eventually } from "../../../support/eventually.ts";
 import { freshRun, redisUrl, startRedis } from "../../../support/redis.ts";
 
-interface Seen {
+interface ReceivedEntry {
   readonly id: string;
   readonly fields: ReadonlyMap<string, Buffer>;
 }
@@ -34,7 +34,7 @@ async function fixture(url = redisUrl) {
     return reader;
   };
   const reader = open(blocking);
-  const entries: Seen[] = [];
+  const entries: ReceivedEntry[] = [];
   return {
     key,
     name: `blocking-${key}`,
@@ -52,7 +52,7 @@ async function fixture(url = redisUrl) {
 }
 
 /** Waits until the named connection is in a blocking read and returns its client ID. */
-async function blockedClient(admin: Redis, name: string): Promise<string> {
+async function waitForBlockedClient(admin: Redis, name: string): Promise<string> {
   let id: string | undefined;
   await eventually(async () => {
     const list = String(await admin.client("LIST")).split("\n");
@@ -112,7 +112,7 @@ test("resumes without duplicates each time its connection is killed", async () =
   start();
   for (let round = 0; round < 5; round++) {
     await eventually(() => blocking.status === "ready");
-    const id = await blockedClient(admin, name);
+    const id = await waitForBlockedClient(admin, name);
     for (const n of numbers(4 * round + 1, 4 * round + 2)) await add(n);
     await admin.call("CLIENT", "KILL", "ID", id);
     for (const n of numbers(4 * round + 3, 4 * round + 4)) await add(n);
@@ -136,7 +136,7 @@ test("resumes after all connections are killed", async () => {
   expect(texts()).toEqual(numbers(1, 3));
 });
 
-test("resumes after Redis restarts empty with lower entry IDs", async () => {
+test("resumes reading after Redis restarts without its data and assigns lower entry IDs", async () => {
   const first = await startRedis();
   const { add, admin, start, texts, entries } = await fixture(first.url);
   start();
@@ -158,7 +158,7 @@ test("resumes after Redis is paused for longer than the read timeout", async () 
   await add(1);
   await eventually(() => entries.length === 1);
   process.kill(pid, "SIGSTOP");
-  // The other client's command times out after 2 s, and the read after 3 s.
+  // Each ping times out after 2 s, so two pings outlast the 3 s read timeout.
   await expect(admin.ping()).rejects.toThrow("timed out");
   await expect(admin.ping()).rejects.toThrow("timed out");
   process.kill(pid, "SIGCONT");
@@ -185,7 +185,7 @@ test("close() does not wait for a blocking read to time out", async () => {
   for (let round = 0; round < 5; round++) {
     const { admin, name, reader, start } = await fixture();
     start();
-    await blockedClient(admin, name);
+    await waitForBlockedClient(admin, name);
     const beforeMs = performance.now();
     await reader.close();
     closingMs.push(performance.now() - beforeMs);
@@ -212,7 +212,7 @@ test("close() returns promptly while Redis is down", async () => {
   expect(performance.now() - beforeMs).toBeLessThan(BOUNDED_MS);
 });
 
-test("stops mid-batch when closed from the entry handler", async () => {
+test("skips the rest of a batch if the entry handler closes the reader", async () => {
   const { add, open, blocking } = await fixture();
   for (const n of numbers(1, 5)) await add(n);
   const seen: string[] = [];

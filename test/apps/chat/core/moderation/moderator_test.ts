@@ -20,7 +20,7 @@ function outcomeOf(text: string, checker = moderator): string {
 
 describe("Moderator with profanity", () => {
   it.each([
-    // Plain spelling, alone and inside other words.
+    // Undisguised profanity, both on its own and inside other words.
     ["oh shit", "oh ****"],
     ["what a motherfucker", "what a mother****er"],
     ["such bullshit", "such ********"],
@@ -167,7 +167,7 @@ describe("Moderator with a custom word list", () => {
 
   it.each(["forbid heck", "censor", "reject **"])("rejects the malformed line %j", (line) => {
     expect(() => readWords(`\n${line}`)).toThrow(
-      `word list line 2 must be censor, reject or allow followed by a word, got ${JSON.stringify(line)}`,
+      `word list line 2 must be 'censor WORD', 'reject WORD' or 'allow WORD', got ${JSON.stringify(line)}`,
     );
   });
 });

@@ -23,17 +23,18 @@ type HostInvariant = Invariant<HostNode, Operation>;
  */
 const HOST_TIMEOUT_MS = 1000;
 
-/** Interval between invariant checks, which is short relative to the bounds being checked. */
+/** Interval between invariant checks. It is much shorter than the time limits that they enforce. */
 const CHECK_INTERVAL_MS = 100;
 
 /**
- * Maximum failover time: the lease expires, the robot is detected as abandoned, and another host
- * starts it. Allows for one command timeout.
+ * Maximum failover time. It covers the lease expiring, another host noticing that the robot is not
+ * running, and one Redis command timing out.
  */
 const TAKEOVER_MS_MAX = LEASE_MS + ABANDONED_MS + COMMAND_TIMEOUT_MS;
 
 /** Maximum number of starts of a crash-looping robot within {@linkcode LOOP_MS}. */
 const LOOP_STARTS_MAX = 10;
+/** Length of the time window in which a crash-looping robot's starts are counted. */
 const LOOP_MS = 5000;
 
 /** Tracks the most recent state of each node. */
@@ -73,7 +74,7 @@ class NodeTracker {
   }
 }
 
-/** Two connected hosts never run the same robot for longer than one lease period. */
+/** Checks that two connected hosts never run the same robot for longer than one lease period. */
 export function noDuplicateRobots(): HostInvariant {
   const tracker = new NodeTracker();
   const sinceMs = new Map<RobotId, number>();
@@ -95,7 +96,7 @@ export function noDuplicateRobots(): HostInvariant {
   };
 }
 
-/** After its host fails, a robot restarts on a healthy host within `TAKEOVER_MS_MAX`. */
+/** Checks that a robot restarts on a healthy host within `TAKEOVER_MS_MAX` after its host fails. */
 export function failsOverInTime(robots: readonly RobotId[]): HostInvariant {
   const tracker = new NodeTracker();
   const heldMs = new Map(robots.map((robot) => [robot, 0]));
@@ -116,7 +117,7 @@ export function failsOverInTime(robots: readonly RobotId[]): HostInvariant {
   };
 }
 
-/** A killed robot stays down for the requested time, as long as its host is healthy. */
+/** Checks that a killed robot stays down for the requested time, as long as its host is healthy. */
 export function staysDown(): HostInvariant {
   const tracker = new NodeTracker();
   const killed = new Map<RobotId, { host: SimulatedHost; fromMs: number; untilMs: number }>();

@@ -60,7 +60,10 @@ export function hostSystem({
   };
 }
 
-/** Checks that each healthy robot runs exactly once and the assignment is balanced and stable. */
+/**
+ * Checks that each healthy robot is running on exactly one host, and that the assignment is
+ * balanced and stable.
+ */
 function isSettled(hosts: readonly SimulatedHost[], healthy: readonly RobotId[]): boolean {
   if (hosts.length === 0) return true;
   const running = hosts.flatMap((host) => host.running).sort();

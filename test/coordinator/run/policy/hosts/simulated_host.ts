@@ -1,5 +1,5 @@
 /**
- * A host in virtual time. It runs the real scheduling policy with simulated processes and
+ * A simulated host that runs the real scheduling policy in virtual time, with fake processes and
  * connections.
  *
  * @module
@@ -26,7 +26,7 @@ const POLL_MS = RENEW_MS / 2;
 /** Number of start jobs that a host processes concurrently. */
 const WORKERS = 2;
 
-/** Size of the range of command sequence numbers reserved for each start of a host. */
+/** Number of command sequence numbers reserved each time a host starts. */
 const COMMANDS_MAX = 1e6;
 
 /** Polling delay when the queue is empty or the host has no spare capacity. */
@@ -59,11 +59,11 @@ interface SimulatedProcess extends RobotProcess {
 export class SimulatedHost implements SystemNode<HostMessage, Operation> {
   readonly capacity: number;
   readonly robots: HostedRobots<SimulatedProcess>;
-  /** Time since which every lease renewal has succeeded on schedule. */
+  /** Start time of the current streak of successful, on-time lease renewals. */
   healthySinceMs = Infinity;
   /** Time of the last successful lease renewal and heartbeat. */
   lastPollMs = -Infinity;
-  /** Log of process starts. */
+  /** Records each time this host started a robot. */
   readonly starts: { readonly robot: RobotId; readonly atMs: number }[] = [];
   readonly #plan: HostPlan;
   readonly #world: SystemEnvironment<HostMessage>;
@@ -160,7 +160,7 @@ export class SimulatedHost implements SystemNode<HostMessage, Operation> {
     this.lastPollMs = nowMs;
   }
 
-  /** Processes start jobs sequentially. */
+  /** Handles queued requests to start robots, one at a time. */
   #work(): void {
     const idle = (): void => void this.#world.after(IDLE_MS, () => this.#work());
     this.#send(

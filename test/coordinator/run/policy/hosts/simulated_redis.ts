@@ -15,13 +15,16 @@ interface Announcement {
   readonly beat: number;
 }
 
-/** Each method models one command and takes the sender as its first argument. */
+/**
+ * A fake Redis server. Each method models one command and takes the calling host as its first
+ * argument.
+ */
 export class SimulatedRedis {
   readonly #nowMs: () => number;
   readonly #leases = new Map<RobotId, { readonly holder: string; readonly untilMs: number }>();
   readonly #hosts = new Map<string, Announcement>();
   readonly #failed = new Set<RobotId>();
-  /** Queued start jobs, mapped to the time at which their lock expires. */
+  /** Maps each robot that has a queued start job to the time at which the job's lock expires. */
   readonly #requests = new Map<RobotId, number>();
 
   constructor(nowMs: () => number) {

@@ -1,6 +1,6 @@
 /**
- * Tests that one robot wins and writes the output file even if claiming the winner key, writing the
- * file or accessing the store fails.
+ * Tests that one robot wins and writes the output file despite crashes, failed writes and store
+ * outages.
  */
 import { expect, test } from "vitest";
 
@@ -84,7 +84,7 @@ test("a failed file write is retried", () => {
   expect(stepsOf(run, "wrote").map(({ atMs }) => atMs >= 3000)).toEqual([true]);
 });
 
-test("the winner claims the winner key again after the store loses it", () => {
+test("the winning robot sets the winner key again after the store loses it", () => {
   const run = runChecked([{ kind: "store-amnesia", everyMs: 1000 }]);
   expect(stepsOf(run, "store-forgot").length).toBeGreaterThan(0);
   expect(stepsOf(run, "claimed").length).toBeGreaterThan(3);

@@ -116,7 +116,7 @@ describe.each(EXCHANGES)("vector model with %s", (exchange) => {
 describe("simulateVector", () => {
   const options: VectorOptions = { robots: 1000, words: 64, loss: 0.2, seed: "x" };
 
-  test("reports, for every round, the number of known words and of robots with the whole secret", () => {
+  test("reports for each round how many words are known and how many robots have the whole secret", () => {
     const { rounds, known, complete, messages, payloads } = simulateVector(options);
     expect(known).toHaveLength(rounds! + 1);
     expect(complete).toHaveLength(rounds! + 1);

@@ -1,5 +1,6 @@
 /**
- * Tests that a bug in a custom system is found, shrunk and reproduced, using the example counter.
+ * Uses the example counter to test that the simulator finds a bug in a custom system, reduces the
+ * failing run to a minimal case and reproduces it.
  */
 import { describe, expect, test } from "vitest";
 

@@ -1,5 +1,5 @@
 /**
- * Tests that committed offsets neither regress nor exceed the log.
+ * Tests the detection of committed offsets that move backward or point past the end of the log.
  *
  * @module
  */
@@ -28,7 +28,7 @@ function strictErrors(...history: readonly HistoryEvent[][]): readonly string[] 
   return kafka(all, "strict").badErrorTypes;
 }
 
-test("accepts listed offsets from acknowledged, pending and indeterminate commits", () => {
+test("accepts a committed offset whether the commit succeeded, is pending or has an unknown outcome", () => {
   expect(strictErrors(committed(3), listed(3))).toEqual([]);
   expect(strictErrors(listed(undefined), committed(3), listed(3))).toEqual([]);
   const [begin, end] = committed(5);
@@ -38,7 +38,7 @@ test("accepts listed offsets from acknowledged, pending and indeterminate commit
   );
 });
 
-test("reports committed-backwards for a listed offset below an acknowledged commit", () => {
+test("reports 'committed-backwards' when a node returns a lower offset than was committed", () => {
   const history = [...SENT, ...READ, ...committed(5), ...listed(3)];
   expect(kafka(history, "strict").anomalies["committed-backwards"]?.shown).toEqual([
     { key: "k", operations: [19, 21], offsets: [5, 3] },
@@ -56,7 +56,7 @@ test("accepts either the latest or the highest committed offset", () => {
   expect(strictErrors(committed(5), failed, listed(3))).toEqual(["committed-backwards"]);
 });
 
-test("reports committed-unsent for a listed offset beyond all sent messages", () => {
+test("reports 'committed-unsent' when a node returns a committed offset past the end of the log", () => {
   const history = [...SENT, ...READ, ...committed(5), ...listed(9)];
   expect(kafka(history, "strict").anomalies["committed-unsent"]?.shown).toEqual([
     { key: "k", operations: [21], offsets: [9, 7] },

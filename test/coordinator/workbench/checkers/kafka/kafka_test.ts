@@ -1,5 +1,5 @@
 /**
- * Tests the Kafka checker against Jepsen's recorded verdicts and on each anomaly.
+ * Tests that the Kafka checker detects each anomaly and agrees with Jepsen's recorded verdicts.
  *
  * @module
  */
@@ -10,7 +10,7 @@ import type {
   CheckMode,
 } from "../../../../../coordinator/workbench/checkers/history.ts";
 import { kafka } from "../../../../../coordinator/workbench/checkers/kafka/kafka.ts";
-import { casesOf, done, tally } from "../oracle.ts";
+import { loadCases, done, tally } from "../oracle.ts";
 
 interface ReferenceResult {
   readonly valid: boolean | "error";
@@ -40,7 +40,7 @@ function errors(mode: CheckMode, ...history: readonly HistoryEvent[][]): string[
 }
 
 test("matches Jepsen's verdicts and anomaly counts on all recorded histories", () => {
-  const cases = casesOf<ReferenceResult>("kafka");
+  const cases = loadCases<ReferenceResult>("kafka");
   expect(cases).toHaveLength(125);
   for (const { id, results, history } of cases) {
     if (results.valid === "error") continue;
@@ -62,9 +62,9 @@ test("matches Jepsen's verdicts and anomaly counts on all recorded histories", (
   }
 });
 
-test("returns a verdict and a remark for histories on which Jepsen throws", () => {
+test("returns a verdict and an explanatory note for histories that crash Jepsen's checker", () => {
   const verdicts: string[] = [];
-  for (const { results, history } of casesOf<ReferenceResult>("kafka")) {
+  for (const { results, history } of loadCases<ReferenceResult>("kafka")) {
     if (results.valid !== "error") continue;
     const { valid, errorTypes, remarks } = kafka(history, "compat");
     expect(results.error).toContain("IndexOutOfBoundsException");
@@ -84,9 +84,9 @@ test("returns a verdict and a remark for histories on which Jepsen throws", () =
   });
 });
 
-test("strict mode finds skipped messages that empty polls hide, without changing any recorded verdict", () => {
+test("strict mode finds additional skipped messages in the recorded histories but reaches the same verdicts", () => {
   const more: string[] = [];
-  for (const { source, history } of casesOf<ReferenceResult>("kafka")) {
+  for (const { source, history } of loadCases<ReferenceResult>("kafka")) {
     const compat = kafka(history, "compat");
     const strict = kafka(history, "strict");
     for (const [name, { count }] of Object.entries(strict.anomalies))
@@ -96,7 +96,7 @@ test("strict mode finds skipped messages that empty polls hide, without changing
   expect(tally(more)).toEqual({ "dup poll-skip": 1, "lose poll-skip": 1, "rndmut poll-skip": 1 });
 });
 
-test("reports lost-write for an unread message that precedes a polled one", () => {
+test("reports a lost write when a message is never polled but a later one is", () => {
   const history = [allSent("abc"), polled(letters("a"), 8), polled(letters("c"))].flat();
   const { anomalies, badErrorTypes } = kafka(history, "compat");
   expect(badErrorTypes).toEqual(["lost-write", "unseen"]);
@@ -111,7 +111,7 @@ test("reports a message that was never polled as 'unseen' only if its send was a
   expect(errors("compat", allSent("a"), unsent("b", "info"), polled(letters("a")))).toEqual([]);
 });
 
-test("reports inconsistent-offsets for two messages at one offset", () => {
+test("reports 'inconsistent-offsets' when two messages have the same offset", () => {
   const history = [sent("a", 0), sent("b", 0, 1), polled(letters("a"))].flat();
   const { errorTypes, anomalies } = kafka(history, "compat");
   expect(errorTypes).toContain("inconsistent-offsets");
@@ -188,7 +188,7 @@ test("allows gaps between offsets", () => {
   expect(errors("strict", ...history)).toEqual([]);
 });
 
-test("requires increasing send offsets per process but allows interleaved sends", () => {
+test("requires each process's messages to have increasing offsets, but allows other messages in between", () => {
   expect(
     errors(
       "compat",
@@ -231,7 +231,7 @@ test("reports an aborted read (G1a) when a poll returns a message whose send fai
   expect(anomalies["G1a"]?.shown).toEqual([{ key: "k", operations: [1, 3], values: ["a"] }]);
 });
 
-test("reports precommitted-read when a transaction polls its own send", () => {
+test("reports 'precommitted-read' when a transaction polls a message that it sent itself", () => {
   expect(errors("compat", txn(0, "a", letters("a")), polled(letters("a")))).toEqual([
     "precommitted-read",
   ]);
@@ -246,7 +246,7 @@ test("reports a dependency cycle (G1c) when two transactions read each other's m
   ]);
 });
 
-test("reports G1c-realtime when a poll completes before the send is invoked", () => {
+test("reports 'G1c-realtime' when a poll returns a message before it is sent", () => {
   const { badErrorTypes, anomalies } = kafka([...polled(letters("a")), ...allSent("a")], "compat");
   expect(badErrorTypes).toEqual(["G1c-realtime", "strong-PL-2-cycle-exists"]);
   expect(anomalies["G1c-realtime"]?.shown).toEqual([
@@ -267,7 +267,7 @@ test("reports a phantom when a poll returns a message that was never sent", () =
   ]);
 });
 
-test("accepts a key whose polls are all empty, although Jepsen throws", () => {
+test("accepts a key whose polls are all empty, a case that crashes Jepsen's checker", () => {
   const history = [...allSent("a"), ...polled(letters("a")), ...polled([], 9, "l")];
   const { valid, remarks } = kafka(history, "compat");
   expect(valid).toBe(true);
@@ -279,7 +279,8 @@ test("accepts a key whose polls are all empty, although Jepsen throws", () => {
 test("accepts a polled message whose send has an unknown outcome or no offset", () => {
   expect(errors("compat", unsent("a", "info"), allSent("b"), polled(letters("ab")))).toEqual([]);
   expect(errors("compat", sent("a", null), polled([[5, "a"]]))).toEqual([]);
-  // Polling the indeterminate send proves that it is in the log.
+  // The outcome of the first send is unknown, but a poll returns its message, so it must be in the
+  // log.
   const passed = [unsent("a", "info"), sent("b", 1), polled(letters("a")), polled(letters("b"))];
   expect(errors("compat", ...passed)).toEqual([]);
 });
@@ -367,8 +368,8 @@ function sendTwo(first: number, second: number): HistoryEvent[] {
 }
 
 /**
- * Builds a transaction that sends the letter `value`, using its position in the alphabet as the
- * offset, and whose poll returns `seen`.
+ * Builds a transaction that sends the letter `value` and polls the messages in `seen`. The letter's
+ * position in the alphabet is used as its offset.
  */
 function txn(process: number, value: string, seen: Json[]): HistoryEvent[] {
   return done(

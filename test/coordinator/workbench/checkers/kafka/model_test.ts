@@ -9,7 +9,7 @@ import type { HistoryEvent, Json } from "../../../../../coordinator/workbench/ch
 import { kafka } from "../../../../../coordinator/workbench/checkers/kafka/kafka.ts";
 import { done } from "../oracle.ts";
 
-test("accepts histories from a correct log in both modes", () => {
+test("accepts histories from a correct log in both compat and strict mode", () => {
   const step = fc.record({
     kind: fc.constantFrom(
       "send",
@@ -47,8 +47,8 @@ interface Step {
 }
 
 /**
- * Simulates clients that poll from their last or committed offset, followed by a final poll of
- * everything.
+ * Simulates clients of a correct log. Each client polls from its current position or from the
+ * committed offset. A final poll reads all messages.
  */
 function correctHistory(steps: readonly Step[]): HistoryEvent[] {
   const logs = new Map<string, [number, number][]>([

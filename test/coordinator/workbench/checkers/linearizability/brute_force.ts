@@ -61,8 +61,9 @@ interface PlannedCall {
   readonly client: number;
   readonly f: string;
   readonly argument: Json;
-  /** Random numbers that select the completion type and whether the result is forged. */
+  /** Random number that selects the operation's outcome. */
   readonly end: number;
+  /** Random number that determines whether the result is replaced with a forged one. */
   readonly forged: number;
 }
 
@@ -88,8 +89,9 @@ const anyCall: fc.Arbitrary<PlannedCall> = fc
   );
 
 /**
- * Generates register histories in which each operation takes effect at a random point in its
- * interval. Some operations are indeterminate. With `forge`, some results are wrong.
+ * Generates register histories in which each operation takes effect at a random time between its
+ * invocation and completion. Some operations have an unknown outcome. If `forge` is true, some
+ * results are deliberately wrong.
  */
 export function anyHistory(forge: boolean): fc.Arbitrary<HistoryEvent[]> {
   return fc

@@ -58,9 +58,20 @@ const infoWrite = (process: number, value: Json) => [
   complete(process, "write", value, "info"),
 ];
 
-/** Wraps each value with `key` and offsets the process numbers. */
-const withKey = (key: Json, history: readonly HistoryEvent[], by: number): HistoryEvent[] =>
-  history.map((event) => ({ ...event, process: event.process + by, value: [key, event.value] }));
+/**
+ * Returns a copy of the history with each value replaced by `[key, value]` and each process ID
+ * shifted by the given offset.
+ */
+const withKey = (
+  key: Json,
+  history: readonly HistoryEvent[],
+  processOffset: number,
+): HistoryEvent[] =>
+  history.map((event) => ({
+    ...event,
+    process: event.process + processOffset,
+    value: [key, event.value],
+  }));
 
 /** Builds a history with a large search space: ten concurrent writes, read in reverse order. */
 function hardHistory(last: number): HistoryEvent[] {
@@ -172,7 +183,7 @@ describe("register histories", () => {
     expect(failureOf(both).states.map(({ state }) => state)).toContain(2);
   });
 
-  test("rejects a read that completes before its write is invoked", () => {
+  test("rejects a read that returns a value before it is written", () => {
     const failure = failureOf([...read(0, 1), ...write(1, 1), ...write(1, 1)]);
     expect(failure.fitsAfterLater?.invokedAt).toBe(2);
     expect(failure.fitsAfter).toBe(null);
@@ -203,7 +214,7 @@ describe("register histories", () => {
     expect(verdict([...write(1, 2), ...infoWrite(0, 1), ...read(2, 2)])).toBe(true);
   });
 
-  test("rejects an indeterminate write observed before its invocation", () => {
+  test("rejects a read that sees an indeterminate write before that write is invoked", () => {
     expect(verdict([...read(2, 1), ...infoWrite(0, 1)])).toBe(false);
   });
 
@@ -213,13 +224,13 @@ describe("register histories", () => {
     expect(verdict([...seen, ...infoWrite(3, 1), ...read(2, 1)])).toBe(true);
   });
 
-  test("linearizes a chain of indeterminate operations invoked in reverse order", () => {
+  test("accepts indeterminate operations that must take effect in the reverse of their invocation order", () => {
     const prefix = [invoke(3, "cas", [2, 3]), invoke(2, "cas", [1, 2]), ...infoWrite(1, 1)];
     expect(verdict([...prefix, ...read(9, 3)])).toBe(true);
     expect(verdict([...prefix, ...read(9, 3), ...read(9, 2)])).toBe(false);
   });
 
-  test("defers an indeterminate write when a later read has no other possible source", () => {
+  test("linearizes an indeterminate write late when only that write can explain a later read", () => {
     const prefix = [...infoWrite(1, 1), invoke(2, "cas", [0, 1]), ...write(0, 0), ...read(0, 1)];
     const later = [...prefix, ...write(0, 5), ...read(0, 1)];
     expect(verdict(later)).toBe(true);
@@ -245,7 +256,7 @@ describe("register histories", () => {
     expect(verdict([...failed, ...read(1, 1)])).toBe(false);
   });
 
-  test("accepts a null read of a non-null register in compat mode only", () => {
+  test("only compat mode accepts a read that returns null although the register has a value", () => {
     const history = [...write(0, 1), ...read(1, null)];
     expect(verdict(history)).toBe(true);
     const strict = { model: casRegister("strict") };
@@ -298,7 +309,7 @@ describe("keyed histories", () => {
     });
   });
 
-  test("handles an indeterminate write in a keyed history", () => {
+  test("handles an indeterminate write in a history of [key, value] pairs", () => {
     const history = withKey(
       "x",
       [...infoWrite(0, 4), ...read(1, 4), ...cas(1, 4, 5), ...read(1, 5)],
@@ -307,7 +318,7 @@ describe("keyed histories", () => {
     expect(checkLinearizability(history, { model, keyed: true }).valid).toBe(true);
   });
 
-  test("throws on a value without a key", () => {
+  test("throws if a value is not a [key, value] pair", () => {
     expect(() => checkLinearizability(write(0, 1), { model, keyed: true })).toThrow(
       "event 0: values must be [key, value], got 1",
     );
@@ -355,13 +366,21 @@ describe("search limits", () => {
     expect(checkLinearizability(history, { model, limits }).valid).toBe("unknown");
   });
 
-  test("rejects a read of a long-overwritten value without an exhaustive search", () => {
+  test("detects a very stale read without an exhaustive search", () => {
     const history: HistoryEvent[] = [];
     const writers = [0, 1, 2, 3, 4, 5];
     for (let round = 0; round < 500; round++) {
       history.push(...infoWrite(10 + round, -round));
-      history.push(...writers.map((by) => invoke(by, "write", `${round}-${by}`)));
-      history.push(...writers.map((by) => complete(by, "write", `${round}-${by}`)));
+      history.push(
+        ...writers.map((processOffset) =>
+          invoke(processOffset, "write", `${round}-${processOffset}`),
+        ),
+      );
+      history.push(
+        ...writers.map((processOffset) =>
+          complete(processOffset, "write", `${round}-${processOffset}`),
+        ),
+      );
     }
     const { valid, steps, failure } = checkLinearizability([...history, ...read(6, "17-3")], {
       model,

@@ -29,7 +29,7 @@ import {
 import { casRegister } from "../../../../../coordinator/workbench/checkers/register_model.ts";
 import { anyHistory, prefixOf, isLinearizable, step } from "./brute_force.ts";
 
-test("Rows interns each distinct row once as the table grows", () => {
+test("Rows stores each distinct row only once, even after the hash table grows", () => {
   const rows = new Rows(3);
   const model = new Map<string, number>();
   for (let i = 0; i < 5000; i++) {
@@ -43,7 +43,10 @@ test("Rows interns each distinct row once as the table grows", () => {
   expect(rows.count).toBe(model.size);
 });
 
-/** Generates spans with distinct event indexes. Some never complete. */
+/**
+ * Generates the invocation and completion indexes of random operations. Some operations never
+ * complete.
+ */
 const anySpans = fc.array(fc.nat(5), { maxLength: 60 }).map((clients) => {
   const open = new Map<number, number>();
   const spans: { invokedAt: number; completedAt: number }[] = [];
@@ -85,7 +88,7 @@ test("OperationWindow contains exactly the pending operations at any position in
 const countOf = (kinds: readonly number[], kind: number) =>
   kinds.filter((one) => one === kind).length;
 
-test("compares the indeterminate operations used by two linearizations as multisets", () => {
+test("detects whether one linearization uses a subset of another's indeterminate operations", () => {
   const operations = Array.from({ length: 40 }, (_, i) => ({
     action: i % 4,
     invokedAt: i * 10,
@@ -200,12 +203,12 @@ test("isInfeasible rejects a read only if its value was definitely overwritten",
     return isInfeasible(machine, [write, over, read], read);
   };
   expect(isStale(1, 3)).toBe(true);
-  // The first write is concurrent with the second, or indeterminate.
+  // The read is not stale if the first write overlaps the second or has an unknown outcome.
   expect(isStale(4, 3)).toBe(false);
   expect(isStale(Infinity, 3)).toBe(false);
 });
 
-test("Candidates selects only operations that transitively enable a pending one", () => {
+test("Candidates selects only operations that lead to a state required by a pending operation", () => {
   const machine = new Machine(casRegister());
   const actionOf = (f: string, value: number | [number, number]) =>
     machine.actionOf({ f, value, known: f !== "cas" });

@@ -28,7 +28,7 @@ function graphOf(edges: readonly (readonly [number, number, number])[]): Graph {
 }
 
 /** Computes the transitive closure with Warshall's algorithm. */
-function reach(graph: Graph): boolean[][] {
+function transitiveClosure(graph: Graph): boolean[][] {
   const all = Array.from({ length: graph.vertices }, (_, v) => v);
   const reached = all.map((from) => all.map((to) => relationsBetween(graph, from, to) !== 0));
   for (const via of all)
@@ -60,7 +60,7 @@ test("merges the relations of duplicate edges and sorts edges by target", () => 
   );
 });
 
-test("inducedSubgraph keeps exactly the edges between its members", () => {
+test("inducedSubgraph keeps only the edges that connect the selected vertices", () => {
   fc.assert(
     fc.property(EDGES, fc.uniqueArray(fc.nat(7), { minLength: 1 }), (edges, some) => {
       const members = some.toSorted((a, b) => a - b);
@@ -80,7 +80,7 @@ test("components() returns the sets of mutually reachable vertices", () => {
   fc.assert(
     fc.property(EDGES, (edges) => {
       const graph = graphOf(edges);
-      const reached = reach(graph);
+      const reached = transitiveClosure(graph);
       const expected = reached
         .map((row, from) =>
           row.flatMap((reachable, to) =>
@@ -93,7 +93,7 @@ test("components() returns the sets of mutually reachable vertices", () => {
   );
 });
 
-test("reports only real cycles, and at least one if the graph is cyclic", () => {
+test("finds at least one cycle in a cyclic graph and never reports a cycle that does not exist", () => {
   fc.assert(
     fc.property(EDGES, (edges) => {
       const graph = graphOf(edges);
@@ -126,11 +126,11 @@ test("anyNonadjacentCycle finds a cycle that passes through a synthetic hub vert
 });
 
 /**
- * Returns the cycle names in a ladder graph of 4,000 transactions, which is expensive to search.
- * Each vertex links to both vertices of the next rung, and two anti-dependencies lead from top to
- * bottom.
+ * Builds a ladder-shaped graph of 4,000 transactions, which is expensive to search, and returns the
+ * names of the cycles found in it. Each vertex links to both vertices of the next rung, and two
+ * anti-dependencies lead from the top to the bottom.
  */
-function cyclesOfLadder(more: readonly (readonly [from: number, to: number])[]): string[] {
+function cyclesOfLadder(extraEdges: readonly (readonly [from: number, to: number])[]): string[] {
   const top = 4000;
   const edges = new Edges(top + 1);
   for (let from = 0; from < top - 2; from++) {
@@ -139,7 +139,7 @@ function cyclesOfLadder(more: readonly (readonly [from: number, to: number])[]):
   }
   for (const from of [top - 2, top - 1]) edges.add(from, top, RW);
   for (const to of [0, 1]) edges.add(top, to, RW);
-  for (const [from, to] of more) edges.add(from, to, RW);
+  for (const [from, to] of extraEdges) edges.add(from, to, RW);
   const completions = Array.from({ length: top + 1 }, (_, index) => index);
   return namedCycles(edges.graph(), completions, [WW, WR, RW]).map(({ name }) => name);
 }
@@ -153,7 +153,8 @@ test("finds a short cycle deep inside a large component", () => {
 });
 
 test("preserves reachability when all-to-all edges are routed through hub vertices", () => {
-  // 70 x 70 exceeds the hub threshold of 4,096 edges. Twenty vertices are both source and target.
+  // Connecting 70 sources to 70 targets takes more than 4,096 edges, so synthetic hub vertices are
+  // used. Twenty vertices are in both lists.
   const sources = Array.from({ length: 70 }, (_, at) => at);
   const targets = Array.from({ length: 70 }, (_, at) => at + 50);
   const edges = new Edges(120);

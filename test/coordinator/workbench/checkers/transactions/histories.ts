@@ -52,7 +52,10 @@ export function generateHistory(
   const history: HistoryEvent[] = [];
   const committed: State = new Map();
   const changed = new Map<string, number>();
-  /** The process holding each key's write lock. Enforced only for read-committed. */
+  /**
+   * Maps each key to the process that holds its write lock. Locks are enforced only under
+   * read-committed isolation.
+   */
   const locks = new Map<string, number>();
   const open = new Map<
     number,

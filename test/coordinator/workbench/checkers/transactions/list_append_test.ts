@@ -116,9 +116,10 @@ const SMALLEST: readonly AnomalyCase[] = [
 ];
 
 /**
- * Builds a history in which append 1 fails, append 2 is indeterminate and a read returns `list`.
+ * Builds a history in which appending 1 fails, appending 2 has an unknown outcome, and a read
+ * returns `list`.
  */
-const lists = (list: number[]) =>
+const historyWithRead = (list: number[]) =>
   concurrently(
     [[["append", "x", 1]], [["append", "x", 2]], [["append", "x", 3]], [["r", "x", list]]],
     [0],
@@ -162,13 +163,13 @@ describe("list-append", () => {
     expect(JSON.parse(JSON.stringify(found))).toEqual(found);
   });
 
-  test("reports dirty-update after a failed and an indeterminate append only if a successful append follows", () => {
-    expect(checkListAppend(lists([1, 2])).anomalies).not.toHaveProperty("dirty-update");
-    const [found] = checkListAppend(lists([1, 2, 3])).anomalies["dirty-update"]!;
+  test("reports 'dirty-update' only if an append that follows a failed one is known to have succeeded", () => {
+    expect(checkListAppend(historyWithRead([1, 2])).anomalies).not.toHaveProperty("dirty-update");
+    const [found] = checkListAppend(historyWithRead([1, 2, 3])).anomalies["dirty-update"]!;
     expect(found!.values).toEqual([1, 2, 3]);
   });
 
-  test("returns unknown if an element is appended twice", () => {
+  test("returns an unknown verdict if an element is appended twice", () => {
     const result = checkListAppend(concurrently([[["append", "x", 1]], [["append", "x", 1]]]));
     expect([result.valid, Object.keys(result.anomalies)]).toEqual([
       "unknown",
@@ -176,7 +177,7 @@ describe("list-append", () => {
     ]);
   });
 
-  test("returns unknown if there are no dependencies", () => {
+  test("returns an unknown verdict if no transaction depends on another", () => {
     const result = checkListAppend(serially([["append", "x", 1]]), { models: ["serializable"] });
     expect([result.valid, Object.keys(result.anomalies)]).toEqual([
       "unknown",
@@ -184,7 +185,7 @@ describe("list-append", () => {
     ]);
   });
 
-  test("only strict mode detects reads that miss the transaction's own write, return an unwritten value or contradict a null read", () => {
+  test("only strict mode detects reads that miss their transaction's writes, return unwritten values or contradict an earlier read of null", () => {
     const unseen = concurrently([
       [
         ["append", "x", 1],
@@ -225,6 +226,6 @@ describe("list-append", () => {
   test("throws on an unsupported micro-operation", () => {
     expect(() =>
       checkListAppend([{ process: 0, type: "invoke", f: "txn", value: [["w", 1, 2]] }]),
-    ).toThrow("micro-operations must be r or append");
+    ).toThrow('micro-operation type must be "r" or "append"');
   });
 });

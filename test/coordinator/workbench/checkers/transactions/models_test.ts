@@ -40,7 +40,7 @@ test("boundary() separates the weakest violated consistency models from the stro
   expect(boundary([])).toEqual({ not: [], alsoNot: [] });
 });
 
-test("modelNamed resolves aliases such as Adya's level names", () => {
+test("resolves aliases of consistency models, such as Adya's isolation level names", () => {
   expect(["PL-1", "PL-2.99", "PL-SS", "conflict-serializable", "toString"].map(modelNamed)).toEqual(
     ["read-uncommitted", "repeatable-read", "strict-serializable", "serializable", undefined],
   );

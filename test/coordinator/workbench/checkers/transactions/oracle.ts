@@ -28,7 +28,7 @@ export const ORACLE_MODELS: readonly ConsistencyModel[] = [
   "strict-serializable",
 ];
 
-export function oracle(name: string): OracleCase[] {
+export function loadCases(name: string): OracleCase[] {
   const file = new URL(`../../../../oracle/${name}.jsonl.gz`, import.meta.url);
   const lines = gunzipSync(readFileSync(file)).toString().trimEnd().split("\n");
   return lines.map((line) => {

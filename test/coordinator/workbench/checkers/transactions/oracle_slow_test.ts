@@ -1,18 +1,21 @@
 import { describe, expect, test } from "vitest";
 import { checkListAppend } from "../../../../../coordinator/workbench/checkers/transactions/list_append.ts";
 import { checkRwRegister } from "../../../../../coordinator/workbench/checkers/transactions/rw_register.ts";
-import { ORACLE_MODELS, oracle } from "./oracle.ts";
+import { ORACLE_MODELS, loadCases } from "./oracle.ts";
 
 const WORKLOADS = [
   ["txn_list_append", checkListAppend],
   ["txn_rw_register", checkRwRegister],
 ] as const;
 
-/** Histories on which Elle throws, because a key's longest read contains an unwritten element. */
+/**
+ * IDs of the histories that crash Elle because a key's longest read contains an element that was
+ * never written.
+ */
 const ELLE_THREW = [74, 182, 218, 524, 710, 989, 1049, 1173];
 
 describe.each(WORKLOADS)("%s", (name, check) => {
-  const cases = oracle(name);
+  const cases = loadCases(name);
 
   test("matches Elle's verdict, anomalies and weakest violated models", () => {
     let compared = 0;
@@ -37,7 +40,7 @@ describe.each(WORKLOADS)("%s", (name, check) => {
     expect(compared).toBe(name === "txn_list_append" ? 1768 : 1800);
   });
 
-  test("reports unwritten-value for histories on which Elle throws", () => {
+  test("reports 'unwritten-value' for the histories that crash Elle", () => {
     const threw = cases.filter(({ results }) =>
       Object.values(results).some(({ valid }) => valid === "error"),
     );
@@ -53,7 +56,7 @@ describe.each(WORKLOADS)("%s", (name, check) => {
     }
   });
 
-  test("strict mode differs from compat mode only as listed and never makes an invalid history valid", () => {
+  test("strict mode differs from compat mode only in the expected ways and is never more lenient", () => {
     const differences: Record<string, number> = {};
     for (const { history } of cases) {
       for (const model of ORACLE_MODELS) {
@@ -93,13 +96,15 @@ const DIFFERENCES = {
     "true to false": 33,
   },
   txn_rw_register: {
-    // Strict mode includes observed indeterminate writes and orders versions by real time.
+    // Strict mode treats an indeterminate write as committed if it was read, and also uses real
+    // time to order a key's values.
     "+G-nonadjacent-item": 1,
     "+G-nonadjacent-item-realtime": 1,
     "+G-single-item-realtime": 48,
     "+G2-item-realtime": 29,
     "-G-single-item-realtime": 1,
-    // A version cycle discards the version order of only its own key.
+    // If one key's values form a cycle, strict mode still uses the order inferred for the other
+    // keys.
     "+G2-item": 2,
     // Strict mode rejects a transaction that reads null and then a different value from the same
     // key.

@@ -1,6 +1,6 @@
 /**
- * Tests strict mode's real-time version order against the linearizability checker and a brute-force
- * search.
+ * Tests how strict mode uses real time to order a register's values. The verdicts are compared with
+ * those of the linearizability checker and a brute-force search.
  */
 import { describe, expect, it } from "vitest";
 
@@ -8,7 +8,7 @@ import type { HistoryEvent } from "../../../../../coordinator/workbench/checkers
 import { checkLinearizability } from "../../../../../coordinator/workbench/checkers/linearizability/linearizability.ts";
 import { casRegister } from "../../../../../coordinator/workbench/checkers/register_model.ts";
 import { checkRwRegister } from "../../../../../coordinator/workbench/checkers/transactions/rw_register.ts";
-import { oracle } from "./oracle.ts";
+import { loadCases } from "./oracle.ts";
 import { hasSerialOrder } from "./serial_order.ts";
 import { seededRandom } from "../../../../../robots/engine/random.ts";
 import type { Random } from "../../../../../robots/engine/random.ts";
@@ -79,7 +79,7 @@ describe("single-operation transactions on one register", () => {
 
 it("strict mode matches brute force on recorded histories, except two that cycle detection cannot decide", () => {
   const wrong: number[] = [];
-  for (const { id, history } of oracle("txn_rw_register")) {
+  for (const { id, history } of loadCases("txn_rw_register")) {
     const { valid } = checkRwRegister(history, { mode: "strict" });
     if (valid !== hasSerialOrder(history)) wrong.push(id);
   }

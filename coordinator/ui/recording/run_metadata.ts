@@ -11,7 +11,7 @@ import { type FaultPlan, isPartitionRule, type Rule } from "../../../robots/faul
 import { PAYLOAD } from "./event_recording.ts";
 import type { PartitionInterval, PlanHistory } from "./plan_history.ts";
 import type { RunConfig } from "../../../robots/redis/run_config.ts";
-import type { FaultFacts, RunFacts } from "../web/client/run.ts";
+import type { FaultMetadata, RunMetadata } from "../web/client/run.ts";
 import {
   EXPECTED_PERIODS_MAX,
   EXPECTED_STEP,
@@ -45,17 +45,17 @@ const SECRET_SYSTEM = "secret";
 const ASSUMED_LATENCY = { latencyMs: 1, latencyJitterMs: 9 };
 
 /** Builds the metadata of a real (not simulated) run. */
-export function factsOfRun(
+export function buildRealRunMetadata(
   { robots, copies, exchange, fanout, gossipMs, secret }: RunConfig,
   plans: PlanHistory,
   endMs: number,
   gossipStartMs: number,
-): RunFacts {
+): RunMetadata {
   const words = secret.wordCount;
   const shared = { robots, words, copies, exchange, fanout, gossipMs, faultsMs: endMs };
   const parameters = { system: SECRET_SYSTEM, ...ASSUMED_LATENCY, ...shared, plan: plans.first };
-  const facts = factsOf(parameters, endMs, gossipStartMs);
-  return { ...facts, faults: plans.partitions.map((each) => partitionFacts(each, endMs)) };
+  const metadata = buildRunMetadata(parameters, endMs, gossipStartMs);
+  return { ...metadata, faults: plans.partitions.map((each) => partitionMetadata(each, endMs)) };
 }
 
 /**
@@ -64,7 +64,11 @@ export function factsOfRun(
  * @param endMs Duration of the run.
  * @param gossipStartMs Time at which the robots started gossiping.
  */
-export function factsOf(parameters: RunParameters, endMs: number, gossipStartMs = 0): RunFacts {
+export function buildRunMetadata(
+  parameters: RunParameters,
+  endMs: number,
+  gossipStartMs = 0,
+): RunMetadata {
   const { system, robots, words, strategy, gossipMs, plan, faultsMs } = parameters;
   const periods = Math.min(EXPECTED_PERIODS_MAX, Math.ceil(endMs / gossipMs));
   const shares = expectedShares(expectationOf(parameters), periods);
@@ -75,7 +79,7 @@ export function factsOf(parameters: RunParameters, endMs: number, gossipStartMs 
     services: [],
     faults: plan.rules.filter(isPartitionRule).map((rule) => {
       const { afterMs = 0, untilMs = faultsMs } = rule;
-      return partitionFacts({ rule, fromMs: afterMs, toMs: untilMs }, faultsMs);
+      return partitionMetadata({ rule, fromMs: afterMs, toMs: untilMs }, faultsMs);
     }),
     roundS: gossipMs / 1000,
     ...(system === SECRET_SYSTEM && {
@@ -96,7 +100,10 @@ export function factsOf(parameters: RunParameters, endMs: number, gossipStartMs 
   };
 }
 
-function partitionFacts({ rule, fromMs, toMs }: PartitionInterval, endMs: number): FaultFacts {
+function partitionMetadata(
+  { rule, fromMs, toMs }: PartitionInterval,
+  endMs: number,
+): FaultMetadata {
   return {
     kind: "cut",
     fromS: fromMs / 1000,

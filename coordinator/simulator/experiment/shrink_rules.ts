@@ -1,5 +1,5 @@
 /**
- * Generates simplified fault plans as shrinking candidates.
+ * Generates simpler versions of a fault plan for the shrinker to try.
  *
  * @module
  */
@@ -13,7 +13,15 @@ import { firstThatFails, type Trials } from "./delta_debugging.ts";
 type Fields = Readonly<Record<string, unknown>>;
 
 /** Rule fields that the shrinker tries to simplify by setting them to 1. */
-const COUNTS = ["rate", "enterRate", "leaveRate", "lossRate", "copies", "bytes", "times"];
+const RATE_AND_COUNT_FIELDS = [
+  "rate",
+  "enterRate",
+  "leaveRate",
+  "lossRate",
+  "copies",
+  "bytes",
+  "times",
+];
 
 /** Smallest step by which a rule's time window is narrowed. */
 const WINDOW_MS_MIN = 10;
@@ -24,8 +32,10 @@ const WINDOW_MS_MIN = 10;
  */
 export function withRobots(scenario: Scenario, robots: number): Scenario {
   const names = new Set<string>(Array.from({ length: robots }, (_, index) => robotName(index)));
-  const rules = scenario.plan.rules.flatMap((rule) => withNames(rule, (name) => names.has(name)));
-  return withTicks(
+  const rules = scenario.plan.rules.flatMap((rule) =>
+    restrictToRobots(rule, (name) => names.has(name)),
+  );
+  return withSkippedTicks(
     {
       ...scenario,
       robots,
@@ -36,8 +46,10 @@ export function withRobots(scenario: Scenario, robots: number): Scenario {
   );
 }
 
-/** Returns a copy of `scenario` with its skipped ticks replaced. */
-export function withTicks(
+/**
+ * Returns a copy of `scenario` that skips the given ticks instead of the ones it currently skips.
+ */
+export function withSkippedTicks(
   scenario: Scenario,
   skipped: NonNullable<Scenario["skippedTicks"]>,
 ): Scenario {
@@ -82,16 +94,16 @@ function* simplerForms(rule: Rule): Generator<Rule> {
     const { [name]: _, ...rest } = fields;
     yield* parseRule(rest);
   }
-  for (const name of COUNTS) {
+  for (const name of RATE_AND_COUNT_FIELDS) {
     if (typeof fields[name] === "number" && fields[name] !== 1)
       yield* parseRule({ ...fields, [name]: 1 });
   }
-  for (const name of robotsOf(rule)) yield* withNames(rule, (other) => other !== name);
+  for (const name of robotsOf(rule)) yield* restrictToRobots(rule, (other) => other !== name);
 }
 
 /**
- * Yields variants of a rule with its window trimmed at either end: by half, then a quarter, and so
- * on.
+ * Yields variants of a rule that start later or end earlier. The time window is shortened by half,
+ * then by a quarter, and so on.
  */
 function* narrowerWindows(rule: Rule, endMs: number): Generator<Rule> {
   const { afterMs = 0 } = rule;
@@ -114,7 +126,7 @@ function robotsOf(rule: Rule): string[] {
  * Restricts a rule to the robots for which `kept` returns true. Returns an empty array if that
  * would leave one of the rule's robot lists empty.
  */
-function withNames(rule: Rule, kept: (name: string) => boolean): Rule[] {
+function restrictToRobots(rule: Rule, kept: (name: string) => boolean): Rule[] {
   const fields: Record<string, unknown> = { ...rule };
   for (const [name, value] of Object.entries(fields)) {
     if (Array.isArray(value))

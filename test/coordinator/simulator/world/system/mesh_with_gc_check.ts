@@ -1,7 +1,7 @@
 /**
- * A variant of the simulated mesh that converges only once tombstones and metadata from before node
- * restarts have been garbage-collected. Garbage collection takes time, so run it with
- * `hearsay sim --system FILE --gossip-ms 2000`.
+ * A variant of the simulated mesh with a stricter convergence check: all tombstones, and all
+ * metadata left over from node restarts, must have been garbage-collected. Because that takes time,
+ * run it with `hearsay sim --system FILE --gossip-ms 2000`.
  *
  * @module
  */
