@@ -121,6 +121,7 @@ function parseAddress(address: string): { readonly host: string; readonly port: 
   const colon = address.lastIndexOf(":");
   const port = Number(address.slice(colon + 1));
   const host = address.slice(0, colon).replace(/^\[|\]$/g, "");
-  if (colon > 0 && Number.isInteger(port) && port > 0 && port < 65_536) return { host, port };
+  if (colon > 0 && host !== "" && Number.isInteger(port) && port > 0 && port < 65_536)
+    return { host, port };
   throw new InvalidValueError(`address must be host:port, got ${JSON.stringify(address)}`);
 }
