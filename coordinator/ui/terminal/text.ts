@@ -10,19 +10,29 @@ import { stripVTControlCharacters } from "node:util";
 const UNPRINTABLE = /[\p{C}\p{Zl}\p{Zp}]/gu;
 
 /**
- * Matches text in which every character is one column wide. Almost all output matches, so its width
- * is quick to compute.
+ * Matches text in which every character is one column wide. The width of such text equals its
+ * length, which is a fast path for almost all output.
  */
 const NARROW = /^[\x20-\x7e·×…─-▟✓✗♛]*$/;
 
 const require = createRequire(import.meta.url);
 let stringWidth: ((text: string) => number) | undefined;
 
+const ESC = "\u001b";
+const CSI_SEQUENCE = new RegExp(`${ESC}\\[[0-?]*[ -/]*[@-~]`, "g");
+
 const graphemes = new Intl.Segmenter("en", { granularity: "grapheme" });
 
 /** Strips escape sequences and control characters. */
 export function plainText(text: string): string {
-  return stripVTControlCharacters(text).replaceAll(UNPRINTABLE, "");
+  return stripEscapes(text).replaceAll(UNPRINTABLE, "");
+}
+
+/** Strips terminal escape sequences, such as color codes. */
+export function stripEscapes(text: string): string {
+  // Remove CSI escape sequences first to work around a bug in Node 22. Its `stripVTControlCharacters`
+  // also deletes a word that appears between a CSI sequence and a BEL character.
+  return stripVTControlCharacters(text.replaceAll(CSI_SEQUENCE, ""));
 }
 
 /** Returns the display width of plain text, in columns. */

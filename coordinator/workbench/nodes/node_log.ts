@@ -5,7 +5,7 @@
  */
 import { createWriteStream, type WriteStream } from "node:fs";
 import type { Readable } from "node:stream";
-import { stripVTControlCharacters } from "node:util";
+import { stripEscapes } from "../../ui/terminal/text.ts";
 import { printablePrefix } from "./node_output.ts";
 import { LineReader } from "../../../robots/node/line_reader.ts";
 
@@ -109,5 +109,5 @@ function lastLines(text: string): string[] {
  * escaped.
  */
 function sanitizeLine(line: string): string {
-  return printablePrefix(stripVTControlCharacters(line).replaceAll("\t", "  ").trimEnd(), 1000);
+  return printablePrefix(stripEscapes(line).replaceAll("\t", "  ").trimEnd(), 1000);
 }
