@@ -5,9 +5,16 @@
  * @module
  */
 import { nodeOf } from "../crdt/generations.ts";
-import { stringifyJson } from "../engine/json.ts";
 import type { MeshStore } from "./mesh_store.ts";
-import { type Json, KIND, prefixOf, type Value, type MeshInput } from "./values.ts";
+import {
+  checkString,
+  type Json,
+  KIND,
+  prefixOf,
+  serialize,
+  type Value,
+  type MeshInput,
+} from "./values.ts";
 
 /** A local or remote change to a key. */
 export interface Change<V extends MeshInput = Value> {
@@ -40,7 +47,7 @@ export class MeshMap<V extends MeshInput = Value> {
 
   /** Returns the value of `key` in the local replica, or `undefined` if it is absent. */
   get(key: string): V | undefined {
-    return this.store.get(this.prefix + key) as V | undefined;
+    return this.store.get(this.prefix + checkString("key", key)) as V | undefined;
   }
 
   /** Returns whether `key` exists in the local replica. */
@@ -52,7 +59,7 @@ export class MeshMap<V extends MeshInput = Value> {
    * Returns the ID of the node that last wrote `key`, or an empty string if the writer is unknown.
    */
   writerOf(key: string): string {
-    return nodeOf(this.store.writerOf(this.prefix + key));
+    return nodeOf(this.store.writerOf(this.prefix + checkString("key", key)));
   }
 
   /**
@@ -60,13 +67,14 @@ export class MeshMap<V extends MeshInput = Value> {
    *
    * @param options With `ephemeral: true`, the key is visible only while this node is alive.
    *   Defaults to false.
-   * @throws InvalidTypeError if the value is neither JSON nor a Uint8Array.
+   * @throws InvalidTypeError if the key is not a string, or the value is neither JSON nor a
+   *   Uint8Array.
    * @throws InvalidValueError if the value is too large, or the key is too long or not valid
    *   Unicode.
    * @throws MeshClosedError if the mesh is closed.
    */
   set(key: string, value: V, { ephemeral = false }: { readonly ephemeral?: boolean } = {}): void {
-    this.store.set(this.prefix + key, value, ephemeral);
+    this.store.set(this.prefix + checkString("key", key), value, ephemeral);
   }
 
   /**
@@ -75,8 +83,8 @@ export class MeshMap<V extends MeshInput = Value> {
    * @throws MeshClosedError if the key exists and the mesh is closed.
    */
   delete(key: string): boolean {
-    // An ephemeral key is hidden while the node that wrote it is presumed dead. Do not delete such
-    // a key, because that node may recover.
+    // An ephemeral key is hidden while its writer is presumed dead. Do not delete a hidden key,
+    // because the writer may recover.
     return this.has(key) && this.store.delete(this.prefix + key);
   }
 
@@ -150,7 +158,7 @@ export class MeshSet<V extends Json> {
   }
 
   #keyOf(value: V): string {
-    return this.#prefix + stringifyJson(value);
+    return this.#prefix + serialize(value);
   }
 }
 

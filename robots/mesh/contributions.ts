@@ -8,17 +8,18 @@
  *
  * @module
  */
-import { InvalidValueError } from "../errors.ts";
+import { InvalidTypeError, InvalidValueError } from "../errors.ts";
 import { stringifyJson } from "../engine/json.ts";
 import { nodeOf } from "../crdt/generations.ts";
-import type { Json } from "./values.ts";
+import { describeType, type Json } from "./values.ts";
 
 /** A function that merges two values. It must be commutative, associative and idempotent. */
 export type Merge<V extends Json> = (a: V, b: V) => V;
 
 /**
- * The amount that a node added to a counter during one generation (process start). In the array
- * form, the amount also includes the additions of the older generations listed after it.
+ * The amount that one generation (process start) of a node added to a counter. After compaction, it
+ * is an array: the combined amount, followed by the names of the older generations that it
+ * includes.
  */
 export type Count = number | readonly [count: number, ...included: string[]];
 
@@ -87,6 +88,8 @@ function copyOf<V extends Json>(value: V): V {
 
 function checkFinite(value: number): number {
   if (Number.isFinite(value)) return value;
+  if (typeof value !== "number")
+    throw new InvalidTypeError(`value must be a number, got ${describeType(value)}`);
   throw new InvalidValueError(`value must be a finite number, got ${value}`);
 }
 
@@ -113,13 +116,13 @@ export function sumOf(contributions: Contributions<Count>): number {
 }
 
 /**
- * Computes the writes that fold previous generations' contributions into the current one. All
- * members must have seen those contributions.
+ * Computes the writes that merge a node's contributions from before its restart into its current
+ * contribution. Call it only after all members have received the old contributions.
  *
  * @param entries Contribution keys and values.
  * @param writer Name of the current generation.
- * @param isReplicated Whether all members have seen the combined contributions, so the old ones can
- *   be deleted.
+ * @param isReplicated Whether all members have received the merged result. If so, the old
+ *   contributions can be deleted.
  * @returns The value to set for each key, or `undefined` to delete the key.
  */
 export function compactContributions<V extends Json>(

@@ -12,10 +12,11 @@ import type { MeshCore } from "./mesh_core.ts";
 const SYNC_INTERVAL_MS = 100;
 
 /**
- * Resolves once a peer has every write that `core` currently has, including writes from other
+ * Waits until a peer has received the entire current state of `core`, including writes from other
  * nodes. Resolves immediately if there are no peers.
  *
- * @param timeoutMs Maximum wait, since peers may have crashed without being detected yet.
+ * @param timeoutMs Maximum time to wait. A limit is needed because peers that appear alive may have
+ *   crashed.
  */
 export async function drain(core: MeshCore, timeoutMs: number): Promise<void> {
   const target = core.state.versions.seen();

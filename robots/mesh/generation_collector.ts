@@ -16,11 +16,11 @@ import type { Member } from "./member.ts";
 import type { Membership } from "./membership.ts";
 
 /**
- * Callback that takes over the keys this node owned before it restarted. It is first called once
- * all members have seen the writes made before the restart.
+ * Callback through which a restarted node takes over its old keys. It is called twice. The first
+ * call happens once all members have received the writes from before the restart. The second
+ * happens once they have also received the first call's writes.
  *
- * @param isReplicated False on the first call. True on the second, when all members have also seen
- *   the writes made during the first.
+ * @param isReplicated False on the first call and true on the second.
  */
 export type InheritCallback = (isReplicated: boolean) => void;
 
@@ -28,17 +28,17 @@ export class GenerationCollector {
   readonly #state: KvMap;
   readonly #membership: Membership;
   readonly #onInherit: InheritCallback;
-  /**
-   * Maps each member's ID to the hash that the member list had when the member last synced with
-   * this node.
-   */
+  /** Hash of the member list at the time of the last sync with each member, keyed by member ID. */
   readonly #syncedMemberListHashes = new Map<string, number>();
-  /** Whether this node has received all surviving writes that it made before it restarted. */
+  /**
+   * Whether this node has recovered its own writes from before the restart. Writes that no peer
+   * received do not count.
+   */
   #hasAllWrites = false;
   #phase: "none" | "started" | "done" = "none";
   /**
-   * Sequence number of the last write this node made to take over the keys it owned before
-   * restarting.
+   * After a restart, this node takes over its old keys by rewriting them. This is the sequence
+   * number of the last such write.
    */
   #lastWriteSeq = 0;
 
@@ -57,9 +57,9 @@ export class GenerationCollector {
   }
 
   /**
-   * The highest generation number recorded for this node in the replicated state, or `undefined` if
-   * none exceeds the current one. A higher number can exist after the clock is set back, even if no
-   * member list contains it anymore.
+   * This node's highest generation number in the replicated state, or `undefined` if the current
+   * generation is the highest. An earlier process can have a higher number if the clock was set
+   * back since it started.
    */
   get newerGeneration(): number | undefined {
     const { id, generation } = this.#membership.self;
@@ -68,31 +68,33 @@ export class GenerationCollector {
   }
 
   /**
-   * Removes this node's previous generations from the version vector once it is certain to have
-   * received all of their surviving writes. Returns whether anything was removed.
+   * Removes this node's previous generations (process starts) from the version vector. Does nothing
+   * while a peer may still hold writes from them that this node is missing. Returns whether
+   * anything was removed.
    */
   collect(): boolean {
     const { self, members, roster, hasPendingSeeds } = this.#membership;
     const others = members.filter(({ id, status }) => id !== self.id && status !== "left");
     // An isolated node cannot know which writes other nodes have.
     if (hasPendingSeeds || others.length === 0) return false;
-    // A member that was in sync before it died cannot have any writes that this node is missing.
+    // Dead members count too, provided that they synced before they died. Such a member has no
+    // writes that this node is missing.
     this.#hasAllWrites = others.every(({ id }) => this.#syncedMemberListHashes.get(id) === roster);
     if (!this.#hasAllWrites) return false;
     return this.#state.forgetGenerations(self.id, self.generation - 1);
   }
 
   /**
-   * Whether this node has started taking over the keys it owned before restarting and is waiting
-   * for those writes to replicate.
+   * Whether this node has rewritten its old keys after a restart and is waiting for those writes to
+   * replicate.
    */
   get isWaiting(): boolean {
     return this.#phase === "started";
   }
 
   /**
-   * Runs the next step in taking over the keys that this node owned before it restarted. A step
-   * runs only after all members have seen the writes it depends on.
+   * Runs the next step of taking over this node's old keys after a restart. Does nothing until all
+   * members have received the writes that the step depends on.
    */
   inherit(): void {
     const { collected, node, versions } = this.#state;

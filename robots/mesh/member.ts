@@ -109,10 +109,11 @@ const MEMBER_LIST_BYTES_MAX = 96 * 1024;
 const MEMBER_BYTES = 32;
 
 /**
- * Selects members to evict to make space for a new one: departed members first, then dead ones.
+ * Selects members to evict so that `newcomer` fits in the member list. Members that have left are
+ * evicted before dead ones.
  *
- * @returns `undefined` if eviction cannot free enough space, which in practice requires forged
- *   members.
+ * @returns `undefined` if not enough space can be freed. In practice, this happens only if the list
+ *   is flooded with forged members.
  */
 export function selectEvictions(newcomer: Member, members: Iterable<Member>): Member[] | undefined {
   const all = [...members];

@@ -76,7 +76,9 @@ export interface MembershipEffects {
   nowMs(): number;
   /** Returns a small payload to piggyback on an outgoing ping or ack. */
   probePayload(): Uint8Array;
-  /** Called when a peer knows of a node that has this node's ID but a higher generation number. */
+  /**
+   * Called when a peer reports another process with this node's ID and a higher generation number.
+   */
   superseded(newer: Member): void;
 }
 
@@ -87,8 +89,8 @@ const RUMOR_FANOUT = 3;
 /** Maximum size of the updates in one message, chosen to fit in a datagram. */
 const RUMOR_BYTES_MAX = 900;
 /**
- * Scales the number of times each update is gossiped, which is this value times log10 of the
- * cluster size.
+ * Controls how often a membership update is repeated. The number of transmissions is this value
+ * times log10 of the cluster size.
  */
 const RETRANSMIT_MULTIPLIER = 4;
 /** Base interval between exchanges of the full member list. */
@@ -98,7 +100,8 @@ const SYNC_SCALING_THRESHOLD = 32;
 /** Number of members that a node notifies directly when it leaves the mesh. */
 const LEAVE_FANOUT = 6;
 /**
- * How long to keep gossiping to a member that was declared dead, so that it can prove it is alive.
+ * How long to keep gossiping to a member after it is declared dead. This gives a wrongly declared
+ * member a chance to prove that it is alive.
  */
 const GOSSIP_TO_DEAD_MS = 30_000;
 
@@ -303,9 +306,9 @@ export class Membership {
   }
 
   /**
-   * Picks a suspected member's record to include in a ping to `id`. If `id` is itself suspected,
-   * its own record is sent so that it can refute the suspicion. Otherwise the suspicion closest to
-   * expiry is sent, in case `id` has a newer record.
+   * Picks the suspicion to include in a ping to member `id`. If the recipient is itself suspected,
+   * it is notified so that it can refute the suspicion. Otherwise, the suspicion closest to expiry
+   * is sent, because the recipient may have newer information.
    */
   #pickSuspectFor(id: string): Member | undefined {
     const member = this.#members.get(id);
@@ -315,8 +318,8 @@ export class Membership {
   }
 
   /**
-   * Replies with newer records if the sender has outdated information about itself or about a
-   * member that it reports as suspect or dead.
+   * Corrects a sender whose information is outdated by replying with a newer member record. Only
+   * the sender's own record and its reports of suspected or dead members are checked.
    */
   #sendCorrections(sender: Member, updates: readonly Member[]): void {
     const accused = updates.filter(({ status }) => status === "suspect" || status === "dead");
@@ -340,8 +343,8 @@ export class Membership {
   }
 
   /**
-   * Picks the next member to probe. All nodes step through the member list at the same pace, using
-   * the shared clock, so that every member is probed once per interval.
+   * Picks the next member to probe. All nodes use the shared clock to rotate through the member
+   * list at the same pace. As a result, every member is probed once per interval.
    */
   #nextTarget(): string | undefined {
     const ids = [this.#self, ...this.#liveMembers()].map(({ id }) => id).sort();

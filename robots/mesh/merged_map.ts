@@ -15,7 +15,7 @@ import {
   SEPARATOR,
   type Aggregator,
 } from "./contributions.ts";
-import { type Json, KIND, prefixOf } from "./values.ts";
+import { checkString, type Json, KIND, prefixOf, serialize } from "./values.ts";
 
 /**
  * A rule for combining values: `max` keeps the largest number, `sum` counts each addition exactly
@@ -31,8 +31,8 @@ export class MergedMap<V extends Json> {
   readonly #prefix: string;
   readonly #aggregator: Aggregator<V, Json>;
   /**
-   * The values that writers contributed to each key, sorted by writer so that all nodes merge them
-   * in the same order.
+   * Each writer's contribution to each key. Contributions are sorted by writer so that all nodes
+   * merge them in the same order.
    */
   readonly #contributions = new Map<string, ReadonlyMap<string, Json>>();
   readonly #listeners = new Set<(change: Change<V>) => void>();
@@ -50,27 +50,30 @@ export class MergedMap<V extends Json> {
 
   /** Returns the merged value of `key`, or `undefined` if it is absent. */
   get(key: string): V | undefined {
+    checkString("key", key);
     const contributions = this.#contributions.get(key);
     return contributions && this.#aggregator.total(contributions);
   }
 
   /** Returns whether `key` exists in the local replica. */
   has(key: string): boolean {
+    checkString("key", key);
     return this.#contributions.has(key);
   }
 
   /**
    * Merges `value` into the current value of `key`.
    *
-   * @throws InvalidTypeError if the result is not JSON.
+   * @throws InvalidTypeError if the key is not a string or the value has the wrong type.
    * @throws InvalidValueError if a number is not finite, or the key or result is too large.
    * @throws MeshClosedError if the mesh is closed.
    */
   add(key: string, value: V): void {
+    checkString("key", key);
     const before = this.#contributions.get(key)?.get(this.#store.writer);
     const after = this.#aggregator.add(before, value);
     const localKey = this.#prefix + key + SEPARATOR + this.#store.writer;
-    if (stringifyJson(after) !== stringifyJson(before)) this.#store.set(localKey, after);
+    if (serialize(after) !== stringifyJson(before)) this.#store.set(localKey, after);
   }
 
   /**
@@ -79,6 +82,7 @@ export class MergedMap<V extends Json> {
    * @throws MeshClosedError if the key exists and the mesh is closed.
    */
   delete(key: string): boolean {
+    checkString("key", key);
     const generations = [...(this.#contributions.get(key)?.keys() ?? [])];
     for (const generation of generations)
       this.#store.delete(this.#prefix + key + SEPARATOR + generation);
@@ -142,6 +146,7 @@ export class MeshCounter {
    * Adds to the counter.
    *
    * @param delta Amount to add; may be negative. Defaults to 1.
+   * @throws InvalidTypeError if `delta` is not a number.
    * @throws InvalidValueError if `delta` is not finite.
    * @throws MeshClosedError if the mesh is closed.
    */

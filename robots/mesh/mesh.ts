@@ -33,7 +33,7 @@ import type { MeshEvents, MeshPeer, MeshStatus } from "./mesh_status.ts";
 import { MeshStore } from "./mesh_store.ts";
 import { TimerGroup } from "./timer_group.ts";
 import type { Merge } from "./contributions.ts";
-import type { Json, Value, MeshInput } from "./values.ts";
+import { checkArray, type Json, type Value, type MeshInput } from "./values.ts";
 
 /**
  * How long a node counts as newly joined. If two nodes share an ID, the newly joined one leaves.
@@ -41,8 +41,9 @@ import type { Json, Value, MeshInput } from "./values.ts";
 const NEWCOMER_PERIOD_MS = 5000;
 
 /**
- * Two nodes with the same ID keep displacing each other. The newly joined one leaves the mesh after
- * being displaced this many times. If the limit were too low, both nodes could leave.
+ * Number of times a newly joined node may be displaced by a node with the same ID before it leaves
+ * the mesh. Such nodes displace each other in turn, so a very low limit could make both of them
+ * leave.
  */
 const SUPERSEDED_MAX = 10;
 
@@ -80,10 +81,7 @@ export class Mesh implements AsyncDisposable {
   ]);
   /** Time of the first contact with another member. */
   #firstContactMs: number | undefined;
-  /**
-   * Whether this node had only recently joined when it was first displaced by a node with the same
-   * ID.
-   */
+  /** Whether this node was new to the mesh when its ID first conflicted with another node's. */
   #isNewcomer: boolean | undefined;
   readonly #joined = Promise.withResolvers<void>();
   readonly #timers = new TimerGroup();
@@ -143,7 +141,8 @@ export class Mesh implements AsyncDisposable {
    * not wait for the initial sync; see {@linkcode Mesh.joined}.
    *
    * @param previous A mesh that closed after a name conflict. The new node takes over its state.
-   * @throws InvalidValueError if an option is invalid.
+   * @throws InvalidTypeError if an option has the wrong type.
+   * @throws InvalidValueError if an option is unknown, malformed or out of range.
    * @throws KeyRequiredError if `bind` is not a loopback address and neither `keys` nor `insecure`
    *   is set.
    * @throws StorageLockedError if `dir` is already in use.
@@ -249,7 +248,8 @@ export class Mesh implements AsyncDisposable {
    *
    * @param options With `ephemeral: true`, the key is visible only while this node is alive.
    *   Defaults to false.
-   * @throws InvalidTypeError if the value is neither JSON nor a Uint8Array.
+   * @throws InvalidTypeError if the key is not a string, or the value is neither JSON nor a
+   *   Uint8Array.
    * @throws InvalidValueError if the value is too large, or the key is too long or not valid
    *   Unicode.
    * @throws MeshClosedError if the mesh is closed.
@@ -392,8 +392,11 @@ export class Mesh implements AsyncDisposable {
    * replaces the previous one; pass `[]` to heal.
    *
    * @param ids Node IDs, or `"all"` for all current and future members.
+   * @throws InvalidTypeError if `ids` is neither an array of strings nor `"all"`.
    */
   partition(ids: readonly string[] | "all"): void {
+    if (ids !== "all")
+      checkArray('ids must be an array of strings or "all"', ids, (id) => typeof id === "string");
     this.#partitionedFrom = ids === "all" ? ids : new Set(ids);
   }
 
@@ -473,9 +476,9 @@ export class Mesh implements AsyncDisposable {
   }
 
   /**
-   * Restarts the protocol with a higher generation number after this node learns that its current
-   * number is outdated. If the clock was set back, one restart is enough. Otherwise another node
-   * has the same ID, so this node connects to it to determine which of the two must leave.
+   * Restarts the protocol with a higher generation number, because the current number is outdated.
+   * There are two possible causes. If the clock was set back, the restart solves the problem. If
+   * the node at `address` has the same ID, a handshake with it decides which node must leave.
    */
   #startNewGeneration(generation: number, address = ""): void {
     if (address !== this.#transport.address)

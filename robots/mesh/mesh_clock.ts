@@ -65,7 +65,8 @@ export class MeshClock {
   }
 
   /**
-   * Records a peer's clock skew, and adopts the peer's time if its clock has been running longer.
+   * Records a peer's clock skew. Adopts the peer's time if its clock has been running longer than
+   * the local clock.
    */
   observe(id: string, { nowMs, ageMs, skewMs }: MeshTime): void {
     this.#skewsMs.set(id, skewMs);

@@ -131,7 +131,8 @@ export class MeshCore {
       forwards: () => this.membership.size > fanout + 1,
       onPending: () => this.#pushSoon(),
       onChange: (key) => {
-        // An update fires a removal and an insertion; record the key once.
+        // An update is reported as a removal followed by an insertion, so avoid recording the key
+        // twice.
         if (key !== this.#changedKeys.at(-1)) this.#changedKeys.push(key);
       },
       ...(journal === undefined ? {} : { journal }),
@@ -191,13 +192,13 @@ export class MeshCore {
     );
     this.membership.join(peers);
     if (previous !== undefined) {
-      // Repeat the writes of the instance being replaced, because peers may discard the originals
-      // as obsolete.
+      // Peers may discard the previous instance's writes as obsolete, so repeat them from this
+      // instance.
       this.state.takeOver(previous.state.node);
       for (const { done } of previous.#flushes) this.flush(done);
     }
-    // Before exchanging data with peers, check whether the journal contains a higher generation
-    // number for this node.
+    // The journal may show that this node's generation number is outdated. Check for that before
+    // exchanging data with peers.
     this.#schedule(0, () => void this.#checkSuperseded());
     this.#schedule(randomBelow(environment.random, syncIntervalMs), () => this.#sync());
   }
@@ -237,8 +238,8 @@ export class MeshCore {
     const [targetGeneration, message] = decodeGossip(body) ?? [];
     if (message === undefined || targetGeneration !== this.#robot.generation) return;
     const { from } = message;
-    // Ignore messages that the peer sent before it restarted, because the version metadata for
-    // their writes may have been pruned.
+    // Ignore messages that the peer sent before it restarted. The version metadata needed to merge
+    // them may already have been pruned.
     const { generation = NaN } = this.membership.memberOf(from) ?? {};
     if (wireGenerationOf(generation) !== message.generation) return;
     this.#partners.markVerified(from);
@@ -251,8 +252,8 @@ export class MeshCore {
   }
 
   /**
-   * Calls `done` once all previous local writes are on disk or, without a journal, replicated to a
-   * peer. Waits indefinitely if there is neither a journal nor a peer.
+   * Calls `done` once all previous local writes are on disk. If there is no journal, waits until a
+   * peer has received them instead. That wait has no timeout, even if there are no peers.
    */
   flush(done: () => void): void {
     if (this.#isPersistent) {
@@ -281,7 +282,8 @@ export class MeshCore {
   }
 
   /**
-   * Returns whether the generation name `name` belongs to a process that is still a live member.
+   * Returns whether the process identified by `name` is still a live member. Returns false if its
+   * node has restarted since.
    */
   isAlive(name: string): boolean {
     if (name === this.state.node) return true;
@@ -367,7 +369,8 @@ export class MeshCore {
   }
 
   /**
-   * Calls the `superseded` callback if the state contains a higher generation number for this node.
+   * Calls the `superseded` callback if the replicated state shows that this node's generation
+   * number is outdated.
    */
   #checkSuperseded(): boolean {
     const { newerGeneration: newer } = this.#collector;
@@ -414,7 +417,8 @@ export class MeshCore {
     if (isEqual) this.#environment.synced?.();
     if (!isEqual) this.#changed();
     else if (payload.roster === this.membership.roster) this.#collector.markInSync(member);
-    // If the member lists differ, only the node whose list has the lower hash starts a sync.
+    // Sync if the peer's member list differs from the local one. To avoid a duplicate sync, only
+    // the node with the lower hash starts it.
     if (payload.roster > this.membership.roster) this.membership.syncWith(member.id);
   }
 

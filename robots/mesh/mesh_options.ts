@@ -3,11 +3,12 @@
  *
  * @module
  */
-import { InvalidValueError } from "../errors.ts";
+import { InvalidTypeError, InvalidValueError } from "../errors.ts";
 import { quote } from "../engine/format.ts";
 import { isRobotId } from "../engine/ids.ts";
 import type { MembershipOptions } from "./membership.ts";
 import type { MeshTransport, UdpOptions } from "./mesh_transport.ts";
+import { checkArray, checkString, describeType } from "./values.ts";
 
 /** Options for `Mesh.open()`. */
 export interface MeshOptions extends UdpOptions, MembershipOptions {
@@ -74,21 +75,28 @@ const OPTION_NAMES = [
 /** Matches addresses such as `localhost:5001` and `[::1]:5001`. */
 const ADDRESS_PATTERN = /^[^\s/]+:\d{1,5}$/;
 
-/** Validates mesh options. @throws InvalidValueError if an option is unknown or invalid. */
+/**
+ * Validates mesh options.
+ *
+ * @throws InvalidTypeError if an option has the wrong type.
+ * @throws InvalidValueError if an option is unknown, malformed or out of range.
+ */
 export function checkOptions(options: MeshOptions): void {
   const { id, transport, peers = [], keys = [], retry = {} } = options ?? {};
-  if (typeof id !== "string" || !isRobotId(id))
+  checkString("id", id);
+  if (!isRobotId(id))
     throwInvalid(
       `id must be 1 to 64 characters long and contain only letters, digits, "_", "." or "-"`,
       id,
     );
-  const isPeer = (peer: unknown): boolean =>
-    typeof peer === "string" && (transport !== undefined || ADDRESS_PATTERN.test(peer));
-  if (!Array.isArray(peers) || !peers.every(isPeer))
-    throwInvalid(`peers must be an array of strings such as "localhost:5001"`, peers);
-  if (!Array.isArray(keys) || keys.some((key) => !isKey(key)))
-    throwInvalid("keys must be an array of strings or Uint8Arrays", typeof keys);
-  if (typeof retry !== "object" || retry === null) throwInvalid("retry must be an object", retry);
+  const peersRequirement = 'peers must be an array of strings such as "localhost:5001"';
+  checkArray(peersRequirement, peers, (peer) => typeof peer === "string");
+  if (transport === undefined && !peers.every((peer) => ADDRESS_PATTERN.test(peer)))
+    throwInvalid(peersRequirement, peers);
+  checkArray("keys must be an array of strings or Uint8Arrays", keys, isKey);
+  if (typeof retry !== "object" || retry === null)
+    throw new InvalidTypeError(`retry must be an object, got ${describeType(retry)}`);
+  if (options.dir !== undefined) checkString("dir", options.dir);
   checkNumbers(options, OPTION_LIMITS);
   checkNumbers(retry, RETRY_OPTION_LIMITS);
   const unknownOption = Object.keys(options).find((name) => !OPTION_NAMES.includes(name));
@@ -114,7 +122,9 @@ function isKey(key: unknown): boolean {
 function checkNumbers(options: object, limits: Readonly<Record<string, Limits>>): void {
   for (const [name, [min, max]] of Object.entries(limits)) {
     const value: unknown = (options as Record<string, unknown>)[name] ?? min;
-    const isValid = Number.isFinite(value) && (value as number) >= min && (value as number) <= max;
+    if (typeof value !== "number")
+      throw new InvalidTypeError(`${name} must be a number, got ${describeType(value)}`);
+    const isValid = value >= min && value <= max;
     if (!isValid) throwInvalid(`${name} must be a number from ${min} to ${max}`, value);
   }
 }

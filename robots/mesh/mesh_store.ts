@@ -64,7 +64,9 @@ export class MeshStore {
     return this.#core.state.node;
   }
 
-  /** Switches to a replacement `MeshCore`, which must have the same state as the current one. */
+  /**
+   * Switches to a new `MeshCore`, which must contain the same data as the core that it replaces.
+   */
   attach(core: MeshCore): void {
     this.#core = core;
     this.#hasInherited = false;
@@ -112,8 +114,8 @@ export class MeshStore {
   }
 
   /**
-   * Yields, in key order, the entries of a collection whose keys begin with `start`. The
-   * collection's `prefix` is removed from each key.
+   * Yields a collection's entries in key order. Only keys that begin with `start` are included.
+   * Keys are returned without the collection's `prefix`.
    */
   *entries(prefix: string, start = ""): Generator<[key: string, value: Value]> {
     for (const key of this.#keysFrom(prefix, prefix + start)) {

@@ -33,8 +33,9 @@ export interface MeshPeerInfo {
 /** A transport for a mesh. Transports that route by node ID can omit all optional properties. */
 export interface MeshTransport extends Transport {
   /**
-   * A name that changes each time the node starts and sorts after its earlier names. If two nodes
-   * have the same ID, it determines which one leaves.
+   * A name that identifies the current process of this node. After each restart, the new name must
+   * sort after the previous one. If two nodes have the same ID, the node with the later name
+   * leaves.
    */
   readonly generation?: string;
   /** Address advertised to peers. */
@@ -77,14 +78,14 @@ export interface UdpOptions {
 
 const PORT_MAX = 65_535;
 
-/** Interval between attempts to connect to the seed peers until the node has joined the mesh. */
+/** How often to contact the seed peers while the node is trying to join the mesh. */
 const JOIN_INTERVAL_MS = 500;
-/** Interval between attempts to connect to the seed peers after the node has joined the mesh. */
+/** How often to contact the seed peers once the node has joined the mesh. */
 const REJOIN_INTERVAL_MS = 30_000;
 
 /**
- * Connects to the seed addresses periodically until the timers are canceled. Seeds may start after
- * this node, and two parts of a mesh may have formed independently.
+ * Connects to the seed addresses periodically until the timers are canceled. Repeating the attempt
+ * finds seeds that start late. It also joins parts of a mesh that formed independently.
  */
 export function connectPeriodically(
   transport: MeshTransport,

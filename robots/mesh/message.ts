@@ -20,8 +20,10 @@ export const REPORT = 4;
 type Gossip = Message<undefined, Uint8Array>;
 
 /**
- * @param generation The recipient's generation. Without it, a restarted recipient could mistake a
- *   stale response for the response to its own request.
+ * Encodes a gossip message.
+ *
+ * @param generation The recipient's generation number. It lets the recipient ignore responses to
+ *   requests that it made before a restart.
  */
 export function encodeGossip(message: Gossip, generation: number): Uint8Array {
   return new ByteWriter()

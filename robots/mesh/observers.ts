@@ -37,8 +37,8 @@ export interface ObservedMember {
   /** Returns the digest of the member's state. */
   readonly digest: () => StateDigest;
   /**
-   * Called when an observer subscribes or renews its subscription. The node can then stop treating
-   * `id` as a potential member.
+   * Called when observer `id` subscribes or renews its subscription. This tells the node that `id`
+   * is not a member, even if it was listed as a seed peer.
    */
   readonly onSubscribe: (id: string) => void;
   readonly send: (to: string, report: Uint8Array) => void;

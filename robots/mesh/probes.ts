@@ -6,7 +6,7 @@
  */
 import type { Environment } from "../engine/environment.ts";
 
-/** Maximum local health score. Timeouts are multiplied by the score plus one. */
+/** Maximum local health score. Probe timeouts are multiplied by `score + 1`. */
 const HEALTH_SCORE_MAX = 8;
 
 /** Lifeguard's local health multiplier. The score is 0 when healthy and rises with missed acks. */
@@ -78,8 +78,8 @@ export class Probes {
       const probe = this.#pending.get(seq);
       if (probe === undefined) return;
       this.#pending.delete(seq);
-      // If the members asked to probe indirectly did not respond either, the fault is probably
-      // local.
+      // Penalize this node's health score for each helper that did not respond. If the helpers are
+      // unreachable too, the fault is probably local.
       health.worsen(Math.max(1, probe.helpers));
       this.#effects.failed(id);
     });
@@ -89,7 +89,8 @@ export class Probes {
   probeForPeer(id: string, done: (isAlive: boolean) => void): void {
     const seq = this.#register(() => done(true));
     this.#effects.ping(id, seq);
-    // Time out early, so that the nack reaches the requester before its own timeout.
+    // Use a shorter timeout than the requesting peer, so that the peer is still waiting when the
+    // nack arrives.
     this.#environment.after(this.#options.probeTimeoutMs * 0.8, () => {
       if (this.#pending.delete(seq)) done(false);
     });
@@ -101,7 +102,7 @@ export class Probes {
     probe?.onAck();
   }
 
-  /** Records that a member asked to probe on this node's behalf could not reach the target. */
+  /** Handles a nack, which means that another member's indirect probe did not reach the target. */
   onNack(seq: number): void {
     const probe = this.#pending.get(seq);
     if (probe !== undefined) probe.helpers -= 1;

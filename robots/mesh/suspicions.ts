@@ -10,7 +10,7 @@ import type { Cancel, Environment } from "../engine/environment.ts";
 /** Number of members that must confirm a suspicion for its timeout to shrink to the minimum. */
 const CONFIRMATIONS = 3;
 
-/** Maximum timeout as a multiple of the minimum. */
+/** Ratio of the maximum suspicion timeout to the minimum. */
 const MAX_TIMEOUT_MULTIPLIER = 6;
 
 interface Suspicion {
@@ -70,8 +70,8 @@ export class Suspicions {
     };
     suspicion.accusers.add(accuser);
     this.#suspicions.set(id, suspicion);
-    // The member that raised the suspicion cannot also confirm it. After a mass failure, there may
-    // be no other member left to do so.
+    // Do not expect more confirmations than the remaining members can provide, for example after a
+    // mass failure. Subtract one because the accuser cannot confirm its own suspicion.
     const confirmers = Math.min(CONFIRMATIONS, this.#aliveCount() - 1);
     const changed = confirmers === this.#confirmerCount ? [suspicion] : this.#suspicions.values();
     this.#confirmerCount = confirmers;

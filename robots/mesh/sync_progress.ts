@@ -10,16 +10,17 @@ import { exceedsVersions, type VersionVector } from "../crdt/version_vector.ts";
 export function lastReplicatedSeq({ node, seenBy }: KvMap): number {
   let last = 0;
   for (const [name, versions] of seenBy) {
-    // Read this generation's version vector entry directly. A peer that has marked the generation
-    // as ended has not necessarily received its writes.
+    // Use the sequence number that the peer actually reported for this process. A peer can mark a
+    // process as ended without having received all of its writes.
     if (name !== node) last = Math.max(last, versions.get(node) ?? 0);
   }
   return last;
 }
 
 /**
- * Tracks the initial sync, which is complete once this node has all writes in the first version
- * vector that a peer reported. Waiting for equal states might never finish under continuous writes.
+ * Tracks a node's initial sync. The target is the first version vector that a peer reports, and the
+ * sync is complete once this node reaches it. The target is fixed because a node might never catch
+ * up with a peer that writes continuously.
  */
 export class InitialSyncTracker {
   #goal: VersionVector | undefined;

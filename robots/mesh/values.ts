@@ -52,8 +52,7 @@ const EPHEMERAL_PREFIX = " ";
  */
 export function encodeValue(value: MeshInput, ephemeral = false): KvValue {
   const isBytes = value instanceof Uint8Array;
-  // Serialization throws if the value contains a circular reference.
-  const text = isBytes ? "" : stringifyJson(value);
+  const text = isBytes ? "" : serialize(value);
   // `text` is undefined if the value's `toJSON()` returns undefined.
   const nonJson = isBytes
     ? undefined
@@ -68,6 +67,57 @@ export function encodeValue(value: MeshInput, ephemeral = false): KvValue {
   bytes[0] = Number(ephemeral);
   bytes.set(value, 1);
   return bytes;
+}
+
+/**
+ * Serializes a caller's value as JSON.
+ *
+ * @throws InvalidTypeError if serialization fails, for example on a circular reference.
+ */
+export function serialize(value: unknown): string {
+  try {
+    return stringifyJson(value);
+  } catch (cause) {
+    if (!(cause instanceof TypeError)) throw cause;
+    const [reason] = cause.message.split("\n");
+    throw new InvalidTypeError(`cannot serialize value: ${reason}`, { cause });
+  }
+}
+
+/** Describes the type of a value for an error message, without revealing the value. */
+export function describeType(value: unknown): string {
+  if (value === undefined || value === null) return String(value);
+  if (Array.isArray(value)) return "an array";
+  return typeof value === "object" ? "an object" : `a ${typeof value}`;
+}
+
+/**
+ * Returns `value` after checking its type.
+ *
+ * @throws InvalidTypeError if it is not a string.
+ */
+export function checkString(name: string, value: unknown): string {
+  if (typeof value === "string") return value;
+  throw new InvalidTypeError(`${name} must be a string, got ${describeType(value)}`);
+}
+
+/**
+ * Checks the types of an array argument and its items.
+ *
+ * @throws InvalidTypeError if `value` is not an array or an item fails `isItem`.
+ */
+export function checkArray(
+  requirement: string,
+  value: unknown,
+  isItem: (item: unknown) => boolean,
+): void {
+  if (!Array.isArray(value))
+    throw new InvalidTypeError(`${requirement}, got ${describeType(value)}`);
+  const index = value.findIndex((item) => !isItem(item));
+  if (index !== -1)
+    throw new InvalidTypeError(
+      `${requirement}, got ${describeType(value[index])} at index ${index}`,
+    );
 }
 
 /**
@@ -139,6 +189,7 @@ const SEPARATOR = "\0";
  * @throws InvalidValueError if `name` contains NUL, which separates names from keys.
  */
 export function prefixOf(kind: (typeof KIND)[keyof typeof KIND], name: string): string {
+  checkString("collection name", name);
   if (!name.includes(SEPARATOR)) return `${kind}${name}${SEPARATOR}`;
   throw new InvalidValueError("collection name must not contain a NUL character");
 }

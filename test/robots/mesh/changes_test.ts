@@ -3,7 +3,7 @@ import { expect, test } from "vitest";
 
 import { ChangeQueue } from "../../../robots/mesh/changes.ts";
 
-test("resolves pending next() calls in order and marks the remaining calls as done when return() is called", async () => {
+test("pending next() calls receive changes in order until return() ends the iteration", async () => {
   const queue = new ChangeQueue<{ readonly key: string }>(() => {});
   const waiting = [queue.next(), queue.next(), queue.next()];
   queue.add({ key: "a" });

@@ -55,7 +55,7 @@ function skewedIds(...skewsMs: number[]): string[] {
   return findSkewedNodes(new Map(skewsMs.map((skewMs, i) => [IDS[i]!, skewMs])));
 }
 
-test("measures clock skew against the majority of nodes, or against the shared clock if there is no majority", () => {
+test("measures clock skew against the majority of nodes, falling back to the shared clock", () => {
   expect(skewedIds()).toEqual([]);
   expect(skewedIds(0)).toEqual([]);
   expect([skewedIds(0, HOUR_MS), skewedIds(0, -HOUR_MS)]).toEqual([["b"], ["b"]]);
@@ -80,7 +80,7 @@ async function openSkewed(network: MemoryNetwork, id: string, aheadMs: number): 
 }
 
 test.each(CLOCKS)(
-  "status() lists only node %s as skewed when its clock is off by %i ms, and stops listing it after it leaves",
+  "status() reports node %s, whose clock is off by %i ms, as skewed until the node leaves",
   async (skewedId, aheadMs) => {
     vi.useFakeTimers();
     onTestFinished(() => void vi.useRealTimers());

@@ -86,7 +86,7 @@ test("a merged map is unaffected when readers or the merge function mutate value
   expect(remote!.get("ann")).toEqual({ paris: 1, oslo: 2 });
 });
 
-test("a write replaces a value that the node has already read, even if the clocks are skewed", () => {
+test("a new write overrides a previously received value despite clock skew", () => {
   const world = new MeshWorld();
   const a = new MeshMap(world.start("a", {}, 3_600_000).store, "");
   const b = new MeshMap(world.start("b").store, "");
@@ -225,7 +225,7 @@ test("a log has the same order on every node and can be read starting from a cur
   ]);
 });
 
-test("an ephemeral key disappears when its writer is declared dead and reappears when the writer recovers", () => {
+test("an ephemeral key is hidden only while its writer is considered dead", () => {
   const world = new MeshWorld();
   const [a, b] = [world.start("a"), world.start("b")];
   world.start("c");

@@ -34,7 +34,7 @@ const steps = fc.array(
 );
 
 describe("counter compaction", () => {
-  test("preserves the counter's total regardless of the order in which the compaction writes arrive", () => {
+  test("preserves the counter's total when compaction writes arrive in any order", () => {
     fc.assert(
       fc.property(steps, (generations) => {
         let contributions: Contributions<Count> = new Map([["b.1", 100]]);
@@ -70,7 +70,7 @@ describe("counter compaction", () => {
     );
   });
 
-  test("compaction skips other nodes' contributions and does nothing if the local node has only one", () => {
+  test("compaction does nothing unless the local node has more than one contribution", () => {
     expect(compactContributions(new Map([["a.1", 5]]), "a.2", SUM, false).size).toBe(0);
     expect(
       compactContributions(

@@ -7,6 +7,8 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import {
+  InvalidTypeError,
+  InvalidValueError,
   KeyRequiredError,
   Mesh,
   MeshClosedError,
@@ -44,6 +46,67 @@ test("pending and new operations on a closed mesh fail with MeshClosedError", as
   for (const error of [...pending, ...later])
     expect(await error).toEqual([MeshClosedError, "ERR_MESH_CLOSED"]);
 });
+
+const circular: Record<string, unknown> = {};
+circular["self"] = circular;
+
+test.each<[string, (mesh: Mesh) => unknown, string]>([
+  ["set() with a circular value", (mesh) => mesh.set("a", circular), "circular"],
+  [
+    "MeshSet.add() with a circular value",
+    (mesh) => mesh.valueSet("s").add(circular as never),
+    "circular",
+  ],
+  [
+    "MergedMap.add() with a circular value",
+    (mesh) => mesh.map<number>("m", { merge: (a) => a }).add("a", circular as never),
+    "circular",
+  ],
+  [
+    "set(undefined, 2)",
+    (mesh) => mesh.set(undefined as never, 2),
+    "key must be a string, got undefined",
+  ],
+  ["get(5)", (mesh) => mesh.get(5 as never), "key must be a string, got a number"],
+  ["delete(null)", (mesh) => mesh.delete(null as never), "key must be a string, got null"],
+  [
+    "MergedMap.add(5, 1)",
+    (mesh) => mesh.map("m", { merge: "max" }).add(5 as never, 1),
+    "key must be a string",
+  ],
+  ["counter(5)", (mesh) => mesh.counter(5 as never), "collection name must be a string"],
+  [
+    'MeshCounter.add("1")',
+    (mesh) => mesh.counter("c").add("1" as never),
+    "must be a number, got a string",
+  ],
+  ["partition(5)", (mesh) => mesh.partition(5 as never), 'or "all", got a number'],
+  ['partition("bob")', (mesh) => mesh.partition("bob" as never), 'or "all", got a string'],
+  ["partition([5])", (mesh) => mesh.partition([5] as never), "got a number at index 0"],
+])("%s throws InvalidTypeError", async (_, action, message) => {
+  await using mesh = await Mesh.open({ id: "a" });
+  expect(() => action(mesh)).toThrow(InvalidTypeError);
+  expect(() => action(mesh)).toThrow(message);
+});
+
+test.each<[object, string]>([
+  [{ id: 5 }, "id must be a string, got a number"],
+  [{ peers: "x" }, '"localhost:5001", got a string'],
+  [{ keys: [undefined] }, "Uint8Arrays, got undefined at index 0"],
+  [{ dir: 5 }, "dir must be a string, got a number"],
+  [{ fanout: "3" }, "fanout must be a number, got a string"],
+])("open() throws InvalidTypeError for %o", async (options, message) => {
+  const opening = Mesh.open({ id: "a", ...options });
+  await expect(opening).rejects.toThrow(InvalidTypeError);
+  await expect(opening).rejects.toThrow(message);
+});
+
+test.each([{ id: "a b" }, { peers: ["x"] }, { fanout: Number.NaN }])(
+  "open() throws InvalidValueError for %o",
+  async (options) => {
+    await expect(Mesh.open({ id: "a", ...options })).rejects.toThrow(InvalidValueError);
+  },
+);
 
 test("the nameConflict event carries a NameConflictError", async () => {
   await using first = await Mesh.open({ id: "a" });

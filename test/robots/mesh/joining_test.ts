@@ -26,7 +26,7 @@ test("the initial sync completes while a peer writes continuously", () => {
   const world = new MeshWorld();
   const a = world.start("a");
   let written = 0;
-  // Write once per push interval, so that the two states are never equal when compared.
+  // Write once per push interval, so that the joining node is always slightly behind node `a`.
   const write = (): void => {
     a.store.set(`m\0${written % 50}`, written++);
     world.after(5, write);

@@ -47,7 +47,7 @@ test("replicates a write and emits change and peer events", async () => {
 });
 
 test.for<[Record<string, unknown>, string]>([
-  [{ id: undefined }, "id must be 1 to 64 characters"],
+  [{ id: undefined }, "id must be a string, got undefined"],
   [{ bind: 99_999 }, 'bind must be a port number (0 to 65535) or a "host:port" string, got 99999'],
   [{ bind: "somewhere" }, 'got "somewhere"'],
   [{ peers: [5001] }, "peers must be an array of strings"],
@@ -138,7 +138,7 @@ test("rotates the encryption key without disrupting the mesh", async () => {
 
 test.each<[string, Partial<MeshOptions>]>([
   ["syncIntervalMs must be a number from 1 to 3600000, got 0", { syncIntervalMs: 0 }],
-  ['peerTimeoutMs must be a number from 1 to 3600000, got "4"', { peerTimeoutMs: "4" as never }],
+  ["peerTimeoutMs must be a number, got a string", { peerTimeoutMs: "4" as never }],
   ["cannot combine keys with a custom transport", { keys: [new Uint8Array(32)] }],
   ["fanout must be a number from 1 to 1000, got 0.5", { fanout: 0.5 }],
   [
@@ -152,8 +152,11 @@ test.each<[string, Partial<MeshOptions>]>([
 });
 
 test.each<[string, object]>([
-  ['keys must be an array of strings or Uint8Arrays, got "string"', { keys: "x" }],
-  ['keys must be an array of strings or Uint8Arrays, got "object"', { keys: [undefined] }],
+  ["keys must be an array of strings or Uint8Arrays, got a string", { keys: "x" }],
+  [
+    "keys must be an array of strings or Uint8Arrays, got undefined at index 0",
+    { keys: [undefined] },
+  ],
   [
     'peers must be an array of strings such as "localhost:5001", got ["http://a:1"]',
     { peers: ["http://a:1"] },
@@ -199,7 +202,7 @@ test("three nodes converge under 30% packet loss", async () => {
   expect(nodes[0]!.status().keyCount).toBe(10);
 });
 
-test("a node that joins with a duplicate ID leaves the mesh, even if it joined through a third node", async () => {
+test("a node with a duplicate ID leaves the mesh even if its seed peer is not the node it conflicts with", async () => {
   const [first, other] = (await meshOf(["a", "b"])) as [Mesh, Mesh];
   const onConflict = vi.fn<(reason: Error) => void>();
   first.on("nameConflict", onConflict);
@@ -280,7 +283,7 @@ test("a closed mesh does not keep the process alive", async () => {
   expect(stdout).toBe("true\n");
 });
 
-test("mutating a byte array after it was written, read or emitted does not change the stored value", async () => {
+test("callers cannot change a stored byte array by mutating their own copy", async () => {
   const [a, b] = await meshOf(["a", "b"]);
   const changes = b!.changes();
   const written = Buffer.of(1, 2, 3);

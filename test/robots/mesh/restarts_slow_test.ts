@@ -91,7 +91,7 @@ test("a MeshCore that has been replaced is released from memory", async () => {
   expect(superseded.deref() === undefined).toBe(true);
 });
 
-test("keeps a node's writes when a clock rollback makes it reuse a generation number that was already pruned", () => {
+test("loses no writes when a clock rollback makes a node reuse an old generation number", () => {
   const world = new MeshWorld();
   const watcher = world.start("b");
   world.start("a");
@@ -148,9 +148,7 @@ test("converges and keeps flushed writes when all nodes repeatedly restart at on
   expect(new MeshCounter(nodes[0]!.store, "votes").value).toBe(flushed.size);
 });
 
-/**
- * Advances time until the metadata that node `id` created before its last restart has been pruned.
- */
+/** Advances time until the restarted node `id` has had its old metadata pruned. */
 function waitForCollection(world: MeshWorld, id: string, { core: { state } }: WorldNode): void {
   world.until(() => state.versions.seen().has(`${id}.`) && state.isCollected, 300_000);
 }
@@ -167,8 +165,8 @@ test("a new node receives writes made before a restart, even after their metadat
 });
 
 /**
- * Creates a mesh in which the last write of node `a` reached only node `c`, and then isolates `c`.
- * Node `b` has a journal.
+ * Creates a mesh of nodes `a`, `b` and `c`. The last write from `a` reaches only `c`, which is then
+ * isolated. Node `b` has a journal.
  */
 function meshWithIsolatedWrite(): { world: MeshWorld; journal: Journal } {
   const world = new MeshWorld();
@@ -206,13 +204,13 @@ describe("pruning of metadata after a restart", () => {
     expect(readAfterHealing(world.start("a"), world)).toEqual(KEPT);
   });
 
-  test("postpones pruning old metadata while a seed peer is unreachable, even if that peer is not a known member", () => {
+  test("postpones pruning old metadata while a seed peer has never responded", () => {
     const { world, journal } = meshWithIsolatedWrite();
     world.start("b", { journal });
     expect(readAfterHealing(world.start("a"), world)).toEqual(KEPT);
   });
 
-  test("syncs with a member again before pruning if a restarted peer may have sent it new writes", () => {
+  test("postpones pruning old metadata until members have synced again after another node's restart", () => {
     const world = new MeshWorld();
     const links = (...open: string[]) => {
       world.shouldDrop = (from, to) => !open.includes([from, to].sort().join(""));
@@ -311,7 +309,7 @@ test("a node with a journal restarts with a higher generation number even if its
   expect(new MeshMap(b.store, "").get("x")).toBe("flushed");
 });
 
-test("a node with a journal catches up on a missed deletion, even if the node that deleted the key has left", () => {
+test("a node restored from its journal learns of a missed deletion after the deleting node has left", () => {
   const world = new MeshWorld();
   const [optionsA, optionsB] = [{ journal: journalInMemory() }, { journal: journalInMemory() }];
   const a = world.start("a", optionsA);
