@@ -8,10 +8,7 @@ import { type Random, randomBelow, seededRandom } from "../robots/engine/random.
 
 const CLIENT_COUNT = 10;
 
-/**
- * Number of distinct values to choose from in histories where the same value can be written more
- * than once.
- */
+/** Number of distinct values that clients write when values are allowed to repeat. */
 const DISTINCT_VALUE_COUNT = 5;
 
 /** Number of keys in use at any one time (Maelstrom's default). */

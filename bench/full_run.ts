@@ -72,9 +72,9 @@ export async function fullRunRows(robots: number, context: BenchContext): Promis
     };
     const [inRobots, inRedis, host] = await measure();
     const total = inRobots + inRedis + host;
-    // Measure the overhead of the live web page, which adds load to Redis but not to the robots or
-    // the host. Alternate between measuring with and without the page, because machine speed varies
-    // over time.
+    // Measure the CPU overhead of the live web page. The page adds load to Redis, but not to the
+    // robots or the host. Machine speed varies over time, so alternate between measurements with
+    // and without the page.
     const costs: number[] = [];
     for (let round = 0; round < (context.quick ? 1 : WATCHED_ROUNDS); round++) {
       const [, unwatched] = await measure();

@@ -1,8 +1,10 @@
 /**
  * Benchmarks the one-way latency of the Redis transport, including message encoding. The baseline
- * is PING, which also makes one round trip to Redis. The sender and receiver both run in this
- * process, because with a third process on two cores, OS scheduling would dominate the result. The
- * latency to a separate process is also reported, as half the round-trip time.
+ * is PING, since both a message and a PING travel to Redis and back.
+ *
+ * The sender and receiver share one process. Otherwise, three processes (including Redis) would
+ * compete for two cores, and OS scheduling would dominate the result. Latency between separate
+ * processes is also reported, as half the round-trip time.
  *
  * @module
  */

@@ -1,7 +1,7 @@
 /**
- * The implementations that the mesh benchmark compares: hearsay's mesh, Yjs (see mesh_yjs.ts) and a
- * full-state baseline. The baseline compares its state with a peer's every 10 seconds and sends all
- * of it if they differ.
+ * Implementations compared by the mesh benchmark: hearsay's mesh, Yjs (see mesh_yjs.ts) and a
+ * full-state baseline. In the baseline, each node checks a peer every 10 seconds. If their data
+ * differs, the node sends its entire state.
  *
  * @module
  */
@@ -59,8 +59,9 @@ const openFullState: OpenNode = async ({ id, ids, addresses }, wire, changed) =>
 };
 
 /**
- * Returns whether a peer counts as a cluster member. Peers suspected of having failed are included,
- * because no event is emitted when they turn out to be alive.
+ * Returns whether a peer counts as a cluster member. A peer that is suspected of having failed
+ * still counts. No event is emitted when a suspicion is cleared, so the benchmark would not notice
+ * the recovery.
  */
 function isPresent({ status }: MeshPeer): boolean {
   return status === "alive" || status === "suspect";

@@ -28,10 +28,7 @@ export type MeshRequest =
   | ({ readonly do: "write" } & Writes)
   /** Starts recording the arrival times of the first `count` keys. */
   | { readonly do: "watch"; readonly count: number }
-  /**
-   * Sets the number of nodes (including this one) and keys that must be present before a `wait`
-   * request completes.
-   */
+  /** Sets how many nodes and keys a `wait` request waits for. The node count includes this node. */
   | { readonly do: "expect"; readonly nodes: number; readonly keys: number }
   | { readonly do: "wait" }
   | { readonly do: "partition"; readonly from: readonly string[] }
@@ -60,7 +57,10 @@ interface Expectation extends PromiseWithResolvers<MeshReply> {
   keysAtMs?: number;
 }
 
-/** Number of writes before yielding to the event loop so that replication can proceed. */
+/**
+ * Number of writes per batch. The writer yields to the event loop between batches so that
+ * replication can proceed.
+ */
 const WRITES_PER_BATCH = 100;
 
 const wire = new InstrumentedNetwork();

@@ -26,19 +26,17 @@ import { median, range } from "../tools/statistics.ts";
  * The performance targets for RIBLT apply only when the sets differ in at least this many entries.
  */
 const TARGET_DIFFERENCES_MIN = 100;
-/**
- * Number of overhead bytes that the `delta` strategy is allowed for each node that wrote entries.
- */
+/** Overhead allowed for the `delta` strategy, in bytes per writing node. */
 const OVERHEAD_BYTES_PER_ORIGIN = 16;
 /**
- * Maximum ratio of bytes sent to bytes missing for the `delta` strategy, excluding the per-node
- * overhead.
+ * The `delta` strategy may send at most this multiple of the size of the missing entries. Per-node
+ * overhead is not counted.
  */
 const DELTA_SIZE_RATIO_MAX = 1.1;
 const LOWER_BOUND_RATIO_MAX = 2.5;
 /**
- * Set size at which RIBLT is required to send less data than the Merkle tree strategy. Smaller
- * trees are cheap to send in full.
+ * Set size at which RIBLT is compared with the Merkle tree strategy. Smaller sets are not compared,
+ * because their Merkle trees are cheap to send in full.
  */
 const MERKLE_COMPARISON_ENTRIES = 1_000_000;
 const MERKLE_SAVINGS_MIN = 10;
@@ -128,8 +126,9 @@ function deltaTargetRow({ missingBytes, overheadBytes }: StrategyCost): Row {
 }
 
 /**
- * Measures the time to encode enough symbols for {@linkcode ENCODED_DIFFERENCES} differences with
- * no cache. The baseline is a single pass over all IDs.
+ * Measures RIBLT encoding time without a cache. Enough symbols are encoded to find
+ * {@linkcode ENCODED_DIFFERENCES} differing entries. The baseline is a single pass over all entry
+ * IDs.
  */
 function measureEncoding(entries: number): Row {
   const counts = new Map([["r000", entries]]);

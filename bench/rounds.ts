@@ -35,8 +35,8 @@ export async function interleave<Name extends string>(
 }
 
 /**
- * Divides each measurement by the baseline from the same round and returns the median and range of
- * the ratios. This cancels out changes in machine speed between rounds.
+ * Returns the median and range of the ratio of `ours` to the baseline. The ratio is computed
+ * separately for each round, which cancels out changes in machine speed.
  */
 export function ratio(
   ours: readonly number[],

@@ -1,8 +1,9 @@
 /**
- * Benchmarks the delivery of ten gossip ticks per second from the BullMQ scheduler, through the
- * host process, to its child processes. The children do nothing but record the ticks, so only the
- * cost of delivery is measured. The baseline is a local timer in each process. Also reports the CPU
- * usage of a full run.
+ * Benchmarks the delivery of gossip ticks at a rate of ten per second. BullMQ sends each tick to
+ * the host process, which forwards it to its child processes. The children only record the ticks,
+ * so the result reflects the cost of delivery alone.
+ *
+ * The baseline is a local timer in each process. The CPU usage of a full run is also reported.
  *
  * @module
  */
@@ -90,8 +91,8 @@ function timerTicks(peers: readonly Peer[], { quick }: BenchContext): Promise<Ti
 }
 
 /**
- * Records ticks for a few seconds while measuring the CPU usage of the child processes and of the
- * processes listed in `otherPids`.
+ * Records ticks for a few seconds and measures CPU usage. The measurement covers the child
+ * processes and the processes in `otherPids`.
  */
 async function recordTicks(
   peers: readonly Peer[],

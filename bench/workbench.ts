@@ -202,8 +202,8 @@ function asLine(src: string, dest: string, body: object): string {
 }
 
 /**
- * Returns the number of echo requests completed per second when each client sends its next request
- * as soon as it gets a reply.
+ * Measures echo requests completed per second. Each client sends its next request as soon as it
+ * gets a reply.
  */
 function measureEchoRate(ms: number): Promise<number> {
   return withBench(0, async ({ network }) => {
@@ -226,8 +226,8 @@ function measureEchoRate(ms: number): Promise<number> {
 }
 
 /**
- * Measures how much `count()` increases per second over a period of `ms` milliseconds. A warm-up
- * one third as long precedes the measurement.
+ * Warms up for `ms / 3` milliseconds, and then observes `count()` for `ms` milliseconds. Returns
+ * its increase per second.
  */
 async function measureRate(ms: number, count: () => number): Promise<number> {
   await sleep(ms / 3);

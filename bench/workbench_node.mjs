@@ -1,7 +1,7 @@
 #!/usr/bin/env node
 /**
- * Node for the workbench benchmark. Replies to each input chunk with a single write so that routing
- * dominates the measurement.
+ * Node program for the workbench benchmark. It batches its replies to keep its own overhead low, so
+ * that the benchmark mainly measures message routing.
  *
  * @module
  */

@@ -1,8 +1,10 @@
 #!/usr/bin/env node
 /**
- * Entry point of the `hearsay` command. Runs the CLI directly on a supported Node. On an older Node
- * it acts as a shim: it starts the Node that setup downloaded, forwards signals to it, and exits
- * with its status.
+ * Entry point of the `hearsay` command. If the current Node.js version is supported, the CLI runs
+ * in this process.
+ *
+ * Otherwise, this process acts as a shim. It runs the CLI in a child process, using the newer
+ * Node.js binary that setup.mjs downloaded.
  *
  * @module
  */
@@ -16,18 +18,21 @@ import { cachedNode, HAS_SOURCE, isSupported, NODE_REQUIRED, ROOT } from "./runt
 
 const NOT_INSTALLED = "hearsay: dependencies are not installed; run npm ci or npm start";
 
-/** Termination signals that the shim forwards. */
+/** Termination signals that are forwarded to the child process. */
 const TERMINATION_SIGNALS = ["SIGINT", "SIGTERM", "SIGHUP", "SIGQUIT"];
 /**
- * Window for ignoring repeated signals. One Ctrl-C can arrive three times: from the terminal, from
- * npm and from `timeout`.
+ * A signal is ignored if it repeats within this interval. A single Ctrl-C can arrive three times:
+ * from the terminal, from npm and from the `timeout` command.
  */
 const SAME_SIGNAL_MS = 100;
-/** Time allowed for restoring the terminal before Ctrl-Z suspends the process. */
+/** How long the child process has to restore the terminal after Ctrl-Z, before it is suspended. */
 const SUSPEND_DELAY_MS = 100;
-/** Interval between checks that npm's shell is still running. */
+/** How often to check whether the parent process (the shell started by npm) is still running. */
 const PARENT_POLL_MS = 250;
-/** Delay before exiting normally if a re-raised signal does not terminate the shim. */
+/**
+ * How long this process waits after sending itself a termination signal. If it is still running by
+ * then, it exits with code 1.
+ */
 const SIGNAL_TIMEOUT_MS = 500;
 
 if (HAS_SOURCE && !existsSync(join(ROOT, "node_modules"))) fail(NOT_INSTALLED);
@@ -46,7 +51,7 @@ async function run() {
   try {
     program = await import(HAS_SOURCE ? "../cli/main.ts" : "../dist/cli/main.js");
   } catch (error) {
-    // Only a missing package indicates an incomplete installation.
+    // A missing package means that the installation is incomplete. Rethrow any other error.
     if (error?.code !== "ERR_MODULE_NOT_FOUND" || !/Cannot find package/.test(error.message)) {
       throw error;
     }
@@ -57,7 +62,8 @@ async function run() {
   process.stdout.once("error", onStdoutError);
   process.stdout.on("error", () => {});
   await program.main(process.argv.slice(2));
-  // Exit explicitly: abandoned clients may still have active timers.
+  // Exit explicitly, because a client that was never closed may have timers that keep the process
+  // alive.
   await Promise.all([flush(process.stdout), flush(process.stderr)]);
   process.exit();
 }
@@ -70,16 +76,22 @@ function flush(stream) {
   });
 }
 
-/** Fails the command if stdout cannot be written. EPIPE is normal, as in `hearsay ... | head`. */
+/**
+ * Reports a failed write to stdout and sets the exit code to 1. EPIPE is ignored, because it is
+ * expected in pipelines such as `hearsay ... | head`.
+ */
 function onStdoutError(error) {
   if (error.code === "EPIPE") return;
   console.error(`hearsay: cannot write the output: ${error.message}`);
   process.exitCode = 1;
 }
 
-/** Shuts down when the IPC channel closes, because the shim cannot forward SIGKILL. */
+/**
+ * Shuts down this process when its parent, the shim, exits. The shim cannot forward SIGKILL, so its
+ * exit is detected by watching the IPC channel.
+ */
 function exitWithShim() {
-  // Child processes must not inherit the shim marker.
+  // Remove the variable so that child processes do not assume that the shim started them.
   delete process.env.HEARSAY_SHIM;
   if (process.connected) {
     process.on("disconnect", shutDown);
@@ -89,7 +101,10 @@ function exitWithShim() {
   }
 }
 
-/** Shuts down when the parent exits. npm signals only its shell, which does not forward signals. */
+/**
+ * Shuts down this process when its parent exits. This is needed because npm runs scripts through a
+ * shell, which does not forward signals.
+ */
 function exitWithParent() {
   const parent = process.ppid;
   const watch = setInterval(() => {
@@ -106,8 +121,10 @@ function shutDown() {
 }
 
 /**
- * Runs this script on `node` in a new session. A terminal sends Ctrl-C to its whole foreground
- * process group, so a child in the shim's group would receive every forwarded signal twice.
+ * Runs this script in a child process with the given Node.js binary, and forwards signals to it.
+ *
+ * The child gets its own process group. Otherwise, it would receive each Ctrl-C twice: once from
+ * the terminal and once from this process.
  */
 function runAsShim(node) {
   const windows = process.platform === "win32";
@@ -115,7 +132,8 @@ function runAsShim(node) {
   const child = spawn(node, [script, ...process.argv.slice(2)], {
     stdio: ["inherit", "inherit", "inherit", "ipc"],
     env: { ...process.env, HEARSAY_SHIM: "1" },
-    // On Windows, detaching opens a new console, so the child receives Ctrl-C directly instead.
+    // Do not detach on Windows, where doing so would open a new console. The child then receives
+    // Ctrl-C directly.
     detached: !windows,
   });
 
@@ -128,11 +146,12 @@ function runAsShim(node) {
   };
   for (const signal of TERMINATION_SIGNALS) process.on(signal, forward);
   if (!windows) {
-    // The detached child also misses job-control and resize signals.
+    // A detached child does not receive job-control or resize signals from the terminal, so forward
+    // those too.
     process.on("SIGWINCH", () => child.kill("SIGWINCH"));
     process.on("SIGCONT", () => child.kill("SIGCONT"));
     process.on("SIGTSTP", () => {
-      // SIGTSTP lets the child restore the cursor; SIGSTOP then suspends it.
+      // Send SIGTSTP first so that the child can restore the cursor. Then suspend it with SIGSTOP.
       child.kill("SIGTSTP");
       setTimeout(() => {
         child.kill("SIGSTOP");
@@ -148,7 +167,8 @@ function runAsShim(node) {
     if (signal === null) {
       process.exit(code);
     }
-    // Re-raise the signal so that the parent process sees the child's termination status.
+    // The child was killed by a signal. Terminate with the same signal so that the caller sees the
+    // same exit status.
     for (const name of TERMINATION_SIGNALS) process.off(name, forward);
     setTimeout(() => process.exit(1), SIGNAL_TIMEOUT_MS);
     process.kill(process.pid, signal);

@@ -1,7 +1,10 @@
 /**
- * npm's `prepare` script. Restores the Node link that an installation erases, and builds dist/ for
- * `npm pack` and for installs from a git URL. It runs inside npm's installer, possibly on Node 20,
- * so it must never install dependencies itself.
+ * Implements npm's `prepare` script. It re-creates the node_modules/.bin/node link, which npm
+ * deletes during installation. It also builds dist/ when the package is packed or installed from a
+ * git URL.
+ *
+ * This script must work on Node.js 20. It must not install dependencies, because it runs while npm
+ * is installing them.
  *
  * @module
  */
@@ -14,8 +17,8 @@ import { selectNode } from "./select_node.mjs";
 
 try {
   const node = selectNode();
-  // `npm ci` and `npx hearsay` in a clone need no build. For a git dependency, npm always runs
-  // `npm install` in its temporary checkout, whatever the user's command was.
+  // Skip the build for `npm ci` and `npx hearsay`, because a git checkout runs from source.
+  // Installing from a git URL still triggers a build, since npm always uses `npm install` for that.
   if (!["ci", "exec"].includes(process.env.npm_command)) build(node);
 } catch (error) {
   console.error(`hearsay: ${error.message}`);

@@ -1,5 +1,6 @@
 /**
- * Locates the project and a Node.js that can run it. Plain JavaScript, because Node 20 loads it.
+ * Locates the project root and a supported Node.js binary. This file is plain JavaScript so that
+ * Node.js 20 can load it.
  *
  * @module
  */
@@ -10,16 +11,25 @@ import { fileURLToPath } from "node:url";
 /** The directory that contains package.json. */
 export const ROOT = dirname(dirname(fileURLToPath(import.meta.url)));
 
-/** False in the installed package. A clone runs from source even if it contains a build. */
+/**
+ * Whether the TypeScript sources are present. True in a git checkout and false in the installed
+ * package. If present, the sources are used instead of dist/.
+ */
 export const HAS_SOURCE = existsSync(join(ROOT, "cli/main.ts"));
 
-/** Location of the downloaded Node. It is outside node_modules, which `npm ci` erases. */
+/**
+ * Directory into which Node.js is downloaded. It is kept outside node_modules so that `npm ci` does
+ * not delete it.
+ */
 export const NODE_CACHE = join(ROOT, ".cache/node");
 
-/** Holds the executable's path relative to the cache. Written only after a verified download. */
+/**
+ * File that contains the path of the downloaded Node.js binary, relative to `NODE_CACHE`. The file
+ * is written only after the download has been verified.
+ */
 export const NODE_POINTER = join(NODE_CACHE, "current");
 
-/** Error text for an unsupported Node. */
+/** Error message shown when the Node.js version is too old. */
 export const NODE_REQUIRED = `Node 22.18 or newer is required, found ${process.version}`;
 
 /**
@@ -33,7 +43,7 @@ export function isSupported(version) {
 }
 
 /**
- * Returns the path of the Node that setup downloaded, if any.
+ * Returns the path of the previously downloaded Node.js binary, if there is one.
  *
  * @returns {string | undefined}
  */
@@ -44,13 +54,13 @@ export function cachedNode() {
 }
 
 /**
- * Returns the command and arguments that run npm, preferring the npm that started this script.
+ * Returns the command and arguments for running npm. If npm started this script, that copy is used.
  *
  * @param {string[]} args
  * @returns {[string, string[]]}
  */
 export function npmCommand(args) {
-  // Other package managers set npm_execpath too.
+  // Check the file name, because other package managers also set npm_execpath.
   const script = process.env.npm_execpath;
   return script?.endsWith("npm-cli.js") ? [process.execPath, [script, ...args]] : ["npm", args];
 }

@@ -1,7 +1,9 @@
 /**
- * Prepares a clone: installs dependencies if they differ from the lockfile, then selects a Node.
- * npm runs it before `npm start` and `npm test`. Plain JavaScript, because Node 20 runs it. It
- * writes only to stderr, so that `npm start -- --json` keeps stdout for the result.
+ * Sets up a git checkout before `npm start` or `npm test`. Installs the dependencies if they do not
+ * match the lockfile, and then selects a supported Node.js binary.
+ *
+ * This file is plain JavaScript so that Node.js 20 can run it. It logs only to stderr, because
+ * stdout is reserved for the command's output.
  *
  * @module
  */
@@ -12,7 +14,10 @@ import { join } from "node:path";
 import { npmCommand, ROOT } from "./runtime.mjs";
 import { selectNode } from "./select_node.mjs";
 
-/** npm writes this hidden lockfile last, so it also marks a complete installation. */
+/**
+ * Path of npm's hidden lockfile. npm writes this file last, so its presence means that the
+ * installation completed.
+ */
 const INSTALLED = join(ROOT, "node_modules/.package-lock.json");
 const LOCKFILE = join(ROOT, "package-lock.json");
 
@@ -21,7 +26,8 @@ try {
     if (!isInstalled()) install();
     selectNode();
   } else if (!isInstalled()) {
-    // Deno runs TypeScript itself, and the machine may have neither Node nor npm.
+    // Use Deno's installer, since npm may not be available. Node.js is not needed, because Deno
+    // runs TypeScript natively.
     execFileSync(process.execPath, ["install", "--quiet"], {
       cwd: ROOT,
       stdio: ["ignore", "ignore", "inherit"],
@@ -39,7 +45,7 @@ function isInstalled() {
   if (locked === undefined || installed === undefined) return false;
   const matches = ([path, { version, integrity, optional, devOptional }]) => {
     const actual = installed[path];
-    // The empty path is the project itself.
+    // The entry with an empty path is the project itself, which is never in node_modules.
     if (actual === undefined) return path === "" || optional || devOptional;
     return actual.version === version && actual.integrity === integrity;
   };
@@ -48,7 +54,9 @@ function isInstalled() {
   );
 }
 
-/** Returns the packages of a lockfile, or undefined if the file is missing or incomplete. */
+/**
+ * Returns the packages listed in a lockfile, or `undefined` if the file is missing or incomplete.
+ */
 function readPackages(file) {
   try {
     return JSON.parse(readFileSync(file, "utf8")).packages;
@@ -59,9 +67,10 @@ function readPackages(file) {
 
 function install() {
   console.error("Installing dependencies…");
-  // An interrupted npm could otherwise leave the old marker next to partly replaced packages.
+  // Delete the hidden lockfile first. Otherwise, an interrupted installation would look complete.
   rmSync(INSTALLED, { force: true });
-  // A clone bundles its pages on demand, so it needs development dependencies even to run.
+  // Include development dependencies, because a git checkout needs them to bundle its web pages at
+  // runtime.
   const flags = "--include=dev --ignore-scripts --no-audit --no-fund --loglevel=error".split(" ");
   const [command, args] = npmCommand(["ci", ...flags]);
   const { error, status, signal } = spawnSync(command, args, {

@@ -123,12 +123,12 @@ describe("import rules", () => {
     expect(allowsImport(from, to)).toBe(false);
   });
 
-  it("does not allow a coordinator file that is not assigned to a layer to import other modules", () => {
+  it("rejects imports in a coordinator file that has no assigned layer", () => {
     const files = { "coordinator/a.ts": `import "./run/b.ts";`, "coordinator/run/b.ts": "" };
     expect(check(files)).toEqual(["coordinator/a.ts: must not import coordinator/run/b.ts"]);
   });
 
-  it("allows the protobuf code to be imported only by impure modules in the transport layer or above", () => {
+  it("rejects protobuf imports in pure modules and in layers below the transport layer", () => {
     const gen = { "proto/gen/hearsay.js": "" };
     const source = `import { hearsay } from "../../proto/gen/hearsay.js";`;
     expect(check({ ...gen, "robots/engine/a.ts": source })).toEqual([

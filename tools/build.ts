@@ -15,8 +15,8 @@ const DIST = join(ROOT, "dist");
 const ASSETS = ["{apps,coordinator}/**/*.css", "proto/gen/*"];
 
 /**
- * Matches the `.ts` extensions that the compiler does not rewrite, namely those in `new URL()`
- * calls and in declaration files.
+ * Matches `.ts` extensions in `new URL()` calls and in declaration files. The compiler does not
+ * rewrite these to `.js`.
  */
 const TS_EXTENSIONS = /(?<=new URL\(\s*"[^"]+|(?:from |import\()"\.[^"]+)\.ts(?=")/g;
 

@@ -23,7 +23,10 @@ export interface ChatSimNode extends SystemNode<Uint8Array, Command> {
 
 type ChatInvariant = Invariant<ChatSimNode, Command>;
 
-/** Checks that a referenced event is reported as a gap if and only if it has not arrived yet. */
+/**
+ * Checks that the reported gaps are exactly the events that have been referenced but have not
+ * arrived.
+ */
 export function gapsAreAccurate(): ChatInvariant {
   return {
     name: "gaps_are_true",

@@ -39,7 +39,7 @@ export interface ChatNodeOptions {
   readonly onChange: () => void;
 }
 
-/** Capacity of each command queue. Moderating this many commands takes about one second. */
+/** Capacity of each command queue. A full queue takes about one second to moderate. */
 const COMMANDS_MAX = 1000;
 
 /** Delay before retrying persistence after all attempts have failed. */
@@ -207,8 +207,9 @@ export class ChatNode implements AsyncDisposable {
   }
 
   /**
-   * Waits for the existing events to arrive so that a join is ordered after them. Otherwise, a
-   * participant with a slow clock could take over a name that is already in use.
+   * Waits for the chat history to arrive, so that this node's join event sorts after that history.
+   * Otherwise, a participant with a slow clock could appear to have joined first and take another
+   * participant's name.
    */
   async #awaitInitialSync(): Promise<void> {
     if (this.#transport.peers.length === 0) return;

@@ -22,7 +22,7 @@ import { contentOf, gapText, stateText } from "./screen.ts";
  */
 const ROWS_MAX = 200;
 
-/** Interval between updates of the page. */
+/** How often the page is updated. */
 const REFRESH_MS = 200;
 
 const TIME_CHARACTERS = 8;

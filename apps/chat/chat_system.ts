@@ -1,6 +1,6 @@
 /**
- * Simulates a chat under faults. All nodes must converge to the same conversation and, until then,
- * report which events they are missing.
+ * Simulates a chat under faults. All nodes must converge to the same conversation. Until they do,
+ * each node must report which events it is missing.
  *
  * @module
  */

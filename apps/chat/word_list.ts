@@ -10,8 +10,8 @@ import { readWords } from "./core/moderation/words.ts";
 import { UserError } from "../../robots/platform/user_error.ts";
 
 /**
- * Interval between checks of the word list file. Polling is cheap and detects changes regardless of
- * how an editor saves the file.
+ * How often to check whether the word list file has changed. Polling is cheap and works regardless
+ * of how an editor saves the file.
  */
 const POLL_INTERVAL_MS = 500;
 

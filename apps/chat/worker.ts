@@ -27,7 +27,8 @@ export type Handler<Item> = (item: Item) => void | Promise<void>;
 const ATTEMPTS_MAX = 3;
 
 /**
- * Number of items to process before yielding to the event loop. This many take a few milliseconds.
+ * Number of items to process before yielding to the event loop. A batch of this size takes a few
+ * milliseconds.
  */
 const ITEMS_PER_YIELD = 500;
 

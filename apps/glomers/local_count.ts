@@ -20,8 +20,8 @@ import type { KeyValue } from "../../robots/node/node.ts";
 const RETRY_MS = 100;
 
 /**
- * Maximum number of pending additions. At 1,000 additions per second, any beyond this limit would
- * wait longer than the five-second client timeout.
+ * Maximum number of pending additions. At 1,000 additions per second, a longer queue would only
+ * hold requests whose clients have already timed out.
  */
 const WAITING_MAX = 10_000;
 

@@ -1,6 +1,6 @@
 /**
- * Coalesces concurrent reads. Callers that arrive during a read share the next one, so results are
- * never stale. At most one read is in flight and one is queued.
+ * Coalesces concurrent reads. If a read is already in progress, new callers wait and share the next
+ * read, so results are never stale. At most one read is in flight and one is queued.
  *
  * @module
  */

@@ -66,8 +66,8 @@ const JSON_TYPE = { "content-type": "application/json" };
 const STATE_BYTES_MAX = 16 * 1024 * 1024;
 
 /**
- * Maximum size of a request body that contains metadata. It exceeds the metadata limit, which
- * applies after decoding, because JSON escapes can triple the size of the text.
+ * Maximum size of a request body that contains metadata. JSON escapes can triple the size of a
+ * string, so this is larger than the limit on decoded metadata.
  */
 const METADATA_BODY_BYTES_MAX = 4 * METADATA_BYTES_MAX;
 
@@ -126,7 +126,8 @@ function addGossipRoutes(app: Hono, api: Api): void {
   });
 
   app.post("/gossip", limitBody(STATE_BYTES_MAX), async (c) => {
-    // Identify this node as a mesh member, so that the sender stops treating it as a JSON peer.
+    // This header tells the sender that this node is a mesh member. The sender then stops pushing
+    // JSON to it and relies on mesh replication.
     c.header(ADDRESS_HEADER, api.address);
     if (gossipDisabledReason !== undefined) throw new HttpError(403, gossipDisabledReason);
     guard.check(c);

@@ -12,8 +12,8 @@ import type { ScoreRule } from "./core/shared_scores.ts";
 const JOIN_GRACE_MS = 15_000;
 
 /**
- * Calls `warn` if no peer joins, or if this node's merge rule differs from that of a peer or of the
- * stored data.
+ * Calls `warn` if no peer joins. Also warns if a peer or the stored data uses a different merge
+ * rule than this node.
  */
 export function warnOnConfigMismatch(
   mesh: Mesh,

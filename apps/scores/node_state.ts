@@ -35,7 +35,8 @@ export class NodeState {
     mesh.on("peer", ({ id }) => this.#connectedAtMs.set(id, mesh.nowMs()));
     board.onChange((_, after, by) => {
       this.#changes.set(by, (this.#changes.get(by) ?? 0) + 1);
-      // Writes made before the peer connected do not reflect replication lag.
+      // Measure replication lag only for writes made after the peer connected. For older writes,
+      // the delay would include the time spent disconnected.
       if (after === undefined || !(after.atMs > (this.#connectedAtMs.get(by) ?? Infinity))) return;
       this.#lagsMs.set(by, Math.max(0, Math.round(mesh.nowMs() - after.atMs)));
     });
@@ -75,7 +76,8 @@ export class NodeState {
   }
 
   health(): Json {
-    // An unhealthy node receives no writes, so retry the flush here to detect recovery.
+    // Load balancers send no writes to an unhealthy node, so nothing else would trigger a flush.
+    // Retry here to find out whether the disk has recovered.
     if (this.#isFailing) this.flush().catch(() => {});
     const peers = this.#mesh.peers.map(({ id, address, status, clockSkewMs }) => {
       return { id, address, status, clockSkewMs, lagMs: this.#lagsMs.get(id) ?? null };

@@ -19,8 +19,8 @@ const CONNECT_TIMEOUT_MS = 1000;
 const PROBE_INTERVAL_MS = 5000;
 
 /**
- * Time to wait for a peer that accepts connections but never joins the mesh, for example because it
- * only gossips JSON or uses a different cluster key.
+ * How long to wait for a reachable peer to join the mesh. Some peers never join, for example
+ * because they only gossip JSON or use a different cluster key.
  */
 const JOIN_TIMEOUT_MS = 15_000;
 

@@ -54,8 +54,8 @@ export class ScoresService {
     const feed = new ChangeFeed(`${mesh.id}.${Date.now().toString(36)}`, textOf);
     board.onChange((id, player) => {
       feed.add(id);
-      // Delete the metadata on every node, because a node may have written metadata while the
-      // player was being deleted on another.
+      // Each node deletes the player's metadata when it learns of the deletion. This also removes
+      // metadata that was written concurrently with the deletion.
       if (player === undefined) metadata.delete(id);
     });
     metadata.onChange(({ key }) => feed.add(key));

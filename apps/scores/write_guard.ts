@@ -80,7 +80,8 @@ export class WriteGuard {
 function isCrossSite(headers: HttpBindings["incoming"]["headers"]): boolean {
   const site = headers["sec-fetch-site"];
   if (site !== undefined) return site !== "same-origin" && site !== "none";
-  // Cross-site JSON requests need a CORS preflight, so JSON is safe even if a proxy rewrote Host.
+  // Browsers cannot send a cross-site JSON request without passing a CORS preflight. JSON requests
+  // therefore skip the Host comparison, which can fail behind a proxy.
   if (/^application\/json\b/i.test(headers["content-type"] ?? "")) return false;
   const from = headers.origin ?? headers.referer;
   if (from === undefined) return false;

@@ -97,8 +97,8 @@ export class Matrix {
    * `hearsay node` child processes for real-time tests.
    */
   async #createTarget(name: string): Promise<Target> {
-    // Pass the path of the current Node.js binary so that each child process does not have to
-    // search for one at startup.
+    // Launch the nodes with the current Node.js binary. This saves each child process from
+    // searching for a supported version at startup.
     if (this.#flags.virtual !== true) return resolveTarget({ bin: process.execPath });
     // Redirect program output to stderr, since stdout is reserved for the table.
     globalThis.console = new Console(process.stderr);
@@ -118,8 +118,8 @@ export class Matrix {
       const runWithStore = (): Promise<SingleRunResult> =>
         runAndSave(options, store, rerunCommand(this.#flags, row, plan.seed));
       if (isReal) return runWithStore();
-      // Run without saving results first. Virtual-time tests are deterministic, so a failed test
-      // can be run again to save its results.
+      // Save results only if the test fails. Virtual-time tests are deterministic, so a failed test
+      // can simply be rerun with saving enabled.
       const run = await runWithoutSaving(options);
       return run.tested.outcome.valid === true || signal.aborted ? run : runWithStore();
     });
@@ -136,7 +136,7 @@ export class Matrix {
       total,
       elapsedMs: performance.now() - this.#startedMs,
       noun: "second",
-      note: this.#flags.seeds === 1 ? `row ${id}` : `row ${id}, seed ${seed}`,
+      note: this.#flags.seeds === 1 ? `test ${id}` : `test ${id}, seed ${seed}`,
     });
   }
 }

@@ -100,7 +100,7 @@ function formatHeading(
   const time = virtual === true ? "virtual" : "real";
   const seedText = seeds === 1 ? `seed ${seed}` : `seeds ${seed} to ${seed + seeds - 1}`;
   const mode = strict === true ? "strict" : "compat";
-  return `${pluralize(results.length, "row")} in ${time} time, ${seedText}, ${mode} checks`;
+  return `${pluralize(results.length, "test")} in ${time} time, ${seedText}, ${mode} checks`;
 }
 
 function tableOf(
@@ -135,7 +135,7 @@ function tableOf(
       faults,
     ];
   });
-  const note = isSweep ? ["Each metric is the worst value across the row's seeds."] : [];
+  const note = isSweep ? ["Each metric is the worst value across the test's seeds."] : [];
   return [...table(columns, rows, stream), ...note];
 }
 
@@ -190,7 +190,7 @@ function firstFailure(done: readonly SeedResult[]): SeedResult | undefined {
 
 function summaryOf(results: readonly ChallengeResult[], stream: NodeJS.WritableStream): string {
   const passed = results.filter((result) => verdictOf(result) === true).length;
-  const text = `${passed} of ${pluralize(results.length, "row")} passed`;
+  const text = `${passed} of ${pluralize(results.length, "test")} passed`;
   return styled(passed === results.length ? "green" : "red", text, stream);
 }
 

@@ -21,8 +21,8 @@ import { describeHolders, heldRobots, waitForLeases } from "./wait_for_leases.ts
 const SCAN_COUNT = 1000;
 
 /**
- * Maximum number of scans. More than one may be needed, because a process that is still shutting
- * down can write new keys during a scan.
+ * Maximum number of times to scan Redis for the run's keys. One scan may not be enough, because a
+ * process that is shutting down can still write new keys.
  */
 const SCAN_PASSES_MAX = 3;
 
@@ -71,8 +71,8 @@ async function ensureEnded(store: RunStore, force: boolean): Promise<void> {
       );
     }
     await endRun(store, "stopped by hearsay clean");
-    // Give idle hosts time to notice that the run has ended. They hold no leases, so waiting for
-    // leases to be released does not cover them.
+    // Give idle hosts time to notice that the run has ended. A fixed delay is needed because these
+    // hosts have no leases to wait for.
     await sleep(RENEW_MS);
   }
   const left = held.size > 0 ? await waitForLeases(store) : held;

@@ -20,8 +20,8 @@ import { jsonOption } from "../shared/shared_options.ts";
 import { robotId } from "../shared/values.ts";
 
 /**
- * How long to wait for the robot to exit. This must exceed the lease duration, because lease expiry
- * is the only sign that a standalone robot on another machine has exited.
+ * How long to wait for the robot to exit. This must exceed the lease duration. If a remote robot
+ * has no supervisor, its exit is detected only when its lease expires.
  */
 const KILL_TIMEOUT_MS = LEASE_MS + 1000;
 
@@ -85,13 +85,12 @@ async function kill(
   const after = await pollUntil(KILL_TIMEOUT_MS, poll, (snapshot) => hasExited(before, snapshot));
   if (!hasExited(before, after)) {
     throw new UserError(
-      `${robot} still appears to be running ${KILL_TIMEOUT_MS} ms after the kill; its lease holder ${before.holder} may be hung`,
+      `${robot} did not exit within ${KILL_TIMEOUT_MS} ms of the kill command; process ${before.holder} may be hung`,
     );
   }
   const hasRestarted = (snapshot: RobotSnapshot): boolean =>
     hasExited(before, snapshot) && snapshot.entry?.state === "running";
-  // Wait for a restart only if one is in progress, since the robot may never be restarted
-  // otherwise.
+  // Unless a restart is already in progress, return now. The robot may never be restarted.
   if (after.entry?.state !== "restarting") return { before, after };
   return { before, after: await pollUntil(RESTART_TIMEOUT_MS, poll, hasRestarted) };
 }

@@ -17,7 +17,10 @@ import { removeKeys } from "./clean.ts";
 import { endRun } from "./stop.ts";
 import { describeHolders, waitForLeases } from "./wait_for_leases.ts";
 
-/** Placeholder robot name under which the coordinator holds its lease. */
+/**
+ * Name of the coordinator's lease. Leases are keyed by robot name, so the coordinator uses a
+ * placeholder.
+ */
 const COORDINATOR = robotId("coordinator");
 
 /** How long to wait for the lease of a dead coordinator to expire. */

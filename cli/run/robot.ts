@@ -133,8 +133,8 @@ async function findRun(
   retry: RetryUntil | undefined,
 ): Promise<OpenRun | undefined> {
   for (;;) {
-    // Create a new `RunStore` for each attempt, because a store stays tied to the first run that it
-    // reads.
+    // Create a new `RunStore` for each attempt. A store is bound to the first run that it reads,
+    // and that run may since have been replaced.
     const store = new RunStore(client, run);
     // Wait until the coordinator has stored every robot's part of the secret. Until then, the list
     // of robots is incomplete.
@@ -158,8 +158,8 @@ async function runRobot(
 ): Promise<InstanceEnd> {
   const { hostName, dir } = flags;
   const ticks = description.config.ticks === "bullmq" ? CONNECTIONS.ticks : 0;
-  // When checking that Redis has enough free connections, do not count the one that is already
-  // open.
+  // Check that Redis has enough free connections. This process already has one open, so it needs
+  // one fewer.
   await checkRequirements(redis.url, {
     run: store.run,
     connections: CONNECTIONS.robot - 1 + ticks,

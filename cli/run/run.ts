@@ -5,7 +5,7 @@
  */
 import { randomBytes } from "node:crypto";
 import { resolve } from "node:path";
-import { Command, Option } from "commander";
+import { Command, Help, Option } from "commander";
 import { RUNS_FROM_SOURCE } from "../../robots/platform/paths.ts";
 import { DELAY_MS_MAX, DUPLICATE_COPIES_MAX } from "../../robots/faults/plan.ts";
 import { pollUntil } from "../../robots/platform/deadline.ts";
@@ -111,7 +111,7 @@ export function runCommand(): Command {
     .option("--gossip-ms <n>", "milliseconds between gossip rounds", integerInRange(1, 60_000), 100)
     .option(
       "--quiet-ms <n>",
-      "milliseconds without updates after which a robot that has the whole secret can declare itself the winner",
+      "time in milliseconds that a robot must go without updates before it can win",
       integerInRange(0, DAY_MS),
       1000,
     )
@@ -146,7 +146,7 @@ export function runCommand(): Command {
     .option("--kill-every-ms <n>", "kill a random robot with SIGKILL every n milliseconds", period)
     .option(
       "--faults <file>",
-      "JSON file describing faults to inject in addition to those set by flags such as --loss",
+      "JSON file of faults to inject; can be combined with flags such as --loss",
     )
     .option(
       "--seed <text>",
@@ -188,6 +188,11 @@ export function runCommand(): Command {
         .argParser(integerInRange(0, PORT_MAX))
         .preset("0"),
     )
+    .configureHelp({
+      // The description of --watch already explains its preset.
+      optionDescription: (option) =>
+        new Help().optionDescription(option).replace(' (preset: "0")', ""),
+    })
     .addOption(controlOption().implies({ watch: 0 }))
     .addOption(logLevelOption())
     .addHelpText(
@@ -210,8 +215,8 @@ Exit codes: 0 (exactly one robot won and wrote the correct secret), 1 (failure),
 class RunCommand extends Command {
   override addOption(option: Option): this {
     const variable = `HEARSAY_${option.name().replaceAll("-", "_").toUpperCase()}`;
-    // Set the environment variable name before adding the option, because Commander ignores it
-    // otherwise.
+    // Set the option's environment variable first, because Commander checks for one only when the
+    // option is added.
     if (option.required) option.env(variable);
     return super.addOption(option);
   }
@@ -231,7 +236,8 @@ async function perform(flags: Flags, command: Command): Promise<void> {
   if (options.out !== undefined) await checkOutput(options.out);
   const allowDownload =
     flags.downloadRedis === true || booleanFromEnv("HEARSAY_DOWNLOAD_REDIS") || RUNS_FROM_SOURCE;
-  // Docker Compose passes --again and starts Redis at the same time, so retry until Redis is ready.
+  // With --again, retry until Redis is ready. Docker Compose uses this flag, and it starts Redis at
+  // the same time as this command.
   const redis = await new RetryUntil(again ? REDIS_STARTUP_TIMEOUT_MS : 0, () => {}).untilDone(() =>
     findRedisWith(options.redisUrl, (line) => watcher.note(line), allowDownload),
   );

@@ -120,8 +120,8 @@ async function robotsOf(store: RunStore, slots: number, ended: boolean): Promise
 }
 
 /**
- * Determines a robot's state from both its last reported state and its lease, because a robot may
- * exit without reporting it.
+ * Determines a robot's state. A robot may exit without reporting it, so its lease is checked as
+ * well as its last reported state.
  */
 function stateOf(
   entry: RosterEntry | undefined,

@@ -33,7 +33,10 @@ export function waitForLeases(store: RunStore): Promise<Map<RobotId, string>> {
   );
 }
 
-/** Formats robots grouped by lease holder, such as `r1, r2 (host/12)`. */
+/**
+ * Formats a list of robots, grouped by the process that holds their leases. For example:
+ * `r1, r2 (host/12)`.
+ */
 export function describeHolders(held: ReadonlyMap<RobotId, string>): string {
   const robotsOf = Map.groupBy(held.keys(), (robot) => held.get(robot)!);
   return [...robotsOf].map(([holder, robots]) => `${robots.join(", ")} (${holder})`).join("; ");

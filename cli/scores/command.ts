@@ -134,7 +134,7 @@ async function runServer(flags: Flags): Promise<void> {
       }),
     });
     warnIfExposed(flags);
-    process.stdout.write(`${server.mesh.id} is at ${server.url}\n`);
+    process.stdout.write(`${server.mesh.id} listening on ${server.url}\n`);
     await interrupted.promise.finally(() => server.close());
   } finally {
     removeHandlers();

@@ -94,8 +94,7 @@ export async function redisOfRun(
       );
     }
     if (recorded?.hasEnded !== true) throw error;
-    // Redis is most likely unreachable because the run started its own server, which exited when
-    // the run ended.
+    // The run probably started its own Redis server, which exited when the run ended.
     const results = `the results are in ${recorded.directory}`;
     throw new UserError(
       `run ${run} has ended and its Redis server is no longer reachable; ${results}`,

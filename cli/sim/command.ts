@@ -95,7 +95,7 @@ export function simCommand(environment: SimEnvironment = {}): Command {
     .addOption(
       new Option(
         "--faults <file>",
-        "JSON file describing faults to inject in addition to those set by flags such as --loss",
+        "JSON file of faults to inject; can be combined with flags such as --loss",
       ).conflicts("swarm"),
     )
     .option("--swarm", "generate random faults and settings from each seed");

@@ -159,8 +159,8 @@ function isReproduced(
   { violation, trace }: ScenarioReplay,
   { violations, traceHash }: SimulationOutcome,
 ): boolean {
-  // If the trace hash is identical, treat the violation as reproduced even if its message has been
-  // reworded since it was recorded.
+  // An identical trace hash means that the run behaved the same way. In that case, ignore the
+  // violation's message, which may have been reworded since the recording.
   return violations.some(
     ({ checker, what }) =>
       checker === violation.checker && (what === violation.what || traceHash === trace),

@@ -188,9 +188,7 @@ function replayLine({ path }: SavedFailure): string {
   return `replay: ${ownCommand()} sim --replay ${path}`;
 }
 
-/**
- * Returns a warning for configured faults that were never injected and therefore were not tested.
- */
+/** Returns warnings about faults that were configured but never injected. */
 function unusedFaultWarnings({ series }: Simulation, tally: Tally): string[] {
   const plan = planOf(series);
   const never = neverFired(plan, tally);

@@ -164,8 +164,7 @@ function checkSystemFlags(command: Command, { system }: SimFlags): void {
 }
 
 /**
- * Finds the first option that the user passed and that satisfies `matches`, and returns its long
- * name, such as `--words`.
+ * Returns the name of the first user-supplied option that satisfies `matches`, such as `--words`.
  */
 export function findExplicitOption(
   command: Command,
@@ -205,8 +204,8 @@ export function checkScenario(
 function scenarioOf(flags: SimFlags, plan: FaultPlan): Scenario {
   const { system, robots, words, exchange, fanout, gossipMs, quietMs, faultMs } = flags;
   const defaultMs = FAULT_PERIODS_DEFAULT * gossipMs;
-  // Systems other than `secret` always need a fault injection phase, because their client
-  // operations run only during that phase.
+  // Client operations run only during the fault injection phase. Every system except `secret`
+  // therefore needs that phase, even if no faults are configured.
   const faulty = plan.rules.length > 0 || flags.swarm === true || system !== SECRET;
   const faultsMs = faulty
     ? (faultMs ?? Math.max(...plan.rules.map((rule) => ruleEndMs(rule, defaultMs)), defaultMs))

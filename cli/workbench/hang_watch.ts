@@ -42,8 +42,8 @@ export function watchForHangs(nodes: readonly string[]): HangWatch {
   return {
     acting(node) {
       cells[SHARED_INDEXES.acting] = indexes.get(node) ?? 0;
-      // Count each handler call as a heartbeat, because thousands of handlers may run before the
-      // heartbeat timer can fire.
+      // Count each handler call as a heartbeat. Thousands of handlers may run before the heartbeat
+      // timer can fire, which would otherwise look like a hang.
       cells[SHARED_INDEXES.beats]! += 1;
     },
     arm(isArmed) {

@@ -31,8 +31,8 @@ import type { MessageLookup } from "../../coordinator/workbench/report/failure_l
 import type { Target } from "./target.ts";
 
 /**
- * Size limit of messages.jsonl (a few million messages), so that a node that floods the network
- * cannot fill the disk.
+ * Size limit of messages.jsonl, enough for a few million messages. The limit prevents a node from
+ * filling the disk by flooding the network.
  */
 const MESSAGES_CHARACTERS_MAX = 500_000_000;
 

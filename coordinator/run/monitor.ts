@@ -27,8 +27,8 @@ export interface Termination {
   /** Set if the interruption is a timeout. */
   timeout?: { readonly redisUnavailable: boolean } | undefined;
   /**
-   * The run's final state. It is kept in memory so that a finished run is not restored as running
-   * after Redis loses its data.
+   * The run's final state. If Redis loses its data, this state is written back so that a finished
+   * run does not appear to be running again.
    */
   state?: RunState | undefined;
 }
@@ -109,8 +109,8 @@ export class RunMonitor {
 
   async #poll(): Promise<PollResult> {
     const { store, slots } = this.#context;
-    // Keep polling the run's state even if reading events fails, since the two use separate
-    // connections.
+    // Ignore a failure to read events. The run's state is polled over a separate connection, which
+    // may still work.
     const events = await this.#reader.read(POLL_MS).catch(() => sleep(POLL_MS).then(() => []));
     let state: RunState | undefined;
     try {
@@ -159,7 +159,10 @@ export class RunMonitor {
     this.#termination.interruption = `${explainTimeout(this.tally, slots, config)}${outage}`;
   }
 
-  /** Reads the winner from the run's Redis hash if the events that announced it were lost. */
+  /**
+   * Reads the winner's name from the run's Redis hash. This is a fallback in case the winner's
+   * events were lost.
+   */
   async #recoverWinner(): Promise<void> {
     if (this.tally.written !== undefined) return;
     const fields = await this.#context.store.runFields().catch(() => undefined);

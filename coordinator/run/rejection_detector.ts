@@ -74,8 +74,9 @@ export class RejectionDetector {
 }
 
 /**
- * Returns a number that keeps changing while the run makes progress: either robots are learning
- * words, or a robot that has the whole secret is waiting for its quiet period to end.
+ * Returns a number that changes as long as the run makes progress. Learning words of the secret
+ * counts as progress. So does the waiting period that a robot observes once it has the whole
+ * secret.
  */
 function progressOf(tally: RunTally): number {
   const known = [...tally.robots.values()].reduce((sum, robot) => sum + robot.known, 0);

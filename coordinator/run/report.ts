@@ -15,7 +15,8 @@ import type { RunOptions } from "./options.ts";
 import { reportPage } from "../ui/web/report_page.ts";
 
 /**
- * File name to show in the command that reproduces the run, if no robot wrote the secret to a file.
+ * Placeholder for `--secret-file` in the command that reproduces the run. It is used when no robot
+ * wrote a result file.
  */
 const SECRET_PLACEHOLDER = "secret.txt";
 

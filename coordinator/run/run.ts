@@ -44,7 +44,7 @@ export class Run {
   /** Starts the robots, waits for the run to end, writes the results and releases all resources. */
   async perform(): Promise<RunOutcome> {
     const context = this.#context;
-    if (context === undefined) throw new Error("cannot perform the run: call prepare() first");
+    if (context === undefined) throw new Error("cannot start the run: call prepare() first");
     const { options, config, startedAtMs, slots, store, directory } = context;
     const termination = this.#termination;
     const host = createHost(context);

@@ -95,7 +95,8 @@ export async function checkOutput(path: string): Promise<void> {
     // Accept only regular files. The atomic rename would replace a device file, and writing to a
     // pipe would block the winning robot.
     if (existing !== undefined && !existing.isFile()) throw new Error("not a regular file");
-    if ((await stat(dirname(path))).isFile()) throw new Error("the parent directory is a file");
+    if ((await stat(dirname(path))).isFile())
+      throw new Error(`${dirname(path)} is not a directory`);
     await access(dirname(path), constants.W_OK | constants.X_OK);
     await access(path, constants.W_OK).catch((error: NodeJS.ErrnoException) => {
       if (error.code !== "ENOENT") throw error;

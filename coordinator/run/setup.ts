@@ -159,7 +159,10 @@ export async function enqueueStartJobs({
   }
 }
 
-/** Returns the settings written to run.json, which are enough to reproduce the run given its secret. */
+/**
+ * Returns the settings to write to run.json. Together with the secret, they are enough to reproduce
+ * the run.
+ */
 export function runSettings(context: RunContext): Record<string, unknown> {
   const { run, seed, faults, chunkBytes, killEveryMs, hosted, out } = context.options;
   const config = { ...toStoredRunConfig(context.config), chunkBytes, killEveryMs, hosted, out };

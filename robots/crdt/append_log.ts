@@ -134,7 +134,7 @@ export class AppendLog extends EntryMap<RecordOrCommit> {
       if (typeof before === "number") this.versions.remove(key, before + 1, key);
       super.put(key, value);
       this.versions.add(key, value + 1, key);
-      // A committed offset supersedes all lower ones, so mark those as seen too.
+      // A commit supersedes all commits of lower offsets, so mark their versions as seen too.
       this.versions.markSeenUpTo(key, value + 1);
     } else {
       super.put(key, new Uint8Array(value));

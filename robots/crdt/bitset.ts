@@ -13,7 +13,10 @@ const WORD_BITS = 32;
  */
 const INLINE_WORDS = 2;
 
-/** Empty array shared by all sets of up to 64 bits, which need no extra words. Never modified. */
+/**
+ * Shared empty array for sets of up to 64 bits, which store all of their bits in fields. It is
+ * never modified.
+ */
 const NO_WORDS: number[] = [];
 
 /**
@@ -51,8 +54,8 @@ export class Bitset {
   /** Bits 32 to 63, stored as a signed 32-bit integer. */
   #second = 0;
   /**
-   * The words that hold bits 64 and above. A plain array uses a third of the memory of a small
-   * typed array.
+   * Bits 64 and above, packed into 32-bit integers. A plain array is used because a small typed
+   * array takes three times as much memory.
    */
   #rest: number[];
   /** Whether `#rest` is shared with a snapshot and must be copied before a write. */

@@ -1,9 +1,9 @@
 /**
- * Causal delivery, using an incremental form of Kahn's topological sort (1962). Each blocked author
- * is indexed by the dependency it is waiting for, so a delivery rechecks only the authors it may
- * unblock.
+ * Delivers events in causal order, using an incremental form of Kahn's topological sort (1962).
+ * Blocked events are indexed by their missing dependency. After each delivery, only the events that
+ * it could have unblocked are checked again.
  *
- * Events in a dependency cycle, which only a faulty author can create, are never delivered.
+ * Events in a dependency cycle are never delivered. Only a faulty author can create such a cycle.
  *
  * @module
  */
@@ -14,8 +14,8 @@ export interface Ordered {
   /** Position of this event among its author's events, starting at 1. */
   readonly seq: number;
   /**
-   * The event's dependencies. Maps each other author to the sequence number of the last event that
-   * must be delivered before this one.
+   * The events that must be delivered before this one, as a map from author to sequence number. The
+   * event's own author is not listed.
    */
   readonly after: VersionVector;
 }
@@ -37,10 +37,7 @@ export class CausalOrder<Event extends Ordered> {
    * the lowest name.
    */
   readonly #ready: string[] = [];
-  /**
-   * Authors whose next event is waiting for another event, grouped by the author of the awaited
-   * event.
-   */
+  /** Maps each author to the other authors that are blocked waiting for one of its events. */
   readonly #waiting = new Map<string, Waiting[]>();
 
   constructor(find: (author: string, seq: number) => Event | undefined) {
@@ -94,7 +91,10 @@ export class CausalOrder<Event extends Ordered> {
     this.#schedule(author);
   }
 
-  /** Marks the next event of `author`, if any, as ready or as blocked on a dependency. */
+  /**
+   * Checks the dependencies of the next event from `author`, if there is one. Marks the author as
+   * ready if they have all been delivered, and as blocked otherwise.
+   */
   #schedule(author: string): void {
     const event = this.#next(author);
     if (event === undefined) return;

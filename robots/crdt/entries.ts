@@ -54,13 +54,13 @@ export interface VersionRun {
 /** Version index of a CRDT whose updates have per-origin sequence numbers. */
 export interface Versions {
   /**
-   * Returns a version vector that gives, for each writer, the version up to which every update has
-   * been received or superseded.
+   * Returns this replica's version vector. Every update that the vector covers has been either
+   * received or superseded.
    */
   seen(): VersionVector;
   /**
-   * Returns the ranges of stored versions that {@linkcode seen} does not cover because an earlier
-   * version is missing. Each origin's ranges are in ascending order.
+   * Returns the ranges of versions that were received out of order. {@linkcode seen} excludes them
+   * because an earlier version is still missing. Each origin's ranges are in ascending order.
    */
   beyond(): readonly VersionRun[];
   /** Returns the stored entries newer than `remote`, sorted by origin and version. */
@@ -71,9 +71,9 @@ export interface Versions {
    */
   highestReferenced(origin: string): number;
   /**
-   * Marks all versions up to `remote` as seen, after a peer has sent every entry it stores in that
-   * range. Do not call this if an entry was rejected, even temporarily: that entry would never be
-   * requested again.
+   * Marks all versions in the peer's version vector `remote` as seen. Call this only after
+   * receiving all of the peer's entries for those versions. Do not call it if an entry was
+   * rejected, even temporarily, because that entry would never be requested again.
    */
   adopt(remote: VersionVector): void;
 }
@@ -86,9 +86,11 @@ export interface CausalContext {
   /** Encodes the local context deterministically. */
   encode(): Uint8Array;
   /**
-   * Returns the keys of local entries that a peer has garbage-collected or would discard, given its
-   * causal context `remote`. State comparisons exclude these entries. Returns no keys if `remote`
-   * is malformed.
+   * Returns the keys of the local entries that a peer considers obsolete, so that state comparisons
+   * can exclude them. The peer has either garbage-collected these entries or would discard them on
+   * arrival.
+   *
+   * @param remote The peer's causal context. If it is malformed, no keys are returned.
    */
   outdatedFor(remote: Uint8Array): readonly string[];
   /**

@@ -110,7 +110,10 @@ export abstract class EntryMap<V> implements Entries {
     return this.#values;
   }
 
-  /** Stores `value`, which must not precede the current value in the lattice order. */
+  /**
+   * Stores `value` without merging. The caller must ensure that it is not older than the current
+   * value in the CRDT's merge order.
+   */
   protected put(rawKey: string, value: V): void {
     // Replace lone surrogates so that the key matches its decoded form on other replicas.
     const key = rawKey.toWellFormed();

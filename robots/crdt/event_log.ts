@@ -32,9 +32,9 @@ export interface EventId {
 /** An event with its causal dependencies. */
 export interface LoggedEvent extends EventId {
   /**
-   * The event's direct dependencies. Maps each other author to the sequence number of the last
-   * event that must be delivered before this one. Dependencies implied by another dependency or by
-   * the author's previous event are omitted.
+   * The events that must be delivered before this one, as a map from author to sequence number.
+   * Only direct dependencies on other authors are listed. Transitive dependencies are omitted,
+   * including those of this author's previous event.
    */
   readonly after: VersionVector;
   /** Application data. Do not modify. */

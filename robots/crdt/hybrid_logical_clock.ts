@@ -69,10 +69,12 @@ function compareTimes(a: HlcTime, b: HlcTime): number {
 }
 
 /**
- * Returns whether a timestamp's era (its number of clock resets) is higher than a correct node
- * could have reached by `nowMs`. Each reset requires a write, so the era cannot exceed the number
- * of milliseconds since 1970. Rejecting higher eras ensures that a new write can supersede any
- * accepted timestamp. Always true if `nowMs` is NaN.
+ * Returns whether a timestamp is impossibly far in the future. Always returns true if `nowMs` is
+ * NaN.
+ *
+ * The check uses `era`, which counts clock resets. Each reset requires a write, so a correct node
+ * cannot have had more resets than there have been milliseconds since 1970. Without this limit, a
+ * forged timestamp could be so high that no later write could supersede it.
  */
 export function isAhead({ era }: HlcTime, nowMs: number): boolean {
   return !(era <= nowMs + FUTURE_MS_MAX);
@@ -153,7 +155,8 @@ export class HybridLogicalClock {
 }
 
 /**
- * Returns a clock time that is later than the given one and whose wall time is close to `nowMs`.
+ * Advances a hybrid logical time. The result is always later than the input, and its wall time
+ * stays close to `nowMs`.
  */
 function nextTime({ era, wallMs, counter }: HlcTime, nowMs: number): HlcTime {
   if (nowMs > wallMs) return { era, wallMs: nowMs, counter: 0 };

@@ -15,8 +15,8 @@ import { type VersionVector, versionOf } from "./version_vector.ts";
 
 export interface KvCausalContext {
   /**
-   * The sender's name and latest clock time. This time is at least as late as the timestamp of any
-   * tombstone that the sender has garbage-collected.
+   * The sender's name and latest clock time. No tombstone that the sender has garbage-collected is
+   * newer than this time.
    */
   readonly stamp: HlcTimestamp;
   /** Versions up to which the sender has seen every write. */

@@ -90,8 +90,8 @@ export class KvMap extends EntryMap<KvWrite> {
   readonly #clock: HybridLogicalClock;
   readonly #tombstones = new Set<string>();
   /**
-   * Maps each key that has concurrent writes to the merged vector clock of all known writes to that
-   * key.
+   * Keys that have concurrent writes. Each key maps to the merged vector clock of all its known
+   * writes.
    */
   readonly #concurrent = new Map<string, VectorClock>();
   readonly #collector = new TombstoneCollector();
@@ -235,8 +235,9 @@ export class KvMap extends EntryMap<KvWrite> {
   }
 
   /**
-   * Versions up to which tombstones may have been collected. This is not part of the replicated
-   * state, because a replica that lacked some of these writes would treat them as deleted.
+   * Version vector up to which tombstones may have been garbage-collected. It is kept out of the
+   * replicated state. Otherwise, a lagging replica would mistake writes that it has not yet
+   * received for deleted ones.
    */
   get collected(): VersionVector {
     return this.#collector.collected;
@@ -270,12 +271,12 @@ export class KvMap extends EntryMap<KvWrite> {
   }
 
   /**
-   * Returns the latest generation of node `id` from which any replica has seen a write, ignoring
-   * generations above `upTo`. Returns 0 if there is none.
+   * Returns the latest generation of node `id` that is known to have written to the map, or 0 if
+   * there is none. Writes seen by any replica count. Generations above `upTo` are ignored.
    */
   lastGenerationOf(id: string, upTo = Infinity): number {
-    // Also check the peers' version vectors, because a generation's writes may all have been
-    // overwritten before they reached this replica.
+    // Also check the peers' version vectors. This replica may not know about a generation if all of
+    // its writes were overwritten before they got here.
     const reported = [...this.seenBy.values()].map((seen) => lastGenerationIn(seen, id, upTo));
     return Math.max(...reported, this.versions.lastGenerationOf(id, upTo));
   }
@@ -367,8 +368,8 @@ export class KvMap extends EntryMap<KvWrite> {
   }
 
   /**
-   * Returns a copy of `clock` that omits a node's previous generations once every replica has seen
-   * all of their writes.
+   * Returns a copy of `clock` without obsolete writers. A node's previous generations become
+   * obsolete once every replica has seen all of their writes.
    */
   #pruneClock(clock: VectorClock): VectorClock {
     const pruned = new Map(clock);

@@ -26,7 +26,10 @@ export type KvValue = Uint8Array | string;
 export interface KvWrite extends HlcTimestamp {
   /** Sequence number of this write. Each node uses a single sequence for all keys. */
   readonly number: number;
-  /** For each other node, the latest write to this key that the writer had seen. */
+  /**
+   * The earlier writes to this key that the writer had seen. Maps the name of each other node to
+   * the sequence number of its latest such write.
+   */
   readonly others: VectorClock;
   /** The value, or `undefined` for a deletion. */
   readonly value: KvValue | undefined;

@@ -147,9 +147,9 @@ export class PnCounter extends EntryMap<SignedCounts> {
 }
 
 /**
- * Returns the version of a node's entry. Each entry has a single writer, so it never passes through
- * two states with the same sum, such as (1, 0) and (0, 1). The sum therefore identifies and orders
- * its states.
+ * Returns the version of a node's entry, which is the sum of its increments and decrements. Only
+ * that node updates the entry, and every update increases the sum. A larger sum therefore always
+ * means a newer entry.
  */
 function versionOfCounts({ added, subtracted }: SignedCounts): number {
   return added + subtracted;

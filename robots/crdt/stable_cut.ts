@@ -1,12 +1,12 @@
 /**
- * Stable cuts: version vectors up to which every replica has seen every write, so that the
- * tombstones they cover can be removed (causal stability: Baquero, Almeida and Shoker 2017, "Pure
- * Operation-Based Replicated Data Types").
+ * Finds stable cuts. A stable cut is a version vector that covers only writes seen by every
+ * replica. Tombstones within the cut can be removed (causal stability: Baquero, Almeida and Shoker
+ * 2017, "Pure Operation-Based Replicated Data Types").
  *
- * Establishing a cut takes two snapshots. The first records what all replicas have seen and what
- * each has written so far; such a write may lose to one in the cut but still be in flight. The
- * second, possibly much later, confirms that all replicas have seen those writes too. See
- * ALGORITHM.md for an example.
+ * Finding a cut takes two snapshots. The first records a candidate cut and the writes that each
+ * replica has made so far. Some of those writes may still be in flight, and a tombstone in the cut
+ * may be needed to override them. The second snapshot, possibly much later, confirms that they have
+ * reached every replica. See ALGORITHM.md for an example.
  *
  * @module
  */
@@ -23,8 +23,8 @@ export type SeenBy = ReadonlyMap<string, VersionVector>;
 
 export interface StableCut {
   /**
-   * The causally stable versions. Every replica has received these writes and all the writes that
-   * they override, so any such write that arrives later is a duplicate.
+   * The causally stable versions. Every replica has received these writes, as well as the writes
+   * that they override. If one of them arrives later, it must be a duplicate.
    */
   readonly cut: VersionVector;
   /** Versions that all replicas have now seen. Always includes {@linkcode cut}. */
@@ -54,15 +54,15 @@ export class StableCuts {
   #first: Snapshot | undefined;
 
   /**
-   * Takes a snapshot of the replicas' version vectors and returns the versions that it proves
-   * causally stable, if any.
+   * Takes a snapshot of the replicas' version vectors. Returns the versions that are now known to
+   * be causally stable, or `undefined` if a later snapshot is needed.
    */
   next(seenBy: SeenBy): StableCut | undefined {
     const snapshot = takeSnapshot(seenBy);
     const before = this.#first;
-    // One snapshot is enough if all replicas have seen every write. After a membership change,
-    // discard the previous snapshot, because it would miss a new node's writes or wait forever for
-    // writes that were lost when a node died.
+    // The previous snapshot is not needed if all replicas have seen every write. It is also
+    // discarded after a membership change: it lacks a new node's writes, and it may list a dead
+    // node's writes that will never arrive.
     const isFirst =
       isConfirmed(snapshot, snapshot) || before === undefined || !haveSameNodes(before, snapshot);
     const first = (this.#first = isFirst ? snapshot : before);

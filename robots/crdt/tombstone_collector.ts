@@ -29,9 +29,9 @@ export interface CollectionProgress {
 }
 
 /**
- * Number of garbage collection passes for which a tombstone is kept after a peer resends the
- * deleted value. This gives the peer time to learn of the deletion. If it does not, it may resend
- * the value, which is then deleted again.
+ * How long to keep a tombstone after a peer resends the deleted value, in garbage collection
+ * passes. This gives the peer time to learn of the deletion. If the peer resends the value after
+ * this period, the value is deleted again.
  */
 export const GRACE_PERIOD_PASSES = 8;
 
@@ -93,9 +93,9 @@ export class TombstoneCollector implements CollectionProgress {
   merge(remote: CollectionProgress, missing: readonly Tombstone[]): string[] {
     const before = this.#cut;
     this.#advance(remote.cut, remote.collected);
-    // Leave tombstones that were already causally stable on this replica for `collect` to remove,
-    // so that their grace period is honored. However, remove them here if the key has a concurrent
-    // write that is not stable, because `collect` would never do so.
+    // Skip tombstones that were already causally stable here, because `collect` removes them after
+    // their grace period. The exception is a key with a concurrent write that is not stable.
+    // `collect` would keep that key's tombstone forever, so remove it now.
     return missing
       .filter(({ clock }) => isWithin(clock, remote.cut))
       .filter(({ clock, known }) => !isWithin(clock, before) || !isWithin(known, this.#cut))
@@ -103,8 +103,8 @@ export class TombstoneCollector implements CollectionProgress {
   }
 
   /**
-   * Returns whether an incoming write, which would otherwise be applied, was deleted by a tombstone
-   * that has since been garbage-collected.
+   * Returns whether an incoming write is known to have been deleted, even though its tombstone has
+   * been garbage-collected. Call this only for a write that would otherwise be applied.
    *
    * @param version The write's sequence number on `node`.
    */

@@ -199,9 +199,9 @@ export class SupersedingVersionIndex extends VersionIndex {
   }
 
   /**
-   * Marks the versions in a peer's vector as seen, but only up to the highest version known to
-   * exist, so that an incorrect vector cannot hide later updates. A correct peer keeps resending
-   * its vector until the remaining versions are confirmed.
+   * Marks the versions in a peer's version vector as seen. Versions that are not known to exist are
+   * skipped, because a false vector could otherwise stop this replica from requesting future
+   * updates. Skipping is safe, since a correct peer keeps resending its vector.
    */
   override adopt(remote: VersionVector): void {
     for (const [origin, version] of remote) {

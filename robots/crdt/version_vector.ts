@@ -51,8 +51,8 @@ export function meetVersions(a: VersionVector, b: VersionVector): VersionVector 
     const minimum = Math.min(version, versionOf(b, origin));
     if (minimum > 0) result.set(origin, minimum);
   }
-  // If `a` marks a generation as ended, it covers all of that generation's versions, so the minimum
-  // is the version in `b`.
+  // Handle node generations that `a` marks as ended. `a` implicitly includes all of their versions,
+  // so the version in `b` is the minimum.
   for (const [origin, version] of b) {
     if (version > 0 && !a.has(origin) && hasEnded(a, origin)) result.set(origin, version);
   }

@@ -29,7 +29,7 @@ export class WriteOnceMap {
    * Value pool shared between maps. Holds the first value that any of them stored at each index.
    */
   readonly #common: (IndexedValue | undefined)[];
-  /** This map's own values, for the indexes at which the shared pool holds a different value. */
+  /** Values that differ from those in the shared pool, by index. They are private to this map. */
   #own: Map<number, IndexedValue> | undefined;
 
   /**
@@ -89,7 +89,7 @@ export class WriteOnceMap {
   suspend(words: Int32Array, at: number): void {
     if (this.#own !== undefined)
       throw new InvalidValueError(
-        "cannot suspend map: it has values that differ from the shared pool",
+        "cannot save the map as a bitmap: values that are not in the shared entry pool would be lost",
       );
     this.#known.suspend(words, at);
   }

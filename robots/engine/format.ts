@@ -41,11 +41,29 @@ export function formatList(names: readonly (string | number)[], max: number = NA
 
 /** Formats a value as JSON, truncated to `charactersMax` characters. */
 export function quote(value: unknown, charactersMax: number = QUOTE_CHARACTERS_MAX): string {
-  if (value === undefined) return "nothing";
+  if (value === undefined) return "undefined";
   // JSON would serialize NaN and Infinity as null.
   const isNonFinite = typeof value === "number" && !Number.isFinite(value);
-  const text = isNonFinite ? String(value) : (stringifyJson(value) ?? typeof value);
+  const text = isNonFinite
+    ? String(value)
+    : (stringifyPrefix(value, charactersMax) ?? typeof value);
   if (text.length <= charactersMax) return text;
   // Copy the slice, which would otherwise keep the entire string in memory.
   return `${structuredClone(text.slice(0, charactersMax))}…`;
+}
+
+/** Serializes at least the first `length` characters of a value, however deeply it is nested. */
+function stringifyPrefix(value: unknown, length: number): string | undefined {
+  try {
+    return stringifyJson(value);
+  } catch (error) {
+    if (!(error instanceof RangeError)) throw error;
+    // The value is nested so deeply that the stack overflowed. Retry with only the first `length`
+    // items. That is enough, because each item produces at least one character.
+    let itemCount = 0;
+    return JSON.stringify(value, (_, item: unknown) => {
+      if (itemCount++ > length) return null;
+      return typeof item === "bigint" ? String(item) : item;
+    });
+  }
 }

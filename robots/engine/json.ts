@@ -122,8 +122,9 @@ function replaceBigInt(_: string, value: unknown): unknown {
 }
 
 /**
- * Returns whether `text` contains 16 consecutive digits. It is enough to look around every 16th
- * character, because any such sequence must include one of them.
+ * Returns whether `text` contains 16 consecutive digits. For speed, it samples every 16th character
+ * and scans outward from any digit it finds. A run of 16 digits always includes a sampled
+ * character.
  */
 function hasLongNumber(text: string): boolean {
   for (let at = UNSAFE_INTEGER_DIGITS - 1; at < text.length; at += UNSAFE_INTEGER_DIGITS) {

@@ -134,8 +134,8 @@ export class Ranking<T> {
     const weight = this.#weigh(item);
     const at = this.#blockOf(item, weight);
     const { items, weights } = this.#blocks[at]!;
-    // Among items of equal weight, search by reference, which avoids loading each item from memory
-    // to compare it.
+    // Use `indexOf` to find the item among those of equal weight. Comparing references is faster
+    // than calling `compare`, which has to load each item from memory.
     const index = items.indexOf(
       item,
       binarySearch(items.length, (i) => weights[i]! >= weight),

@@ -38,7 +38,8 @@ interface Action {
   readonly delayer?: Delayer;
   readonly change?: ChangeRule;
   /**
-   * Whether the rule must also see messages that are already dropped or outside its time window.
+   * Whether the rule keeps state across messages. A stateful rule is evaluated even outside its
+   * time window, and even for messages that another rule has dropped.
    */
   readonly isStateful?: boolean;
 }

@@ -1,7 +1,9 @@
 /**
  * Derives the keys from which fault rules generate their random numbers. Each number depends only
- * on the rule, the link and the message. As a result, removing one rule from a plan does not affect
- * the others, and raising a rule's rate only adds to the messages that it affects.
+ * on the rule, the link and the message.
+ *
+ * As a result, removing a rule does not change the random choices of other rules. Likewise, a
+ * message that is affected at a low fault rate is still affected at a higher rate.
  *
  * @module
  */
@@ -9,8 +11,9 @@ import { hash32 } from "../engine/random.ts";
 import type { Rule } from "./plan.ts";
 
 /**
- * Names each rule by its kind and targets. Position, rates and time window are excluded so that
- * changing them does not change the random draws. Duplicate names are numbered in order.
+ * Returns a name for each rule, from which the rule's random numbers are derived. A name contains
+ * only the rule's kind and targets, so editing a rate or time window does not change those numbers.
+ * Duplicate names get a numeric suffix.
  */
 export function drawNames(rules: readonly Rule[]): string[] {
   const seen = new Map<string, number>();

@@ -101,8 +101,8 @@ export class FaultyClocks {
   }
 
   /**
-   * Records the faults that a rule has caused on a robot, up to fault number `last`, skipping any
-   * that were already recorded.
+   * Records a rule's faults on one robot, up to and including fault number `last`. Each fault is
+   * recorded only once.
    */
   #recordUpTo(rule: number, robot: number, last: number, countMax = Infinity): void {
     let robots = this.#recorded.get(rule);
@@ -120,8 +120,8 @@ function offsetOf(rule: RuleOf<"clock-skew" | "clock-drift">, nowMs: number): nu
 }
 
 /**
- * Number of a rule's periods for which fault times are computed in advance, so that most clock
- * readings hit the cache.
+ * How far ahead to compute fault times, measured in periods of the rule. Computing ahead lets most
+ * clock readings use cached times.
  */
 const PRECOMPUTED_PERIODS = 16;
 

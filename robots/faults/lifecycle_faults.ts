@@ -25,8 +25,8 @@ export interface PendingCrash {
 const CRASH_LOOP_START_MS_MAX = Number.MAX_SAFE_INTEGER;
 
 /**
- * Offset added to the keys from which a crash loop derives its random numbers. It keeps them
- * distinct from the keys that `Schedule` uses, which start at 0.
+ * Offset added to the keys from which a crash loop derives its random numbers. Without the offset,
+ * they would collide with the keys used by `Schedule`, which start at 0.
  */
 const CRASH_LOOP_KEY_OFFSET = 1_000_000;
 

@@ -1,7 +1,9 @@
 /**
- * Rules with per-link state: message counters, burst state and queues. They see every matching
- * message, even one that is outside their time window or already dropped, so that time windows and
- * other rules do not affect the outcome of later messages.
+ * Fault rules that keep state for each link, such as a message counter or a queue.
+ *
+ * A rule updates its state for every matching message, even if the message was already dropped or
+ * falls outside the rule's time window. This keeps the state independent of time windows and other
+ * rules.
  *
  * @module
  */

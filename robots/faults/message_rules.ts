@@ -63,7 +63,7 @@ export const MESSAGE_RULES = {
 
   /** Drops every nth message on each link. */
   "periodic-loss": define({
-    // The upper limit for `every` exceeds the number of messages sent on any one link during a run.
+    // No link carries a million messages in one run, so larger values of `every` are not needed.
     fields: { ...scope, every: integer(1, 1_000_000) },
     fault: "lost",
     describe: (rule) => `drop 1 in ${rule.every} ${messages(rule)} on each link`,
@@ -102,8 +102,8 @@ export const MESSAGE_RULES = {
   }),
 
   /**
-   * Reorders messages by delaying each one by a uniformly random time of up to `delayMs`. This
-   * works even if every message is delayed.
+   * Reorders messages by delaying each one by a uniformly random time of up to `delayMs`. Because
+   * the delays differ, messages are reordered even when `rate` is 1.
    */
   reorder: define({
     fields: { ...scope, rate, delayMs },
@@ -113,7 +113,8 @@ export const MESSAGE_RULES = {
   }),
 
   /**
-   * Delays messages by `delayMs` plus uniform jitter. Jitter or a rate below 1 also reorders them.
+   * Delays messages by `delayMs` plus uniform jitter. Messages may also be reordered if `jitterMs`
+   * is set or `rate` is below 1.
    */
   delay: define({
     fields: { ...scope, delayMs, jitterMs: optional(delayMs), rate: optional(rate) },
@@ -167,8 +168,8 @@ export const MESSAGE_RULES = {
 
   /** Rate-limits each link. Excess messages queue for at most {@linkcode DELAY_MS_MAX}. */
   throttle: define({
-    // A rate below this range is effectively a partition, and no robot sends faster than the upper
-    // limit.
+    // These bounds cover all useful rates. A lower rate would effectively block the link, and no
+    // robot can exceed the maximum.
     fields: { ...scope, messagesPerSec: between(0.01, 1_000_000) },
     fault: "delayed",
     describe: (rule) =>

@@ -1,6 +1,6 @@
 /**
- * Process fault rules: crashes, pauses, slowdowns and clock errors. "About every" means once per
- * period, at a random time within it (see `process_schedule.ts`).
+ * Fault rules for processes: crashes, pauses, slowdowns and clock errors. A periodic rule fires
+ * once per period, at a random time within the period (see `process_schedule.ts`).
  *
  * @module
  */

@@ -1,16 +1,13 @@
 /**
- * Partition topologies. Each is defined in terms of positions in a list of robots, which is
- * reshuffled once per period of the rule.
+ * Partition topologies. A topology specifies which positions in a list of robots can communicate.
+ * Shuffling the list produces a new random partition with the same topology.
  *
  * @module
  */
 import { type KeyedRandom, shuffle } from "../engine/random.ts";
 import type { ShapeRule } from "./plan.ts";
 
-/**
- * A partition topology. `third` isolates just under a third of the robots, so that a majority
- * remains even after two such faults.
- */
+/** A partition topology. `third` isolates just under a third of the robots, leaving a majority. */
 export type Shape = ShapeRule["kind"] | "third";
 
 /**
@@ -34,12 +31,12 @@ export function isSeparated(shape: Shape, from: number, to: number, size: number
 
 /**
  * Returns whether `receiver` gets messages from `sender` in a ring partition. Each robot receives
- * from a different majority, made up of its neighbors on both sides. If that majority cannot be
- * symmetric, it also includes the robots on the opposite side of the ring.
+ * from an equal number of neighbors on either side. If more robots are needed to form a majority,
+ * it also receives from the opposite side of the ring.
  */
 function receivesInRing(receiver: number, sender: number, size: number): boolean {
   const after = (sender - receiver + size) % size;
-  // With three robots, each receives only from the next, so every link is one-way.
+  // In a ring of three, each robot receives only from its successor, so every link is one-way.
   if (size === 3) return after <= 1;
   const majority = Math.floor(size / 2) + 1;
   const distance = Math.min(after, size - after);

@@ -1,8 +1,8 @@
 /**
  * A clock for timestamps that follows the fastest clock observed in the cluster.
  *
- * A node's local clock may count from its own start, so a node started an hour later would be an
- * hour behind. Its writes would then lose to older concurrent writes, or beat newer ones (see
+ * Local clocks may count from process start, so a node that starts an hour after its peers would be
+ * an hour behind. Concurrent writes would then be resolved in the wrong order (see
  * hybrid_logical_clock.ts).
  *
  * @module

@@ -14,8 +14,9 @@ import { StorageCorruptError } from "../storage/errors.ts";
 import type { Journal } from "../storage/journal.ts";
 
 /**
- * The journal is compacted once it has grown by this many bytes plus twice the snapshot size, which
- * amortizes the cost. Without compaction, the journal would grow with every counter increment.
+ * The journal is compacted once it has grown by this many bytes plus twice the size of the last
+ * snapshot. Large snapshots are therefore rewritten less often. Without compaction, every counter
+ * increment would stay on disk forever.
  */
 const COMPACTION_THRESHOLD_BYTES = 64 * 1024;
 

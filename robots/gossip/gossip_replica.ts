@@ -121,10 +121,10 @@ export class GossipReplica extends StateReplica<Entries> {
   }
 
   /**
-   * Writes new entries to the journal and prepares the next tick to push as many of them as fit in
-   * one burst of messages. Anti-entropy delivers the rest.
+   * Saves new entries to the journal and schedules a push for the next tick. A push is limited to
+   * one burst of messages. Entries that do not fit are delivered later by anti-entropy.
    *
-   * @param isAlone Whether the node has no peers, in which case the push queue is cleared instead.
+   * @param isAlone Whether the node has no peers. If true, the push queue is cleared instead.
    * @returns Whether there is anything to push.
    */
   pushNext(isAlone = false): boolean {
@@ -137,8 +137,8 @@ export class GossipReplica extends StateReplica<Entries> {
   }
 
   /**
-   * Appends unsaved entries to the journal. Call it before garbage-collecting tombstones, because a
-   * deleted value reappears after a restart if its tombstone was never saved.
+   * Appends unsaved entries to the journal. Call it before garbage-collecting tombstones. Otherwise
+   * a tombstone may never be saved, and the deleted value would reappear after a restart.
    */
   saveJournal(): void {
     this.#journal?.save();

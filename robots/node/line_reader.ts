@@ -76,7 +76,8 @@ export class LineReader {
 
   #split(bytes: Buffer): void {
     const text = bytes.toString();
-    // Do the cheap check first, because most input is ASCII.
+    // Invalid UTF-8 decodes to a replacement character. Look for one first, so that most input
+    // skips the slower validation.
     if (text.includes(REPLACEMENT) && !isUtf8(bytes)) {
       this.#splitBytes(bytes);
       return;

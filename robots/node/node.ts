@@ -78,8 +78,9 @@ export interface Node {
   on<B extends object = Fields>(type: string, handler: Handler<B>): void;
   /**
    * Responds to `request` explicitly, possibly after the handler has returned. The requester uses
-   * only the first response. Responses to clients are dropped after 4.5 s, because Maelstrom stops
-   * reading from a node that replies to a client that has timed out.
+   * only the first response. A response to a client is dropped if the request is more than 4.5 s
+   * old. The client may have timed out by then, and a late response would make Maelstrom stop
+   * reading this node's output.
    */
   reply(request: Message<object>, response: Content): void;
   /**
@@ -148,7 +149,7 @@ export interface Node {
 }
 
 /**
- * A node's entry point, called on each start once `init` arrives. Requests are buffered until it
- * returns or resolves, so use `every` for ongoing work.
+ * A node's entry point, called on each start once `init` arrives. Requests are buffered until the
+ * function finishes, so it must not loop forever. Use `node.every()` for recurring work.
  */
 export type NodeProgram = (node: Node) => void | Promise<void>;

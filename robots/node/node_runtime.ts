@@ -18,9 +18,9 @@ import { Requests } from "./requests.ts";
 const RPC_TIMEOUT_MS = 1000;
 
 /**
- * Deadline for replying to a client. Maelstrom's clients time out after 5 s and disconnect, and
- * Maelstrom stops reading from a node that replies to a disconnected client. The 500 ms margin
- * covers network latency, queueing and late timers.
+ * Deadline for replying to a client. Maelstrom's clients time out after 5 s. If a node replies
+ * later than that, Maelstrom stops reading its output. The 500 ms margin covers network latency,
+ * queueing and late timers.
  */
 const REPLY_DEADLINE_MS = 4500;
 
@@ -28,8 +28,8 @@ const REPLY_DEADLINE_MS = 4500;
 const PERIOD_MS_MIN = 1;
 
 /**
- * Maximum messages buffered during initialization. A node that starts quickly may gossip to peers
- * that have not received `init` yet, but normally sends only a few messages.
+ * Maximum number of messages buffered during initialization. Peers that start first may already be
+ * sending gossip, although normally only a few messages.
  */
 const EARLY_MESSAGES_MAX = 10_000;
 
@@ -58,8 +58,8 @@ interface Identity {
 }
 
 /**
- * Property key under which a request's arrival time is stored, so that the runtime can tell when
- * the client has timed out.
+ * Property key for a request's arrival time. The runtime uses that time to determine whether the
+ * client has timed out.
  */
 const RECEIVED_MS = Symbol("receivedMs");
 

@@ -79,7 +79,7 @@ export function parseOptions<O extends Options>(args: readonly string[], options
     const value = text === undefined ? undefined : valueOf(text);
     if (value === undefined)
       throw new OptionsError(
-        `--${name} must be ${expected}, got ${text === undefined ? "nothing" : quoteIfNeeded(text)}`,
+        `--${name} must be ${expected}, got ${text === undefined ? "no value" : quoteIfNeeded(text)}`,
       );
     return [name, value] as const;
   });
@@ -126,8 +126,8 @@ function formatHelp(options: Options): string {
   const rows = Object.entries(options).map(
     ([name, { description, expected, defaultValue, parse }]) => {
       const details = description === "" ? expected : `${description}: ${expected}`;
-      // Omit the default from the help if users cannot pass it. Such a default is a placeholder
-      // that lets the program choose the value.
+      // Show the default only if it is a valid value for the option. An invalid default is a
+      // placeholder, meaning that the program chooses the value itself.
       const showsDefault = parse(String(defaultValue)) !== undefined;
       return [
         `--${name} <value>`,

@@ -56,8 +56,8 @@ export class Requests {
   }
 
   /**
-   * Settles a request with its response. Ignores responses that are late, duplicated or meant for a
-   * request made before a restart.
+   * Settles a request with its response. Late and duplicate responses are ignored, as are responses
+   * to requests from before a restart.
    */
   settle(id: JsonNumber, body: Body): void {
     const waiting = this.#waiting.get(id);

@@ -1,6 +1,6 @@
 /**
- * Timeout, retry and polling helpers. A client library may leave a promise pending forever if its
- * connection drops at the wrong moment.
+ * Timeout, retry and polling helpers. Timeouts are needed because a client library may leave a
+ * promise pending forever when its connection drops.
  *
  * @module
  */

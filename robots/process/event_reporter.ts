@@ -42,8 +42,8 @@ export class EventReporter extends EventBuffer {
   }
 
   /**
-   * Calls {@linkcode record}. Ignores the given time, because injected faults may skew the robot's
-   * clock and observers need the real time.
+   * Records an event at the current real time. The timestamp argument is ignored because it comes
+   * from the robot's clock, which fault injection may have skewed.
    */
   override add(kind: EventKind, _robotClockMs: number, occurrence?: Occurrence): void {
     this.record(kind, occurrence);

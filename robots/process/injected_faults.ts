@@ -19,8 +19,8 @@ import type { RunKeys } from "../redis/keys.ts";
 import type { PublishingFaults } from "./publish_result.ts";
 
 /**
- * Number of sequence numbers reserved each time a robot starts. Each fault decision uses one, and a
- * process never comes close to running out.
+ * Number of sequence numbers reserved each time a robot starts. Each decision about whether to
+ * inject a fault uses one number, so this is far more than a process needs.
  */
 const SEQUENCES_PER_GENERATION = 1 << 20;
 
@@ -129,7 +129,7 @@ export class RobotFaults implements PublishingFaults {
     );
     if (delayMs > 0) await sleep(delayMs);
     if (replyLost)
-      throw new Error("the response to setting the winner key was lost (injected fault)");
+      throw new Error("no response from the store after writing the winner key (injected fault)");
     return outcome;
   }
 

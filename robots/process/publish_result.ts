@@ -98,8 +98,8 @@ export class ResultPublisher {
     const secret = read();
     const claim: Claim = { claimant: robot, generation, digest: sha256(secret) };
     if (claim.digest !== run.config.secret.sha256) {
-      // A digest mismatch means that some words were forged. The robot cannot detect this until it
-      // has the whole secret.
+      // A digest mismatch means that part of the secret was forged. The digest covers the whole
+      // secret, so the forgery could not be detected earlier.
       onDigestMismatch(
         `the assembled secret has sha256 ${claim.digest}, expected ${run.config.secret.sha256}`,
       );
@@ -115,7 +115,7 @@ export class ResultPublisher {
     reporter.record("winner", { alone: true, fields: { reason: claim.digest } });
     logger.info({ event: "winner", outcome, digest: claim.digest });
     if (!(await this.#write(secret, claim.digest))) return;
-    // Send the events before ending the run, because observers stop reading when it ends.
+    // Send the buffered events first, because observers stop reading events once the run has ended.
     await this.#retry("report", () => reporter.send());
     await this.#retry("announce", () => this.#announce());
   }

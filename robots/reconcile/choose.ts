@@ -43,9 +43,9 @@ const MESSAGES_PER_EXCHANGE = { full_state: 1, digest: 3, delta: 2, riblt: 3, ra
 const RIBLT_DIFFERENCES_MAX = 1_000_000;
 
 /**
- * Strategies to fall back on when the cheapest one makes no progress. They compare entry IDs and
- * therefore find every difference. The full_state and digest strategies also find every difference,
- * but they are too expensive to use for a stall that may only be caused by message loss.
+ * Strategies to try when the cheapest one makes no progress. They compare entry IDs, so they find
+ * every difference. The full_state and digest strategies would also work, but they are not worth
+ * their cost, since the stall may just be due to message loss.
  */
 const FALLBACK_STRATEGIES: readonly StrategyName[] = ["riblt", "range_based"];
 

@@ -38,8 +38,8 @@ export class CodedSymbols implements SlotWatcher {
   /** Number of symbols computed so far. The underlying arrays may be longer. */
   #symbolCount = 0;
   /**
-   * For each entry, the index of the next symbol that its ID must be added to when more symbols are
-   * computed.
+   * For each entry, the index of the next symbol that will include its ID. Encoding resumes there
+   * when more symbols are needed.
    */
   #nextSymbols = new Uint32Array(0);
   /** For each entry, the state of the pseudorandom generator that selects its symbol indexes. */
@@ -110,8 +110,8 @@ export class CodedSymbols implements SlotWatcher {
   }
 
   /**
-   * XORs the ID of each entry in the given slot range into the symbols that it maps to, continuing
-   * up to the current symbol count.
+   * Adds the entries in the given slot range to the coded symbols. Each entry's ID is XORed into
+   * the remaining symbols that it maps to, up to the current symbol count.
    */
   #advance(fromSlot: number, toSlot: number): void {
     const { high, low, check } = this.#symbols;

@@ -52,7 +52,7 @@ export class ContextExchange {
 
   /**
    * Returns a query for the peer's causal context. Returns no messages if the local state has not
-   * changed since the two replicas were last in sync.
+   * changed since it last matched the peer's state.
    */
   begin(): readonly Uint8Array[] {
     const context = this.#state.entries.causalContext;

@@ -89,16 +89,16 @@ const LAST = FIRST_STRATEGY_KIND + 3;
 const COMPLETE = FIRST_STRATEGY_KIND + 4;
 
 /**
- * Maximum number of origins (writers) for which a session tracks the versions that its peer has
- * reported sending. Versions from any other origins are requested again. At about 100 bytes per
- * origin, 256 sessions use at most 100 MB.
+ * Maximum number of writers (origins) for which a session tracks sync progress. If there are more
+ * writers, their versions are simply requested again. At about 100 bytes per writer, 256 sessions
+ * use at most 100 MB.
  */
 const CLAIMED_ORIGINS_MAX = 4096;
 
 /**
- * After this many consecutive exchanges without progress, the session discards its record of the
- * versions that the peer has reported sending. Message loss rarely triggers this: even at 50% loss,
- * one exchange in three makes progress.
+ * Maximum number of consecutive exchanges without progress. At this limit, the session forgets
+ * which versions the peer claims to have sent and requests them again. Message loss alone rarely
+ * triggers this: even at 50% loss, one exchange in three makes progress.
  */
 const STALLED_EXCHANGES_MAX = 16;
 
@@ -121,8 +121,8 @@ class DeltaSession extends BaseSession {
   protected override readonly code = CODE;
   readonly #versions: Versions;
   /**
-   * For each writer, the version up to which the peer reports having sent all of its stored
-   * entries.
+   * Sync progress reported by the peer, as a map from writer to version. The peer claims to have
+   * sent all of its entries up to that version.
    */
   readonly #claimed = new Map<string, number>();
   readonly #queries = new QueryTracker();
@@ -136,8 +136,8 @@ class DeltaSession extends BaseSession {
   /** The pagination cursor that was sent in the last query. */
   #lastQueryCursor = "";
   /**
-   * Whether the peer has sent new entries, or reported more versions as already covered, since the
-   * last query.
+   * Whether the sync has advanced since the last query. It advances when the peer sends new entries
+   * or confirms that it has nothing to send for a range of versions.
    */
   #madeProgress = false;
   /** Number of exchanges started since the session last made progress. */
@@ -190,8 +190,8 @@ class DeltaSession extends BaseSession {
    * `staleOrigins`.
    */
   #reverseQuery(known: DottedVersionVector, staleOrigins: readonly string[]): Uint8Array {
-    // The peer's version vector does not list a node's previous runs individually, so query all
-    // origins to get the entries written during those runs.
+    // A node's previous runs cannot be queried by name, because the peer's version vector does not
+    // list them individually. Query all writers instead.
     if (staleOrigins.some(isEndedGenerations)) return this.#query(QUERY, "");
     const writer = message(CODE, QUERY);
     writeQueryForOrigins(writer, known, staleOrigins, this.limits.messageBytesMax - HEADER_BYTES);
@@ -275,15 +275,15 @@ class DeltaSession extends BaseSession {
   }
 
   /**
-   * Records the version ranges that the peer claims to have sent, ignoring any range that would
-   * leave a gap.
+   * Records the version ranges that the peer claims to have sent. A range is ignored if earlier
+   * versions are still missing.
    */
   #acceptClaims(claims: readonly VersionClaim[]): void {
     const seen = this.#versions.seen();
     for (const { origin, from, to: claimed } of claims) {
-      // Limit the range to the highest version known to exist, which is always safe. As a result, a
-      // range that describes a node's previous runs is ignored here, because no entry refers to it.
-      // Such a range is applied only when a complete response arrives.
+      // Trust the peer's claim only up to the highest version that a merged entry refers to. No
+      // entry refers to the marker for a node's ended generations, so claims about that marker are
+      // ignored here. `#adopt` applies them when a complete response arrives.
       const to = Math.min(claimed, this.#versions.highestReferenced(origin));
       const previous = versionOf(this.#claimed, origin);
       const version = Math.max(versionOf(seen, origin), previous);
@@ -295,8 +295,8 @@ class DeltaSession extends BaseSession {
   }
 
   /**
-   * Updates the local version vector after a query has been answered in full. Marks the versions
-   * listed in the query, and those that the peer reports having sent, as seen.
+   * Updates the local version vector after a query has been answered in full. The versions listed
+   * in the query are marked as seen, and so are the version ranges in `claims`.
    */
   #adopt(queryId: number, claims: readonly VersionClaim[]): void {
     if (this.#queriedVector === undefined || !this.#queries.complete(queryId)) return;

@@ -27,8 +27,9 @@ const NAMED = 3;
 const ALL_PENDING = 4;
 
 /**
- * Maximum number of version ranges listed in a query. Each lost message can split the received
- * versions into more ranges. If a range is omitted, the peer resends the entries in it.
+ * Maximum number of already received version ranges that a query can list. Message loss creates
+ * gaps, which increases the number of ranges. Omitting a range is safe: the peer just resends its
+ * entries.
  */
 const RUNS_MAX = 256;
 

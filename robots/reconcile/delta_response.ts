@@ -27,7 +27,10 @@ export interface DeltaResponse {
 
 const CLAIM_BYTES_MAX = 8 + 8;
 
-/** Returns the sorted names of the writers in `query` from which the peer is missing updates. */
+/**
+ * Finds the writers whose updates the peer is missing and returns their names, sorted. Only writers
+ * within the scope of `query` are considered.
+ */
 function findMissingRemotely(query: DeltaQuery, versions: Versions): string[] {
   const { vector, beyond, covers, after } = query;
   const staleOrigins = new Set<string>();
@@ -38,9 +41,9 @@ function findMissingRemotely(query: DeltaQuery, versions: Versions): string[] {
     const lowest = Math.max(from, versionOf(vector, origin) + 1);
     if (to >= lowest && !containsRange(beyond.get(origin), lowest, to)) staleOrigins.add(origin);
   }
-  // The version vector replaces a node's previous runs with a single marker, so the names of those
-  // runs must be read from the stored entries. The names sort after the marker, so they may belong
-  // to a later page of the query.
+  // A node writes under a new name after each restart. The version vector replaces the old names
+  // with a single marker, so look them up in the stored entries. Do this on later pages of the
+  // query too, because the old names sort after the marker.
   if (
     [...staleOrigins].some(
       (origin) => isEndedGenerations(origin) && (covers(origin) || after !== ""),
@@ -54,8 +57,8 @@ function findMissingRemotely(query: DeltaQuery, versions: Versions): string[] {
 }
 
 /**
- * Returns the sorted names of the writers in `remote` from which the local replica is missing
- * updates.
+ * Finds the writers in `remote` whose updates this replica is missing and returns their names,
+ * sorted.
  */
 export function findMissingLocally(
   remote: DottedVersionVector,
@@ -105,8 +108,8 @@ export function buildResponse(
 }
 
 /**
- * Returns the version vector to pass to `versions.newer()` so that it yields only the entries from
- * `staleOrigins` that the peer has not seen.
+ * Builds the lower bound to pass to `versions.newer()`. The bound selects the entries that the peer
+ * has not seen, but only from the writers in `staleOrigins`.
  */
 function lowerBoundOf({ vector }: DeltaQuery, versions: Versions, staleOrigins: readonly string[]) {
   const lowerBound = new Map<string, number>();
@@ -167,8 +170,8 @@ class OriginResponse {
   }
 
   /**
-   * Whether an oversized entry was skipped. If so, the response must not claim to cover that
-   * version or any later one.
+   * Whether an entry was skipped because it is too large to send. If so, the response must not
+   * report that entry's version, or any later version, as sent.
    */
   get hasSkipped(): boolean {
     return this.#hasSkipped;
@@ -203,8 +206,8 @@ class OriginResponse {
   finish(): void {
     const isComplete = !this.#isTruncated && !this.#hasSkipped;
     const to = isComplete ? Math.max(this.#rangeEnd, this.#seen) : this.#rangeEnd;
-    // If the covered version range extends past the last entry sent, make sure that the message has
-    // space to encode it.
+    // The final version range may extend past the last entry sent. In that case, add the range only
+    // if the response has space for it.
     if (to <= this.#rangeEnd || this.#reserveSpace(0)) this.#claim(to);
   }
 

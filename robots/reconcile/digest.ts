@@ -45,7 +45,8 @@ const LAST = FIRST_STRATEGY_KIND + 2;
 const MISSING = FIRST_STRATEGY_KIND + 3;
 
 /**
- * Maximum number of extra bytes in a truncated ID, which can grow from 4 bytes to the full 8 bytes.
+ * Maximum number of bytes that can be added to a truncated entry ID to resolve collisions. This is
+ * enough to extend a 4-byte ID to the full 8 bytes.
  */
 const EXTRA_BYTES_MAX = 4;
 

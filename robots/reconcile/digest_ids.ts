@@ -60,8 +60,8 @@ export function listShortIds(
 ): { readonly pages: readonly Uint8Array[]; readonly next: number } {
   const local = state.index.count;
   const bytes = Math.min(ID_BYTES, shortIdBytes(local, remote) + extraBytes);
-  // If the peer has more entries than this replica, use a smaller ID range per page so that the
-  // peer's entries in that range fit in one response.
+  // Size each page's ID range for the replica with more entries. This lets the peer fit its entries
+  // for that range in one response.
   const idsMax = Math.floor((limits.bytesMax - PAGE_HEADER_BYTES) / (bytes + 1));
   const width = Math.max(1, Math.floor((HIGH_END * idsMax) / Math.max(1, local, remote)));
   const pages: Uint8Array[] = [];
@@ -95,8 +95,9 @@ function buildPage(
     }
     shortIds.push(shortId);
   }
-  // Always advance, even if IDs with the same 4-byte prefix fill the whole page. Only forged IDs
-  // can do that, and omitting some of them at worst causes redundant transfers.
+  // Always advance by at least one 4-byte prefix. If the IDs with that prefix do not fit in one
+  // page, the rest are omitted. This happens only with forged IDs, and at worst it causes redundant
+  // transfers.
   end = Math.max(end, from + 1);
   const writer = new ByteWriter().fixed(from).fixed(end % HIGH_END);
   const covered = shortIds.filter(({ high }) => high < end);
@@ -107,8 +108,8 @@ function buildPage(
 /**
  * Reads a page of the peer's truncated entry IDs and compares it with `state`.
  *
- * @returns The slots of the local entries that the peer lacks and the encoded requests for the
- *   entries that are missing locally, or `undefined` if the page is malformed.
+ * @returns The slots of the entries to send, and encoded requests for the entries to fetch. Returns
+ *   `undefined` if the page is malformed.
  */
 export function comparePage(state: Reconcilable, page: ByteReader, limits: PageLimits) {
   const from = page.fixed();
@@ -210,7 +211,8 @@ function readShortIds(reader: ByteReader): { bytes: number; shortIds: EntryId[] 
 }
 
 /**
- * Returns the smallest ID whose first `bytes` bytes are greater than those of the given short ID.
+ * Returns the exclusive upper bound of the IDs that share their first `bytes` bytes with the given
+ * ID.
  */
 function nextPrefix({ high, low }: EntryId, bytes: number): EntryId {
   const above = low + 256 ** (ID_BYTES - bytes);

@@ -121,8 +121,8 @@ export class EntryIndex implements EntryWatcher {
   }
 
   changed(key: string, before: Uint8Array | undefined, after: Uint8Array | undefined): void {
-    // Hash the old and new entries before notifying watchers, because a watcher that reads an entry
-    // overwrites the buffer behind `before` and `after`.
+    // Hash the old and new entries before notifying watchers. `before` and `after` are views of a
+    // shared buffer, which is overwritten if a watcher reads an entry.
     const [oldId, newId] = [before && entryId(before), after && entryId(after)];
     if (oldId !== undefined) this.#remove(key, oldId);
     if (newId !== undefined) this.#insert(key, newId, after!.length);

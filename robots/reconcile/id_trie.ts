@@ -24,8 +24,9 @@ export interface IdSum {
 const DEPTH_MAX = 5;
 
 /**
- * The trie deepens when the mean bucket size exceeds this value and shrinks when it falls below
- * one. The ID count must double or halve between rebuilds, so updates take amortized constant time.
+ * Maximum average number of IDs per bucket. The trie gains a level above this average, and loses a
+ * level when the average falls below one. The ID count must double or halve between rebuilds, so
+ * updates take amortized constant time.
  */
 const BUCKET_MEAN_MAX = 32;
 
@@ -132,8 +133,8 @@ export class IdTrie implements SlotWatcher {
   }
 
   /**
-   * Returns the count and XOR of all IDs less than `id`, by combining the smaller IDs in its bucket
-   * with the left siblings of each node on the path to the root.
+   * Returns the count and XOR of all IDs less than `id`. It first scans the bucket of `id`, then
+   * walks up to the root and adds the totals of each node's left siblings.
    */
   #sumBelow(id: EntryId): IdSum {
     const nodes = this.#nodes;

@@ -78,7 +78,10 @@ interface Mismatches {
    * Lists of local entry IDs, one for each tree node that is empty or small enough to list in full.
    */
   readonly local: Listing[];
-  /** Lists of the peer's entry IDs, one for each tree node whose contents on the peer are known. */
+  /**
+   * The peer's entry IDs, grouped by tree node. Only nodes for which the peer's IDs are known are
+   * included.
+   */
   readonly remote: Listing[];
 }
 

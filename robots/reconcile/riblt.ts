@@ -54,15 +54,15 @@ const SYMBOLS_HEADER_BYTES = HEADER_BYTES + 8 + 8 + 3 * 4;
 const RANGES_MAX = 16;
 
 /**
- * Safety margin added to the estimated number of differing entries when that number is small. The
- * estimate has a standard error of 18%, so with this margin the first response can be decoded two
+ * Safety margin for small differences, as a fraction of the estimated number of differing entries.
+ * The estimate has a standard error of 18%. With this margin, the first response can be decoded two
  * times out of three.
  */
 const MARGIN_SMALL = 0.1;
 /**
- * Safety margin added to the estimated number of differing entries when that number is large. Fewer
- * symbols are then needed per entry, which leaves room for a margin that is nearly always
- * sufficient.
+ * Safety margin for large differences, as a fraction of the estimated number of differing entries.
+ * Large differences need fewer symbols per entry, so a generous margin is affordable. With this
+ * margin, the first response can nearly always be decoded.
  */
 const MARGIN_LARGE = 0.4;
 const MANY_DIFFERENCES = 10_000;
@@ -80,9 +80,9 @@ const RESTARTS_MAX = 8;
 const EXTRA_SYMBOLS_MIN = 8;
 
 /**
- * Number of symbols that may be requested beyond twice the combined entry count of both replicas. A
- * higher limit would not help: with this many symbols, the probability that two IDs map to the same
- * symbols is below 10^-10.
+ * Constant added to the limit on requested symbols. The base limit is twice the sum of the local
+ * and remote entry counts. More headroom would not help: the probability that two IDs map to
+ * exactly the same symbols is already below 10^-10.
  */
 const SYMBOL_LIMIT_HEADROOM = 1024;
 
@@ -304,7 +304,8 @@ class RibltSession extends BaseSession {
   }
 
   /**
-   * Returns whether the symbol limit is reached. The limit shrinks when local entries are removed.
+   * Returns whether the decoder has received the maximum number of symbols. The maximum depends on
+   * the entry count, so it drops when local entries are removed.
    */
   #isExhausted(): boolean {
     if (this.#decoder === undefined) return false;

@@ -50,7 +50,9 @@ export interface ConnectOptions {
  * a slow disk.
  */
 export const COMMAND_TIMEOUT_MS = 2_000;
-/** Maximum duration of a blocking read, which also bounds how long closing waits for it. */
+/**
+ * Maximum duration of a blocking read. This also limits how long a pending read can delay shutdown.
+ */
 const BLOCK_MS_MAX = 1_000;
 /**
  * How long to wait for a reply after the BLOCK timeout has expired before treating the connection
@@ -114,10 +116,11 @@ export function addressOptions(url: string, env: NodeJS.ProcessEnv): AddressOpti
 }
 
 /**
- * Prevents a client, and any copies that BullMQ makes of it, from writing to stderr. ioredis prints
- * errors that have no listener. Both libraries also send INFO on every connection, and print a
- * warning if the command is denied or key eviction is enabled. `findRedis` has already made these
- * checks.
+ * Prevents a Redis client, and any copies that BullMQ makes of it, from writing to stderr.
+ *
+ * There are two sources of such output. First, ioredis prints errors that have no listener. Second,
+ * ioredis and BullMQ check the server with INFO on each connection and print warnings. Those checks
+ * are redundant, because `findRedis` has already checked the server.
  */
 function suppressWarnings(redis: Redis, onError: (error: Error) => void = () => {}): Redis {
   redis.on("error", onError);
@@ -170,9 +173,9 @@ export function whenReady(redis: Redis, timeoutMs = READY_TIMEOUT_MS): Promise<v
 }
 
 /**
- * Closes `redis` gracefully. Commands that Redis has already received get their replies, except
- * blocking reads; all other pending commands are rejected. Idempotent, takes at most a second and
- * never rejects.
+ * Closes `redis` gracefully. Waits for replies to non-blocking commands that Redis has already
+ * received, and rejects all other pending commands. The call is idempotent, takes at most a second
+ * and never rejects.
  */
 export async function close(redis: Redis): Promise<void> {
   if (redis.status === "end") return;

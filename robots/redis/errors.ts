@@ -56,7 +56,7 @@ const NETWORK_FAILURES: Readonly<Record<string, string>> = {
   ETIMEDOUT: "connection timed out",
 };
 
-/** How long to wait for the error that a server sends before closing a rejected connection. */
+/** How long to wait for the server to explain why it is rejecting a connection. */
 const BANNER_TIMEOUT_MS = 500;
 
 const REQUIRED = `Redis >= ${REDIS_VERSION_MIN} is required`;
@@ -113,8 +113,9 @@ export async function explainFailure(
 }
 
 /**
- * Reads whatever the server sends before the first command. At its connection limit, Redis sends an
- * error and closes the connection, but a client that is already writing only sees a reset.
+ * Opens a connection and reads from it without sending anything. This captures the error that Redis
+ * sends when it has reached its connection limit. A normal client writes first, so it sees only a
+ * connection reset.
  */
 function readBanner({ host, port }: { host: string; port: number }): Promise<string> {
   const { promise, resolve } = Promise.withResolvers<string>();

@@ -83,8 +83,8 @@ export class EventReader {
   }
 
   /**
-   * Rewinds to the start if the stream's IDs have gone backward, which happens when Redis loses its
-   * data and its clock is behind.
+   * Rewinds to the start of the stream if its entry IDs have gone backward. IDs are based on the
+   * server's clock, so this can happen when Redis comes back empty with an earlier time.
    */
   async resynchronize(): Promise<void> {
     this.#offsetMs = undefined;

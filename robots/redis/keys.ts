@@ -1,6 +1,7 @@
 /**
- * All Redis keys that a run uses. Per-robot keys use the robot name as their hash tag and BullMQ
- * keys use the run name, so that Redis Cluster could distribute them.
+ * Defines all Redis keys that a run uses. Keys have hash tags so that Redis Cluster could
+ * distribute them. Per-robot keys are tagged with the robot name, and BullMQ keys with the run
+ * name.
  *
  * @module
  */

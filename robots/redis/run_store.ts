@@ -45,9 +45,9 @@ export interface PolledRunState {
   /** The run's state, or `undefined` if Redis has lost the run's data. */
   readonly state: RunState | undefined;
   /**
-   * Random ID that changes whenever the run is restored after data loss. This lets every process
-   * detect the loss and restore its own data. It is `undefined` between the loss and the first
-   * restore.
+   * Random ID that changes whenever the run is restored after data loss. A process that sees a new
+   * ID knows that it must write its own data back to Redis. The ID is `undefined` until some
+   * process has restored the lost run.
    */
   readonly epoch: string | undefined;
   /** Version of the active fault plan, if any. */
@@ -71,9 +71,10 @@ export interface RunDescription {
 }
 
 /**
- * Reads and writes one run's data in Redis. The store remembers the first run ID that it sees. If a
- * later run reuses the same name, the store reports its own run as `stopped` and cannot end the
- * later run.
+ * Reads and writes one run's data in Redis.
+ *
+ * Run names can be reused, so the store is tied to the first run ID that it reads. If a new run
+ * takes over the name, the store reports the original run as `stopped`. It cannot end the new run.
  */
 export class RunStore {
   readonly run: RunName;
@@ -81,8 +82,8 @@ export class RunStore {
   readonly redis: Redis;
   #id: string | undefined;
   /**
-   * Value of the run's `epoch` field when this process first read the run or most recently restored
-   * it. If Redis holds a different value, data has been lost.
+   * The last known value of the run's `epoch` field. It is set on the first read and after each
+   * restore. If Redis holds a different value, data has been lost.
    */
   #epoch: string | undefined;
 
@@ -152,8 +153,7 @@ export class RunStore {
   }
 
   /**
-   * Checks whether Redis has lost the run's data since this process first read it or most recently
-   * restored it.
+   * Checks whether Redis has lost data that this process has not yet restored.
    *
    * @param epoch The current value of the run's `epoch` field in Redis.
    */
@@ -278,7 +278,7 @@ export class RunStore {
    */
   async setFaults(plan: FaultPlan): Promise<void> {
     await this.redis.hset(this.keys.faults, {
-      // Unlike a counter, a UUID stays unique after data loss.
+      // Use a UUID as the version, because a counter would start over if Redis lost its data.
       version: randomUUID(),
       ...planFields(plan),
     });

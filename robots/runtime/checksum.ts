@@ -1,6 +1,7 @@
 /**
- * Computes CRC-32 checksums. Most messages are under 100 bytes. At that size, computing the CRC in
- * JavaScript is three times as fast as creating a view and calling Node's native routine.
+ * Computes CRC-32 checksums. Short inputs are processed in JavaScript to avoid the overhead of
+ * calling Node's native routine. This is three times as fast for a typical message of under 100
+ * bytes.
  *
  * @module
  */

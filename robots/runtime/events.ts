@@ -32,7 +32,10 @@ export const EVENT_KINDS = [
   "merged",
   /** A robot has learned every word of the secret. */
   "converged",
-  /** A robot that has the whole secret has learned nothing new for the configured quiet period. */
+  /**
+   * A robot has the whole secret, and the configured quiet period has passed without new
+   * information.
+   */
   "quiescent",
   /** A robot won by setting the winner key in Redis. */
   "winner",

@@ -37,8 +37,8 @@ export function encodeUpdate(update: SecretUpdate): Uint8Array {
 }
 
 /**
- * Checks that indexes are in range and strictly ascending, so that an update has a single encoding
- * and no duplicate words.
+ * Checks that the word indexes in an update are in range and strictly ascending. This rules out
+ * duplicates and gives each update a single encoding.
  */
 function isCanonical(words: readonly Word[], wordCount: number): boolean {
   let last = -1;

@@ -51,7 +51,8 @@ export function assignWords(
 /** Samples `count` distinct integers from [0, `bound`), excluding `except`. */
 function sampleExcept(bound: number, except: number, count: number, random: Random): Set<number> {
   const chosen = new Set<number>();
-  // Floyd's algorithm over `bound - 1` values, which are then shifted to skip `except`.
+  // Use Floyd's algorithm to sample from `bound - 1` values. To skip `except`, results at or above
+  // it are then increased by one.
   for (let top = bound - 1 - count; top < bound - 1; top++) {
     const candidate = randomBelow(random, top + 1);
     chosen.add(chosen.has(candidate) ? top : candidate);

@@ -16,18 +16,21 @@ import { pickMissing } from "../reconcile/bitset_digest.ts";
 
 export type Word = IndexedValue;
 
-/** Words sorted by ascending index. */
+/** Words of the secret, sorted by ascending index. */
 export type SecretUpdate = readonly Word[];
 
 export type SecretSummary = Bitset;
 
 /**
- * Maximum total size of the words in one update. The limit leaves enough space in a message for the
- * envelope and the largest possible summary.
+ * Maximum number of bytes of secret data in one update. The limit leaves enough space in a message
+ * for the envelope and the largest possible summary.
  */
 export const UPDATE_BYTES_MAX = 88 * 1024;
 
-/** Maximum framing overhead per word: tags, lengths and the index. */
+/**
+ * Maximum encoding overhead for each word of the secret: protobuf tags, length prefixes and the
+ * word's index.
+ */
 const WORD_OVERHEAD_BYTES_MAX = 14;
 
 /**
@@ -70,7 +73,8 @@ export class SecretReplica implements Replica<SecretSummary, SecretUpdate> {
   }
 
   merge(update: SecretUpdate, source: Origin): MergeOutcome {
-    // Validate all words before writing any, so that a conflict leaves the state unchanged.
+    // Validate the entire update before applying any of it, so that a conflict leaves the state
+    // unchanged.
     for (const word of update) this.#assertNoConflict(word, source);
     let items = 0;
     for (const word of update) if (this.#words.put(word) === "added") items += 1;
@@ -81,14 +85,14 @@ export class SecretReplica implements Replica<SecretSummary, SecretUpdate> {
     return { known: this.#known.count, total: this.#wordCount };
   }
 
-  /** A live view of the known words. */
+  /** A live view of which words of the secret this replica has. */
   get known(): SecretSummary {
     return this.#known;
   }
 
   /**
-   * Returns the word at a zero-based index, or `undefined` if it is not known yet. The caller must
-   * not modify the bytes.
+   * Returns the word of the secret at a zero-based index, or `undefined` if it is not known yet.
+   * The caller must not modify the bytes.
    */
   word(index: number): Uint8Array | undefined {
     return this.#words.get(index)?.value;

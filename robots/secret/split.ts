@@ -4,13 +4,19 @@
  * @module
  */
 
-/** Maximum word size, well below the message limit. Longer words are split. */
+/**
+ * Maximum size of one word of the secret. It is well below the message size limit. Longer words are
+ * split.
+ */
 export const WORD_BYTES_MAX = 4096;
 
 /** Maximum chunk size, chosen so that at least one chunk fits in an update. */
 export const CHUNK_BYTES_MAX = 64 * 1024;
 
-/** Maximum number of words. A summary (one bit per word) and an update must fit in one message. */
+/**
+ * Maximum number of words in a secret. A summary uses one bit per word, and it must fit in one
+ * message together with an update.
+ */
 export const WORDS_MAX = 256 * 1024;
 
 /**

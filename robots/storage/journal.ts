@@ -34,8 +34,9 @@ export interface Journal {
   /** Queues a record for writing. The queue is unbounded, so a fast writer must flush regularly. */
   append(record: Uint8Array): void;
   /**
-   * Resolves once all previously appended records are durable. After a write failure it rejects
-   * until a snapshot succeeds, and records since the last successful flush may be lost.
+   * Resolves once all previously appended records are durable. After a write failure, every flush
+   * rejects until a snapshot succeeds. Records appended since the last successful flush may then be
+   * lost.
    */
   flush(): Promise<void>;
   /**
@@ -195,7 +196,8 @@ class FileJournal implements Journal {
         this.#opened = fresh;
         await commitTemporary(this.#path);
       };
-      // Proceed even if earlier writes failed, because the snapshot covers their records.
+      // Install the snapshot even if earlier writes failed, because it includes the data from those
+      // writes.
       const replaced = this.#lastWrite.then(swapFiles, swapFiles);
       this.#lastWrite = markHandled(replaced);
       await replaced.catch(async (error: unknown) => {
@@ -245,7 +247,8 @@ async function writeFrame(opened: OpenFile, body: Uint8Array): Promise<void> {
   opened.hasTrailer = false;
   await opened.file.appendFile(frame);
   await opened.file.datasync();
-  // Writes to a deleted file succeed, but the data would be lost when the file is closed.
+  // Check that the file still exists. Writes to a deleted file succeed, but the data is lost when
+  // the file is closed.
   if (fstatSync(opened.file.fd).nlink === 0)
     throw new StorageUnavailableError("cannot write journal: the file was removed");
   opened.end += frame.length;

@@ -7,8 +7,9 @@ import { InvalidValueError } from "../errors.ts";
 import type { RobotId } from "../engine/ids.ts";
 
 /**
- * Maximum message size for all transports (128 KiB). It is large enough for the bitset that
- * summarizes a secret of half a million words, and bounds the cost of decoding a malicious message.
+ * Maximum message size for all transports (128 KiB). The limit bounds the cost of decoding a
+ * malicious message. It still leaves room for the summary of a secret that is half a million words
+ * long.
  */
 export const MESSAGE_BYTES_MAX = 128 * 1024;
 

@@ -8,7 +8,9 @@ import { describe, expect, it, onTestFinished } from "vitest";
 import { eventually } from "../support/eventually.ts";
 
 const ROOT = join(import.meta.dirname, "../..");
-/** Twice the window in which the shim ignores repeated signals. */
+/**
+ * Delay between signals. It is long enough that the second signal is not ignored as a duplicate.
+ */
 const APART_MS = 200;
 
 /** A fake CLI whose behavior is selected by its arguments. */
@@ -34,7 +36,7 @@ export async function main(args: string[]): Promise<void> {
 }
 `;
 
-/** A Node that cannot run TypeScript, if this machine has one. */
+/** Path of a Node.js binary that is too old to run TypeScript, if one is installed. */
 const oldNode = (process.env["PATH"] ?? "")
   .split(delimiter)
   .map((directory) => join(directory, "node"))
@@ -43,15 +45,15 @@ const oldNode = (process.env["PATH"] ?? "")
     return Number(version?.[1] ?? Infinity) < 22;
   });
 
-/** The current Node and, if available, one that cannot run TypeScript. */
+/** Node.js binaries to test with. An unsupported version is included if one is installed. */
 const NODES = [
   ["the current Node", process.execPath],
   ...(oldNode === undefined ? [] : [["an old Node", oldNode] as const]),
 ] as const;
 
 /**
- * Creates a project with the real bin/ and a fake CLI. `bare` omits dependencies and the cached
- * Node.
+ * Creates a temporary project with the real bin/ directory and a fake CLI. If `bare` is true, the
+ * project has no dependencies and no downloaded Node.js binary.
  */
 function sandbox({ bare = false, main = MAIN } = {}): string {
   const root = mkdtempSync(join(tmpdir(), "hearsay-test-"));
@@ -115,14 +117,14 @@ describe.each(NODES)("hearsay on %s", (_name, node) => {
     expect(spawnSync(node, [shim, "exit", "0"]).status).toBe(0);
   });
 
-  it("runs the CLI on a supported Node and removes the shim marker from its environment", () => {
+  it("runs the CLI on a supported Node.js version with HEARSAY_SHIM unset", () => {
     const { stdout } = spawnSync(node, [sandbox(), "env"], { encoding: "utf8" });
     const [version, shimmed] = stdout.trim().split(" ");
     expect(Number(/^v(\d+)/.exec(version!)![1])).toBeGreaterThanOrEqual(22);
     expect(shimmed).toBe("none");
   });
 
-  it("terminates with the signal that killed the CLI", () => {
+  it("terminates with the same signal if the CLI is killed by a signal", () => {
     const shim = sandbox();
     for (const name of ["SIGKILL", "SIGTERM", "SIGINT"] as const) {
       expect(spawnSync(node, [shim, "fall", name]).signal).toBe(name);
@@ -161,8 +163,8 @@ describe.each(NODES)("hearsay on %s", (_name, node) => {
   });
 });
 
-describe.skipIf(oldNode === undefined)("hearsay on an old Node (skipped without one)", () => {
-  it("stops the CLI when the shim receives SIGKILL", async () => {
+describe.skipIf(oldNode === undefined)("hearsay on an unsupported Node.js version", () => {
+  it("stops the CLI when its launcher process is killed with SIGKILL", async () => {
     const { child, lines, pid } = await wait(oldNode!, sandbox());
     child.kill("SIGKILL");
     await eventually(() => !isAlive(pid));
@@ -185,7 +187,8 @@ describe.skipIf(oldNode === undefined)("hearsay on an old Node (skipped without 
   it("forwards a terminal's Ctrl-C exactly once", async (context) => {
     if (!hasScript()) context.skip("requires util-linux script(1) to create a terminal");
     const shim = sandbox();
-    // Use `exec`, because some shells exit on Ctrl-C even though the shim does not.
+    // Replace the shell using `exec`. Some shells exit on Ctrl-C even if their child process keeps
+    // running.
     const command = `exec ${oldNode} ${shim} wait`;
     const child = spawn("script", ["--quiet", "--return", "--command", command, "/dev/null"], {
       env: { ...process.env, SHELL: "/bin/sh" },
@@ -206,7 +209,7 @@ describe.skipIf(oldNode === undefined)("hearsay on an old Node (skipped without 
     expect(await end(child)).toBe(7);
   });
 
-  it("suggests running setup if no newer Node was downloaded", () => {
+  it("suggests running the setup script if a newer Node.js version has not been downloaded", () => {
     const shim = sandbox({ bare: true });
     mkdirSync(join(shim, "../../node_modules"));
     const { status, stdout, stderr } = spawnSync(oldNode!, [shim], { encoding: "utf8" });
@@ -217,7 +220,7 @@ describe.skipIf(oldNode === undefined)("hearsay on an old Node (skipped without 
 });
 
 describe("shell launcher", () => {
-  it("execs the CLI without an extra process, also through a symlink", async () => {
+  it("runs the CLI without an extra process, even when invoked through a symlink", async () => {
     const launcher = join(sandbox(), "../hearsay");
     const link = join(launcher, "../../linked");
     symlinkSync(launcher, link);
@@ -227,7 +230,7 @@ describe("shell launcher", () => {
     }
   });
 
-  it("falls back to the Node on PATH before setup has run", () => {
+  it("uses the Node.js binary on PATH if the setup script has not run yet", () => {
     const launcher = join(sandbox({ bare: true }), "../hearsay");
     const { status, stderr } = spawnSync(launcher, { encoding: "utf8" });
     expect(stderr).toMatch(/^hearsay: dependencies are not installed/);
@@ -243,7 +246,7 @@ describe("isSupported", () => {
     ["v23.5.0", false],
     ["v23.6.0", true],
     ["v26.10.0", true],
-  ])("for %s returns %s", async (version, modern) => {
+  ])("given version %s, returns %s", async (version, modern) => {
     const url = join(ROOT, "bin/runtime.mjs");
     const runtime = (await import(url)) as { isSupported(version: string): boolean };
     expect(runtime.isSupported(version)).toBe(modern);

@@ -1,4 +1,6 @@
-/** Tests how the `prepare` script selects a Node, using shell scripts as the download sources. */
+/**
+ * Tests how the `prepare` script selects a Node.js binary. Downloads are faked with shell scripts.
+ */
 import { execFileSync, spawnSync } from "node:child_process";
 import { createHash } from "node:crypto";
 import {
@@ -51,7 +53,10 @@ function pin(tarball: Buffer): void {
   writeFileSync(join(root, "bin/node_packages.json"), JSON.stringify(packages));
 }
 
-/** Runs the script as `npm ci` would, on a Node that reports version 20. */
+/**
+ * Runs the `prepare` script as `npm ci` would. The Node.js version is overridden so that it appears
+ * to be 20.
+ */
 function prepare(overrides: NodeJS.ProcessEnv = {}) {
   const env = {
     PATH: `${root}/node_modules/.bin:${root}/path`,
@@ -67,7 +72,7 @@ function linkTarget(): string {
   return realpathSync(join(root, "node_modules/.bin/node"));
 }
 
-it("uses a supported system Node and downloads nothing", () => {
+it("downloads nothing if the installed Node.js version is supported", () => {
   writeScript("path/node", 'echo v22.18.0; echo "$0"');
   expect(prepare()).toMatchObject({
     status: 0,
@@ -79,7 +84,7 @@ it("uses a supported system Node and downloads nothing", () => {
 });
 
 it.each(["micromamba", "mamba", "conda"])(
-  "prefers conda-forge to npm if %s is on PATH",
+  "downloads from conda-forge rather than npm if %s is on PATH",
   (client) => {
     writeScript(`path/${client}`, CONDA);
     expect(prepare().stderr).toContain(`Using Node v26.0.0 (conda-forge via ${client})`);
@@ -107,7 +112,7 @@ it("rejects and deletes a tarball that does not match the pinned hash", () => {
   expect(readdirSync(join(root, ".cache/node"))).toEqual([]);
 });
 
-it("restores the link without downloading after node_modules is erased", () => {
+it("relinks the cached Node.js binary after node_modules is deleted", () => {
   prepare();
   const target = linkTarget();
   rmSync(join(root, "node_modules"), { recursive: true });
@@ -115,7 +120,7 @@ it("restores the link without downloading after node_modules is erased", () => {
   expect(linkTarget()).toBe(target);
 });
 
-it("switches from the downloaded Node to the system's after an upgrade", () => {
+it("stops using the downloaded binary once the system's Node.js has been upgraded", () => {
   expect(prepare().status).toBe(0);
   writeScript("path/node", 'echo v24.0.0; echo "$0"');
   prepare();

@@ -18,7 +18,7 @@ import { eventually } from "../support/eventually.ts";
 const ROOT = join(import.meta.dirname, "../..");
 const MARK = "node_modules/.package-lock.json";
 
-/** Fake npm scripts, for tests that only check whether and how setup calls npm. */
+/** Fake implementations of npm, for tests that only check how the setup script calls it. */
 const FAKE_NPM = {
   /** Records the call and marks the lockfile's packages as installed. */
   works: `
@@ -40,7 +40,10 @@ interface Dependency {
   readonly optional?: boolean;
 }
 
-/** Creates a project with the real setup script and the given locked dependencies. */
+/**
+ * Creates a temporary project that contains the real setup script and a lockfile with the given
+ * dependencies.
+ */
 function clone(dependencies: Record<string, Dependency> = { dep: { version: "1.0.0" } }): string {
   const root = mkdtempSync(join(tmpdir(), "hearsay-test-"));
   onTestFinished(() => rmSync(root, { recursive: true, force: true }));
@@ -95,7 +98,7 @@ function calls(root: string): string[] {
 }
 
 describe("setup", () => {
-  it("installs once with the real npm and writes nothing to stdout", () => {
+  it("installs dependencies with the real npm only on the first run, without writing to stdout", () => {
     const root = clone();
     // Use a local tarball so that nothing is downloaded.
     mkdirSync(join(root, "dep"));
@@ -138,7 +141,7 @@ describe("setup", () => {
     ["a newer version", { dep: { version: "1.0.1" } }],
     ["another package", { dep: { version: "1.0.0" }, more: { version: "1.0.0" } }],
     ["one package fewer", {}],
-  ])("installs again when the lockfile has %s", (_what, dependencies) => {
+  ])("reinstalls dependencies when the lockfile has %s", (_what, dependencies) => {
     const root = clone();
     setUp(root, "works");
     lock(root, dependencies);
@@ -148,7 +151,7 @@ describe("setup", () => {
     expect(calls(root)).toHaveLength(2);
   });
 
-  it("accepts a manual installation that lacks optional packages", () => {
+  it("does not reinstall if only optional packages are missing", () => {
     const root = clone();
     mark(root, { dep: { version: "1.0.0" } });
     lock(root, { dep: { version: "1.0.0" }, mac: { version: "1.0.0", optional: true } });

@@ -30,10 +30,7 @@ export const SECRET = "one two three four five six seven eight";
 export const WORDS = splitWords(Buffer.from(SECRET));
 const codec = secretCodec(WORDS.length);
 
-/**
- * A run for which no robot processes have been started, like one created by
- * `hearsay run --hosted 0`.
- */
+/** A run that has no robot processes yet, as if created by `hearsay run --hosted 0`. */
 export interface TestRun {
   readonly run: RunName;
   readonly store: RunStore;
@@ -95,7 +92,7 @@ export const r1 = robotId("r1");
 export const r2 = robotId("r2");
 export const r3 = robotId("r3");
 
-/** Builds a gossip message that contains the given words and a summary listing them. */
+/** Builds a gossip message that contains the given words of the secret and a matching summary. */
 export function message(from: RobotId, update: SecretUpdate): Message<SecretSummary, SecretUpdate> {
   const replica = new SecretReplica(from, WORDS.length);
   replica.merge(update, { from, generation: 1, seq: 1 });

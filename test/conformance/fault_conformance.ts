@@ -137,7 +137,7 @@ export function faultConformance(open: () => Promise<Harness>): void {
     expect(count("lost")).toBe(20);
   });
 
-  test("a partition blocks only traffic between groups and heals when the fault plan is cleared", async () => {
+  test("a partition blocks traffic between groups, but not within them, until it heals", async () => {
     const plan: FaultPlan = { rules: [{ kind: "partition", groups: [["a", "b"]] }] };
     const [a, b, c] = await Promise.all(["a", "b", "c"].map((name) => joinUnder(plan, name)));
     await sendAll(a!, b!.id, numberedTexts("m", 10));

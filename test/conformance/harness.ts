@@ -12,8 +12,8 @@ export interface Harness {
   /** Creates an unstarted transport for `id`. Calling it again simulates a restart. */
   transport(id: RobotId): Promise<Transport>;
   /**
-   * Whether messages arrive exactly once and in order, even across restarts, unless an inbox is
-   * full.
+   * Whether the transport delivers messages exactly once and in order, even across restarts. A
+   * lossless transport may still drop messages when an inbox is full.
    */
   readonly lossless: boolean;
   /**

@@ -207,11 +207,11 @@ function bareConformance(open: () => Promise<Harness>): void {
     expect(reasons.filter((reason) => !(reason instanceof TransportClosedError))).toEqual([]);
   });
 
-  test("delivers nothing after close(), but delivers the backlog after a restart if the transport is lossless", async () => {
+  test("stops delivering after close(); a lossless transport delivers the backlog after a restart", async () => {
     await b.transport.close();
     await sendAll(a, b.id, numberedTexts("m", 20));
-    // Deliver a message to another robot first. This allows enough time for any incorrect delivery
-    // to the closed transport to show up.
+    // Wait for a message to reach another robot. If the closed transport were still delivering
+    // messages, it would have done so by then.
     await deliver(message("elsewhere"), await join(harness, "c"));
     const firstGeneration = b;
     b = await join(harness, "b");

@@ -52,7 +52,8 @@ describe.skipIf(noPseudoTerminal())("hearsay chat on terminals", () => {
       alice.transcript.findIndex((line) => line.includes("answer 1")),
     );
     for (const person of [alice, bob]) {
-      // If Alice's leave notification were dropped, Bob would wait for her acknowledgment and fail.
+      // Disable the faults before quitting. If Bob missed the notification that Alice left, he
+      // would wait for her acknowledgment and then fail.
       person.type("/heal");
       person.type("/quit");
       expect(await person.terminal.ended).toBe(0);

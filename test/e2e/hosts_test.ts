@@ -53,7 +53,7 @@ async function startRun(...more: string[]) {
   return { run, coordinator, store, startHost, on: robotsOn };
 }
 
-test("hosts divide the robots among themselves and take over those of a paused host, and the replaced robot processes exit", async () => {
+test("another host takes over a paused host's robots, and the old robot processes exit", async () => {
   const {
     run,
     coordinator,

@@ -105,7 +105,7 @@ test("presence.mjs lists the users on all servers and removes a server's users w
   await waitFor(async () => expect(bob.names).toEqual(["bob"]));
 });
 
-test("bridge.mjs syncs the keys under a prefix between two meshes, including deletions made while it was down", async () => {
+test("bridge.mjs syncs keys between two meshes and catches up on deletions after a restart", async () => {
   const [office, shop] = (await Promise.all(
     ["office", "shop"].map((id) => Mesh.open({ id, keys: [`the key of the ${id}`] })),
   )) as [Mesh, Mesh];

@@ -71,10 +71,10 @@ test("five nodes converge without lost writes after random writes and partitions
 });
 
 /**
- * Randomly writes and deletes both shared keys and keys that only this node uses, with occasional
- * partitions.
+ * Makes a node write and delete random keys, with occasional partitions. Some keys are shared with
+ * other nodes, and the rest are private to this node.
  *
- * @returns The expected final values of the keys that only this node uses.
+ * @returns The expected final values of the private keys.
  */
 async function writeUntil(
   endMs: number,

@@ -194,7 +194,7 @@ test("every kind of fault rule fires in a real run, and the result is correct", 
   expect([...left]).toEqual([]);
 });
 
-test("the winner still finishes after crashing once while setting the winner key and once while writing the file", async () => {
+test("the winner finishes despite crashes while setting the winner key and writing the result file", async () => {
   const run = await startRun([
     { kind: "crash-at-claim", times: 1 },
     { kind: "crash-at-write", times: 1 },
@@ -275,7 +275,7 @@ function longPauses(robot: string): Rule[] {
 }
 
 test.runIf(linux)(
-  "setting a fault plan during a run pauses and kills robots, and replacing the plan brings them back",
+  "replacing the fault plan during a run brings back the robots that the old plan paused or killed",
   async () => {
     const waiting: Rule = { kind: "write-error", rate: 1 };
     const started = await startRun([waiting]);

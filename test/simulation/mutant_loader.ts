@@ -1,7 +1,7 @@
 /**
- * Loads a mutated simulator without writing files. Module hooks apply a mutant's edits to URLs that
- * end in `?mutant=NAME` and propagate the suffix to project imports, so several mutants can coexist
- * in one thread.
+ * Loads a mutated simulator without writing files. Module hooks apply a mutant's edits to any
+ * module whose URL ends in `?mutant=NAME`. The hooks add the same suffix to that module's project
+ * imports. Each mutant thus gets its own modules, so several mutants can run in one thread.
  *
  * @module
  */

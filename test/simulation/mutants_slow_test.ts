@@ -17,8 +17,8 @@ import { runs } from "../support/runs.ts";
 const SEEDS = 400;
 
 /**
- * Number of seeds for the unmutated code. It is lower by default to save time, because these runs
- * never stop early at a failure.
+ * Number of seeds used to test the unmutated code. Every seed has to run because none fails, so the
+ * default is lower than `SEEDS` to save time.
  */
 const BASELINE_SEEDS = runs(60, SEEDS);
 
@@ -63,7 +63,7 @@ describe("mutant list", () => {
 });
 
 describe("mutation testing", () => {
-  test("finds no violation in unmutated code, with any simulator setup or with message serialization enabled", async () => {
+  test("finds no violations in unmutated code under any simulator configuration", async () => {
     const setups = Object.entries(SETUPS).map(([name, edits]) => ({ name, edits, wire: false }));
     const wire = { name: "wire", edits: [], wire: true };
     const found = await runMutants([wire, ...setups], { seeds: BASELINE_SEEDS, jobs: JOBS });

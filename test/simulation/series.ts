@@ -1,7 +1,7 @@
 /**
- * Random scenarios for the mutation and determinism tests, cycling through several cluster and
- * secret sizes. Word counts lie at the bitset's block boundaries (32, 64 and above), and one secret
- * is too large for a single update.
+ * Generates random scenarios of several sizes for the mutation and determinism tests. The secret
+ * lengths exercise the bitset's 32-bit block boundaries. One secret is too large to fit in a single
+ * update.
  *
  * @module
  */

@@ -1,4 +1,4 @@
-/** Runs the main job once with a real Redis, BullMQ and robot processes. */
+/** Smoke test for `hearsay run`, using a real Redis server, BullMQ and robot processes. */
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { Redis } from "ioredis";
@@ -16,12 +16,13 @@ import { freshRun, redisUrl } from "../support/redis.ts";
 
 const SECRET = "every robot holds words that no other robot has";
 
-test("a killed robot is restarted, and exactly one winner writes the secret", async () => {
+test("a killed robot is restarted, and exactly one robot wins and writes the secret to a file", async () => {
   const [run, directory] = [freshRun(), tempDirectory()];
   const redis = new Redis(redisUrl);
   onTestFinished(() => redis.disconnect());
 
-  // Isolate r1 until it has been killed, so that the run cannot be won without its restart.
+  // Keep r1 disconnected until it has been killed. The other robots need its part of the secret, so
+  // the run can finish only if r1 is restarted.
   const plan = join(directory, "faults.json");
   writeFileSync(plan, JSON.stringify({ rules: [{ kind: "partition", groups: [["r1"]] }] }));
   const options = ["--robots", "3", "--copies", "1", "--secret", SECRET, "--faults", plan];

@@ -1,4 +1,4 @@
-/** Runs each of the other systems once through the real command. */
+/** Smoke tests that run the simulator, workbench, mesh, leaderboard and chat through the CLI. */
 import { join } from "node:path";
 import { expect, test } from "vitest";
 
@@ -10,12 +10,12 @@ import { startMesh } from "../support/mesh_command.ts";
 import { noPseudoTerminal } from "../support/pseudo_terminal.ts";
 import { startScores } from "../support/scores_nodes.ts";
 
-test("the simulator sweeps 50 seeds without a violation", async () => {
+test("the simulator runs 50 seeds without an invariant violation", async () => {
   const result = await hearsay(["sim", "--seeds", "1..50", "--swarm"], { cwd: tempDirectory() });
   expect(result).toMatchObject({ code: 0, stdout: expect.stringMatching(/^violations +none$/m) });
 });
 
-test("the workbench accepts the Gossip Glomers echo solution running as a process", async () => {
+test("the Gossip Glomers echo program passes its test when run as a real process", async () => {
   const bin = join(import.meta.dirname, "../../bin/hearsay");
   const options = ["-w", "echo", "--node-count", "1", "--time-limit", "2", "--bin", bin];
   const result = await hearsay(["test", ...options, "--", "node", "echo"], {

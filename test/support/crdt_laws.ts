@@ -102,7 +102,7 @@ export function testCrdtLaws<S extends Entries>(type: TypeUnderTest<S>): void {
       );
     });
 
-    test("check() predicts the result of join(), and join() changes the state only when the entry is new", () => {
+    test("check() predicts the result of join(), and only new entries change the state", () => {
       fc.assert(
         fc.property(histories(type), histories(type, 10), seeds, (history, other, seed) => {
           const group = Group.after(type, history);
@@ -121,8 +121,8 @@ export function testCrdtLaws<S extends Entries>(type: TypeUnderTest<S>): void {
               expect(checkAndJoin(state, old, 0), hex(old)).toBe("known");
             }
           }
-          // Entries from another history with the same node names may have any outcome, but `check`
-          // and `join` must agree on it.
+          // These entries come from an unrelated history that reuses the same node names. Any
+          // outcome is acceptable, as long as `check` and `join` return the same one.
           for (const entry of Group.after(type, other).allEntries()) {
             checkAndJoin(group.states[0]!, entry, LATE_MS);
           }
@@ -145,7 +145,7 @@ export function testCrdtLaws<S extends Entries>(type: TypeUnderTest<S>): void {
       );
     });
 
-    test("a watcher added to a non-empty state is notified of all later changes and no earlier ones", () => {
+    test("a watcher is notified only of changes made after it was added", () => {
       fc.assert(
         fc.property(histories(type), seeds, (history, seed) => {
           const group = Group.after(type, history);
@@ -163,7 +163,7 @@ export function testCrdtLaws<S extends Entries>(type: TypeUnderTest<S>): void {
       );
     });
 
-    test("a corrupted or truncated entry is rejected unless it is itself a canonical encoding", () => {
+    test("a corrupted or truncated entry is rejected unless it happens to be a valid encoding", () => {
       fc.assert(
         fc.property(histories(type, 8), seeds, (history, seed) => {
           const entries = shuffled(Group.after(type, history).allEntries(), seed).slice(0, 2);
@@ -316,8 +316,8 @@ type Step<S> = {
 };
 
 /**
- * Yields all sequences of up to `length` operations on two replicas, each optionally preceded by a
- * sync.
+ * Yields every sequence of up to `length` operations on two replicas. Each operation is tried both
+ * with and without a preceding sync.
  */
 function* sequences<S>(
   operations: readonly Operation<S>[],
@@ -362,7 +362,10 @@ function assertOrderIndependent<S extends Entries>(
   for (const state of group.states) assertBytesEqual(encodeState(state), all, "replicas differ");
 }
 
-/** Returns all permutations of a short list, or the rotations and reversal of a longer one. */
+/**
+ * Returns the orderings of `items` to test. A short list is fully permuted, while a long list is
+ * only rotated and reversed.
+ */
 function orders<T>(items: readonly T[]): T[][] {
   if (items.length > PERMUTED_MAX) {
     const rotations = items.map((_, at) => [...items.slice(at), ...items.slice(0, at)]);

@@ -79,8 +79,8 @@ function pull(to: Entries, from: Entries): void {
 }
 
 /**
- * Asserts that every entry's version is covered either by the version vector or by a range of
- * versions received out of order.
+ * Asserts that the state tracks the version of every entry. A version must appear either in the
+ * version vector or among the versions received out of order.
  */
 function assertVersionsCovered(state: Entries): void {
   const seen = state.versions!.seen();

@@ -13,10 +13,7 @@ const DEADLINE_MS = 300_000;
  */
 export const BOUNDED_MS = 60_000;
 
-/**
- * Interval between checks. It is much shorter than any timeout, but long enough to let other tasks
- * run.
- */
+/** How often to check the condition. The short pause lets other tasks run. */
 const POLL_INTERVAL_MS = 2;
 
 /**

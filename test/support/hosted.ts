@@ -29,7 +29,7 @@ export function orphans(): string[] {
       .filter((name) => /^\d+$/.test(name) && Number(name) !== process.pid)
       .filter((name) => readProcFile(name, "environ").includes(MARKER))
       .map((name) => readProcFile(name, "cmdline").replaceAll("\0", " "))
-      // An empty command line means that the process exited between the two reads.
+      // An empty command line means that the process exited while it was being inspected.
       .filter((command) => command !== "")
   );
 }

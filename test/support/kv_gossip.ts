@@ -178,8 +178,8 @@ export class KvGossip {
     observed.add(write);
     const current = this.currentWrite(replica, key);
     if (current === undefined || current === latestOf(observed)) return;
-    // An older write may reappear if it came from the partitioned replica, or if that replica
-    // garbage-collected tombstones while it was isolated.
+    // An old value is allowed to reappear in two cases: the partitioned replica wrote it, or that
+    // replica garbage-collected tombstones during the partition.
     if (current.stamp.node === this.isolated?.map.node || this.#isolatedCollects) return;
     assertTrue(false, `a superseded value reappeared on ${replica.map.node}: ${key}`);
   }

@@ -86,8 +86,8 @@ function assertWithinLimits(result: ReceiveResult, limits: Limits): void {
 }
 
 /**
- * Delivers `message`, then asserts that the replies are within the limits and that the state
- * changed only if new entries were reported.
+ * Delivers `message` and checks the result. Replies must stay within the limits, and the state must
+ * not change unless the session reports new entries.
  */
 function receiveAndCheck(
   state: Reconcilable,
@@ -240,7 +240,7 @@ export function testRangeHashStrategy(strategy: Strategy, hopsMax: number): void
       );
     });
 
-    test("converges when limited to one message at a time, even if most of the entries sent are outdated", () => {
+    test("converges one message at a time even when most sent entries are outdated", () => {
       // Most values in replica `a` are older than those in `b`, so sending them makes no progress.
       const [a, b] = [new Highest(), new Highest()];
       const random = seededRandom("superseded");

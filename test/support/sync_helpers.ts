@@ -97,7 +97,8 @@ export function idleBytes(strategy: Strategy, a: Reconcilable, b: Reconcilable):
 }
 
 /**
- * Delivers invalid messages and asserts that the state changes only if new entries are reported.
+ * Delivers invalid messages to a sync session. Asserts that the state does not change unless the
+ * session reports new entries.
  */
 export function receiveAndCheckAll(
   strategy: Strategy,

@@ -127,8 +127,8 @@ function visitMember(node: Node, found: Found): void {
   const name = node["computed"] === true ? textOf(property) : String(property["name"]);
   if (object.type === "Identifier" && name !== undefined) {
     found.used.add(`${String(object["name"])}.${name}`);
-    // Do not record `Math` itself here, since members such as `Math.max` are pure. It is recorded
-    // only when used on its own, because it could then be aliased.
+    // Accessing a member such as `Math.max` does not count as using the `Math` global. A bare
+    // reference to `Math` does count, because an alias could hide a call to `Math.random`.
     if (object["name"] !== "Math") found.used.add(String(object["name"]));
   } else {
     visit(object, found);

@@ -44,7 +44,7 @@ export function mapOf(node: string, keys: number, times = 2): KvMap {
 }
 
 /**
- * Creates a map whose version numbers have gaps, because each stored write follows one that was
+ * Creates a map with gaps in its version numbers. The gaps are left by writes that were
  * overwritten.
  */
 export function mapWithGaps(node: string, keys: number): KvMap {

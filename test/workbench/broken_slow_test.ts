@@ -29,7 +29,10 @@ interface FaultyCase {
   readonly compat?: string | typeof UNDETECTED;
 }
 
-/** Marks a bug that Maelstrom's checkers miss, which compat mode must also miss. */
+/**
+ * Marks a bug that Maelstrom does not detect. The workbench must not detect it in
+ * Maelstrom-compatible mode either.
+ */
 const UNDETECTED = Symbol("unseen");
 
 const SLOW: Partial<TestPlan> = { latency: { meanMs: 10, distribution: "exponential" } };

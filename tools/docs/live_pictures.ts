@@ -27,7 +27,7 @@ const SETTLE_MS = 1500;
 
 /** Pause between chat messages. */
 const MESSAGE_PAUSE_MS = 700;
-/** Time to wait until the observer node has learned which messages each user has received. */
+/** How long to wait for the page to show which messages each user has received. */
 const PROBE_WAIT_MS = 5000;
 
 /**

@@ -79,7 +79,8 @@ function themeCss(text: string, background: string, palette: readonly string[]):
 
 function renderAt(x: number, y: number, options: Plot.PlotOptions): string {
   const { document } = parseHTML("<html></html>");
-  const svg = String(Plot.plot({ ...options, document }))
+  const svg = Plot.plot({ ...options, document })
+    .outerHTML
     // Remove Plot's style sheet, which is only needed when the chart is embedded in HTML.
     .replace(/<style>[^]*?<\/style>/, "")
     // Round coordinates so that floating-point differences between machines do not change the file.

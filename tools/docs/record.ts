@@ -34,8 +34,8 @@ interface Snapshot {
   readonly atMs: number;
   readonly rows: Cell[][];
   /**
-   * Screen content used to detect duplicate frames. It excludes lines that change merely because
-   * time passes.
+   * Screen content used to detect duplicate frames. Lines that depend on the elapsed time are
+   * excluded.
    */
   readonly key: string;
 }
@@ -113,8 +113,8 @@ function selectFrames(snapshots: readonly Snapshot[]): TerminalFrame[] {
 }
 
 /**
- * Returns whether index `i` is a boundary when the range 0 to `end` is split into `steps` equal
- * parts.
+ * Divides the range from 0 to `end` into `steps` equal parts, and returns whether a new part begins
+ * at index `i`.
  */
 function isStepBoundary(i: number, steps: number, end: number): boolean {
   return Math.floor((i * steps) / end) > Math.floor(((i - 1) * steps) / end);

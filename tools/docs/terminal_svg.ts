@@ -68,7 +68,10 @@ ${body.join("\n")}
 `;
 }
 
-/** Merges consecutive frames in which a row is unchanged, so that the row is emitted only once. */
+/**
+ * Groups consecutive frames in which the given row is unchanged. The SVG then needs only one copy
+ * of the row per group.
+ */
 function rowSpans(frames: readonly TerminalFrame[], row: number): RowSpan[] {
   const spans: RowSpan[] = [];
   frames.forEach(({ rows }, i) => {

@@ -17,7 +17,7 @@ import {
 import { predictSpread } from "./theory_table.ts";
 import { type TrialResults, type TrialResult, type Trial, trialKey } from "./theory_trials.ts";
 
-/** Number of samples per power of ten for curves plotted against the robot count. */
+/** Number of points to plot on a curve for each tenfold increase in the number of robots. */
 const POINTS_PER_DECADE = 8;
 
 const LOSS_STEPS = 25;

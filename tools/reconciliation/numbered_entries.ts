@@ -1,7 +1,9 @@
 /**
- * A synthetic log whose entries are computed on demand, so that benchmarks with a million entries
- * need little time and memory. Each origin (writing node) numbers its entries from 1. An entry's
- * 32-byte content is derived from its origin and version.
+ * A synthetic log for benchmarks. Entries are computed on demand, so even a million of them need
+ * little time and memory.
+ *
+ * Each entry is identified by its origin (the node that wrote it) and a version that counts up from
+ * 1. Its 32-byte content is derived from those two values.
  *
  * @module
  */
@@ -22,9 +24,9 @@ const CONTENT_BYTES = 32;
 const VERSION_DIGITS = 9;
 
 interface OriginState {
-  /** Highest version up to which all entries are present. */
+  /** All versions from 1 through this number are present. */
   prefix: number;
-  /** Stored versions that are higher than the first missing version. */
+  /** Versions that are stored even though an earlier version is missing. */
   readonly later: Set<number>;
 }
 
@@ -140,8 +142,8 @@ export class NumberedEntries implements Entries {
   }
 
   /**
-   * Removes one entry. If its version is at or below the origin's `prefix`, the caller must also
-   * lower `prefix`.
+   * Removes one entry. This does not update `prefix`, so the caller must lower it if the removal
+   * leaves a gap.
    */
   #remove(origin: string, version: number): void {
     this.#origins.get(origin)!.later.delete(version);

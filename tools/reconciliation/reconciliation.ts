@@ -90,8 +90,8 @@ export class ReconciliationTrial {
 }
 
 /**
- * Returns the version vectors of the two replicas. Each replica is ahead of the other for half of
- * the writers.
+ * Returns two version vectors that differ by the given number of entries. Each vector is ahead for
+ * half of the writers.
  */
 function divergentVersions(entries: number, differences: number): [VersionVector, VersionVector] {
   const half = ORIGINS.length / 2;

@@ -36,15 +36,15 @@ export interface StrategyCost extends Cost {
 }
 
 /**
- * Number of trials for strategies whose cost depends on which entries differ. The median cost is
- * reported.
+ * Number of trials from which the median cost is taken. For some strategies, the cost varies
+ * depending on which entries differ.
  */
 const TRIAL_COUNT = 15;
 /** Strategies whose cost does not depend on which IDs differ. */
 const FIXED_COST_STRATEGIES: readonly StrategyName[] = ["full_state", "digest", "delta"];
 /**
- * Only one trial is run when at least this many entries differ, because such trials are slow and
- * their results barely vary.
+ * If at least this many entries differ, only one trial is run. Large trials are slow, and their
+ * results barely vary.
  */
 const SINGLE_TRIAL_THRESHOLD = 10_000;
 

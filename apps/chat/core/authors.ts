@@ -11,16 +11,16 @@ export interface Author {
   /** The author's events, sorted by sequence number. */
   readonly events: ChatEvent[];
   /**
-   * Maps each other author to the highest sequence number that they have referenced among this
-   * author's events. References are tracked per author because any of them may be forged.
+   * The highest sequence number of this author that each other author has referenced. The
+   * references are stored separately because some could be forged.
    */
   readonly claims: Map<string, number>;
 }
 
 /**
- * Maximum plausible number of missing events per author. References that imply more are ignored,
- * because a forged one would leave every view incomplete forever. Real gaps exceed this limit only
- * briefly, while a participant is joining a long chat.
+ * Maximum plausible number of missing events per author. A reference that implies a larger gap is
+ * ignored, because a forged reference would otherwise leave the chat marked as incomplete forever.
+ * Real gaps are this large only while a participant is joining a long chat.
  */
 const MISSING_MAX = 10_000;
 
@@ -56,8 +56,8 @@ export function countMissing(gaps: readonly Gap[]): number {
 }
 
 /**
- * Returns the highest of `numbers` that does not imply an implausibly large gap, or 0 if there is
- * none.
+ * Returns the highest sequence number in `numbers`, ignoring any that would imply too many missing
+ * events. Returns 0 if none remains.
  */
 function highestPlausibleSeq(
   numbers: Iterable<number>,
@@ -95,7 +95,8 @@ export function findGaps(
     ];
     const last = highestPlausibleSeq(claimed, author);
     const { events } = author;
-    // Sequence numbers start at 1, so there is no gap if the count equals the last number.
+    // Sequence numbers start at 1, so nothing is missing if the number of events equals the highest
+    // sequence number.
     if (events.length === last && events.at(-1)?.seq === last) return [];
     return gapsOf(
       name,
@@ -116,12 +117,13 @@ function gapsOf(author: string, events: readonly ChatEvent[], last: number): Gap
 }
 
 /**
- * Returns the causal frontier, which consists of each author's latest event except for those that
- * another event references.
+ * Returns the causal frontier. It contains each author's latest event, unless another event already
+ * references that event.
  */
 export function frontierOf(authors: Authors): Heads {
-  // Require a reference to exactly this event: a reference to a higher sequence number may be
-  // forged, and a redundant dependency is harmless.
+  // An event stays in the frontier until another event references it directly. References to later
+  // events by the same author do not count, because they could be forged. At worst, this adds a
+  // redundant dependency.
   const isTip = ({ author, seq }: ChatEvent): boolean =>
     ![...authors.get(author)!.claims.values()].includes(seq);
   const tips = latestEvents(authors).filter(isTip);

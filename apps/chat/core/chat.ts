@@ -11,9 +11,9 @@ import { decodeHoldings, encodeHoldings } from "./holdings.ts";
 import type { SharedLog } from "./shared_log.ts";
 
 /**
- * Events that are more than this far ahead of the mesh clock do not advance the local clock, so
- * that an attacker cannot exhaust the timestamp range. A limit of one year still preserves causal
- * order when a clock is set to the wrong day or month.
+ * Limit on how far ahead of the mesh clock an event may push the local clock. Without a limit, an
+ * attacker could exhaust the timestamp range. One year is enough to tolerate a clock that is set to
+ * the wrong day or month.
  */
 const AHEAD_MS_MAX = 366 * 24 * 3600 * 1000;
 

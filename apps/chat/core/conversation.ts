@@ -113,14 +113,15 @@ export class Conversation {
   }
 
   /**
-   * Returns the length of the timeline's stable prefix, which contains no gap and no event received
-   * within the quiet period.
+   * Returns how many events at the start of the timeline are stable. The stable part ends at the
+   * first gap or recently received event.
    */
   stableCount(nowMs: number): number {
     const { timeline, authors } = this.now;
     const firstRecent = this.#arrivedMs.findLastIndex((atMs) => atMs <= nowMs - QUIET_MS) + 1;
     const recent = this.#events.slice(firstRecent);
-    // A missing event can sort anywhere after its author's preceding event.
+    // The position of a missing event is unknown. It could be anywhere after the previous event by
+    // the same author.
     const gapIndexes = this.gaps.map(({ author, from }) => {
       const events = authors.get(author)?.events ?? [];
       const known = events.findLast(({ seq }) => seq < from);

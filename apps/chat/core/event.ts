@@ -25,13 +25,14 @@ type EventHeader = {
   /** Per-author sequence number, starting at 1. */
   readonly seq: number;
   /**
-   * Causal dependencies: the latest event that the author had seen from every other author. Events
-   * implied by another dependency or by the author's previous event are omitted.
+   * Causal dependencies: the latest event that the author had seen from each of the other authors.
+   * To save space, transitive dependencies are omitted.
    */
   readonly seen: Heads;
   /**
-   * Hybrid logical clock in integer milliseconds since the Unix epoch: the mesh time, advanced past
-   * every event the author had seen. Events are ordered by this field, then by author.
+   * Hybrid logical timestamp in integer milliseconds since the Unix epoch. It follows the mesh
+   * clock but is always later than any event that the author had seen. Events are sorted by this
+   * field, then by author.
    */
   readonly orderMs: number;
   /**
@@ -56,9 +57,8 @@ export function eventKey({ author, seq }: Pick<ChatEvent, "author" | "seq">): st
 }
 
 /**
- * Returns the send time to display, in milliseconds since the Unix epoch. It is the earlier of the
- * two timestamps, because {@linkcode ChatEvent.orderMs} is too high if any participant's clock is
- * fast, and `wallMs` is too high if the author's clock is fast.
+ * Returns the send time to display, in milliseconds since the Unix epoch. A fast clock can inflate
+ * either {@linkcode ChatEvent.orderMs} or `wallMs`, so the earlier value is used.
  */
 export function displayTimeMs({ orderMs, wallMs }: ChatEvent): number {
   return Math.min(orderMs, wallMs);

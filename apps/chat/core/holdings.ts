@@ -68,8 +68,8 @@ export function missingFrom(holdings: Holdings, authors: Authors): Gap[] {
   return [...authors].flatMap(([author, known]) => {
     const holding = holdings.get(authorHash(author));
     const last = lastPlausibleSeq(known);
-    // If the summary has reached its size limit, it may have omitted this author, so assume that
-    // nothing is missing.
+    // A full summary may have had no room for this author. In that case, assume that the peer has
+    // all of the author's events.
     const upTo = holding?.upTo ?? (holdings.size < AUTHORS_MAX ? 0 : last);
     return last > upTo ? [{ author, from: upTo + 1, to: last }] : [];
   });

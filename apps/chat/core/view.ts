@@ -53,8 +53,8 @@ export interface ChatView {
   /** Number of events missing locally. */
   readonly missing: number;
   /**
-   * Whether no events are known to be missing and none has arrived in the last `QUIET_MS`
-   * milliseconds.
+   * Whether the view has settled: there are no known gaps, and no event has arrived in the last
+   * `QUIET_MS` milliseconds.
    */
   readonly isStable: boolean;
 }

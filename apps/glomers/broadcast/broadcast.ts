@@ -24,7 +24,7 @@ const OPTIONS = {
   "batch-ms": integerOption(0, 0, 10_000, "batching delay; 0 sends immediately"),
 };
 
-/** Interval between retransmission checks. */
+/** How often to check whether any elements need to be retransmitted. */
 const TICK_MS = 100;
 
 /** A node that receives no topology within this time assumes that it was restarted. */

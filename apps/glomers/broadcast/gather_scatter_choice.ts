@@ -1,6 +1,6 @@
 /**
- * Selects the hub: the first responsive node in id order. No election is needed, because multiple
- * hubs only cost extra messages.
+ * Selects the hub, which is the first responsive node in id order. No election is needed: if nodes
+ * disagree about the hub, the only cost is extra messages.
  *
  * @module
  */

@@ -1,7 +1,7 @@
 /**
- * Computes when to send a batch so that it arrives just before the hub's next broadcast (scatter),
- * which happens once per epoch. No clock synchronization is needed: the hub reports how long each
- * batch waited, so the ideal send time is that much later, modulo the epoch length.
+ * Computes when to send a batch so that it arrives just before the hub's next broadcast. The hub
+ * broadcasts once per epoch and reports how long each batch waited. The sender shifts later batches
+ * by that wait, so no clock synchronization is needed.
  *
  * @module
  */
@@ -9,8 +9,8 @@
 /** Number of recent timing samples to keep. The slowest one determines the send deadline. */
 const SAMPLES_MAX = 8;
 /**
- * Number of timing samples to keep when epochs are long. It is lower so that slow samples from the
- * warm-up period are discarded sooner.
+ * Number of timing samples to keep when epochs are long. Keeping only a few ensures that slow
+ * samples from the warm-up period are soon discarded.
  */
 const LONG_EPOCH_SAMPLES_MAX = 4;
 
@@ -25,7 +25,7 @@ const SAMPLES_MIN = 4;
 
 /**
  * Jitter to assume until there are enough samples, as a fraction of the epoch. It applies only to
- * long epochs, where missing the hub's broadcast adds far more latency than sending early.
+ * long epochs, because a late batch then has a long wait for the hub's next broadcast.
  */
 const INITIAL_JITTER_FRACTION = 0.01;
 export const LONG_EPOCH_MS = 1000;
@@ -115,7 +115,10 @@ export class GatherDeadline {
     return this.#firstDeadlineMs + Math.ceil(lateMs / this.#epochMs) * this.#epochMs;
   }
 
-  /** Returns `a - b` modulo the epoch length, as a value between minus and plus half an epoch. */
+  /**
+   * Returns `a - b` modulo the epoch length. The result is within half an epoch of zero and may be
+   * negative.
+   */
   #phaseOffset(a: number, b: number): number {
     const epochs = (a - b) / this.#epochMs;
     return (epochs - Math.round(epochs)) * this.#epochMs;

@@ -24,7 +24,8 @@ export interface Scatter {
   readonly news: readonly unknown[];
   readonly got: readonly BatchAck[];
   /**
-   * Whether the message acknowledges a new batch, in which case the peer will notice if it is lost.
+   * Whether the peer is expecting this message because it acknowledges a new batch. The peer can
+   * detect the loss of an expected message.
    */
   readonly isAwaited: boolean;
 }

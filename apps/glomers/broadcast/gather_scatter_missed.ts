@@ -1,15 +1,16 @@
 /**
- * Schedules extra hub broadcasts (scatters) for batches that arrive just after a regular one, which
- * mostly happens during warm-up. Waiting for another long epoch would exceed the latency target.
- * Each extra broadcast costs one message per peer, so their number is limited.
+ * Schedules an extra hub broadcast (scatter) when a batch narrowly misses the regular broadcast.
+ * This mostly happens during warm-up. Without the extra broadcast, the batch would wait a full
+ * epoch and miss the latency target. Only a few are allowed, because each costs one message per
+ * peer.
  *
  * @module
  */
 import { LONG_EPOCH_MS } from "./gather_scatter_deadline.ts";
 
 /**
- * Maximum time by which a batch may miss the hub's broadcast and still trigger an extra one, as a
- * fraction of the epoch.
+ * A late batch triggers an extra broadcast only if it is late by at most this fraction of the
+ * epoch.
  */
 const LATENESS_FRACTION_MAX = 0.05;
 const SCATTERS_MAX = 2;
@@ -30,8 +31,8 @@ export class ExtraScatters {
   }
 
   /**
-   * Decides whether a batch that has just arrived warrants an extra broadcast. If so, returns the
-   * delay before that broadcast and the end time of the epoch that the batch missed.
+   * Decides whether a late batch should trigger an extra broadcast. If so, returns how long to wait
+   * before broadcasting and when the missed epoch ended.
    */
   next(nowMs: number): { readonly waitMs: number; readonly endMs: number } | undefined {
     const endMs = this.#endMs;

@@ -41,10 +41,10 @@ import { type BatchAck, HubSequences, Hub } from "./gather_scatter_hub.ts";
 import { ExtraScatters } from "./gather_scatter_missed.ts";
 import { type Batch, PendingBatches } from "./pending_batches.ts";
 
-/** Interval between timeout checks. */
+/** How often to check for timeouts. */
 const TICK_MS = 100;
 
-/** Idle time, in addition to one epoch, after which a node sends its digest to the hub. */
+/** A node sends its digest to the hub after it has been idle for one epoch plus this long. */
 const QUIET_MS = 1000;
 
 /** Idle time after which the hub syncs with peers whose digests have not arrived. */
@@ -92,7 +92,8 @@ class Broadcaster {
   /** Whether this node has acted as hub and has yet to verify that all peers are in sync. */
   #mustVerifyPeers = false;
   /**
-   * Whether every local element either was broadcast by this node or is known to be on all peers.
+   * Whether all local elements have been distributed. An element counts as distributed if this node
+   * has broadcast it or all peers are known to have it.
    */
   #hasDistributedAll = true;
   /** Whether a hub message may have been lost. */
@@ -290,8 +291,8 @@ class Broadcaster {
     const wasAwaited = this.#receiveAcks(hub, acks, true);
     if (this.#choice.observe(hub, nowMs, this.#pending.isHubSuspect)) this.#onHubChange();
     if (this.#sequences.hasGap(hub, generation, number, true)) this.#onGap(hub);
-    // Skip the digest report. This node was expecting the hub's message and would have noticed its
-    // loss, so the hub can assume that it arrived.
+    // There is no need to report the digest to the hub. This node was expecting the message, so the
+    // hub can treat silence as confirmation that the message arrived.
     if (wasAwaited && !this.#mayHaveMissedMessage) this.#lastReport = this.#state;
   }
 
@@ -309,8 +310,8 @@ class Broadcaster {
   /**
    * Processes batch acknowledgments.
    *
-   * @param isTimely Whether they arrived in one of the hub's broadcasts, in which case their wait
-   *   times can be used to estimate the send deadline.
+   * @param isTimely Whether the acknowledgments arrived in a hub broadcast. Only those are used to
+   *   estimate the send deadline.
    * @returns Whether the current hub acknowledged an outstanding batch.
    */
   #receiveAcks(hub: string, acks: readonly BatchAck[], isTimely: boolean): boolean {
@@ -380,8 +381,8 @@ class Broadcaster {
   #verifyConvergence(quietMs: number): void {
     const { current, isSelf, isSuccessor } = this.#choice;
     const nowMs = this.#node.now();
-    // Request a response, so as to detect a dead hub, if this node may have missed a message or is
-    // next in line to become the hub.
+    // Requesting a response reveals whether the hub is still alive. Only a node that may have
+    // missed a message, or that is next in line to become the hub, needs to check.
     const needsResponse = this.#mayHaveMissedMessage || isSuccessor;
     if (!isSelf && needsResponse && !this.#repairs.isInSync(current))
       this.#repairs.begin(current, nowMs, SYNC_ATTEMPTS_MAX);

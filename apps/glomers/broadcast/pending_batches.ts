@@ -12,8 +12,8 @@
 export const BATCH_ELEMENTS_MAX = 5000;
 
 /**
- * Number of send attempts before failing over to another hub. The limit is low enough to detect a
- * dead hub quickly, yet high enough that even 33% message loss rarely causes a needless failover.
+ * Number of send attempts before failing over to another hub. Four attempts detect a dead hub
+ * quickly and rarely cause a needless failover, even at 33% message loss.
  */
 const TRIES_MAX = 4;
 
@@ -28,7 +28,7 @@ const BACKOFF_FACTOR = 1.5;
 /** Upper bound on the timeout, so that a hub that has recovered is noticed quickly. */
 const TIMEOUT_MS_MAX = 2000;
 
-/** Number of round-trip samples kept. The timeout is based on the longest. */
+/** Number of round-trip times to keep. The longest of them determines the timeout. */
 const ROUND_TRIPS_MAX = 8;
 
 /** Elements sent to the hub together. */

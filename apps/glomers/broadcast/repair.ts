@@ -24,7 +24,7 @@ const BACKOFF_FACTOR = 1.5;
 /** Upper bound on the retry delay, so that a peer catches up soon after a partition heals. */
 const RETRY_MS_MAX = 2000;
 
-/** Number of round-trip samples kept. The retry delay is based on the longest. */
+/** Number of round-trip times to keep. The longest of them determines the retry delay. */
 const ROUND_TRIPS_MAX = 8;
 
 /**
@@ -59,7 +59,7 @@ export class Repairs {
   readonly #sessions: SyncSessions;
   readonly #send: (to: string, message: RepairMessage) => void;
   readonly #active = new Map<string, ActiveRepair>();
-  /** For each peer, the local digest at the time that the peer was last known to be in sync. */
+  /** Maps each peer to the last local digest that the peer was known to match. */
   readonly #syncedDigests = new Map<string, string>();
   /**
    * Recent round-trip times, measured from the start of a sync session to its first response. The
@@ -92,10 +92,11 @@ export class Repairs {
   }
 
   /**
-   * Schedules sync sessions with `peer`, starting at the next sweep, until both are in sync.
+   * Syncs with `peer` repeatedly until its elements match this node's. The first attempt starts at
+   * the next call to `sweep`.
    *
-   * @param triesMax Attempt limit. With a finite limit, the repair also ends as soon as it yields a
-   *   new element.
+   * @param triesMax Maximum number of attempts. If it is finite, syncing also stops as soon as a
+   *   new element arrives.
    */
   begin(peer: string, nowMs: number, triesMax: number): void {
     if (!this.#active.has(peer))
@@ -132,8 +133,9 @@ export class Repairs {
       repair.startedMs = nowMs;
       repair.tries += 1;
       repair.unanswered += 1;
-      // The peer is reachable but the link is lossy, so on every second attempt send the elements
-      // directly, which takes only two messages.
+      // The peer has responded before, so the link is probably dropping messages. On every second
+      // attempt, exchange the elements directly. That takes only two messages and is more likely to
+      // succeed.
       if (repair.isAnswered && repair.tries % 2 === 0)
         this.#transfer(peer, this.#fullTransfer(), ASK_ALL);
       else this.#transfer(peer, this.#sessions.begin(peer, nowMs), ASK);
@@ -165,7 +167,8 @@ export class Repairs {
       this.#active.delete(peer);
     }
     if (all === true && !isEqual) replies.push(...this.#fullTransfer());
-    // The side that converges last sends its digest so that the other side can stop.
+    // If this message brought the nodes into sync, reply with the local digest so that the peer
+    // knows it can stop.
     if (replies.length > 0 || ask === true || (isEqual && learned.length > 0))
       this.#transfer(peer, replies);
     return learned;

@@ -1,7 +1,8 @@
 /**
- * Maintains a node's copy of the shared log of blocks (see chain.ts) and appends the node's
- * requests to it, with one block and one compare-and-set per period. A node that loses a race reads
- * the winning block and retries at the next index. After contention, a node reads before it writes.
+ * Maintains a node's copy of the shared log of blocks (see chain.ts). Once per period, the node
+ * appends its pending requests as one block, using compare-and-set. If another node writes first,
+ * this node reads that block and retries at the next index. After such a conflict, it checks for
+ * new blocks before its next write.
  *
  * @module
  */
@@ -57,8 +58,8 @@ export class ChainReplica {
   #needsRefresh = false;
   #isRunning = false;
   /**
-   * Whether the last sync with the store found another node's block, which makes contention likely
-   * in the next sync.
+   * Whether the last sync with the store found a block from another node. If so, the next write is
+   * likely to conflict.
    */
   #isContended = false;
   #roundStartMs = -Infinity;
@@ -158,8 +159,8 @@ export class ChainReplica {
   }
 
   /**
-   * Reads and applies up to `count` blocks. The result indicates whether all of them existed, and
-   * includes the outcome of this node's pending block if that was among them.
+   * Reads and applies up to `count` blocks. `isMore` is true if all requested blocks existed. If
+   * this node's pending block was among them, the result also contains that block's outcome.
    */
   async #read(count: number, mine?: Block): Promise<{ isMore: boolean; mine?: Outcome }> {
     const first = this.chain.length;

@@ -40,8 +40,8 @@ export interface LaneMessage {
    */
   readonly asked: number;
   /**
-   * Sequence number of the receiver's latest sync request that the sender has fully answered,
-   * counting this message.
+   * Sequence number of the latest sync request that the sender has fully answered, either in this
+   * message or earlier.
    */
   readonly answers: number;
   /** Time at which the message was sent, on the sender's clock. */
@@ -201,8 +201,7 @@ export class LaneLink {
 
   #hasUpdates(): boolean {
     const { length, top } = this.#lanes;
-    // The watermark needs to be sent only if it has advanced, which cannot happen while this node
-    // is recovering.
+    // Send the watermark only if it has advanced. It never advances while this node is recovering.
     const promise = Math.min(top, this.#lanes.promiseOf(this.#local));
     return this.#mustRespond || this.#sentCount < length || this.#sentWatermark < promise;
   }

@@ -23,16 +23,16 @@ export interface LaneBatch {
   /** Index of the batch's first entry in that node's log. */
   readonly base: number;
   readonly entries: readonly LaneEntry[];
-  /** Watermark: all entries that follow this batch have a higher Lamport timestamp than this. */
+  /** The watermark. Any entry that follows this batch has a Lamport timestamp above this value. */
   readonly promise: number;
   /** Whether the batch extends to the end of that node's log. */
   readonly isWhole: boolean;
 }
 
 /**
- * Amount by which the Lamport clock jumps after a restart. It covers more than an hour of
- * unreplicated entries at a million entries per second. Offsets remain safe integers for 100,000
- * restarts in a 20-node cluster.
+ * Amount by which the Lamport clock jumps after a restart, so that the offsets of lost entries are
+ * not reused. The jump covers over an hour of writes at a million per second. A 20-node cluster can
+ * restart 100,000 times before offsets overflow.
  */
 export const RESTART_SLOT_GAP = 2 ** 32;
 

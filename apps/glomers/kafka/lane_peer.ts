@@ -25,8 +25,8 @@ const SESSION_ID_RANGE = 2 ** 48;
 const PAGE_ENTRIES_MAX = 1000;
 
 /**
- * Initial retry delay for a recovery request, doubled on each attempt. It is short because, without
- * a journal, entries are lost if the only node that has them dies before recovery completes.
+ * Initial retry delay for a recovery request. It doubles on each attempt. The delay is short
+ * because, until recovery completes, some entries may exist only in one peer's memory.
  */
 const PULL_MS_MIN = 100;
 const PULL_MS_MAX = 1600;
@@ -61,7 +61,7 @@ export interface Pull {
 interface PullResponse {
   readonly session: number;
   readonly parts: readonly (readonly [lane: number, batch: LaneBatch])[];
-  /** Number of the requester's own entries that the responder has. */
+  /** Number of entries from the requesting node's log that the responding node has. */
   readonly held: number;
   /** Whether the responder has had an earlier session with the requester. */
   readonly isKnown: boolean;

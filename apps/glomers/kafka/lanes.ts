@@ -101,8 +101,8 @@ export default (node: Node): void => {
    * proceed.
    */
   const onChange = (): void => {
-    // Entries are normally saved just before a batch is sent, but a node without peers never sends
-    // one.
+    // Entries are normally saved just before they are sent to a peer. If there are no peers, save
+    // them here.
     if (links.length === 0) save();
     lanes.markReplicated(replicatedCount());
     let done = 0;
@@ -117,8 +117,8 @@ export default (node: Node): void => {
   const joiners = [...peers.values()];
   const links = joiners.map(({ link }) => link);
   const replicatedCount = (): number => Math.min(lanes.length, ...links.map(({ held }) => held));
-  // Make the restored entries visible now, because a node without peers receives no message that
-  // would trigger this.
+  // Make the restored entries visible now. Normally a peer's message triggers this step, but a
+  // single-node cluster has no peers.
   onChange();
 
   const joinAll = async (): Promise<void> => {

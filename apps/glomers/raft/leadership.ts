@@ -70,7 +70,9 @@ export class Leadership<Ticket> {
       if (!this.#isWaiting(follower, nowMs)) this.send(peer, nowMs);
   }
 
-  /** Sends the commit index to a follower as soon as it has the committed entry. */
+  /**
+   * Sends the commit index to a follower as soon as that follower has stored the committed entry.
+   */
   notifyCommit(peer: string, nowMs: number): void {
     const follower = this.#followers.get(peer);
     if (follower === undefined) return;

@@ -39,8 +39,8 @@ export class RaftOutbox<T> {
   }
 
   /**
-   * Returns the requests that have not been sent to this leader or have gone unanswered for
-   * `resendMs`, and marks them as sent.
+   * Returns the requests to send now and marks them as sent. A request is due if it has never been
+   * sent to this leader or has gone unanswered for `resendMs`.
    */
   due(leader: LeaderRef, resendMs: number, nowMs: number): [number: number, value: T][] {
     const due: [number, T][] = [];

@@ -25,8 +25,8 @@ export class FollowerProgress {
   inFlight: AppendBatch | undefined;
 
   /**
-   * Commit index to announce as soon as the follower has stored the entry at that index, or
-   * Infinity if there is nothing to announce.
+   * Commit index that is waiting to be sent to the follower, or Infinity if there is none. It is
+   * sent once the follower has stored that entry.
    */
   notifyIndex = Infinity;
 

@@ -22,8 +22,8 @@ import { majorityOf } from "./progress.ts";
 import { RaftState, type RaftStateOptions, type StateMachine } from "./state.ts";
 
 /**
- * Maximum number of uncommitted entries. It exceeds what clients can submit before an isolated
- * leader steps down.
+ * Maximum number of uncommitted entries. An isolated leader normally steps down before it reaches
+ * this limit.
  */
 export const UNCOMMITTED_MAX = 10_000;
 
@@ -202,8 +202,8 @@ export class Raft<Ticket> {
       readable: (ticket: Ticket, index: number) => world.readable(ticket, index),
     };
     this.#leadership = new Leadership(options, nowMs);
-    // Append a no-op, because entries from earlier terms cannot be committed until an entry from
-    // the current term is.
+    // A leader can commit entries from earlier terms only by committing an entry from its own term.
+    // Append a no-op for that purpose.
     this.propose([null], nowMs);
   }
 
@@ -288,8 +288,8 @@ export class Raft<Ticket> {
   }
 
   /**
-   * Commits the highest majority-replicated entry, but only if it is from the current term. An
-   * older one could still be overwritten (section 5.4.2, figure 8).
+   * Commits the latest entry that a majority has stored, provided that it is from the current term.
+   * An entry from an earlier term could still be overwritten (Raft paper, section 5.4.2, figure 8).
    */
   #advanceCommit(nowMs: number): void {
     const leadership = this.#leadership;

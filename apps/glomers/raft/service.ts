@@ -86,8 +86,8 @@ export class RaftService {
   /** Reads that wait until this node has applied the log up to `index`. */
   #waitingReads: { readonly index: number; readonly numbers: readonly number[] }[] = [];
   /**
-   * Followers that must be sent the new commit index because a request they forwarded has just been
-   * committed.
+   * Followers whose forwarded requests have just been committed. They need the new commit index in
+   * order to respond to their clients.
    */
   readonly #toNotify = new Set<string>();
 
@@ -201,7 +201,8 @@ export class RaftService {
     const { leader, term } = this.#raft;
     if (leader === undefined) return;
     const isLeader = leader === this.#node.id;
-    // Local proposals cannot be lost within a term, so they need no retransmission.
+    // The leader appends its own requests directly to its log, so it never needs to retransmit them
+    // within a term.
     const resendMs = isLeader ? Infinity : RESEND_MS;
     const updates = this.#updates.due({ id: leader, term }, resendMs, nowMs);
     if (updates.length > 0) {

@@ -109,8 +109,8 @@ export class RaftState {
   install(snapshot: Snapshot): void {
     const { index, term, state } = snapshot;
     if (index <= this.#commit) return;
-    // If the log agrees with the snapshot, keep the entries that follow it, since this member may
-    // be part of the majority that committed them.
+    // If the log agrees with the snapshot, keep the entries after the snapshot. The leader may have
+    // counted this member's copies when it committed them.
     if (this.#log.termAt(index) === term) this.#log.compact(index);
     else this.#log = new RaftLog({ index, term });
     this.#options.storage.saveSnapshot(snapshot, this.#log, this.#ballot);

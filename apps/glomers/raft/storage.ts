@@ -32,8 +32,8 @@ export interface PersistedState {
 }
 
 /**
- * A journal record. During replay, each ballot record replaces the previous one, and each record of
- * entries overwrites the log from its index onward.
+ * A journal record. During replay, the latest term and vote win, and log entries overwrite the log
+ * from their index onward.
  */
 type JournalRecord =
   | { readonly ballot: Ballot }

@@ -15,7 +15,7 @@ import { generationName } from "../../../robots/gossip/generation_name.ts";
 import { parseTransaction, TxnReplica } from "./replica.ts";
 
 /**
- * Batching interval. At 1,000 transactions per second, each message carries dozens of them. A
+ * Batching interval. Under heavy load, it already puts dozens of transactions in each message. A
  * longer interval would mainly add replication lag.
  */
 const PUSH_MS = 50;

@@ -1,7 +1,6 @@
 /**
- * Entry point of the leaderboard page. It refreshes on every change event and also polls every two
- * seconds, because proxies can delay events and a load balancer can route the refresh to a node
- * that is behind.
+ * Entry point of the leaderboard page. The page refreshes on every change event. It also polls
+ * every two seconds, in case a proxy delays events or a refresh reaches a node with stale data.
  *
  * @module
  */

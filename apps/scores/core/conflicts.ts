@@ -28,7 +28,8 @@ export class Conflicts {
   constructor(mesh: Mesh, board: Scoreboard) {
     this.#map = mesh.map("conflicts");
     mesh.on("conflict", ({ key: id, value, origin }) => {
-      // The scoreboard is updated after this event, so it still holds the losing write.
+      // The conflict event fires before the scoreboard is updated, so the scoreboard still holds
+      // the losing write.
       const lost = board.get(id);
       const winner = decodeScore(value);
       // Only the node whose write lost records the conflict, which avoids duplicates.

@@ -10,8 +10,8 @@ import type { Json } from "../../../robots/mesh/values.ts";
 import { digitsOf, isPlayerId, type Player, type TimedScore, timeOf } from "./player.ts";
 
 /**
- * Latest accepted timestamp in nanoseconds (year 2255). Peers that gossip JSON store timestamps as
- * int64, and there must be room for later writes.
+ * Latest accepted timestamp in nanoseconds (year 2255). Some peers store timestamps as int64. This
+ * limit is below the int64 maximum so that a later write can still get a higher timestamp.
  */
 const TIMESTAMP_MAX = 9n * 10n ** 18n;
 

@@ -86,8 +86,8 @@ export class Scoreboard {
   write(id: string, score: number): void {
     const before = this.#players.get(id);
     const { score: sum = 0 } = before ?? {};
-    // Concurrent writes can overflow the sum despite this check, so always accept writes that move
-    // it back toward zero.
+    // Reject a write only if it moves the sum further from zero. Concurrent writes on different
+    // nodes can still overflow the sum, and clients must be able to bring it back into range.
     if (this.#scores.isAdditive && sum * score > 0 && !Number.isSafeInteger(sum + score))
       throw new RangeError("a player's total score must stay below 2^53");
     this.#scores.write(id, score, timeAfter(before, this.#nowMs()));
@@ -97,7 +97,8 @@ export class Scoreboard {
   set(id: string, score: number): void {
     if (!this.#scores.isAdditive) return this.write(id, score);
     this.write(id, score - (this.#players.get(id)?.score ?? 0));
-    // Correct for rounding if the difference exceeded 2^53.
+    // A difference above 2^53 gets rounded, so the first write may miss the target score. Add the
+    // remainder.
     const rest = score - this.#players.get(id)!.score;
     if (rest !== 0) this.write(id, rest);
   }

@@ -1,8 +1,10 @@
 /**
  * Queue of requests to start robots. Each request is a short, idempotent BullMQ job that any host
- * can process. A job completes as soon as its robot has started, because BullMQ would fail a
- * long-running job whose worker is killed twice. Jobs are never delayed, since BullMQ delays rely
- * on synchronized clocks.
+ * can process.
+ *
+ * A job completes as soon as its robot has started. It does not stay active while the robot runs,
+ * because BullMQ by default fails a job after its worker has been killed twice. Delayed jobs are
+ * not used, since they require synchronized clocks.
  *
  * @module
  */
@@ -27,10 +29,7 @@ const LOCK_MS = 2000;
  */
 const STALLS_MAX = 1000;
 
-/**
- * A host with no spare capacity returns the job to the queue and waits this long before taking
- * another.
- */
+/** How long a host that is at capacity waits after declining a job before it takes another job. */
 const FULL_BACKOFF_MS = 200;
 
 const CLOSE_TIMEOUT_MS = 1000;

@@ -1,9 +1,9 @@
 /**
- * Gossip ticks as BullMQ jobs. One job scheduler per process serves all of its robots.
+ * Schedules gossip ticks as BullMQ jobs. Each process has one job scheduler for all of its robots.
  *
- * The scheduler disappears when Redis loses its data, and a blocking read may never settle after a
- * reconnect. If ticks stop arriving, a watchdog recreates the scheduler and, if that fails, the
- * clients.
+ * Ticks can stop for two reasons: Redis loses the scheduler along with its data, or a blocking read
+ * hangs after a reconnect. When that happens, a watchdog recreates the scheduler. If that does not
+ * help, the watchdog also replaces the BullMQ clients.
  *
  * @module
  */
@@ -46,8 +46,8 @@ export interface TicksOptions {
   /** Called for each tick with its scheduled time on the local clock. */
   readonly onTick: (dueAtMs: number) => void;
   /**
-   * Called when a tick is overdue, typically on a busy machine, so that the process can keep
-   * gossiping without it.
+   * Called when a tick is overdue, which typically happens on a busy machine. The callback lets the
+   * process keep gossiping in the meantime.
    */
   readonly onLate?: () => void;
   readonly logger: Logger;
@@ -124,8 +124,8 @@ export class Ticks {
   }
 
   async #schedule({ queue }: TickClients): Promise<void> {
-    // Remove any existing scheduler first. BullMQ would keep its next run time, which may be far in
-    // the future if it came from another machine or the clock was adjusted.
+    // Remove any existing scheduler first, because BullMQ would otherwise reuse its next run time.
+    // That time may be far in the future if another machine set it or the clock was adjusted.
     await queue.removeJobScheduler(SCHEDULER);
     await queue.upsertJobScheduler(
       SCHEDULER,

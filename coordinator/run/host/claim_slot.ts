@@ -29,8 +29,8 @@ export interface SlotClaimant {
   /** Identifier of this process, stored in the lease as its holder. */
   readonly holder: string;
   /**
-   * Name of this machine. If a lease belongs to a dead process on this machine, it is taken over
-   * without waiting for it to expire.
+   * Name of this machine, used to recognize leases held by dead local processes. Such leases are
+   * taken over immediately.
    */
   readonly hostName: string;
 }
@@ -45,8 +45,9 @@ export interface Slot {
 /**
  * Acquires the lease of any robot that is not running, or adds a new robot if all are running.
  *
- * A lease may belong to a process that has just died, so a new robot is added only after every
- * holder has renewed its lease. Otherwise, the dead robot's share of the secret could go unused.
+ * A process that has just died still holds its lease, so its robot appears to be running. To rule
+ * this out, the function waits for every lease to be renewed before adding a robot. Otherwise, the
+ * dead robot might never be replaced, and its share of the secret would go unused.
  *
  * @throws Error if Redis is unavailable or no robot name is free.
  */
@@ -70,8 +71,8 @@ export async function claimSlot(claimant: SlotClaimant, robot: RobotId): Promise
     leases.holders([robot]),
   ]);
   if (!(await tryAcquire(claimant, robot, holders.get(robot)))) return undefined;
-  // Renew immediately, because a lease inherited from an earlier process with the same ID may be
-  // about to expire.
+  // Renew the lease immediately. It may be left over from an earlier process with the same ID, in
+  // which case it could be about to expire.
   await leases.renew(new Map([[robot, holder]]));
   return { robot, lastGeneration: entry?.generation ?? 0 };
 }
@@ -108,8 +109,8 @@ function rankOf(holder: string | undefined, hasShare: boolean): number {
 }
 
 /**
- * Checks whether a lease can be taken. A lease with our own host name and PID counts as free,
- * because it was left behind before this container restarted.
+ * Checks whether a lease can be taken. A lease that has this process's host name and PID counts as
+ * free: a restarted container reuses its PID, so the lease is left over from before the restart.
  */
 function isFree({ holder: own, hostName }: SlotClaimant, holder: string | undefined): boolean {
   return holder === undefined || holder === own || isDeadLocalProcess(holder, hostName);
@@ -160,5 +161,7 @@ async function createSlot(claimant: SlotClaimant): Promise<Slot> {
     const slot = await claimSlot(claimant, robot);
     if (slot !== undefined) return slot;
   }
-  throw new Error(`cannot join the run: ${JOIN_ATTEMPTS_MAX} consecutive robot names are taken`);
+  throw new Error(
+    `cannot join the run: no unused robot name found after ${JOIN_ATTEMPTS_MAX} attempts`,
+  );
 }

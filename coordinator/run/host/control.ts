@@ -17,9 +17,11 @@ import { newestId } from "../../../robots/redis/scan_stream.ts";
 const STREAM_LENGTH_MAX = 1000;
 
 /**
- * A command for one robot. `kill` sends SIGKILL, after which the supervisor restarts the robot.
- * `pause` sends SIGSTOP, and lasts until `resume` or for `forMs`. `resume` sends SIGCONT, or
- * restarts a killed robot early.
+ * A command for one robot.
+ *
+ * `kill` sends SIGKILL, and the supervisor later restarts the robot. `pause` sends SIGSTOP, and the
+ * robot stays paused until it is resumed or `forMs` elapses. `resume` sends SIGCONT to a paused
+ * robot, or restarts a killed robot immediately.
  */
 export interface ControlCommand {
   readonly command: "kill" | "pause" | "resume";

@@ -174,8 +174,8 @@ export class Host {
   }
 
   /**
-   * Deregisters this host and releases its leases, so that other hosts need not wait for them to
-   * expire.
+   * Deregisters this host and releases its leases, so that other hosts can take over its robots
+   * immediately.
    */
   async #deregister(robots: readonly RobotId[]): Promise<void> {
     await this.#registry.deregister();
@@ -222,7 +222,7 @@ export class Host {
     child: RobotChild,
     exit: ChildExit,
   ): Promise<void> {
-    // If a robot exits cleanly without being asked to, it has detected that the run is over.
+    // A robot exits cleanly on its own only when it has detected that the run is over.
     if (exit.code === EXIT_STOPPED && record.state === "running") this.#robots.end();
     if (exit.code === EXIT_SUPERSEDED) this.#robots.leaseLost(record.robot);
     const next = this.#robots.exited(record, exit.uptimeMs);
@@ -277,7 +277,8 @@ export class Host {
   /** Computes how many robots this host should run and moves any surplus to other hosts. */
   async #balance(robots: readonly RobotId[]): Promise<void> {
     const hosts = await this.#registry.announce(monotonicNowMs());
-    // After data loss, Redis may list fewer robots than the run has.
+    // Use the configured robot count as a minimum, because the list in Redis may be incomplete
+    // after data loss.
     const slots = Math.max(robots.length, this.#run.config.robots);
     const share = fairShares(hosts, slots).get(this.#id) ?? 0;
     const robot = this.#robots.balance(share);

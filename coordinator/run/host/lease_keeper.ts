@@ -38,8 +38,8 @@ export interface LeaseKeeperOptions {
 export class LeaseKeeper {
   readonly #options: LeaseKeeperOptions;
   readonly #control: ControlReader;
-  // Time at which this process joined the run. The timeout is measured from here, because the run's
-  // start time comes from another machine's clock.
+  // Time at which this process joined the run. The run's timeout is measured from this time,
+  // because the recorded start time may come from another machine's clock.
   readonly #joinedMs = monotonicNowMs();
   #timer: NodeJS.Timeout | undefined;
   #polling = false;

@@ -18,7 +18,8 @@ export const LEASE_MS = 3000;
 export const RENEW_MS = 500;
 
 /**
- * Extends the caller's lease or reacquires an expired one. Returns 0 if another process holds it.
+ * Lua script that extends the caller's lease, or reacquires the lease if it has expired. Returns 0
+ * if another process holds the lease.
  */
 const RENEW_SCRIPT = `
 local holder = redis.call('GET', KEYS[1])

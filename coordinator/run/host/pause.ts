@@ -8,8 +8,8 @@ import { spawn } from "node:child_process";
 import { signalProcess } from "../../../robots/platform/signal_process.ts";
 
 /**
- * Guard script that sends SIGCONT when its stdin closes, which happens when the pausing process
- * dies.
+ * Shell script that resumes the paused process if this process dies. It waits for its stdin to
+ * close and then sends SIGCONT.
  */
 const RESUME_SCRIPT = 'read _; kill -CONT "$1"';
 

@@ -34,8 +34,8 @@ export class RobotBundle {
   }
 
   /**
-   * Whether the bundle exists. A process running a different version of the source code may delete
-   * it at any time.
+   * Whether the bundle file exists. This can change at any time, because processes running other
+   * versions of the code delete the file as stale.
    */
   get exists(): boolean {
     return existsSync(this.path);

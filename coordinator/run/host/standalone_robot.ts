@@ -106,8 +106,8 @@ export class StandaloneRobot {
     if (!instance.usesTimer) {
       this.#ticks = new Ticks({
         prefix: store.keys.bull,
-        // Name the queue after the robot, so that a killed process's queue is reused instead of
-        // leaked.
+        // Name the queue after the robot. If this process is killed, its replacement then reuses
+        // the queue instead of leaving it orphaned in Redis.
         queue: store.keys.ticks(this.#robot),
         everyMs: instance.gossipMs,
         redisUrl,
@@ -143,7 +143,8 @@ export class StandaloneRobot {
   }
 
   async #execute({ command, robot, forMs = 0, reason }: ControlCommand): Promise<void> {
-    // Ignore `resume`: a paused process cannot read commands, so a timer ends its pause.
+    // Ignore `resume`, because a paused process cannot read commands. A timer ends the pause
+    // instead.
     if (robot !== this.#robot || command === "resume") return;
     if (reason !== undefined) await this.#report("faulted", reason).catch(() => {});
     if (command === "kill") process.kill(process.pid, "SIGKILL");

@@ -1,6 +1,6 @@
 /**
- * Relays one tick to many robots, spread evenly over the interval. This keeps them from gossiping
- * simultaneously and absorbs jitter in the tick's arrival.
+ * Relays each tick to many robots at evenly staggered times. Staggering keeps the robots from all
+ * gossiping at once and smooths out jitter in the tick's arrival time.
  *
  * @module
  */

@@ -202,8 +202,8 @@ export class FaultNemesis {
   }
 
   /**
-   * Kills a robot and deletes its share of the secret, unless that would destroy the last copy of a
-   * word.
+   * Kills a robot and deletes its share of the secret. Does nothing if the share contains a word
+   * that no other share has.
    */
   async #deleteShare(robot: RobotId, forMs: number, reason: string): Promise<void> {
     const { store, config, onShareDeleted } = this.#options;

@@ -32,12 +32,12 @@ export function knownFraction(rows: readonly RobotRow[]): number {
 
 export interface SpreadOptions {
   readonly columns: number;
-  /** History of the fraction of words known, oldest first. */
+  /** Samples of how much of the secret the robots knew (0 to 1), oldest first. */
   readonly trail: readonly number[];
   readonly glyphs: Glyphs;
 }
 
-/** Renders a progress sparkline and the number of robots that know every word. */
+/** Renders a progress sparkline and the number of robots that know the whole secret. */
 export function convergenceLine(
   view: RunView,
   rows: readonly RobotRow[],

@@ -31,8 +31,8 @@ export interface FrameOptions extends SpreadOptions {
 }
 
 /**
- * Minimum table height: the header, two robots and a summary line. Other sections are hidden to
- * make it fit.
+ * Minimum height of the robot table: a header, two robots and a summary line. On a short terminal,
+ * other sections are hidden to leave this much space.
  */
 const TABLE_LINES_MIN = 4;
 

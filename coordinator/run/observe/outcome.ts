@@ -20,8 +20,8 @@ export interface OutcomeOptions {
 const LABEL_COLUMNS = 12;
 
 /**
- * Text shown if the robots never all knew the whole secret at the same time. This can happen even
- * in a successful run, because killed robots lose their state.
+ * Text shown if there was no moment at which every robot knew the whole secret. This can happen
+ * even in a successful run, because killed robots lose their state.
  */
 const NEVER_CONVERGED = "never (at least one robot was always missing words)";
 

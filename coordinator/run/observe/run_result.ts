@@ -69,7 +69,10 @@ export function resultOf(ending: RunEnding): RunResult {
   };
 }
 
-/** Explains why a run timed out, preferring the reason reported by the winner. */
+/**
+ * Explains why a run timed out. If a robot won but could not finish, the explanation includes the
+ * reason that the robot reported.
+ */
 export function explainTimeout(
   tally: RunTally,
   slots: readonly string[],

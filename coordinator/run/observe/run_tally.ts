@@ -80,7 +80,7 @@ export class RunTally {
   readonly #initialRobots: readonly string[];
   readonly #lastSeqs = new Map<string, number>();
 
-  /** @param slots Robots that must know every word before the run counts as converged. */
+  /** @param slots Robots that must know the whole secret before the run counts as converged. */
   constructor(slots: readonly string[]) {
     this.#initialRobots = slots;
   }
@@ -177,8 +177,8 @@ export class RunTally {
   }
 
   /**
-   * Checks whether an event is a duplicate, which happens when a robot resends events after a reply
-   * from Redis is lost. Each robot process numbers its events in increasing order.
+   * Uses an event's sequence number to check whether it is a duplicate. Duplicates occur because a
+   * robot resends its events if the reply from Redis is lost.
    */
   #isDuplicate({ robot, generation = 0, seq }: HearsayEvent): boolean {
     if (!seq) return false;
@@ -218,8 +218,8 @@ export class RunTally {
 
   #recordFile(event: HearsayEvent): void {
     const { path, bytes, sha256 } = event.file ?? {};
-    // The robot that wrote the result file is the winner, even if another robot held the winner key
-    // before Redis lost it.
+    // Several robots can win if Redis loses the winner key. Treat the robot that wrote the result
+    // file as the actual winner.
     this.winner = event.robot;
     this.written = {
       robot: event.robot,

@@ -72,8 +72,8 @@ export class TerminalView implements RunWatcher {
     this.#view = view;
     if (!first) return;
     this.#cursor.hide();
-    // Timers run before signal handlers. Defer drawing so that SIGCONT is handled first after a
-    // suspend.
+    // When a suspended process resumes, timers run before signal handlers. Defer drawing so that
+    // the SIGCONT handler runs first.
     this.#timer = setInterval(() => setImmediate(() => this.#draw()), FRAME_MS);
     this.#draw();
   }

@@ -9,7 +9,10 @@ import type { RobotId } from "../../../robots/engine/ids.ts";
 import type { Cancel, Environment } from "../../../robots/engine/environment.ts";
 import { RestartPolicy } from "./restart_policy.ts";
 
-/** How long a robot must be without a lease before a host requests that it be started. */
+/**
+ * A robot counts as abandoned after this long without a lease. A host then enqueues a job to start
+ * it.
+ */
 export const ABANDONED_MS = 1000;
 
 /** Grace period for a robot to exit before it is killed. */

@@ -15,15 +15,17 @@ export const BACKOFF_MS_MAX = 5000;
 export const HEALTHY_MS = 1000;
 
 /**
- * Limit on how many times in a row a robot may crash shortly after starting. After that, it is no
- * longer restarted. With backoff, reaching the limit takes about 50 s.
+ * Maximum number of consecutive crashes shortly after startup. A robot that exceeds this limit is
+ * no longer restarted. With backoff, reaching the limit takes about 50 s.
  */
 export const EARLY_CRASHES_MAX = 15;
 
 /**
- * Returns the shortest interval between random kills that still gives robots an average uptime of
- * `HEALTHY_MS`. With a shorter interval, most robots reach the maximum restart delay and the rest
- * are killed even more often, so the run may never finish.
+ * Returns the shortest safe interval between random kills. At this interval, robots stay up for
+ * `HEALTHY_MS` on average.
+ *
+ * With more frequent kills, the run may never finish. Most robots would be waiting to restart, so
+ * the few running robots would receive all the kills.
  */
 export function killEveryMsMin(robots: number): number {
   return Math.ceil(HEALTHY_MS / robots);

@@ -1,6 +1,6 @@
 /**
- * Decides whether fault injection may delete a robot's share of the secret. No protocol can recover
- * a word whose last copy is destroyed.
+ * Decides whether fault injection may delete a robot's share of the secret. At least one copy of
+ * each word must remain, or the secret cannot be reconstructed.
  *
  * @module
  */

@@ -15,8 +15,8 @@ export interface UnpackedProgram {
   readonly cacheDir: string;
   readonly directoryName: string;
   /**
-   * Lists of packages to try, in order. The first list that is available is unpacked, along with
-   * any missing dependencies.
+   * Alternative sets of packages, in order of preference. The first available set is unpacked,
+   * along with any missing dependencies.
    */
   readonly packages: readonly (readonly string[])[];
   /** Checks that the program unpacked at `root` runs on this machine. */
@@ -33,8 +33,8 @@ const DOWNLOAD_TIMEOUT_MS = 180_000;
 /** Timeout for unpacking one package. The largest normally takes three seconds. */
 const EXTRACT_TIMEOUT_MS = 60_000;
 /**
- * Age at which a partial download is considered abandoned by a killed process. This is longer than
- * all of the timeouts combined.
+ * A partial download older than this is assumed to be left over from a killed process. An active
+ * download would have timed out sooner.
  */
 const ABANDONED_MS = 15 * 60_000;
 /** Buffer size for apt output, which is only used to report failures. */
@@ -64,7 +64,7 @@ export async function unpackProgram(
       await run("dpkg-deb", ["-x", archive, root], EXTRACT_TIMEOUT_MS, env);
     }
     if (!(await runs(root)))
-      throw new Error(`the unpacked ${directoryName} does not run on this machine`);
+      throw new Error(`the downloaded ${directoryName} executable does not run on this machine`);
     // A concurrent call may have finished first.
     if (!(await runs(finished))) await replace(finished, root, join(work, "broken"));
   } finally {
@@ -108,7 +108,10 @@ async function download(
   throw new Error(reason);
 }
 
-/** Builds the apt configuration. It is read after the system's, so it can clear system hooks. */
+/**
+ * Builds the apt configuration. apt reads it after the system configuration, which allows it to
+ * disable the system's hooks.
+ */
 function aptConfig(work: string): string {
   return `Dir::State::lists "${work}/lists";
 Dir::Cache "${work}/cache";

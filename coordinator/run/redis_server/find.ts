@@ -55,8 +55,8 @@ export interface FoundRedis {
 const PROBE_TIMEOUT_MS = 5_000;
 export const LOCAL_URL = "redis://127.0.0.1:6379";
 /**
- * BullMQ's timer resolution depends on the Redis `hz` setting. Below this value, ticks are
- * noticeably late.
+ * Lowest recommended value for the Redis `hz` setting. BullMQ's timer resolution depends on `hz`,
+ * so ticks are noticeably late at lower values.
  */
 const HZ_MIN = 100;
 
@@ -82,7 +82,7 @@ export async function findRedis(options: FindOptions): Promise<FoundRedis> {
   const steps: [string, () => Promise<FoundRedis>][] = [
     ["127.0.0.1:6379", () => local(localUrl, env)],
     ["PATH", () => startPrivate(redisOnPath(env))],
-    [".cache/redis", () => startPrivate(cachedRedis(cacheDir))],
+    ["cache", () => startPrivate(cachedRedis(cacheDir))],
   ];
   if (allowDownload) {
     steps.push(
@@ -98,8 +98,7 @@ export async function findRedis(options: FindOptions): Promise<FoundRedis> {
       tried.push(`${name}: ${(error as Error).message}`);
     }
   }
-  const hint = allowDownload ? "" : "; to download Redis automatically, pass --download-redis";
-  throw new UserError(noRedisMessage(tried, env) + hint);
+  throw new UserError(noRedisMessage(tried, env, process.platform, !allowDownload));
 }
 
 async function local(url: string, env: NodeJS.ProcessEnv): Promise<FoundRedis> {
@@ -110,7 +109,7 @@ async function local(url: string, env: NodeJS.ProcessEnv): Promise<FoundRedis> {
 }
 
 async function startPrivate(binary: RedisBinary | undefined): Promise<FoundRedis> {
-  if (binary === undefined) throw new Error("none");
+  if (binary === undefined) throw new Error("no server executable found");
   const { url, port, info, stop } = await startPrivateServer(binary);
   const source = `private Redis ${info.version} on port ${port} (${binary.origin})`;
   return { url, source, info, private: true, warnings: [], stop };

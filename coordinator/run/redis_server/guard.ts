@@ -1,5 +1,6 @@
 /**
- * Runs a server under a guard script that stops it when this process exits, even on SIGKILL.
+ * Runs a server under a guard script. The script stops the server when this process exits, even if
+ * this process is killed with SIGKILL.
  *
  * @module
  */
@@ -19,13 +20,13 @@ export interface GuardedProcess {
 }
 
 /**
- * Shell script that guards the server. Its stdin is a pipe held only by this process. When this
- * process dies, `read` returns and the script kills the server. When the server exits, the script
+ * Shell script that stops the server when this process dies. The script blocks reading a pipe from
+ * this process, and kills the server when the pipe closes. After the server exits, the script
  * removes the server's directory.
  *
- * The pipe is duplicated to file descriptor 3 because background commands get no stdin; the server
- * does not inherit it. The subshell that reads the pipe is killed once the server exits, because
- * the server's PID may be reused.
+ * A background subshell does the reading. Background commands get no stdin, so the pipe is
+ * duplicated to file descriptor 3, which the server does not inherit. If the server exits first,
+ * the subshell is killed so that it cannot later signal a reused PID.
  */
 const GUARD_SCRIPT = `
 directory=$1; shift

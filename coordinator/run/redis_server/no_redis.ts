@@ -24,10 +24,12 @@ export function noRedisMessage(
   tried: readonly string[],
   env: NodeJS.ProcessEnv,
   platform: NodeJS.Platform = process.platform,
+  suggestDownload = false,
 ): string {
+  const download = suggestDownload ? "pass --download-redis to download one, " : "";
   return (
     `cannot find or start a Redis server (version ${REDIS_VERSION_MIN} or later): ${advice(env, platform)}, ` +
-    `or pass --redis redis://host:6379 (tried ${tried.join("; ")})`
+    `${download}or pass --redis redis://host:6379 (tried ${tried.join("; ")})`
   );
 }
 

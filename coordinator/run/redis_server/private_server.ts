@@ -50,7 +50,8 @@ const PRIVATE_HZ = 100;
 const START_TIMEOUT_MS = 10_000;
 const START_POLL_MS = 5;
 /**
- * Timeout for one probe. It is short because another program that holds the port may never respond.
+ * Timeout for one readiness probe. It is short because the port may belong to an unrelated program
+ * that never responds.
  */
 const PROBE_TIMEOUT_MS = 500;
 /**

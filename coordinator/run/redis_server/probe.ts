@@ -134,7 +134,7 @@ function parseInfo(text: string): RedisInfo {
     memoryBytesMax: number("maxmemory"),
     memoryBytes: number("used_memory"),
     clientsMax: number("maxclients"),
-    // Include replicas and exclude the probe's own connection.
+    // Count connections from replicas, but not the probe's own connection.
     clients: clients === undefined ? undefined : clients - 1 + (number("connected_slaves") ?? 0),
     replicaOf: readOnly ? `${field("master_host")}:${field("master_port")}` : undefined,
     pid: number("process_id"),

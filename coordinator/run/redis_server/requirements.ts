@@ -1,6 +1,7 @@
 /**
  * Checks that Redis has enough connections, memory and ACL permissions for a process. The check
- * runs at startup, because a robot that Redis rejects later has no way to report the error.
+ * runs at startup because robots report errors through Redis, which they cannot do once Redis
+ * rejects them.
  *
  * @module
  */
@@ -130,9 +131,9 @@ export function requiredCommands(keys: RunKeys): [string, ...string[]][] {
 }
 
 /**
- * Checks that Redis would accept each required command, without executing any of them. The commands
- * are queued in a transaction, which makes Redis check permissions and memory, and the transaction
- * is then discarded.
+ * Checks that Redis would accept each required command, without executing any of them. Redis checks
+ * permissions and memory when a command is queued in a transaction. This function therefore queues
+ * the commands and then discards the transaction.
  */
 async function checkPermissions(redis: Redis, keys: RunKeys): Promise<string | undefined> {
   const needed = requiredCommands(keys);

@@ -23,7 +23,9 @@ export async function unpackRedis(
   log: (line: string) => void,
   env: NodeJS.ProcessEnv = process.env,
 ): Promise<RedisBinary> {
-  log("No Redis server found. Downloading your distribution's package without installing it…");
+  log(
+    "No Redis server found. Downloading your distribution's package (no system-wide installation)…",
+  );
   // Older Debian releases provide only redis-server. Newer ones also provide valkey-server.
   const packages = [["redis-server"], ["valkey-server"]];
   await unpackProgram({ cacheDir, directoryName: "redis", packages, runs }, env);

@@ -25,14 +25,14 @@ import { serveRun } from "./live_page.ts";
 const READ_MS = 100;
 
 /**
- * How long to wait for the robots' final events after the run ends. A robot that was just killed
- * never sends them.
+ * How long to wait for the robots' final events after the run ends. A timeout is needed because a
+ * killed robot sends no final event.
  */
 const FINAL_REPORTS_TIMEOUT_MS = 10_000;
 
 /**
- * Number of event reads between polls of the run's state. Polling is needed because no event is
- * emitted when another process stops the run.
+ * The run's state is polled once per this many reads of the event stream. Polling is needed because
+ * no event is emitted when another process stops the run.
  */
 const READS_PER_STATE_POLL = 10;
 

@@ -51,8 +51,8 @@ export function* minimize<T, C>(
 }
 
 /**
- * Returns smaller candidates for `value` in ascending order: `min`, exponentially growing offsets
- * from `min`, and finally `value - 1`.
+ * Returns smaller numbers to try in place of `value`, in ascending order. They start at `min`, grow
+ * in exponentially larger steps, and end at `value - 1`.
  */
 export function smallerNumbers(value: number, min: number): number[] {
   const found: number[] = [];

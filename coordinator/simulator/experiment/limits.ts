@@ -16,8 +16,8 @@ export const WORDS_MAX = 262_144;
 const ROBOT_BYTES = 1200;
 
 /**
- * Estimated memory use per word per robot, in bytes. Covers a reference to the word and its bit in
- * each copy of the robot's bitset.
+ * Estimated memory that one robot needs for each word of the secret, in bytes. This includes a
+ * reference to the word, plus one bit in each copy of the robot's bitset.
  */
 const WORD_BYTES = 16;
 

@@ -51,8 +51,8 @@ const SIMPLEST_SETTINGS = {
 } as const;
 
 /**
- * The shrinker does not remove individual ticks from runs that have more ticks than this, because
- * the trace would still be too long to read.
+ * Maximum number of ticks in a run for the shrinker to try removing them individually. The trace of
+ * a longer run would remain too long to read anyway.
  */
 const TICKS_MAX = 4000;
 
@@ -89,8 +89,8 @@ export function* shrink(
 }
 
 /**
- * Returns whether a run ended before its convergence deadline. Only such runs may be truncated just
- * after the violation, because any truncated run would trivially reproduce a liveness violation.
+ * Returns whether a run ended before its convergence deadline. The shrinker must not shorten a run
+ * that timed out, because even correct code fails to converge if it is given too little time.
  */
 function endedEarly(
   { faultsMs, gossipMs, convergenceRoundsMax }: Scenario,
@@ -167,7 +167,7 @@ class ScenarioTrials {
     yield* smaller("fanout");
   }
 
-  /** Resets settings that do not affect the failure. */
+  /** Tries the simplest value of each setting, and keeps that value if the scenario still fails. */
   *#simplifySettings(): Trials<Scenario> {
     for (const [name, simplest] of Object.entries(SIMPLEST_SETTINGS)) {
       if (this.#best[name as keyof typeof SIMPLEST_SETTINGS] !== simplest)

@@ -84,8 +84,8 @@ export function* simplerRules<C>(
 }
 
 /**
- * Yields variants of a rule with one optional field removed, one count or rate set to 1, or one
- * robot removed.
+ * Yields simpler variants of a rule. Each variant makes one change: it removes an optional field,
+ * removes a robot, or sets a count or rate to 1.
  */
 function* simplerForms(rule: Rule): Generator<Rule> {
   const fields = rule as unknown as Fields;

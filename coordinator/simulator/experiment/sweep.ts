@@ -15,21 +15,21 @@ import { Tally, type TallyData } from "./tally.ts";
 const CHUNK_SEEDS_MAX = 200;
 
 /**
- * Maximum total number of robots across all runs in a chunk. Larger scenarios therefore get fewer
- * seeds per chunk.
+ * Limits the work given to a worker at a time, measured as seeds multiplied by robots. The more
+ * robots a scenario has, the fewer seeds a worker receives.
  */
 const CHUNK_ROBOTS_MAX = 10_000;
 
 /**
- * Minimum number of chunks of seeds per worker. Having several helps the workers finish at about
- * the same time.
+ * The seeds are split into at least this many chunks per worker, so that all workers finish at
+ * about the same time.
  */
 const CHUNKS_PER_JOB = 4;
 
 /** Grace period for workers to finish their current seed before they are terminated. */
 const STOP_TIMEOUT_MS = 2000;
 
-/** Interval between progress reports. */
+/** How often to report progress. */
 const PROGRESS_INTERVAL_MS = 100;
 
 export interface SweepOptions extends SimThreadOptions {
@@ -172,8 +172,8 @@ class Sweep {
   }
 
   #onWorkerExit({ first, count }: Chunk, done: number, reason: string): void {
-    // Ignore workers that exit during shutdown. Any other exit is a crash: the remaining workers
-    // finish their current seed ranges and are not assigned new ones.
+    // Workers are expected to exit during shutdown. At any other time, an exit is a crash. After a
+    // crash, the remaining workers finish their assigned seeds and then stop.
     if (this.#stopping) return;
     const range = `${first}..${first + count - 1}`;
     this.#crashMessage = `the worker for seeds ${range} crashed at seed ${first + done}: ${reason}`;

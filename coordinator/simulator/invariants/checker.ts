@@ -77,15 +77,12 @@ export interface Checker<View = RobotView, Sent = SecretMessage> {
    * violation.
    */
   generationEnded?(robot: View, panicked: boolean, atMs: number): void;
-  /**
-   * Called at the start of a robot's gossip tick, before the `sent` hook runs for any of the tick's
-   * messages.
-   */
+  /** Called at the start of a robot's gossip tick, before the robot sends any messages. */
   ticking?(robot: View, atMs: number): void;
   ticked?(robot: View, atMs: number): void;
   /**
-   * Called just before a robot handles a message, and therefore before the `sent` hook runs for its
-   * reply.
+   * Called just before a robot handles a message. If the robot replies, the `sent` hook runs after
+   * this hook.
    */
   receiving?(robot: View, message: Sent, atMs: number): void;
   /** Called after a robot has handled a message. */

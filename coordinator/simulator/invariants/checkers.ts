@@ -19,7 +19,8 @@ import { SingleWinner } from "./single_winner.ts";
 import { Supervision } from "./supervision.ts";
 
 /**
- * Creates the checkers for one run, ordered so that root causes are reported before their symptoms.
+ * Creates the checkers for one run. One bug can make several checkers fail, so the checkers that
+ * detect root causes come first.
  */
 export function secretCheckers(truth: GroundTruth): {
   readonly all: readonly Checker[];

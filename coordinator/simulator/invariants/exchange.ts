@@ -22,8 +22,8 @@ import { pluralize } from "../../../robots/engine/format.ts";
 const WORD_OVERHEAD_BYTES = 14;
 
 /**
- * Only one in this many summaries and updates is checked bit by bit. Checking all of them would
- * dominate the run time, and bitset bugs recur often enough to be caught by sampling.
+ * How often to check a summary or update bit by bit: once in every 64. Checking all of them would
+ * be too slow, and a sample is enough because a bitset bug affects many messages.
  */
 const SCAN_INTERVAL = 64;
 
@@ -158,8 +158,8 @@ export class ExchangeModel extends Findings implements Checker {
   }
 
   /**
-   * Checks that an update contains the words missing from `remote`, in ascending order, up to the
-   * size limit.
+   * Checks that an update contains the words that the peer is missing, according to its summary
+   * (`remote`). The words must be in ascending order and must stop at the update size limit.
    */
   #checkUpdate(
     known: Bitset,

@@ -8,8 +8,8 @@ import { formatList } from "../../../robots/engine/format.ts";
 import type { Violation } from "./checker.ts";
 
 /**
- * Records a checker's first violation. Later ones are ignored because the checker's state has
- * diverged from the run by then.
+ * Records only the first violation that a checker finds. After a violation, the checker's state no
+ * longer matches the run, so further reports would be unreliable.
  */
 export class Findings {
   readonly name: string;

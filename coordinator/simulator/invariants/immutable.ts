@@ -1,6 +1,7 @@
 /**
- * Checks that every word a robot knows matches the secret, that its word count is correct, and that
- * it panics if and only if it receives a conflicting word.
+ * Checks that each robot's stored words match the secret and are counted correctly. Also checks
+ * that a robot panics if, and only if, it receives a different value for a word that it already
+ * knows.
  *
  * @module
  */
@@ -32,7 +33,7 @@ export class Immutable extends Findings implements Checker {
     const { known, index } = robot;
     let count = 0;
     let last = -1;
-    // `i > last` guarantees termination even if the bitset is buggy.
+    // Stop if the index does not increase. Otherwise, a buggy bitset could cause an infinite loop.
     for (let i = known.nextBeyond(EMPTY, 0); i > last; i = known.nextBeyond(EMPTY, last + 1)) {
       last = i;
       count += 1;

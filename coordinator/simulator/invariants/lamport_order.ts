@@ -1,6 +1,6 @@
 /**
- * Checks causal order: each sent message has a higher Lamport timestamp than every message the
- * robot has sent or received in the same generation.
+ * Checks that Lamport timestamps follow causal order. The timestamp of an outgoing message must
+ * exceed every timestamp that its sender has sent or received since it last started.
  *
  * @module
  */

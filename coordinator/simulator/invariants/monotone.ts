@@ -51,7 +51,7 @@ export class Monotone extends Findings implements Checker {
   }
 
   generationEnded(robot: RobotView, panicked: boolean, atMs: number): void {
-    // A message that causes a panic must leave the state unchanged.
+    // If a message causes a panic, the robot must not keep any of the words in that message.
     if (panicked) this.#update = undefined;
     this.#check(robot, atMs);
     this.#update = undefined;
@@ -107,12 +107,14 @@ export class Monotone extends Findings implements Checker {
     }
   }
 
-  /** Compares the robot's current words with the last observation. */
+  /**
+   * Compares the words that the robot knows now with the words that it knew at the previous check.
+   */
   #check(robot: RobotView, atMs: number): void {
     const seen = this.#seen[robot.index];
     const { known } = robot;
     if (seen === undefined) return;
-    // The sets are equal if they have the same size and no word was lost.
+    // If the robot has lost no words and its word count is the same, nothing has changed.
     if (known.count === seen.count && !seen.exceeds(known)) return;
     this.#compare(robot, seen, known, atMs);
   }

@@ -1,6 +1,6 @@
 /**
- * Checks that every word of the secret always exists either in a running robot's memory or in a
- * robot's persisted initial words (its share). Otherwise the word is unrecoverable.
+ * Checks that no word of the secret is ever lost. Each word must exist in the memory of a running
+ * robot or in a robot's persisted share of the secret.
  *
  * @module
  */
@@ -42,7 +42,7 @@ export class NoLostWord extends Findings implements Checker {
   generationStarted({ index, known }: RobotView, atMs: number): void {
     const first = !this.#shareSeen[index];
     let last = -1;
-    // `i > last` guarantees termination even if the bitset is buggy.
+    // Stop if the index does not increase. Otherwise, a buggy bitset could cause an infinite loop.
     for (let i = known.nextBeyond(EMPTY, 0); i > last; i = known.nextBeyond(EMPTY, last + 1)) {
       last = i;
       this.#hold(index, i, KNOWN);
@@ -70,8 +70,8 @@ export class NoLostWord extends Findings implements Checker {
   }
 
   /**
-   * Records that a robot's initial words have been seen. After the last robot is recorded, checks
-   * that at least one robot has each word.
+   * Records that the checker has seen a robot's share of the secret. Once all shares have been
+   * seen, checks that no word of the secret is missing.
    */
   #markShareSeen(robot: number, atMs: number): void {
     if (this.#shareSeen[robot]) return;

@@ -1,7 +1,8 @@
 /**
- * Checks that robots report "done" at the right time. After each start, a robot must report exactly
- * once, on the first tick at which it knows every word and has learned nothing new for `quietMs` on
- * its local clock (the quiet period). Only then may it try to set the winner key.
+ * Checks that robots report "done" at the right time. A robot is ready once it knows the whole
+ * secret and has learned nothing new for `quietMs` on its local clock (the quiet period). It must
+ * report on the first tick at which it is ready, and must not report again unless it restarts. It
+ * may try to set the winner key only after reporting.
  *
  * @module
  */
@@ -38,7 +39,8 @@ export class PrematureWinner extends Findings implements Checker {
     const { index } = robot;
     if (this.#done[index] || this.#counts[index]! < this.#words) return;
     const { clockMs } = robot;
-    // A backward clock jump restarts the quiet period instead of extending it.
+    // If the clock jumps back to before the quiet period began, restart the period. Otherwise, the
+    // robot would have to wait for the clock to catch up.
     if (clockMs < this.#quietSinceMs[index]!) this.#quietSinceMs[index] = clockMs;
   }
 

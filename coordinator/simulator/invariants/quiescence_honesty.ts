@@ -1,7 +1,7 @@
 /**
- * Counts "done" reports made while another robot was missing a word. These are allowed, because
- * quiescence is a heuristic. A report is a violation only if the reporting robot is itself missing
- * a word.
+ * Checks that a robot knows the whole secret when it reports "done". Other robots may still be
+ * missing words at that point, because a robot can only guess that gossip has finished. Such early
+ * reports are counted but are not violations.
  *
  * @module
  */

@@ -1,7 +1,7 @@
 /**
- * Checks three properties: at most one robot wins unless the store loses the winner key; only a
- * robot that has claimed the key writes the output file, at most once per start; and the file is
- * eventually written.
+ * Checks that at most one robot wins, unless the store loses the winner key. A robot may write the
+ * output file only if it holds that key, and may not write it again without restarting. The file
+ * must eventually be written.
  *
  * @module
  */
@@ -20,9 +20,9 @@ export class SingleWinner extends Findings implements Checker {
   readonly #holdsClaim: Uint8Array;
   readonly #wrote: Uint8Array;
   /**
-   * For each robot, the earliest epoch in which the store could have processed the robot's pending
-   * request for the winner key. A new epoch begins whenever the store loses the key, so a delayed
-   * reply may belong to an earlier epoch.
+   * For each robot, the earliest epoch in which its pending request for the winner key could have
+   * been processed. A new epoch begins whenever the store loses the key, which can happen while the
+   * robot is waiting for the reply.
    */
   readonly #claimEpochs: Int32Array;
   /**
@@ -97,8 +97,9 @@ export class SingleWinner extends Findings implements Checker {
   }
 
   /**
-   * Checks that at most k robots have won within the last k epochs. An epoch lasts until the store
-   * loses the winner key, so it has at most one winner.
+   * Checks that there are not too many winners. Each time the store loses the winner key, a new
+   * epoch begins and one more robot may win. The last k epochs can therefore have at most k
+   * winners.
    */
   #checkWinnerCount(index: number, earliest: number, atMs: number): void {
     for (let first = earliest; first >= 0; first--) {

@@ -30,8 +30,8 @@ export const STRATEGY_LABELS: Readonly<Record<Strategy, string>> = {
 };
 
 /**
- * Strategies shown in the side-by-side comparison. The other strategies either delegate to these or
- * use a similar amount of bandwidth.
+ * Strategies shown in the side-by-side comparison. Each omitted strategy either delegates to a
+ * listed one or uses about as much bandwidth.
  */
 const COMPARED: readonly Strategy[] = ["known", "full_state", "merkle", "riblt"];
 
@@ -113,8 +113,8 @@ type Numbers = keyof typeof LIMITS;
 const FAULT_MS_DEFAULT = 2000;
 
 /**
- * A crash rule fires at a random time within its time window, so use the shortest possible window
- * to crash the robot at the moment of the click.
+ * Length of the time window for a manually triggered crash. The crash occurs at a random time
+ * within the window, so a very short window makes it coincide with the user's click.
  */
 const CRASH_WINDOW_MS = 1;
 
@@ -133,7 +133,10 @@ export function variantsOf({ exchange, finding }: Settings): readonly Variant[] 
   return strategies.map((each) => ({ name: STRATEGY_LABELS[each], exchange: one, finding: each }));
 }
 
-/** Builds the same scenario that `hearsay sim` builds from the output of {@linkcode commandOf}. */
+/**
+ * Converts playground settings to a scenario. Running the command from {@linkcode commandOf}
+ * produces the same scenario.
+ */
 export function scenarioOf(settings: Settings, { exchange, finding }: Variant): Scenario {
   const { seed, robots, words, fanout, quietMs, loss, duplicate, delayMs } = settings;
   const network = networkRules({ loss: loss / 100, duplicate: duplicate / 100, delayMs });

@@ -8,7 +8,10 @@ import { find } from "../../ui/web/client/dom.ts";
 import type { Scenario } from "../world/scenario.ts";
 import type { SimulatedRun } from "./simulator.ts";
 
-/** Delay before showing the busy indicator and aborting a superseded simulation. */
+/**
+ * How long to wait for a result before showing the busy indicator. If the worker is still
+ * processing an outdated request by then, it is restarted.
+ */
 const BUSY_DELAY_MS = 300;
 
 export class Simulations {

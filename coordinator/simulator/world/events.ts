@@ -49,7 +49,7 @@ export const EVENT = {
 } as const;
 
 /**
- * Minimum delay between an event and any event it schedules. Events closer together than this can
- * safely be dequeued as a batch.
+ * Event handlers must schedule new events at least this far ahead. Events within this time span can
+ * therefore be dequeued as a batch, because no new event can come between them.
  */
 export const LOOKAHEAD_US = 100;

@@ -18,8 +18,8 @@ import { type TimingWheel, WHEEL_US_MAX } from "./timing_wheel.ts";
 import type { SimulationObserver } from "./observer.ts";
 
 /**
- * Each time a robot starts, it gets a new range of this many sequence numbers. Random faults are
- * derived from sequence numbers, so this prevents the same faults from repeating after a restart.
+ * Number of sequence numbers reserved for each start of a robot. Random faults are derived from
+ * sequence numbers, so reusing the numbers after a restart would repeat the same faults.
  */
 const MESSAGES_PER_GENERATION = 1 << 22;
 

@@ -65,8 +65,8 @@ export class SimulationObserver<Summary = SecretSummary, Update = SecretUpdate, 
     this.#population = population;
     this.#checkerSet = checkerSet;
     this.#recorder = recorder;
-    // Allocate the per-robot views only if a checker or recorder will read them. Runs without
-    // either may have millions of robots.
+    // Allocate a view of each robot only if checkers or a recorder need one. This saves memory in
+    // runs with millions of robots.
     const viewCount = checkerSet !== undefined || recorder !== undefined ? population.size : 0;
     const clockMs = (robot: number): number => faults.clockMs(robot, this.#nowUs);
     this.#views = Array.from({ length: viewCount }, (_, robot) =>
@@ -258,7 +258,8 @@ export class SimulationObserver<Summary = SecretSummary, Update = SecretUpdate, 
 
   /** Runs the end-of-run checks on the robots that are up. */
   finish(isAlive: (robot: number) => boolean): void {
-    // A violation aborts the run, so end-of-run checks would report false positives.
+    // Skip the final checks if a violation ended the run early. They would fail simply because the
+    // robots had no time to finish.
     if (!this.failed) {
       const alive = this.#views.filter((_, robot) => isAlive(robot));
       this.#checkerSet?.ended(alive, this.#nowMs);

@@ -1,6 +1,6 @@
 /**
- * Prefetches node state for upcoming events. With 100,000 nodes most accesses miss the CPU cache;
- * issuing the loads back to back lets the misses overlap.
+ * Prefetches node state for upcoming events. With 100,000 nodes, most memory accesses miss the CPU
+ * cache. Reading many nodes in a tight loop lets the CPU fetch them in parallel.
  *
  * @module
  */

@@ -79,7 +79,10 @@ export class SimulatedProcesses {
     wheel.schedule(nowUs + us(death.afterMs), EVENT.die, robot, generation);
   }
 
-  /** Restarts a robot, unless a generation newer than `generation` has already started. */
+  /**
+   * Restarts a robot that crashed in the given generation. Does nothing if the robot has already
+   * restarted.
+   */
   beginAfter(robot: number, generation: number, nowUs: number): void {
     if (
       this.#states[robot] === DOWN &&
@@ -137,7 +140,8 @@ export class SimulatedProcesses {
       return;
     }
     if (kind === "crash-amnesia") {
-      // Never destroy the last copy of a word: no protocol could recover from that.
+      // Skip this fault if it would delete the last copy of a word of the secret. No protocol could
+      // recover from that.
       if (!population.mayForget(robot)) return;
       population.forget(robot);
     }

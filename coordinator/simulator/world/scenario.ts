@@ -115,10 +115,9 @@ export const DEFAULT_SCENARIO: Scenario = {
 };
 
 /**
- * Returns the number of gossip periods within which robots must converge after faults end.
- * Push-pull needs about log2(n) rounds, and the slowest of a million pull-only runs needs three
- * times as many. The deadline also leaves time for the quiet period before robots report that they
- * are done.
+ * Returns the convergence deadline, in gossip periods after faults end. Push-pull gossip needs
+ * about log2(n) rounds. Pull-only gossip can need three times as many (the worst case in a million
+ * runs). The deadline also includes the time that robots wait before reporting that they are done.
  */
 export function convergenceRounds(robots: number): number {
   return 40 + 10 * Math.ceil(Math.log2(Math.max(robots, 2)));

@@ -87,8 +87,8 @@ export function swarmScenario(
 }
 
 /**
- * The settings that are randomized for each seed. If the caller pins the latency, the jitter is
- * pinned too.
+ * The settings that are randomized for each seed. If the caller marks the latency as fixed, the
+ * jitter is not randomized either.
  */
 type SwarmSettings = { -readonly [K in Adjustable | "latencyJitterMs"]: Scenario[K] };
 
@@ -134,9 +134,9 @@ function maybeAddWindow(rule: Rule, random: SwarmRandom): Rule {
 }
 
 /**
- * Returns the number of gossip periods within which robots must converge after faults end. The base
- * deadline is extended by two quiet periods, because a backward clock jump can restart the quiet
- * period, and by any delays left over from the fault phase.
+ * Returns the convergence deadline, in gossip periods after faults end. It includes time for delays
+ * left over from the fault phase. It also includes `quietMs` twice, because a backward clock jump
+ * can make a robot start waiting again.
  */
 export function roundsAllowed(scenario: Omit<Scenario, "convergenceRoundsMax">): number {
   const { robots, gossipMs, quietMs, faultsMs, latencyMs, latencyJitterMs } = scenario;

@@ -40,7 +40,7 @@ const NONE = -1;
 class Level {
   readonly heads = new Int32Array(SLOT_COUNT).fill(NONE);
   readonly tails = new Int32Array(SLOT_COUNT);
-  /** Bit `s % 32` of word `s / 32` is set if slot `s` has events. */
+  /** Bitmap with one bit per slot. A bit is set if its slot contains events. */
   readonly #used = new Int32Array(SLOT_COUNT / 32);
   readonly #usedWords = new Int32Array(SLOT_COUNT / 1024);
 
@@ -161,9 +161,9 @@ export class TimingWheel {
   }
 
   /**
-   * Fills `batch` with the next event, if any, and those due less than `spanUs` after it. The clock
-   * advances to the last event in the batch, so handlers must schedule new events at least `spanUs`
-   * ahead.
+   * Fills `batch` with the next event and any events due less than `spanUs` after it. The clock
+   * advances to the last event in the batch. Handlers must therefore schedule new events at least
+   * `spanUs` ahead, or those events could be in the past.
    */
   take(batch: EventBatch, spanUs: number): void {
     batch.size = 0;
@@ -196,9 +196,8 @@ export class TimingWheel {
   }
 
   /**
-   * Moves the events of the next non-empty time window from `#far` to `#near`. This preserves
-   * insertion order, because they were scheduled before any event that will be added to `#near`
-   * directly.
+   * Moves the events of the next non-empty time window from `#far` to `#near`. Events scheduled
+   * afterward are appended behind the moved events, so insertion order is preserved.
    */
   #openNextWindow(): void {
     const window = this.#far.firstUsed(windowOf(this.#nowUs) + 1);

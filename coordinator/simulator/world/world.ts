@@ -25,9 +25,9 @@ import { EventBatch } from "./timing_wheel.ts";
 import type { RuleFault } from "./world_faults.ts";
 
 /**
- * A cluster with at least this many robots is considered large. In large clusters, ticks are spread
- * evenly over the gossip period, and robots share one state object unless checkers or a recorder
- * are attached.
+ * Minimum number of robots in a large cluster. In a large cluster, ticks are spread evenly over the
+ * gossip period. The robots also share one state object, unless checkers or a recorder are
+ * attached.
  */
 export const LARGE_CLUSTER_ROBOTS = 1000;
 
@@ -351,8 +351,8 @@ export class World<Summary, Update, View> implements WorldEffects<Summary, Updat
   #onStart(robot: number): void {
     const { population, wheel, scenario } = this.#options;
     this.#peers.select(population.keys[robot]!, population.generations[robot], TICK_PHASE_KEY);
-    // In large clusters, spread ticks evenly over the period as real hosts do. Robots adjacent in
-    // memory then tick consecutively.
+    // In large clusters, robots tick in index order, spread evenly over the gossip period as on
+    // real hosts. This order makes memory access sequential.
     const spread =
       this.#robots >= LARGE_CLUSTER_ROBOTS
         ? (robot + this.#peers.next()) / this.#robots

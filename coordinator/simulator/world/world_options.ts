@@ -12,7 +12,7 @@ import type { TimingWheel } from "./timing_wheel.ts";
 import type { WorldFaults } from "./world_faults.ts";
 
 /**
- * The final phase of a run, in which robots that are done compete for the winner key and the winner
+ * The final phase of a run. Robots that are done compete to set the winner key, and the winner
  * writes the output file.
  */
 export interface Publishing {

@@ -61,7 +61,7 @@ export class EventRecording {
   #writer = new BlockWriter();
   readonly #robots: { condition: Condition; known: number }[];
   readonly #sent = new Set<string>();
-  /** Events about a message that arrived before its `sent` event, keyed by message ID. */
+  /** Events that are waiting for the `sent` event of the same message, keyed by message ID. */
   readonly #early = new Map<string, MessageRecord[]>();
   /** Time at which each robot first started. */
   readonly #startTimes = new Map<string, number>();
@@ -120,8 +120,8 @@ export class EventRecording {
   }
 
   /**
-   * Returns the pending events up to `untilMs` as a block. Events arrive late and out of order, so
-   * live callers should pass a time slightly in the past.
+   * Returns the pending events up to `untilMs` as a block. During a live run, pass a time slightly
+   * in the past, because events can arrive late and out of order.
    */
   take(untilMs = Infinity): RunBlock {
     const due = this.#pending.filter(({ atMs }) => atMs <= untilMs).sort((a, b) => a.atMs - b.atMs);
@@ -170,7 +170,8 @@ export class EventRecording {
     this.#write(record, record.atMs);
     const waiting = this.#early.get(id) ?? [];
     this.#early.delete(id);
-    // Use the send time, so that clock skew cannot make a message arrive before it was sent.
+    // Record the waiting events at the message's send time. Because of clock skew, their own
+    // timestamps could show the message arriving before it was sent.
     for (const each of waiting) this.#write(each, record.atMs);
   }
 

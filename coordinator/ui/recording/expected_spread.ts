@@ -77,8 +77,8 @@ export function expectedPeriods(expectation: Expectation): number {
 }
 
 /**
- * A word is considered to have reached all robots once the expected number of robots without it
- * falls below this value.
+ * Threshold for treating the spread of a word as complete. The expected number of robots still
+ * missing the word must be below this value.
  */
 const MISSING_MAX = 0.1;
 

@@ -40,8 +40,8 @@ const UNINFORMED_END = 1e-9;
 const ROUNDS_MAX = 100_000;
 
 /**
- * Returns the transfer probabilities of the textbook protocols, in which only messages that carry
- * the rumor are dropped, with probability `loss`.
+ * Returns the transfer probabilities of the textbook protocols. Messages that carry the rumor are
+ * dropped with probability `loss`. All other messages are delivered.
  */
 export function classicProbabilities(exchange: Exchange, loss: number): TransferProbabilities {
   return {
@@ -119,7 +119,8 @@ export function spread(
   let payloads = 0;
   let missing = robots - 1;
   while (missing > UNINFORMED_END && informed.length <= ROUNDS_MAX) {
-    // An uninformed robot has at most n - 1 informed peers, even when `missing` is below 1.
+    // `missing` is an expected value, so it can be less than 1. Cap the result, because a robot has
+    // only n - 1 peers.
     const informedPeers = Math.min(robots - missing, others);
     rounds += -Math.expm1(-missing);
     payloads += ((legs.pull + legs.push) * missing * informedPeers) / others;
@@ -139,9 +140,9 @@ export function spreadLossy(robots: number, exchange: Exchange, loss: number): S
 }
 
 /**
- * Returns the number of messages carrying the rumor that each robot sends in the textbook
- * protocols. With push, informed robots get no feedback, so they send in every round. With
- * push-pull, their responses to uninformed robots are counted as well.
+ * Returns how many times each robot sends the rumor in the textbook protocols. With push, an
+ * informed robot sends it in every round, because it cannot tell whether its peer needs it. With
+ * push-pull, replies to uninformed robots also count.
  */
 export function classicPayloads(robots: number, exchange: Exchange, loss: number): number {
   const prediction = spread(robots, classicProbabilities(exchange, loss));

@@ -51,7 +51,8 @@ export function bar(
   { cells, rest }: Glyphs,
 ): { filled: string; left: string } {
   const full = cells.at(-1)!;
-  // The epsilon keeps floating-point error from rounding down by a full step.
+  // Add a tiny amount before rounding down, so that floating-point error cannot make the bar one
+  // step too short.
   const steps = Math.floor(clamp(fraction) * columns * cells.length + 1e-9);
   const fullCells = Math.floor(steps / cells.length);
   const partial = steps % cells.length;

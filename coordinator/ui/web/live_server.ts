@@ -66,8 +66,8 @@ function createApp(
   app.use(methodNotAllowed({ app }));
   app.get("/", (c) => c.html(page));
   app.get("/events", (c) => {
-    // Browsers send Last-Event-ID only on automatic reconnects, so the page also passes the ID in
-    // the `last` query parameter.
+    // Browsers send the Last-Event-ID header only when they reconnect automatically. When the page
+    // opens a new connection itself, it passes the ID in the `last` query parameter.
     feed.listen(c.env.outgoing, c.req.header("last-event-id") ?? c.req.query("last"));
     return RESPONSE_ALREADY_SENT;
   });
@@ -76,8 +76,8 @@ function createApp(
   app.post("/commands", bodyLimit({ maxSize: COMMAND_BYTES_MAX }), async (c) => {
     if (execute === undefined)
       return c.text("Commands are disabled. Restart the server with --control.", 403);
-    // Require JSON to prevent CSRF. Browsers send a CORS preflight before a cross-site JSON
-    // request, but not before a form or plain-text request.
+    // Require JSON to prevent cross-site request forgery. Another site can send forms or plain text
+    // freely, but needs this server's permission (a CORS preflight) to send JSON.
     const [type = ""] = (c.req.header("content-type") ?? "").split(";");
     if (type.trim().toLowerCase() !== "application/json")
       return c.text("Content-Type must be application/json.\n", 415);

@@ -21,9 +21,11 @@ export interface FaultScenario {
 const NODE_FAULTS: readonly NemesisKind[] = ["kill", "pause"];
 
 /**
- * Returns a copy of the plan that also injects the faults in `extra`, except those that the program
- * does not tolerate. Adding faults disables the performance targets, and adding kills or pauses
- * also disables the availability target. Correctness is still checked.
+ * Returns a copy of the plan with the faults in `extra` added. Faults that the program does not
+ * tolerate are skipped.
+ *
+ * Any added fault disables the performance targets. Kills and pauses also disable the availability
+ * target. Correctness is always checked.
  */
 export function addFaults(
   plan: TestPlan,

@@ -9,8 +9,8 @@ import type { Challenge } from "./challenge.ts";
 const MAELSTROM = "maelstrom/maelstrom";
 
 /**
- * Path of the launcher script. It starts only one process per node on any Node.js version, so that
- * 25 nodes can start within Maelstrom's 10-second limit.
+ * Path of the launcher script. Maelstrom allows only 10 seconds for 25 nodes to start, so the
+ * launcher avoids spawning a second process, regardless of the Node.js version.
  */
 const BIN = "bin/hearsay";
 

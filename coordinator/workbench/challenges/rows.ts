@@ -180,7 +180,7 @@ export function rowsNamed(patterns: readonly string[]): Challenge[] {
     if (ROWS.some(({ id }) => matches(id))) return matches;
     const all = ROWS.map(({ id }) => id).join(", ");
     throw new UserError(
-      `cannot find row "${pattern}": expected one of ${all}, or a pattern such as 3*`,
+      `unknown test "${pattern}": expected one of ${all}, or a pattern such as 3*`,
       2,
     );
   });

@@ -36,7 +36,7 @@ export interface CounterError {
   /** History index of the read's completion, or of its invocation if it never completed. */
   readonly operation: number;
   readonly value: Json;
-  /** The valid counter values that are closest to the value read, from below and from above. */
+  /** The nearest valid counter values below and above the value that was read. */
   readonly nearest: readonly number[];
 }
 
@@ -104,8 +104,9 @@ export function counter(history: readonly HistoryEvent[], mode: CheckMode): Coun
 }
 
 /**
- * Computes every possible counter value: the acknowledged total plus any subset of the
- * indeterminate adds. Equal deltas are batched in powers of two.
+ * Computes every possible counter value. Acknowledged increments always count, and increments with
+ * an unknown outcome are optional. For speed, equal increments are added in batches of 1, 2, 4 and
+ * so on.
  */
 function acceptableSums(adds: readonly Operation[]): Sums {
   let acknowledged = 0;

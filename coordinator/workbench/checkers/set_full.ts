@@ -36,8 +36,8 @@ export interface ElementTimeline {
   /** History index at which the last read that omitted the element was invoked. */
   readonly lastAbsentAt: number | undefined;
   /**
-   * Time that the element took to become permanently visible (if it is stable) or to disappear (if
-   * it is lost), measured from when it was first acknowledged or read. It is never negative.
+   * Time until the element became permanently visible or, for a lost element, until it disappeared.
+   * Measured from the element's first acknowledgment or read, and never negative.
    */
   readonly latencyMs: number;
 }
@@ -127,8 +127,8 @@ function classify({ knownAt, lastPresent, lastAbsent }: SetElement): "stable" | 
   const presentAt = lastPresent?.operation.invokedAt ?? -1;
   const absentAt = lastAbsent?.operation.invokedAt ?? -1;
   if (presentAt > absentAt) return "stable";
-  // A read that started before the element was acknowledged or seen may have run before the element
-  // was added, so it does not prove that the element was lost.
+  // A read proves that the element was lost only if it started after the element was acknowledged
+  // or seen. An earlier read may simply have run before the element was added.
   return absentAt > presentAt && absentAt > knownAt ? "lost" : "never";
 }
 

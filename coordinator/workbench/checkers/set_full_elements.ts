@@ -77,9 +77,11 @@ function markKnown(element: SetElement, at: number, ns: number): void {
 }
 
 /**
- * Updates `elements` from `reads` and returns the duplicates. Reads are scanned in reverse, so the
- * first match for an element is its last read. Elements stay in a linked list until a read omits
- * them, which keeps the total time linear in the size of the reads.
+ * Records the last read that contained each element and the last read that omitted it. Returns the
+ * elements that appeared more than once in a read.
+ *
+ * Reads are scanned from newest to oldest. Once a read omits an element, older reads are not
+ * checked for its absence. This keeps the running time linear in the total size of the reads.
  */
 export function scanReads(
   elements: Map<number | string, SetElement>,

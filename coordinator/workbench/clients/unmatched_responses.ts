@@ -61,9 +61,11 @@ export class UnmatchedResponses {
   }
 
   /**
-   * Finds the output that was probably meant as the response to a timed-out request. Looks first
-   * for any message to the client, then for a response with the right ID but the wrong receiver,
-   * and finally for an output line that lacks a newline.
+   * Finds the output that a node probably intended as its response to a timed-out request. The
+   * candidates, in order of preference, are:
+   * - any message to the client
+   * - a response with the right ID but the wrong receiver
+   * - an output line that lacks a newline
    */
   find(request: TimedOutRequest): UnmatchedResponse | undefined {
     const { client, node, messageId, sentNs } = request;

@@ -34,9 +34,8 @@ export class VirtualClock implements Clock {
   }
 
   /**
-   * Advances time until `work` settles. Pending microtasks run before each timer. For speed, the
-   * clock does not yield to the event loop after a timer that neither created nor settled a
-   * promise.
+   * Advances time until `work` settles. Pending microtasks run before each timer. Waiting for
+   * microtasks is slow, so the clock waits only if the previous timer created or settled a promise.
    *
    * @throws Error if `work` is still pending when no timers remain. Errors from `work` are
    *   rethrown.

@@ -20,7 +20,10 @@ const ACTIONS_PER_TURN = 1024;
  */
 const WAKEUP_LATENCY_NS = 80_000;
 
-/** Deadlines closer than this are polled with `setImmediate`, because the alarm would fire late. */
+/**
+ * If a deadline is less than this far away, the clock polls with `setImmediate`. The alarm thread
+ * is too slow for such short waits.
+ */
 const POLL_THRESHOLD_NS = 2 * WAKEUP_LATENCY_NS;
 
 /**

@@ -15,7 +15,10 @@ import type { Delivery } from "../plan.ts";
 export class DeliveryScheduler {
   readonly #clock: Clock;
   readonly #delivery: Delivery;
-  /** Messages queued behind the head-of-line message, by receiver. Idle receivers have no entry. */
+  /**
+   * For each receiver, the messages waiting for the current delivery to finish. Idle receivers have
+   * no entry.
+   */
   readonly #queues = new Map<string, TimerQueue>();
 
   constructor(clock: Clock, delivery: Delivery) {

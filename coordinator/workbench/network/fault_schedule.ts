@@ -46,11 +46,14 @@ type Step = Omit<FaultEvent, "atNs">;
 type ScheduleOptions = Pick<TestPlan, "nodes" | "nemesis" | "seed" | "timeLimitMs">;
 
 /**
- * Returns a plan's random fault events in chronological order. Each fault type starts and stops
- * independently. As in Jepsen, the delay between events is random, up to twice the nemesis
- * interval. The first partition starts immediately, as in Maelstrom, but the first kill or pause is
- * delayed so that the nodes have some state. Two-way and one-way partitions share a schedule,
- * because only one partition can be active at a time.
+ * Returns a plan's random fault events in chronological order. As in Jepsen, the delay between
+ * events is random, up to twice the `--nemesis-interval`.
+ *
+ * The first partition starts immediately, as in Maelstrom. The first kill or pause is delayed so
+ * that the nodes have time to build up state.
+ *
+ * Each fault type has its own schedule. Two-way and one-way partitions count as one type, because
+ * only one partition can be active at a time.
  */
 export function nemesisSchedule(plan: ScheduleOptions): FaultEvent[] {
   const { faults } = plan.nemesis;

@@ -53,7 +53,8 @@ export class Network {
     this.#clock = clock;
     this.#plan = plan;
     this.#journal = journal;
-    // Without latency there is no head-of-line blocking.
+    // With zero latency, messages never wait behind each other, so the delivery mode makes no
+    // difference.
     this.#scheduler = new DeliveryScheduler(
       clock,
       plan.latency.meanMs === 0 ? "exact" : plan.delivery,

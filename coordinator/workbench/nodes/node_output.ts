@@ -28,8 +28,8 @@ export function readMessage(line: string): Message | string {
   if (typeof dest !== "string") return `dest must be a string, got ${formatValue(dest)}`;
   if (!isObject(body)) return `body must be an object, got ${formatValue(body)}`;
   const { type, in_reply_to: inReplyTo } = body;
-  // Many programs omit the type from node-to-node acknowledgments. Maelstrom allows this, since the
-  // ID identifies the request.
+  // Accept a response without a `type`, as Maelstrom does. Many programs omit the type from
+  // acknowledgments, because `in_reply_to` already identifies the request.
   if (type === undefined && isNumber(inReplyTo)) return { src, dest, body: { ...body, type: "" } };
   if (typeof type !== "string") return `body.type must be a string, got ${formatValue(type)}`;
   return value as unknown as Message;
@@ -42,6 +42,6 @@ export function printablePrefix(text: string, charactersMax: number = TEXT_CHARA
 }
 
 function formatValue(value: unknown): string {
-  if (value === undefined) return "nothing";
+  if (value === undefined) return "undefined";
   return printablePrefix(stringifyJson(value), VALUE_CHARACTERS_MAX);
 }

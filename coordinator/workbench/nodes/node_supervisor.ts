@@ -54,9 +54,9 @@ export class NodeSupervisor {
   /** Callbacks that abort pending `init` requests, by node. */
   readonly #pendingInits = new Map<string, (problem: string) => void>();
   /**
-   * Messages buffered for nodes that have not sent anything yet. A slow-starting node would
-   * otherwise find peer gossip queued right behind its `init`. Many programs handle messages
-   * concurrently and would respond to that gossip before they know their own ID.
+   * Messages held back from each starting node until it produces its first output. Many programs
+   * handle messages concurrently. Without this buffer, a node could respond to a peer before it has
+   * learned its own ID from `init`.
    */
   readonly #startupBuffers = new Map<string, Envelope[]>();
   #isPartitioned = false;
@@ -197,9 +197,9 @@ export class NodeSupervisor {
   }
 
   /**
-   * Reports a response that was sent after its client had closed. Does nothing once any node has
-   * been paused, because a paused node cannot know that it is late, and Maelstrom never pauses
-   * nodes.
+   * Reports a response that was sent after its client had closed. Reporting stops once any node has
+   * been paused. A pause delays responses through no fault of the program, and Maelstrom never
+   * pauses nodes.
    */
   #reportLateResponse(node: string, client: string): void {
     const { clock, onLateResponse } = this.#options;

@@ -60,8 +60,8 @@ class ProcessHost implements NodeHost {
   readonly #options: ProcessHostOptions;
   readonly #events: HostEvents;
   /**
-   * Prefix of the environment variable value that identifies this host's processes and their
-   * descendants.
+   * Unique prefix for the `HEARSAY_NODE` environment variable. It is used to find this host's
+   * processes and their descendants.
    */
   readonly #mark = `${randomUUID()}.`;
   /**

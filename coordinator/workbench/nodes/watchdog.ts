@@ -41,7 +41,10 @@ done
 export class Watchdog {
   readonly #shell: ChildProcess;
 
-  /** @param mark Prefix of the environment variable value that identifies the processes to kill. */
+  /**
+   * @param mark The watchdog kills processes whose `HEARSAY_NODE` environment variable starts with
+   *   this prefix.
+   */
   constructor(mark: string) {
     this.#shell = spawn("/bin/sh", ["-c", SCRIPT, "sh", mark], {
       detached: true,

@@ -32,8 +32,8 @@ const MARKS = ["m-2 0h4m-2 -2v4", "m-2 -2h4v4h-4z", "m-2 2h4l-2 -4z", "m-2 -2l4 
 const DOT = "m-1.5 0h3";
 
 /**
- * Maximum distance between two points that are joined by a line, as a multiple of the aggregation
- * window.
+ * Largest gap that a chart line may span, measured in time windows. Points that are farther apart
+ * are not connected.
  */
 const GAP_WINDOWS_MAX = 1.5;
 

@@ -21,8 +21,8 @@ const CHARACTER_WIDTH = 6;
 const NAME_MAX = 24;
 
 /**
- * Maximum number of rows used to keep the labels of one fault kind from overlapping. Labels that
- * still do not fit appear only as tooltips.
+ * Maximum number of label rows for each kind of fault. Labels that do not fit appear only as
+ * tooltips.
  */
 const ROWS_MAX = 4;
 

@@ -16,7 +16,7 @@ export const PLOT_BOTTOM = 228;
 /** Height of the separate row for zero, which a log scale cannot represent. */
 const ZERO_ROW_HEIGHT = 26;
 
-/** Axes that span at most this many powers of ten also get ticks at 2 and 5 times each power. */
+/** Maximum number of decades for which a log axis shows minor ticks (2, 5, 20, 50 and so on). */
 const MINOR_TICK_DECADES_MAX = 2;
 
 export interface Tick {

@@ -61,8 +61,8 @@ export interface RunRecord {
   readonly badOutput: readonly BadOutput[];
   readonly badResponses: readonly BadResponse[];
   /**
-   * Responses that were sent after their client had closed. Only a node's first late response is
-   * recorded, until the node restarts.
+   * Responses that were sent after their client had closed. At most one is recorded each time a
+   * node is started.
    */
   readonly lateResponses: readonly LateResponse[];
   readonly endedNs: number;

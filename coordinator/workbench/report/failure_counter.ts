@@ -1,7 +1,7 @@
 /**
  * Explains why the final value of a counter is wrong. Lists each node's acknowledged additions and
- * reads, as well as any addition or message whose value equals the amount by which the counter is
- * off.
+ * reads. If the counter is off by N, also lists the additions and messages with that value as
+ * likely causes.
  *
  * @module
  */

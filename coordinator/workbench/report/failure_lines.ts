@@ -88,7 +88,9 @@ function summarizeRemaining(
   return parts.join(", ");
 }
 
-/** Omits problems that merely result from a malformed response that is already reported. */
+/**
+ * Omits problems caused by a malformed response, because the response itself is already reported.
+ */
 function omitSecondaryProblems({ problems, record }: TestOutcome): Anomaly[] {
   const reported = new Set(record.badResponses.map(({ event }) => event));
   return problems.filter(({ quotes, events: [first] }) => {
@@ -156,7 +158,7 @@ function detailsOf(problem: Anomaly, context: ReportContext, messages?: MessageL
     messages === undefined
       ? []
       : pathLines({ value, path: pathOf(value, messages(value)), record, operations });
-  // If the report shows how the value traveled, it already mentions the relevant faults.
+  // List the faults only if there is no message trace, because the trace already mentions them.
   return [...lines, ...(path.length === 0 ? faultLines(involved, record) : path)];
 }
 

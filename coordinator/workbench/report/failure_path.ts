@@ -2,9 +2,9 @@
  * Uses the message log to reconstruct how a value propagated between nodes and which messages
  * carrying it were dropped.
  *
- * Message schemas are unknown, so a field may match the value by coincidence, as a sequence number
- * might. A field is therefore ignored if any node sent the value in it before that node could have
- * received the value.
+ * An unrelated field, such as a sequence number, may equal the value by coincidence. A node cannot
+ * forward a value that it has not received yet. If a node appears to do so, the matching field must
+ * be unrelated and is ignored in all messages.
  *
  * @module
  */
@@ -151,8 +151,8 @@ function search(
 const NUMBER = /^-?\d+$/;
 
 /**
- * Compares a value with the target's canonical form. Arrays and objects are serialized only if the
- * target is also an array or object, because data from nodes may be nested arbitrarily deeply.
+ * Returns whether the canonical form of `value` equals `target`. Avoids serializing arrays and
+ * objects when the target is a primitive, because data from nodes may be very deeply nested.
  */
 function isSame(value: Json, target: number | string): boolean {
   if (typeof target === "number" || typeof value === "number") return value === target;

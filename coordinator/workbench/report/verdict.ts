@@ -69,9 +69,9 @@ export function checkRun(
     problems.push(problem(INTERRUPTED, "the test was interrupted"));
   } else {
     verdicts.push(checked.valid);
-    // If the checker found no violation, first list the operation types that never succeeded, since
-    // they explain an inconclusive result. Skip the checker's output if the run was aborted before
-    // any operation.
+    // An operation type that never succeeded often explains an inconclusive result. List such types
+    // first, unless the checker found a violation. Omit the checker's findings if the run was
+    // aborted before its first operation.
     if (checked.valid !== false) problems.push(...never.splice(0));
     if (isComplete || history.length > 0) problems.push(...checked.problems);
   }

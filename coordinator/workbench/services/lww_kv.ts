@@ -33,8 +33,8 @@ interface Replica {
   clock: number;
   readonly entries: Map<Key, Entry>;
   /**
-   * For every other replica, the keys whose values may differ from this replica's. Both replicas
-   * refer to the same Set object.
+   * Maps each peer replica to the keys on which it may disagree with this replica. Each pair of
+   * replicas shares one Set object.
    */
   readonly differing: Map<Replica, Set<Key>>;
 }
@@ -87,8 +87,8 @@ function merge(from: Replica, to: Replica): void {
   for (const key of differing) {
     const remote = from.entries.get(key);
     const local = to.entries.get(key);
-    // If the target replica has the newer entry, keep the key marked as differing so that a merge
-    // in the opposite direction copies it.
+    // Skip the key if `to` has the newer entry. The key stays in the set of differences, so a later
+    // merge can copy the entry back to `from`.
     if (remote === undefined || (local !== undefined && local.at > remote.at)) continue;
     if (local !== remote) {
       to.entries.set(key, remote);

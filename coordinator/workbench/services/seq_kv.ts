@@ -48,7 +48,10 @@ export class SeqKv implements Service {
   readonly #changes: Change[] = [];
   /** Latest version observed by each client. */
   readonly #seen = new Map<string, number>();
-  /** The newest version that a client missing from `#seen` may have observed. */
+  /**
+   * Version assumed for clients that have no entry in `#seen`. It prevents an evicted client from
+   * reading an older state than before.
+   */
   #seenByOthers = 0;
 
   handle(message: Message, random: Random): Content {

@@ -27,8 +27,8 @@ export function pnCounter(plan: TestPlan): Workload {
 
 /**
  * Creates the `g-counter` workload, with deltas from 0 to 4. Reads are twice as frequent as
- * additions, to match Maelstrom, which derives this workload from `pn-counter` by discarding the
- * negative deltas.
+ * additions. Maelstrom has the same ratio, because it reuses the `pn-counter` generator and
+ * discards negative deltas.
  */
 export function gCounter(plan: TestPlan): Workload {
   return counterOf("g-counter", plan, () => mixOf([addition(0), read, read]));

@@ -20,8 +20,8 @@ import type { MicroOperation } from "./transactions.ts";
 const OPERATIONS_PER_ASSIGN = 64;
 
 /**
- * On average, one in this many `assign` operations also includes every key that has unpolled
- * messages.
+ * How often a client is assigned all keys that have unread messages. On average, this happens once
+ * in this many `assign` operations.
  */
 const ASSIGNS_PER_CATCH_UP = 3;
 

@@ -97,8 +97,9 @@ class RegisterSource implements OperationGenerator {
   }
 
   /**
-   * Adds a client process to the group, and switches to a new key once too many processes have used
-   * the current one. The limit always leaves room to replace processes that time out.
+   * Adds a client process to the group. If too many processes have used the group's key, the group
+   * switches to a new key. The process limit always exceeds the group's size, so that timed-out
+   * processes can be replaced.
    */
   #admit(client: number, group: Group): void {
     const { processes, size } = group;

@@ -40,8 +40,8 @@ function resultsOf(
   judgement: CheckMode,
 ): Json {
   const { stableLatencies, lostLatencies, breaches } = result;
-  // Report duplicates only in strict mode. Jepsen never reports them, because its checker looks for
-  // counts below one rather than above one.
+  // Report duplicates only in strict mode. Compat mode matches Jepsen, which never reports them
+  // because of a bug (it tests `count < 1` instead of `count > 1`).
   const duplicated = judgement === "strict" ? result.duplicated : [];
   return {
     "valid?": result.valid,
@@ -155,8 +155,7 @@ function violationProblems(history: readonly HistoryEvent[], violation: SetViola
 }
 
 /**
- * Returns the index of the last successful read that the same client process performed before the
- * event at `at`.
+ * Returns the history index of the previous successful read by the client that produced event `at`.
  */
 function lastReadBefore(history: readonly HistoryEvent[], at: number): number {
   const reader = history[at]!.process;

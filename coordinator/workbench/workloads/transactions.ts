@@ -133,10 +133,9 @@ export class TransactionClient implements Client {
   }
 
   *perform({ f, value }: Invocation): ClientProtocol {
-    if (f !== "txn" || !isList(value))
-      throw new RangeError(
-        `cannot perform ${f}: expected a txn with an array of steps, got ${quote(value)}`,
-      );
+    if (f !== "txn") throw new RangeError(`operation must be txn, got ${f}`);
+    if (!isList(value))
+      throw new RangeError(`txn value must be an array of steps, got ${quote(value)}`);
     const response = yield { type: "txn", txn: value };
     if (this.#strict) {
       const { txn } = validateResponse(response, "txn_ok", {
@@ -163,9 +162,9 @@ function stepSchema(write: WriteName, read: ReadSchema): ResponseSchema {
 }
 
 /**
- * Adds an explanation to an invalid or inconclusive result if a node responded with different
- * transaction steps than the client requested. Compat mode accepts such responses, but they are
- * often the reason for an inconclusive verdict.
+ * Adds a note to an invalid or inconclusive result if a response's transaction steps differ from
+ * the request. Compat mode accepts such responses, but they often prevent the checker from reaching
+ * a verdict.
  */
 export function withStepMismatch(
   result: WorkloadResult,
@@ -239,7 +238,8 @@ function isListOf(value: unknown, length: number): value is readonly unknown[] {
 export function toWorkloadResult(result: TransactionsResult): WorkloadResult {
   const { valid, anomalies, counts, not, alsoNot } = result;
   const names = Object.keys(anomalies);
-  // Sort by the number of consistency models ruled out, then prefer shorter cycles.
+  // List the most severe anomalies first, meaning those that violate the most consistency models.
+  // Break ties in favor of shorter cycles.
   const problems = names
     .map((name) => ({
       name,

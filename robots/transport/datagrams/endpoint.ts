@@ -21,8 +21,8 @@ const PEERS_MAX = 2048;
 const SESSIONS_PER_PEER_MAX = 3;
 
 /**
- * Number of failed handshake attempts after which a peer is considered unreachable and `send()`
- * stops waiting for it.
+ * Number of failed handshake attempts after which a peer is considered unreachable. `send()` does
+ * not wait for unreachable peers.
  */
 const UNREACHABLE_AFTER_ATTEMPTS = 3;
 
@@ -61,8 +61,8 @@ export class Endpoint {
   readonly #handshakes: Handshakes;
   readonly #peers = new Map<RobotId, Peer>();
   /**
-   * Initial sequence number for new links. It is higher than any number used on the link to a peer
-   * that has since been evicted.
+   * Initial sequence number for new links. It is raised when a peer is evicted, so that a later
+   * link to that peer does not reuse sequence numbers.
    */
   #initialSeq = 0;
   #isClosing = false;
@@ -178,8 +178,8 @@ export class Endpoint {
         if (attempts === UNREACHABLE_AFTER_ATTEMPTS) peer.link.markUnreachable();
         if (!isLast) return;
         peer.isConnecting = false;
-        // A failed handshake does not prove that the peer is down: during key rotation, it may not
-        // have the new key yet.
+        // A failed handshake does not prove that the peer is down. During key rotation, the peer
+        // may simply not have the new key yet.
         const { outgoing } = peer.link;
         const isResponsive = peer.sessions.length > 0 && outgoing.failedAttempts === 0;
         if (!isResponsive) this.#lost(peer.id, outgoing.drop("all"));

@@ -76,8 +76,8 @@ export class Handshakes {
   readonly #options: HandshakesOptions;
   readonly #onEstablished: (session: Session, address: string) => void;
   /**
-   * Sessions, keyed by the token that this node assigned to them. The tokens are distinct from
-   * those of pending handshakes.
+   * Sessions, keyed by their locally assigned tokens. A session never shares its token with a
+   * pending handshake.
    */
   readonly #sessions = new Map<number, Session>();
   /** Half-open sessions, oldest first. */
@@ -85,7 +85,8 @@ export class Handshakes {
   readonly #pending = new Map<number, PendingHandshake>();
 
   /**
-   * @param onEstablished Called for each session once the handshake is known not to be a replay.
+   * @param onEstablished Called when a session is established, which means that its handshake was
+   *   not a replay.
    */
   constructor(
     options: HandshakesOptions,
@@ -147,8 +148,8 @@ export class Handshakes {
   #open(datagram: Uint8Array, address: string): [Session, Uint8Array] | undefined {
     const session = this.#sessions.get(tokenOf(datagram));
     if (session === undefined || !this.#options.keys.all.includes(session.key)) {
-      // The sender may be using a session from before a restart or key removal, so start a new
-      // handshake.
+      // Start a new handshake, because the sender may be using a session that no longer exists.
+      // Sessions are lost when this node restarts or their key is removed.
       const addresses = [address];
       const hasCapacity = this.#pending.size < PENDING_MAX;
       if (hasCapacity && !this.isConnecting(address))

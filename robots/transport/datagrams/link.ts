@@ -15,8 +15,8 @@ import { CONTENT_BYTES_MAX, UNRELIABLE, readSegment, writeSegment } from "./segm
 const ACK_DELAY_MS = 5;
 
 /**
- * Number of received segments that triggers an immediate acknowledgment, so that the sender does
- * not stall.
+ * Once this many received segments are unacknowledged, an acknowledgment is sent immediately so
+ * that the sender does not stall.
  */
 const ACK_AFTER_SEGMENTS = 8;
 
@@ -107,8 +107,8 @@ export class Link {
   }
 
   /**
-   * Returns a promise that resolves when the queue drains or the peer becomes unresponsive, or
-   * `undefined` if there is no backpressure.
+   * Returns a promise that resolves when the send queue drains or the peer becomes unresponsive.
+   * Returns `undefined` if there is no need to wait.
    */
   drained(): Promise<void> | undefined {
     if (!this.#hasBackpressure) return undefined;

@@ -17,8 +17,8 @@ import { CONTENT_BYTES_MAX, ZSTD, PACKED, PART, type Segment } from "./segment.t
 const WAITING_BYTES_MAX = 4 * 1024 * 1024;
 
 /**
- * Fast retransmit threshold. A segment is presumed lost when the peer acknowledges another that was
- * sent at least this many transmissions later.
+ * Fast retransmit threshold. A segment is presumed lost if a later segment is acknowledged first.
+ * To tolerate reordering, the segments must be at least this many transmissions apart.
  */
 const FAST_RETRANSMIT_THRESHOLD = 3;
 
@@ -66,8 +66,8 @@ export class Outgoing {
   #next: number;
   #order = 0;
   /**
-   * Value of the transmission counter when the congestion window last shrank. The loss of a segment
-   * sent before then does not shrink the window again.
+   * Value of the transmission counter when the congestion window last shrank. Losses of earlier
+   * transmissions are ignored, so that one burst of losses shrinks the window only once.
    */
   #orderAtLastShrink = 0;
   #overdueAtMs = Infinity;
@@ -99,7 +99,7 @@ export class Outgoing {
     return this.#overdueAtMs;
   }
 
-  /** The most times that any one segment has timed out since the peer last responded. */
+  /** Highest timeout count of any segment since the peer last responded. */
   get failedAttempts(): number {
     return this.#failedAttempts;
   }
@@ -198,8 +198,8 @@ export class Outgoing {
   }
 
   /**
-   * Drops the in-flight segments, or all segments. A sent message may have crashed the peer, so it
-   * must not be redelivered after the peer restarts.
+   * Drops either the in-flight segments or all segments, depending on `scope`. Messages in flight
+   * are not resent to a restarted peer, because one of them may have caused its crash.
    *
    * @returns The number of messages that may have been lost.
    */

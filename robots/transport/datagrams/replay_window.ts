@@ -6,8 +6,8 @@
  */
 
 /**
- * Number of sequence numbers in the window. A sender stays within this distance of its oldest
- * unacknowledged segment. An acknowledgment carries at most one bit for each number in the window.
+ * Number of sequence numbers in the window. It limits how far a sender can get ahead of its oldest
+ * unacknowledged segment. It also limits the size of the bitmap in an acknowledgment.
  */
 export const REPLAY_WINDOW_SIZE = 384;
 

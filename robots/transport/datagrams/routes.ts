@@ -1,6 +1,6 @@
 /**
- * Maps node IDs to addresses, because datagrams pass through the fault injection layer, which works
- * only with IDs.
+ * Maps node IDs to addresses. Datagrams are addressed by ID until they are sent, because the fault
+ * injection layer works only with IDs.
  *
  * @module
  */

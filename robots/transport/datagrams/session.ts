@@ -63,8 +63,8 @@ export function sealHello(
 }
 
 /**
- * Decodes a HELLO message, or the reply to a HELLO that this node sent with `secret`. Returns
- * `undefined` if the datagram is invalid.
+ * Decodes a HELLO or HELLO_REPLY message. For a reply, `secret` must be the secret from the
+ * original HELLO. Returns `undefined` if the datagram is invalid.
  */
 export function openHello(
   key: ClusterKey,

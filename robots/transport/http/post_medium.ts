@@ -1,7 +1,7 @@
 /**
- * Carries datagrams in HTTP POST requests and their responses. While two requests to an address are
- * in flight, further datagrams are batched into the next one. A failed request counts as packet
- * loss.
+ * Carries datagrams in HTTP POST requests and their responses. At most two requests per address are
+ * in flight, and further datagrams are batched into the next request. A failed request counts as
+ * packet loss.
  *
  * @module
  */
@@ -34,8 +34,8 @@ const OUTBOXES_MAX = 10_000;
 const ADDRESS_LENGTH_MAX = 256;
 
 /**
- * Initial delay before retrying an HTTP server that responded but is not a hearsay peer. A peer may
- * start there later, or the response may have come from a proxy.
+ * Initial delay before retrying an HTTP server that is not a hearsay peer. Retrying is worthwhile
+ * because a peer may start at that address later, or a proxy may have answered in its place.
  */
 const BACKOFF_MS_MIN = 1000;
 /** Maximum delay before retrying an HTTP server that is not a hearsay peer. */
@@ -99,11 +99,12 @@ export class PostMedium implements DatagramMedium {
   }
 
   /**
-   * Delivers the datagrams of a request from `address`.
+   * Delivers the datagrams of a request from `address`. Replies travel in the HTTP response rather
+   * than in a new request. Otherwise, an attacker could forge `address` to direct traffic at a
+   * third party.
    *
    * @param flush Sends any further datagrams that should be included in the response.
-   * @returns The datagrams sent to `address` during delivery. They go in the response because the
-   *   address is unverified, so a new request to it could be abused to attack a third party.
+   * @returns The datagrams to include in the response.
    */
   respond(datagrams: readonly Uint8Array[], address: string, flush: () => void): Uint8Array[] {
     const reply = { address, datagrams: [] };
@@ -173,8 +174,8 @@ export class PostMedium implements DatagramMedium {
     // Errors can also be emitted after the response has started.
     request.on("error", () => {});
     request.end(body);
-    // This wait also needs the abort signal, because a protocol upgrade ends the request without an
-    // error event.
+    // A protocol upgrade ends the request without a response or error event. Pass the abort signal
+    // so that this wait cannot hang.
     const [response] = (await once(request, "response", { signal })) as [IncomingMessage];
     const reply = await readBody(response);
     const from = response.headers[ADDRESS_HEADER];

@@ -54,8 +54,7 @@ const EVIDENCE_BYTES_MAX = 4096;
 /**
  * Lua script that appends entries until the inbox is full and returns the number appended. It runs
  * atomically, so concurrent writers cannot overfill the inbox. All entries are packed into one
- * argument, because passing three arguments per entry (kinds, IDs and body) would dominate the
- * client's CPU time.
+ * argument, because the Redis client is slow to encode many separate arguments.
  */
 const DELIVER_SCRIPT = `
 local capacity = tonumber(ARGV[1]) - redis.call('XLEN', KEYS[1])

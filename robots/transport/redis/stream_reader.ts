@@ -47,8 +47,9 @@ export class StreamReader {
 
   constructor(options: StreamReaderOptions) {
     this.#options = options;
-    // After a reconnect, Redis may have restarted empty and may assign lower IDs. Consumed entries
-    // are trimmed, so rereading from the start yields at most a few duplicates.
+    // After a reconnect, read from the start of the stream. Redis may have restarted without its
+    // data, so new entries could have IDs below the last ID read. This causes few duplicates,
+    // because consumed entries are trimmed.
     options.blocking.on("ready", () => {
       this.#lastId = STREAM_START_ID;
     });

@@ -32,7 +32,7 @@ const messagesOf = (node: ChatNode): string[] =>
     .view()
     .rows.flatMap((row) => ("event" in row && "text" in row.event ? [row.event.text] : []));
 
-it("restarts a failed moderator, reports the failure and sends the queued messages", async () => {
+it("reports a moderator failure and sends the queued messages after restarting the moderator", async () => {
   const notices: string[] = [];
   let starts = 0;
   const moderator = () => {

@@ -3,7 +3,7 @@ import { expect, it } from "vitest";
 
 import { CommandOutput } from "../../../apps/chat/command_output.ts";
 
-it("accumulates the output of pasted lines and clears it on the next typed line", () => {
+it("shows the output of all pasted lines until the user types another line", () => {
   const output = new CommandOutput();
   output.add(["refused"], 5000);
   output.add([], 5010);

@@ -44,8 +44,8 @@ describe("GatherDeadline", () => {
   it("bases the send time on the slowest recent batch, even if it missed the hub's broadcast", () => {
     const deadline = new GatherDeadline(400);
     deadline.addSample(100, 250);
-    // This batch was 3 ms slower, missed the hub's broadcast and waited almost a full epoch, so the
-    // deadline moves earlier.
+    // This batch took 3 ms longer to arrive, so it missed the hub's broadcast and waited almost a
+    // full epoch. Later batches must be sent earlier.
     deadline.addSample(749, 398);
     expect(deadline.next(1000)).toBe(1143);
     deadline.addSample(1000, 150);
@@ -61,7 +61,7 @@ describe("GatherDeadline", () => {
     expect(deadline.next(1000)).toBe(1114);
   });
 
-  it("estimates the first deadline from the start time and sends slightly late batches immediately", () => {
+  it("estimates the first send deadline from the node's start time", () => {
     const deadline = new GatherDeadline(400);
     deadline.begin(1000);
     expect(deadline.next(1000)).toBe(1350);
@@ -95,7 +95,7 @@ describe("PendingBatches", () => {
     expect(pending.isSettled).toBe(true);
   });
 
-  it("retransmits after a timeout based on the longest round trip, backs off, and eventually gives up", () => {
+  it("retransmits an unacknowledged batch with backoff and eventually gives up", () => {
     const pending = new PendingBatches(0);
     pending.addRoundTrip(200);
     pending.addRoundTrip(150);
@@ -134,7 +134,7 @@ describe("PendingBatches", () => {
 });
 
 describe("Hub", () => {
-  it("sends each peer the elements from other nodes and reports how long the peer's batches waited", () => {
+  it("sends each peer the other nodes' elements along with its batch acknowledgments", () => {
     const hub = new Hub(["n1", "n2"]);
     hub.add(["a"], "n1");
     hub.queueAcks("n1", [5], 10);
@@ -175,8 +175,8 @@ describe("HubSequences", () => {
     ["reports no loss when a message is duplicated", [["a", 1, true], ["a", 2, true], ["a", 1, true]], false], // prettier-ignore
     ["reports a loss when the first sequence number is above 1", [["a", 57, true]], true],
     ["reports a possible loss when the hub restarts", [["a", 1, true], ["b", 1, true]], true], // prettier-ignore
-    ["reports a loss when a message that the hub says it sent has not arrived", [["a", 1, true], ["a", 2, false]], true], // prettier-ignore
-    ["reports no loss when a message that the hub says it sent has arrived", [["a", 1, true], ["a", 1, false]], false], // prettier-ignore
+    ["reports a loss when the hub's last sent message has not arrived", [["a", 1, true], ["a", 2, false]], true], // prettier-ignore
+    ["reports no loss when the hub's last sent message has arrived", [["a", 1, true], ["a", 1, false]], false], // prettier-ignore
     ["reports no loss when the hub has sent nothing", [["a", 0, false]], false],
   ];
   it.each(cases)("%s", (_, messages, hasGap) => {
@@ -191,7 +191,7 @@ describe("HubSequences", () => {
 describe("HubChoice", () => {
   const ids = ["n0", "n1", "n2", "n3"];
 
-  it("starts with the first node as the hub, fails over to the second, and then picks any node that has not failed", () => {
+  it("picks the next node on the first failover and a random node on later failovers", () => {
     const choice = new HubChoice(ids, "n3");
     expect([choice.current, choice.isSelf, choice.isSuccessor]).toEqual(["n0", false, false]);
     choice.failOver(0, () => 0);
@@ -218,7 +218,7 @@ describe("HubChoice", () => {
     expect(choice.current).toBe("n0");
   });
 
-  it("switches to a hub with a higher id only while the current hub is suspected of failure", () => {
+  it("switches to a node later in id order only if the current hub appears to have failed", () => {
     const choice = new HubChoice(ids, "n3");
     expect(choice.observe("n2", 0, false)).toBe(false);
     expect(choice.observe("n2", 0, true)).toBe(true);

@@ -179,7 +179,7 @@ describe("LocalCount", () => {
 });
 
 describe("SharedReads", () => {
-  it("serves concurrent callers with a single read that starts after all of their calls", async () => {
+  it("shares one fresh read among concurrent callers", async () => {
     let started = 0;
     const reads = new SharedReads(async () => {
       started += 1;

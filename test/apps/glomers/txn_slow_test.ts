@@ -158,7 +158,7 @@ describe("transaction replication", () => {
     );
   });
 
-  it("lets a write override any write that its node has already seen, regardless of clock skew", () => {
+  it("orders a new write after all writes known to its node, despite clock skew", () => {
     fc.assert(
       fc.property(fc.nat(100_000), fc.nat(50_000), (firstMs, laterMs) => {
         const [a, b] = createReplicas() as [

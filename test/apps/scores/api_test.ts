@@ -210,7 +210,7 @@ test("keeps the highest score with --merge max and adds scores with --merge sum"
   await eventually(async () => (await scoreOfEve(sums!)) === 20);
 });
 
-test("allows a total to be decreased or overwritten after concurrent writes have made it overflow", async () => {
+test("lets clients correct a total that overflowed because of concurrent writes", async () => {
   const nodes = await openCluster(2, { merge: "sum" });
   for (const node of nodes) node.mesh.partition("all");
   for (const node of nodes) await send(node, "POST /update?playerId=eve&score=9007199254740000");
@@ -277,8 +277,7 @@ test("discards a deleted player's metadata, including concurrent metadata writes
   b!.mesh.partition([]);
   await eventually(async () => (await send(b!, "GET /players/eve")).status === 404);
   await send(b!, "POST /update?playerId=eve&score=2");
-  // Make another write and wait for it to replicate, which implies that the earlier write has
-  // replicated too.
+  // Use a second write as a marker. Once the marker has replicated, the earlier write has too.
   await send(b!, "POST /update?playerId=bob&score=3");
   await eventually(async () => (await send(a!, "GET /players/bob")).status === 200);
   for (const node of [a!, b!])

@@ -77,7 +77,7 @@ test("still shuts down if a name conflict occurs during shutdown", async () => {
   expect(() => node.mesh.set("eve", 2)).toThrow("the mesh is closed");
 });
 
-test("with --merge sum, rejects PUT until the initial sync completes, unless the node has no peers", async () => {
+test("with --merge sum, rejects PUT while waiting for the initial sync with peers", async () => {
   const first = await openScores({ merge: "sum" });
   const body = '{"score":5}';
   expect(await send(first, "PUT /players/eve", { body })).toMatchObject({ status: 200 });

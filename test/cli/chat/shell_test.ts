@@ -49,7 +49,7 @@ it("lists every command in /help and reports invalid input", async () => {
   expect(shell.mode).toEqual([]);
 });
 
-it("executes the /partition, /faults, /heal and /rewind commands, and reports missing messages in the /who output", async () => {
+it("supports the /partition, /who, /faults, /heal and /rewind commands", async () => {
   const alice = await openShell("alice");
   const bob = await openShell("bob", alice.node.mesh.status().address);
   // Wait until Alice learns that Bob has received both join events.
@@ -84,8 +84,8 @@ it("executes the /partition, /faults, /heal and /rewind commands, and reports mi
 it("/partition accepts names that contain spaces", async () => {
   const alice = await openShell("alice");
   const { address } = alice.node.mesh.status();
-  // Add "mary" before "mary jane", so that a lookup that stops at the first match would pick the
-  // wrong participant.
+  // Add "mary" before "mary jane". This order exposes a lookup that incorrectly stops at the first
+  // match.
   for (const [i, name] of ["mary", "mary jane", "bob"].entries()) {
     await openShell(name, address);
     await eventually(() => alice.view(9).participants.length === i + 2);

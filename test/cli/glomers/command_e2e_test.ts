@@ -104,7 +104,7 @@ describe("Matrix in virtual time", () => {
     expect(first.results[0]!.faults).toBe("drop 10% of messages");
   });
 
-  it("marks a challenge as failed if it misses its performance target, unless extra faults were injected", async () => {
+  it("enforces a challenge's performance target only when no extra faults are injected", async () => {
     const greedy = { ...BROADCAST, target: "servers.msgs-per-op<0.01" };
     const { results } = await runChallenges([greedy]);
     expect(results[0]!.done[0]).toMatchObject({
@@ -115,7 +115,7 @@ describe("Matrix in virtual time", () => {
     expect(harder.results[0]!.done[0]!.valid).toBe(true);
   });
 
-  it("reports programs that are missing or fail to load and continues with the next challenge", async () => {
+  it("continues with the next challenge after reporting a missing or broken program", async () => {
     const rows = ["absent", "torn", "toString"].map((program) => ({ ...ECHO, program }));
     const { results } = await runChallenges([...rows, ECHO]);
     expect(results.map(({ missing }) => missing)).toEqual([
@@ -190,9 +190,9 @@ describe("hearsay glomers", () => {
     const args = "glomers --only 1 --virtual --strict --seeds 3 --seed 1".split(" ");
     const { code, stdout, stderr } = await hearsay(args, { cwd });
     expect(stderr).toBe("");
-    expect(stdout).toMatch(/^1 row in virtual time, seeds 1 to 3, strict checks\nchallenge/);
+    expect(stdout).toMatch(/^1 test in virtual time, seeds 1 to 3, strict checks\nchallenge/);
     expect(stdout).toMatch(/^1 +echo +valid +3\/3 +0 /m);
-    expect(stdout).toMatch(/\n1 of 1 row passed\n$/);
+    expect(stdout).toMatch(/\n1 of 1 test passed\n$/);
     expect(code).toBe(0);
     expect(existsSync(join(cwd, "store"))).toBe(false);
   });
@@ -225,7 +225,7 @@ describe("hearsay glomers", () => {
     expect(stderr).toMatch(/interrupted; resume with: npx hearsay glomers --only 1,2 --seed \d+$/m);
     expect(stdout).toMatch(/^1 +echo +not run/m);
     expect(stdout).toMatch(/^2 +unique ids +not run/m);
-    expect(stdout).toContain("0 of 2 rows passed");
+    expect(stdout).toContain("0 of 2 tests passed");
     expect(countProcessesWith(mark)).toBe(0);
   });
 
@@ -238,14 +238,14 @@ describe("hearsay glomers", () => {
   });
 
   it.each([
-    [["--only", "7"], /^hearsay: cannot find row "7": expected one of 1, 2, 3a/],
+    [["--only", "7"], /^hearsay: unknown test "7": expected one of 1, 2, 3a/],
     [
       ["--print-maelstrom", "--loss", "0.1"],
       /^hearsay: option '--print-maelstrom' cannot be used with/,
     ],
     [
       ["--nemesis", "rain"],
-      /Expected a comma-separated list of faults. Valid faults are: faults\. Valid faults are: partition, one-way, kill, pause/,
+      /Expected a comma-separated list of faults\. Valid faults are: partition, one-way, kill, pause/,
     ],
     [["--strict", "--compat"], /cannot be used with/],
     [["--seeds", "0"], /integer from 1/],

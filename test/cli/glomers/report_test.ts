@@ -73,12 +73,12 @@ describe("results table", () => {
     ]);
     expect(text).toBe(
       [
-        "2 rows in real time, seed 7, compat checks",
+        "2 tests in real time, seed 7, compat checks",
         "challenge                          verdict  msgs/op  median ms  max ms  available  faults",
         "1          echo                    valid          0       0.12       2     99.95%",
         "3d         broadcast, efficient I  valid     0.8904        321     582       100%  partition, 10% loss",
         "",
-        "2 of 2 rows passed",
+        "2 of 2 tests passed",
         "",
       ].join("\n"),
     );
@@ -87,9 +87,9 @@ describe("results table", () => {
   it("shows how many seeds passed when a challenge is run with several seeds", () => {
     const flags = { ...FLAGS, seeds: 2, virtual: true, strict: true };
     const text = report([result("1", 2, good("7"), bad("8"))], flags);
-    expect(text).toMatch(/^1 row in virtual time, seeds 7 to 8, strict checks\n/);
+    expect(text).toMatch(/^1 test in virtual time, seeds 7 to 8, strict checks\n/);
     expect(text).toMatch(/^1 +echo +invalid +1\/2 /m);
-    expect(text).toContain("Each metric is the worst value across the row's seeds.");
+    expect(text).toContain("Each metric is the worst value across the test's seeds.");
   });
 
   it("uses color only on a terminal, without affecting alignment", () => {
@@ -105,7 +105,7 @@ describe("results table", () => {
 });
 
 describe("failure details", () => {
-  it("prints the first failure without terminal escape sequences, followed by a command that reproduces it", () => {
+  it("prints the first failure as plain text, followed by a command to reproduce it", () => {
     const flags = { ...FLAGS, seeds: 3, virtual: true };
     const text = report([result("3d", 3, good("7"), bad("8"), bad("9"))], flags);
     const lines = text.split("\n\n")[1]!.split("\n");
@@ -114,7 +114,7 @@ describe("failure details", () => {
     expect(lines.slice(1)).toEqual([
       "  rerun: npx hearsay glomers --only 3d --seed 8 --virtual",
       "  files: store/broadcast/x",
-      "0 of 1 row passed",
+      "0 of 1 test passed",
       "",
     ]);
   });
@@ -122,7 +122,7 @@ describe("failure details", () => {
   it("reports the name of a program that is missing", () => {
     const text = report([{ ...result("3d", 1), missing: "broadcast-hub is not registered" }]);
     expect(text).toMatch(/^3d +broadcast, efficient I +missing +-/m);
-    expect(text).toContain("\n3d: broadcast-hub is not registered\n0 of 1 row passed\n");
+    expect(text).toContain("\n3d: broadcast-hub is not registered\n0 of 1 test passed\n");
   });
 
   it("includes all relevant flags in the rerun command", () => {

@@ -38,7 +38,7 @@ test("exits with an error if the seed peer has the same ID", async () => {
   expect(await first.list()).toEqual({ x: 1 });
 });
 
-test("parses quoted arguments and quotes its output so that it can be reused as input", async () => {
+test("uses the same quoting rules for input and output", async () => {
   const { process, finished } = startHearsay(["mesh", "a", "0"], { hasInput: true });
   const lines = ['set "two words" a  b', "set five 5", 'set text "5"', 'get "two words"', "list"];
   process.stdin!.end(`${lines.join("\n")}\npartition missing\n`);
@@ -53,7 +53,7 @@ test("parses quoted arguments and quotes its output so that it can be reused as 
   ]);
 });
 
-test("with piped input, waits for the initial sync before running commands and flushes writes before exiting", async () => {
+test("syncs with the cluster before and after running piped commands", async () => {
   const first = new MeshCommand("a", "0");
   await first.request("set message hello");
   const { address } = (await first.request("status")) as { address: string };
@@ -76,7 +76,7 @@ test("exits with code 1 when a command is invalid or the seed peer does not resp
   expect(stderr).toMatch(/^hearsay: no response from 127.0.0.1:9: .*\n$/);
 });
 
-test("prints an explanation when there are no keys to list or there is no key file to reload", async () => {
+test("prints a helpful message if the store is empty or no key file is configured", async () => {
   const { process, finished } = startHearsay(["mesh", "a", "0"], { hasInput: true });
   process.stdin!.end("list\nlist x\nkeys\nset x 1\nlist\n");
   const { stdout } = await finished;

@@ -80,7 +80,7 @@ describe("kill", () => {
     await testRun.store.redis.persist(testRun.store.keys.lease(r1));
     const { code, stdout, stderr } = await command("kill", testRun.run, "r1");
     expect(stderr).toBe(
-      "hearsay: r1 still appears to be running 4000 ms after the kill; its lease holder box/1 may be hung\n",
+      "hearsay: r1 did not exit within 4000 ms of the kill command; process box/1 may be hung\n",
     );
     expect({ code, stdout }).toEqual({ code: 1, stdout: "" });
   });

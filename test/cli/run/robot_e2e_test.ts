@@ -121,7 +121,7 @@ test("replaces a dead robot on another machine once that robot's lease expires",
   expect(await store.slots()).toEqual(["r1"]);
 });
 
-test("joins as an additional robot and learns the whole secret when there is no stopped robot to replace", async () => {
+test("joins as an extra robot and learns the secret if no robot needs replacing", async () => {
   const { run, store } = await makeRun({ robots: 1, config: LONG_QUIET_PERIOD });
   const first = startRobot(run);
   await waitForStart(store, r1, first);
@@ -236,7 +236,7 @@ test("exits without joining when the run has ended", async () => {
   expect(await store.roster()).toEqual(new Map());
 });
 
-test("restores its registration, lease, initial words and generation number after Redis loses its data", async () => {
+test("restores the robot's state in Redis after Redis loses its data", async () => {
   const { url } = await startRedis();
   const { run, store, leases } = await makeRun({ url, config: LONG_QUIET_PERIOD });
   await store.nextGeneration(r1, 4);

@@ -1,6 +1,6 @@
 /**
- * Tests the reports of `hearsay sim`, and the replay file and command that it produces for a
- * failure.
+ * Tests the output of `hearsay sim`, including the replay file that it saves when a simulation
+ * fails.
  */
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
@@ -113,7 +113,7 @@ describe("hearsay sim --seeds", () => {
 });
 
 describe("hearsay sim failures", () => {
-  test("reduces a failing scenario to a minimal case, saves it and prints a command that reproduces it", async () => {
+  test("saves a minimal version of a failing scenario and prints a command to replay it", async () => {
     const directory = enterTempDirectory();
     const failing = scriptFlags({ failing: [9, 5], failingRobots: 3 });
     const { code, stdout } = await sim(["--seeds", "1..20", ...failing], fake);
@@ -175,7 +175,7 @@ describe("hearsay sim failures", () => {
     });
   });
 
-  test("names the replay file after a hash of the seed if the seed is not a safe file name", async () => {
+  test("uses a hash as the replay file's name if the seed contains unsafe characters", async () => {
     enterTempDirectory();
     const { stdout } = await sim(["--seed", "5 ../x", ...scriptFlags({ failing: [5] })], fake);
     expect(stdout).toMatch(/^replay: hearsay sim --replay runs\/sim-[0-9a-f]{16}\.json$/m);
@@ -193,7 +193,7 @@ describe("hearsay sim failures", () => {
 });
 
 describe("hearsay sim settings", () => {
-  test("stops injecting faults at --fault-ms, at the end of the fault plan, or after ten gossip intervals", async () => {
+  test("takes the fault duration from --fault-ms or the fault plan, and defaults to ten gossip intervals", async () => {
     expect(await faultEndMs("--loss", "0.1")).toBe(1000);
     expect(await faultEndMs("--loss", "0.1", "--gossip-ms", "50")).toBe(500);
     expect(await faultEndMs("--loss", "0.1", "--fault-ms", "70")).toBe(70);

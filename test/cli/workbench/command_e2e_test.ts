@@ -47,7 +47,7 @@ describe("hearsay test --module", () => {
     });
   });
 
-  it("when a node is faulty, reports the lost data, saves a minimal failing case and exits with code 1", async () => {
+  it("fails with a report and a minimal test case when a node loses data", async () => {
     const { code, stdout, cwd } = await runTest(...LOSSY_BROADCAST, "--seed", "1");
     expect(code).toBe(1);
     expect(stdout).toMatch(/^INVALID {2}broadcast on 5 nodes, seed 1/);
@@ -59,7 +59,7 @@ describe("hearsay test --module", () => {
     expect(again.stdout).toMatch(/^INVALID {2}broadcast/);
   });
 
-  it("applies a fault plan and, when the test fails, reduces the plan to the rules that cause the failure", async () => {
+  it("reduces a failing test's fault plan to the rules that cause the failure", async () => {
     const deaf = { kind: "deaf", robots: ["n1"], afterMs: 500 };
     const faults = JSON.stringify({ rules: [{ kind: "slow", delayMs: 3 }, deaf] });
     const { stdout, cwd } = await runTest(

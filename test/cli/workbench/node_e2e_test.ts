@@ -101,7 +101,7 @@ describe("load errors", () => {
     expect(node.stdout()).toBe("");
   });
 
-  it("exits with code 2 when the program argument is omitted, does not exist or is a directory", async () => {
+  it("exits with code 2 when the program path is omitted or is not a file", async () => {
     expect(await hearsay(["node", "./nowhere.ts"])).toEqual({
       code: 2,
       stdout: "",

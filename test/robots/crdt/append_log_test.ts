@@ -70,7 +70,7 @@ describe("AppendLog records", () => {
     expect(logs.poll("x", 0, 1)).toEqual([[0, recordOf(1)]]);
   });
 
-  test("poll() returns records in order up to the limit, and contiguousEnd() returns the first missing offset", () => {
+  test("polls records in order and reports the first missing offset", () => {
     fc.assert(
       fc.property(
         fc.uniqueArray(fc.nat(20), { maxLength: 20, size: "max" }),
@@ -125,7 +125,7 @@ describe("AppendLog commits", () => {
     expect([...logs.keys()]).toEqual(["cx", "rc/a0", "rx/a0"]);
   });
 
-  test("tracks commit versions separately from record versions, and a commit leaves no version gap", () => {
+  test("versions commits independently of records and without gaps", () => {
     const logs = new AppendLog();
     logs.commit("x", 7);
     logs.putAt("x", 2, recordOf(2));

@@ -112,7 +112,7 @@ describe("EventLog delivery", () => {
     expect(appendEvent(cal).after).toEqual(new Map([["ann", 2]]));
   });
 
-  test("records a dependency on an author's latest event if the other dependencies imply only an earlier event", () => {
+  test("keeps a direct dependency that is newer than a transitive dependency on the same author", () => {
     const ann = new EventLog("ann");
     const bob = new EventLog("bob");
     const cal = new EventLog("cal");

@@ -30,7 +30,7 @@ test("parses the node ID and generation number back out of a generation name", (
   );
 });
 
-test("prunes the names of a node's finished runs but keeps its later runs and other nodes", () => {
+test("prunes only the node generations that are marked as ended", () => {
   const vector = new Map([["a.", 36]]);
   const names = ["a.1", "a.10", "a.11", "a.", "a", "a.b.1", "b.1", ".1", ""];
   expect(names.filter((name) => hasEnded(vector, name))).toEqual(["a.1", "a.10"]);

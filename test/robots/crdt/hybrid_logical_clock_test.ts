@@ -122,7 +122,7 @@ describe("HybridLogicalClock", () => {
     );
   });
 
-  test("adopts a remote timestamp that is up to a minute ahead, but resets to local time if the timestamp is further ahead", () => {
+  test("adopts a remote timestamp only if it is at most a minute ahead of local time", () => {
     const clock = new HybridLogicalClock("a");
     clock.observe({ era: 0, wallMs: FUTURE_MS_MAX + 10, counter: 0 });
     expect(clock.next(10)).toEqual({
@@ -224,7 +224,7 @@ describe("HlcTimestamp", () => {
     );
   });
 
-  test("isAhead detects a timestamp with more clock resets than could have occurred by now", () => {
+  test("isAhead detects a timestamp whose clock reset count is impossibly high", () => {
     const stamp = { era: FUTURE_MS_MAX + 5, wallMs: 0, counter: 0, node: "a" };
     expect(isAhead(stamp, 5)).toBe(false);
     expect(isAhead(stamp, 4)).toBe(true);

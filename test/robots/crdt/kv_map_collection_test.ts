@@ -141,7 +141,7 @@ describe("KvMap.collected", () => {
     expect(a.collected).toEqual(new Map([["b", 1]]));
   });
 
-  test("excludes versions that the local node has not seen, even if seenBy omits that node", () => {
+  test("excludes versions that the local node has not seen, even if the caller passes only the peers' version vectors", () => {
     const [a, b, c] = maps("a", "b", "c");
     b.set("x", ONE, 10);
     syncAll(b, c);
@@ -275,7 +275,7 @@ describe("KvMap after tombstone collection", () => {
 });
 
 describe("KvMap timestamp validation", () => {
-  test("rejects an old write to a deleted key and does not advance the clock if the write's timestamp is impossibly far in the future", () => {
+  test("does not let a far-future write to a deleted key advance the clock", () => {
     const [a] = collectWithOfflineReplica().all;
     for (const value of [9, undefined]) {
       expect(a.join(forgedWrite(30, "a", [["a", 1]], value, 4.4e15), 30)).toBe("ahead");

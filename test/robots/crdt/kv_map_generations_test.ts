@@ -9,8 +9,8 @@ import { pull, seenBy } from "../../support/kv_world.ts";
 const ONE = Uint8Array.of(1);
 
 /**
- * Creates a restarted node `a` and a peer `b`, both of which have the writes that `a` made before
- * the restart. `old` is the write to key x from before the restart.
+ * Creates a restarted node `a` and a peer `b`. Both have the writes that `a` made before
+ * restarting. Also returns one of those writes, to key x, as `old`.
  */
 function setUp(): { a: KvMap; b: KvMap; old: Uint8Array } {
   const first = new KvMap("a.1");
@@ -34,7 +34,7 @@ function syncUntilCollected(a: KvMap, b: KvMap): void {
 }
 
 describe("KvMap.forgetGenerations", () => {
-  test("propagates the pruning of version metadata to peers and leaves no garbage collection pending", () => {
+  test("propagates pruning to peers until garbage collection is complete", () => {
     const { a, b } = setUp();
     expect([a.forgetGenerations("a", 1), a.forgetGenerations("a", 1)]).toEqual([true, false]);
     expect([a.isCollected, b.isCollected]).toEqual([false, true]);
@@ -48,7 +48,7 @@ describe("KvMap.forgetGenerations", () => {
     }
   });
 
-  test("keeps a key deleted when a pre-restart write is redelivered after its version metadata has been pruned", () => {
+  test("does not resurrect a deleted key when a write from a pruned generation arrives again", () => {
     const { a, b, old } = setUp();
     a.delete("x", 20);
     a.forgetGenerations("a", 1);

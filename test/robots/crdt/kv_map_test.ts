@@ -161,7 +161,7 @@ describe("KvMap with clock skew", () => {
     expect(a.set("x", Uint8Array.of(1), 30).wallMs, "the peer's clock does not jump").toBe(30);
   });
 
-  test("gives a new write a later timestamp than a deletion that a peer has already garbage-collected", () => {
+  test("orders a new write after a deletion, even if a peer has already removed the tombstone", () => {
     const [a, b, c] = [new KvMap("a"), new KvMap("b"), new KvMap("c")];
     a.set("x", Uint8Array.of(1), DAY_MS);
     a.delete("x", DAY_MS);
@@ -230,7 +230,7 @@ describe("KvMap with clock skew", () => {
 });
 
 describe("KvMap vector clocks", () => {
-  test("assigns each node's writes consecutive numbers across all keys and records observed writes in the vector clock", () => {
+  test("builds each vector clock from a per-node write counter and the writes already seen", () => {
     const [a, b] = createPair();
     a.set("y", Uint8Array.of(1), 10);
     a.set("x", Uint8Array.of(1), 10);

@@ -90,7 +90,7 @@ test("breaks a timestamp tie in favor of the lexicographically greater value", (
   }
 });
 
-test("accepts a write from a node whose clock is far ahead, and can still overwrite it using the local time", () => {
+test("can overwrite a value received from a node whose clock is far ahead", () => {
   const register = new LwwRegister("a");
   const far = entryOf({ era: 0, wallMs: WALL_MS_MAX, counter: 0, node: "b" }, 1);
   expect([register.join(far, 100), register.get()]).toEqual(["added", Uint8Array.of(1)]);

@@ -94,7 +94,7 @@ test("isDeleted returns true for exactly the versions that all replicas have see
 });
 
 describe("TombstoneCollector.merge", () => {
-  test("removes the tombstones that a peer has removed and adopts the peer's garbage collection progress", () => {
+  test("catches up with a peer's garbage collection by removing the same tombstones", () => {
     const collector = new TombstoneCollector();
     const [x, y] = [tombstone("x", { a: 2 }), tombstone("y", { a: 3 })];
     expect(collector.merge(progress({ a: 2 }), [x, y])).toEqual(["x"]);
@@ -106,7 +106,7 @@ describe("TombstoneCollector.merge", () => {
     ]);
   });
 
-  test("leaves a tombstone that is already stable for collect() to remove, unless a concurrent write would block its removal", () => {
+  test("removes an already stable tombstone only if a concurrent write prevents collect() from removing it", () => {
     const collector = new TombstoneCollector();
     collector.collect([], ALL_SEEN);
     collector.retain("x");

@@ -57,7 +57,7 @@ test("never reuses a version number for local writes, and rejects an empty node 
   expect(() => new SupersedingVersionIndex("")).toThrow("node name must not be empty");
 });
 
-test("keeps a node's previous run in the index only as long as entries written during that run are stored", () => {
+test("drops a node's ended generation from the index once none of its entries remain", () => {
   const versions = new SupersedingVersionIndex("a.9");
   for (const [origin, key] of Object.entries({ "a.1": "x", "a.2": "y", "b.1": "z", "a.9": "w" })) {
     versions.add(origin, 3, key);

@@ -31,7 +31,7 @@ test("quotes values as JSON and truncates long output", () => {
   expect(values.map((value) => quote(value))).toEqual([
     '{"a":[1]}',
     '"x"',
-    "nothing",
+    "undefined",
     "NaN",
     "function",
   ]);

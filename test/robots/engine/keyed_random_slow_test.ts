@@ -147,8 +147,8 @@ const POSITIONS = ["first", "second", "third", "fourth"].map((name, position) =>
 }));
 
 /**
- * A key consists of four integers. These values are used for the three that stay fixed while the
- * fourth varies.
+ * Values for the fixed parts of a key. Each test varies one of the key's four integers and holds
+ * the other three constant.
  */
 const FIXED_KEY_PARTS = [0, 1, -7, hash32("r1")];
 

@@ -70,7 +70,7 @@ describe.each(NAMES.map((_, position) => position))(
   },
 );
 
-test("matches samplePeers in both the peers selected and the random numbers consumed, for any fanout", () => {
+test("selects the same peers as samplePeers and consumes the same random numbers", () => {
   fc.assert(
     fc.property(fc.string(), fc.integer({ min: 1, max: 4 }), (seed, fanout) => {
       const robot = robotOf(NAMES[2]!, fanout);
@@ -128,8 +128,8 @@ test("multiple robots can share one peer list", () => {
 });
 
 /**
- * Delivers a request from the peer `from` to a new robot. Returns the recipients of the robot's
- * replies and the items that it then has.
+ * Creates a robot and delivers a request to it from the peer `from`. Returns the peers that the
+ * robot replied to and the items that the robot holds afterward.
  */
 function sendRequest(from: RobotId, roster: readonly RobotId[], sender?: number) {
   const robot = robotOf(A, 1, [1]);

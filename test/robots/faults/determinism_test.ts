@@ -138,7 +138,7 @@ describe("fault determinism", () => {
     expect(narrow!.filter((kind) => kind === "drop").length).toBeGreaterThan(0);
   });
 
-  test("a higher loss rate drops a superset of the messages that a lower rate drops", () => {
+  test("a message dropped at a low loss rate is also dropped at a higher rate", () => {
     const low = series(1000, { kind: "loss", rate: 0.2 }).map(({ kind }) => kind);
     const high = series(1000, { kind: "loss", rate: 0.5 }).map(({ kind }) => kind);
     expect(low.filter((kind, i) => kind === "drop" && high[i] !== "drop")).toEqual([]);
@@ -163,8 +163,8 @@ describe("fault determinism", () => {
     ];
     expect(new Set(patterns).size).toBe(patterns.length);
     expect(pattern("8", "a", "b", "9"), "the plan's seed takes precedence").toBe(patterns[4]);
-    // If the two rules used the same random numbers, they would drop half of the messages instead
-    // of three quarters.
+    // Two independent 50% loss rules drop 75% of messages. If they shared their random numbers,
+    // they would drop only 50%.
     const lost = series(1000, loss, loss).filter(({ kind }) => kind === "drop").length;
     expect(Math.abs(lost - 750)).toBeLessThan(70);
   });

@@ -51,7 +51,7 @@ describe("rule effects", () => {
     expect(Math.max(...delays) - Math.min(...delays)).toBeGreaterThan(9);
   });
 
-  test("a reorder rule varies the delay between messages even when it affects all of them", () => {
+  test("a reorder rule gives messages different delays even at a rate of 100%", () => {
     const delays = delaysOf(series(100, { kind: "reorder", rate: 1, delayMs: 10 }));
     expect(new Set(delays).size).toBe(100);
     expect(Math.max(...delays)).toBeLessThan(10);
@@ -220,7 +220,7 @@ describe("combined rules", () => {
     }
   });
 
-  test("records a dropped message only against the rule that dropped it", () => {
+  test("attributes a dropped message only to the rule that dropped it", () => {
     const rules: Rule[] = [
       { kind: "duplicate", rate: 1, copies: 2 },
       { kind: "loss", rate: 1 },

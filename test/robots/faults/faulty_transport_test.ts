@@ -146,7 +146,7 @@ describe("fault reporting", () => {
 });
 
 describe("rule inputs", () => {
-  test("uses a message's label to detect an update and treats an unlabeled message as having none", async () => {
+  test("treats a message as an update only if its label says so", async () => {
     const transport = createTransport({ kind: "loss", rate: 1, carrying: "update" });
     for (const kind of ["summary", "update", "summary+update"]) {
       await transport.send(B, BYTES, { label: { id: "a-1-1", kind } });

@@ -302,7 +302,7 @@ describe("corruption", () => {
         expect(arrived).not.toEqual(bytes);
       }),
     );
-    // Try many seeds, because a random byte equals the original only once in 256 tries.
+    // Try many seeds to cover the 1-in-256 case in which the random byte equals the original.
     for (let seed = 0; seed < 2000; seed++) {
       expect(
         deliveredBytes({ kind: "garbage", rate: 1 }, Uint8Array.of(7), String(seed)),

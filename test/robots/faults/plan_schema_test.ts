@@ -74,7 +74,8 @@ test("the schema's output type matches FaultPlan field by field", () => {
     : never;
   expectTypeOf<Parsed>().toExtend<FaultPlan>();
   expectTypeOf<FaultPlan>().toExtend<Parsed>();
-  // The two checks above would miss an optional field that exists in only one of the two types.
+  // Compare the field names too. The checks above would miss an optional field that exists only in
+  // the schema or only in `FaultPlan`.
   expectTypeOf<Fields<Parsed["rules"][number]>>().toEqualTypeOf<Fields<Rule>>();
   expectTypeOf<keyof Parsed>().toEqualTypeOf<keyof FaultPlan>();
 });
@@ -87,7 +88,7 @@ describe("validation messages", () => {
     [{ kind: "loss", rate: "0.1" }, 'rules[0].rate must be a number from 0 to 1, got "0.1"'],
     [{ kind: "loss", rate: null }, "rules[0].rate must be a number from 0 to 1, got null"],
     [{ kind: "loss", rate: 1n }, "rules[0].rate must be a number from 0 to 1, got 1"],
-    [{ kind: "loss" }, "rules[0].rate must be a number from 0 to 1, got nothing"],
+    [{ kind: "loss" }, "rules[0].rate must be a number from 0 to 1, got undefined"],
     [{ kind: "looss" }, 'rules[0].kind must be a rule kind such as loss, got "looss"'],
     [
       { kind: "Burst_Loss" },
@@ -95,7 +96,7 @@ describe("validation messages", () => {
     ],
     [{ kind: "earthquake" }, `rules[0].kind must be one of ${KINDS}, got "earthquake"`],
     [{ kind: 7 }, `rules[0].kind must be one of ${KINDS}, got 7`],
-    [{}, `rules[0].kind must be one of ${KINDS}, got nothing`],
+    [{}, `rules[0].kind must be one of ${KINDS}, got undefined`],
     [7, "rules[0] must be an object with a kind, got 7"],
     [
       { kind: "duplicate", rate: 1, copies: 17 },
@@ -132,7 +133,7 @@ describe("validation messages", () => {
     ],
     [
       { kind: "cut", from: ["r1"] },
-      "rules[0].to must be an array of at least one robot, got nothing",
+      "rules[0].to must be an array of at least one robot, got undefined",
     ],
     [
       { kind: "partition", groups: [] },
@@ -166,7 +167,7 @@ describe("validation messages", () => {
       { kind: "bridge", robots: ["r1", "r2", "r1"] },
       'rules[0].robots must be an array of at least 3 distinct robots, got ["r1","r2","r1"]',
     ],
-    [{ kind: "deaf" }, "rules[0].robots must be an array of at least one robot, got nothing"],
+    [{ kind: "deaf" }, "rules[0].robots must be an array of at least one robot, got undefined"],
     [
       { kind: "throttle", messagesPerSec: 0 },
       "rules[0].messagesPerSec must be a number from 0.01 to 1000000, got 0",
@@ -202,7 +203,7 @@ describe("validation messages", () => {
 test.each([
   [null, "the plan must be an object with rules, got null"],
   ["loss", 'the plan must be an object with rules, got "loss"'],
-  [{}, "rules must be an array of rules, got nothing"],
+  [{}, "rules must be an array of rules, got undefined"],
   [{ rules: {} }, "rules must be an array of rules, got {}"],
   [{ rules: [], sed: "7" }, 'the plan must have only the fields seed, rules, got "sed"'],
   [{ rules: [], seed: 7 }, "seed must be a string, got 7"],

@@ -150,7 +150,7 @@ describe("push gossip", () => {
     expect(replica.pendingCount).toBe(0);
   });
 
-  it("pushes at most one burst of messages and drops the remaining entries from the push queue", () => {
+  it("limits a push to one burst of messages and skips the entries that do not fit", () => {
     const set = new GSet();
     const replica = new GossipReplica(set);
     for (let n = 0; n < 40; n++) set.add(String(n).padStart(100_000, "x"));

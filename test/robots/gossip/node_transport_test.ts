@@ -116,7 +116,7 @@ describe("RobotNames", () => {
 });
 
 describe("ClusterClock", () => {
-  it("keeps running from the latest timestamp it has observed and ignores invalid timestamps", () => {
+  it("advances from the latest valid timestamp that it has observed", () => {
     let localMs = 10;
     const clock = new ClusterClock(() => localMs);
     expect(clock.now()).toBe(10);

@@ -34,7 +34,7 @@ describe("LineReader", () => {
     expect(recorder.reader.unfinished).toBe("");
   });
 
-  it("emits a final line that has no newline exactly once, when the stream ends", () => {
+  it("emits an unterminated final line once when the stream ends", () => {
     const recorder = new Recorder();
     recorder.reader.push(Buffer.from("one\ntwo"));
     recorder.reader.end();
@@ -61,7 +61,7 @@ describe("LineReader", () => {
     ]);
   });
 
-  it("reports an oversized line once, discards it without buffering it all, and continues with the next line", () => {
+  it("reports an oversized line once and skips to the next line", () => {
     const recorder = new Recorder();
     const before = process.memoryUsage().arrayBuffers;
     const chunk = Buffer.alloc(64 * 1024, "x");

@@ -252,7 +252,7 @@ describe("reply deadline", () => {
       for (const [ms, src, responses] of [
         [4400, "c1", 1],
         [4600, "c1", 0],
-        // The deadline does not apply to peers, which stay connected.
+        // The reply deadline applies only to clients, so a peer still gets a late response.
         [4600, "n2", 1],
       ] as const) {
         const harness = startInitializedNode(slowProgram(ms));
@@ -263,7 +263,7 @@ describe("reply deadline", () => {
     },
   );
 
-  it("measures the reply deadline from the request's arrival, including time spent waiting for initialization", async () => {
+  it("counts time spent waiting for initialization toward a request's reply deadline", async () => {
     const harness = new NodeHarness(async (node) => {
       await node.sleep(4600);
       node.on("early", () => ({ type: "ok" }));

@@ -28,7 +28,7 @@ describe("parseOptions", () => {
     ["--epoch", "unknown argument --epoch: expected --epoch-ms or --ack"],
     ["--toString", "--toString"],
     ["-x", "unknown argument -x"],
-    ["--ack", "local or all, got nothing"],
+    ["--ack", "local or all, got no value"],
     ["word", "unknown argument word"],
     ["two\nlines", String.raw`unknown argument "two\nlines"`],
   ])("rejects %s with a one-line error", (arg, message) => {

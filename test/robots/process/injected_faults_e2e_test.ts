@@ -96,10 +96,10 @@ test("drops, duplicates and delays ticks", async () => {
   expect([lost.fired, duplicated.fired, late.fired]).toEqual([[1], [1], [2]]);
 });
 
-test("a claim-reply-loss rule lets the request to set the winner key through but drops its response", async () => {
+test("a claim-reply-loss rule drops the response after a robot sets the winner key", async () => {
   const { make, fired } = await fixture({ kind: "claim-reply-loss", rate: 1 });
   const send = vi.fn<() => Promise<ClaimOutcome>>(won);
-  await expect(make().claim(send)).rejects.toThrow(/winner key was lost/);
+  await expect(make().claim(send)).rejects.toThrow(/after writing the winner key/);
   expect(send).toHaveBeenCalledOnce();
   expect(fired).toEqual([1]);
 });
@@ -128,7 +128,7 @@ test("a write-error rule makes opening the result file throw ENOSPC", async () =
   expect(() => make().openFile()).toThrow(expect.objectContaining({ code: "ENOSPC" }));
 });
 
-test("a crash-at-claim rule causes at most the configured number of crashes across all robots and restarts", async () => {
+test("a crash-at-claim rule enforces its crash limit across all robots and restarts", async () => {
   const { make, fired } = await fixture({ kind: "crash-at-claim", times: 2 });
   const killed = mockKill();
   const report = vi.fn<() => Promise<void>>(async () => {});

@@ -35,13 +35,13 @@ test.each([
   );
 });
 
-test("uses the gap between the two entry counts as a lower bound on the number of differing entries", () => {
+test("assumes that the replicas differ by at least the difference in their entry counts", () => {
   const few = chooseStrategy({ ...LARGE, expected: 1 });
   const more = chooseStrategy({ ...LARGE, remote: 999_000, expected: 1 });
   expect(more.bytes).toBeGreaterThan(few.bytes + 1000);
 });
 
-test("falls back to ID-based strategies if the cheapest strategy makes no progress, and retries it if they also fail", () => {
+test("tries the ID-based strategies before retrying a strategy that made no progress", () => {
   const without = new Set<StrategyName>();
   const choices = Array.from({ length: 4 }, () => {
     const { strategy } = chooseStrategy({ ...LARGE, origins: 5 }, without);

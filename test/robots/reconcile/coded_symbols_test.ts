@@ -77,7 +77,7 @@ test("incremental updates produce the same symbols as a rebuild", () => {
   );
 });
 
-test("keeps the existing symbols and increases the symbol count by at least an eighth when more symbols are needed", () => {
+test("grows the symbol list by at least an eighth without changing existing symbols", () => {
   const symbols = new CodedSymbols(buildIndex(upTo(300)));
   const few = bytesOf(symbols, 1000);
   expect(few.length).toBe(1000 * SYMBOL_BYTES);

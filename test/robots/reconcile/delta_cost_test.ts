@@ -26,14 +26,14 @@ function missingBytes(a: Reconcilable, b: Reconcilable): number {
 }
 
 describe("delta overhead", () => {
-  test("sends a single message, with a header and seven bytes per writer, when the states are equal", () => {
+  test("sends one message of about seven bytes per writer when the states are equal", () => {
     const logs = writers(300);
     const counts = ORIGINS.map(() => 300);
     const [a, b] = [partialLog("a", logs, counts), partialLog("b", logs, counts)];
     expect(idleBytes(delta, a, b)).toBe(2 + 2 + 1 + ORIGINS.length * (5 + 2) + 1);
   });
 
-  test("limits the overhead to one query and a length prefix for each entry when no writes have been overwritten", () => {
+  test("adds only a query and length prefixes as overhead when no entries were overwritten", () => {
     const logs = writers(210, ["r001"]);
     const [a, b] = [partialLog("a", logs, [200]), partialLog("b", logs, [210])];
     const missing = missingBytes(a, b);

@@ -307,7 +307,7 @@ describe("delta with a malicious peer", () => {
     expect(result).toEqual({ kind: "refused", reason: "malformed" });
   });
 
-  test("merges the other entries when one entry in a message conflicts, and refuses the message if it is resent", () => {
+  test("skips a conflicting entry and refuses the message only if it contains nothing new", () => {
     const forged = new EventLog(ORIGINS[0]!);
     const honest = new EventLog("else");
     honest.append(Uint8Array.of(7));

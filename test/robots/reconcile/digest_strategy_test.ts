@@ -129,7 +129,7 @@ test("uses about four bytes per ID for 10,000 entries", () => {
   expect(bytes / 10_000).toBeLessThan(4.1);
 });
 
-test("eventually syncs two entries whose truncated IDs collide when each starts on a different replica", () => {
+test("converges despite a truncated ID collision between entries on different replicas", () => {
   const [first, second] = findCollision();
   const [a, b] = [new GSet(), new GSet()];
   a.add(first);
@@ -141,7 +141,7 @@ test("eventually syncs two entries whose truncated IDs collide when each starts 
   expect(syncUntilEqual(pair, sessions, {}, 3)).toBeLessThanOrEqual(3);
 });
 
-test("transfers two entries whose truncated IDs collide when both start on the same replica", () => {
+test("converges despite a truncated ID collision between entries on the same replica", () => {
   const [a, b] = [new GSet(), new GSet()];
   for (const element of findCollision()) b.add(element);
   const pair = [new Reconcilable(a), new Reconcilable(b)] as const;

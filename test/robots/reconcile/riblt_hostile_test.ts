@@ -217,7 +217,7 @@ test("limits the size of its response, however many symbols are requested", () =
   expect(other.state.symbols.end).toBe(2 * (1 + 5) + 1024);
 });
 
-test("restarts the exchange if removing local entries lowers the symbol limit below the number of symbols already received", () => {
+test("restarts the exchange when local deletions leave the decoder over its symbol limit", () => {
   const peer = new RibltPeer(numberedStrings("x", 100));
   peer.session.begin(0);
   const bytes = symbolsMessage({ from: 1200, symbols: 2, following: 1 });

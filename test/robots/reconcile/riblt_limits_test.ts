@@ -1,6 +1,7 @@
 /**
- * Tests that RIBLT exchanges terminate and respect the limit on replies per message, even if both
- * replicas are missing entries or the peer's state keeps changing.
+ * Tests that RIBLT exchanges terminate and respect the limit on replies per message. The cases
+ * include replicas that each lack some of the other's entries, and a peer whose state keeps
+ * changing.
  */
 import { expect, test } from "vitest";
 import { GSet } from "../../../robots/crdt/g_set.ts";

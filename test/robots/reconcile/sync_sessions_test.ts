@@ -112,7 +112,7 @@ describe("SyncSessions after tombstone collection", () => {
 });
 
 test.each(["few", "many"])(
-  "full_state does not echo received entries back to the sender when the replica with %s entries starts the exchange",
+  "full_state does not send a peer's entries back to it (the initiator has %s entries)",
   (initiator) => {
     const [few, many] = [setOf(5000, 5001), setOf(0, 2000)];
     const options = { strategy: "full_state" } as const;

@@ -278,7 +278,7 @@ test("stops permanently after an invariant violation", async () => {
   expect(a.done).toBe(0);
 });
 
-test("reports messages dropped by a full inbox as 'rejected' and other drops as 'lost', with a count and reason", async () => {
+test("reports a dropped message as 'rejected' if the inbox was full and as 'lost' otherwise", async () => {
   const world = new ManualNetwork();
   const { transport, handlers } = createSpyTransport();
   const a = await startRobot(world, "a", { transport });
@@ -361,7 +361,7 @@ test("does not exceed the message size limit when the secret has the maximum num
 });
 
 /**
- * Returns the encoded size of a gossip response when each of two robots knows every other word of
+ * Returns the encoded size of a gossip response between two robots that hold alternating words of
  * the secret.
  */
 function largestResponseSize(words: number, bytes: number): number {

@@ -78,7 +78,7 @@ test("produces bytes that the generated protobuf decoder can read", () => {
   expect(Buffer.from(words[0]!.value!).toString()).toBe("seven");
 });
 
-test("encodes a summary in one bit per word plus at most 20 bytes", () => {
+test("encodes a summary in one bit per word of the secret, plus at most 20 bytes of overhead", () => {
   for (const size of [1, 8, 100, 1000, 65_536, 512 * 1024]) {
     const full = bitsetOf(Array(size).keys(), size);
     const bytes = secretCodec(size).encodeSummary(full);
@@ -104,7 +104,7 @@ function decodeBitset(bytes: readonly number[]): Bitset | undefined {
   );
 }
 
-test("rejects a summary that has bits set beyond the last word", () => {
+test("rejects a summary that has bits set beyond the last word of the secret", () => {
   const twelve = Array<number>(12).fill(0xff);
   expect(decodeBitset([...twelve, 0x0f])?.count).toBe(100);
   expect(decodeBitset([...twelve, 0x1f])).toBeUndefined();

@@ -15,7 +15,7 @@ const inputs = fc
     fc.integer({ min: 1, max: robots }).map((copies) => ({ words, robots, copies, seed })),
   );
 
-test("assigns each word to exactly the requested number of distinct robots", () => {
+test("assigns each word of the secret to exactly the requested number of robots", () => {
   fc.assert(
     fc.property(inputs, ({ words, robots, copies, seed }) => {
       const shares = distributeShares(words, robots, copies, seededRandom(seed));
@@ -30,7 +30,7 @@ test("assigns each word to exactly the requested number of distinct robots", () 
   );
 });
 
-test("gives all robots the same number of words, to within one, when each word has a single copy", () => {
+test("divides the secret's words evenly among the robots when there is no redundancy", () => {
   fc.assert(
     fc.property(inputs, ({ words, robots, seed }) => {
       const sizes = distributeShares(words, robots, 1, seededRandom(seed)).map(
@@ -41,7 +41,7 @@ test("gives all robots the same number of words, to within one, when each word h
   );
 });
 
-test("gives each robot at least floor(words / robots) words", () => {
+test("gives each robot at least floor(words / robots) words of the secret", () => {
   fc.assert(
     fc.property(inputs, ({ words, robots, copies, seed }) => {
       const shares = distributeShares(words, robots, copies, seededRandom(seed));
@@ -53,12 +53,12 @@ test("gives each robot at least floor(words / robots) words", () => {
   );
 });
 
-test("gives every word to every robot when the number of copies equals the number of robots", () => {
+test("gives every robot the whole secret when the number of copies equals the number of robots", () => {
   const all = [0, 1, 2, 3, 4, 5, 6];
   expect(distributeShares(7, 3, 3, seededRandom("x"))).toEqual([all, all, all]);
 });
 
-test("lists the words of each robot in ascending order", () => {
+test("sorts each robot's share of the secret by word index", () => {
   fc.assert(
     fc.property(inputs, ({ words, robots, copies, seed }) => {
       for (const share of distributeShares(words, robots, copies, seededRandom(seed))) {
@@ -129,13 +129,14 @@ test("assignWords matches distributeShares and scales to 2^31 robots", () => {
   expect(new Set(assigned.map(([robot]) => robot)).size).toBe(4);
 });
 
-test("assigns a word's second copy uniformly among the robots that do not hold the first", () => {
+test("chooses the robot for a redundant copy uniformly, excluding the robot that holds the original", () => {
   const ROBOTS = 5;
   const TRIALS = 2000;
   const random = seededRandom("alike");
   const counts = Array.from({ length: ROBOTS }, () => 0);
   for (let i = 0; i < TRIALS; i++) {
-    // With one word, the first copy always goes to robot 0 and the second to one of the other four.
+    // The secret has a single word. Its first copy always goes to robot 0, and its second copy goes
+    // to one of the other four robots.
     for (const [robot, share] of distributeShares(1, ROBOTS, 2, random).entries())
       counts[robot]! += share.length;
   }

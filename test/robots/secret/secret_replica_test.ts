@@ -93,7 +93,7 @@ test("merging through any chain of other replicas gives the same bytes as mergin
   );
 });
 
-test("never loses a known word during a merge", () => {
+test("never loses a known word of the secret during a merge", () => {
   fc.assert(
     fc.property(updates, (list) => {
       const replica = new SecretReplica(ROBOT, WORD_COUNT);
@@ -123,7 +123,7 @@ test("returns 'known' for a repeated update and leaves the state unchanged", () 
   );
 });
 
-test("throws an error with the conflict's details and leaves the state unchanged if any word in an update conflicts", () => {
+test("throws a detailed error on a conflicting update and leaves the state unchanged", () => {
   const conflicts = fc
     .tuple(
       fc.uniqueArray(fc.nat(WORD_COUNT - 1), { minLength: 1 }),
@@ -161,7 +161,7 @@ test("throws an error with the conflict's details and leaves the state unchanged
   );
 });
 
-test("merges none of an update's words if the last one conflicts", () => {
+test("applies no part of an update whose last item conflicts", () => {
   const replica = replicaOf([WORD_COUNT - 1]);
   const before = stateOf(replica);
   const update = [
@@ -173,7 +173,7 @@ test("merges none of an update's words if the last one conflicts", () => {
   expect(replica.progress().known).toBe(1);
 });
 
-test("reports a conflict if an incoming word is a truncated or extended version of the stored word", () => {
+test("reports a conflict when a known word of the secret arrives truncated or extended", () => {
   const replica = replicaOf([0]);
   const value = word(0).value;
   for (const given of [value.subarray(0, -1), Buffer.concat([value, Buffer.from("x")])]) {
@@ -182,7 +182,7 @@ test("reports a conflict if an incoming word is a truncated or extended version 
   }
 });
 
-test("copies merged words out of the message buffer", () => {
+test("copies received words of the secret out of the message buffer", () => {
   const replica = new SecretReplica(ROBOT, 1);
   const message = Buffer.from("..hello..");
   replica.merge([{ index: 0, value: message.subarray(2, 7) }], SOURCE);
@@ -190,7 +190,7 @@ test("copies merged words out of the message buffer", () => {
   expect(Buffer.from(replica.read()).toString()).toBe("hello");
 });
 
-test("passes words between replicas in one process without copying", () => {
+test("passes the secret's words between replicas in one process without copying them", () => {
   const words = updateOf([1, 2]).map((each) => ({ ...each, value: new Uint8Array(each.value) }));
   const [sender, receiver] = [replicaOf([]), replicaOf([])];
   sender.merge(words, SOURCE);
@@ -200,7 +200,7 @@ test("passes words between replicas in one process without copying", () => {
   for (const [i, each] of forwarded.entries()) expect(each).toBe(words[i]);
 });
 
-test("replicas with shared word storage behave like independent replicas", () => {
+test("replicas that share storage behave like independent replicas", () => {
   const anyMerges = fc.array(fc.tuple(fc.nat(2), fc.nat(5), fc.constantFrom("true", "forged")), {
     maxLength: 30,
   });
@@ -225,7 +225,7 @@ test("replicas with shared word storage behave like independent replicas", () =>
   );
 });
 
-test("replicas with shared word storage store equal words only once", () => {
+test("replicas that share storage keep only one copy of each word of the secret", () => {
   const common: (Word | undefined)[] = [];
   const [a, b] = [new SecretReplica(ROBOT, 1, common), new SecretReplica(ROBOT, 1, common)];
   for (const replica of [a, b]) {
@@ -253,7 +253,7 @@ test("summarize() returns a snapshot, whereas the `known` property is a live vie
   );
 });
 
-test("word() returns the bytes of a known word and undefined otherwise", () => {
+test("word() returns a word of the secret, or undefined if it is not known", () => {
   fc.assert(
     fc.property(indexes, (some) => {
       const replica = replicaOf(some);
@@ -266,7 +266,7 @@ test("word() returns the bytes of a known word and undefined otherwise", () => {
   );
 });
 
-test("lacks() agrees with missing(), and a two-way exchange makes replicas equal", () => {
+test("detects missing words of the secret and converges after a two-way exchange", () => {
   fc.assert(
     fc.property(indexes, indexes, (left, right) => {
       const [a, b] = [replicaOf(left), replicaOf(right)];
@@ -328,7 +328,7 @@ test("suspend() throws if one of the replica's words differs from the copy in sh
   const memory = new Int32Array(1);
   one.suspend(memory, 0);
   expect(memory[0]).toBe(1);
-  expect(() => other.suspend(memory, 0)).toThrow("cannot suspend");
+  expect(() => other.suspend(memory, 0)).toThrow("cannot save the map as a bitmap");
 });
 
 /** Returns the `InvariantViolation` that `act` is expected to throw. */

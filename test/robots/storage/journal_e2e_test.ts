@@ -53,7 +53,7 @@ describe.each(Object.entries(JOURNALS))("Journal (%s)", (_kind, open) => {
     expect(await recover(open, directory)).toEqual(texts);
   });
 
-  it("a snapshot replaces the existing records but keeps records that are appended while it is being written", async () => {
+  it("a snapshot replaces earlier records but keeps concurrent appends", async () => {
     const directory = tempDirectory();
     const journal = await open(directory);
     add(journal, "1", "2");

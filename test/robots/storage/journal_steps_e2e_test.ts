@@ -101,7 +101,8 @@ async function runWorkload(directory: string, flushed: (last: number) => void): 
 }
 
 /**
- * Runs the workload on a disk that completes `steps` operations and halts halfway through the next.
+ * Runs the workload until the disk halts. The first `steps` disk operations complete, and the next
+ * one stops halfway.
  */
 async function runUntilHalt(
   steps: number,

@@ -17,8 +17,8 @@ let a: Transport;
 let lost: number;
 
 /**
- * Runs the deliveries scheduled so far. Deliveries scheduled during this call wait for the next
- * one.
+ * Runs the deliveries scheduled so far. Any deliveries that they schedule in turn are left for the
+ * next call.
  */
 function runDeliveries(): void {
   for (const deliver of scheduledDeliveries.splice(0)) deliver();
@@ -110,7 +110,7 @@ test("copies a pooled Buffer on send", () => {
   expect([...received[0]!]).toEqual([1, 2]);
 });
 
-test("keeps undelivered messages for the robot's next transport if the current one closes during delivery", () => {
+test("when a transport closes during delivery, its replacement receives the remaining messages", () => {
   const first: number[] = [];
   const b = open(B, (bytes) => {
     first.push(bytes[0]!);

@@ -89,8 +89,8 @@ describe("theory page", () => {
     ]);
     for (const [name, svg] of files) {
       expect(svg).not.toMatch(/NaN|undefined|Infinity/);
-      // Expect one point per panel (2), exchange mode (3) and x value (6 loss rates or 2 cluster
-      // sizes). The legend adds one more.
+      // There are 2 panels with 3 exchange modes each. Each mode has a point for every x value (6
+      // loss rates or 2 cluster sizes). The legend adds one more point.
       const points = name === "theory-loss.svg" ? 36 : 12;
       expect(svg.match(/<circle r="3.5"/g)).toHaveLength(points + 1);
       expect(svg.match(/<circle r="4"/g)).toHaveLength(points + 1);
@@ -122,7 +122,7 @@ describe("theory page", () => {
   });
 });
 
-test("docs/theory.md reports results within the allowed margin of the predictions and links every chart", () => {
+test("docs/theory.md links to every chart, and its results are close to the predictions", () => {
   const page = readFileSync(join(ROOT, "docs/theory.md"), "utf8");
   const ratios = /ratio .*: ([\d.]+) synchronous, ([\d.]+) asynchronous/.exec(page);
   expect(Number(ratios?.[1])).toBeLessThanOrEqual(RATIO_MAX);

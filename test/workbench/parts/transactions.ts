@@ -53,9 +53,9 @@ export function serializableNode(storeKey: string): (node: Node) => void {
 }
 
 /**
- * Creates a node that runs each transaction on a snapshot and commits it after a random delay. On a
- * write-write conflict, the node either aborts, which provides snapshot isolation, or overwrites,
- * which loses updates.
+ * Creates a node that runs each transaction on a snapshot and commits it after a random delay.
+ * `onConflict` determines how write-write conflicts are handled: "abort" provides snapshot
+ * isolation, and "overwrite" causes lost updates.
  */
 export function snapshotNode(onConflict: "abort" | "overwrite"): (node: Node) => void {
   return (node) => {

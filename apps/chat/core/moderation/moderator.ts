@@ -123,7 +123,8 @@ export class Moderator {
     return this.#profanity.getAllMatches(text).flatMap((match) => {
       let start = match.startIndex;
       let end = match.endIndex + 1;
-      // The library collapses repeated letters, so extend the match over them.
+      // The library treats a run of repeated letters as one letter. Extend the match to the end of
+      // the run.
       while (text[end] === text[end - 1]) end++;
       const before = PREFIX_PATTERN.exec(text.slice(Math.max(0, start - AFFIX_LENGTH_MAX), start));
       const after = SUFFIX_PATTERN.exec(text.slice(end, end + AFFIX_LENGTH_MAX));

@@ -1,7 +1,7 @@
 /**
- * Stateless computation of the first value that `KeyedRandom` yields for a key. All state stays in
- * registers, which is three times faster over millions of keys. A test checks that the two
- * implementations agree.
+ * Computes the first random value that `KeyedRandom` would produce for a key. This version uses
+ * only local variables, which makes it three times as fast as `KeyedRandom`. A test checks that
+ * both produce the same values.
  *
  * @module
  */

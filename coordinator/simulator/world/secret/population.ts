@@ -104,8 +104,8 @@ export class SecretPopulation implements Population<SecretSummary, SecretUpdate,
   }
 
   /**
-   * Returns whether a robot's share of the secret can safely be deleted, which requires each of its
-   * words to be in another robot's share too.
+   * Returns whether a robot's share of the secret can safely be deleted. Deletion is safe if every
+   * word in the share is also in another robot's share.
    */
   mayForget(index: number): boolean {
     const others = this.#shares.filter((_, other) => other !== index);

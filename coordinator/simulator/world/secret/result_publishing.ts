@@ -29,8 +29,8 @@ const RETRY_US = 200_000;
 const HEARTBEAT_US = 250_000;
 
 /**
- * Each time a robot starts, it gets a new range of this many attempt numbers, so that the numbers
- * stay unique across restarts.
+ * Number of attempt IDs reserved for each start of a robot, so that IDs are not reused after a
+ * restart.
  */
 const ATTEMPTS_PER_GENERATION = 1 << 20;
 
@@ -224,7 +224,7 @@ export class ResultPublishing {
     const before = attempt.steps.step;
     attempt.steps.claimed(attempt.reply);
     observer.claimed(robot, attempt.reply);
-    // If a write is in progress, its completion triggers the next step.
+    // If the robot is still writing the output file, the next step runs when the write finishes.
     if (before !== "write") this.#next(robot, nowUs);
   }
 

@@ -41,7 +41,10 @@ export interface RobotStates {
 export interface RobotConfig {
   readonly scenario: Scenario;
   readonly roster: Roster;
-  /** Word storage shared by all replicas, so that each needs only about one bit per word. */
+  /**
+   * The words of the secret, stored once for all replicas. Each replica then needs only one bit per
+   * word to record whether it knows that word.
+   */
   readonly common: (Word | undefined)[];
 }
 

@@ -1,6 +1,6 @@
 /**
- * A batch of exchanges in the vectorized model. Running each phase as a tight loop over a batch
- * lets cache misses overlap.
+ * A batch of gossip exchanges in the vectorized model. Processing many exchanges in a tight loop
+ * lets the CPU fetch their data from memory in parallel.
  *
  * @module
  */

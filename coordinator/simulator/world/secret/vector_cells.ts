@@ -13,9 +13,9 @@ import type { TraceHash } from "../trace_hash.ts";
 const ALIGNMENT = 4;
 
 /**
- * Returns how many 32-bit integers a robot needs in its main record (`cell`) and in a separate
- * array (`external`). If the record has extra fields, the current bitset is stored separately
- * because it would not fit in the same cache line.
+ * Returns the storage needed per robot, in 32-bit integers. `cell` is the size of the robot's main
+ * record. If that record has extra fields, the current bitset no longer fits in the same cache
+ * line. The bitset is then stored in a separate array, and `external` is its size.
  */
 function sizesOf(words: number, fields: number): { cell: number; external: number } {
   const width = widthOf(words);
@@ -42,8 +42,8 @@ export class VectorCells {
   readonly size: number;
   readonly fieldsAt: number;
   /**
-   * The current bitset of every robot. The first starts at index `#nowAt`, and they are `#nowSize`
-   * integers apart. This may be the same array as `data`.
+   * The current bitsets of all robots. The bitset of robot `i` starts at index
+   * `#nowAt + i * #nowSize`. This may be the same array as `data`.
    */
   readonly #now: Int32Array;
   readonly #nowSize: number;
@@ -111,7 +111,10 @@ export class VectorCells {
     this.prefetchSink = sink;
   }
 
-  /** Returns whether `robot` had a word that `other` lacked at the start of the round. */
+  /**
+   * Returns whether, at the start of the round, `robot` knew any word of the secret that `other`
+   * did not.
+   */
   hadExtraWords(robot: number, other: number): boolean {
     const { data, size } = this;
     const width = this.#width;
@@ -124,8 +127,8 @@ export class VectorCells {
   }
 
   /**
-   * Copies the words that robot `from` knew at the start of the round to the receiving robot.
-   * Returns the number of words that were new to the receiver.
+   * Gives robot `to` all the words that robot `from` knew at the start of the round. Returns how
+   * many of them were new.
    */
   learn(to: number, from: number, trace: TraceHash): number {
     const { data, size } = this;

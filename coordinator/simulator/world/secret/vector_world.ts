@@ -154,7 +154,10 @@ export class VectorWorld {
     this.#batch.size = size;
   }
 
-  /** Removes exchanges in which both robots know no words or both know every word. */
+  /**
+   * Removes exchanges between two robots that both have the whole secret or both have none of it.
+   * Such exchanges transfer nothing.
+   */
   #skipEqualPairs(): void {
     const { callers, callees, size } = this.#batch;
     const levels = this.#levelsBefore;
@@ -170,7 +173,10 @@ export class VectorWorld {
     this.#batch.size = left;
   }
 
-  /** Finds which exchanges transfer words, and removes the others. */
+  /**
+   * Determines which robot in each exchange needs words from its peer. Removes exchanges in which
+   * neither robot does.
+   */
   #findNeeds(): void {
     const batch = this.#batch;
     const cells = this.#cells;

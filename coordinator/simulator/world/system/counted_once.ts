@@ -1,7 +1,7 @@
 /**
- * Mesh invariant: a counter never counts an increment twice, and includes every acknowledged
- * increment after convergence. This must also hold across restarts, including while a node merges
- * the counts it made before restarting into its current count.
+ * Checks that a mesh counter never counts an increment twice. After convergence, the counter must
+ * also include every acknowledged increment. Both rules apply even while a restarted node is
+ * merging its old counts into its new count.
  *
  * @module
  */

@@ -58,7 +58,10 @@ export class NodeInstance<M, Operation, Node extends SystemNode<M, Operation>> i
     this.#afterStep();
   }
 
-  /** Executes a client operation during the fault phase; afterward, checks for convergence. */
+  /**
+   * Executes one client operation if the fault phase is still in progress. Otherwise, checks
+   * whether the nodes have converged.
+   */
   tick(nowMs: number, random: Random, effects: Effects<undefined, M>): void {
     this.#wallMs = nowMs;
     const { system, listener, index, group } = this.#options;

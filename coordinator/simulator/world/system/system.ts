@@ -126,7 +126,8 @@ export interface System<
   invariants(): readonly Invariant<Node, Operation>[];
   /**
    * Returns whether all nodes have the same state. This must become true after faults and client
-   * operations have ended. Compare full states, because query results can match by coincidence.
+   * operations have ended. Compare the nodes' full states, because nodes with different states can
+   * still return the same query results.
    */
   converged(nodes: readonly Node[]): boolean;
   /** Message serialization. @default JSON */

@@ -17,7 +17,8 @@ export interface Delivery {
 }
 
 /**
- * Number of consecutive deliveries that share one entry in the index used for time range queries.
+ * Number of consecutive deliveries per group. Time range queries skip whole groups that lie outside
+ * the range.
  */
 const GROUP_SIZE = 256;
 

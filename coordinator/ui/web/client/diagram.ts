@@ -34,8 +34,8 @@ const LANE_MAX = 28;
  */
 const HEIGHT = 560;
 /**
- * If the diagram has more lanes (participant rows) than this, they are shrunk to fit and only some
- * are labeled.
+ * Maximum number of lanes (one row per participant) that can all be labeled. With more lanes, the
+ * rows are made thinner and some labels are omitted.
  */
 const LABELED_LANES_MAX = 100;
 

@@ -15,7 +15,7 @@ export function find<T extends HTMLElement>(selector: string, type: new () => T)
 export function find(selector: string, type: new () => HTMLElement = HTMLElement): HTMLElement {
   const found = document.querySelector(selector);
   if (found instanceof type) return found;
-  throw new Error(`cannot find an ${type.name} that matches ${selector}`);
+  throw new Error(`no ${type.name} matches the selector ${selector}`);
 }
 
 /** Creates an element. `text` is never parsed as HTML. */

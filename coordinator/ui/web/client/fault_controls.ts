@@ -70,7 +70,8 @@ export function bindFaultControls(
   const send = async (command: object): Promise<boolean> => {
     const headers = { "Content-Type": "application/json" };
     const body = JSON.stringify(command);
-    // Abort a queued request so that the command does not take effect unexpectedly later.
+    // The browser may queue this request. Abort it after a timeout, so that the command cannot take
+    // effect long after the user issued it.
     const signal = AbortSignal.timeout(REQUEST_TIMEOUT_MS);
     const errorText = await fetch(address, { method: "POST", headers, body, signal })
       .then((response) => response.text())

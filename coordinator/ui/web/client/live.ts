@@ -27,7 +27,7 @@ const BUFFER_S = 0.3;
 /** Playback is considered live if it is within this many seconds of the latest event. */
 const FOLLOW_THRESHOLD_S = 1;
 
-/** Refresh interval of the message diagram and list. */
+/** How often to refresh the message diagram and the message list. */
 const LIST_REFRESH_S = 1;
 
 function start(): void {

@@ -142,8 +142,8 @@ function hasValue(body: string, value: string): boolean {
 }
 
 /**
- * Matches JSON keys (captured) and scalar values. In a truncated body the last token includes the
- * ellipsis, so it never equals a search value.
+ * Matches JSON keys (captured) and scalar values. If truncation cut a value short, its token
+ * includes the trailing ellipsis. This prevents a search from matching the partial value.
  */
 const JSON_TOKENS = /("(?:[^"\\]|\\.)*"):|"(?:[^"\\]|\\.)*(?:"|$)|[^\s"[\]{},:]+/g;
 

@@ -22,7 +22,9 @@ const RING_SIZE_MIN = 300;
 /** Canvas height when there are no robots. */
 const EMPTY_HEIGHT = 60;
 const AXIS_HEIGHT = 150;
-/** The initial speed is chosen so that playback takes at most this long, if possible. */
+/**
+ * Target for the longest playback time, in seconds. Longer runs start at a higher playback speed.
+ */
 const PLAYBACK_DURATION_S_MAX = 40;
 /** Duration of one playback round in seconds, used when the run has no gossip interval. */
 const DEFAULT_ROUND_S = 1;

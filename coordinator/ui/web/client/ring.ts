@@ -22,8 +22,8 @@ const SHADE_COUNT = 12;
 const PARTITION_GAP = 0.1;
 
 /**
- * Draws the ring and returns the sampling interval: 1 if every message was drawn, 2 for every other
- * message, and so on.
+ * Draws the ring of robots and their messages. If there are too many messages, only one in every n
+ * is drawn. Returns n, which is 1 if all were drawn.
  */
 export function drawRing(run: Run, moment: Moment, sheet: Surface): number {
   const layout = layoutAt(run, moment, sheet);

@@ -32,7 +32,8 @@ export function layOutRing(count: number, size: number): RingLayout {
   const y = new Float64Array(count);
   const positions = rows * Math.ceil(count / rows);
   for (let robot = 0; robot < count; robot++) {
-    // Interleave the rows so that consecutive robots form a sector of the ring.
+    // Assign robots to the concentric rows in turn, so that robots with consecutive indexes stay
+    // close together.
     const distance = outer - radius - (robot % rows) * pitch;
     const angle = ((robot + 0.5) / positions) * 2 * Math.PI - Math.PI / 2;
     x[robot] = distance * Math.cos(angle);

@@ -42,7 +42,7 @@ interface Trail {
 
 export interface Traffic {
   readonly trails: readonly Trail[];
-  /** Sampling interval: 1 includes every message, 2 every other message, and so on. */
+  /** Sampling interval. A value of n means that one in every n messages is included. */
   readonly every: number;
 }
 

@@ -23,12 +23,12 @@ interface Commit {
 
 /**
  * Reports these anomalies:
- * - `committed-backwards`: `list_committed_offsets` returned an offset lower than one that was
- *   already committed. This is allowed if a client may have committed the lower offset last,
- *   because a server may keep either the highest or the latest offset.
- * - `committed-unsent`: `list_committed_offsets` returned an offset higher than any that a client
- *   observed or tried to commit. This check is skipped if operations with unknown outcomes may have
- *   sent and polled a message at that offset.
+ * - `committed-backwards`: `list_committed_offsets` returned a lower offset than one already
+ *   committed. A server may keep either the highest or the latest offset, so the lower offset is
+ *   accepted if it could be the latest commit.
+ * - `committed-unsent`: `list_committed_offsets` returned a higher offset than any client observed
+ *   or tried to commit. The offset is accepted if a send and a poll both have unknown outcomes,
+ *   because the log may then be longer than observed.
  */
 export function checkCommits(operations: readonly LogOperation[], findings: LogFindings): void {
   const listings = operations.filter(({ listed }) => listed !== undefined);
@@ -70,8 +70,8 @@ class Commits {
   readonly #acknowledged: Commit[] = [];
   readonly #byOffset = new Map<JsonNumber, Commit[]>();
   /**
-   * Running maximums over `#acknowledged`. Each entry holds the commit with the highest offset so far and
-   * the highest invocation index so far.
+   * Running maximums. Entry i summarizes `#acknowledged` up to index i: it holds the commit with
+   * the highest offset and the history index of the latest invocation.
    */
   readonly #runningMax: { greatest: Commit; lastInvokedAt: number }[] = [];
   highestAttempted: JsonNumber = 0;
@@ -123,8 +123,8 @@ function commitsOf(operations: readonly LogOperation[]): Map<string, Commits> {
 }
 
 /**
- * Returns the highest observed offset per key, and the keys that may have higher, unobserved
- * offsets.
+ * Returns the highest offset that clients observed for each key. Also returns the keys whose logs
+ * may extend past that offset.
  */
 function highestObservedOffsets(operations: readonly LogOperation[]): {
   observed: ReadonlyMap<string, JsonNumber>;

@@ -11,8 +11,10 @@ import type { LogOperation } from "./operations.ts";
 
 /**
  * Reports `G1c` and `G1c-realtime` cycles, along with Elle's names for the isolation levels they
- * violate. Real-time cycles need no graph search, because each one contains a poll that returned a
- * message before it was sent. A history without any dependency is reported as
+ * violate.
+ *
+ * Every real-time cycle contains a poll that returned a message before it was sent, so these cycles
+ * are found without a graph search. A history without dependencies is reported as
  * `empty-transaction-graph`, which Jepsen treats as a failure.
  */
 export function checkCycles(
@@ -56,7 +58,8 @@ function isMixed({ sent, polled }: LogOperation): boolean {
 }
 
 /**
- * Returns whether any completed operation was invoked after a successful operation had finished.
+ * Returns whether the history has a real-time dependency, meaning that one operation succeeded
+ * before another began. Operations that never completed are ignored.
  */
 function hasRealtimeEdge(transactions: readonly LogOperation[]): boolean {
   const first = transactions.find(({ type }) => type === "ok");

@@ -1,6 +1,6 @@
 /**
- * Detects delivery anomalies: messages that were lost or never polled, and polls that returned a
- * message that was never sent, failed to send or was not yet committed.
+ * Detects delivery anomalies. Every acknowledged message must eventually be polled, and polls must
+ * return only messages that were sent and committed.
  *
  * @module
  */

@@ -18,10 +18,7 @@ export interface LogFinding {
    * History indexes at which the operations involved in the anomaly completed, in display order.
    */
   readonly operations: readonly number[];
-  /**
-   * The messages involved in the anomaly: either two that were seen one after the other, or a group
-   * that conflict with each other.
-   */
+  /** The messages involved in the anomaly, such as two messages that were read out of order. */
   readonly values?: readonly Json[];
   /**
    * Log offsets involved in the anomaly. If there are as many offsets as `values`, they correspond

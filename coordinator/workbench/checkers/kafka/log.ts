@@ -141,8 +141,8 @@ export function checkLogs(
 }
 
 /**
- * Returns the indexes of operations that sent or polled a matching message, up to the example
- * limit.
+ * Returns the history indexes of the operations that sent or polled a matching message. The list is
+ * truncated to keep the report short.
  */
 function witnesses(
   operations: readonly LogOperation[],

@@ -1,7 +1,7 @@
 /**
- * Chooses which operations with unknown outcomes the search should try. Such an operation matters
- * only if it leads, directly or through others, to a state that a pending operation requires.
- * Otherwise, its effect would be overwritten before being observed.
+ * Chooses which indeterminate operations (those with an unknown outcome) the search should try. An
+ * operation is worth trying only if it helps produce a state that a pending operation requires. Any
+ * other effect would be overwritten before a client could observe it.
  *
  * @module
  */

@@ -34,9 +34,9 @@ export function enablingActions(
 }
 
 /**
- * Returns true if `front` provably cannot be linearized, so no search is needed: every operation
- * that could produce the state it requires was invoked too late or was definitely overwritten
- * before `front` was invoked.
+ * Returns true if the operation `front` can be ruled out without a search. Some write must produce
+ * the state that `front` requires. That is impossible if every such write either started too late
+ * or was overwritten before `front` began.
  */
 export function isInfeasible(
   machine: Machine,

@@ -1,7 +1,7 @@
 /**
  * Tracks which indeterminate operations (those with an unknown outcome) are part of a partial
- * linearization. Operations with the same effect are grouped into a "kind". It is always safe to
- * use the operations of a kind in invocation order, so only the number used needs to be stored.
+ * linearization. Operations with the same effect form a group, called a "kind". The search always
+ * takes the oldest unused operation from a group, so one counter per group is enough.
  *
  * @module
  */

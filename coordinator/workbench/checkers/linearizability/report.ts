@@ -47,8 +47,8 @@ export interface Nonlinearizable {
    */
   readonly fitsAfter: ReportedOperation | null;
   /**
-   * The first operation that could produce the required state but was invoked after `operation`
-   * completed. This suggests that a value was read before it was written.
+   * The earliest write that could explain the result of `operation` but started after `operation`
+   * had completed. If set, a value was probably read before it was written.
    */
   readonly fitsAfterLater: ReportedOperation | null;
   /** Concurrent operations that are not in the longest partial linearization. */

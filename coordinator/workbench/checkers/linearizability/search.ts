@@ -43,8 +43,8 @@ export interface SearchResult {
    */
   readonly kind: "linearized" | "stuck" | "configurations" | "steps" | "memory";
   /**
-   * The full linearization if one was found, otherwise the longest partial one at the furthest
-   * point that the search reached.
+   * The full linearization, if one was found. Otherwise, the longest of the partial linearizations
+   * that got furthest through the history.
    */
   readonly longest: Linearization;
   /**
@@ -70,8 +70,8 @@ export interface SearchResult {
 const ENDS_MAX = 8;
 
 /**
- * Number of extra search steps (about 1 ms) spent collecting states for the failure report once the
- * history is known to be nonlinearizable.
+ * Number of steps (about 1 ms) for which the search continues after the history is proved invalid.
+ * The extra steps collect details for the failure report.
  */
 const INFEASIBLE_STEPS = 50_000;
 
@@ -209,8 +209,8 @@ class Search {
   }
 
   /**
-   * Avoids needless backtracking by checking whether the operation that blocks the search is
-   * impossible to linearize.
+   * Checks whether the search is stuck on an operation that can never be linearized. If so,
+   * backtracking cannot help and the search can end early.
    */
   #checkFeasibility(): void {
     if (this.#checkedFront === this.#furthest || this.#steps < this.#nextCheckStep) return;
@@ -229,8 +229,8 @@ class Search {
   }
 
   /**
-   * Expands a configuration by trying to linearize each pending operation except the one that
-   * completes first.
+   * Tries each pending operation as the next step from configuration `from`. Skips the operation
+   * that completes first, because `#enter` has already tried it.
    */
   #tryPending(from: number): void {
     for (let slot = 0; slot < this.#window.slots && this.#kind === undefined; slot++) {
@@ -245,7 +245,10 @@ class Search {
     }
   }
 
-  /** Expands a configuration by linearizing one indeterminate operation of each candidate kind. */
+  /**
+   * Tries operations with unknown outcomes as the next step from configuration `from`. If several
+   * have the same effect, only one is tried.
+   */
   #tryIndeterminate(from: number): void {
     this.#load(from);
     const frontAt = this.#frontAt();

@@ -23,8 +23,9 @@ export interface TimedAction extends OperationSpan {
 export const NO_OPERATION = -1;
 
 /**
- * A sliding window that holds the operations that are pending just before a given operation
- * completes. Operations are identified by their rank, which is their position in completion order.
+ * A sliding window over a history. The window sits just before one operation's completion and holds
+ * all operations pending at that moment. Operations are identified by rank (their position in
+ * completion order).
  */
 export class OperationWindow {
   /** Indexes of the completed operations, in completion order. */

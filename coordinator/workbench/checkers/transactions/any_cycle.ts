@@ -47,8 +47,9 @@ export function anyNonadjacentCycle(
 }
 
 /**
- * Returns a graph with two copies of each vertex. Anti-dependency edges lead to the odd-numbered
- * copy, and all other edges lead to the even-numbered copy.
+ * Builds a graph in which no path has two anti-dependency edges in a row. Each vertex is split into
+ * two copies. Anti-dependencies lead to the odd-numbered copy, which has no outgoing
+ * anti-dependencies.
  */
 function splitVertices(graph: Graph, allowed: number): Graph {
   const anti = antiRelations(allowed);
@@ -72,8 +73,8 @@ function splitVertices(graph: Graph, allowed: number): Graph {
     const isOdd = vertex % 2;
     for (let e = graph.start[vertex >> 1]!; e < graph.start[(vertex >> 1) + 1]!; e++) {
       const target = graph.to[e]! * 2;
-      // An edge that leaves a hub (a synthetic vertex) inherits the relation of the edge that
-      // entered it.
+      // A hub is a synthetic vertex that only connects other vertices. A path keeps its dependency
+      // type when it passes through a hub.
       const hub = graph.relations[e]! & HUB;
       add(target, (graph.relations[e]! & free) | (isOdd ? 0 : hub));
       add(target + 1, isOdd ? hub : graph.relations[e]! & anti);

@@ -33,8 +33,8 @@ const BASE: readonly CycleKind[] = [
 ];
 
 /**
- * Each anomaly's depth in the implication graph. Elle searches in this order and skips anomalies
- * implied by one already found.
+ * Search order of the anomalies, lowest number first. As in Elle, an anomaly comes before those
+ * that it implies, so they can be skipped once it is found.
  */
 const DEPTHS: Readonly<Record<string, number>> = {
   "G-single-item": 0,

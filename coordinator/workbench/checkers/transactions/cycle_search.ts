@@ -107,8 +107,8 @@ function firstPath(vertex: number, kind: CycleKind): Path {
 }
 
 /**
- * If the path has visited its last vertex before, returns the part of the path up to that earlier
- * visit.
+ * If the last vertex also occurs earlier in `path`, returns the prefix that ends at that
+ * occurrence.
  */
 function firstVisit(path: Path): Path | undefined {
   for (let at = path.before; at !== undefined; at = at.before) {
@@ -128,8 +128,8 @@ function verticesAfter(path: Path, loopStart: Path): number[] {
 }
 
 /**
- * Handles a path that has looped back to one of its intermediate vertices by searching only that
- * loop for a cycle of the given kind.
+ * Searches a loop within a path for a cycle of the given kind. Called when the path revisits a
+ * vertex other than its starting vertex.
  */
 function searchLoop(
   subgraph: Subgraph,
@@ -147,7 +147,8 @@ function searchLoop(
       trieOrder(inside, ({ to }) => hashes[to]!),
     );
   }
-  // Elle starts from the loop's first vertex twice, but doing so once gives the same result.
+  // Try each starting vertex once. Elle tries the first vertex twice, which does not affect the
+  // result.
   for (const start of loop) {
     const found = searchFrom({ order: loop, out }, hashes, start, kind, budget);
     if (found !== undefined) return found;

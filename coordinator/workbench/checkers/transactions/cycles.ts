@@ -1,7 +1,7 @@
 /**
- * Finds and classifies dependency cycles in each strongly connected component. Like Elle, it first
- * determines which models are violated, then searches for one cycle of each possible kind, most
- * severe first, skipping kinds implied by an earlier result.
+ * Finds and classifies dependency cycles in each strongly connected component. As in Elle, the
+ * first step determines which consistency models are violated. The second step looks for one cycle
+ * of each kind, starting with the most severe. A kind is skipped if an earlier finding implies it.
  *
  * @module
  */
@@ -126,7 +126,8 @@ function cyclesOf(
   const present = graph.relations.reduce((mask, relations) => mask | relations, 0);
   const acyclic = new Set<string>();
   for (const { model, anomaly, free, antiDependenciesApart } of ACYCLIC) {
-    // Reuse the result if two models differ only in relations that the graph does not contain.
+    // Cache results by the edge types that actually occur in the graph. Different consistency
+    // models can then share one search.
     const cacheKey = `${free & present} ${antiDependenciesApart}`;
     if (violated.has(model) || acyclic.has(cacheKey)) continue;
     const cycle = antiDependenciesApart

@@ -11,8 +11,8 @@ export const RW = 4;
 export const PROCESS = 8;
 export const REALTIME = 16;
 /**
- * Marks an edge that leaves a synthetic hub vertex. Such an edge has the same relation as the edge
- * that entered the hub.
+ * Marks an edge that leaves a hub (a synthetic vertex). A path keeps its dependency type when it
+ * passes through a hub.
  */
 export const HUB = 32;
 /** An anti-dependency inferred from the real-time order of a key's writes. */
@@ -42,9 +42,9 @@ const INSERTION_SORT_MAX = 32;
 const RELATIONS_END = 128;
 
 /**
- * All-to-all edge sets larger than this are routed through synthetic hub vertices. Otherwise, a
- * system that serves every read from the same stale state would produce a quadratic number of
- * edges.
+ * Maximum number of direct edges between two groups of transactions. Larger groups are connected
+ * through synthetic hub vertices, so that the edge count does not grow quadratically. This matters
+ * when many transactions read the same stale state.
  */
 const ALL_TO_ALL_MAX = 4096;
 

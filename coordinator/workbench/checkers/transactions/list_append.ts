@@ -97,7 +97,7 @@ function createStateLookup(transactions: Transactions, orders: ListOrders): Stat
     before: (micro) => {
       const order = orders.order[key[micro]!]!;
       const rank = orders.rank[version[micro]!] ?? NO_INDEX;
-      // If the appended element was never read, it must come after all the elements that were.
+      // An element that was never read must come after every element that was read.
       return order[(rank === NO_INDEX ? order.length : rank) - 1] ?? initial + key[micro]!;
     },
     seen: (micro) => {

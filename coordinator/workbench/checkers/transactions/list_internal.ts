@@ -80,14 +80,15 @@ function findInternal(
 }
 
 /**
- * Expected state of a list after a read returned null. Strict mode treats the list as empty. Elle
- * does so only if an append follows, and otherwise accepts any result for the next read.
+ * Expected state of a list after a read returned null. Strict mode always treats the list as empty.
+ * Elle treats it as empty only if an append follows; otherwise, the next read may return anything.
  */
 const AFTER_NULL: Expected = { isExact: true, elements: [] };
 
 function matches(list: readonly Json[] | null, state: Expected, mode: CheckMode): boolean {
   if (state === AFTER_NULL) return mode === "compat" || (list ?? []).length === 0;
-  // Elle distinguishes null from an empty list, and strict mode must not be more lenient.
+  // Reject null even if an empty list is expected. Elle rejects it too, and strict mode must never
+  // accept more than Elle does.
   if (list === null && state.isExact) return false;
   const read = list ?? [];
   const { isExact, elements } = state;

@@ -30,8 +30,9 @@ export interface ListOrders {
   /** The index of each version in `order`, or {@linkcode NO_INDEX} if it is absent. */
   readonly rank: Int32Array;
   /**
-   * For each successful read, its length if it is a prefix of the key's longest read. Otherwise
-   * {@linkcode NULL_READ} or {@linkcode INCOMPATIBLE_READ}.
+   * The length of the list returned by each successful read. Holds {@linkcode NULL_READ} if the
+   * read returned null, or {@linkcode INCOMPATIBLE_READ} if the list is not a prefix of the key's
+   * longest list.
    */
   readonly prefix: Int32Array;
 }
@@ -76,8 +77,8 @@ function longestReads({
 }
 
 /**
- * Breaks ties between a key's longest reads as Elle does, by taking the last in Clojure set order.
- * Updates `longest` and returns whether there were any ties.
+ * Chooses one list when several reads of a key tie for longest. To match Elle, it picks the list
+ * that comes last in a Clojure set. Updates `longest` and returns whether there were any ties.
  */
 function breakTies(
   { count, outcome, start, writes, key, lists }: Transactions,
@@ -106,8 +107,8 @@ function breakTies(
 }
 
 /**
- * For each key with exactly one append that did not fail, returns the version of that append. The
- * entry is -1 if the key has no such append, and -2 if it has several.
+ * Finds the keys that were appended to exactly once, ignoring failed appends. Each key's entry is
+ * the appended version, -1 if there were no appends, or -2 if there were several.
  */
 function loneAppends({
   count,

@@ -14,9 +14,9 @@ import { FAIL, INFO, NO_INDEX, OK, identity } from "./transactions.ts";
 import type { Transactions } from "./transactions.ts";
 
 /**
- * Reports `G1a`, `G1b`, `duplicate-elements`, `incompatible-order` and `unwritten-value`. Elle has
- * no `unwritten-value` anomaly but throws if a key's longest read contains such a value, so compat
- * mode reports only that case.
+ * Reports `G1a`, `G1b`, `duplicate-elements`, `incompatible-order` and `unwritten-value`. Compat
+ * mode looks for unwritten values only in each key's longest read. That is the only place where
+ * Elle notices them (it throws an exception).
  */
 export function findListReads(
   transactions: Transactions,

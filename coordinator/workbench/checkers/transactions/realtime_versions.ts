@@ -1,11 +1,11 @@
 /**
- * Infers a register's version order from real time: if a transaction that accessed value A
- * completed before one that accessed B was invoked, A precedes B. Elle supports this
- * (`linearizable-keys?`), but Maelstrom does not enable it, and so accepts stale reads unless
- * transactions read before they write.
+ * Uses real time to infer the order of a register's values. Suppose one transaction accesses value
+ * A and completes, and then another starts and accesses value B. In that case, A precedes B. Elle
+ * supports this rule (`linearizable-keys?`), but Maelstrom does not enable it. Maelstrom therefore
+ * misses stale reads unless transactions read before they write.
  *
- * This is exact for a single register, which is linearizable if and only if no two values precede
- * each other (Gibbons and Korach 1997).
+ * The check is exact for a single register, which is linearizable if and only if no two values
+ * precede each other (Gibbons and Korach 1997).
  *
  * @module
  */
@@ -16,9 +16,9 @@ import { NO_INDEX, OK } from "./transactions.ts";
 import type { Transactions } from "./transactions.ts";
 
 /**
- * Number of neighboring writes to examine in each direction when looking for the values that follow
- * a given value. It is rare for more clients than this to write one key concurrently. Stale reads
- * of a single key are detected regardless of this limit.
+ * Number of earlier and later writes to examine when looking for a value's successors. A key rarely
+ * has more concurrent writers than this. Stale reads of a single key are detected regardless of
+ * this limit.
  */
 const NEARBY_WRITES = 16;
 
@@ -68,8 +68,8 @@ export function addRealtimeVersions(
   }
   for (const spans of byKey) {
     for (const [span, next] of successors(spans)) {
-      // Skip this edge. It indicates a stale read, which the edge in the opposite direction
-      // explains more clearly.
+      // If `next` was written before `span`, it appears to come later only because of a stale read.
+      // Skip this pair, because the reversed pair gives a clearer explanation of that read.
       if (isBefore(next.writer, span.writer)) continue;
       for (const accessor of [span.writer, ...readers.of(span.version)])
         if (!isBefore(accessor, next.writer)) edges.link(accessor, next.writer, RW_REALTIME);
@@ -135,13 +135,13 @@ function* successors(spans: Span[]): Generator<readonly [Span, Span]> {
 }
 
 /**
- * Returns a lookup function. Among the values that must follow a given value, it finds the one
- * whose first read or write completed earliest.
+ * Returns a function that finds a value's earliest known successor. Successors are ranked by when
+ * their first read or write completed.
  */
 function firstDoneAfter(spans: readonly Span[]): (span: Span) => Span | undefined {
   const byLast = spans.toSorted((a, b) => a.invokedLast - b.invokedLast);
-  // For each suffix of the list, remember the two spans that completed first. Two are needed
-  // because the first may be the span being looked up.
+  // For each suffix of the list, remember the earliest span to complete and the runner-up. The
+  // runner-up is needed because a span cannot be its own successor.
   const first: Span[] = [];
   const second: (Span | undefined)[] = [];
   for (let at = byLast.length - 1; at >= 0; at--) {

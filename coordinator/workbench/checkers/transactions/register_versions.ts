@@ -62,8 +62,9 @@ export interface VersionOrder {
 }
 
 /**
- * Infers the version order and reports `cyclic-versions` for each cycle. On a cycle, compat mode
- * discards the order for all keys, like Elle; strict mode discards it only for the affected keys.
+ * Infers the order in which each key's values were written. If the order contains a cycle, reports
+ * `cyclic-versions`. Strict mode then discards the order of the affected keys, whereas compat mode
+ * follows Elle and discards the order of all keys.
  */
 export function versionOrder(
   transactions: Transactions,

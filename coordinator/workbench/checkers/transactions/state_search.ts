@@ -1,8 +1,8 @@
 /**
- * Searches a component of any size for a cycle of a given kind, breadth-first over (transaction,
- * path state) pairs. Visiting each pair once bounds time and memory. Walks that repeat a
- * transaction are skipped, so a cycle may be missed here, but `any_cycle.ts` still detects that one
- * exists.
+ * Finds a cycle of a given kind by breadth-first search over (transaction, path state) pairs. Each
+ * pair is visited once, so the search scales to large components. It skips paths that repeat a
+ * transaction and can therefore miss a cycle. In that case, `any_cycle.ts` still detects the
+ * violation.
  *
  * @module
  */
@@ -134,7 +134,10 @@ function statesAfter(
   return after;
 }
 
-/** Returns the mask of requirements met after following an edge with `relations`. */
+/**
+ * Updates the bitmask `met`, which records the required edge types that a path contains, after the
+ * path follows one more edge.
+ */
 function metAfter(met: number, relations: number, { required }: CycleKind): number {
   return required.reduce(
     (all, mask, at) => ((relations & mask) === 0 ? all : all | (1 << at)),

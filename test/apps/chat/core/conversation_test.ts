@@ -100,7 +100,7 @@ describe.each(seeds(20, 500))("Conversation (seed %s)", (seed) => {
     expect(reported.sort()).toEqual([...known].sort());
   });
 
-  it("reconstructs the state after any number of events", () => {
+  it("reconstructs its state at any earlier point", () => {
     const conversation = conversationOf(all);
     for (const count of [0, 1, 17, all.length])
       expect(conversation.at(count)).toEqual(conversationOf(all.slice(0, count)).now);
@@ -169,7 +169,7 @@ describe("Conversation", () => {
     expect(conversation.stableCount(2 * QUIET_MS)).toBe(20);
   });
 
-  it("assigns a name to the first participant who uses it and adds a suffix for later users of that name", () => {
+  it("adds a suffix to a name that another participant used first", () => {
     const events: ChatEvent[] = [];
     for (const id of ["k1", "k2", "k3"])
       createParticipant(id, events).execute({ kind: "join", name: "alice" });

@@ -32,7 +32,7 @@ describe("decide", () => {
     expect(eventOf({ kind: "say", text: "hello" }, { nowMs: 200 }).orderMs).toBe(200);
   });
 
-  it("rejects a message sent before joining, a second join, and a rename to the current name", () => {
+  it("rejects commands that are invalid in the participant's current state", () => {
     expect(reasonOf({ kind: "say", text: "hello" })).toBe("join the chat first");
     expect(reasonOf({ kind: "join", name: "ann" }, "ann")).toBe("already joined as ann");
     expect(reasonOf({ kind: "rename", name: "ann" }, "ann")).toBe("your name is already ann");

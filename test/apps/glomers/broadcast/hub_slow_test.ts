@@ -78,7 +78,7 @@ describe("hub broadcast", () => {
   });
 
   it.each(KILL_SCENARIOS)(
-    "loses only writes that a killed node had recently accepted, with no disk and %s",
+    "without a disk, loses only writes accepted shortly before a kill (%s)",
     async (_, plan) => {
       for (let seed = 1; seed <= runs(3, 20); seed++) {
         const tested = await runTrial(withoutDisk(program), {
@@ -92,8 +92,8 @@ describe("hub broadcast", () => {
         for (const { node, atMs } of lostWrites(tested)) {
           const end = kills.find(({ atNs, nodes }) => atNs / 1e6 >= atMs && nodes!.includes(node));
           expect(end, `seed ${seed}: ${node} at ${atMs}`).toBeDefined();
-          // Even with reliable links, a kill can lose a write during the epoch it spends at the
-          // receiving node or the epoch it spends at the hub.
+          // A write waits up to one epoch at the node that accepted it and up to one more at the
+          // hub. A kill during that time can lose the write, even if links are reliable.
           if (plan.faults === undefined) expect(end!.atNs / 1e6 - atMs).toBeLessThan(2000);
         }
       }
@@ -145,7 +145,7 @@ describe("hub broadcast", () => {
     expect(outcome.problems).toEqual([]);
   });
 
-  it("sends at most two extra broadcasts for batches that arrive just after a long epoch ends", async () => {
+  it("sends at most two extra broadcasts for late batches", async () => {
     const node = startInitializedNode(program, { args: ["--epoch-ms=2000"] });
     const waits: number[] = [];
     for (let epoch = 1; epoch <= 3; epoch++) {

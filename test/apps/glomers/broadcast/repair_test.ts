@@ -74,7 +74,7 @@ describe("Repairs", () => {
     expect(a.sent).toEqual([]);
   });
 
-  it("sends only one message for a digest check, and two for a sync session, if the replicas already match", () => {
+  it("sends the minimum number of messages when the replicas already match", () => {
     const [a, b] = [side("a", numbers(0, 50)), side("b", numbers(0, 50))];
     a.repairs.sendDigest("b", 0);
     expect(exchange(a, b, 0)).toBe(1);
@@ -111,7 +111,7 @@ describe("Repairs", () => {
     expect(attemptsAtMs).toEqual([0, 500, 1250]);
   });
 
-  it("falls back to a full transfer and resets the backoff only after the peer responds", () => {
+  it("does not reset the backoff or try a full transfer until the peer responds", () => {
     const a = side("a", [1, 2]);
     a.repairs.begin("b", 0, Infinity);
     for (const nowMs of [0, 500]) a.repairs.sweep(nowMs);
@@ -141,7 +141,7 @@ describe("Repairs", () => {
     expect(a.repairs.isInSync("b")).toBe(true);
   });
 
-  it("sends the newest elements first when they do not all fit in one message, and syncs the rest later", () => {
+  it("sends the newest elements first when the set does not fit in one message", () => {
     const [a, b] = [side("a", numbers(0, 200).map(long)), side("b", [])];
     a.repairs.begin("b", 0, Infinity);
     a.repairs.sweep(0);

@@ -157,7 +157,7 @@ function createNodeWithPeer(...args: string[]): {
 const SEND: Body = { type: "send", msg_id: 9, key: "k", msg: "m" };
 
 describe("kafka-lanes node", () => {
-  it("delays client requests until it has recovered from all peers, and rejects them on timeout", async () => {
+  it("holds client requests until recovery completes or the requests time out", async () => {
     const { driven, join } = createNodeWithPeer();
     driven.receive(SEND);
     await nextTurn();
@@ -240,7 +240,7 @@ describe("kafka-lanes node", () => {
     expect(driven.bodies()).toMatchObject([{ type: "send_ok", offset: 2 }]);
   });
 
-  it("rejects an unknown session, and rejoins when its own session is rejected", async () => {
+  it("rejects unknown peer sessions and rejoins when a peer rejects its session", async () => {
     const { driven, join } = createNodeWithPeer();
     await join({});
     driven.bodies();

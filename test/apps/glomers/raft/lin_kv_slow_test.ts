@@ -180,8 +180,8 @@ describe("lin-kv on Raft", () => {
       else if (startedNs.get(id)! > 5e9) latenciesMs.push((timeNs - startedNs.get(id)!) / 1e6);
     }
     expect(latenciesMs.length).toBeGreaterThan(100);
-    // An operation takes four 10 ms hops (to the leader, to its followers, and back), plus two more
-    // if it must wait for a batch that is already in flight.
+    // An operation takes four hops of 10 ms each: to the leader, on to the followers, and back the
+    // same way. Waiting for an earlier batch can add two more hops.
     expect(Math.max(...latenciesMs)).toBeLessThanOrEqual(60);
   });
 

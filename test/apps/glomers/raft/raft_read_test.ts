@@ -56,7 +56,7 @@ describe("a Raft read", () => {
     expect(b.readable).toEqual([["r", 3]]);
   });
 
-  it("shares a single heartbeat round with all other reads that queued up during the previous round", () => {
+  it("shares one heartbeat round with other queued reads", () => {
     const cluster = new Cluster(["a", "b", "c"]);
     cluster.elect("a");
     cluster.network = [];

@@ -58,7 +58,7 @@ describe("a Raft snapshot", () => {
     expect(member.terms).toEqual([1, 1, 1]);
   });
 
-  it("preserves later log entries only if the log agrees with the snapshot's last index and term", () => {
+  it("preserves the log entries that follow it only if the log matches the snapshot", () => {
     for (const [term, left] of [
       [1, [1]],
       [2, []],

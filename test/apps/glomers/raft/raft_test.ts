@@ -32,7 +32,7 @@ describe("a leader", () => {
     expect(cluster.of("c").applied).toEqual(["x", "y"]);
   });
 
-  it("steps down when it cannot reach a majority, and has its uncommitted entries overwritten", () => {
+  it("steps down and loses its uncommitted entries when it cannot reach a majority", () => {
     const cluster = new Cluster(["a", "b", "c"]);
     cluster.elect("a");
     cluster.isolated.add("a");
@@ -87,15 +87,15 @@ describe("a leader", () => {
   });
 
   it("does not commit an entry from an earlier term by counting replicas (Raft paper, figure 8)", () => {
-    // The member has the uncommitted entry "2.1" from term 2. Another member led term 3, and this
-    // one now leads term 4.
+    // Member "a" has the uncommitted entry "2.1" from term 2. It missed term 3 and becomes the
+    // leader in term 4.
     const member = new Member("a", { ids: FIVE });
     member.receive("e", append(2, { entries: entries(1, 2) }));
     makeLeader(member, 4);
     const agreeUpTo = (from: string, index: number): void =>
       member.raft.receive(from, appendResponse(4, { index }), ELECTION_MS_MAX);
-    // A majority has "2.1" but no entry of term 4, so a member with a term 3 log could still be
-    // elected.
+    // A majority has stored "2.1", but nothing from term 4. A member with entries from term 3 could
+    // still win an election and overwrite "2.1".
     agreeUpTo("b", 2);
     agreeUpTo("c", 2);
     agreeUpTo("d", 2);
@@ -127,7 +127,7 @@ describe("a leader", () => {
 });
 
 describe("a follower", () => {
-  it("rejects entries whose predecessor does not match and suggests an index to retry from", () => {
+  it("rejects an append and suggests a retry index when the preceding entry does not match", () => {
     const member = new Member("a");
     const far = append(1, { prevIndex: 3, prevTerm: 1, entries: entries(1) });
     expect(member.receive("b", far)).toMatchObject({ agreed: false, index: 0 });

@@ -74,7 +74,7 @@ test("passes a job from a host at capacity to a host with spare capacity", async
   expect(available.requested).toEqual([R1]);
 });
 
-test("passes a job to another host even if the host that declined it has a clock that is ahead", async () => {
+test("passes a declined job to a second host even if the first host's clock is ahead", async () => {
   const { queue, host } = fixture();
   const { now } = Date;
   const clock = vi.spyOn(Date, "now").mockImplementation(() => now() + 600_000);

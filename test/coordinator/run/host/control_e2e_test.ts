@@ -23,7 +23,7 @@ async function fixture() {
   return { redis, keys, kill, reader: new ControlReader(redis, keys) };
 }
 
-test("returns commands in order and exactly once, skipping those sent before the first read", async () => {
+test("returns only the commands sent since the previous read, in order", async () => {
   const { kill, reader } = await fixture();
   await kill("early");
   expect(await reader.read()).toEqual([]);

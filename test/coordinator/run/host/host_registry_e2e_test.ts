@@ -37,7 +37,7 @@ test("announce() returns this host and previously registered hosts with their ca
   expect(both).toContainEqual({ id: "b/2", capacity: 20 });
 });
 
-test("drops a host that sends no heartbeat for one lease period and adds it back when heartbeats resume", async () => {
+test("removes a host when its heartbeats time out and adds it back when they resume", async () => {
   const { registries } = await fixture("a/1", "b/2");
   const [a, b] = registries as [HostRegistry, HostRegistry];
   await b.announce(0);

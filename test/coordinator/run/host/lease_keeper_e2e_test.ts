@@ -31,7 +31,7 @@ async function fixture(timeoutMs = 60_000) {
   return { store, leases, keeper, lost, commands, isOverdue: () => isOverdue };
 }
 
-test("renews leases and reports one that another process has taken", async () => {
+test("renews its leases and reports any lease that another process has taken", async () => {
   const { store, leases, keeper, lost } = await fixture();
   await leases.acquire(r1, "here/1");
   await store.redis.pexpire(store.keys.lease(r1), LEASE_MS / 2);

@@ -26,7 +26,7 @@ async function fixture() {
   return { redis, keys, leases: new Leases(redis, keys) };
 }
 
-test("grants a lease to exactly one of many callers and gives the same result when they retry", async () => {
+test("grants a lease to exactly one of many callers, even when they retry", async () => {
   const { leases } = await fixture();
   const hosts = Array.from({ length: 20 }, (_, i) => `host/${i}`);
   const got = await Promise.all(hosts.map((host) => leases.acquire(R1, host)));

@@ -48,7 +48,7 @@ test("relays a tick within two intervals even if its scheduled time is in the fu
   for (const [, atMs] of ticked) expect(atMs).toBe(2 * PERIOD_MS);
 });
 
-test("allows at most half an interval of slack for late ticks when the interval is short", async () => {
+test("limits the allowance for late ticks to half of the tick interval", async () => {
   expect(await spread(0, ["a", "b"], 10)).toEqual([
     ["a", 5],
     ["b", 10],

@@ -79,7 +79,7 @@ test("does not pause a robot twice, and resumes all robots when the plan changes
   expect(commands.slice(-2).map(({ robot }) => robot)).toEqual([R1, R2]);
 });
 
-test("deletes a robot's share of the secret only if other robots have the same words, and notifies every host", async () => {
+test("tells all hosts to delete a robot's share of the secret only if the share is redundant", async () => {
   const rule: Rule = { kind: "crash-amnesia", everyMs: 100, downMs: 5, robots: [R1] };
   const { commands, store, deletedShares, control } = await fixture(rule);
   // Wait for the rule to fire at least twice. The robot's share of the secret must not be deleted,
@@ -98,7 +98,7 @@ test("deletes a robot's share of the secret only if other robots have the same w
   expect(commands).toEqual([]);
 });
 
-test("a store-amnesia rule deletes the winner key and the run's epoch, but only after a robot has won", async () => {
+test("a store-amnesia rule simulates Redis data loss only after a robot has won", async () => {
   const { store, nemesis } = await fixture({ kind: "store-amnesia", everyMs: 100 });
   const { epoch } = (await store.describe())!;
   await sleep(300);

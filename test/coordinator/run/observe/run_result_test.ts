@@ -150,7 +150,7 @@ test.each<[string, readonly HearsayEvent[], RegExp]>([
   expect(late).toContain("4000 ms");
 });
 
-test("lists an interruption before other problems and does not also report the missing result file", () => {
+test("reports an interruption as the first problem, in place of the missing-file error", () => {
   const interruption = "no winner within 60000 ms: 1 of 2 robots knew every word";
   expect(problemsOf(ending([], { interruption }))).toEqual([interruption]);
   const violated: HearsayEvent = { kind: "invariant-violated", robot: "r1", count: 1, reason: "x" };

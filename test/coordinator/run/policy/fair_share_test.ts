@@ -33,7 +33,7 @@ test("assigns every robot, up to the total capacity", () => {
   );
 });
 
-test("gives all hosts with spare capacity the same number of robots, to within one", () => {
+test("keeps robot counts within one of each other on hosts that have spare capacity", () => {
   fc.assert(
     fc.property(hosts, robots, (list, count) => {
       fc.pre(list.length > 0);

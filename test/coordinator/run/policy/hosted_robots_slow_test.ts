@@ -1,6 +1,7 @@
 /**
- * Tests the host policy in simulation. Under host, Redis and robot faults, each robot must run on
- * one host and restart promptly, and the assignment must become balanced and stable.
+ * Tests the hosts' scheduling policy under simulated host, Redis and robot faults. Each robot must
+ * run on only one host and restart promptly. Eventually, the robots must be spread evenly across
+ * the hosts and stop moving.
  */
 import { expect, test } from "vitest";
 
@@ -16,8 +17,8 @@ import { hostSystem } from "./hosts/host_system.ts";
 const SLOTS = 7;
 
 /**
- * Base scenario. Its long gossip interval makes faults last 10 to 30 s, which is several lease
- * periods.
+ * Base scenario. Fault durations scale with the gossip interval, so a long interval is used. Faults
+ * then last 10 to 30 s, which is long enough for leases to expire.
  */
 const BASE = { ...DEFAULT_SCENARIO, system: "hosts", gossipMs: 2000, latencyJitterMs: 0 };
 
@@ -28,7 +29,7 @@ function scenarioOf(seed: string, settledMs: number): Scenario {
   return { ...scenario, plan: { rules }, convergenceRoundsMax: settledMs / BASE.gossipMs };
 }
 
-test("runs each robot on one host, moves it when that host fails, and rebalances after the faults end", () => {
+test("keeps each robot on exactly one host through failover and rebalancing", () => {
   const run = simulateSystem(hostSystem({ slots: SLOTS, broken: 0 }));
   for (const seed of seeds(200, 3000))
     expect(run(scenarioOf(seed, 24_000)).violations, `seed ${seed}`).toEqual([]);

@@ -22,7 +22,7 @@ function delays(policy: RestartPolicy, crashes: number, uptimeMs: number, random
   return Array.from({ length: crashes }, () => policy.recordCrash(uptimeMs, random));
 }
 
-test("doubles the restart delay, up to the maximum, each time a robot crashes soon after starting", () => {
+test("doubles the restart delay after each early crash, up to the maximum", () => {
   expect(delays(new RestartPolicy(), 8, 10)).toEqual([100, 200, 400, 800, 1600, 3200, 5000, 5000]);
 });
 
@@ -62,7 +62,7 @@ test("keeps the delay within bounds for any uptime and jitter", () => {
   );
 });
 
-test("stops restarting a robot that crashes soon after starting too many times in a row", () => {
+test("stops restarting a robot after too many consecutive early crashes", () => {
   const policy = new RestartPolicy();
   expect(delays(policy, EARLY_CRASHES_MAX, 0)).not.toContain(undefined);
   expect(policy.recordCrash(0, MAX_RANDOM)).toBeUndefined();

@@ -21,8 +21,8 @@ const NOWHERE = "redis://:hunter2@127.0.0.1:1";
 const NO_PATH = { PATH: "/nonexistent" };
 
 /**
- * Calls `findRedis` and stops the resulting server when the test ends. Unless `options` overrides
- * the defaults, there is no Redis server to find.
+ * Calls `findRedis` and stops the resulting server when the test ends. With the default options,
+ * the search finds no server.
  */
 async function find(options: Partial<FindOptions>): Promise<FoundRedis> {
   const directory = options.cacheDir ?? (await temporaryDirectory());
@@ -161,8 +161,8 @@ describe("findRedis without a running server", () => {
     );
     for (const reason of [
       "127.0.0.1:6379: cannot reach Redis at redis://127.0.0.1:1: connection refused",
-      "PATH: none",
-      ".cache/redis: cannot start a private Redis server: cannot open shared object file",
+      "PATH: no server executable found",
+      "cache: cannot start a private Redis server: cannot open shared object file",
       "packages: apt-get not found",
       /docker: (docker|docker-compose.yml) not found/,
     ]) {

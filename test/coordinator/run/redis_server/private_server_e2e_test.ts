@@ -157,8 +157,8 @@ describe("stop", () => {
   it("kills a server that ignores SIGTERM", async () => {
     const binary = redisBinary();
     const path = join(await temporaryDirectory(), "redis-server");
-    // Do not exec: Redis would install its own SIGTERM handler, so the shell has to ignore the
-    // signal.
+    // Run Redis as a child of a shell that ignores SIGTERM. Using `exec` would not work, because
+    // Redis installs its own SIGTERM handler.
     const ignoresSigterm = `#!/bin/sh\ntrap "" TERM\n"${binary.path}" "$@" &\nwhile :; do wait; done\n`;
     await writeFile(path, ignoresSigterm);
     await chmod(path, 0o755);

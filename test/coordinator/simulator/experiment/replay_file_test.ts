@@ -83,7 +83,7 @@ test("rejects version 1 replay files from both the sim and test commands", () =>
 test.for([
   ["version", 3, "version must be 2, got 3"],
   ["trace", "xyz", 'trace must be 16 hexadecimal digits, got "xyz"'],
-  ["violation", undefined, "violation must be an object, got nothing"],
+  ["violation", undefined, "violation must be an object, got undefined"],
   ["more", 1, 'the file must not have the field "more"'],
   ["scenario.robots", 0, "scenario.robots must be an integer from 1 to 10000000, got 0"],
   ["scenario.copies", 11, "scenario.copies must be at most the number of robots, got 11"],

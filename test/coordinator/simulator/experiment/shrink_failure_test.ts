@@ -44,7 +44,7 @@ function outcomeOf(scenario: Scenario, overrides: Partial<SimulationOutcome>): S
 }
 
 describe("shrinking a safety violation", () => {
-  test("preserves the original violation even if another checker fails first in smaller scenarios", () => {
+  test("keeps the original violation even if shrinking triggers an additional one", () => {
     const run = simulator((scenario) => {
       const checkers = scenario.robots > 3 ? ["a"] : scenario.robots > 2 ? ["b", "a"] : ["b"];
       return outcomeOf(scenario, { violations: violations(...checkers) });

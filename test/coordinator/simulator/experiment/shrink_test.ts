@@ -203,13 +203,13 @@ test("tries other seeds if a smaller scenario passes with the original seed", ()
   expect(scenario).toMatchObject({ seed: "7~3", robots: 2, words: 1 });
 });
 
-test("stops at the smallest scenario that still fails, and returns undefined for a passing scenario", () => {
+test("never returns a scenario that passes", () => {
   const fails = failsWhen(({ robots }) => robots >= 5);
   expect(shrinkBig(fails).scenario.robots).toBe(5);
   expect(shrink(BIG, () => undefined)).toBeUndefined();
 });
 
-test("is deterministic, limits the number of runs and never runs the same scenario twice", () => {
+test("tries a deterministic, bounded sequence of distinct scenarios", () => {
   const seen: string[] = [];
   const fails: Fails = (scenario) => {
     seen.push(JSON.stringify(scenario));

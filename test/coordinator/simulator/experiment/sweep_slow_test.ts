@@ -1,7 +1,6 @@
 /**
- * Tests that running a range of seeds gives the same results with any number of threads, and that
- * partial results are kept after an abort or a worker crash. Uses real threads with a fake
- * simulator.
+ * Tests running a range of seeds on real threads with a fake simulator. Results must not depend on
+ * the number of threads. Partial results must be kept after an abort or a worker crash.
  */
 import { expect, test } from "vitest";
 
@@ -42,7 +41,7 @@ test("gives the same results as a sequential loop, with either one or four threa
   expect(four).not.toHaveProperty("died");
 });
 
-test("generates random faults for each seed in swarm mode without changing settings marked as fixed", async () => {
+test("randomizes faults in swarm mode but preserves fixed settings", async () => {
   const seeds = { first: 1, last: 30 };
   const fixed = ["exchange"] as const;
   const { base } = series();
@@ -94,7 +93,7 @@ test("reports monotonically increasing progress", async () => {
   expect(progress.at(-1)).toBe(40);
 });
 
-test("when aborted, returns the results up to the first unfinished seed and the seed to resume from", async () => {
+test("returns partial results and the next seed to run when aborted", async () => {
   const abort = new AbortController();
   const seeds = { first: 10, last: 100_000 };
   const result = await fakeSweep({

@@ -34,8 +34,8 @@ function createLayout(count: number, of: number[][]) {
 }
 
 /**
- * Initial word assignments whose bitsets fit in one 32-bit block, span several blocks, or differ
- * only in the last block.
+ * Ways to distribute the secret among the robots. They cover bitsets with one 32-bit block, bitsets
+ * with several blocks, and bitsets that differ only in the last block.
  */
 const LAYOUTS = [
   createLayout(12, shares(12)),

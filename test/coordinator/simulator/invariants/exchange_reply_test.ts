@@ -21,8 +21,8 @@ function setup(overrides: Partial<GroundTruth> = {}, ...shares: number[][]) {
 }
 
 /**
- * Has r1, which knows words 1 and 2, send the given replies to r2, and returns the resulting
- * violations.
+ * Simulates r1 sending the given replies to r2, and returns any violations. Robot r1 knows words 1
+ * and 2 of the secret.
  */
 function checkReplies(
   request: Partial<SecretMessage>,
@@ -219,7 +219,7 @@ describe("ExchangeModel replies", () => {
     },
   );
 
-  test("validates a reply against the words that the robot knows after merging the incoming message", () => {
+  test("expects a robot's reply to account for the words it has just received", () => {
     const { checker, first } = setup();
     const request = messageFrom(1, { ...pushPull, summary: setOf([1]), update: entriesOf(4) });
     checker.receiving(first, request, 5);

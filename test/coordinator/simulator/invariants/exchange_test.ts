@@ -38,7 +38,7 @@ describe("ExchangeModel ticks", () => {
     ["pull", true, false],
     ["push", false, true],
   ])(
-    "requires the first message of a %s exchange to have a summary and the correct request and offer flags",
+    "checks the summary and flags in the first message of a %s exchange",
     (exchange, wantsUpdate, offersUpdate) => {
       const flags = { wantsUpdate, offersUpdate };
       expect(violationMessages(ticks({ exchange }, [1, { ...OPENING, ...flags }]))).toEqual([]);

@@ -115,7 +115,7 @@ test.each([
   expect(violationMessages(checker)).toEqual(["r2 panicked without receiving a conflicting word"]);
 });
 
-test("reports a panic if the only conflicting word arrived before the last restart", () => {
+test("does not accept a conflict from before a restart as the cause of a panic", () => {
   const { checker, robot } = setup(1);
   checker.receiving(robot, messageFrom(0, { update: [{ index: 1, value: FORGED }] }));
   checker.generationEnded(robot, true, 3);

@@ -125,7 +125,7 @@ test("reports a robot that gains a word after its message handler has returned",
   expect(violationMessages(checker)).toHaveLength(1);
 });
 
-test("reports a robot whose state was changed by the message that made it panic", () => {
+test("reports a robot that changes its state while panicking on a message", () => {
   const { checker, robot } = setup(1);
   checker.receiving(robot, messageFrom(1, { update: entriesOf(2, 3) }), 0);
   robot.learn(2);
@@ -158,7 +158,7 @@ test("reports a robot that restarts with words that a fault had deleted", () => 
   ]);
 });
 
-test("reports a robot that starts for the first time with words that a fault had deleted", () => {
+test("reports a robot that still has its words although they were deleted before its first start", () => {
   const checker = new Monotone(truth());
   checker.forgot(0);
   checker.generationStarted(new FakeRobot(0, [1]), 9);

@@ -94,7 +94,7 @@ test("does not count words that were received but not merged", () => {
   expect(violationMessages(checker)).toHaveLength(1);
 });
 
-test("reports a violation if all robots have started and none of them has a particular word", () => {
+test("reports a word of the secret that no robot has after startup", () => {
   const { checker } = setup([0, 1, 2], [3, 4, 5], [7]);
   expect(violationMessages(checker)).toEqual(["no robot has word 6 after all robots have started"]);
 });

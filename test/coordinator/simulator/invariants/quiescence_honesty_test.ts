@@ -29,7 +29,7 @@ test("counts a 'done' report as early if another robot is still missing a word",
   expect(checker).toMatchObject({ doneCount: 3, earlyCount: 2, violations: [] });
 });
 
-test("does not count a 'done' report as early if all robots know every word, even if some are not done yet", () => {
+test("does not count a 'done' report as early once all robots know the whole secret", () => {
   const { checker, robots } = setup([0, 1], [2, 3, 4], [5, 6, 7]);
   for (const robot of robots) deliverWords(checker, robot, ALL);
   checker.done(robots[1]!, 1);

@@ -103,7 +103,7 @@ describe("playground", () => {
     await eventually(async () => (await page.textContent("#trace")) === before);
   });
 
-  it("stays paused when settings change, and discards a partition that is healed immediately", async () => {
+  it("leaves a paused run unchanged if a partition is started and immediately healed", async () => {
     const { page } = await open("robots=20");
     await page.click("#play");
     const pausedAt = await page.textContent("#seconds");
@@ -131,7 +131,7 @@ describe("playground", () => {
     expect(errors).toEqual([]);
   });
 
-  it("when runs are shown side by side, describes the selected robot in the run that has focus", async () => {
+  it("shows robot details from the focused panel in a side-by-side comparison", async () => {
     const { page, errors } = await open("seed=2&exchange=all");
     await page.click("#play");
     await page.keyboard.press("Home");

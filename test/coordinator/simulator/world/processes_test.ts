@@ -42,7 +42,7 @@ describe("crash faults", () => {
     expect(stepsOf(run, "generation-ended").length).toBeGreaterThan(1);
   });
 
-  test("the crash-amnesia fault deletes a robot's initial words unless they include the last copy of a word", () => {
+  test("the crash-amnesia fault deletes a robot's share of the secret only if other copies exist", () => {
     const rule: Rule = { kind: "crash-amnesia", everyMs: 400, downMs: 50, robots: ["r1"] };
     const run = runChecked([rule]);
     const [forgot] = stepsOf(run, "forgot-share");

@@ -68,7 +68,7 @@ describe("swarmScenario", () => {
     }
   });
 
-  test("generates valid scenarios that name only existing robots and inject faults for 5 to 15 gossip periods", () => {
+  test("generates valid scenarios with a fault phase of 5 to 15 gossip periods", () => {
     for (const scenario of SCENARIOS) {
       expect(scenarioSchema.parse(scenario)).toEqual(scenario);
       const names = Array.from({ length: 10 }, (_, i) => `r${i + 1}`);
@@ -134,7 +134,7 @@ test.for([1, 2, 3, 4, 1000, ROBOTS_MAX])("generates valid scenarios for %d robot
 });
 
 test.for([2, 3, 10])(
-  "with %d robots, never generates a rule that lists all robots or lists one twice",
+  "lists a proper subset of the %d robots in each rule, without duplicates",
   (robots) => {
     const rules = scenarios(300, { ...DEFAULT_SCENARIO, robots }).flatMap(({ plan }) => plan.rules);
     const lists = rules.flatMap((rule) =>

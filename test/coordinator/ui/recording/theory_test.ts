@@ -1,6 +1,6 @@
 /**
- * Tests the theoretical predictions against known values and against a Monte Carlo simulation of
- * the textbook protocols that is independent of the engine.
+ * Tests the theoretical predictions against known values and against a Monte Carlo simulation. The
+ * simulation implements the textbook gossip protocols without using the engine.
  *
  * @module
  */
@@ -101,7 +101,7 @@ describe.each(EXCHANGES)("%s", (exchange) => {
     }
   });
 
-  test("predicts that higher message loss takes more rounds but that the rumor still reaches every robot", () => {
+  test("predicts that message loss slows the rumor but does not stop it", () => {
     let before = 0;
     for (const loss of [0, 0.1, 0.3, 0.6, 0.9]) {
       const { rounds, informed } = spreadLossy(500, exchange, loss);

@@ -22,7 +22,7 @@ test("counts operations and passes when no availability goal is set", () => {
   });
 });
 
-test("misses a goal of total availability if any operation has an unknown outcome or never completes", () => {
+test("fails a 100% availability goal if an operation has an unknown outcome or never completes", () => {
   expect(availability(historyOf(3, 0), "compat", "total").valid).toBe(true);
   expect(availability(historyOf(3, 1), "compat", "total").valid).toBe(false);
   expect(availability(historyOf(3, 0).slice(0, -1), "compat", "total").valid).toBe(false);
@@ -54,7 +54,7 @@ test("computes the same availability as recorded Maelstrom runs", () => {
     expect(availability(historyOf(ok, all - ok), "compat").okFraction).toBe(Math.fround(fraction));
 });
 
-test("reports an empty history as valid in compat mode and unknown in strict mode when a goal is set", () => {
+test("an empty history meets an availability goal in compat mode but is inconclusive in strict mode", () => {
   expect(availability([], "compat", "total")).toMatchObject({ valid: true, okFraction: 1 });
   expect(availability([], "strict", "total").valid).toBe("unknown");
   expect(availability([], "strict").valid).toBe(true);

@@ -140,14 +140,14 @@ test("throws on a non-integer delta", () => {
   );
 });
 
-test("represents the possible sums of 20,000 small indeterminate increments as one exact range", () => {
+test("tracks the possible counter values exactly for 20,000 small increments with unknown outcomes", () => {
   const history = Array.from({ length: 20_000 }, (_, at) => add((at % 10) - 5, "info")).flat();
   const { acceptable, exact } = counter([...history, ...finalRead(-3)], "strict");
   expect(acceptable).toEqual([[-30_000, 20_000]]);
   expect(exact).toBe(true);
 });
 
-test("returns unknown for a plausible read when there are too many possible sums to track exactly", () => {
+test("returns an unknown verdict when there are too many possible counter values to verify a read", () => {
   const apart = Array.from({ length: 40 }, (_, at) => add(3 * 2 ** at, "info")).flat();
   const check = (value: number) => counter([...apart, ...finalRead(value)], "compat");
   expect(check(4)).toMatchObject({ valid: "unknown", exact: false });

@@ -48,8 +48,8 @@ test("matches Jepsen's results on all recorded histories", () => {
       stale: actual.stale,
       "stable-latencies": actual.stableLatencies,
       "lost-latencies": actual.lostLatencies,
-      // Jepsen never reports duplicates, because it mistakenly looks for elements that occur less
-      // than once.
+      // Jepsen never reports duplicates because of a bug: it tests `count < 1` instead of
+      // `count > 1`.
       duplicated: {},
       "duplicated-count": 0,
     }).toEqual({
@@ -112,7 +112,7 @@ test("lists stale elements by descending latency, with ties in reverse order", (
   expect(worstStale.map(({ element }) => element)).toEqual([9, 8, 7, 6, 5, 4, 3, 2]);
 });
 
-test("treats an element as missing only in reads invoked after it was acknowledged or seen", () => {
+test("allows a read to omit an element that had not yet been acknowledged or seen", () => {
   const [begin, end] = read([]);
   const concurrent = setFull([begin!, ...added(1, 1), end!], "compat");
   expect(concurrent).toMatchObject({ valid: "unknown", neverRead: [1], lostCount: 0 });

@@ -53,7 +53,7 @@ describe("WallClock", () => {
     expect(done).toEqual([0, 1, 2, 3, 4, 5]);
   });
 
-  it("never fires a timer early, and the median timer is less than 1 ms late", async () => {
+  it("never fires timers early and keeps the median delay under 1 ms", async () => {
     // Retry, since a busy machine can delay a single measurement.
     await eventually(async () => {
       const lateNs = await measureLatenessNs();

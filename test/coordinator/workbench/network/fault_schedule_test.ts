@@ -123,8 +123,8 @@ describe("randomPartition", () => {
     );
   });
 
-  // With 7 or 11 nodes, two-way links cannot connect every node to exactly the smallest majority,
-  // so each node can reach one more.
+  // Each node normally reaches a bare majority of the cluster. Symmetric links make that impossible
+  // with 7 or 11 nodes, so those majorities have one extra node.
   it.each([
     [3, 2],
     [4, 3],

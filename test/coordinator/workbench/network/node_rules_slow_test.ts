@@ -96,8 +96,8 @@ it("produces the same trace for the same plan and seed, and a different trace fo
 });
 
 /**
- * Creates a node program that records when it starts and how many earlier starts are recorded on
- * its disk.
+ * Creates a node program that counts its starts on disk. On each start, it reports the time and the
+ * previous count.
  */
 function startRecorder(): { program: NodeProgram; generations: string[] } {
   const generations: string[] = [];

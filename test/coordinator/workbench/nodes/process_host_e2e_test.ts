@@ -51,7 +51,7 @@ describe("processHost", () => {
     expect([node.bad, node.crashes]).toEqual([[], []]);
   });
 
-  it("forwards a node's JSON line unchanged, and serializes any other message with its ID", async () => {
+  it("delivers a message's original JSON line if available, and otherwise serializes the message", async () => {
     const node = start("any", { bin: "cat", args: [] });
     const body = { type: "x" };
     node.host.deliver("n0", { id: 7, src: "n0", dest: "n1", body, line: '{ "not": "this" }' });
@@ -87,7 +87,7 @@ describe("processHost", () => {
     await eventually(() => node.messages.length > length);
   });
 
-  it("keeps a node's disk across restarts unless it is wiped, and deletes it when the host stops", async () => {
+  it("preserves a node's disk across restarts until the disk is wiped or the host stops", async () => {
     const script = join(directory, "disk.sh");
     const lines = [
       "#!/bin/sh",
@@ -243,12 +243,12 @@ describe("invalid output", () => {
       "must be a JSON object, got 42",
       "must be a JSON object, got null",
       "must be a JSON object, got []",
-      "src must be a string, got nothing",
-      "dest must be a string, got nothing",
+      "src must be a string, got undefined",
+      "dest must be a string, got undefined",
       "dest must be a string, got 1",
-      "body must be an object, got nothing",
+      "body must be an object, got undefined",
       "body must be an object, got []",
-      "body.type must be a string, got nothing",
+      "body.type must be a string, got undefined",
       "body.type must be a string, got 7",
       "src must be a string, got 7",
     ]);

@@ -67,7 +67,7 @@ describe("renderPage", () => {
     expect(page).toContain("n0 | n1 (1.000 s to 2.000 s)");
   });
 
-  test("groups anomalies by type and links each to the message diagram if it refers to history events", async () => {
+  test("groups anomalies by type and links them to their events in the message diagram", async () => {
     const problems: Anomaly[] = [
       lost(0),
       lost(1),

@@ -55,7 +55,7 @@ test("counts dropped messages as sent, and duplicates as sent once but received 
   expect(tally.stats().servers).toEqual({ sendCount: 2, recvCount: 2, msgCount: 2 });
 });
 
-test("does not count messages to unknown receivers, but counts those whose receiver disconnects later", async () => {
+test("counts a message only if its receiver existed when it was sent", async () => {
   const clock = new VirtualClock();
   const tally = new NetTally();
   const plan = { ...DEFAULT_PLAN, latency: { meanMs: 5, distribution: "constant" as const } };

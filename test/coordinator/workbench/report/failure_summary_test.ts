@@ -26,8 +26,8 @@ test("names faults scheduled after the time limit and suggests --nemesis-interva
   expect(row("faults", short)).toBe(`none: the first pause, kill ${after}`);
   const cut = { atNs: 1, f: "pause" as const, what: "x" };
   expect(row("faults", { ...short, faultEvents: [cut] })).toBe(`1 pause, the first kill ${after}`);
-  // The report does not mention a fault that was scheduled in time but then removed, as happens
-  // when a failing run is reduced to a minimal case.
+  // Minimizing a failing run can remove faults that were scheduled before the time limit. The
+  // report must not claim that those faults were scheduled too late.
   const long = recordOf({ plan: { nemesis: { ...nemesis, intervalMs: 10 }, timeLimitMs: 1000 } });
   expect(row("faults", long)).toBeUndefined();
 });

@@ -94,7 +94,7 @@ describe("success requirements", () => {
     expect(check(recordOf({ history }), workloadOf({ unchecked: ["cas"] })).valid).toBe(true);
   });
 
-  test("reports operation types that never succeeded first when the checker's result is inconclusive", () => {
+  test("explains an inconclusive result by first listing the operation types that never succeeded", () => {
     const refused = history.map((event) =>
       event.type === "fail" ? { ...event, error: ["not-supported", "not now"] } : event,
     );

@@ -43,8 +43,7 @@ async function useRealClock(): Promise<void> {
 
 describe("virtual-time isolation", () => {
   it("produces the same traces whether runs are concurrent or sequential", async () => {
-    // The run that starts first also ends first, so the two runs overlap but neither contains the
-    // other.
+    // Make the first run shorter, so that it ends while the second run is still in progress.
     const plans = [{ timeLimitMs: 1000 }, { seed: "2" }];
     const alone = [await run(echo, plans[0]), await run(echo, plans[1])];
     const together = await Promise.all(plans.map((plan) => run(echo, plan)));

@@ -96,7 +96,7 @@ describe("replay files", () => {
     ["{}", /^version must be 2/],
     [`{"version":1,"plan":{},"script":{}}`, /^version 1 replay files are no longer supported/],
     [`{"version":2,"kind":"scenario"}`, /^this file must be opened with hearsay sim --replay$/],
-    [`{"version":2,"kind":"test","hearsay":"1"}`, /^trace must be .*, got nothing$/],
+    [`{"version":2,"kind":"test","hearsay":"1"}`, /^trace must be .*, got undefined$/],
   ])("rejects an invalid file with a one-line error: %s", (text, expected) => {
     expect(() => read(text)).toThrow(expected);
   });

@@ -105,7 +105,7 @@ describe("per-client ordering", () => {
 });
 
 describe("operations that change nothing", () => {
-  test("may apply a write to an older state that already has the same value, as Maelstrom documents", () => {
+  test("may treat a write as a no-op if an older state already has that value, as Maelstrom documents", () => {
     const clients = new Clients();
     clients.write("n1", "x", 1, NEWEST);
     expect(clients.cas("n2", "x", 1, 2, NEWEST)).toEqual({ type: "cas_ok" });
@@ -147,7 +147,10 @@ interface PlannedOperation {
   readonly client: string;
   readonly key: string;
   readonly f: "read" | "write" | "cas";
-  /** For a compare-and-set, how many operations ago its expected value was generated. */
+  /**
+   * Selects the value that a compare-and-set expects: the value generated this many operations
+   * earlier.
+   */
   readonly ago: number;
 }
 

@@ -87,7 +87,7 @@ test("the same seed gives the same operations", () => {
   expect(one).toEqual(other);
 });
 
-test("reports a lost write, and keeps polling in the final phase, when the log loses a message", () => {
+test("keeps polling for a lost message and reports it as a lost write", () => {
   const lossy = logNode();
   const node: StubNode = (content) => {
     const response = lossy(content);

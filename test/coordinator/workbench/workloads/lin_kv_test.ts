@@ -43,7 +43,7 @@ describe.each(runsOf("lk-"))("$name", ({ run, expected }) => {
 });
 
 describe("generator", () => {
-  test("gives each key twice as many client threads as there are nodes, half of which only read", () => {
+  test("assigns one reader thread and one writer thread per node to each key", () => {
     const invocations = generate(PLAN, 50);
     expect(invocations.map(keysOf)).toEqual([[0], [0], [0], [0], [1], [1], [1], [1]]);
     const [reader, writer] = [["read"], ["cas", "write"]];

@@ -102,8 +102,8 @@ export function testOperations(factory: WorkloadFactory, write: string): void {
 }
 
 /**
- * Returns a function that runs the `requested` transaction on a new client, using the function's
- * argument as the node's response.
+ * Returns a function that runs the `requested` transaction on a new client. The caller supplies the
+ * node's response.
  */
 export function responderFor(factory: WorkloadFactory, requested: Json) {
   return (txn: Json, judgement: CheckMode = "compat"): PerformResult => {

@@ -173,8 +173,8 @@ describe("Link", () => {
     expect(a.lost).toBe(1000);
     expect(world.timers.pending).toBe(0);
     world.heal();
-    // Send enough messages that the receiver's window would overflow if it were still waiting for
-    // the dropped segments.
+    // Check that the receiver has stopped waiting for the dropped segments. If it were still
+    // waiting, this many messages would overflow its window.
     for (let i = 0; i < 1000; i++) void a.endpoint.send(b.id, payload(i, 1000));
     world.timers.advance(1000);
     expect(b.received).toHaveLength(1001);
@@ -277,7 +277,7 @@ describe("encryption keys", () => {
   });
 });
 
-test("retries an unresponsive address at a bounded rate and quickly finds a peer that starts there", () => {
+test("quickly connects to a peer that starts late, without flooding its address with retries", () => {
   const world = new UdpWorld("1");
   const a = world.join("a");
   const perMinute = [1, 2].map(() => {

@@ -40,7 +40,8 @@ const NOISE = randomize(new Uint8Array(1100), seededRandom("noise"));
 const LONG_NOISE = randomize(new Uint8Array(30_000), seededRandom("noise"));
 
 /**
- * Number of node IDs that the attacker uses. It is below the number of peers that a node tracks.
+ * Number of node IDs that the attacker uses. It is small enough that the victim does not evict any
+ * peers.
  */
 const ATTACKER_ID_COUNT = 10;
 
@@ -164,7 +165,8 @@ describe("without encryption", () => {
     const before = heapBytes();
     for (let name = 0; name < ATTACKER_ID_COUNT; name++) {
       attacker.connect();
-      // Skip sequence number 0, so that the window never advances past the later fragments.
+      // Never send sequence number 0. The gap keeps the receiver's window from advancing, so the
+      // receiver cannot discard the incomplete messages.
       for (let seq = 1; seq < REPLAY_WINDOW_SIZE; seq++) {
         const part = { kind: PART, index: 0, count: 2, content: LONG_NOISE } as const;
         const content = new ByteWriter().number(0);

@@ -106,7 +106,7 @@ test("an entry's list of message kinds omits consecutive duplicates and unlabele
   expect(entry!.messages).toHaveLength(5);
 });
 
-test("queues messages while two batches are in flight and sends them when either batch completes", async () => {
+test("queues further messages until one of the two in-flight batches completes", async () => {
   const { add, batches, deliveries, inFlightPeak } = fixture();
   for (const text of ["a", "b", "c", "d"]) {
     void add(text);

@@ -136,7 +136,7 @@ test("resumes after all connections are killed", async () => {
   expect(texts()).toEqual(numbers(1, 3));
 });
 
-test("resumes reading after Redis restarts without its data and assigns lower entry IDs", async () => {
+test("resumes reading when entry IDs go backward after a Redis restart", async () => {
   const first = await startRedis();
   const { add, admin, start, texts, entries } = await fixture(first.url);
   start();

@@ -70,8 +70,8 @@ test("two processes keep exchanging messages across a restart and a key rotation
   first.kill();
   const b = new Peer({ name: "b", generation: "2", port: Number(address.split(":")[1]), key: 1 });
   await b.address();
-  // The restarted process knows no peers, but it starts a handshake when it receives a datagram
-  // addressed to its old session.
+  // The restarted process does not know any peers. Sending it a datagram on the old session prompts
+  // it to start a new handshake.
   a.execute({ kind: "send", to: "b", texts: ["who is there?"] });
   await eventually(() => a.connected.includes("b-2") && b.connected.includes("a-1"));
   await exchange(a, b, "after");

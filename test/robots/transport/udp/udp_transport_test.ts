@@ -59,20 +59,17 @@ describe("openUdpTransport()", () => {
 test.each([
   ["127.0.0.1", "localhost"],
   ["::1", "[::1]"],
-])(
-  "two peers bound to %s can connect using the host name %s, and both report the handshake",
-  async (host, name) => {
-    const [a, b] = await Promise.all([open("a", { host }), open("b", { host })]);
-    const port = b.transport.address.split(":").at(-1)!;
-    a.transport.connect(`${name}:${port}`);
-    await eventually(() => a.peers.length === 1 && b.peers.length === 1);
-    expect(a.peers).toEqual([{ id: "b", generation: "1", address: b.transport.address }]);
-    expect(b.peers).toEqual([{ id: "a", generation: "1", address: a.transport.address }]);
-    await b.transport.send(robotId("a"), Buffer.from("hello"));
-    await eventually(() => a.texts.length > 0);
-    expect(a.texts).toEqual(["b: hello"]);
-  },
-);
+])("two peers bound to %s complete a handshake using the host name %s", async (host, name) => {
+  const [a, b] = await Promise.all([open("a", { host }), open("b", { host })]);
+  const port = b.transport.address.split(":").at(-1)!;
+  a.transport.connect(`${name}:${port}`);
+  await eventually(() => a.peers.length === 1 && b.peers.length === 1);
+  expect(a.peers).toEqual([{ id: "b", generation: "1", address: b.transport.address }]);
+  expect(b.peers).toEqual([{ id: "a", generation: "1", address: a.transport.address }]);
+  await b.transport.send(robotId("a"), Buffer.from("hello"));
+  await eventually(() => a.texts.length > 0);
+  expect(a.texts).toEqual(["b: hello"]);
+});
 
 test("connect() rejects an address without a port", async () => {
   const { transport } = await open("a");

@@ -23,7 +23,10 @@ type HostInvariant = Invariant<HostNode, Operation>;
  */
 const HOST_TIMEOUT_MS = 1000;
 
-/** Interval between invariant checks. It is much shorter than the time limits that they enforce. */
+/**
+ * How often to check the invariants. This is much shorter than any time limit that an invariant
+ * enforces.
+ */
 const CHECK_INTERVAL_MS = 100;
 
 /**

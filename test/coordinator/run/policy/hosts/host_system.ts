@@ -1,6 +1,7 @@
 /**
- * A simulated system of hosts that share a run's robots. Node r1 is Redis and the others are hosts.
- * A host partitioned from Redis may keep its robots, since they can do nothing without Redis.
+ * A simulated system of hosts that share a run's robots. Node r1 is Redis, and the remaining nodes
+ * are hosts. A host that cannot reach Redis may leave its robots running, because robots can do
+ * nothing without Redis.
  *
  * @module
  */
@@ -38,7 +39,8 @@ export function hostSystem({
     create(world) {
       const redis = world.ids[0]!;
       if (world.id === redis) return new RedisNode(world);
-      // The second host has capacity for one robot; every other host can run them all.
+      // The second host has capacity for only one robot. The remaining hosts each have capacity for
+      // all robots.
       const capacity = world.id === world.ids[2] ? 1 : slots;
       return new SimulatedHost({ redis, capacity, slots: robots, broken }, world);
     },

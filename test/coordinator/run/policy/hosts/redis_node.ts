@@ -45,8 +45,8 @@ export class RedisNode implements SystemNode<HostMessage, unknown> {
     const { disk } = this.#world;
     const [last = "0"] = disk.texts(from);
     if (number <= Number(last)) return;
-    // Persist the sequence number to model TCP: after a real restart, commands from old connections
-    // never arrive.
+    // Persist the sequence number so that old commands are still ignored after a restart. A real
+    // server would never receive them, because a restart closes its TCP connections.
     disk.write(from, [String(number)]);
     this.lastCommandMs.set(from, this.#world.nowMs());
     const run = this.#redis[method] as (host: string, ...args: readonly unknown[]) => unknown;

@@ -59,7 +59,7 @@ interface SimulatedProcess extends RobotProcess {
 export class SimulatedHost implements SystemNode<HostMessage, Operation> {
   readonly capacity: number;
   readonly robots: HostedRobots<SimulatedProcess>;
-  /** Start time of the current streak of successful, on-time lease renewals. */
+  /** Time since which this host has renewed its leases without a failure or delay. */
   healthySinceMs = Infinity;
   /** Time of the last successful lease renewal and heartbeat. */
   lastPollMs = -Infinity;
@@ -191,8 +191,8 @@ export class SimulatedHost implements SystemNode<HostMessage, Operation> {
       this.starts.push({ robot, atMs: this.#world.nowMs() });
       settle(true);
     };
-    // The second command models the round trip in which a real host fetches the robot's generation
-    // number and its share of the secret.
+    // After acquiring the lease, a real host fetches the robot's data from Redis. Send a dummy
+    // command to simulate that round trip.
     const acquired = (hasLease: boolean): void =>
       hasLease ? this.#send("holders", [[robot]], start, fail) : fail();
     this.#send("acquire", [robot], acquired, fail);

@@ -63,7 +63,7 @@ test("restarts a robot with only its initial words and increments its generation
   expect(robots.generations[0]).toBe(0);
 });
 
-test("allows a robot's initial words to be deleted only if other robots have copies of all of them", () => {
+test("allows deleting a robot's share of the secret only if other copies exist", () => {
   const robots = population({ robots: 2, copies: 2 });
   expect([robots.mayForget(0), robots.mayForget(1)]).toEqual([true, true]);
   robots.forget(0);
@@ -94,7 +94,7 @@ test("provides a view of a robot that stays up to date across restarts", () => {
   expect([view.generation, view.clockMs]).toEqual([2, 8]);
 });
 
-test("returns the correct state for each robot, in any access order, when all robots share one object", () => {
+test("keeps each robot's state separate when one object is reused for all robots", () => {
   const scenario = { ...DEFAULT_SCENARIO, robots: 3, words: 70 };
   const robots = new SecretPopulation(scenario, true);
   for (let i = 0; i < 3; i++) robots.begin(i, 0, i);

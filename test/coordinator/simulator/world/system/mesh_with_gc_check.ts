@@ -1,7 +1,7 @@
 /**
- * A variant of the simulated mesh with a stricter convergence check: all tombstones, and all
- * metadata left over from node restarts, must have been garbage-collected. Because that takes time,
- * run it with `hearsay sim --system FILE --gossip-ms 2000`.
+ * A variant of the simulated mesh that also checks garbage collection. The mesh counts as converged
+ * only after all tombstones and all metadata from before restarts have been removed. Collection
+ * takes time, so run this system with `hearsay sim --system FILE --gossip-ms 2000`.
  *
  * @module
  */
@@ -11,8 +11,9 @@ import meshSystem, {
 import { isEndedGenerations } from "../../../../../robots/crdt/generations.ts";
 
 /**
- * Maximum number of counter entries that may remain per node: one for the running process, and one
- * from before a restart that did not need to be merged.
+ * Maximum number of counter entries per node after garbage collection. One entry belongs to the
+ * running process. One more may remain from before a restart, because a single old entry does not
+ * need merging.
  */
 const CONTRIBUTIONS_MAX = 2;
 

@@ -1,6 +1,6 @@
 /**
- * Uses the example counter to test that the simulator finds a bug in a custom system, reduces the
- * failing run to a minimal case and reproduces it.
+ * Tests the simulator on a custom system, the example counter. The simulator must find a bug,
+ * reduce the failing run to a minimal case and reproduce it.
  */
 import { describe, expect, test } from "vitest";
 

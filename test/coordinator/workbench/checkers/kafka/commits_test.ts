@@ -69,7 +69,7 @@ test("reports 'committed-unsent' when a node returns a committed offset past the
   expect(strictErrors(elsewhere)).toEqual([]);
 });
 
-test("allows an offset that no client observed only if both a send and a poll have unknown outcomes", () => {
+test("rejects a committed offset past the known end of the log unless a send and a poll both have unknown outcomes", () => {
   const send: Json = [["send", "k", "x"]];
   const infoSend = done(3, "send", send, send, "info");
   const infoPoll = done(4, "poll", [["poll"]], [["poll"]], "info");

@@ -188,7 +188,7 @@ test("allows gaps between offsets", () => {
   expect(errors("strict", ...history)).toEqual([]);
 });
 
-test("requires each process's messages to have increasing offsets, but allows other messages in between", () => {
+test("requires a client's sends to have increasing, but not necessarily consecutive, offsets", () => {
   expect(
     errors(
       "compat",
@@ -295,7 +295,7 @@ test("failed sends do not add log entries and failed polls do not advance the co
   expect(errors("compat", ...retried)).toEqual(["G1a"]);
 });
 
-test("treats an indeterminate operation as committed only if a successful poll returned one of its messages", () => {
+test("treats a send with an unknown outcome as committed only after a successful poll returns its message", () => {
   const two = done(0, "send", [], [...(sendTwo(0, 1)[1]!.value as Json[])], "info");
   expect(errors("compat", two, polled([[1, "c"]]))).toEqual(["lost-write"]);
   const failedPoll = done(8, "poll", [["poll"]], [["poll", { k: letters("a") }]], "fail");

@@ -123,7 +123,7 @@ describe("comparison with brute force", () => {
     }
   });
 
-  test("reports the shortest nonlinearizable prefix, along with states in which its last operation is illegal", () => {
+  test("reports the earliest point at which a history stops being linearizable, and the possible states there", () => {
     let failures = 0;
     fc.assert(
       fc.property(anyHistory(true), (history) => {
@@ -230,14 +230,14 @@ describe("register histories", () => {
     expect(verdict([...prefix, ...read(9, 3), ...read(9, 2)])).toBe(false);
   });
 
-  test("linearizes an indeterminate write late when only that write can explain a later read", () => {
+  test("accepts a history in which a write with an unknown outcome must take effect late to explain a read", () => {
     const prefix = [...infoWrite(1, 1), invoke(2, "cas", [0, 1]), ...write(0, 0), ...read(0, 1)];
     const later = [...prefix, ...write(0, 5), ...read(0, 1)];
     expect(verdict(later)).toBe(true);
     expect(verdict([...later, ...write(0, 5), ...read(0, 1)])).toBe(false);
   });
 
-  test("orders concurrent writes so that an indeterminate write can still explain a later read", () => {
+  test("finds a valid order for concurrent writes when a later read depends on a write with an unknown outcome", () => {
     const concurrent = [invoke(0, "write", 1), invoke(1, "write", 4), invoke(5, "write", 1)];
     const both = [...concurrent, complete(0, "write", 1), complete(1, "write", 4)];
     const history = [...both, ...read(2, 1), ...write(2, 0), ...read(2, 1)];

@@ -163,7 +163,7 @@ describe("list-append", () => {
     expect(JSON.parse(JSON.stringify(found))).toEqual(found);
   });
 
-  test("reports 'dirty-update' only if an append that follows a failed one is known to have succeeded", () => {
+  test("reports 'dirty-update' only when a successful append builds on a failed append", () => {
     expect(checkListAppend(historyWithRead([1, 2])).anomalies).not.toHaveProperty("dirty-update");
     const [found] = checkListAppend(historyWithRead([1, 2, 3])).anomalies["dirty-update"]!;
     expect(found!.values).toEqual([1, 2, 3]);
@@ -185,7 +185,7 @@ describe("list-append", () => {
     ]);
   });
 
-  test("only strict mode detects reads that miss their transaction's writes, return unwritten values or contradict an earlier read of null", () => {
+  test("strict mode detects invalid list reads that compat mode accepts", () => {
     const unseen = concurrently([
       [
         ["append", "x", 1],

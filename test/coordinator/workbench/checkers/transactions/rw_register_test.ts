@@ -65,7 +65,7 @@ describe("rw-register", () => {
     expect(checkRwRegister(history, { models, mode: "strict" }).valid).toBe("unknown");
   });
 
-  test("strict mode rejects reads that miss the transaction's own write or return an unwritten value, even under read-uncommitted", () => {
+  test("strict mode rejects impossible read results even under read-uncommitted isolation", () => {
     const unseen = concurrently([
       [
         ["w", "x", 1],
