@@ -43,7 +43,7 @@ describe("usage errors exit with code 2", () => {
     [["inspect", "demo", "--stream", "shares"], /Allowed choices are/],
     [["inspect", "demo", "--count", "-1"], /Expected an integer from 0/],
     [["faults", "demo", "explode"], /Allowed choices are/],
-    [["faults", "demo", "set"], /expected a plan file or flags/],
+    [["faults", "demo", "set"], /expected a fault plan file or at least one fault flag/],
     [["faults", "demo", "set", "a.json", "b.json"], /at most one plan file/],
     [["faults", "demo", "set", "--loss", "1.5"], /a number from 0 to 1/],
     [["faults", "demo", "set", "--duplicate-count", "3"], /without --duplicate/],

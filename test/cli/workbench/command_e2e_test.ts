@@ -146,7 +146,7 @@ async function runTestOnSource(source: string): Promise<Finished> {
 describe("Maelstrom-compatible flags", () => {
   const MODULE = ["--module", correctNode("echo")];
 
-  it("combines node names from all flags and warns about ignored flags", async () => {
+  it("combines the node names from --node, --nodes and --nodes-file, and warns about ignored flags", async () => {
     const hosts = join(tempDirectory(), "hosts");
     writeFileSync(hosts, "first\n\n  second\n");
     const named = [
@@ -290,7 +290,7 @@ describe("usage", () => {
     [["-w", "ech", "--bin", "x"], /Allowed choices are broadcast, echo/],
     [
       ["--nemesis", "rain", "--bin", "x"],
-      /Expected a comma-separated list of faults. Valid faults are: faults\. Valid faults are: partition, one-way, kill, pause/,
+      /Expected a comma-separated list of faults\. Valid faults are: partition, one-way, kill, pause/,
     ],
     [["--concurrency", "n", "--bin", "x"], /such as 4n, got "n"/],
     [
