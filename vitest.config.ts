@@ -16,7 +16,8 @@ export default defineConfig(({ mode }) => {
   const withRedis = {
     ...common(600_000),
     globalSetup: ["test/support/global_setup.ts"],
-    // These tests often wait for other processes, so four files fit on two cores.
+    // These tests spend much of their time waiting for other processes, so four test files can run
+    // in parallel on two cores.
     maxWorkers: 4,
     sequence: { groupOrder: 1 },
   };
@@ -33,7 +34,8 @@ export default defineConfig(({ mode }) => {
             exclude: [...SMOKE, ...E2E],
             setupFiles: ["test/support/forbid_processes.ts"],
             maxWorkers: "100%",
-            // Starting a worker takes longer than running most unit test files.
+            // Reuse workers across test files, because starting a worker takes longer than running
+            // most of the files.
             isolate: false,
             unstubEnvs: true,
           },

@@ -40,7 +40,7 @@ export interface Row {
    * result to the baseline.
    */
   readonly value: number;
-  /** Unit of `value`. @default "x" */
+  /** Unit of `value`, where "x" denotes a ratio. @default "x" */
   readonly unit?:
     | "x"
     | "%"

@@ -59,9 +59,8 @@ const openFullState: OpenNode = async ({ id, ids, addresses }, wire, changed) =>
 };
 
 /**
- * Returns whether a peer counts as a cluster member. A peer that is suspected of having failed
- * still counts. No event is emitted when a suspicion is cleared, so the benchmark would not notice
- * the recovery.
+ * Returns whether a peer is a cluster member. Suspected peers are included because clearing a
+ * suspicion emits no event. If they were excluded, the benchmark would not notice their recovery.
  */
 function isPresent({ status }: MeshPeer): boolean {
   return status === "alive" || status === "suspect";

@@ -24,7 +24,7 @@ const IMPORT = /(from\s+"|import\(")(\.{1,2}\/[^"]*)\.ts"/g;
 export interface PlainProgram {
   /** Path of the robot entry point. */
   readonly path: string;
-  /** Root directory of the copy. */
+  /** Temporary directory that contains the sources compiled to plain JavaScript. */
   readonly directory: string;
   readonly remove: () => void;
 }
@@ -57,7 +57,7 @@ function withoutWarnings(work: () => void): void {
   const listeners = process.listeners("warning");
   process.removeAllListeners("warning");
   work();
-  // Restore the listeners later, because the warning is emitted asynchronously.
+  // Node emits warnings asynchronously, so wait one event loop turn before restoring the listeners.
   setImmediate(() => {
     for (const listener of listeners) process.on("warning", listener);
   });

@@ -26,7 +26,8 @@ export class CpuMeter {
   }
 
   /**
-   * Returns the combined usage as a percentage of one core, ignoring processes that have exited.
+   * Returns the processes' combined CPU usage as a percentage of one core. Processes that have
+   * exited are ignored.
    */
   percent(): number {
     let usedMs = 0;

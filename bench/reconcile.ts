@@ -29,8 +29,8 @@ const TARGET_DIFFERENCES_MIN = 100;
 /** Overhead allowed for the `delta` strategy, in bytes per writing node. */
 const OVERHEAD_BYTES_PER_ORIGIN = 16;
 /**
- * The `delta` strategy may send at most this multiple of the size of the missing entries. Per-node
- * overhead is not counted.
+ * Maximum ratio of the bytes sent by the `delta` strategy to the size of the missing entries,
+ * excluding per-node overhead.
  */
 const DELTA_SIZE_RATIO_MAX = 1.1;
 const LOWER_BOUND_RATIO_MAX = 2.5;

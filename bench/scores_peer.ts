@@ -14,8 +14,8 @@ export interface ScoresPeerSettings {
 }
 
 /**
- * Request from the parent process. If `pages` is set, the child times that many leaderboard
- * requests. Otherwise, it starts the server.
+ * Request from the parent process. If `pages` is set, the child makes that many leaderboard
+ * requests and measures their latency. Otherwise, it starts the server.
  */
 export interface ScoresRequest {
   readonly pages?: number;

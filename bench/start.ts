@@ -52,7 +52,8 @@ async function run({ redisUrl, quick, progress }: BenchContext): Promise<Row[]> 
   try {
     await pool.prepare(LARGE_ROBOT_COUNT);
     progress("one robot at a time");
-    // Node stores its compile cache only when a process exits normally.
+    // Warm up the compile cache by starting and cleanly stopping each program. Node writes the
+    // cache only on a normal exit.
     for (const program of Object.values(programs)) {
       await pool.start(program, 0);
       await pool.stopAll();

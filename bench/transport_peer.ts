@@ -21,7 +21,7 @@ export type TransportRequest =
   | { readonly do: "listen" | "send"; readonly count: number }
   | { readonly do: "wait" };
 
-/** Reply to the parent process. */
+/** The response that this child process sends to its parent. */
 export interface TransportReply {
   /**
    * Time at which the sender sent its first message or the receiver got its last, in milliseconds

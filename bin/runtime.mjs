@@ -60,7 +60,8 @@ export function cachedNode() {
  * @returns {[string, string[]]}
  */
 export function npmCommand(args) {
-  // Check the file name, because other package managers also set npm_execpath.
+  // Use npm_execpath only if it points to npm itself, because other package managers also set this
+  // variable.
   const script = process.env.npm_execpath;
   return script?.endsWith("npm-cli.js") ? [process.execPath, [script, ...args]] : ["npm", args];
 }

@@ -67,7 +67,8 @@ function readPackages(file) {
 
 function install() {
   console.error("Installing dependencies…");
-  // Delete the hidden lockfile first. Otherwise, an interrupted installation would look complete.
+  // First delete the lockfile that npm keeps in node_modules. Otherwise, an interrupted
+  // installation would look complete.
   rmSync(INSTALLED, { force: true });
   // Include development dependencies, because a git checkout needs them to bundle its web pages at
   // runtime.

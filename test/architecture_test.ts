@@ -77,7 +77,7 @@ describe("import rules", () => {
     `type X = import("../engine/b.ts").X;`,
     `function f(x: import("../engine/b.ts").X[]) {}`,
     `const x = await import("../engine/b.ts");`,
-  ])("detects an import from a higher layer written as %s", (source) => {
+  ])("detects a forbidden import from a higher layer: %s", (source) => {
     expect(check({ "robots/crdt/a.ts": source, "robots/engine/b.ts": "" })).toEqual([
       "robots/crdt/a.ts: must not import robots/engine/b.ts",
     ]);
@@ -111,7 +111,7 @@ describe("import rules", () => {
     ["coordinator/simulator", "coordinator/run"],
     ["coordinator/run", "coordinator/ui"],
     ["coordinator/ui", "robots/process"],
-  ])("allows %s to import %s and rejects the reverse", (high, low) => {
+  ])("allows %s to import %s, but not the other way around", (high, low) => {
     expect(allowsImport(high, low)).toBe(true);
     expect(allowsImport(low, high)).toBe(false);
   });
@@ -119,7 +119,7 @@ describe("import rules", () => {
   it.each([
     ["apps/scores/core", "coordinator/ui"],
     ["coordinator/simulator/invariants", "coordinator/run/policy"],
-  ])("forbids %s from importing %s even though the imported layer is lower", (from, to) => {
+  ])("forbids %s from importing %s even though the layer order would allow it", (from, to) => {
     expect(allowsImport(from, to)).toBe(false);
   });
 

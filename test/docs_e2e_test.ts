@@ -70,7 +70,7 @@ describe.each(pages)("%s", (page) => {
     expect(paths.filter((path) => !existsSync(join(ROOT, path)))).toEqual([]);
   });
 
-  it("mentions only scripts defined in package.json", () => {
+  it("every npm script mentioned in the docs is defined in package.json", () => {
     const { scripts } = JSON.parse(read("package.json")) as { scripts: Record<string, string> };
     const named = [...text.matchAll(/npm run ([a-z\d:]+)/g)].map(([, name]) => name!);
     expect(named.filter((name) => !(name in scripts))).toEqual([]);
@@ -123,7 +123,7 @@ describe("CLI documentation", () => {
     expect(wrong).toEqual([]);
   });
 
-  it("lists only existing options in the option tables", () => {
+  it("every option listed in the documentation's tables exists", () => {
     const all = new Set([...flags.values()].flat());
     const rows = ["docs/run.md", "docs/simulate.md"].flatMap(
       (page) => read(page).match(/^\|.*`--[a-z].*$/gm) ?? [],

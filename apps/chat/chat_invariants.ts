@@ -85,8 +85,8 @@ export function inCausalOrder(): ChatInvariant {
 }
 
 /**
- * Checks that the final conversation contains every acknowledged event and no rejected or unsent
- * ones.
+ * Checks that the final conversation contains every acknowledged event. It must not contain events
+ * that were rejected or never sent.
  */
 export function noLostOrPhantomEvents(): ChatInvariant {
   const generations = new Set<readonly SentEvent[]>();

@@ -39,7 +39,10 @@ export interface ChatNodeOptions {
   readonly onChange: () => void;
 }
 
-/** Capacity of each command queue. A full queue takes about one second to moderate. */
+/**
+ * Capacity of each command queue. The content moderator needs about one second to check this many
+ * commands.
+ */
 const COMMANDS_MAX = 1000;
 
 /** Delay before retrying persistence after all attempts have failed. */

@@ -18,7 +18,9 @@ export interface ChatRow {
   readonly author: string;
   readonly text: string;
   readonly isStable: boolean;
-  /** Delivery status for each participant. Empty if the row stands for missing messages. */
+  /**
+   * Delivery status for each participant. Empty if the row is a placeholder for missing messages.
+   */
   readonly deliveries: readonly DeliveryStatus[];
 }
 

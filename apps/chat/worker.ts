@@ -32,7 +32,7 @@ const ATTEMPTS_MAX = 3;
  */
 const ITEMS_PER_YIELD = 500;
 
-/** Retry delay, multiplied by the attempt number. */
+/** Base retry delay. The actual delay is this value times the attempt number. */
 const RETRY_DELAY_MS = 100;
 
 export class Worker<Item> {

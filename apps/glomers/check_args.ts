@@ -44,6 +44,7 @@ export function checkArgs(program: NodeProgram, args: readonly string[]): ArgsCh
   }
   if (failure instanceof HelpRequested) return { kind: "help", text: failure.message };
   if (failure instanceof OptionsError) return { kind: "refused", problem: failure.message };
-  // Any other error will recur and be reported when the real node starts.
+  // Ignore errors unrelated to the arguments. They will occur again, and be reported, when the node
+  // is actually started.
   return { kind: "accepted" };
 }

@@ -46,14 +46,14 @@ export class LocalCount {
   readonly #options: LocalCountOptions;
   #waiting: Addition[] = [];
   #isWorking = false;
-  /** The stored value, once known. */
+  /** Cached copy of the count in the store, or `undefined` until it has been read. */
   #stored: StoredCount | undefined;
 
   constructor(options: LocalCountOptions) {
     this.#options = options;
   }
 
-  /** The last confirmed sum, or `undefined` until {@linkcode start} completes. */
+  /** The last sum known to have been stored, or `undefined` until {@linkcode start} completes. */
   get sum(): number | undefined {
     return this.#stored?.[0];
   }

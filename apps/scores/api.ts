@@ -48,7 +48,12 @@ export interface ApiDependencies {
 }
 
 export interface ApiOptions {
-  /** Whether `GET /update` may write, for compatibility with the reference server. @default true */
+  /**
+   * Whether clients may update scores with `GET /update`, for compatibility with the reference
+   * server.
+   *
+   * @default true
+   */
   readonly getUpdates?: boolean;
   /**
    * Maximum number of players. Once it is reached, this node rejects new players.
@@ -219,7 +224,8 @@ function addBrowserRoutes(app: Hono, api: Api): void {
   app.get("/", (c) => c.html(api.page()));
 
   app.get("/events", (c) => {
-    // Hono also routes HEAD requests to GET handlers.
+    // Hono also routes HEAD requests to this handler. Respond to them without opening an event
+    // stream.
     if (c.req.method !== "GET") return c.body(null, 200, { "content-type": "text/event-stream" });
     if (feed.isFull) throw new HttpError(503, "too many event subscribers");
     const { incoming, outgoing } = c.env as HttpBindings;

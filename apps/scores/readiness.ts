@@ -27,8 +27,8 @@ const JOIN_TIMEOUT_MS = 15_000;
 /**
  * Resolves when the node is ready, and rejects if the mesh closes first.
  *
- * @param unreached Peer URLs. Each is probed until it accepts a connection and is then removed.
- *   Clear the set to stop probing.
+ * @param unreached URLs of the peers to probe. Each URL is removed from the set once its peer
+ *   accepts a connection. Clear the set to stop probing.
  */
 export async function waitUntilReady(mesh: Mesh, unreached: Set<string>): Promise<void> {
   const reachable = await Promise.all([...unreached].map((url) => probe(url, unreached)));
@@ -54,7 +54,8 @@ async function isListening(url: string): Promise<boolean> {
   socket.on("error", () => {});
   const timeout = sleep(CONNECT_TIMEOUT_MS, undefined, { ref: false });
   await Promise.race([once(socket, "connect"), timeout]).catch(() => {});
-  // After an event loop stall, the timer can fire before the pending connect event.
+  // Let pending I/O events run first. After an event loop stall, the timeout can fire even though
+  // the connection has succeeded.
   await setImmediate();
   const isOpen = socket.readyState === "open";
   socket.destroy();

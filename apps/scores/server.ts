@@ -29,7 +29,7 @@ export interface ScoresOptions extends ScoresServiceOptions {
   /**
    * Address that peers connect to, as `host:port`.
    *
-   * @default the host, or an address of this machine
+   * @default derived from the `host` option or from one of this machine's addresses
    */
   readonly advertise?: string;
   /** Anti-entropy interval in milliseconds. */
@@ -95,7 +95,11 @@ export class ScoresServer {
     return this.#parts.mesh;
   }
 
-  /** @param previous The closed mesh whose data is carried over after a name conflict. */
+  /**
+   * Opens the mesh node with the given ID.
+   *
+   * @param previous When restarting after a name conflict, the old mesh whose data is carried over.
+   */
   async #start(id: string, previous?: Mesh): Promise<void> {
     const { peers, intervalMs, fanout, dir, keys = [], tls, through, warn } = this.#options;
     const transport = new HttpTransport({

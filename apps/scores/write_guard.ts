@@ -41,7 +41,7 @@ export class WriteGuard {
     if (isCrossSite(headers))
       throw new HttpError(
         403,
-        "cross-site writes are not allowed; behind a proxy that rewrites Host, send Content-Type: application/json",
+        "cross-site writes are not allowed; if your proxy rewrites the Host header, send Content-Type: application/json to pass the origin check",
       );
     if (this.#token !== undefined) {
       const given = /^Bearer (.*)$/i.exec(headers.authorization ?? "")?.[1];

@@ -90,7 +90,8 @@ async function kill(
   }
   const hasRestarted = (snapshot: RobotSnapshot): boolean =>
     hasExited(before, snapshot) && snapshot.entry?.state === "running";
-  // Unless a restart is already in progress, return now. The robot may never be restarted.
+  // Wait for a restart only if one is already in progress, because the robot might never be
+  // restarted.
   if (after.entry?.state !== "restarting") return { before, after };
   return { before, after: await pollUntil(RESTART_TIMEOUT_MS, poll, hasRestarted) };
 }

@@ -189,7 +189,8 @@ export function runCommand(): Command {
         .preset("0"),
     )
     .configureHelp({
-      // The description of --watch already explains its preset.
+      // Remove the automatic "(preset: ...)" suffix, because the help text of --watch already
+      // explains the default.
       optionDescription: (option) =>
         new Help().optionDescription(option).replace(' (preset: "0")', ""),
     })
@@ -215,8 +216,8 @@ Exit codes: 0 (exactly one robot won and wrote the correct secret), 1 (failure),
 class RunCommand extends Command {
   override addOption(option: Option): this {
     const variable = `HEARSAY_${option.name().replaceAll("-", "_").toUpperCase()}`;
-    // Set the option's environment variable first, because Commander checks for one only when the
-    // option is added.
+    // Bind the environment variable before adding the option, because Commander ignores bindings
+    // made later.
     if (option.required) option.env(variable);
     return super.addOption(option);
   }

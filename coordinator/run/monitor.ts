@@ -24,7 +24,7 @@ const DRAIN_TIMEOUT_MS = 3000;
 export interface Termination {
   /** Why the run is ending early. Setting it makes {@linkcode RunMonitor.waitForEnd} return. */
   interruption?: string | undefined;
-  /** Set if the interruption is a timeout. */
+  /** Present only if the run ended early because it timed out. */
   timeout?: { readonly redisUnavailable: boolean } | undefined;
   /**
    * The run's final state. If Redis loses its data, this state is written back so that a finished

@@ -74,9 +74,9 @@ export class RejectionDetector {
 }
 
 /**
- * Returns a number that changes as long as the run makes progress. Learning words of the secret
- * counts as progress. So does the waiting period that a robot observes once it has the whole
- * secret.
+ * Returns a number that keeps changing while the run makes progress. It counts the words that
+ * robots know. Once a robot has the whole secret, it also counts ticks, so that the final quiet
+ * period does not look like a stall.
  */
 function progressOf(tally: RunTally): number {
   const known = [...tally.robots.values()].reduce((sum, robot) => sum + robot.known, 0);

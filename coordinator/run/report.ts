@@ -79,7 +79,7 @@ export class RunReport {
 
   #command({ file }: RunResult): string {
     const { config, hidesSecret, command = `hearsay run --seed ${config.seed}` } = this.#options;
-    // Refer to the winner's file instead of revealing the secret.
+    // To avoid revealing the secret, make the command read it from the run's output file.
     return hidesSecret
       ? `${command} --secret-file ${shellQuote(file ?? SECRET_PLACEHOLDER)}`
       : command;

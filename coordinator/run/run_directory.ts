@@ -173,7 +173,8 @@ const REASONS: Record<string, string> = {
 
 function bytesAsBase64(_: string, value: unknown): unknown {
   if (value instanceof Uint8Array) return Buffer.from(value).toString("base64");
-  // `Buffer.toJSON` has already run by the time the replacer is called.
+  // `JSON.stringify` calls `toJSON` before this replacer, so a Buffer arrives as a plain object
+  // with `type` and `data` fields.
   const buffer = value as { type?: unknown; data?: unknown } | null;
   if (buffer?.type === "Buffer" && Array.isArray(buffer.data)) {
     return Buffer.from(buffer.data as number[]).toString("base64");

@@ -167,6 +167,6 @@ export function runSettings(context: RunContext): Record<string, unknown> {
   const { run, seed, faults, chunkBytes, killEveryMs, hosted, out } = context.options;
   const config = { ...toStoredRunConfig(context.config), chunkBytes, killEveryMs, hosted, out };
   const startedAt = new Date(context.startedAtMs).toISOString();
-  // Other commands use this URL when `--redis` is not given.
+  // Record the Redis URL so that other CLI commands can find the run without `--redis`.
   return { run, seed, startedAt, config, faults, redis: redactRedisUrl(context.redisUrl) };
 }

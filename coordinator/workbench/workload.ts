@@ -84,7 +84,10 @@ export interface Anomaly {
   readonly what: string;
   /** Indexes of the relevant history events, in display order. */
   readonly events: readonly number[];
-  /** Messages to display instead of operations, such as a request and its response. */
+  /**
+   * Messages for the report to quote as evidence in place of operations, such as a request and its
+   * response.
+   */
   readonly quotes?: readonly string[];
   /** A value to trace through the message log, such as a lost element. */
   readonly value?: Json;

@@ -168,7 +168,10 @@ export class Bitset {
     return copy;
   }
 
-  /** Saves the set to `words`, starting at offset `at`. Index i is bit i % 32 of word i / 32. */
+  /**
+   * Saves the set to `words`, starting at offset `at`. Element `i` is stored in bit `i % 32` of
+   * `words[at + Math.floor(i / 32)]`.
+   */
   suspend(words: Int32Array, at: number): void {
     const count = Math.ceil(this.#size / WORD_BITS);
     for (let i = 0; i < count; i++) words[at + i] = this.#word(i);

@@ -17,9 +17,12 @@ export type JoinOutcome =
   | "added"
   /** The state already contains this entry or a newer one. */
   | "known"
-  /** The entry's timestamp is impossibly far in the future. It may be accepted later. */
+  /**
+   * The entry's timestamp is too far ahead of the local clock. The entry may be accepted once the
+   * clock catches up.
+   */
   | "ahead"
-  /** The entry conflicts with an immutable entry. */
+  /** The incoming entry conflicts with a stored entry that cannot be overwritten. */
   | "conflict"
   /** The bytes are not a canonically encoded entry of this type. */
   | "malformed";
@@ -27,8 +30,8 @@ export type JoinOutcome =
 /** Observer of state changes. Must not modify the state. */
 export interface EntryWatcher {
   /**
-   * Called after an entry changes. The byte views are valid only until the callback returns or
-   * reads an entry.
+   * Called after an entry changes. `before` and `after` become invalid once the callback returns or
+   * reads any entry from the CRDT, so copy them to retain them.
    *
    * @param key The entry's key.
    * @param before The previous encoding, or `undefined` for an insertion.
@@ -66,8 +69,8 @@ export interface Versions {
   /** Returns the stored entries newer than `remote`, sorted by origin and version. */
   newer(remote: VersionVector): Iterable<Versioned>;
   /**
-   * Returns the highest version of `origin` that any merged entry refers to. This replica cannot
-   * verify that any higher version exists.
+   * Returns the highest version from the writer `origin` that appears in any merged entry. This
+   * replica has no evidence that higher versions exist.
    */
   highestReferenced(origin: string): number;
   /**
@@ -83,7 +86,7 @@ export interface Versions {
  * they have collected. The encoding is private to the CRDT.
  */
 export interface CausalContext {
-  /** Encodes the local context deterministically. */
+  /** Encodes this replica's causal context. Equal contexts produce the same bytes. */
   encode(): Uint8Array;
   /**
    * Returns the keys of the local entries that a peer considers obsolete, so that state comparisons
@@ -94,9 +97,9 @@ export interface CausalContext {
    */
   outdatedFor(remote: Uint8Array): readonly string[];
   /**
-   * Merges a peer's context. Never throws.
+   * Merges a peer's causal context. Never throws.
    *
-   * @returns `false`, with the state unchanged, if the context is malformed.
+   * @returns `false` if the context is malformed, in which case the state is unchanged.
    */
   merge(remote: Uint8Array, coverage: LocalCoverage, nowMs: number): boolean;
 }
@@ -119,7 +122,9 @@ export type LocalCoverage =
 export interface Entries {
   /** Number of entries, including tombstones. */
   readonly size: number;
-  /** Version index, if the type assigns sequence numbers to updates. */
+  /**
+   * Index of the entries by version. Present only if the CRDT assigns sequence numbers to updates.
+   */
   readonly versions?: Versions;
   /** Causal metadata, if the type exchanges any alongside its entries. */
   readonly causalContext?: CausalContext;

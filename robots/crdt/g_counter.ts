@@ -16,8 +16,8 @@ import { EntryMap, type JoinResult } from "./entry_map.ts";
 /**
  * A grow-only counter (Shapiro, Preguiça, Baquero and Zawirski 2011, specification 6).
  *
- * After a restart, a node must restore its entry before incrementing. Otherwise increments are lost
- * until it passes its previous count.
+ * After a restart, a node must restore its own count before incrementing. Merging keeps each node's
+ * highest count, so the old count would otherwise hide the new increments.
  *
  * @example
  * ```ts

@@ -1,7 +1,8 @@
 /**
- * Origin names for node generations. A node that restarts without its state writes under a new name
- * to avoid reusing version numbers. To keep version vectors from growing with each restart, one
- * pseudo-origin replaces all of a node's ended generations.
+ * Builds the names (origins) under which a node's writes appear in version vectors. Each start of a
+ * node is a new generation. A node that restarts without its state writes under a new name to avoid
+ * reusing version numbers. To keep version vectors from growing with each restart, a single entry
+ * replaces all of the node's past generations.
  *
  * ```text
  * origin   id "." generation in base 36, ascending: "a.0000000001k"
@@ -30,12 +31,12 @@ export function generationName({
   return `${id}.${generation.toString(RADIX).padStart(DIGITS, "0")}`;
 }
 
-/** Extracts the node ID from a generation name. */
+/** Extracts the node ID from a name of the form `<node ID>.<generation>`. */
 export function nodeOf(name: string): string {
   return name.slice(0, Math.max(0, name.lastIndexOf(".")));
 }
 
-/** Extracts the generation number from a generation name. */
+/** Extracts the generation number from a name of the form `<node ID>.<generation>`. */
 export function parseGeneration(name: string): number {
   return Number.parseInt(name.slice(name.lastIndexOf(".") + 1), RADIX);
 }

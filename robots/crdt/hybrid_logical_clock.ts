@@ -27,7 +27,7 @@ export interface HlcTime {
    * clocks are within a minute of each other.
    */
   readonly era: number;
-  /** Milliseconds since the Unix epoch, according to the fastest clock observed. */
+  /** Highest wall-clock time observed on any node, in milliseconds since the Unix epoch. */
   readonly wallMs: number;
   /** Logical counter that orders writes within one millisecond. */
   readonly counter: number;

@@ -5,7 +5,8 @@
  * context    stamp, origins, each: name, seen, seen - collected, collected - cut
  * ```
  *
- * The differences are unsigned, so every decoded context satisfies cut <= collected <= seen.
+ * `collected` and `cut` are encoded as unsigned differences, which guarantees that
+ * `cut <= collected <= seen` after decoding.
  *
  * @module
  */
@@ -19,7 +20,7 @@ export interface KvCausalContext {
    * newer than this time.
    */
   readonly stamp: HlcTimestamp;
-  /** Versions up to which the sender has seen every write. */
+  /** The sender's version vector. The sender has seen every write that it covers. */
   readonly seen: VersionVector;
   /**
    * Versions up to which tombstones may have been garbage-collected. If a write in this range is no

@@ -41,7 +41,7 @@ import { exceedsVersions, mergeVersions, type VersionVector, versionOf } from ".
 
 /** Metadata of the winning write to a key. */
 export interface KvHistory {
-  /** Time and node of the write. */
+  /** Timestamp of the write, including the name of the node that made it. */
   readonly stamp: HlcTimestamp;
   /**
    * Vector clock covering this write and the earlier writes to the key that the writer had seen.
@@ -140,7 +140,8 @@ export class KvMap extends EntryMap<KvWrite> {
    * @throws InvalidValueError if `nowMs` is not finite or this node has made 2^53 - 1 writes.
    */
   set(key: string, value: KvValue, nowMs: number): HlcTimestamp {
-    // Lone surrogates do not survive UTF-8 encoding, so replace them locally too.
+    // UTF-8 encoding replaces lone surrogates with U+FFFD. Do the same here so that this replica
+    // stores the same string as its peers.
     const copy = typeof value === "string" ? value.toWellFormed() : new Uint8Array(value);
     return this.#write(key, copy, nowMs);
   }
@@ -243,7 +244,9 @@ export class KvMap extends EntryMap<KvWrite> {
     return this.#collector.collected;
   }
 
-  /** Whether {@linkcode collect} has no pending work. */
+  /**
+   * Whether garbage collection is complete, so that {@linkcode collect} has nothing left to remove.
+   */
   get isCollected(): boolean {
     if (this.#tombstones.size > 0) return false;
     const { cut } = this.#collector;
@@ -275,8 +278,8 @@ export class KvMap extends EntryMap<KvWrite> {
    * there is none. Writes seen by any replica count. Generations above `upTo` are ignored.
    */
   lastGenerationOf(id: string, upTo = Infinity): number {
-    // Also check the peers' version vectors. This replica may not know about a generation if all of
-    // its writes were overwritten before they got here.
+    // Also check the peers' version vectors. If all writes from a generation were overwritten
+    // before reaching this replica, only the peers may know that the generation existed.
     const reported = [...this.seenBy.values()].map((seen) => lastGenerationIn(seen, id, upTo));
     return Math.max(...reported, this.versions.lastGenerationOf(id, upTo));
   }
@@ -358,7 +361,7 @@ export class KvMap extends EntryMap<KvWrite> {
     return stamp;
   }
 
-  /** Returns the latest known writes to `key` by other nodes. */
+  /** Returns a vector clock of the latest known writes that other nodes made to `key`. */
   #othersAt(key: string): VectorClock {
     const known = this.#concurrent.get(key);
     const write = this.valueAt(key);

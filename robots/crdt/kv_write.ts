@@ -46,7 +46,7 @@ export function clockOf({ node, number, others }: KvWrite): VectorClock {
   return new Map(others).set(node, number);
 }
 
-/** Splits `clock` into the component of `node` and the remaining components. */
+/** Splits a vector clock into the counter for `node` and the counters for all other nodes. */
 export function splitClock(clock: VectorClock, node: string): Pick<KvWrite, "number" | "others"> {
   const number = clock.get(node) ?? 0;
   if (number > 0 && clock.size === 1) return { number, others: NO_CLOCK };

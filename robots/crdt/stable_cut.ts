@@ -60,9 +60,9 @@ export class StableCuts {
   next(seenBy: SeenBy): StableCut | undefined {
     const snapshot = takeSnapshot(seenBy);
     const before = this.#first;
-    // The previous snapshot is not needed if all replicas have seen every write. It is also
-    // discarded after a membership change: it lacks a new node's writes, and it may list a dead
-    // node's writes that will never arrive.
+    // Discard the previous snapshot if all replicas have seen every write, or if membership has
+    // changed. After a membership change, that snapshot lacks the writes of new nodes and may list
+    // writes from dead nodes that will never arrive.
     const isFirst =
       isConfirmed(snapshot, snapshot) || before === undefined || !haveSameNodes(before, snapshot);
     const first = (this.#first = isFirst ? snapshot : before);

@@ -24,7 +24,10 @@ export interface CollectionProgress {
    * Causally stable versions. A tombstone can be removed once this vector covers its vector clock.
    */
   readonly cut: VersionVector;
-  /** Versions that all live replicas have seen. Always includes {@linkcode cut}. */
+  /**
+   * Versions that all live replicas have seen. This vector is always greater than or equal to
+   * {@linkcode cut}.
+   */
   readonly collected: VersionVector;
 }
 
@@ -55,8 +58,8 @@ export class TombstoneCollector implements CollectionProgress {
   #cut: VersionVector = new Map();
   #collected: VersionVector = new Map();
   /**
-   * Remaining grace period of each tombstone whose deleted value has reappeared, measured in
-   * garbage collection passes.
+   * Number of garbage collection passes for which each tombstone must still be kept. A tombstone
+   * gets this grace period when the value it deleted reappears.
    */
   readonly #gracePeriods = new Map<string, number>();
 
@@ -122,7 +125,7 @@ export class TombstoneCollector implements CollectionProgress {
     this.#gracePeriods.set(key, GRACE_PERIOD_PASSES);
   }
 
-  /** Cancels the grace period once `key` no longer has a tombstone. */
+  /** Cancels the grace period for `key`. Call this when the key no longer has a tombstone. */
   release(key: string): void {
     this.#gracePeriods.delete(key);
   }

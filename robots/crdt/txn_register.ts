@@ -98,7 +98,8 @@ export class TxnRegister extends EntryMap<Transaction> {
     }
     const number = this.versions.nextOwn();
     const stamp = this.#clock.next(nowMs);
-    // Names with the same UTF-8 encoding refer to the same register.
+    // Replace lone surrogates in register names, as UTF-8 encoding does, so that names with the
+    // same encoding refer to the same register.
     const normalized = new Map(
       [...writes].map(([register, value]) => [register.toWellFormed(), value]),
     );

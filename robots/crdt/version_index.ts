@@ -20,7 +20,7 @@ export class VersionIndex implements Versions {
   readonly #stored = new Map<string, OriginIndex>();
   readonly #seen = new Map<string, number>();
 
-  /** Records that the entry at `key` stores `version` of `origin`. */
+  /** Records that the entry at `key` holds write number `version` from the node `origin`. */
   add(origin: string, version: number, key: string): void {
     let stored = this.#stored.get(origin);
     if (stored === undefined) this.#stored.set(origin, (stored = { keys: new Map(), last: 0 }));
@@ -130,8 +130,8 @@ export class VersionIndex implements Versions {
   }
 
   /**
-   * Ignores the peer's version vector. When updates are never superseded, only stored updates count
-   * as seen.
+   * Does nothing. In this index, updates never replace one another, so an update counts as seen
+   * only if it is stored locally.
    */
   adopt(_remote: VersionVector): void {}
 
@@ -140,7 +140,10 @@ export class VersionIndex implements Versions {
   }
 }
 
-/** Version index for types in which an update can be superseded and disappear from all replicas. */
+/**
+ * Version index for CRDTs that discard overwritten updates, so that some versions may no longer
+ * exist on any replica.
+ */
 export class SupersedingVersionIndex extends VersionIndex {
   readonly #localNode: string;
   /**
@@ -199,9 +202,9 @@ export class SupersedingVersionIndex extends VersionIndex {
   }
 
   /**
-   * Marks the versions in a peer's version vector as seen. Versions that are not known to exist are
-   * skipped, because a false vector could otherwise stop this replica from requesting future
-   * updates. Skipping is safe, since a correct peer keeps resending its vector.
+   * Marks the versions in a peer's version vector as seen, but only those that this replica knows
+   * to exist. Otherwise, a forged vector could stop it from requesting future updates. Skipping the
+   * rest is safe, since a correct peer keeps resending its vector.
    */
   override adopt(remote: VersionVector): void {
     for (const [origin, version] of remote) {

@@ -42,7 +42,7 @@ export class WriteOnceMap {
   constructor(size: number, common: (IndexedValue | undefined)[] = []) {
     this.#known = new Bitset(size);
     this.#common = common;
-    // Preallocate, because an array that grows sparsely is slow to read.
+    // Preallocate the array. Writing past its end would make it sparse and slow down reads.
     if (common.length < size) common.length = size;
   }
 
@@ -82,9 +82,11 @@ export class WriteOnceMap {
   }
 
   /**
-   * Saves the occupied indexes to `words` as a bitmap, starting at offset `at`.
+   * Writes a bitmap of the occupied indexes into the array `words`, starting at offset `at`. The
+   * values themselves are not saved.
    *
-   * @throws InvalidValueError if any value differs from the shared pool.
+   * @throws InvalidValueError if the map holds a value that is not in the shared entry pool,
+   *   because that value could not be restored.
    */
   suspend(words: Int32Array, at: number): void {
     if (this.#own !== undefined)

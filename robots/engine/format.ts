@@ -42,17 +42,20 @@ export function formatList(names: readonly (string | number)[], max: number = NA
 /** Formats a value as JSON, truncated to `charactersMax` characters. */
 export function quote(value: unknown, charactersMax: number = QUOTE_CHARACTERS_MAX): string {
   if (value === undefined) return "undefined";
-  // JSON would serialize NaN and Infinity as null.
+  // Handle NaN and Infinity separately, because JSON would serialize them as null.
   const isNonFinite = typeof value === "number" && !Number.isFinite(value);
   const text = isNonFinite
     ? String(value)
     : (stringifyPrefix(value, charactersMax) ?? typeof value);
   if (text.length <= charactersMax) return text;
-  // Copy the slice, which would otherwise keep the entire string in memory.
+  // Clone the substring, because a slice would keep the entire original string in memory.
   return `${structuredClone(text.slice(0, charactersMax))}…`;
 }
 
-/** Serializes at least the first `length` characters of a value, however deeply it is nested. */
+/**
+ * Serializes a value as JSON. If the value is too deeply nested to serialize in full, only the
+ * first `length` characters are guaranteed to be accurate.
+ */
 function stringifyPrefix(value: unknown, length: number): string | undefined {
   try {
     return stringifyJson(value);

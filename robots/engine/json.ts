@@ -35,7 +35,7 @@ export type Json =
   | readonly Json[]
   | { readonly [key: string]: Json };
 
-/** Number of digits in the smallest unsafe integer. */
+/** Minimum number of digits in an integer above `Number.MAX_SAFE_INTEGER`. */
 const UNSAFE_INTEGER_DIGITS = 16;
 
 const INTEGER = /^-?\d+$/;
@@ -70,8 +70,8 @@ export function stringifyJson(value: unknown, indent?: number): string {
   try {
     text = JSON.stringify(value, undefined, indent);
   } catch {
-    // The likely cause is a bigint, so retry with a replacer. If the cause was something else, the
-    // retry throws again.
+    // `JSON.stringify` throws on bigints, so retry with a replacer that handles them. Any other
+    // error will be thrown again.
     return JSON.stringify(value, replaceBigInt, indent);
   }
   return text !== undefined && hasLongNumber(text)
@@ -111,8 +111,8 @@ function reviveBigInt(
 }
 
 /**
- * Serializes bigints as digits. Large doubles get an exponent so that they are not parsed back as
- * bigints.
+ * Serializes bigints as integer literals. Large `number` values are written in exponential
+ * notation, so that they are not parsed back as bigints.
  */
 function replaceBigInt(_: string, value: unknown): unknown {
   if (typeof value === "bigint") return JSON.rawJSON(String(value));

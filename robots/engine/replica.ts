@@ -12,7 +12,7 @@ import type { MessageId, Origin, RobotId } from "./ids.ts";
  * @typeParam Update Type of the replies, which are sent back to the peer immediately.
  */
 export type MergeOutcome<Update = never> =
-  /** The update added `items` new items. */
+  /** The update contained new data. `items` is the number of items added. */
   | { readonly kind: "applied"; readonly items: number; readonly replies?: readonly Update[] }
   /** The update contained nothing new. */
   | { readonly kind: "known"; readonly replies?: readonly Update[] }
@@ -25,7 +25,7 @@ export type MergeOutcome<Update = never> =
 export interface Progress {
   /** Number of items stored. */
   readonly known: number;
-  /** Expected number of items, or `undefined` if unknown. */
+  /** Number of items in the complete state, or `undefined` if unknown. */
   readonly total?: number;
 }
 

@@ -42,7 +42,11 @@ export interface RobotOptions<Summary, Update> {
   readonly generation: number;
   /** The state to gossip. */
   readonly replica: Replica<Summary, Update>;
-  /** Direction of updates. @default "push-pull" */
+  /**
+   * Whether the robot pushes updates to its peers, pulls updates from them, or both.
+   *
+   * @default "push-pull"
+   */
   readonly exchange?: Exchange;
   /** Number of peers contacted per tick. @default 1 */
   readonly fanout?: number;
@@ -68,8 +72,8 @@ export type RobotEvent =
   | { readonly kind: "quiescent" };
 
 /**
- * Handlers for a robot's outputs. They must take effect in call order and must not call back into
- * the robot.
+ * Callbacks through which a robot sends messages and reports events. Implementations must process
+ * calls in order and must not call back into the robot.
  */
 export interface Effects<Summary, Update> {
   /** Reusable object that the robot fills in for each outgoing message. */
@@ -265,7 +269,7 @@ export class Robot<Summary, Update> {
     this.#done = (flags & DONE_FLAG) !== 0;
   }
 
-  /** Sends a sync session's replies. */
+  /** Sends the replies produced by a sync session to the sender of `message`. */
   #reply(
     message: Message<Summary, Update>,
     replies: readonly Update[],

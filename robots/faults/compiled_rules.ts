@@ -19,12 +19,15 @@ import {
 } from "./plan.ts";
 import { type Roster, RandomPartition, indexRobots } from "./shapes.ts";
 
-/** Drops messages by rule-specific logic instead of at a fixed rate. */
+/** Decides whether to drop a message. Used by rules that do not have a fixed drop rate. */
 interface Dropper {
   drops(message: MessageContext): boolean;
 }
 
-/** Delays all copies of a message by the same rule-specific amount. */
+/**
+ * Computes how long a rule delays a message. The same delay applies to any duplicates of the
+ * message.
+ */
 interface Delayer {
   delayMs(message: MessageContext): number;
 }
@@ -93,7 +96,10 @@ export class CompiledRule {
 /** Inputs shared by all rules of a plan. */
 export interface CompileContext {
   readonly draws: KeyedRandom;
-  /** Randomness for decisions that all robots must agree on. */
+  /**
+   * Source of random numbers that is identical on every robot, for decisions that they must agree
+   * on.
+   */
   readonly sharedDraws: KeyedRandom;
   /** Ordered list of all robots in the run. */
   readonly roster: Roster;
@@ -152,7 +158,8 @@ function partitionDropper(
     case "partition":
       return new Groups(rule);
     case "cut":
-      // The `from` and `to` filters already select the messages to drop.
+      // Drop unconditionally, because only messages that match the rule's `from` and `to` filters
+      // get this far.
       return { drops: () => true };
     case "deaf": {
       const deaf = new Set(rule.robots);

@@ -31,7 +31,10 @@ export function drawNames(rules: readonly Rule[]): string[] {
   });
 }
 
-/** Returns each rule's hash, used as the first key component in `KeyedRandom.select`. */
+/**
+ * Returns a hash for each rule. Passing it to `KeyedRandom.select` gives the rule its own stream of
+ * random numbers.
+ */
 export function ruleKeys(rules: readonly Rule[]): number[] {
   return drawNames(rules).map((name) => hash32(name));
 }

@@ -15,7 +15,7 @@ export type { FaultKind };
 export interface Fault {
   readonly kind: FaultKind;
   readonly to: RobotId;
-  /** Number of messages dropped, copies added or copies modified. */
+  /** Number of message copies that the fault dropped, added or modified. */
   readonly count: number;
   /** Index of the rule in the active plan. */
   readonly rule: number;

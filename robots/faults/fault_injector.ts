@@ -49,7 +49,7 @@ export class FaultInjector {
   }
 
   /**
-   * Number of times each rule has fired so far, by rule index. Includes calls to
+   * Number of times each rule has fired so far, by rule index. Includes firings reported through
    * {@linkcode recordFiring}.
    */
   get fired(): readonly number[] {

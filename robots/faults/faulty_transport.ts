@@ -54,7 +54,8 @@ export interface FaultyTransportOptions {
   /** Clock and timers for delays and time windows. @default REAL_TIME */
   readonly timers?: Timers;
   /**
-   * Start of the run on the `timers` clock, in milliseconds. Rule windows are relative to it.
+   * Start time of the run in milliseconds, according to `timers`. The start and end times of fault
+   * rules are relative to this time.
    *
    * @default now
    */
@@ -195,8 +196,8 @@ export class FaultyTransport implements Transport {
     const cancel = this.#timers.after(delayMs, () => {
       this.#cancels.delete(cancel);
       this.#heldBytes -= bytes.length;
-      // The original `send` has already resolved, so report the message as lost. If the transport
-      // is broken, the next `send` will fail.
+      // The caller's `send` has already resolved, so an error here can only be reported as a lost
+      // message. If the transport is broken, the next `send` will fail.
       this.#inner.send(to, bytes, options).catch(() => {
         if (!this.#closed) this.#handlers?.lost(to, 1, "unreachable");
       });
@@ -212,7 +213,10 @@ export class FaultyTransport implements Transport {
   }
 }
 
-/** Returns whether a message carries an update, or `false` if the message has no label. */
+/**
+ * Returns whether a message's label says that it carries an update. Returns false for an unlabeled
+ * message.
+ */
 function carriesUpdate(label: MessageLabel | undefined): boolean {
   return label !== undefined && label.kind.endsWith("update");
 }

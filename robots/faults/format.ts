@@ -12,8 +12,8 @@ export function fraction(rate: number, of: string): string {
 }
 
 /**
- * Formats a duration, such as "20 ms". If `moreMs` is given, formats a range, such as "0.5 to 1.5
- * s".
+ * Formats a duration, such as "20 ms". If `moreMs` is positive, formats the range from `timeMs` to
+ * `timeMs + moreMs`, such as "0.5 to 1.5 s".
  */
 export function duration(timeMs: number, moreMs = 0): string {
   const unit = timeMs + moreMs >= 1000 ? { ms: 1000, name: "s" } : { ms: 1, name: "ms" };

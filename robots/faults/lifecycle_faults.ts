@@ -151,8 +151,8 @@ export class LifecycleFaults {
 }
 
 /**
- * A crash-loop rule and its first crash. There is no first crash if the rule's time window ends too
- * early.
+ * A crash-loop rule and the first crash that it causes. `first` is `undefined` if the rule expires
+ * before any crash is due.
  */
 interface CrashLoop {
   readonly robotRule: RobotRule<RuleOf<"crash-loop">>;

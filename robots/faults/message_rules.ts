@@ -43,11 +43,14 @@ export const MESSAGE_RULES = {
   "burst-loss": define({
     fields: {
       ...scope,
-      /** Per-message probability of entering the bad state. */
+      /** Probability that a burst of losses (the bad state) begins at any given message. */
       enterRate: rate,
-      /** Per-message probability of returning to the good state. */
+      /**
+       * Probability, for each message, that a loss burst ends and the link returns to the good
+       * state.
+       */
       leaveRate: rate,
-      /** Loss rate in the bad state. @default 1 */
+      /** Loss rate during a burst (the bad state). @default 1 */
       lossRate: optional(rate),
       /** Loss rate in the good state. @default 0 */
       calmLossRate: optional(rate),

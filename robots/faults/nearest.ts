@@ -7,7 +7,7 @@
 /** Maximum edit distance for a suggestion. */
 const EDITS_MAX = 2;
 
-/** Maximum input length. No valid name is longer. */
+/** Inputs longer than this get no spelling suggestion, because no valid name is that long. */
 const CHARS_MAX = 64;
 
 /** Returns the candidate closest to `text`, or `undefined` if none is within two edits. */

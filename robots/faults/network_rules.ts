@@ -49,7 +49,10 @@ export function withNetwork(plan: FaultPlan, faults: NetworkFaults): FaultPlan {
 
 const FIELDS = ["kind", "rate", "copies", "delayMs", "jitterMs"];
 
-/** Returns whether this is a loss, duplicate or delay rule with no link, time or payload filter. */
+/**
+ * Returns whether `rule` is a loss, duplicate or delay rule that applies to all messages at all
+ * times.
+ */
 function isNetworkWide(rule: Rule): boolean {
   const isBasicKind = rule.kind === "loss" || rule.kind === "duplicate" || rule.kind === "delay";
   return isBasicKind && Object.keys(rule).every((field) => FIELDS.includes(field));

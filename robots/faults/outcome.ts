@@ -12,7 +12,7 @@ export interface MessageContext {
   readonly fromKey: number;
   /** `hash32` of the receiver's name. */
   readonly toKey: number;
-  /** A 32-bit sequence number that is unique for each sender-receiver pair. */
+  /** A 32-bit sequence number, unique among the messages from this sender to this receiver. */
   readonly seq: number;
   readonly sinceStartMs: number;
   readonly carriesUpdate: boolean;

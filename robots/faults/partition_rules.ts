@@ -9,8 +9,8 @@ import { everyMs, forMs, groups, links, optional, robots, window } from "./rule_
 import { targets, duration, list } from "./format.ts";
 
 /**
- * Fields for random partition rules that need at least two robots. If `robots` is set, other robots
- * are unaffected.
+ * Fields for random partition rules that need at least two robots. If `robots` is set, only the
+ * listed robots are partitioned.
  */
 const twoOrMoreRobots = { robots: optional({ ...robots, distinctMin: 2 }), ...window };
 

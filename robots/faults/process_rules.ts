@@ -22,7 +22,10 @@ import { targets, duration, list, fraction } from "./format.ts";
 /** Time from a crash to the restart. */
 const downMs = delayMs;
 
-/** Clock offset of at most one day, which covers time zone and daylight saving errors. */
+/**
+ * A clock offset of up to one day in either direction, enough to simulate a wrong time zone or
+ * daylight saving setting.
+ */
 const clockMs = between(-86_400_000, 86_400_000);
 
 export const PROCESS_RULES = {
@@ -73,7 +76,7 @@ export const PROCESS_RULES = {
     example: { times: 1 },
   }),
 
-  /** Kills the winner halfway through writing the output file. */
+  /** Kills the winning robot when it is halfway through writing the output file. */
   "crash-at-write": define({
     fields: { ...victims, times },
     describe: (rule) =>
@@ -129,7 +132,9 @@ export const PROCESS_RULES = {
     example: { rate: 1.5, robots: ["r4"] },
   }),
 
-  /** Freezes one robot's clock for `forMs`, after which it catches up. */
+  /**
+   * Freezes one robot's clock for `forMs`. The clock then jumps forward by the time that it missed.
+   */
   "clock-freeze": define({
     fields: { ...victims, everyMs, forMs },
     describe: (rule) =>

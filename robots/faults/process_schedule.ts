@@ -60,7 +60,7 @@ export class Schedule {
   readonly #ruleKey: number;
   readonly #draws: KeyedRandom;
   readonly #robots: number;
-  /** Indexes of the eligible robots, or `undefined` for all robots. */
+  /** Indexes of the robots that the rule may target, or `undefined` if it may target any robot. */
   readonly #victims: readonly number[] | undefined;
 
   /**
@@ -126,7 +126,8 @@ export interface RuleSchedule {
 }
 
 /**
- * Returns the schedules of a plan's process and store rules. `FaultyClocks` handles clock rules.
+ * Returns a schedule for each rule that injects process or store faults. Clock faults are left to
+ * `FaultyClocks`.
  */
 export function schedulesOf(
   { rules, seed: planSeed }: FaultPlan,

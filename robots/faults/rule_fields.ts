@@ -47,7 +47,10 @@ export type ValuesOf<F extends Fields> = {
  */
 export const DELAY_MS_MAX = 600_000;
 
-/** Minimum period of a rule. Bounds the number of faults a plan can schedule. */
+/**
+ * Shortest interval at which a periodic rule may fire. This limits how many faults a plan can
+ * schedule.
+ */
 export const EVERY_MS_MIN = 1;
 
 /** Maximum number of extra copies of a message or tick that one rule may create. */

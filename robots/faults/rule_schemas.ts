@@ -18,7 +18,7 @@ const groups = z
   .min(1, GROUPS_RULE)
   .refine((all) => isUnique(all.flat()), "disjoint groups");
 
-/** One schema per rule kind, in order. Each rejects unknown fields. */
+/** One schema per rule kind, in the order of `RULE_KINDS`. Each schema rejects unknown fields. */
 export const RULE_SCHEMAS = RULE_KINDS.map((kind) => {
   const fields: Fields = RULE_DEFINITIONS[kind].fields;
   const checks = Object.entries(fields).map(([name, field]) => {

@@ -11,7 +11,8 @@ import type { ShapeRule } from "./plan.ts";
 export type Shape = ShapeRule["kind"] | "third";
 
 /**
- * Returns the size of the first side of a partition. With an odd count, the second half is larger.
+ * Returns the number of robots on the first side of a partition. When an odd number of robots is
+ * split in half, the first side is the smaller one.
  */
 export function firstSideSize(shape: Shape, size: number): number {
   if (shape === "isolate") return 1;
@@ -83,7 +84,7 @@ export class RunRoster implements Roster {
   }
 }
 
-/** The random partition that one rule creates. */
+/** A network partition whose sides are chosen at random, as specified by one fault rule. */
 export class RandomPartition {
   readonly #rule: ShapeRule;
   readonly #ruleKey: number;

@@ -25,9 +25,7 @@ export const CLAIM_UNAFFECTED: ClaimFaults = { replyLost: false, delayMs: 0 };
 
 /** Applies the fault rules for the store and the output file. Robots are identified by index. */
 export class StoreFaults {
-  /**
-   * Whether the plan has no rules that disrupt requests to the store or writes to the output file.
-   */
+  /** True if none of the plan's rules affect store requests or writes to the output file. */
   readonly idle: boolean;
   readonly #replyLosses: readonly RobotRule<RuleOf<"claim-reply-loss">>[];
   readonly #delays: readonly RobotRule<RuleOf<"claim-delay">>[];

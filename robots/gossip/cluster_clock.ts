@@ -9,7 +9,8 @@
  */
 
 /**
- * A clock that follows the latest time seen in the cluster. It is monotonic if the local clock is.
+ * A clock that jumps forward whenever a peer reports a later time. It is monotonic as long as the
+ * local clock is monotonic.
  */
 export class ClusterClock {
   readonly #localMs: () => number;

@@ -74,7 +74,10 @@ export class EntryJournal {
       void this.rewrite();
   }
 
-  /** Replaces the journal with a snapshot of the state. This also repairs a failed journal. */
+  /**
+   * Replaces the journal with a snapshot of the state. This also makes the journal usable again
+   * after a write error.
+   */
   rewrite(): Promise<void> {
     this.#addedBytes = 0;
     this.#snapshotBytes = 0;

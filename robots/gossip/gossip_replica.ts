@@ -1,10 +1,10 @@
 /**
- * A replica that spreads any CRDT in two ways: it pushes new entries (rumor mongering) and
- * periodically reconciles with a peer (anti-entropy). Pushes are fast but may be lost; anti-entropy
- * repairs the losses (Demers et al. 1987, "Epidemic Algorithms for Replicated Database
- * Maintenance").
+ * Replicates any CRDT in two ways: by pushing new entries (rumor mongering) and by periodically
+ * reconciling with a peer (anti-entropy). Pushes are fast but may be lost; anti-entropy repairs the
+ * losses (Demers et al. 1987, "Epidemic Algorithms for Replicated Database Maintenance").
  *
- * Each robot tick starts an exchange. The caller selects the kind before the tick.
+ * Each robot tick starts one exchange. Before the tick, the caller chooses between a push and a
+ * reconciliation.
  *
  * @module
  */
@@ -44,7 +44,8 @@ export interface GossipReplicaOptions {
    */
   readonly journal?: Journal;
   /**
-   * Whether to forward entries received from peers. Required unless pushes reach all peers.
+   * Returns whether to forward entries received from peers. Forwarding is needed if nodes push
+   * their writes to only some of their peers.
    *
    * @default never
    */
@@ -79,7 +80,8 @@ export class GossipReplica extends StateReplica<Entries> {
   #bulkTransfer: { readonly from?: RobotId; readonly atMs: number } = { atMs: -Infinity };
 
   /**
-   * @param state Must have no other watcher. Its existing entries spread by anti-entropy only.
+   * @param state The CRDT to replicate. It must not already have a watcher. Entries that it already
+   *   contains are not pushed; peers receive them through anti-entropy.
    * @throws InvalidValueError if the strategy does not support this data type.
    */
   constructor(state: Entries, options: GossipReplicaOptions = {}) {
@@ -165,7 +167,8 @@ export class GossipReplica extends StateReplica<Entries> {
   override merge(update: Uint8Array, source: Origin, nowMs: number): MergeOutcome<Uint8Array> {
     const provider = this.#bulkSender(nowMs);
     if (provider !== undefined && isOpening(update)) return { kind: "known" };
-    // Save first, because merging a peer's causal context can garbage-collect unsaved tombstones.
+    // Write the journal before merging, because the merge could garbage-collect tombstones that
+    // have not been persisted yet.
     this.saveJournal();
     this.#isMerging = true;
     try {

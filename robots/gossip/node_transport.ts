@@ -35,8 +35,8 @@ export class RobotNames {
   readonly #nodes = new Map<RobotId, string>();
 
   /**
-   * @param nodes IDs of all nodes. Unless all of them are valid robot IDs, every node is assigned a
-   *   numbered robot ID.
+   * @param nodes IDs of all nodes. If they are all valid robot IDs, they are used unchanged.
+   *   Otherwise, the robots are named `node.0`, `node.1` and so on.
    */
   constructor(nodes: readonly string[]) {
     const areValidRobotIds = nodes.every(isRobotId);

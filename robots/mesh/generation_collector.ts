@@ -31,8 +31,7 @@ export class GenerationCollector {
   /** Hash of the member list at the time of the last sync with each member, keyed by member ID. */
   readonly #syncedMemberListHashes = new Map<string, number>();
   /**
-   * Whether this node has recovered its own writes from before the restart. Writes that no peer
-   * received do not count.
+   * Whether this node has recovered all the writes that it replicated to peers before it restarted.
    */
   #hasAllWrites = false;
   #phase: "none" | "started" | "done" = "none";
@@ -77,8 +76,8 @@ export class GenerationCollector {
     const others = members.filter(({ id, status }) => id !== self.id && status !== "left");
     // An isolated node cannot know which writes other nodes have.
     if (hasPendingSeeds || others.length === 0) return false;
-    // Dead members count too, provided that they synced before they died. Such a member has no
-    // writes that this node is missing.
+    // Every other member, including dead ones, must have synced with this node. A member that
+    // synced before it died holds no writes that this node is missing.
     this.#hasAllWrites = others.every(({ id }) => this.#syncedMemberListHashes.get(id) === roster);
     if (!this.#hasAllWrites) return false;
     return this.#state.forgetGenerations(self.id, self.generation - 1);

@@ -100,8 +100,8 @@ const SYNC_SCALING_THRESHOLD = 32;
 /** Number of members that a node notifies directly when it leaves the mesh. */
 const LEAVE_FANOUT = 6;
 /**
- * How long to keep gossiping to a member after it is declared dead. This gives a wrongly declared
- * member a chance to prove that it is alive.
+ * How long to keep gossiping to a member after it is declared dead. If the member is actually
+ * alive, this gives it a chance to refute the claim.
  */
 const GOSSIP_TO_DEAD_MS = 30_000;
 
@@ -171,7 +171,8 @@ export class Membership {
   }
 
   /**
-   * Hash of the IDs and generations of all members that have not left, for comparing member lists.
+   * Hash used to compare member lists between nodes. It covers the ID and generation of every
+   * member except those that have left.
    */
   get roster(): number {
     return this.#roster;

@@ -41,8 +41,8 @@ import { checkArray, type Json, type Value, type MeshInput } from "./values.ts";
 const NEWCOMER_PERIOD_MS = 5000;
 
 /**
- * Number of times a newly joined node may be displaced by a node with the same ID before it leaves
- * the mesh. Such nodes displace each other in turn, so a very low limit could make both of them
+ * Two nodes with the same ID repeatedly replace each other in the member list. A newly joined node
+ * leaves the mesh after being replaced this many times. A very low limit could make both nodes
  * leave.
  */
 const SUPERSEDED_MAX = 10;

@@ -175,7 +175,8 @@ export class MeshCore {
         superseded: ({ generation: newer, address: newerAddress }) =>
           environment.superseded(newer, newerAddress),
       },
-      // Do not pass the whole options object, which would keep the previous core in memory.
+      // Do not pass the whole options object, because it would prevent the previous `MeshCore` from
+      // being garbage-collected.
       membershipOptions,
     );
     this.observers = new Observers({
@@ -192,8 +193,8 @@ export class MeshCore {
     );
     this.membership.join(peers);
     if (previous !== undefined) {
-      // Peers may discard the previous instance's writes as obsolete, so repeat them from this
-      // instance.
+      // Reissue the previous instance's writes, because peers may discard the originals as
+      // obsolete.
       this.state.takeOver(previous.state.node);
       for (const { done } of previous.#flushes) this.flush(done);
     }
@@ -252,8 +253,8 @@ export class MeshCore {
   }
 
   /**
-   * Calls `done` once all previous local writes are on disk. If there is no journal, waits until a
-   * peer has received them instead. That wait has no timeout, even if there are no peers.
+   * Calls `done` once all previous local writes are on disk. On a node without a journal, calls
+   * `done` once a peer has received the writes. Such a node waits indefinitely if it has no peers.
    */
   flush(done: () => void): void {
     if (this.#isPersistent) {
@@ -313,7 +314,8 @@ export class MeshCore {
     this.#partners.invalidate();
     this.#changed();
     this.observers.memberChanged(kind, member);
-    // The newer node starts the initial sync, since it is the one missing data.
+    // The node that started more recently initiates the first sync, because it is the one that is
+    // missing data.
     const isFirst = kind === "joined" && this.membership.size === 2;
     if (isFirst && member.generation < this.membership.self.generation)
       this.#schedule(0, () => this.#startAntiEntropyRound());

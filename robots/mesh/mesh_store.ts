@@ -124,7 +124,10 @@ export class MeshStore {
     }
   }
 
-  /** Returns the number of visible keys in a collection. */
+  /**
+   * Returns the number of keys in a collection, excluding ephemeral keys that `get` no longer
+   * returns.
+   */
   count(prefix: string): number {
     const hidden = [...this.#ephemeralKeys].filter(
       (key) => key.startsWith(prefix) && this.get(key) === undefined,

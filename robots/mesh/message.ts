@@ -14,7 +14,7 @@ export const MEMBERSHIP = 1;
 export const GOSSIP = 2;
 /** Subscription request from an observer. */
 export const OBSERVE = 3;
-/** Report from a member to an observer. */
+/** Message type for a report that a mesh member sends to a subscribed observer. */
 export const REPORT = 4;
 
 type Gossip = Message<undefined, Uint8Array>;

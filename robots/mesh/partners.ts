@@ -10,8 +10,8 @@ import { Roster } from "../engine/roster.ts";
 import { isLive, type Member } from "./member.ts";
 
 /**
- * Up to this mesh size, a node exchanges data with any member, even one that has never contacted
- * it.
+ * In a mesh of up to this many members, a node gossips with all of them, including members that
+ * have never contacted it.
  */
 const FULL_MESH_MAX = 32;
 

@@ -78,8 +78,8 @@ export class Probes {
       const probe = this.#pending.get(seq);
       if (probe === undefined) return;
       this.#pending.delete(seq);
-      // Penalize this node's health score for each helper that did not respond. If the helpers are
-      // unreachable too, the fault is probably local.
+      // Worsen this node's health score for each peer that did not respond to its indirect probe
+      // request. If those peers are also unreachable, the problem is probably local.
       health.worsen(Math.max(1, probe.helpers));
       this.#effects.failed(id);
     });

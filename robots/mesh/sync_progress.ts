@@ -10,8 +10,8 @@ import { exceedsVersions, type VersionVector } from "../crdt/version_vector.ts";
 export function lastReplicatedSeq({ node, seenBy }: KvMap): number {
   let last = 0;
   for (const [name, versions] of seenBy) {
-    // Use the sequence number that the peer actually reported for this process. A peer can mark a
-    // process as ended without having received all of its writes.
+    // Read the peer's version vector directly instead of relying on its marker for ended processes.
+    // A peer may consider this process ended without having received all of its writes.
     if (name !== node) last = Math.max(last, versions.get(node) ?? 0);
   }
   return last;
@@ -27,9 +27,9 @@ export class InitialSyncTracker {
   #isReached = false;
 
   /**
-   * Returns true only on the call that completes the initial sync.
+   * Checks whether the initial sync has just completed. Returns true at most once.
    *
-   * @param name Generation name of the peer whose message was just processed.
+   * @param name Name of the peer whose message was just processed, including its generation number.
    */
   reach({ node, seenBy }: KvMap, name: string): boolean {
     if (this.#isReached) return false;

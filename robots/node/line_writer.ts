@@ -7,8 +7,8 @@
 import type { Writable } from "node:stream";
 
 /**
- * Number of buffered characters that triggers backpressure. It is larger than a typical write but
- * uses little memory.
+ * Number of buffered characters that triggers backpressure. The limit is high enough for typical
+ * writes and low enough to keep memory use small.
  */
 const HIGH_WATER_MARK_CHARS = 2 ** 20;
 

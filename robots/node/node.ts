@@ -90,11 +90,12 @@ export interface Node {
    */
   send(to: string, content: Content): void;
   /**
-   * Sends a request to `to` and resolves with the response. An unhandled rejection crashes the
-   * node.
+   * Sends a request to `to` and resolves with the response. If the promise rejects and the program
+   * does not catch the error, the node crashes.
    *
    * @param timeoutMs Timeout in milliseconds (default 1000).
-   * @throws RpcError with the code of an error response, or 0 (timeout).
+   * @throws RpcError if the response is an error (with that error's code) or the request times out
+   *   (code 0).
    */
   rpc<B extends object = Fields>(
     to: string,

@@ -40,7 +40,11 @@ const LOGGED_TYPES_MAX = 100;
 export interface NodeEnvironment extends Environment {
   /** Program arguments, exposed as `node.args`. */
   readonly args: readonly string[];
-  /** Storage that survives restarts. @default an in-memory disk, which is lost on restart */
+  /**
+   * Storage for the node's persistent data.
+   *
+   * @default an in-memory disk, whose contents are lost on restart
+   */
   readonly disk?: Disk;
   /** Delivers an outgoing message. */
   send(message: Message): void;

@@ -56,7 +56,10 @@ export class EventReporter extends EventBuffer {
     super.add(kind, monotonicNowMs(), { ...occurrence, alone });
   }
 
-  /** Sends the buffered events after any batch in flight. Rejects if Redis is unavailable. */
+  /**
+   * Waits for any send in progress, then sends the buffered events. Rejects if Redis is
+   * unavailable.
+   */
   send(): Promise<void> {
     this.#sending = this.#sending.catch(() => {}).then(() => this.#send());
     return this.#sending;

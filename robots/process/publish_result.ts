@@ -25,8 +25,8 @@ export interface PublishingFaults {
   /** Throws an error if a simulated store outage is in progress. */
   checkReachable(): void;
   /**
-   * Calls `send`, which sends the request to set the winner key. An injected crash may kill this
-   * process before it handles the response.
+   * Wraps `send`, the request that sets the winner key, with fault injection. An injected crash may
+   * kill this process before it handles the response.
    *
    * @throws Error if the store is unavailable or the response is dropped.
    */
@@ -37,7 +37,10 @@ export interface PublishingFaults {
    * @throws Error with a node:fs error code to simulate a write failure.
    */
   openFile(): void;
-  /** Called after half of the file is written. May kill this process. */
+  /**
+   * Called when half of the result file has been written. May kill this process to simulate a crash
+   * during the write.
+   */
   halfWritten(): Promise<void>;
 }
 

@@ -124,7 +124,7 @@ export class AutoSession extends BaseSession {
     return accepted(this.#sessionOf(this.#choice.strategy)!.begin(nowMs));
   }
 
-  /** Clears the set of tried strategies if either state has changed. */
+  /** Allows all strategies to be tried again if the local or remote state has changed. */
   #trackProgress(local: EntryId, remote: EntryId): void {
     if (!equalIds(local, this.#lastDigests.local) || !equalIds(remote, this.#lastDigests.remote)) {
       this.#triedStrategies.clear();

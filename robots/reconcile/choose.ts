@@ -18,7 +18,7 @@ export interface CostInputs {
   readonly origins: number | undefined;
 }
 
-/** A strategy selected by `auto`, with its estimated cost. */
+/** The reconciliation strategy selected in `auto` mode, and its estimated cost. */
 export interface StrategyChoice {
   /** Name of the selected strategy. */
   readonly strategy: StrategyName;

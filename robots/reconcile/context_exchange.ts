@@ -51,8 +51,8 @@ export class ContextExchange {
   }
 
   /**
-   * Returns a query for the peer's causal context. Returns no messages if the local state has not
-   * changed since it last matched the peer's state.
+   * Returns a message that requests the peer's causal context. Returns an empty array if the local
+   * state is unchanged since the two replicas were last in sync.
    */
   begin(): readonly Uint8Array[] {
     const context = this.#state.entries.causalContext;

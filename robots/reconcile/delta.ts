@@ -89,9 +89,9 @@ const LAST = FIRST_STRATEGY_KIND + 3;
 const COMPLETE = FIRST_STRATEGY_KIND + 4;
 
 /**
- * Maximum number of writers (origins) for which a session tracks sync progress. If there are more
- * writers, their versions are simply requested again. At about 100 bytes per writer, 256 sessions
- * use at most 100 MB.
+ * Maximum number of writers (origins) for which a session tracks sync progress. Entries from
+ * untracked writers are simply requested again. At about 100 bytes per writer, 256 sessions use at
+ * most 100 MB.
  */
 const CLAIMED_ORIGINS_MAX = 4096;
 
@@ -126,7 +126,10 @@ class DeltaSession extends BaseSession {
    */
   readonly #claimed = new Map<string, number>();
   readonly #queries = new QueryTracker();
-  /** The version vector sent in the last query, if that query covered all origins. */
+  /**
+   * The version vector sent in the last query, or `undefined` if that query covered only some of
+   * the writers.
+   */
   #queriedVector: VersionVector | undefined;
   /**
    * Pagination cursor for version vectors that span several messages. The next exchange starts

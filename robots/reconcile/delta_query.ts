@@ -1,6 +1,6 @@
 /**
- * Encoding of delta queries: the sender's version vector and the version runs it stores beyond
- * gaps.
+ * Encodes and decodes delta queries. A query contains the sender's version vector, plus the ranges
+ * (runs) of later versions that it received out of order.
  *
  * ```text
  * query    query ID, scope, [after, if scope is 1 or 2], origins, runs
@@ -43,7 +43,10 @@ const OVERHEAD_BYTES = 2 + 3 + 2;
 export interface DottedVersionVector {
   /** For each writer, the version up to which the replica needs no more updates. */
   readonly vector: VersionVector;
-  /** Ranges of stored versions that are newer than `vector`, in ascending order for each origin. */
+  /**
+   * For each writer, the version ranges that were received out of order and are not covered by
+   * `vector`, in ascending order.
+   */
   readonly beyond: ReadonlyMap<string, readonly VersionRun[]>;
 }
 
@@ -67,8 +70,8 @@ export interface DeltaQuery extends DottedVersionVector {
 }
 
 /**
- * Writes a query for all origins or, if that exceeds `bytesMax`, for a page of origins following
- * `after`.
+ * Encodes a query that lists the known version of every origin (writer). If the list exceeds
+ * `bytesMax`, encodes only one page of it, starting with the first origin that sorts after `after`.
  *
  * @returns `all` if every origin fit, `end` for the last page, and `page` otherwise.
  */
@@ -121,9 +124,9 @@ function takeFitting(origins: readonly string[], vector: VersionVector, bytes: n
 }
 
 /**
- * Writes the versions of the given origins.
+ * Encodes the versions that this replica has seen from each node in `origins`.
  *
- * @param end Maximum length of `writer` after the call.
+ * @param end Byte offset in `writer` that the output must not exceed.
  */
 function writeOrigins(
   writer: ByteWriter,

@@ -42,8 +42,8 @@ function findMissingRemotely(query: DeltaQuery, versions: Versions): string[] {
     if (to >= lowest && !containsRange(beyond.get(origin), lowest, to)) staleOrigins.add(origin);
   }
   // A node writes under a new name after each restart. The version vector replaces the old names
-  // with a single marker, so look them up in the stored entries. Do this on later pages of the
-  // query too, because the old names sort after the marker.
+  // with a single marker, so the names must be recovered from the stored entries. They sort after
+  // the marker and may fall on a later page of the query, so check those pages too.
   if (
     [...staleOrigins].some(
       (origin) => isEndedGenerations(origin) && (covers(origin) || after !== ""),
@@ -121,7 +121,7 @@ function lowerBoundOf({ vector }: DeltaQuery, versions: Versions, staleOrigins: 
   return lowerBound;
 }
 
-/** Returns whether every origin name is within the size limit. */
+/** Returns whether the name of every origin (writer) in `versions` is within the size limit. */
 function allOriginsFit(versions: Versions): boolean {
   for (const origin of versions.seen().keys()) if (!originFits(origin)) return false;
   return versions.beyond().every(({ origin }) => originFits(origin));
@@ -202,7 +202,10 @@ class OriginResponse {
     this.#rangeEnd = version;
   }
 
-  /** Adds the final range of covered versions to the response. Call this after the last `offer`. */
+  /**
+   * Completes the response by recording the last range of versions that it covers. Call this after
+   * the last `offer`.
+   */
   finish(): void {
     const isComplete = !this.#isTruncated && !this.#hasSkipped;
     const to = isComplete ? Math.max(this.#rangeEnd, this.#seen) : this.#rangeEnd;

@@ -14,8 +14,8 @@ import type { ByteReader, ByteWriter } from "../crdt/bytes.ts";
 import type { EntryIndex, SlotWatcher } from "./entry_index.ts";
 
 /**
- * Size of the sketch. Halving the estimation error would take four times as many bytes, which only
- * pays off above 300 differing entries.
+ * Size of the sketch. Halving the estimation error would take four times as many bytes, which is
+ * worthwhile only if the replicas differ by more than 300 entries.
  */
 export const SKETCH_BYTES = 64;
 

@@ -149,8 +149,8 @@ class DigestSession extends BaseSession {
     if (messages.length + queries.length <= burstMessagesMax) {
       return accepted([...messages, ...queries]);
     }
-    // When not all messages can be sent, choose a different subset each time. A fixed subset might
-    // contain only entries that the peer has already overwritten, which would stall the sync.
+    // The messages exceed the burst limit, so send a different subset each time. Always sending the
+    // same subset could stall the sync if the peer has newer versions of all the entries in it.
     this.#rotation += 1;
     const start = (mix32(this.#rotation) >>> 0) % messages.length;
     const rotated = [...messages.slice(start), ...messages.slice(0, start)];

@@ -45,11 +45,11 @@ export function shortIdBytes(local: number, remote: number): number {
 }
 
 /**
- * Lists the short IDs in `state`, beginning at the 4-byte prefix `start`.
+ * Encodes the truncated entry IDs of `state` as pages, starting from the 4-byte ID prefix `start`.
  *
  * @param remote The peer's entry count.
- * @param extraBytes Additional bytes per short ID.
- * @returns The message bodies and the cursor of the next page, which is 0 at the end.
+ * @param extraBytes Number of bytes by which to lengthen each truncated ID.
+ * @returns The message bodies and the cursor of the next page, which is 0 after the last page.
  */
 export function listShortIds(
   state: Reconcilable,
@@ -60,8 +60,8 @@ export function listShortIds(
 ): { readonly pages: readonly Uint8Array[]; readonly next: number } {
   const local = state.index.count;
   const bytes = Math.min(ID_BYTES, shortIdBytes(local, remote) + extraBytes);
-  // Size each page's ID range for the replica with more entries. This lets the peer fit its entries
-  // for that range in one response.
+  // Base the width of each page's ID range on the larger of the two replicas, so that the peer's
+  // entries in that range fit in one response.
   const idsMax = Math.floor((limits.bytesMax - PAGE_HEADER_BYTES) / (bytes + 1));
   const width = Math.max(1, Math.floor((HIGH_END * idsMax) / Math.max(1, local, remote)));
   const pages: Uint8Array[] = [];

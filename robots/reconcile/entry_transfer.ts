@@ -1,12 +1,14 @@
 /**
- * Entry requests and transfers, the final step shared by most strategies.
+ * Requests and transfers missing entries, which is the final step of most reconciliation
+ * strategies.
  *
  * ```text
  * entries   strategy, 1, count, length-prefixed entries
  * request   strategy, 2, count, lower halves of the IDs
  * ```
  *
- * Requests use half an ID. On a collision both entries are sent, which is harmless.
+ * A request identifies an entry by only 32 bits of its 64-bit ID. If two entries match, both are
+ * sent, which is harmless.
  *
  * @module
  */

@@ -35,10 +35,7 @@ import { QueryTracker } from "./query_tracker.ts";
 const CODE = STRATEGY_CODES.full_state;
 const OPEN = FIRST_STRATEGY_KIND;
 const QUERY = FIRST_STRATEGY_KIND + 1;
-/**
- * Message kind of the final message in a response. Like the earlier messages, it also carries
- * entries.
- */
+/** Tag of the message that carries the last batch of entries in a response. */
 export const LAST: number = FIRST_STRATEGY_KIND + 2;
 
 /**

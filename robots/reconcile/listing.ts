@@ -1,6 +1,7 @@
 /**
- * Final step of the strategies that narrow a difference down to ID ranges. One side lists its IDs
- * in a range; the other sends the unlisted entries and requests the ones it lacks.
+ * Exchanges entry ID lists once a reconciliation strategy has found the ID ranges in which two
+ * replicas differ. One replica lists its IDs in a range. The other sends the entries missing from
+ * that list and requests the ones that it lacks.
  *
  * @module
  */

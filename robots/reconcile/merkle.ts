@@ -72,7 +72,7 @@ interface Prefix {
 }
 
 interface Mismatches {
-  /** Nodes whose children must be compared. */
+  /** Merkle tree nodes whose children still have to be compared. */
   readonly prefixes: Prefix[];
   /**
    * Lists of local entry IDs, one for each tree node that is empty or small enough to list in full.
@@ -206,7 +206,8 @@ function readPrefix(reader: ByteReader, level: number): Prefix {
   let from = START;
   for (let position = 0; position < level / 2; position++) {
     const byte = reader.fixed(1);
-    // At an odd level, the low digit of the last byte is padding and must be zero.
+    // Each tree level adds four bits to the prefix. At an odd level, the low four bits of the last
+    // byte are padding and must be zero.
     if (position + 1 > level / 2 && byte % CHILDREN > 0) reader.fail();
     from = withByte(from, position, byte);
   }

@@ -53,7 +53,7 @@ const IDS_MAX = 16;
 
 /** Tag for an ID range that needs no comparison and carries no data. */
 const SKIP = 0;
-/** Tag for an ID range that is followed by its hash. */
+/** Wire tag indicating that an ID range is summarized by a hash of its IDs. */
 const HASH = 1;
 /** Tag for an ID range that is followed by a list of its IDs. */
 const IDS = 2;
@@ -122,8 +122,8 @@ class RangeBasedSession extends BaseSession {
   }
 
   /**
-   * Returns the shortest range boundary that has exactly `rank` IDs below it. There must be at
-   * least one ID on each side of the boundary.
+   * Returns the shortest ID prefix that separates the lowest `rank` IDs from the rest. There must
+   * be at least one ID on each side.
    */
   #boundAt(rank: number): EntryId {
     const before = this.state.trie.at(rank - 1);

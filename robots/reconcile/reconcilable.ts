@@ -23,7 +23,9 @@ export type MergeResult =
       /** Number of entries that conflict with an immutable entry. */
       readonly contradictions: number;
     }
-  /** An entry was malformed or a key was duplicated. Nothing was joined. */
+  /**
+   * The message contained a malformed entry or a duplicate key, so none of its entries were merged.
+   */
   | { readonly kind: "malformed" };
 
 /** A CRDT together with the ID indexes that reconciliation strategies need. */

@@ -80,9 +80,9 @@ const RESTARTS_MAX = 8;
 const EXTRA_SYMBOLS_MIN = 8;
 
 /**
- * Constant added to the limit on requested symbols. The base limit is twice the sum of the local
- * and remote entry counts. More headroom would not help: the probability that two IDs map to
- * exactly the same symbols is already below 10^-10.
+ * The number of requested symbols is limited to twice the combined entry count of both replicas,
+ * plus this constant. A larger value would not help: the probability that two IDs map to exactly
+ * the same symbols is already below 10^-10.
  */
 const SYMBOL_LIMIT_HEADROOM = 1024;
 
@@ -125,7 +125,7 @@ class RibltSession extends BaseSession {
   #symbolsNeeded = 0;
   /** Number of times the peer's state has changed during this exchange. */
   #restarts = 0;
-  /** Number of entries in the previous request. */
+  /** Number of entries last requested from the peer. Used to detect a stalled transfer. */
   #lastRequestSize = Infinity;
 
   constructor(state: Reconcilable, limits: Limits) {

@@ -42,7 +42,7 @@ export interface SymbolRange {
 
 /** Symmetric difference of two states. */
 export interface Difference {
-  /** Slots of the entries that the peer lacks. */
+  /** Positions in the local entry index of the entries that the peer is missing. */
   readonly toSend: readonly number[];
   /** The lower 32 bits of the ID of each entry that is missing locally. */
   readonly toRequest: readonly number[];
@@ -186,7 +186,8 @@ function peel(
     const next: number[] = [];
     for (const at of round) {
       queued[at] = 0;
-      // The symbol may have changed since it was queued.
+      // Check again that the symbol holds exactly one ID, because it may have changed since it was
+      // queued.
       if (!checksumMatches(at) || !isMapped(high[at]!, low[at]!, at)) continue;
       const idHigh = high[at]!;
       const idLow = low[at]!;

@@ -1,6 +1,6 @@
 /**
- * The entry count and digest that open an exchange. Equal digests imply equal states, with an error
- * probability of 2^-64.
+ * The entry count and state digest sent at the start of an exchange. Replicas with equal digests
+ * are assumed to be equal; the probability of a collision is 2^-64.
  *
  * ```text
  * digest   entries, digest in 8 bytes

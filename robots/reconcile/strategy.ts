@@ -62,7 +62,7 @@ export type ReceiveResult =
       readonly replies: readonly Uint8Array[];
       readonly items: number;
     }
-  /** Nothing was merged, and there is no reply. */
+  /** The message was rejected. Nothing was merged, and no reply is sent. */
   | { readonly kind: "refused"; readonly reason: RefusalReason };
 
 export type RefusalReason =

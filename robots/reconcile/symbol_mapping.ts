@@ -20,9 +20,11 @@ import { mix32 } from "../crdt/entry_id.ts";
 export const CHECKSUM_BYTES = 2;
 
 /**
- * Returns the next symbol index after `index` that an ID maps to. The result may far exceed 2^32.
+ * Returns the index of the next coded symbol after `index` that includes a given entry ID. The
+ * result may far exceed 2^32.
  *
- * @param walk 32-bit state of the ID's pseudorandom generator, which differs at each step.
+ * @param walk Current 32-bit state of the pseudorandom generator seeded by the ID. The caller
+ *   advances it between calls.
  */
 export function symbolAfter(index: number, walk: number): number {
   // The argument of the square root is in [1, 2^32], so the factor is at least 1. The factor does

@@ -1,5 +1,5 @@
 /**
- * Connections to Redis, with options that avoid the pitfalls of ioredis 6.
+ * Creates Redis connections with timeout and retry settings suited to each connection's purpose.
  *
  * @module
  */
@@ -31,7 +31,7 @@ export interface ConnectOptions {
    */
   readonly commandTimeoutMs?: number;
   /**
-   * Longest BLOCK argument used with the `blocking` role, in milliseconds.
+   * Longest BLOCK timeout that the caller will use on a `blocking` connection, in milliseconds.
    *
    * @default {@linkcode BLOCK_MS_MAX}
    */
@@ -41,7 +41,7 @@ export interface ConnectOptions {
    * automatically.
    */
   readonly onError?: (error: Error) => void;
-  /** Environment that holds the TLS file paths. @default process.env */
+  /** Environment variables from which the paths of the TLS files are read. @default process.env */
   readonly env?: NodeJS.ProcessEnv;
 }
 
@@ -65,7 +65,10 @@ const CONNECT_TIMEOUT_MS = 5_000;
 const READY_TIMEOUT_MS = 5_000;
 /** A connection with pending commands is considered dead after this long without data. */
 const SOCKET_TIMEOUT_MS = 5_000;
-/** BullMQ blocks for up to 10 s, so its socket timeout must be longer. */
+/**
+ * Socket timeout for BullMQ connections. It must exceed the 10 s that BullMQ's blocking commands
+ * can take.
+ */
 const BULLMQ_SOCKET_TIMEOUT_MS = 15_000;
 /**
  * Amount by which the reconnect delay grows with each attempt. It is small because most disconnects
@@ -197,7 +200,8 @@ function roleOptions(options: ConnectOptions): RoleOptions {
   if (role === "bullmq") {
     return { maxRetriesPerRequest: null, socketTimeout: BULLMQ_SOCKET_TIMEOUT_MS };
   }
-  // A blocking read may never settle after a reconnect, so set both a command and a socket timeout.
+  // A blocking read can hang forever after a reconnect, so set both a command timeout and a socket
+  // timeout.
   const timeoutMs =
     role === "blocking" ? (options.blockMsMax ?? BLOCK_MS_MAX) + BLOCK_GRACE_MS : commandTimeoutMs;
   return {
@@ -215,8 +219,8 @@ const sendOnce: RoleOptions = {
 };
 
 /**
- * Returns the delay before a reconnect attempt, with jitter because many robots disconnect
- * together.
+ * Returns the delay before a reconnect attempt. Jitter prevents robots that were disconnected
+ * together from all reconnecting at once.
  */
 function retryMs(attempt: number): number {
   return Math.min(attempt * RETRY_STEP_MS, RETRY_MS_MAX) * (0.5 + Math.random() / 2);

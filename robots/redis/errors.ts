@@ -11,10 +11,16 @@ import { UserError } from "../platform/user_error.ts";
 /** The oldest Redis version that supports XAUTOCLAIM and exclusive stream ranges. */
 export const REDIS_VERSION_MIN = "6.2";
 
-/** Redis is reachable but rejects the client, so retrying does not help. */
+/**
+ * Thrown when Redis is reachable but rejects the client, for example because of a wrong password.
+ * Retrying does not help.
+ */
 export class RedisRejectedError extends UserError {}
 
-/** Error reply patterns and their explanations. Redis replies never contain a password. */
+/**
+ * Patterns that match Redis error replies, each with an explanation for the user. The replies are
+ * safe to display, because they never contain a password.
+ */
 const REJECTIONS: readonly (readonly [RegExp, string])[] = [
   [/^NOAUTH/, "a password is required; use redis://user:password@host:port"],
   [/^WRONGPASS|invalid password/, "invalid user name or password"],

@@ -10,10 +10,11 @@ import type { Redis } from "ioredis";
 import { monotonicNowMs } from "../platform/clock.ts";
 
 /**
- * Computes {@linkcode monotonicNowMs} minus Redis time, accurate to half a round trip.
+ * Returns how far the local clock ({@linkcode monotonicNowMs}) is ahead of the Redis clock,
+ * accurate to half a round trip.
  *
  * @param time The `TIME` reply that just arrived: seconds and microseconds.
- * @param sentAtMs When `TIME` was sent.
+ * @param sentAtMs Local time at which `TIME` was sent.
  */
 export function redisOffsetMs(time: readonly (number | string)[], sentAtMs: number): number {
   const [seconds, micros] = time.map(Number);

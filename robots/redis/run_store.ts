@@ -96,7 +96,7 @@ export class RunStore {
   /** Creates the run. Returns `false` if the name is in use. */
   async create(config: RunConfig): Promise<boolean> {
     const [id, epoch] = [randomUUID(), randomUUID()];
-    // Use one transaction, so that a run always has a state.
+    // Set all fields in one transaction, so that readers never see a run without a `state` field.
     const steps = this.redis
       .multi()
       .hsetnx(this.keys.run, "config", encodeRunConfig(config))
@@ -120,7 +120,7 @@ export class RunStore {
     return startedAtMs;
   }
 
-  /** Reads the run's configuration and state, or returns `undefined` if it does not exist. */
+  /** Reads the run's configuration and state. Returns `undefined` if the run does not exist. */
   async describe(): Promise<RunDescription | undefined> {
     const fields = ["config", "state", "startedAtMs", "epoch", "id"] as const;
     const sentAtMs = monotonicNowMs();

@@ -1,6 +1,6 @@
 /**
- * Parses the Redis URL formats used by hosting providers. Passwords are only exposed through
- * {@linkcode RedisAddress}, never in messages.
+ * Parses the Redis URL formats used by hosting providers. The password is available through
+ * {@linkcode RedisAddress} but never appears in log or error messages.
  *
  * @module
  */

@@ -7,7 +7,10 @@
  */
 import { crc32 } from "node:zlib";
 
-/** Above this size, Node's native routine is faster despite the call overhead. */
+/**
+ * Largest input that is checksummed in JavaScript. For larger inputs, Node's native `crc32` is
+ * faster despite its call overhead.
+ */
 const SHORT_BYTES_MAX = 192;
 
 /** The CRC-32 polynomial used by zlib, gzip and Ethernet, in reversed bit order. */
@@ -21,7 +24,10 @@ export function checksumOf(bytes: Uint8Array, end: number): number {
   return end <= SHORT_BYTES_MAX ? plainChecksum(bytes, end) : crc32(bytes.subarray(0, end));
 }
 
-/** Pure JavaScript version of {@linkcode checksumOf}. Browsers use it for all sizes. */
+/**
+ * Computes the CRC-32 in pure JavaScript. {@linkcode checksumOf} uses this for short inputs on Node
+ * and for all inputs in browsers.
+ */
 export function plainChecksum(bytes: Uint8Array, end: number): number {
   let sum = -1;
   let i = 0;

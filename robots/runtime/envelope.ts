@@ -12,7 +12,7 @@ import { checksumOf } from "./checksum.ts";
 
 const { Envelope } = hearsay.v1;
 
-/** Tag of the field `checksum`: number 15, wire type fixed32. */
+/** Protobuf tag of the `checksum` field (field number 15, wire type fixed32). */
 const CHECKSUM_TAG = (15 << 3) | 5;
 const CHECKSUM_BYTES = 5;
 

@@ -114,7 +114,7 @@ const EMPTY_VIOLATION = {
 /**
  * Decodes an event, or returns `undefined` if the bytes are invalid.
  *
- * @param sentAtMs Send time, on the clock that the resulting `atMs` should use.
+ * @param sentAtMs Time at which the event was sent. The encoded `atMs` is relative to this time.
  */
 export function decodeEvent(bytes: Uint8Array, sentAtMs: number): HearsayEvent | undefined {
   try {
@@ -137,7 +137,7 @@ export function isEventKind(text: string): text is EventKind {
 export interface Occurrence {
   /** Number of occurrences. @default 1 */
   readonly count?: number;
-  /** ID of the message involved. */
+  /** ID of the message that the event refers to. */
   readonly messageId?: string | undefined;
   /** The remote robot involved. */
   readonly peer?: RobotId;

@@ -174,8 +174,8 @@ class FileJournal implements Journal {
       this.#lastWrite.then(
         () => writeFrame(this.#opened, end()),
         (error: unknown) => {
-          // Finish the batch despite the error, because a snapshot in progress may still persist
-          // it.
+          // Close this batch even though the previous write failed, because a snapshot in progress
+          // may still persist its records.
           end();
           throw error;
         },

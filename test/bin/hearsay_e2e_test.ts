@@ -117,14 +117,14 @@ describe.each(NODES)("hearsay on %s", (_name, node) => {
     expect(spawnSync(node, [shim, "exit", "0"]).status).toBe(0);
   });
 
-  it("runs the CLI on a supported Node.js version with HEARSAY_SHIM unset", () => {
+  it("runs the CLI on Node.js 22 or later and does not leak HEARSAY_SHIM into its environment", () => {
     const { stdout } = spawnSync(node, [sandbox(), "env"], { encoding: "utf8" });
     const [version, shimmed] = stdout.trim().split(" ");
     expect(Number(/^v(\d+)/.exec(version!)![1])).toBeGreaterThanOrEqual(22);
     expect(shimmed).toBe("none");
   });
 
-  it("terminates with the same signal if the CLI is killed by a signal", () => {
+  it("terminates with the signal that killed the CLI child process", () => {
     const shim = sandbox();
     for (const name of ["SIGKILL", "SIGTERM", "SIGINT"] as const) {
       expect(spawnSync(node, [shim, "fall", name]).signal).toBe(name);
@@ -209,7 +209,7 @@ describe.skipIf(oldNode === undefined)("hearsay on an unsupported Node.js versio
     expect(await end(child)).toBe(7);
   });
 
-  it("suggests running the setup script if a newer Node.js version has not been downloaded", () => {
+  it("suggests running the setup script if Node.js is too old and no newer version has been downloaded", () => {
     const shim = sandbox({ bare: true });
     mkdirSync(join(shim, "../../node_modules"));
     const { status, stdout, stderr } = spawnSync(oldNode!, [shim], { encoding: "utf8" });
@@ -246,7 +246,7 @@ describe("isSupported", () => {
     ["v23.5.0", false],
     ["v23.6.0", true],
     ["v26.10.0", true],
-  ])("given version %s, returns %s", async (version, modern) => {
+  ])("for Node.js %s, isSupported() returns %s", async (version, modern) => {
     const url = join(ROOT, "bin/runtime.mjs");
     const runtime = (await import(url)) as { isSupported(version: string): boolean };
     expect(runtime.isSupported(version)).toBe(modern);

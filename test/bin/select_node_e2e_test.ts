@@ -84,7 +84,7 @@ it("downloads nothing if the installed Node.js version is supported", () => {
 });
 
 it.each(["micromamba", "mamba", "conda"])(
-  "downloads from conda-forge rather than npm if %s is on PATH",
+  "downloads Node from conda-forge rather than npm if %s is on PATH",
   (client) => {
     writeScript(`path/${client}`, CONDA);
     expect(prepare().stderr).toContain(`Using Node v26.0.0 (conda-forge via ${client})`);

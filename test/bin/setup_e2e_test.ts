@@ -20,7 +20,10 @@ const MARK = "node_modules/.package-lock.json";
 
 /** Fake implementations of npm, for tests that only check how the setup script calls it. */
 const FAKE_NPM = {
-  /** Records the call and marks the lockfile's packages as installed. */
+  /**
+   * Simulates a successful install: logs the arguments and marks the lockfile's packages as
+   * installed.
+   */
   works: `
     const fs = require("fs");
     fs.appendFileSync("calls", process.argv.slice(2).join(" ") + "\\n");
@@ -98,7 +101,7 @@ function calls(root: string): string[] {
 }
 
 describe("setup", () => {
-  it("installs dependencies with the real npm only on the first run, without writing to stdout", () => {
+  it("runs npm to install dependencies on the first run only, and writes nothing to stdout", () => {
     const root = clone();
     // Use a local tarball so that nothing is downloaded.
     mkdirSync(join(root, "dep"));

@@ -81,7 +81,7 @@ export function faultConformance(open: () => Promise<Harness>): void {
     expect(a.lost("inbox-full"), "losses reported to the sender").toBe(0);
   });
 
-  test("the number of extra copies matches the reported duplicates", async () => {
+  test("delivers one extra copy for each duplication that the fault injector reports", async () => {
     const [a, b] = await pairUnder({ kind: "duplicate", rate: 0.2, copies: 3 });
     const sent = numberedTexts("m", MESSAGE_COUNT);
     await sendAll(a, b.id, sent);
@@ -181,7 +181,7 @@ export function faultConformance(open: () => Promise<Harness>): void {
     expect(count("truncated")).toBe(50);
   });
 
-  test("the number of messages missing under burst loss matches the reported losses", async () => {
+  test("under burst loss, delivers every message that is not reported as lost", async () => {
     const [a, b] = await pairUnder({ kind: "burst-loss", enterRate: 0.05, leaveRate: 0.3 });
     await sendAll(a, b.id, numberedTexts("m", MESSAGE_COUNT));
     expect(count("lost")).toBeGreaterThan(0);

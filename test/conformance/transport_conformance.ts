@@ -47,7 +47,7 @@ export function transportConformance(name: string, open: () => Promise<Harness>)
   describe(`${name}, without faults`, () => {
     bareConformance(() => withFaultLayer(open, idle));
   });
-  describe(`${name}, with faults that never fire`, () => {
+  describe(`${name}, wrapped in an inactive fault injection layer`, () => {
     bareConformance(() => withFaultLayer(open, NEVER_FIRING_PLAN));
   });
   describe(`${name}, under faults`, () => {
@@ -210,8 +210,8 @@ function bareConformance(open: () => Promise<Harness>): void {
   test("stops delivering after close(); a lossless transport delivers the backlog after a restart", async () => {
     await b.transport.close();
     await sendAll(a, b.id, numberedTexts("m", 20));
-    // Wait for a message to reach another robot. If the closed transport were still delivering
-    // messages, it would have done so by then.
+    // Wait for a message to reach another robot. This gives the closed transport time to deliver
+    // its messages, in case it is wrongly still active.
     await deliver(message("elsewhere"), await join(harness, "c"));
     const firstGeneration = b;
     b = await join(harness, "b");

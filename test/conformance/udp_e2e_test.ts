@@ -1,4 +1,4 @@
-/** Runs the conformance suite over UDP. */
+/** Runs the transport conformance suite against the UDP transport. */
 import type { DatagramTransport } from "../../robots/transport/datagrams/datagram_transport.ts";
 import { openUdpTransport } from "../../robots/transport/udp/udp_transport.ts";
 import { exchangeAddresses, UNREAD_DATAGRAMS_MAX } from "./harness.ts";

@@ -34,7 +34,8 @@ describe.skipIf(noPseudoTerminal())("hearsay chat watch", () => {
       await eventually(
         async () => (await page.evaluate(`document.querySelector(".delivery.unknown")`)) === null,
       );
-      // The count expected below assumes that Bob has reported both join events.
+      // Wait until Bob has acknowledged both join events, or they would inflate the "missing" count
+      // checked below.
       await eventually(async () => !(await headerText())!.includes("missing"));
       for (const person of [alice, bob]) person.type("/faults loss 0.3 duplicate 0.2");
       alice.type("question");

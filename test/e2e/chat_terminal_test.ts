@@ -26,19 +26,24 @@ describe.skipIf(noPseudoTerminal())("ChatTerminal", () => {
   test.each([
     ["/quit", "/quit\r"],
     ["Ctrl-C", "\u0003"],
-  ])("warns after %s if no peer acknowledged the last message", async (_, keys) => {
-    const [port] = await freePorts(1);
-    const alice = new ChatUser("--as", "alice", "--bind", `127.0.0.1:${port}`);
-    await alice.waitFor("has joined");
-    alice.type("hello");
-    await alice.waitFor("hello");
-    alice.terminal.type(keys);
-    expect(await alice.terminal.ended).toBe(1);
-    const output = alice.terminal.chunks.map(({ text }) => text).join("");
-    // The warning must be printed after leaving the terminal's alternate screen, or it would be
-    // erased.
-    expect(output.split("\u001b[?1049l").at(-1)).toContain("no peer acknowledged the last message");
-  });
+  ])(
+    "warns when the user exits with %s before any peer has acknowledged the last message",
+    async (_, keys) => {
+      const [port] = await freePorts(1);
+      const alice = new ChatUser("--as", "alice", "--bind", `127.0.0.1:${port}`);
+      await alice.waitFor("has joined");
+      alice.type("hello");
+      await alice.waitFor("hello");
+      alice.terminal.type(keys);
+      expect(await alice.terminal.ended).toBe(1);
+      const output = alice.terminal.chunks.map(({ text }) => text).join("");
+      // The warning must be printed after leaving the terminal's alternate screen, or it would be
+      // erased.
+      expect(output.split("\u001b[?1049l").at(-1)).toContain(
+        "no peer acknowledged the last message",
+      );
+    },
+  );
 
   test("leaves the chat when the terminal is closed", async () => {
     const [one, two] = (await freePorts(2)).map((port) => `127.0.0.1:${port}`) as [string, string];

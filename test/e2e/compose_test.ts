@@ -78,7 +78,7 @@ describe("docker-compose.yml", () => {
   });
 
   it("passes every run option to the coordinator as an environment variable", () => {
-    // Options that are fixed or do not apply in a container.
+    // Exclude options that users cannot change under Compose or that do not apply in a container.
     const others = [
       "run",
       "hosted",
@@ -98,7 +98,7 @@ describe("docker-compose.yml", () => {
     expect(Object.keys(services.coordinator.environment!).sort()).toEqual(variables.sort());
   });
 
-  it("copies only files that exist and that .dockerignore allows", () => {
+  it("every source path that the Dockerfile copies exists and is allowed by .dockerignore", () => {
     const dockerfile = readFileSync(join(ROOT, "Dockerfile"), "utf8");
     const ignored = readFileSync(join(ROOT, ".dockerignore"), "utf8");
     for (const [, sources] of dockerfile.matchAll(/^COPY (?!--)(.*) \S+$/gm)) {
@@ -110,7 +110,7 @@ describe("docker-compose.yml", () => {
   });
 });
 
-test("running the Compose services' commands reconstructs the secret twice in a row", async () => {
+test("the commands in the Compose file complete two consecutive runs with the same robots", async () => {
   const { coordinator, robot } = compose().services;
   const redis = await startRedis();
   const directory = tempDirectory();

@@ -19,7 +19,10 @@ import { freshRun, startRedis } from "../support/redis.ts";
 
 const TEST_TIMEOUT_MS = 120_000;
 
-/** Run timeout, much longer than it should take to detect that Redis is rejecting requests. */
+/**
+ * Timeout for the whole run. The run should detect that Redis is rejecting requests long before
+ * this expires.
+ */
 const RUN_TIMEOUT_MS = 90_000;
 
 /** Sends one command to the server on a new connection. */

@@ -24,7 +24,8 @@ import { freshRun, redisUrl } from "../support/redis.ts";
 const linux = process.platform === "linux";
 
 /**
- * Prevents the winner from finishing until the plan is cleared with {@linkcode RunStore.setFaults}.
+ * Fault plan that makes every write of the result file fail. The run cannot finish until the plan
+ * is cleared with {@linkcode RunStore.setFaults}.
  */
 const BLOCK_WRITES_PLAN: FaultPlan = { rules: [{ kind: "write-error", rate: 1 }] };
 
@@ -102,7 +103,8 @@ test("a run succeeds when host clocks are ten minutes ahead or behind", async ()
     });
   }
   await eventually(async () => {
-    // Wait for every robot to tick and converge, since some have only just restarted.
+    // Some robots have only just restarted, so wait until every robot has ticked and knows the
+    // whole secret.
     const { robots } = await statusOf(run);
     return robots.every(
       ({ tickAgeMs, known, total }) =>

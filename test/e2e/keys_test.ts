@@ -13,7 +13,7 @@ test("a run creates the documented Redis keys, and `hearsay clean` removes them 
   await whenReady(redis, BOUNDED_MS);
   await redis.set("unrelated:key", "stays");
   const dir = tempDirectory();
-  // Delays keep messages in the inboxes long enough to be seen.
+  // A long quiet period keeps the run active while the test inspects its Redis keys.
   const args = ["--robots", "4", "--quiet-ms", "3000", "--redis", url, "--dir", dir, "--json"];
   const running = startHearsay(["run", "--run", run, ...args]);
   const key = (name: string): string => `hearsay:${run}:${name}`;
@@ -37,7 +37,7 @@ test("a run creates the documented Redis keys, and `hearsay clean` removes them 
   expect(foreign).toEqual(["unrelated:key"]);
   expect(Object.keys(types).some((name) => name.startsWith(`{hearsay:${run}}:ticks`))).toBe(true);
 
-  // Capture an inbox entry before its robot trims it.
+  // Poll the inboxes to read an entry before the receiving robot trims it from the stream.
   let fields: string[] = [];
   await eventually(async () => {
     for (const robot of ["r1", "r2", "r3", "r4"]) {

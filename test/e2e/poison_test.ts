@@ -83,7 +83,7 @@ test("robots ignore an invalid fault plan written directly to Redis", async () =
   redis.disconnect();
 });
 
-test("a forged update that contradicts a known word is quarantined and restarts the robot once", async () => {
+test("a robot restarts once and quarantines a forged update that contradicts a word it knows", async () => {
   const { run, directory, running, redis, store } = await startRun();
   const { config } = (await store.describe())!;
   const codec = secretCodec(config.secret.wordCount);
@@ -105,7 +105,7 @@ test("a forged update that contradicts a known word is quarantined and restarts 
   const result = resultOf(done);
   expect(result).toMatchObject({ violations: 1, restarts: 1, claims: 1 });
   expect(result.sha256).toBe(config.secret.sha256);
-  // The file is correct, but the violation must still fail the run.
+  // The output file is correct, but the invariant violation must still fail the run.
   expect(done.code).toBe(1);
   expect(done.stderr).toMatch(/the run failed: 1 invariant violation/);
   const [violation, ...others] = (await eventsOf(directory, run)).filter(

@@ -86,7 +86,7 @@ const PROCESS_FAULTS_END_MS = 6500;
 const PARTITIONS_END_MS = PROCESS_FAULTS_END_MS + 1000;
 /** Time after which robots can reach Redis to set the winner key. */
 const STORE_OUTAGE_END_MS = PARTITIONS_END_MS + 3000;
-/** Time after which the result file can be written. */
+/** Time at which the injected write errors stop, so that the result file can be written. */
 const WRITE_ERRORS_END_MS = STORE_OUTAGE_END_MS + 2500;
 
 /** One rule of each kind. Partition rules are staggered so that each gets a chance to fire. */
@@ -110,8 +110,8 @@ const EVERY_KIND: readonly Rule[] = [
   { kind: "blank", rate: 0.05, bytes: 4 },
   { kind: "garbage", rate: 0.05 },
   { kind: "saturate", rate: 0.05 },
-  // Start this partition after the crashes end. It affects only a few links, so it might never drop
-  // a message while robots are down.
+  // Every rule must fire, so start this partition after the crashes end. It affects only a few
+  // links, which may carry no traffic while robots are down.
   {
     kind: "partition",
     groups: [["r1"]],
@@ -168,7 +168,7 @@ const EVERY_KIND: readonly Rule[] = [
   { kind: "write-error", rate: 1, untilMs: WRITE_ERRORS_END_MS },
 ];
 
-/** Maximum factor by which the schedule is stretched on a slow machine. */
+/** Maximum factor by which fault start and end times are multiplied on a slow machine. */
 const STRETCH_MAX = 16;
 
 /** Returns a copy of `rule` with its start and end times multiplied by `factor`. */
@@ -219,7 +219,7 @@ test("the winner finishes despite crashes while setting the winner key and writi
 });
 
 test("a crash-amnesia rule permanently deletes shares of the secret but never the last copy of a word", async () => {
-  // Block the winner's write until every robot has crashed several times.
+  // Keep the winner from writing the output file until every robot has crashed several times.
   const run = await startRun([
     { kind: "crash-amnesia", everyMs: 250, downMs: 50, untilMs: 4000 },
     { kind: "write-error", rate: 1, untilMs: 5500 },
@@ -235,7 +235,7 @@ test("a crash-amnesia rule permanently deletes shares of the secret but never th
   await eventually(() => Date.now() > startedAtMs + 4200);
   const left = await holders();
   expect(left.length).toBeLessThan(4);
-  // Simulate data loss, so that every process restores its state.
+  // Simulate Redis data loss, which makes every process write its state back to Redis.
   await store.redis.hdel(store.keys.run, "epoch");
   await eventually(async () => (await store.describe())?.epoch !== undefined);
   const { result } = await waitForSuccess(run);
@@ -244,7 +244,7 @@ test("a crash-amnesia rule permanently deletes shares of the secret but never th
   expect(result.claims).toBe(1);
 });
 
-test("a robot still wins after a store outage and backward clock jumps", async () => {
+test("a run succeeds despite a store outage and backward clock jumps", async () => {
   const rules: Rule[] = [
     { kind: "store-outage", everyMs: 10_000, forMs: 9999, untilMs: 4000 },
     { kind: "clock-jump", everyMs: 200, jumpMs: -3_600_000 },

@@ -82,7 +82,7 @@ describe("hearsay run", () => {
     expect(config).not.toHaveProperty("killEveryMs");
   });
 
-  test("reads options from the environment and supports timer ticks", async () => {
+  test("reads options, including HEARSAY_TICKS=timer, from environment variables", async () => {
     const run = freshRun();
     const env = {
       HEARSAY_ROBOTS: "3",

@@ -92,7 +92,7 @@ describe("usage errors exit with code 2", () => {
 });
 
 describe("runtime errors exit with code 1", () => {
-  test("reports an unknown run name as a missing run instead of a Redis error", async () => {
+  test("prints 'not found' instead of a Redis error for an unknown run", async () => {
     const done = await hearsay(["status", "nowhere"], { cwd: tempDirectory() });
     expectOneLine(done, /^hearsay: run nowhere not found in\b /);
     expect(done.code).toBe(1);
@@ -116,7 +116,7 @@ describe("runtime errors exit with code 1", () => {
   });
 
   test("rejects a Redis server older than 6.2", async () => {
-    // Redis 5 does not support HELLO either.
+    // Imitate Redis 5: respond to INFO and reject every other command, including HELLO.
     const info = "redis_version:5.0.7\r\n";
     const server = createServer((socket) => {
       socket.on("error", () => {});

@@ -55,7 +55,7 @@ describe("trace hash", () => {
   });
 
   test(
-    "is identical when a seed is run twice",
+    "running the same seed twice produces the same trace hash",
     () => {
       expect(firstMismatch(hashesOf(SEEDS))).toBeUndefined();
     },
@@ -63,7 +63,7 @@ describe("trace hash", () => {
   );
 
   test(
-    "is identical in separate processes",
+    "the same seed produces the same trace hash in separate processes",
     async () => {
       const [one, other] = await Promise.all([hashesOfProcess(), hashesOfProcess()]);
       expect(firstMismatch(one)).toBeUndefined();
@@ -73,7 +73,7 @@ describe("trace hash", () => {
   );
 
   test(
-    "is unchanged when every message is serialized",
+    "serializing every message does not change the trace hash",
     () => {
       expect(firstMismatch(hashesOf(SEEDS, { wire: true }))).toBeUndefined();
     },
@@ -81,7 +81,7 @@ describe("trace hash", () => {
   );
 
   test(
-    "is unchanged when checkers are disabled",
+    "disabling the checkers does not change the trace hash",
     () => {
       expect(firstMismatch(hashesOf(SEEDS, { checked: false }))).toBeUndefined();
     },
@@ -89,7 +89,7 @@ describe("trace hash", () => {
   );
 
   test(
-    "is unchanged when every step is recorded",
+    "recording every step does not change the trace hash",
     () => {
       expect(firstMismatch(hashesOf(SEEDS, { recorder }))).toBeUndefined();
     },
@@ -97,7 +97,7 @@ describe("trace hash", () => {
   );
 
   test(
-    "is identical with one thread and with three",
+    "a sweep produces the same trace hash with one worker thread as with three",
     async () => {
       const series = { base: DEFAULT_SCENARIO, swarm: { fixed: [] } };
       const seeds = { first: 1, last: SEEDS };
@@ -114,7 +114,7 @@ describe("trace hash", () => {
 describe("divergence reporting", () => {
   const scenario = { ...DEFAULT_SCENARIO, robots: 3, words: 6, convergenceRoundsMax: 60 };
 
-  test("identifies a skipped tick as the first differing step", () => {
+  test("firstDifference() finds the step at which one of two runs skips a tick", () => {
     const skipping = { ...scenario, skippedTicks: [{ robot: 1, tick: 2 }] };
     const steps = recordRun(scenario).steps;
     const others = recordRun(skipping).steps;

@@ -50,7 +50,7 @@ describe("firstDifference with recorded runs", () => {
 });
 
 describe("firstDifference with scenarios", () => {
-  test("returns undefined for the same scenario", () => {
+  test("returns undefined when a scenario is compared with itself", () => {
     expect(firstDifference(SCENARIO, SCENARIO)).toBeUndefined();
     expect(recordRun(SCENARIO).steps.length).toBeGreaterThan(20);
   });

@@ -15,7 +15,7 @@ import type { MutantResult, MutantTask } from "./mutant_runner.ts";
 import { MutantLoader } from "./mutant_loader.ts";
 import { scenarioOfSeed } from "./series.ts";
 
-/** Checker name to report if a run produces a different trace when its messages are serialized. */
+/** Name of the check that fails if enabling message serialization changes a run's trace. */
 const SAME_BY_WIRE = "same_by_wire";
 
 const loader = new MutantLoader();
@@ -82,7 +82,10 @@ function shrinkFailure(scenario: Scenario, run: Simulate, shrinkMs: number): Par
   return { shrunk: result, events };
 }
 
-/** Step kinds that are not counted as separate events. */
+/**
+ * Kinds of steps that are side effects of other steps. They are excluded from the event count of a
+ * minimized failure.
+ */
 const DERIVED_STEPS: ReadonlySet<string> = new Set([
   "sent",
   "learned",

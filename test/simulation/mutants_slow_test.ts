@@ -17,8 +17,8 @@ import { runs } from "../support/runs.ts";
 const SEEDS = 400;
 
 /**
- * Number of seeds used to test the unmutated code. Every seed has to run because none fails, so the
- * default is lower than `SEEDS` to save time.
+ * Number of seeds used to test the unmutated code. This test cannot stop early at a failure, so by
+ * default it uses fewer than `SEEDS` to save time.
  */
 const BASELINE_SEEDS = runs(60, SEEDS);
 
@@ -45,7 +45,7 @@ describe("mutant list", () => {
     expect(new Set(MUTANTS.map(({ name }) => name)).size).toBe(MUTANTS.length);
   });
 
-  test("contains only mutants whose search string occurs exactly once in the source file", () => {
+  test("each mutant's search string occurs exactly once in its source file", () => {
     for (const mutant of MUTANTS) {
       expect(mutant.replace, mutant.name).not.toBe(mutant.find);
       for (const edit of editsOf(mutant)) {

@@ -49,7 +49,10 @@ const LAYERS: readonly (readonly string[])[] = [
  */
 const SOURCES = ["robots", "coordinator", "apps", "cli"];
 
-/** Application logic that may import only its own directory, robots/ and the wire format. */
+/**
+ * Directories of core application logic. Each may import only from itself, robots/ and the
+ * generated protobuf code.
+ */
 const APP_CORES = ["apps/chat/core", "apps/glomers", "apps/scores/core"];
 
 /** Generated wire format code, available only to the transport layer and above. */
@@ -289,7 +292,7 @@ function isIn(path: string, directories: readonly string[]): boolean {
   return directories.some((directory) => path === directory || path.startsWith(`${directory}/`));
 }
 
-/** Returns the most specific entry of the layer table that contains `path`. */
+/** Returns the deepest directory in `LAYERS` that contains `path`. */
 function directoryOf(path: string): string | undefined {
   return LAYERS.flat()
     .filter((directory) => isIn(path, [directory]))

@@ -97,7 +97,7 @@ export class Group<S extends Entries> {
     this.#seen = this.states.map((state) => state.versions?.seen());
   }
 
-  /** Creates a group and replays `history` on it. */
+  /** Creates a group of replicas and replays `history` on them. */
   static after<S extends Entries>(type: TypeUnderTest<S>, history: History<S>): Group<S> {
     const group = new Group(type, history.replicas);
     for (const step of history.steps) {
@@ -189,7 +189,7 @@ export class Mirror implements EntryWatcher {
     }
   }
 
-  /** Returns the encoding of the reconstructed state. */
+  /** Encodes the state as reconstructed from the observed entry changes. */
   encoded(): Uint8Array {
     const writer = new ByteWriter().number(this.#entries.size);
     for (const key of [...this.#entries.keys()].sort()) writer.bytes(this.#entries.get(key)!);

@@ -38,8 +38,8 @@ const PERMUTED_MAX = 4;
 const EMPTY = new Uint8Array(0);
 
 /**
- * Number of property test runs. It is low because testing every single-byte change takes thousands
- * of joins per entry.
+ * Number of runs of the entry corruption test. It is low because trying every single-byte change
+ * takes thousands of merges per entry.
  */
 const MUTATION_RUNS = 10;
 
@@ -61,7 +61,7 @@ export function testCrdtLaws<S extends Entries>(type: TypeUnderTest<S>): void {
       );
     });
 
-    test("fully synced replicas are equal after any history", () => {
+    test("fully synced replicas are equal after any sequence of operations", () => {
       fc.assert(
         fc.property(histories(type), seeds, (history, seed) => {
           const group = Group.after(type, history);
@@ -130,7 +130,7 @@ export function testCrdtLaws<S extends Entries>(type: TypeUnderTest<S>): void {
       );
     });
 
-    test("a state round-trips through its encoding", () => {
+    test("encoding and then decoding a state yields the same state", () => {
       fc.assert(
         fc.property(histories(type), (history) => {
           for (const state of Group.after(type, history).states) {
@@ -188,7 +188,7 @@ export function testCrdtLaws<S extends Entries>(type: TypeUnderTest<S>): void {
       );
     });
 
-    test("a state remains valid and writable after joining corrupted entries", () => {
+    test("a replica remains valid and writable after receiving corrupted entries", () => {
       fc.assert(
         fc.property(histories(type, 10), seeds, (history, seed) => {
           const group = Group.after(type, history);
@@ -279,7 +279,10 @@ function corruptByte(entry: Uint8Array, random: Random): Uint8Array {
   return changed;
 }
 
-/** Returns whether `bytes` is rejected as malformed or re-encodes identically. */
+/**
+ * Returns true if the CRDT either rejects `bytes` as malformed, or accepts the entry and encodes it
+ * back to the same bytes.
+ */
 function isRejectedOrCanonical<S extends Entries>(
   type: TypeUnderTest<S>,
   bytes: Uint8Array,
@@ -363,8 +366,8 @@ function assertOrderIndependent<S extends Entries>(
 }
 
 /**
- * Returns the orderings of `items` to test. A short list is fully permuted, while a long list is
- * only rotated and reversed.
+ * Returns the orderings of `items` to test: all permutations for a short list, or just the
+ * rotations and the reverse order for a long one.
  */
 function orders<T>(items: readonly T[]): T[][] {
   if (items.length > PERMUTED_MAX) {

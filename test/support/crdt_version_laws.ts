@@ -21,7 +21,7 @@ import {
 /** Registers the version index tests for `type`. */
 export function testVersionLaws<S extends Entries>(type: TypeUnderTest<S>): void {
   describe("version index", () => {
-    test("newer() yields each unseen entry once, in ascending order", () => {
+    test("newer() yields each entry that the given version vector does not cover, once and in ascending order", () => {
       fc.assert(
         fc.property(histories(type), fc.nat(3), (history, amount) => {
           const { states } = Group.after(type, history);
@@ -40,7 +40,7 @@ export function testVersionLaws<S extends Entries>(type: TypeUnderTest<S>): void
       );
     });
 
-    test("replicas converge by exchanging the entries from newer()", () => {
+    test("replicas converge by sending only entries newer than the peer's version vector", () => {
       fc.assert(
         fc.property(histories(type), fc.integer(), (history, seed) => {
           const { states } = Group.after(type, history);

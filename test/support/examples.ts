@@ -6,7 +6,10 @@
 import { dirname, resolve } from "node:path";
 import { pathToFileURL } from "node:url";
 
-/** An example that can run from any directory. */
+/**
+ * A code example extracted from a doc comment. Its imports are absolute, so it can run from any
+ * directory.
+ */
 export interface Example {
   /** Line number of the `@example` tag. */
   readonly line: number;

@@ -16,7 +16,7 @@ declare module "vitest" {
   }
 }
 
-/** Starts the server and returns the teardown function. */
+/** Starts the Redis server that the tests share, and returns a function that stops it. */
 export default async function setup(project: TestProject): Promise<() => Promise<void>> {
   const redis = await findRedis({
     env: {

@@ -109,8 +109,8 @@ export class KvGossip {
   }
 
   /**
-   * Runs the random steps, then syncs and garbage-collects until the replicas converge and no
-   * tombstones remain.
+   * Runs the randomized simulation, then syncs and garbage-collects until the replicas converge and
+   * no tombstones remain.
    */
   run(): void {
     for (let step = 0; step < STEPS; step++) {

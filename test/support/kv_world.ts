@@ -75,7 +75,8 @@ export class KvWorld {
   readonly writes = new Map<string, Write>();
   readonly #random: Random;
   /**
-   * Whether the partitioned replica treats the others as dead and collects tombstones on its own.
+   * Whether the partitioned replica treats the other replicas as dead and garbage-collects
+   * tombstones without waiting for them.
    */
   readonly #isolatedCollects: boolean;
   readonly #observed = new Map<KvMap, Map<string, Set<Write>>>();

@@ -187,7 +187,7 @@ export function testRangeHashStrategy(strategy: Strategy, hopsMax: number): void
     });
 
     test.each([1, 2, 10, 100, 500])(
-      "reconciles %i differences within the maximum number of message hops",
+      "reconciles %i differences without exceeding the expected number of message hops",
       (d) => {
         const [a, b] = pairOf({ both: 10_000 - d, a: d - Math.floor(d / 2), b: Math.floor(d / 2) });
         const stats = runExchange(strategy.createSession(a, WIDE), strategy.createSession(b, WIDE));
@@ -196,7 +196,7 @@ export function testRangeHashStrategy(strategy: Strategy, hopsMax: number): void
       },
     );
 
-    test("skips the comparison when one side is empty", () => {
+    test("transfers all entries without comparing ranges when one replica is empty", () => {
       const [nothing, all] = pairOf({ both: 0, a: 0, b: 5000 });
       const given = runExchange(
         createCheckedSession(nothing, WIDE),
@@ -240,8 +240,9 @@ export function testRangeHashStrategy(strategy: Strategy, hopsMax: number): void
       );
     });
 
-    test("converges one message at a time even when most sent entries are outdated", () => {
-      // Most values in replica `a` are older than those in `b`, so sending them makes no progress.
+    test("converges with a burst limit of one message, even if most of the entries sent are outdated", () => {
+      // Most values in replica `a` are older than those in `b`, so sending them to `b` has no
+      // effect.
       const [a, b] = [new Highest(), new Highest()];
       const random = seededRandom("superseded");
       for (let i = 0; i < 600; i++) {
@@ -253,7 +254,7 @@ export function testRangeHashStrategy(strategy: Strategy, hopsMax: number): void
       expect(syncUntilEqual(states, limits, 3000)).toBeLessThan(3000);
     });
 
-    test("an oversized entry does not block the others", () => {
+    test("syncs all other entries when one entry is too large for a message", () => {
       const [a, b] = pairOf({ both: 50, a: 100, b: 100 });
       const large = new GSet();
       large.add("x".repeat(NARROW.messageBytesMax));
@@ -271,7 +272,7 @@ export function testRangeHashStrategy(strategy: Strategy, hopsMax: number): void
   describe("with a malicious peer", () => {
     const sizes = { both: 400, a: 40, b: 50 };
 
-    test("handles random messages without throwing or exceeding its limits", () => {
+    test("random messages cause no exception and no oversized reply", () => {
       const [a] = pairOf(sizes);
       const session = strategy.createSession(a, NARROW);
       const anyKind = fc.nat({ max: FIRST_STRATEGY_KIND + 4 });
@@ -302,7 +303,7 @@ export function testRangeHashStrategy(strategy: Strategy, hopsMax: number): void
       expect(refusals).toBeGreaterThan(messages.length);
     });
 
-    test("handles bit flips without throwing or exceeding its limits", () => {
+    test("a message with a flipped bit causes no exception and no oversized reply", () => {
       const messages = captureMessages(sizes);
       fc.assert(
         fc.property(fc.nat(messages.length - 1), fc.nat(4095), (which, bit) => {
@@ -335,7 +336,7 @@ export function testRangeHashStrategy(strategy: Strategy, hopsMax: number): void
     ])("converges and terminates despite incorrect hashes (%i and %i entries)", (a, b) => {
       const honest = setOf(["both", a]);
       const faulty = new BadHashReplica(setOf(["both", b], ["more", 1]).entries);
-      // The hashes never match, even after the states become equal.
+      // The faulty replica's hashes never match its peer's, even once both hold the same entries.
       for (const [initiator, responder] of [
         [honest, faulty],
         [faulty, honest],

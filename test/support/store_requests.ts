@@ -1,6 +1,6 @@
 /**
- * Generates key-value requests from small sets of keys, values and clients, so that they often
- * conflict.
+ * Generates random requests for a key-value store. Only a few distinct keys, values and clients are
+ * used, so that requests often conflict.
  *
  * @module
  */

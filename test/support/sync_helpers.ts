@@ -116,7 +116,8 @@ export function receiveAndCheckAll(
     else if (result.items > 0) before = encodeState(state.entries);
     return result.kind;
   });
-  // The checks above rely on the index, so verify the actual state too.
+  // The checks above only compare the index's count and digest, so compare the encoded state as
+  // well.
   expect(equalBytes(encodeState(state.entries), before)).toBe(true);
   return kinds;
 }

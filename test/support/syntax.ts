@@ -33,7 +33,10 @@ interface Node {
   readonly [field: string]: unknown;
 }
 
-/** TypeScript nodes that wrap a runtime expression. All other TS nodes are types. */
+/**
+ * TypeScript-specific AST nodes that wrap a runtime expression. All other `TS*` nodes contain only
+ * type information.
+ */
 const TS_EXPRESSIONS = new Set([
   "TSAsExpression",
   "TSSatisfiesExpression",

@@ -34,7 +34,11 @@ export function partialLog(
   return new Reconcilable(log);
 }
 
-/** Creates a map with the given number of keys. `times` sets how often `node` writes each key. */
+/**
+ * Creates a map with the given number of keys.
+ *
+ * @param times Number of times that `node` writes each key.
+ */
 export function mapOf(node: string, keys: number, times = 2): KvMap {
   const map = new KvMap(node);
   for (let time = 0; time < times; time++) {

@@ -16,7 +16,7 @@ function load(root: string, entry: string): Promise<string> {
   return loadPageScript(pathToFileURL(join(root, entry)));
 }
 
-test("bundles every browser script so that both the source and the compiled code can load it", async () => {
+test("prebuilds a bundle for every browser script, loadable by its .ts or .js path", async () => {
   const entries = globSync("{apps,cli,coordinator}/**/*.ts", { cwd: ROOT }).flatMap((path) => {
     const calls = readFileSync(join(ROOT, path), "utf8").matchAll(
       /loadPageScript\(\s*new URL\("(.+?)"/g,

@@ -19,7 +19,10 @@ import { copyProject, pack, ConsumerProject } from "../support/consumer_project.
 
 const ROOT = join(import.meta.dirname, "../..");
 
-/** Additional Node versions, starting with the oldest supported one. */
+/**
+ * Additional Node.js versions to test in long test runs, starting with the oldest supported
+ * version.
+ */
 const NODE_VERSIONS = inject("isLong") ? ["22.18.0", "24", "26"] : [];
 
 /** JavaScript runtimes other than Node.js, each with the arguments needed to run a script. */
@@ -219,7 +222,7 @@ it.each(["votes.js", "redis_votes.js"])(
   },
 );
 
-describe("type declarations in strict mode without skipLibCheck", () => {
+describe("type-checking the package's declarations with strict on and skipLibCheck off", () => {
   it("the main entry point's declarations compile without @types/node", async () => {
     const code = `import { type Gossip, GSet, MemoryNetwork, replicate } from "hearsay";
       const network = new MemoryNetwork();
@@ -229,7 +232,7 @@ describe("type declarations in strict mode without skipLibCheck", () => {
     expect(await typeCheck(consumer.fresh(), code)).toBe("");
   });
 
-  it("the declarations of all entry points compile with @types/node", async () => {
+  it("the type declarations of every entry point compile when @types/node is installed", async () => {
     const work = consumer.fresh();
     work.write("node_modules/.keep", "");
     for (const name of ["@types", "undici-types"])

@@ -6,7 +6,7 @@ import { expect, test } from "vitest";
 
 import { Screen } from "../../tools/screen.ts";
 
-test("counts a wrapped line even after it is erased", () => {
+test("keeps its count of wrapped lines after the screen is cleared", () => {
   const screen = new Screen(4, 3);
   screen.write("abcd\r\nabcde\r\n");
   screen.clear();

@@ -13,7 +13,7 @@ import { seeds } from "../support/runs.ts";
 
 const SEEDS = seeds(1, 3);
 
-/** Minimum number of faulty nodes per workload. */
+/** Minimum number of deliberately buggy node programs that each workload must be tested with. */
 const BROKEN_MIN = 3;
 
 interface FaultyCase {
@@ -308,29 +308,35 @@ async function* trials(
 }
 
 describe("faulty nodes", () => {
-  it.each(WORKLOADS)("has at least three faulty nodes for %s", (workload) => {
-    const files = new Set(BROKEN[workload].map(({ file }) => file));
-    expect(files.size).toBeGreaterThanOrEqual(BROKEN_MIN);
-  });
+  it.each(WORKLOADS)(
+    "the %s workload has at least three deliberately faulty node programs",
+    (workload) => {
+      const files = new Set(BROKEN[workload].map(({ file }) => file));
+      expect(files.size).toBeGreaterThanOrEqual(BROKEN_MIN);
+    },
+  );
 
-  it("covers every file in broken/", () => {
+  it("every node program in broken/ has a test case", () => {
     const files = readdirSync(join(import.meta.dirname, "broken"));
     expect([...new Set(ALL.map(({ file }) => `${file}.ts`))].toSorted()).toEqual(files.toSorted());
   });
 
-  it.each(ALL)("strict mode reports $anomaly for $file $plan.args", async (broken) => {
-    const { anomaly, what = /./ } = broken;
-    for await (const { outcome } of trials(broken, "strict")) {
-      const found = new Set(outcome.problems.map((problem) => problem.anomaly));
-      expect([...found]).toContain(anomaly);
-      expect(outcome.valid).toBe(false);
-      const matching = outcome.problems.filter((problem) => problem.anomaly === anomaly);
-      expect(matching.map((problem) => problem.what).join("\n")).toMatch(what);
-      const { history } = outcome.record;
-      for (const { events } of outcome.problems)
-        for (const at of events) expect(history[at]).toBeDefined();
-    }
-  });
+  it.each(ALL)(
+    "strict mode reports the $anomaly anomaly for the broken node $file $plan.args",
+    async (broken) => {
+      const { anomaly, what = /./ } = broken;
+      for await (const { outcome } of trials(broken, "strict")) {
+        const found = new Set(outcome.problems.map((problem) => problem.anomaly));
+        expect([...found]).toContain(anomaly);
+        expect(outcome.valid).toBe(false);
+        const matching = outcome.problems.filter((problem) => problem.anomaly === anomaly);
+        expect(matching.map((problem) => problem.what).join("\n")).toMatch(what);
+        const { history } = outcome.record;
+        for (const { events } of outcome.problems)
+          for (const at of events) expect(history[at]).toBeDefined();
+      }
+    },
+  );
 
   it.each(ALL)("compat mode matches Maelstrom's verdict for $file $plan.args", async (broken) => {
     const { anomaly, compat = anomaly } = broken;

@@ -111,8 +111,8 @@ await Promise.all([alice.terminal.ended, bob.terminal.ended]);
 const frames: TerminalFrame[] = snapshots.map(({ rows, atMs }, i) => {
   const next = snapshots[i + 1];
   const elapsedMs = next === undefined ? LAST_FRAME_MS : Math.round(next.atMs - atMs);
-  // Extend the frames that show a missing message, since they would otherwise be too brief to
-  // notice.
+  // Display a frame for longer if it contains the "missing here" placeholder, which would otherwise
+  // disappear too quickly to notice.
   const showsGap = rows.some((row) => textOf(row).includes("missing here"));
   return { rows, durationMs: showsGap ? Math.max(elapsedMs, GAP_FRAME_MS_MIN) : elapsedMs };
 });

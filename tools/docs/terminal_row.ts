@@ -38,7 +38,8 @@ function groupCells(cells: readonly Cell[]): CellSpan[] {
     const block = character === TRACK || WIDTHS.includes(character) || HEIGHTS.includes(character);
     const kind = block ? "blocks" : "text";
     const last = runs.at(-1);
-    // The filled and empty cells of a bar form one shape even though their styles differ.
+    // Group the filled and empty cells of a progress bar into one span, even though their styles
+    // differ.
     const extendsSpan = last?.kind === kind && (block || last.style === style);
     if (extendsSpan) last.text += character;
     else runs.push({ kind, column, style, text: character });

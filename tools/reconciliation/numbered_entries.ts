@@ -142,8 +142,8 @@ export class NumberedEntries implements Entries {
   }
 
   /**
-   * Removes one entry. This does not update `prefix`, so the caller must lower it if the removal
-   * leaves a gap.
+   * Removes one entry. If this leaves a gap in the origin's consecutive versions, the caller must
+   * lower `prefix`, which counts them.
    */
   #remove(origin: string, version: number): void {
     this.#origins.get(origin)!.later.delete(version);

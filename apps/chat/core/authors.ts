@@ -11,8 +11,8 @@ export interface Author {
   /** The author's events, sorted by sequence number. */
   readonly events: ChatEvent[];
   /**
-   * The highest sequence number of this author that each other author has referenced. The
-   * references are stored separately because some could be forged.
+   * Maps each other author to the highest sequence number it has referenced among this author's
+   * events. References are tracked per author because some could be forged.
    */
   readonly claims: Map<string, number>;
 }
@@ -56,8 +56,8 @@ export function countMissing(gaps: readonly Gap[]): number {
 }
 
 /**
- * Returns the highest sequence number in `numbers`, ignoring any that would imply too many missing
- * events. Returns 0 if none remains.
+ * Returns the highest sequence number in `numbers`, or 0 if there is none. Ignores numbers that
+ * would imply more than `MISSING_MAX` missing events.
  */
 function highestPlausibleSeq(
   numbers: Iterable<number>,
@@ -121,9 +121,9 @@ function gapsOf(author: string, events: readonly ChatEvent[], last: number): Gap
  * references that event.
  */
 export function frontierOf(authors: Authors): Heads {
-  // An event stays in the frontier until another event references it directly. References to later
-  // events by the same author do not count, because they could be forged. At worst, this adds a
-  // redundant dependency.
+  // An event stays in the frontier until another event references it directly. A reference to a
+  // later event by the same author is not enough, because it could be forged. At worst, the next
+  // event lists a redundant dependency.
   const isTip = ({ author, seq }: ChatEvent): boolean =>
     ![...authors.get(author)!.claims.values()].includes(seq);
   const tips = latestEvents(authors).filter(isTip);

@@ -1,5 +1,6 @@
 /**
- * One participant's chat state: received events, their projections, and known gaps.
+ * One participant's copy of the chat. Tracks the events received, the state derived from them (such
+ * as the timeline), and the events known to be missing.
  *
  * @module
  */
@@ -23,12 +24,12 @@ export interface Projections {
  */
 export const QUIET_MS = 3000;
 
-/** Prefix of the placeholder name for an author known only by hash. */
+/** Prefix of the placeholder name that is shown when only a hash of the author's ID is known. */
 export const UNKNOWN_AUTHOR = "?";
 
 interface PeerReport {
   readonly holdings: Holdings;
-  /** Local events that the peer was missing when its report arrived. */
+  /** Events that this node had and the peer lacked when the peer last reported its state. */
   readonly missing: readonly Gap[];
 }
 
@@ -76,7 +77,7 @@ export class Conversation {
     );
   }
 
-  /** Current projections. Callers must not modify them. */
+  /** The current timeline, author index and participant list. Callers must not modify them. */
   get now(): Projections {
     return {
       timeline: this.#timeline.state,
@@ -85,7 +86,10 @@ export class Conversation {
     };
   }
 
-  /** Returns the projections as they were when the first `count` events had arrived. */
+  /**
+   * Returns the timeline, authors and participants as they were after the first `count` events
+   * arrived.
+   */
   at(count: number): Projections {
     return {
       timeline: this.#timeline.at(count),
@@ -94,7 +98,7 @@ export class Conversation {
     };
   }
 
-  /** Events known to be missing locally. */
+  /** Ranges of events that are known to exist but have not reached this node. */
   get gaps(): Gap[] {
     const names = new Map([...this.#authors.state.keys()].map((name) => [authorHash(name), name]));
     const heads = new Map<string, number[]>();

@@ -68,8 +68,8 @@ export function missingFrom(holdings: Holdings, authors: Authors): Gap[] {
   return [...authors].flatMap(([author, known]) => {
     const holding = holdings.get(authorHash(author));
     const last = lastPlausibleSeq(known);
-    // A full summary may have had no room for this author. In that case, assume that the peer has
-    // all of the author's events.
+    // If the peer's summary is at its size limit, this author may have been left out. In that case,
+    // assume that the peer has all of the author's events.
     const upTo = holding?.upTo ?? (holdings.size < AUTHORS_MAX ? 0 : last);
     return last > upTo ? [{ author, from: upTo + 1, to: last }] : [];
   });

@@ -32,7 +32,10 @@ export const participants: Projection<Participants> = {
   copy: (all) => new Map([...all].map(([id, each]) => [id, { ...each, names: [...each.names] }])),
 };
 
-/** Number of public key characters appended to a name that is already taken. */
+/**
+ * Length of the suffix that distinguishes participants with the same name. The suffix is taken from
+ * the participant's public key.
+ */
 const SUFFIX_CHARACTERS = 4;
 
 /** Returns the display label of each participant. */

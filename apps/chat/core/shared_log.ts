@@ -32,7 +32,10 @@ export class SharedLog {
     for (const [key, value] of this.#events.entries()) this.#read(key, value);
   }
 
-  /** Publishes a local or stored event. */
+  /**
+   * Delivers an event locally and replicates it to peers. The event was either created on this node
+   * or loaded from storage.
+   */
   append(event: ChatEvent): void {
     this.deliver(event);
     const key = eventKey(event);

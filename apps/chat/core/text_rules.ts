@@ -14,8 +14,8 @@ export const TEXT_BYTES_MAX = 8192;
 export const NAME_BYTES_MAX = 64;
 
 /**
- * Maximum number of combining marks per letter. More would overlap adjacent lines, and even
- * Biblical Hebrew needs only four.
+ * Maximum number of combining marks per letter. Taller stacks of marks would spill into adjacent
+ * lines. Real text needs far fewer: even Biblical Hebrew uses at most four.
  */
 const ACCENTS_MAX = 8;
 
@@ -113,8 +113,9 @@ function nameRuleBrokenBy(name: string): string | undefined {
 }
 
 /**
- * Checks that every bidirectional embedding or isolate is closed, as in a pasted phone number. An
- * unclosed one would affect the text displayed after the message.
+ * Returns whether every Unicode bidirectional embedding or isolate is closed. Balanced pairs are
+ * legitimate and occur in pasted phone numbers, but an unclosed one would affect the text displayed
+ * after the message.
  */
 function hasBalancedBidi(text: string): boolean {
   const open: string[] = [];

@@ -22,7 +22,9 @@ export const ORDERS: readonly Order[] = ["causal", "arrival", "author"];
 export type Row =
   | {
       readonly kind: "event";
-      /** The author's current label, or the previous label for a rename event. */
+      /**
+       * The author's current display name. For a rename event, this is the name before the change.
+       */
       readonly label: string;
       readonly event: ChatEvent;
       /**
@@ -87,7 +89,8 @@ export function viewOf(conversation: Conversation, options: ViewOptions): ChatVi
       : order === "arrival"
         ? conversation.events.slice(0, count)
         : [...authors.values()].flatMap((author) => author.events);
-  // The full timeline is needed to work out where missing events belong.
+  // Keep only the most recent events, unless some are missing. Positioning the placeholders for
+  // missing events requires the full timeline.
   const visible = gaps.length > 0 ? events : events.slice(Math.max(0, events.length - last));
   const rows = visible.map((event) => ({
     kind: "event" as const,
@@ -121,7 +124,10 @@ function nameBefore(event: Named, participants: Participants): string | undefine
   return names[lowerBound(names, event, compareEvents) - 1]?.name;
 }
 
-/** Inserts each gap before the first event that depends on it. */
+/**
+ * Inserts a placeholder row for each range of missing events, just before the first event that
+ * depends on that range.
+ */
 function withGaps(
   rows: readonly (Row & { readonly kind: "event" })[],
   gaps: readonly Gap[],

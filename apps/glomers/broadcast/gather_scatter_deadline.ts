@@ -9,8 +9,8 @@
 /** Number of recent timing samples to keep. The slowest one determines the send deadline. */
 const SAMPLES_MAX = 8;
 /**
- * Number of timing samples to keep when epochs are long. Keeping only a few ensures that slow
- * samples from the warm-up period are soon discarded.
+ * Number of timing samples to keep when the interval between hub broadcasts is long. Keeping only a
+ * few ensures that slow samples from the warm-up period are soon discarded.
  */
 const LONG_EPOCH_SAMPLES_MAX = 4;
 
@@ -24,8 +24,9 @@ const JITTER_MS_MAX = 5;
 const SAMPLES_MIN = 4;
 
 /**
- * Jitter to assume until there are enough samples, as a fraction of the epoch. It applies only to
- * long epochs, because a late batch then has a long wait for the hub's next broadcast.
+ * Initial jitter estimate, as a fraction of the hub's broadcast interval (the epoch). It is used
+ * until there are enough samples, and only for long epochs, where missing a broadcast causes a long
+ * delay.
  */
 const INITIAL_JITTER_FRACTION = 0.01;
 export const LONG_EPOCH_MS = 1000;
@@ -45,11 +46,14 @@ const INITIAL_SLACK_MS = 50;
 export class GatherDeadline {
   readonly #epochMs: number;
   readonly #slackMs: number;
-  /** Ideal send times of recent batches, oldest first. */
+  /**
+   * For each recent batch, the time at which it should have been sent to avoid waiting at the hub.
+   * Ordered oldest first.
+   */
   #idealSendTimesMs: number[] = [];
   /**
-   * Estimated deadline for reaching the hub before its first broadcast, assuming that the hub
-   * started at the same time as this node.
+   * Estimated deadline for sending a batch in time for the hub's first broadcast. The estimate
+   * assumes that the hub and this node started at the same time.
    */
   #firstDeadlineMs = -Infinity;
 

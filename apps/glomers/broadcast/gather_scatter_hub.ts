@@ -24,8 +24,8 @@ export interface Scatter {
   readonly news: readonly unknown[];
   readonly got: readonly BatchAck[];
   /**
-   * Whether the peer is expecting this message because it acknowledges a new batch. The peer can
-   * detect the loss of an expected message.
+   * True if this message acknowledges a new batch. The peer is then waiting for the message and
+   * will notice if it is lost.
    */
   readonly isAwaited: boolean;
 }
@@ -113,7 +113,7 @@ export class HubSequences {
   readonly #hubs = new Map<string, { generation: string; number: number }>();
 
   /**
-   * Returns whether messages were skipped or the hub has restarted.
+   * Returns whether this node has missed any of the hub's messages or the hub has restarted.
    *
    * @param hasArrived True if message `number` was received, false if the hub only reported sending
    *   it.

@@ -18,7 +18,7 @@ const SCATTERS_MAX = 2;
 export class ExtraScatters {
   readonly #epochMs: number;
   #endMs = -Infinity;
-  /** Number of extra broadcasts that the hub may still send. */
+  /** Remaining budget of unscheduled broadcasts, which the hub sends when a batch arrives late. */
   #remaining = SCATTERS_MAX;
 
   constructor(epochMs: number) {

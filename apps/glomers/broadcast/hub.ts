@@ -44,10 +44,13 @@ import { type Batch, PendingBatches } from "./pending_batches.ts";
 /** How often to check for timeouts. */
 const TICK_MS = 100;
 
-/** A node sends its digest to the hub after it has been idle for one epoch plus this long. */
+/** Extra idle time, in addition to one epoch, after which a node sends its digest to the hub. */
 const QUIET_MS = 1000;
 
-/** Idle time after which the hub syncs with peers whose digests have not arrived. */
+/**
+ * Once the hub has been idle for this long, it syncs with any peers that have not sent their
+ * digest.
+ */
 const HUB_QUIET_MS = 1700;
 
 /** Tolerance for timers that fire slightly early, as a fraction of the epoch. */
@@ -96,7 +99,7 @@ class Broadcaster {
    * has broadcast it or all peers are known to have it.
    */
   #hasDistributedAll = true;
-  /** Whether a hub message may have been lost. */
+  /** Whether this node may have missed a message from the hub. */
   #mayHaveMissedMessage = false;
   /** The hub id and local digest at the time of this node's last report to the hub. */
   #lastReport = "";
@@ -145,7 +148,10 @@ class Broadcaster {
     });
   }
 
-  /** Resyncs after a restart, since this node may have both unsent and missing elements. */
+  /**
+   * Starts a sync after a restart. This node may have elements that it never sent, and may have
+   * missed others while it was down.
+   */
   #recover(): void {
     const nowMs = this.#node.now();
     const { current, isSelf } = this.#choice;
@@ -228,7 +234,7 @@ class Broadcaster {
     });
   }
 
-  /** Reschedules the next batch for the hub after the send deadline has changed. */
+  /** Reschedules sending the next batch to the hub. Called when the send deadline changes. */
   #rescheduleGather(): void {
     this.#cancelGather?.();
     this.#cancelGather = undefined;
@@ -296,7 +302,7 @@ class Broadcaster {
     if (wasAwaited && !this.#mayHaveMissedMessage) this.#lastReport = this.#state;
   }
 
-  /** Starts a sync session after a lost hub message. */
+  /** Starts a sync session with the hub after one of its messages was lost. */
   #onGap(hub: string): void {
     this.#mayHaveMissedMessage = true;
     this.#repairs.begin(hub, this.#node.now(), SYNC_ATTEMPTS_MAX);
@@ -369,7 +375,8 @@ class Broadcaster {
     const overdue = this.#pending.overdue(nowMs);
     if (overdue.kind === "retransmit") this.#sendBatches(overdue.batches, true);
     else if (overdue.kind === "given-up") this.#failOver();
-    // If nothing appears to be lost, wait one more epoch for new elements before starting a repair.
+    // If no message appears to have been lost, delay anti-entropy by one broadcast interval in case
+    // more elements arrive.
     const isHealthy = this.#choice.isSelf ? this.#hasDistributedAll : !this.#mayHaveMissedMessage;
     const quietMs = nowMs - this.#lastUpdateMs - (isHealthy ? this.#epochMs : 0);
     if (quietMs < QUIET_MS || !this.#pending.isSettled) this.#repairs.cancelUnbounded();
@@ -396,7 +403,10 @@ class Broadcaster {
     this.#hasDistributedAll = true;
   }
 
-  /** The current hub id and local digest, for comparison with the last report. */
+  /**
+   * The hub's ID and the digest of the local elements, combined to detect whether either has
+   * changed since the last report.
+   */
   get #state(): string {
     return `${this.#choice.current} ${this.#elements.digest}`;
   }

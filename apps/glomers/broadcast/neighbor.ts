@@ -5,7 +5,10 @@
  */
 import { stringifyJson } from "../../../robots/engine/json.ts";
 
-/** Initial retransmission timeout: about twice the round trip in most tests. */
+/**
+ * Initial retransmission timeout. It is about twice the round-trip time of most test
+ * configurations.
+ */
 const RETRY_MS_MIN = 500;
 
 /**

@@ -20,7 +20,10 @@ const TRIES_MAX = 4;
 /** Margin added to every timeout to allow for processing time. */
 const TIMEOUT_MS_MIN = 100;
 
-/** Timeout before any round trip has been measured: about twice the round trip in most tests. */
+/**
+ * Retransmission timeout used until the first round trip has been measured. It is about twice the
+ * round-trip time in most tests.
+ */
 const INITIAL_TIMEOUT_MS = 500;
 
 /** Factor by which the timeout grows with each retransmission. */
@@ -49,7 +52,7 @@ export type Overdue =
   | { readonly kind: "nothing" }
   /** Resend these batches in one message that requests an immediate acknowledgment. */
   | { readonly kind: "retransmit"; readonly batches: readonly Batch[] }
-  /** The hub did not respond within the attempt limit. */
+  /** Stop retrying, because the hub has not acknowledged a batch after `TRIES_MAX` attempts. */
   | { readonly kind: "given-up" };
 
 /** A batch that the hub has received. */
@@ -117,7 +120,10 @@ export class PendingBatches {
     };
   }
 
-  /** Records a round-trip time, excluding the wait at the hub. */
+  /**
+   * Records a round-trip time. It must not include the time that the batch spent waiting at the
+   * hub.
+   */
   addRoundTrip(roundTripMs: number): void {
     this.#roundTripsMs.push(roundTripMs);
     if (this.#roundTripsMs.length > ROUND_TRIPS_MAX) this.#roundTripsMs.shift();

@@ -28,8 +28,8 @@ const RETRY_MS_MAX = 2000;
 const ROUND_TRIPS_MAX = 8;
 
 /**
- * Limits a direct transfer of elements to one message, which holds thousands of small elements. Any
- * remaining elements are transferred by sync sessions.
+ * When a peer requests all elements, send only one message, which is enough for thousands of small
+ * elements. Later sync sessions transfer the rest.
  */
 const FULL_TRANSFER_LIMITS = { messageBytesMax: 64 * 1024, burstMessagesMax: 1 };
 
@@ -117,8 +117,8 @@ export class Repairs {
   }
 
   /**
-   * Starts the sessions that are due. Returns the peers that reached the attempt limit without ever
-   * responding.
+   * Starts the repair attempts that are due. Returns the peers that never responded and will no
+   * longer be retried.
    */
   sweep(nowMs: number): string[] {
     const givenUp: string[] = [];
@@ -133,9 +133,9 @@ export class Repairs {
       repair.startedMs = nowMs;
       repair.tries += 1;
       repair.unanswered += 1;
-      // The peer has responded before, so the link is probably dropping messages. On every second
-      // attempt, exchange the elements directly. That takes only two messages and is more likely to
-      // succeed.
+      // If the peer has responded before, the link is probably dropping messages. In that case,
+      // exchange the elements directly on every other attempt. That takes only two messages, so it
+      // is more likely to succeed than a sync session.
       if (repair.isAnswered && repair.tries % 2 === 0)
         this.#transfer(peer, this.#fullTransfer(), ASK_ALL);
       else this.#transfer(peer, this.#sessions.begin(peer, nowMs), ASK);

@@ -16,11 +16,11 @@ export interface Block {
    */
   readonly id: string;
   readonly records: readonly (readonly [key: string, message: unknown])[];
-  /** One map of offsets per commit request. */
+  /** The commit requests in this block. Each maps keys to the offsets to commit. */
   readonly commits: readonly Readonly<Record<string, number>>[];
 }
 
-/** Results of a block's requests, in order. */
+/** Results of the send and commit requests in one block, in request order. */
 export interface Outcome {
   readonly offsets: readonly number[];
   /** Whether each commit request succeeded. Commits are all-or-nothing. */
@@ -37,8 +37,8 @@ export class Chain {
   }
 
   /**
-   * Applies the next block: records first, then commits. A commit past the end of a log is
-   * rejected.
+   * Applies the next block: appends its records, then commits its offsets. A commit is rejected if
+   * an offset is past the end of its log.
    */
   apply({ records, commits }: Block): Outcome {
     this.#length += 1;

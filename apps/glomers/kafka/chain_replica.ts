@@ -21,7 +21,9 @@ export interface ChainEnvironment {
   now(): number;
   after(delayMs: number, action: () => Promise<void>): void;
   sleep(ms: number): Promise<void>;
-  /** Returns whether an error is a retryable store failure. Other errors are rethrown. */
+  /**
+   * Returns whether an error is a retryable store failure. The replica rethrows any other error.
+   */
   isFailure(caught: unknown): boolean;
 }
 
@@ -78,7 +80,7 @@ export class ChainReplica {
     return this.#enqueue({ record: [key, message] });
   }
 
-  /** Commits offsets and resolves with whether the commit was accepted. */
+  /** Commits offsets and resolves to true if the commit was accepted. */
   async commit(offsets: Readonly<Record<string, number>>): Promise<boolean> {
     return (await this.#enqueue({ commit: offsets })) === 1;
   }

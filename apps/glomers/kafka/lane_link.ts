@@ -181,7 +181,7 @@ export class LaneLink {
   /**
    * Resets the link after either side has restarted.
    *
-   * @param held Number of local entries that the peer has.
+   * @param held Number of entries from this node's log that the peer already has.
    */
   restart(held: number): void {
     this.#ackedCount = held;

@@ -25,7 +25,7 @@ export interface LaneBatch {
   readonly entries: readonly LaneEntry[];
   /** The watermark. Any entry that follows this batch has a Lamport timestamp above this value. */
   readonly promise: number;
-  /** Whether the batch extends to the end of that node's log. */
+  /** Whether the batch extends to the end of the log that it was taken from. */
   readonly isWhole: boolean;
 }
 
@@ -127,8 +127,8 @@ export class LaneLog {
 
   /** Returns whether this offset or a higher one is already committed for `key`. */
   isCommitted(key: string, offset: number): boolean {
-    // With `replicatedOnly`, only local commits count, because another node's commit may not have
-    // reached all nodes yet.
+    // With `replicatedOnly`, ignore offsets committed by other nodes, because those commits may not
+    // be fully replicated yet.
     return (
       offset <=
       (this.#replicatedOnly ? (this.#replicatedCommits.get(key) ?? -1) : this.logs.committed(key))

@@ -1,9 +1,12 @@
 /**
- * Multi-node Kafka on `lin-kv` (challenge 5b). Nodes never message each other, so faults between
- * them have no effect, and acknowledged requests are in the store, so a kill loses nothing. Each
- * period's requests become one block of a shared log (see chain_replica.ts). Sends and commits wait
- * for their block, and listings read to the end of the log. Polls use the local copy, which is
- * refreshed in the background.
+ * Multi-node Kafka-style log built on the `lin-kv` store (challenge 5b). Nodes never message each
+ * other, so network faults between them have no effect. Requests are stored before they are
+ * acknowledged, so killing a node loses no acknowledged data.
+ *
+ * Each node periodically appends its pending requests to a shared log as one block (see
+ * chain_replica.ts). Sends and commits wait until their block is stored. Listing committed offsets
+ * first reads to the end of the log. Polls use the local copy, which is refreshed in the
+ * background.
  *
  * ```text
  * --period-ms N   batching interval (default: 10); with 0, polls also read to the end of the log

@@ -62,7 +62,8 @@ export class KeyLogs {
   }
 
   /**
-   * Returns whether the log has a message at or above `offset`. Only such offsets can be committed.
+   * Returns whether the log has a message at or above `offset`, which is required for `offset` to
+   * be committed.
    */
   reaches(key: string, offset: number): boolean {
     return offset < this.end(key);

@@ -21,8 +21,8 @@ const MEAN_GAIN = 1 / 8;
 const DEVIATION_GAIN = 1 / 4;
 
 /**
- * The timeout is the mean round-trip time plus this many deviations, which covers nearly all
- * responses.
+ * Multiplier in `timeout = mean + DEVIATIONS * deviation`. Nearly all responses arrive within the
+ * resulting timeout.
  */
 const DEVIATIONS = 4;
 

@@ -23,7 +23,10 @@ export class RaftLog {
     this.#entries = [...entries];
   }
 
-  /** The last compacted entry; index 0 if the log was never compacted. */
+  /**
+   * Index and term of the last entry removed by compaction. The index is 0 if the log has never
+   * been compacted.
+   */
   get base(): LogBase {
     return this.#base;
   }

@@ -31,7 +31,10 @@ export interface VoteRequest {
   readonly lastTerm: number;
 }
 
-/** Vote response. It carries the requested term if granted, and the voter's term otherwise. */
+/**
+ * Response to a vote request. `term` is the term from the request if the vote was granted, and the
+ * voter's own term otherwise.
+ */
 export interface VoteResponse {
   readonly type: "raft_pre_vote_answer" | "raft_vote_answer";
   readonly term: number;
@@ -54,7 +57,10 @@ export interface Append {
   readonly commit: number;
 }
 
-/** InstallSnapshot request, for a follower that needs compacted entries. */
+/**
+ * InstallSnapshot request. Sent when a follower needs entries that the leader has already removed
+ * from its log.
+ */
 export interface Install {
   readonly type: "raft_install";
   readonly term: number;
@@ -67,7 +73,10 @@ export interface AppendResponse {
   readonly type: "raft_append_answer";
   readonly term: number;
   readonly round: number;
-  /** Whether the logs match up to `index`. If not, `index` is a hint for where to retry. */
+  /**
+   * Whether the follower's log matches the leader's up to `index`. If not, `index` suggests where
+   * the leader should retry.
+   */
   readonly agreed: boolean;
   readonly index: number;
 }

@@ -34,7 +34,7 @@ export interface RaftTiming {
   readonly electionMs: number;
 }
 
-/** Callbacks through which a member produces output. */
+/** Callbacks that a Raft member uses to send messages and to signal that reads may proceed. */
 export interface RaftWorld<Ticket> {
   /** Sends a message without any delivery guarantee. */
   send(to: string, message: RaftMessage): void;
@@ -153,8 +153,8 @@ export class Raft<Ticket> {
   }
 
   /**
-   * Requests a read index, which is delivered to {@linkcode RaftWorld.readable} unless this member
-   * loses leadership first.
+   * Starts a linearizable read (ReadIndex). The log index at which it is safe to read is passed to
+   * {@linkcode RaftWorld.readable}, unless this member loses leadership first.
    *
    * @returns False if this member is not the leader.
    */

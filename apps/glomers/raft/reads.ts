@@ -1,7 +1,8 @@
 /**
- * ReadIndex reads (Ongaro's thesis, section 6.4). The leader records its commit index and confirms
- * its leadership with a new heartbeat round. The read proceeds once that index is applied. Reads
- * that arrive during a round share the next one.
+ * Linearizable reads using ReadIndex (Ongaro's thesis, section 6.4). The leader records its commit
+ * index and confirms its leadership with a new round of heartbeats. The read proceeds once the log
+ * has been applied up to that index. Reads that arrive during a round are batched into the next
+ * round.
  *
  * @module
  */

@@ -31,7 +31,7 @@ import { DiskStorage } from "./storage.ts";
 export interface ServiceMachine {
   /** Applies an operation and returns the client response, which may be an error. */
   apply(operation: Json): Content;
-  /** Returns a copy of the state that later operations do not modify. */
+  /** Returns a copy of the current state. Later operations do not affect the copy. */
   snapshot(): Json;
   restore(state: Json): void;
 }
@@ -48,7 +48,10 @@ const RESEND_MS = 250;
 /** Maximum pending requests per node, which bounds memory use. */
 const WAITING_MAX = 10_000;
 
-/** Name of the file that counts this node's restarts. The name is part of the stored format. */
+/**
+ * Name of the file that stores this node's restart count. Changing it would break compatibility
+ * with existing data.
+ */
 const GENERATION_FILE = "lives";
 
 /** Upper bound for the timing options. */
@@ -67,7 +70,10 @@ interface Read {
   readonly respond: (content: Content) => void;
 }
 
-/** A request for a read index. */
+/**
+ * Identifies a batch of reads that is waiting for a read index (the log index that must be applied
+ * before the reads can run).
+ */
 interface Ticket {
   readonly node: string;
   readonly generation: number;

@@ -10,7 +10,11 @@
  */
 import type { Json } from "../../../robots/engine/json.ts";
 
-/** Identifies a request. Generations and numbers start at 1. A tuple keeps log entries small. */
+/**
+ * Identifies a request by its node, the node's generation and a sequence number (both start at 1).
+ * `open` is the sequence number of the node's oldest unfinished request. A tuple is used to keep
+ * log entries small.
+ */
 export type RequestId = readonly [node: string, generation: number, number: number, open: number];
 
 interface Session {
@@ -48,7 +52,10 @@ export class RaftSessions {
     return true;
   }
 
-  /** Serializes each session as `[node, generation, open, done]` for a snapshot. */
+  /**
+   * Serializes the sessions for a snapshot. Each becomes a tuple of node ID, generation, lowest
+   * pending request number and applied request numbers.
+   */
   toJson(): Json {
     return [...this.#sessions].map(([node, { generation, open, done }]) => [
       node,
@@ -58,7 +65,7 @@ export class RaftSessions {
     ]);
   }
 
-  /** Restores the result of {@linkcode toJson}. */
+  /** Replaces all sessions with those serialized by {@linkcode toJson}. */
   restore(sessions: Json): void {
     this.#sessions.clear();
     const all = sessions as readonly (readonly [string, number, number, readonly number[]])[];

@@ -16,7 +16,7 @@ export interface StateMachine {
    * restart.
    */
   apply(command: Json): void;
-  /** Returns a copy of the state that later commands do not modify. */
+  /** Returns a copy of the current state. Later commands do not affect the copy. */
   snapshot(): Json;
   /** Replaces the state with that of a snapshot. */
   restore(state: Json): void;
@@ -109,8 +109,8 @@ export class RaftState {
   install(snapshot: Snapshot): void {
     const { index, term, state } = snapshot;
     if (index <= this.#commit) return;
-    // If the log agrees with the snapshot, keep the entries after the snapshot. The leader may have
-    // counted this member's copies when it committed them.
+    // If the log agrees with the snapshot, keep the later entries. The leader may already have
+    // counted this member toward the majority that committed them.
     if (this.#log.termAt(index) === term) this.#log.compact(index);
     else this.#log = new RaftLog({ index, term });
     this.#options.storage.saveSnapshot(snapshot, this.#log, this.#ballot);

@@ -2,9 +2,9 @@
  * Challenges 6a to 6c: a totally available node that executes transactions locally (see replica.ts)
  * and replicates them in batches.
  *
- * Nothing is persisted, to keep disk latency out of transactions. A kill loses the writes
- * acknowledged since the last batch ({@linkcode PUSH_MS}), but the remaining state is still read
- * committed.
+ * The node persists nothing, so transactions never wait for the disk. If it is killed, it loses the
+ * writes acknowledged since the last batch was sent (see {@linkcode PUSH_MS}). This does not
+ * violate read-committed isolation.
  *
  * @module
  */
@@ -15,8 +15,9 @@ import { generationName } from "../../../robots/gossip/generation_name.ts";
 import { parseTransaction, TxnReplica } from "./replica.ts";
 
 /**
- * Batching interval. Under heavy load, it already puts dozens of transactions in each message. A
- * longer interval would mainly add replication lag.
+ * Interval at which transactions are batched for replication. Under heavy load, it is long enough
+ * to collect dozens of transactions per message. A longer interval would mainly add replication
+ * lag.
  */
 const PUSH_MS = 50;
 

@@ -1,10 +1,13 @@
 /**
- * HTTP requests of the leaderboard page.
+ * `fetch` wrapper that adds a timeout to the leaderboard page's requests.
  *
  * @module
  */
 
-/** Without a timeout, a request hangs forever if other tabs hold all connections to the node. */
+/**
+ * Request timeout. Browsers limit connections per host, so a request could otherwise wait forever
+ * while other tabs use them all.
+ */
 const REQUEST_TIMEOUT_MS = 5000;
 
 /** Sends a request to the node. Rejects on a network error or timeout. */

@@ -86,19 +86,22 @@ export class Scoreboard {
   write(id: string, score: number): void {
     const before = this.#players.get(id);
     const { score: sum = 0 } = before ?? {};
-    // Reject a write only if it moves the sum further from zero. Concurrent writes on different
-    // nodes can still overflow the sum, and clients must be able to bring it back into range.
+    // Reject an out-of-range total only if this write moves it further from zero. Concurrent writes
+    // on different nodes can push the total out of range, and clients must be able to correct it.
     if (this.#scores.isAdditive && sum * score > 0 && !Number.isSafeInteger(sum + score))
       throw new RangeError("a player's total score must stay below 2^53");
     this.#scores.write(id, score, timeAfter(before, this.#nowMs()));
   }
 
-  /** Sets a player's total score, if the merge rule allows it. */
+  /**
+   * Sets a player's total score. If scores are additive, this adds the difference. Otherwise, the
+   * merge rule decides whether `score` replaces the current score.
+   */
   set(id: string, score: number): void {
     if (!this.#scores.isAdditive) return this.write(id, score);
     this.write(id, score - (this.#players.get(id)?.score ?? 0));
-    // A difference above 2^53 gets rounded, so the first write may miss the target score. Add the
-    // remainder.
+    // An increment larger than 2^53 loses precision, so the total may still differ from `score`.
+    // Correct it with a second write.
     const rest = score - this.#players.get(id)!.score;
     if (rest !== 0) this.write(id, rest);
   }

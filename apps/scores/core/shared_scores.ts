@@ -15,7 +15,7 @@ export const SCORE_RULES: readonly ScoreRule[] = ["last", "max", "sum"];
 
 /** A replicated score store that applies a particular merge rule. */
 export interface SharedScores {
-  /** Whether writes are added to the current score. */
+  /** Whether a submitted score is added to the player's current score. */
   readonly isAdditive: boolean;
   /** Writes a score. The merged result is reported through {@linkcode onChange}. */
   write(id: string, score: number, at: Time): void;
@@ -23,7 +23,10 @@ export interface SharedScores {
   delete(id: string): boolean;
   /** Returns whether a score received through JSON gossip should replace the known score. */
   supersedes(entry: TimedScore, known: TimedScore): boolean;
-  /** Iterates over all scores. `by` is the writing node, or empty for merged scores. */
+  /**
+   * Iterates over all scores. `by` is the ID of the node that wrote the score, or an empty string
+   * if scores are merged across nodes.
+   */
   entries(): Iterable<[id: string, entry: TimedScore, by: string]>;
   /** Calls `listener` on every local or remote change. The score is `undefined` for a deletion. */
   onChange(listener: (id: string, entry: TimedScore | undefined, by: string) => void): void;
@@ -44,7 +47,7 @@ type StoredScore = readonly number[];
  * writes wins.
  */
 function lastScores(mesh: ScoresMesh): SharedScores {
-  // Use the default map, because it emits conflict events.
+  // Use the mesh's default map (the one with an empty name), because it emits conflict events.
   const map = mesh.map<StoredScore>("");
   return {
     ...commonMethods(map, (id) => map.writerOf(id)),
@@ -107,7 +110,7 @@ function sums(mesh: ScoresMesh): SharedScores {
   };
 }
 
-/** Implements the methods shared by the `last` and `max` rules. */
+/** Returns the store methods that are the same for the `last` and `max` merge rules. */
 function commonMethods(
   map: Pick<MeshMap<StoredScore>, "delete" | "entries" | "onChange">,
   writerOf: (id: string) => string = () => "",

@@ -20,7 +20,10 @@ const QUEUE = "supervision";
 /** Number of jobs that one host processes concurrently. */
 const CONCURRENCY = 4;
 
-/** How long a job stays locked after its host dies. */
+/**
+ * Duration of a job's lock. If a host dies, other hosts must wait up to this long to take over its
+ * jobs.
+ */
 const LOCK_MS = 2000;
 
 /**
@@ -85,8 +88,8 @@ export class StartQueue {
 }
 
 /**
- * Worker that processes the jobs that start robots. Its `ensure` callback must be fast and
- * idempotent.
+ * BullMQ worker that handles requests to start robots. The `ensure` callback, which is called for
+ * each request, must be fast and idempotent.
  */
 export class StartWorker {
   readonly #worker: Worker<{ robot: RobotId }>;

@@ -11,7 +11,8 @@ export function ownHolder(hostName: string): string {
 }
 
 /**
- * Checks whether `holder` is a local process that has exited. Always `false` for other machines.
+ * Returns whether the lease holder is a process on this machine that has exited. Returns `false` if
+ * the holder is on another machine.
  */
 export function isDeadLocalProcess(holder: string, hostName: string): boolean {
   const end = holder.lastIndexOf("/");

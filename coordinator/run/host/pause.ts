@@ -15,7 +15,10 @@ const RESUME_SCRIPT = 'read _; kill -CONT "$1"';
 
 const PAUSE_AND_RESUME_SCRIPT = 'kill -STOP "$1"; sleep "$2"; kill -CONT "$1"';
 
-/** Pauses a process (SIGSTOP) until the returned function is called or this process ends. */
+/**
+ * Pauses process `pid` with SIGSTOP and returns a function that resumes it. It is also resumed if
+ * the calling process exits.
+ */
 export function pauseUntilClosed(pid: number): () => void {
   const guard = spawn("sh", ["-c", RESUME_SCRIPT, "sh", String(pid)], {
     stdio: ["pipe", "ignore", "ignore"],

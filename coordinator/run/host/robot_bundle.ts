@@ -34,8 +34,8 @@ export class RobotBundle {
   }
 
   /**
-   * Whether the bundle file exists. This can change at any time, because processes running other
-   * versions of the code delete the file as stale.
+   * Whether the bundle file exists. A process running another version of the code may consider the
+   * file stale and delete it at any time.
    */
   get exists(): boolean {
     return existsSync(this.path);

@@ -24,7 +24,7 @@ export interface StandaloneRobotOptions {
   readonly store: RunStore;
   readonly leases: Leases;
   readonly description: RunDescription;
-  /** A client for blocking reads; the robot's inbox closes it. */
+  /** Redis client for blocking reads. It is closed together with the robot's inbox. */
   readonly blocking: Redis;
   /** Name and last generation of the robot to run. The caller must already hold its lease. */
   readonly slot: Slot;
@@ -115,7 +115,8 @@ export class StandaloneRobot {
         onLate: () => instance.tick(),
         logger,
       });
-      // Do not await this call: on a busy machine, scheduling can take longer than the whole run.
+      // Do not wait for the tick scheduler to start. On a busy machine, that can take longer than
+      // the whole run.
       this.#ticks.start().catch(() => {});
     }
     if (this.#stopping) instance.stop();

@@ -18,10 +18,10 @@ export class TickRelay<Robot> {
   }
 
   /**
-   * Ticks each robot once during the next interval.
+   * Schedules one gossip tick per robot, spread evenly over `periodMs`.
    *
-   * @param dueAtMs Scheduled time of the tick, in milliseconds since the Unix epoch.
-   * @param nowMs Actual arrival time.
+   * @param dueAtMs Time at which the host's tick was due, in milliseconds since the Unix epoch.
+   * @param nowMs Time at which that tick actually arrived.
    */
   spread(robots: readonly Robot[], dueAtMs: number, periodMs: number, nowMs = Date.now()): void {
     if (this.#closed) return;

@@ -13,7 +13,10 @@ import { sendControl } from "../host/control.ts";
 import type { RunStore } from "../../../robots/redis/run_store.ts";
 import { changeFaults, checkRobots, withoutPartitions } from "./change_faults.ts";
 
-/** A robot killed from the page restarts after this long unless it is revived earlier. */
+/**
+ * Delay before a robot that was killed from the web page restarts, unless the user revives it
+ * sooner.
+ */
 const DOWN_MS = 30_000;
 
 const rate = z.number().min(0).max(1);

@@ -54,7 +54,10 @@ export function isComplete({ known, total }: RobotRow): boolean {
   return total > 0 && known >= total;
 }
 
-/** Renders the header, the rows that fit and a one-line summary of the rest. */
+/**
+ * Renders the robot table: a header, as many rows as fit, and a one-line summary of the omitted
+ * robots.
+ */
 export function robotLines(rows: readonly RobotRow[], space: TableSpace): TerminalLine[] {
   const layout = layoutOf(rows, space);
   const titles = titleLine(layout);
@@ -70,7 +73,10 @@ export function robotLines(rows: readonly RobotRow[], space: TableSpace): Termin
   ];
 }
 
-/** Selects the winner and the robots with the least progress. */
+/**
+ * Picks `count` rows to display: the winner first, then the robots that have made the least
+ * progress.
+ */
 function leastAdvanced(rows: readonly RobotRow[], count: number): Set<RobotRow> {
   const ranked = rows.toSorted(
     (a, b) => Number(b.winner) - Number(a.winner) || progress(a) - progress(b),

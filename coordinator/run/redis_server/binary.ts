@@ -26,8 +26,8 @@ const EXECUTABLE_NAMES = ["valkey-server", "redis-server"];
 const VERSION_TIMEOUT_MS = 5_000;
 
 /**
- * Returns the first Redis server executable on `env.PATH`, if any. Redis has no native Windows
- * build.
+ * Searches `env.PATH` for valkey-server, then redis-server. There is no need to look for an `.exe`,
+ * because Redis has no native Windows build.
  */
 export function redisOnPath(env: NodeJS.ProcessEnv): RedisBinary | undefined {
   const path = EXECUTABLE_NAMES.map((server) => findOnPath(server, env)).find(Boolean);

@@ -37,7 +37,7 @@ const EXTRACT_TIMEOUT_MS = 60_000;
  * download would have timed out sooner.
  */
 const ABANDONED_MS = 15 * 60_000;
-/** Buffer size for apt output, which is only used to report failures. */
+/** Maximum amount of apt output to capture. The output is used only in error messages. */
 const OUTPUT_BYTES_MAX = 8 * 1024 * 1024;
 
 /**
@@ -65,7 +65,7 @@ export async function unpackProgram(
     }
     if (!(await runs(root)))
       throw new Error(`the downloaded ${directoryName} executable does not run on this machine`);
-    // A concurrent call may have finished first.
+    // Move the download into place, unless a concurrent call has already installed a working copy.
     if (!(await runs(finished))) await replace(finished, root, join(work, "broken"));
   } finally {
     await rm(work, { recursive: true, force: true });
@@ -109,7 +109,7 @@ async function download(
 }
 
 /**
- * Builds the apt configuration. apt reads it after the system configuration, which allows it to
+ * Builds an apt configuration file. This file is read after the system configuration, so it can
  * disable the system's hooks.
  */
 function aptConfig(work: string): string {

@@ -100,7 +100,7 @@ export async function spawnGuarded(
   const stop = async (): Promise<void> => {
     if (guard.exitCode !== null || guard.signalCode !== null) return void (await exited);
     signalProcess(pid, "SIGTERM");
-    // A test may have paused the server with SIGSTOP.
+    // Resume the server in case a test paused it with SIGSTOP, so that it can handle SIGTERM.
     signalProcess(pid, "SIGCONT");
     if (await exitsWithin(SIGTERM_TIMEOUT_MS)) return;
     guard.stdin.destroy();

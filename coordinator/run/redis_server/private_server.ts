@@ -29,7 +29,7 @@ export interface PrivateServerOptions {
 export interface PrivateServer {
   readonly url: string;
   readonly port: number;
-  /** PID of redis-server itself, so that tests can kill or pause it. */
+  /** PID of the redis-server process. Exposed so that tests can kill or pause the server. */
   readonly pid: number;
   readonly info: RedisInfo;
   /** Resolves with the last log lines once the server has exited and its directory is removed. */
@@ -39,8 +39,8 @@ export interface PrivateServer {
 }
 
 /**
- * Number of times per second that Redis checks blocked clients. At 100, a BullMQ tick is at most 10
- * ms late.
+ * The Redis `hz` setting: how many times per second Redis checks blocked clients for timeouts. At
+ * 100, a tick scheduled with BullMQ is at most 10 ms late.
  */
 const PRIVATE_HZ = 100;
 /**

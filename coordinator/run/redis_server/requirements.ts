@@ -22,7 +22,7 @@ export interface RedisRequirements {
   readonly run: RunName;
   /** Number of connections that the process and its robots will open. @default 1 */
   readonly connections?: number;
-  /** Number of bytes written at startup. @default 0 */
+  /** Number of bytes that the process writes to Redis at startup. @default 0 */
   readonly bytes?: number;
 }
 

@@ -71,7 +71,7 @@ export class RunRecording {
         this.#message(atUs, "refused", step);
         break;
       case "refused":
-        // In this kind of step, `robot` is the receiver and `peer` is the sender, so swap them.
+        // In a "refused" step, `robot` is the receiver and `peer` is the sender, so swap them.
         this.#message(atUs, "refused", { ...step, robot: step.peer, peer: step.robot });
         break;
       case "altered":

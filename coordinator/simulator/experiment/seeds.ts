@@ -10,7 +10,7 @@ export interface SeedRange {
   readonly last: number;
 }
 
-/** Highest seed; larger integers lose precision. */
+/** Maximum seed. Larger integers cannot be represented exactly. */
 export const SEED_MAX = Number.MAX_SAFE_INTEGER;
 
 /**

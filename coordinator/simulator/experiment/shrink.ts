@@ -51,7 +51,7 @@ const SIMPLEST_SETTINGS = {
 } as const;
 
 /**
- * Maximum number of ticks in a run for the shrinker to try removing them individually. The trace of
+ * The shrinker tries to remove individual ticks only if the run has at most this many. The trace of
  * a longer run would remain too long to read anyway.
  */
 const TICKS_MAX = 4000;

@@ -8,7 +8,8 @@ import { type Report, SIGNAL, type Task, type WorkerSettings } from "./task.ts";
 
 export interface SimThreadOptions {
   /**
-   * URL of a module that exports `simulate` or has a system as its default export.
+   * URL of the module to run. It must either export a `simulate` function or default-export the
+   * system to simulate.
    *
    * @default the built-in `secret` system
    */

@@ -9,7 +9,10 @@ import type { Series } from "./series.ts";
 import type { TallyData } from "./tally.ts";
 
 export type Task =
-  /** Runs `count` seeds starting at `first`, or fewer if the stop flag is set. */
+  /**
+   * Runs simulations for `count` consecutive seeds, starting at `first`. Ends early if the stop
+   * flag is set.
+   */
   | {
       readonly kind: "seeds";
       readonly series: Series;
@@ -18,7 +21,7 @@ export type Task =
     }
   | { readonly kind: "one"; readonly scenario: Scenario };
 
-/** A worker's response to the {@linkcode Task} of the same kind. */
+/** A worker's response to a {@linkcode Task}. Its `kind` matches the task's `kind`. */
 export type Report =
   | { readonly kind: "seeds"; readonly done: number; readonly tally: TallyData }
   | { readonly kind: "one"; readonly outcome: SimulationOutcome };
@@ -31,7 +34,7 @@ export interface WorkerSettings {
   readonly signals: SharedArrayBuffer;
 }
 
-/** Indexes into the shared signal array. */
+/** Layout of the integer array that the main thread shares with a worker. */
 export const SIGNAL = {
   /** The main thread sets this entry to 1 to stop the worker after its current seed. */
   stop: 0,

@@ -11,7 +11,7 @@ import { simulate, type SimulateOptions } from "../world/simulate.ts";
 /** A simulator: {@linkcode simulate}, or a variant such as one with an injected bug. */
 export type Simulate = (scenario: Scenario, options?: SimulateOptions) => SimulationOutcome;
 
-/** Checker name under which exceptions are reported. */
+/** Checker name used when an exception is reported as an invariant violation. */
 export const NO_EXCEPTION = "no_exception";
 
 /** Placeholder trace hash for a run that threw. */

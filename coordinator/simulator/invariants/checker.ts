@@ -21,7 +21,8 @@ export interface GroundTruth {
   readonly quietMs: number;
   readonly inboxMax: number;
   /**
-   * Maximum total size of the words in one update, in bytes. A single word may exceed this limit.
+   * Maximum total size of the words in one update, in bytes. An update that contains only one word
+   * may exceed this limit.
    */
   readonly updateBytesMax: number;
 }

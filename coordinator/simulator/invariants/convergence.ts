@@ -46,7 +46,7 @@ export class Convergence extends Findings implements Checker {
       last = index;
     }
     if (problems.length === 0) return;
-    // If several robots failed, report a cluster-wide violation.
+    // If several robots have not converged, attribute the violation to the whole cluster (-1).
     const robot = problems.length === 1 ? last : -1;
     const what = `every robot must be running, know every word and be done when the run ends: ${formatList(problems)}`;
     this.report(atMs, robot, what);

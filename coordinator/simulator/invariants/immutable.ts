@@ -89,7 +89,7 @@ export class Immutable extends Findings implements Checker {
     }
   }
 
-  /** Checks the robot's state for every word of the secret. */
+  /** Checks that the robot's stored words match the secret and that its word count is correct. */
   #inspect(robot: RobotView, atMs: number): void {
     const { known } = robot;
     let count = 0;

@@ -8,7 +8,10 @@ import type { AnyMessage, Checker, RobotView, GroundTruth } from "./checker.ts";
 import { Findings } from "./findings.ts";
 import { robotName } from "../../../robots/engine/ids.ts";
 
-/** Timestamps are unsigned 32-bit integers on the wire, so the clock saturates at this value. */
+/**
+ * Maximum Lamport timestamp. Timestamps are sent as unsigned 32-bit integers, so the clock stops
+ * increasing at this value.
+ */
 const STAMP_MAX = 0xffff_ffff;
 
 export class LamportOrder extends Findings implements Checker {

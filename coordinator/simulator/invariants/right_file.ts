@@ -1,5 +1,6 @@
 /**
- * Checks that the output file equals the secret and is written only by a robot that is done.
+ * Checks that the output file contains exactly the secret, and that a robot writes the file only
+ * after reporting "done".
  *
  * @module
  */

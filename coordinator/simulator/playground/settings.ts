@@ -30,8 +30,8 @@ export const STRATEGY_LABELS: Readonly<Record<Strategy, string>> = {
 };
 
 /**
- * Strategies shown in the side-by-side comparison. Each omitted strategy either delegates to a
- * listed one or uses about as much bandwidth.
+ * Strategies shown in the side-by-side comparison. The others are left out because they delegate to
+ * one of these or use a similar amount of bandwidth.
  */
 const COMPARED: readonly Strategy[] = ["known", "full_state", "merkle", "riblt"];
 
@@ -122,7 +122,9 @@ const FAULTS_MAX = 50;
 const TIME_MS_MAX = 60_000;
 const SEED_CHARS_MAX = 40;
 
-/** Returns the variants to show side by side. */
+/**
+ * Returns the combinations of exchange mode and reconciliation strategy to compare side by side.
+ */
 export function variantsOf({ exchange, finding }: Settings): readonly Variant[] {
   if (finding === "known" && exchange === "all") {
     return EXCHANGES.map((each) => ({ name: each, exchange: each, finding }));

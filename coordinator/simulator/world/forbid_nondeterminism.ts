@@ -34,7 +34,10 @@ const REPLACEMENTS = {
  */
 interface Run {
   isOver: boolean;
-  /** Overrides the replacement suggested in error messages. */
+  /**
+   * Alternative to suggest in the error message when a forbidden API is called. Overrides the
+   * default suggestion.
+   */
   readonly instead?: string;
 }
 
@@ -112,7 +115,7 @@ function guardPlatform(): void {
   guard(nodeCrypto, "randomBytes", "randomBytes");
   guard(nodeCrypto, "randomInt", "randomInt");
   guard(process, "exit", "process.exit");
-  // Apply the guards to named ESM imports too.
+  // Make named ESM imports of built-in modules see the patched functions too.
   syncBuiltinESMExports();
 }
 

@@ -37,7 +37,8 @@ export class InFlight<Summary, Update> {
   /**
    * Stores a copy of `message` and returns its slot.
    *
-   * @param bytes Encoded form to deliver instead, for example after corruption by a fault.
+   * @param bytes If set, these bytes are delivered in place of the message, for example to simulate
+   *   corruption.
    */
   put(
     from: number,
@@ -75,7 +76,7 @@ export class InFlight<Summary, Update> {
     return this.#bytes[slot];
   }
 
-  /** Copies the message stored in `slot` into the given draft message. */
+  /** Copies the fields of the message in `slot` to the mutable message `into`. */
   load(slot: number, from: RobotId, into: Draft<Summary, Update>): void {
     const flags = this.#flags[slot]!;
     into.from = from;

@@ -10,7 +10,10 @@ type Links = Pick<InFlight<unknown, unknown>, "link" | "next">;
 
 const NONE = -1;
 
-/** One FIFO queue of {@linkcode InFlight} slots per robot. */
+/**
+ * One FIFO message queue per robot. Messages are identified by their slot number in
+ * {@linkcode InFlight}.
+ */
 export class Inboxes {
   readonly #messages: Links;
   readonly #heads: Int32Array;

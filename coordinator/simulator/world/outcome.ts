@@ -27,7 +27,7 @@ export interface SimulationOutcome {
   readonly messages: number;
   /** Number of sent messages that carried an update. For custom systems, equal to `messages`. */
   readonly payloads: number;
-  /** Total bytes sent. Present only if every message was encoded. */
+  /** Total bytes sent. Present only if the simulation serialized every message. */
   readonly bytes?: number;
   /** Total number of node starts, counting both initial starts and restarts. */
   readonly generations: number;
@@ -50,7 +50,8 @@ export interface SimulationOutcome {
 /**
  * Collects the outcome of a finished run.
  *
- * @param quiescence Counts of "done" reports, if the system makes them.
+ * @param quiescence Number of times robots reported being done, in total and prematurely. Omitted
+ *   for systems that do not report completion.
  */
 export function outcomeOf<Summary, Update, View>(
   world: World<Summary, Update, View>,

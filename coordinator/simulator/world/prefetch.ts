@@ -10,9 +10,10 @@ import type { Population } from "./population.ts";
 import type { EventBatch } from "./timing_wheel.ts";
 
 /**
- * Loads the state of the nodes in a batch into the CPU cache.
+ * Warms the CPU cache with the state of the nodes that are about to handle a batch of events.
  *
- * @returns A sum that the caller must store, so that the compiler cannot eliminate the loads.
+ * @returns A dummy value that the caller must store, so that the compiler cannot optimize the reads
+ *   away.
  */
 export function prefetch(
   { size, kinds, subjects }: EventBatch,

@@ -12,7 +12,10 @@ import { SwarmRandom } from "./swarm_random.ts";
 import { convergenceRounds, DEFAULT_SCENARIO, type Scenario } from "./scenario.ts";
 import { drawRule } from "./swarm_rules.ts";
 
-/** Scenario settings that {@linkcode swarmScenario} randomizes unless they are listed as fixed. */
+/**
+ * Scenario settings that {@linkcode swarmScenario} randomizes. To keep a setting unchanged, pass
+ * its name in the `fixed` argument.
+ */
 export type Adjustable =
   | "copies"
   | "exchange"

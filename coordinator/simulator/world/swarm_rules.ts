@@ -18,7 +18,10 @@ type Generators = {
   ) => Omit<RuleOf<K>, "kind" | "afterMs" | "untilMs">;
 };
 
-/** Size thresholds in bytes, chosen to cover the range of typical message sizes. */
+/**
+ * Candidate thresholds for fault rules that depend on message size, in bytes. They span the range
+ * of typical message sizes.
+ */
 const MESSAGE_BYTES = [24, 40, 64, 100, 200, 400];
 
 /**

@@ -25,9 +25,9 @@ import { EventBatch } from "./timing_wheel.ts";
 import type { RuleFault } from "./world_faults.ts";
 
 /**
- * Minimum number of robots in a large cluster. In a large cluster, ticks are spread evenly over the
- * gossip period. The robots also share one state object, unless checkers or a recorder are
- * attached.
+ * Number of robots at which the simulator switches to large-cluster mode. In this mode, ticks are
+ * spread evenly over the gossip period. The robots also share one state object, unless checkers or
+ * a recorder are attached.
  */
 export const LARGE_CLUSTER_ROBOTS = 1000;
 
@@ -265,8 +265,8 @@ export class World<Summary, Update, View> implements WorldEffects<Summary, Updat
   }
 
   /**
-   * Runs a robot's next step in publishing its result, or postpones the step if the robot is
-   * paused.
+   * Runs the next step in publishing a robot's result. If the robot is paused, the step is
+   * postponed.
    */
   #publish(kind: number, robot: number, generation: number): void {
     const { wheel, population } = this.#options;

@@ -16,9 +16,12 @@ import type { WorldFaults } from "./world_faults.ts";
  * writes the output file.
  */
 export interface Publishing {
-  /** Whether the result was published. */
+  /** Whether the winning robot has published the run's result. */
   readonly announced: boolean;
-  /** Handles an {@linkcode EVENT} that is part of publishing a running node's result. */
+  /**
+   * Handles one step of publishing the result for a running robot. `kind` is an {@linkcode EVENT}
+   * code.
+   */
   perform(kind: number, robot: number, generation: number, nowUs: number): void;
   /** Called when a robot crashes. */
   ended(robot: number): void;
@@ -39,6 +42,9 @@ export interface WorldOptions<Summary, Update, View> {
    * output file.
    */
   readonly untilConverged: boolean;
-  /** Creates the publishing phase. If omitted, the run ends when all nodes are done. */
+  /**
+   * Creates the handler for the final phase, in which a winner is chosen and writes the output
+   * file. If omitted, the run ends when all nodes are done.
+   */
   readonly publishing?: (processes: SimulatedProcesses, nowUs: () => number) => Publishing;
 }

@@ -86,8 +86,8 @@ export class EventRecording {
   }
 
   /**
-   * Number of recorded messages. May be less than the number sent, because busy robots truncate
-   * their reports.
+   * Number of recorded messages. This may be less than the number sent, because a busy robot does
+   * not report every message.
    */
   get messageCount(): number {
     return this.#sent.size;
@@ -133,7 +133,10 @@ export class EventRecording {
     return this.#writer.take();
   }
 
-  /** Discards all messages. The next block starts with a snapshot of the robots at `atMs`. */
+  /**
+   * Discards all recorded messages. The next block of the recording starts with a snapshot of the
+   * robots' states at `atMs`.
+   */
   restart(atMs: number): void {
     this.#writer = new BlockWriter();
     this.#sent.clear();
@@ -170,8 +173,8 @@ export class EventRecording {
     this.#write(record, record.atMs);
     const waiting = this.#early.get(id) ?? [];
     this.#early.delete(id);
-    // Record the waiting events at the message's send time. Because of clock skew, their own
-    // timestamps could show the message arriving before it was sent.
+    // These events were buffered until the message's send event arrived. Give them its timestamp,
+    // because clock skew could otherwise show the message arriving before it was sent.
     for (const each of waiting) this.#write(each, record.atMs);
   }
 

@@ -77,12 +77,15 @@ export function expectedPeriods(expectation: Expectation): number {
 }
 
 /**
- * Threshold for treating the spread of a word as complete. The expected number of robots still
- * missing the word must be below this value.
+ * A word is considered fully propagated once the expected number of robots that lack it falls below
+ * this value.
  */
 const MISSING_MAX = 0.1;
 
-/** Maximum number of periods to model. Only extreme loss rates, such as 90%, need more. */
+/**
+ * Maximum number of gossip periods to predict. Convergence takes longer than this only at extreme
+ * loss rates, such as 90%.
+ */
 export const EXPECTED_PERIODS_MAX = 100;
 
 /** Sampling interval of {@linkcode expectedShares}, in gossip periods. */

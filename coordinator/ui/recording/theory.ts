@@ -119,8 +119,8 @@ export function spread(
   let payloads = 0;
   let missing = robots - 1;
   while (missing > UNINFORMED_END && informed.length <= ROUNDS_MAX) {
-    // `missing` is an expected value, so it can be less than 1. Cap the result, because a robot has
-    // only n - 1 peers.
+    // `missing` is a statistical average, so it can be less than 1. Cap the number of informed
+    // peers at the n - 1 peers that a robot has.
     const informedPeers = Math.min(robots - missing, others);
     rounds += -Math.expm1(-missing);
     payloads += ((legs.pull + legs.push) * missing * informedPeers) / others;
@@ -130,7 +130,7 @@ export function spread(
   return { informed, rounds, payloads: payloads / robots };
 }
 
-/** Computes {@linkcode spread} when every message is dropped with probability `loss`. */
+/** Computes {@linkcode spread} for a network that drops each message with probability `loss`. */
 export function spreadLossy(robots: number, exchange: Exchange, loss: number): SpreadPrediction {
   const legs = {
     pull: exchange === "push" ? 0 : 1 - loss,

@@ -55,7 +55,10 @@ export class Cursor {
     this.#process.kill(this.#process.pid, "SIGSTOP");
   }
 
-  /** SIGSTOP cannot be caught, so SIGCONT may be the only sign that the process was suspended. */
+  /**
+   * Hides the cursor again on SIGCONT. SIGSTOP cannot be caught, so SIGCONT may be the only sign
+   * that the process was suspended.
+   */
   #resume(): void {
     this.#write(HIDE);
     this.#onMoved();

@@ -50,7 +50,7 @@ export function justify(left: TerminalLine, right: TerminalLine, columns: number
   return [...left, span(" ".repeat(Math.max(2, gap))), ...right];
 }
 
-/** Wraps `items` into lines of at most `columns` without splitting an item. */
+/** Wraps `items` into lines that are at most `columns` wide, without splitting an item. */
 export function wrapItems(
   items: readonly TextSpan[],
   columns: number,

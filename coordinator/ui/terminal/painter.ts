@@ -36,7 +36,7 @@ export class Painter {
     let output = resized ? this.#erase(columns) : "";
     this.#columns = columns;
     const before = this.#painted;
-    // Cursor row relative to the top of the block.
+    // Cursor row, relative to the first line of the area being redrawn.
     let row = before.length;
     lines.forEach((line, i) => {
       if (line === before[i]) return;
@@ -53,12 +53,18 @@ export class Painter {
     this.#flush(`${this.#erase(this.#columns)}${line}${ERASE_LINE}\r\n`);
   }
 
-  /** Leaves the current block on screen. The next `paint` starts a new block at the cursor. */
+  /**
+   * Leaves the painted lines on screen permanently. The next `paint` starts at the cursor instead
+   * of overwriting them.
+   */
   leave(): void {
     this.#painted = [];
   }
 
-  /** Returns the sequence that erases the block, allowing for lines that wrapped after a resize. */
+  /**
+   * Returns the escape sequence that erases the previously painted lines, including any that
+   * wrapped when the terminal was resized.
+   */
   #erase(columns: number): string {
     const height = this.#painted.reduce((sum, line) => sum + wrappedHeight(line, columns), 0);
     this.#painted = [];

@@ -14,7 +14,7 @@ export interface PageParts {
   readonly style: string;
   readonly script: string;
   readonly main: Html;
-  /** Invisible data elements for the script to read. */
+  /** Hidden HTML elements that contain data for the page's script. */
   readonly data: readonly Html[];
   /** Additional Content Security Policy directives, such as `worker-src blob:`. */
   readonly allowed?: string;

@@ -17,7 +17,7 @@ export interface FaultScenario {
   readonly duplicate: number;
 }
 
-/** Faults that make a node unavailable regardless of its program. */
+/** Faults that make a node unavailable even if its program is correct. */
 const NODE_FAULTS: readonly NemesisKind[] = ["kill", "pause"];
 
 /**

@@ -9,8 +9,8 @@ import type { Challenge } from "./challenge.ts";
 const MAELSTROM = "maelstrom/maelstrom";
 
 /**
- * Path of the launcher script. Maelstrom allows only 10 seconds for 25 nodes to start, so the
- * launcher avoids spawning a second process, regardless of the Node.js version.
+ * Path of the launcher script. It needs only one process per node on any Node.js version, which
+ * matters because Maelstrom gives 25 nodes only 10 seconds to start.
  */
 const BIN = "bin/hearsay";
 

@@ -104,9 +104,9 @@ export function counter(history: readonly HistoryEvent[], mode: CheckMode): Coun
 }
 
 /**
- * Computes every possible counter value. Acknowledged increments always count, and increments with
- * an unknown outcome are optional. For speed, equal increments are added in batches of 1, 2, 4 and
- * so on.
+ * Computes every possible counter value. Acknowledged increments are always included, whereas
+ * increments with an unknown outcome may or may not be. For speed, equal increments are added in
+ * batches of 1, 2, 4 and so on.
  */
 function acceptableSums(adds: readonly Operation[]): Sums {
   let acknowledged = 0;
@@ -203,7 +203,7 @@ class Sums {
     return at < this.ranges.length && this.ranges[at]![0] <= value;
   }
 
-  /** Returns the closest sums below and above a value that is not in the set. */
+  /** Given an impossible counter value, returns the nearest possible values below and above it. */
   around(value: number): number[] {
     const at = this.#firstNotBelow(value);
     const [below, above] = [this.ranges[at - 1]?.[1], this.ranges[at]?.[0]];

@@ -60,7 +60,9 @@ export type Verdict = true | false | "unknown";
  */
 export type CheckMode = "compat" | "strict";
 
-/** Merges verdicts: false overrides `unknown`, which overrides true. */
+/**
+ * Returns false if any verdict is false, otherwise `unknown` if any is unknown, and otherwise true.
+ */
 export function worst(verdicts: Iterable<Verdict>): Verdict {
   let all: Verdict = true;
   for (const verdict of verdicts) {

@@ -23,7 +23,7 @@ export interface Latencies {
   readonly quantilesMs: Quantiles;
 }
 
-/** Computes the five quantiles, or returns `undefined` for empty input. */
+/** Computes the minimum, median, p95, p99 and maximum, or returns `undefined` for empty input. */
 export function quantiles(values: Iterable<number>): Quantiles | undefined {
   const sorted = Float64Array.from(values).toSorted();
   if (sorted.length === 0) return undefined;

@@ -24,7 +24,7 @@ import { compareJson } from "./json_values.ts";
  */
 const ELEMENTS_SHOWN_MAX = 8;
 
-/** The visibility of one element over time. Positions are history indexes. */
+/** The points in the history at which a set element was added, observed and found missing. */
 export interface ElementTimeline {
   readonly element: Json;
   /** History index at which the element's `add` operation was invoked. */
@@ -145,7 +145,10 @@ function timelineOf(element: SetElement, until: SetRead | undefined): ElementTim
   };
 }
 
-/** Returns the highest-latency timelines. Ties are in reverse order, as in Jepsen. */
+/**
+ * Returns the timelines with the highest latency. On a tie, the later one in `timelines` comes
+ * first, as in Jepsen.
+ */
 function worstOf(timelines: readonly ElementTimeline[]): ElementTimeline[] {
   const ascending = timelines.toSorted((a, b) => a.latencyMs - b.latencyMs);
   return ascending.toReversed().slice(0, ELEMENTS_SHOWN_MAX);

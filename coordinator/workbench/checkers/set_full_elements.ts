@@ -14,7 +14,7 @@ export interface SetElement {
   knownNs: number;
   lastPresent: SetRead | undefined;
   lastAbsent: SetRead | undefined;
-  /** Number of the most recently scanned read that contained the element. */
+  /** Identifies the last read in which the scan found this element. */
   stamp: number;
 }
 

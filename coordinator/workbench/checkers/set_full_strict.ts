@@ -37,7 +37,7 @@ export interface SetViolation {
   readonly shown: readonly { readonly element: Json; readonly read: number }[];
 }
 
-/** The elements and reads of a history. */
+/** The operations and elements extracted from the history of a set workload. */
 export interface SetHistory {
   readonly adds: readonly Operation[];
   readonly reads: readonly SetRead[];
@@ -90,7 +90,8 @@ export function findSetViolations({
     }
     for (const value of previousReads.get(client) ?? []) {
       const identity = identityOf(value);
-      // Report a disappearance only if the element may have been added successfully.
+      // Report an element that has disappeared since the previous read. Skip elements that were
+      // never added or whose `add` failed, because reading them was already reported.
       if (!present.has(identity) && attempts.get(identity)?.failed === false)
         add("forgotten", value, invokedAt);
     }

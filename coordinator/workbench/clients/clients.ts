@@ -113,7 +113,10 @@ export class Clients {
     return { thread: index, process: client, node, nowNs: this.#options.clock.nowNs() };
   }
 
-  /** Sends the setup request from every thread. Resolves with the first error message, if any. */
+  /**
+   * Sends the setup request from every client thread. Resolves with the first error message, or
+   * `undefined` if all requests succeed.
+   */
   async setUp(setupRequest: Content, responseType: string): Promise<string | undefined> {
     const results = this.#threads.map(
       (thread) =>
@@ -156,8 +159,8 @@ export class Clients {
   }
 
   /**
-   * Passes a response to the client protocol, then sends its next request or completes the
-   * operation.
+   * Resumes the operation's generator with `response`. Sends the next request that it yields, or
+   * completes the operation if it returns.
    */
   #step(thread: Thread, request: Json = null, response?: Body): void {
     const { protocol } = thread.operation!;

@@ -137,8 +137,8 @@ export class RateLimited extends BasePhase {
         );
       return;
     }
-    // Keep the original schedule after a slightly late timer, but reset it if the run has fallen
-    // far behind.
+    // Catch up after small delays, but restart the schedule from the current time if the run has
+    // fallen far behind.
     if (this.clock.nowNs() - this.#dueNs > this.#meanNs * OVERDUE_OPERATIONS_MAX)
       this.#dueNs = this.clock.nowNs();
     this.#scheduleNext();

@@ -10,11 +10,12 @@ import type { Json } from "../checkers/history.ts";
 import { clip, clipJson } from "../format.ts";
 
 /**
- * Maximum number of responses retained per node. A faulty node may produce one for every request.
+ * Maximum number of unmatched responses to keep per node. The limit is needed because a faulty node
+ * may send one for every request.
  */
 const RETAINED_MAX = 32;
 
-/** Maximum width of a quoted response. */
+/** Maximum number of columns that a response may occupy when it is quoted in a report. */
 const RESPONSE_COLUMNS = 160;
 
 /** A request that timed out. */
@@ -50,7 +51,7 @@ export class UnmatchedResponses {
   }
 
   /**
-   * Records a response from `node` that its receiver did not request.
+   * Records a response from `node` that matches none of the receiver's requests.
    *
    * @param isMisaddressed Whether the response may have been intended for another receiver.
    */

@@ -35,7 +35,10 @@ export class Alarm {
     });
   }
 
-  /** Sets the deadline unless an earlier one is pending. The alarm may fire early. */
+  /**
+   * Schedules the alarm for `dueNs`, unless it is already set for an earlier time. Callers must
+   * tolerate early wakeups.
+   */
   set(dueNs: number): void {
     if (dueNs >= this.#deadlineNs) return;
     this.#deadlineNs = dueNs;

@@ -71,8 +71,8 @@ export class WallClock implements Clock {
   }
 
   /**
-   * Fires due timers. Timers that expire during the batch wait for the next turn so that node I/O
-   * can run.
+   * Fires the timers that are due. Timers that expire in the meantime wait for the next event loop
+   * iteration, so that I/O is not starved.
    */
   #fireDueTimers(): void {
     this.#isTurnScheduled = false;

@@ -98,8 +98,8 @@ function partitionPairs(nodes: readonly string[], kinds: readonly NemesisKind[])
 }
 
 /**
- * Creates a generator of node faults and their recoveries. Each fault affects either one node or up
- * to half of the nodes.
+ * Creates a generator of kill/restart or pause/resume pairs. Each pair targets a random set of
+ * nodes, ranging from a single node to half of the cluster.
  */
 function nodePairs(
   nodes: readonly string[],

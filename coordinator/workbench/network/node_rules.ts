@@ -29,7 +29,8 @@ export function faultsOf({
 }
 
 /**
- * Returns an error message for the first rule that nodes do not support, or `undefined`.
+ * Returns an error message for the first fault rule that cannot be applied to the nodes under test,
+ * or `undefined` if all rules are supported.
  *
  * @param isVirtual Whether the nodes run in virtual time.
  */

@@ -1,6 +1,6 @@
 /**
- * Converts the timed rules of a fault plan into fault events. The events occur at the same times as
- * they would in a run with robots.
+ * Converts the timed rules of a fault plan into workbench fault events. Each fault occurs at the
+ * same time as it would under `hearsay run`.
  *
  * @module
  */

@@ -77,8 +77,8 @@ class ModuleHost implements NodeHost {
   }
 
   /**
-   * Handles unhandled rejections. The event is process-wide, so rejections from other runs are
-   * ignored.
+   * Reports an unhandled promise rejection as an error of the active node. The event is
+   * process-wide, so rejections from other runs must be filtered out.
    */
   readonly #onUnhandledRejection = (error: unknown): void => {
     if (currentRun() === this.#run) this.#active?.onError(error);

@@ -10,7 +10,7 @@ import type { Envelope } from "../network/envelope.ts";
 export interface Crash {
   readonly node: string;
   readonly atNs: number;
-  /** Cause, such as `exit code 1`, `signal SIGSEGV` or `cannot start: …`. */
+  /** Reason for the exit, such as `exit code 1`, `signal SIGSEGV` or `cannot start: …`. */
   readonly how: string;
   /** The node's last log lines. */
   readonly lastLines: readonly string[];
@@ -33,8 +33,9 @@ export interface BadOutput {
 /** Callbacks through which a host reports node activity and reads the time. */
 export interface HostEvents {
   /**
-   * Sends a message to the network, with its original line if there is one.
+   * Sends a message to the network.
    *
+   * @param line The raw line of node output from which the message was parsed, if any.
    * @param writer The actual sender, if different from `src`, as when a node forwards a request.
    * @returns An error message if the message cannot be sent, for example to an unknown receiver.
    */
@@ -62,5 +63,5 @@ export interface NodeHost {
   stop(): Promise<void>;
 }
 
-/** Creates the host for a run. */
+/** Creates the {@linkcode NodeHost} that runs the nodes under test. */
 export type HostFactory = (events: HostEvents) => NodeHost;

@@ -199,7 +199,8 @@ export class NodeProcess {
   }
 
   #overflow(): void {
-    // A paused node cannot read its input, so do not report the overflow as an error.
+    // Report a full stdin buffer only once. Skip the report if the node is paused, since it cannot
+    // read its input.
     if (this.#hasOverflowed || this.#isPaused) return;
     this.#hasOverflowed = true;
     this.#report(

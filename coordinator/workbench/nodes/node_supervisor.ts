@@ -49,7 +49,7 @@ export class NodeSupervisor {
   readonly #killed = new Set<string>();
   readonly #paused = new Set<string>();
   readonly #crashed = new Set<string>();
-  /** Nodes that sent a response after the client had timed out and closed. */
+  /** Nodes that responded to a client that had already been closed after a timeout. */
   readonly #lateResponders = new Set<string>();
   /** Callbacks that abort pending `init` requests, by node. */
   readonly #pendingInits = new Map<string, (problem: string) => void>();
@@ -129,7 +129,8 @@ export class NodeSupervisor {
     switch (f) {
       case "cut":
       case "heal":
-        // The injector already enforces partitions from the fault plan.
+        // Nothing to do if the partition comes from a fault plan rule, because the network's fault
+        // injector enforces it.
         if (rule !== undefined) break;
         this.#options.network.partition(cuts);
         this.#isPartitioned = f === "cut";

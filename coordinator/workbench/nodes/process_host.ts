@@ -154,7 +154,7 @@ class ProcessHost implements NodeHost {
   }
 
   #untrack(node: string, child: NodeProcess): void {
-    // The node may already have restarted.
+    // If the node has already restarted, the entry belongs to its new process and must be kept.
     if (this.#processes.get(node) === child) this.#processes.delete(node);
     if (child.pid !== undefined) this.#watchdog.unwatch(child.pid);
   }

@@ -33,9 +33,7 @@ export function renderAnomalies(anomalies: readonly Anomaly[], run: Run): Html |
   </ol>`;
 }
 
-/**
- * Renders the remaining anomalies of a type as a collapsed list, with the counts in its summary.
- */
+/** Renders additional anomalies of the same type as a collapsed list labeled "N more like this". */
 function renderCollapsed(others: readonly Anomaly[], run: Run): Html | false {
   if (others.length === 0) return false;
   const cases = others.filter(hasLocation);

@@ -22,7 +22,10 @@ const OPERATIONS_PER_BLOCK = 20_000;
  */
 export const TEXT_MAX = 4000;
 
-/** Streams messages into blocks, retaining only an index per message in memory. */
+/**
+ * Encodes a stream of message events as blocks for the results page. Once a block is emitted, only
+ * the indexes of its messages stay in memory.
+ */
 export async function* messageBlocks(
   messages: Iterable<MessageEvent> | AsyncIterable<MessageEvent>,
 ): AsyncGenerator<RunBlock> {
@@ -39,7 +42,7 @@ export async function* messageBlocks(
   if (!writer.isEmpty) yield writer.take();
 }
 
-/** Encodes node kills, pauses and recoveries as one block. */
+/** Encodes node kills, pauses and recoveries as one block of playback data. */
 export function conditionBlock(nodes: readonly string[], faults: readonly FaultSpan[]): RunBlock {
   const writer = new BlockWriter();
   const changes = faults

@@ -168,8 +168,8 @@ function widthOf(name: string): number {
 }
 
 /**
- * Returns the first row that is free from `x` onward, or a new row if there are fewer than
- * `rowsMax`.
+ * Returns the index of the first row that is free from `x` onward. If none is free, returns the
+ * index of a new row, or `undefined` if there are already `rowsMax` rows.
  */
 function firstFree(ends: readonly number[], x: number, rowsMax: number): number | undefined {
   const free = ends.findIndex((end) => end <= x);

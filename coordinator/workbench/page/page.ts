@@ -41,8 +41,8 @@ export interface PageInput {
   /** Message events in chronological order. They are read only once, so this may be a generator. */
   readonly messages: Iterable<MessageEvent> | AsyncIterable<MessageEvent>;
   /**
-   * Command that reproduces the test. Defaults to the plan's flags with a placeholder for the
-   * program.
+   * Command line that reproduces the test. By default it is built from the test plan, with a
+   * placeholder for the path of the node program.
    */
   readonly command?: string;
 }

@@ -16,7 +16,10 @@ export const PLOT_BOTTOM = 228;
 /** Height of the separate row for zero, which a log scale cannot represent. */
 const ZERO_ROW_HEIGHT = 26;
 
-/** Maximum number of decades for which a log axis shows minor ticks (2, 5, 20, 50 and so on). */
+/**
+ * A log axis shows minor ticks (2, 5, 20, 50 and so on) only if it spans at most this many orders
+ * of magnitude.
+ */
 const MINOR_TICK_DECADES_MAX = 2;
 
 export interface Tick {

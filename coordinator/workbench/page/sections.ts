@@ -94,7 +94,10 @@ export function expectationsTable({ expectations }: TestOutcome): Html | false {
   return table("Expectations", ["expected", "actual", ""], rows);
 }
 
-/** Renders a section each for crashes, invalid output and invalid responses, if any occurred. */
+/**
+ * Renders separate sections for crashes, invalid output and invalid responses. Empty sections are
+ * omitted.
+ */
 export function nodeErrorSections({ record }: TestOutcome): Html[] {
   const { crashes, badOutput, badResponses } = record;
   const crashed = crashes.slice(0, ROWS_MAX).map(

@@ -7,7 +7,7 @@
 import type { Envelope, NetworkJournal, EnvelopeLossReason } from "../network/envelope.ts";
 import type { NetCounts, NetStats } from "./record.ts";
 
-/** Journal that only counts messages. */
+/** A {@linkcode NetworkJournal} that counts messages without storing them. */
 export class NetTally implements NetworkJournal {
   readonly #clients = { sent: 0, received: 0 };
   readonly #servers = { sent: 0, received: 0 };

@@ -39,8 +39,8 @@ export interface BadResponse {
 }
 
 /**
- * A response to a client that had timed out and closed. In Maelstrom this causes an internal error,
- * after which the node's output is never read again.
+ * A response sent after its client had timed out and closed. Maelstrom hits an internal error on
+ * such a response and stops reading the node's output.
  */
 export interface LateResponse {
   readonly node: string;
@@ -61,8 +61,8 @@ export interface RunRecord {
   readonly badOutput: readonly BadOutput[];
   readonly badResponses: readonly BadResponse[];
   /**
-   * Responses that were sent after their client had closed. At most one is recorded each time a
-   * node is started.
+   * Responses sent to a client that had already closed. At most one is recorded per node between
+   * restarts.
    */
   readonly lateResponses: readonly LateResponse[];
   readonly endedNs: number;

@@ -1,6 +1,6 @@
 /**
  * Explains why the final value of a counter is wrong. Lists each node's acknowledged additions and
- * reads. If the counter is off by N, also lists the additions and messages with that value as
+ * reads. If the counter is off by N, any additions of N and messages that contain N are listed as
  * likely causes.
  *
  * @module

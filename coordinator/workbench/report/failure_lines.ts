@@ -100,7 +100,7 @@ function omitSecondaryProblems({ problems, record }: TestOutcome): Anomaly[] {
 
 function firstOfEach(problems: readonly Anomaly[]): Anomaly[] {
   const seen = new Set<string>();
-  // Skip the "N more" summary entries.
+  // Skip entries that only count omitted problems ("N more").
   const cases = problems.filter(({ count }) => count === undefined);
   return cases.filter(({ anomaly }) => !seen.has(anomaly) && seen.add(anomaly));
 }

@@ -53,8 +53,8 @@ export interface ValuePath {
 }
 
 /**
- * Maximum number of message events to trace, which take about 30 MB of memory. A run that gossips
- * its full state for hours can exceed this limit.
+ * Maximum number of message events to trace. This caps memory use at about 30 MB. A run in which
+ * nodes gossip their full state for hours can reach the limit.
  */
 const EVENTS_MAX = 200_000;
 /** Maximum nesting depth to search in a message body. Real protocols stay far below it. */

@@ -116,7 +116,7 @@ function formatLoss({ reason, count, firstNs }: Loss, faultEvents: readonly Faul
   }
 }
 
-/** Describes the nodes whose last read returned an array without the value. */
+/** Describes the nodes whose last successful read did not include the traced value. */
 function lastReads({ value, path, record, operations }: PathContext): string[] {
   const last = new Map<string, Operation>();
   for (const operation of operations) {

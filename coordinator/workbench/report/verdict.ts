@@ -27,7 +27,7 @@ import type { Anomaly, Workload } from "../workload.ts";
 const PROBLEMS_MAX = 8;
 /** Maximum number of distinct errors reported per operation type. */
 const ERRORS_MAX = 3;
-/** Maximum number of operations that a problem refers to. */
+/** Maximum number of operations to cite for each reported problem. */
 const EVENTS_MAX = 4;
 
 /**

@@ -41,8 +41,8 @@ const QUOTED_MAX = 120;
 const REPORTS_MAX = 1000;
 
 /**
- * Number of messages per second at which the run is aborted. This is about 2,000 times the rate
- * that the Gossip Glomers challenges allow.
+ * The run is aborted if traffic reaches this many messages per second. This is about 2,000 times
+ * the rate that the Gossip Glomers challenges allow.
  */
 const FLOOD_MESSAGES = 1_000_000;
 
@@ -169,7 +169,8 @@ class TestRun {
       endedNs: this.#options.clock.nowNs(),
       ...(this.#abortReason === undefined ? {} : { abortReason: this.#abortReason }),
     };
-    // Omit events from fault plan rules, because a replay regenerates them.
+    // Leave out the faults that the fault plan injected, because the plan injects them again during
+    // a replay.
     const faultEvents = this.#faultEvents.filter(({ rule }) => rule === undefined);
     return { record, script: { operations: this.#invocations, faultEvents } };
   }

@@ -82,7 +82,7 @@ export async function testInVirtualTime(options: VirtualTestOptions): Promise<Te
   return runDeterministicallyAsync(() => clock.run(() => runTest(options, clock, host)));
 }
 
-/** Tests the nodes provided by `host`, using the given clock. */
+/** Runs a workload against the nodes provided by `host`, using the given clock. */
 export async function runTest(
   options: TestOptions,
   clock: Clock,

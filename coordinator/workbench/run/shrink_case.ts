@@ -86,8 +86,8 @@ function* trialsFrom(best: () => FailedCase): Trials<TestCase> {
     minimize(best().case.script.faultEvents, (faultEvents) => [withScript({ faultEvents })]);
   yield* endEarlier(best);
   yield* minimize(rulesOf(), (rules) => [withRules(rules)]);
-  // Simplify the fault rules first. For example, raising message loss to 100% lets the test keep
-  // failing after most operations are removed.
+  // Simplify the fault rules before removing operations. With message loss raised to 100%, for
+  // example, far fewer operations are needed to reproduce the failure.
   yield* simplerRules(rulesOf, () => best().case.plan.timeLimitMs, withRules);
   yield* fewerFaults();
   yield* minimize(best().case.script.operations, (operations) => [withScript({ operations })]);

@@ -28,7 +28,10 @@ import type { Service } from "./service.ts";
  */
 export const STATES_KEPT = 32;
 
-/** Maximum number of tracked clients. Bounds memory use if nodes invent sender names. */
+/**
+ * Maximum number of clients to track. This bounds memory use if nodes send requests with arbitrary
+ * `src` values.
+ */
 export const CLIENTS_MAX = 1024;
 
 /** Undo record for one change. */
@@ -49,8 +52,8 @@ export class SeqKv implements Service {
   /** Latest version observed by each client. */
   readonly #seen = new Map<string, number>();
   /**
-   * Version assumed for clients that have no entry in `#seen`. It prevents an evicted client from
-   * reading an older state than before.
+   * Version assumed for clients that have no entry in `#seen`. It keeps a client's reads from going
+   * back in time after its entry is evicted.
    */
   #seenByOthers = 0;
 
@@ -92,8 +95,8 @@ export class SeqKv implements Service {
 
   #recordSeen(client: string, state: number): void {
     if (this.#seen.size >= CLIENTS_MAX && !this.#seen.has(client)) {
-      // Assume that the evicted clients have seen the newest state, so that none of them later
-      // reads an older state than before.
+      // Too many clients are being tracked, so forget all of them. To keep their reads monotonic,
+      // assume from now on that every untracked client has seen the current state.
       this.#seen.clear();
       this.#seenByOthers = this.#newest;
     }

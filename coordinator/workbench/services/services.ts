@@ -44,7 +44,8 @@ export function attachServices({ network, seed }: ServicesOptions): void {
   for (const [name, create] of FACTORIES) {
     const service = create();
     const salt = hash32(name);
-    // Use a fixed-size table, since nodes may invent any number of sender names.
+    // Count each sender's requests in a fixed-size table. This bounds memory use even if nodes make
+    // up sender names.
     const counts = new Uint32Array(COUNTER_SLOTS);
     const deliver = (request: Envelope): void => {
       const { src, body } = request;
@@ -55,8 +56,8 @@ export function attachServices({ network, seed }: ServicesOptions): void {
       const count = counts[sender & (COUNTER_SLOTS - 1)]!++;
       random.select(salt, sender, count);
       const response = service.handle(request, random.next);
-      // Like Maelstrom, respond even without a msg_id, since some nodes dispatch on the response
-      // type.
+      // Respond even if the request has no `msg_id`, as Maelstrom does. Some node programs
+      // recognize responses by their type alone.
       const replyTo = body.msg_id === undefined ? {} : { in_reply_to: body.msg_id };
       network.send({ src: name, dest: src, body: { ...response, ...replyTo } });
     };

@@ -34,7 +34,7 @@ export function gCounter(plan: TestPlan): Workload {
   return counterOf("g-counter", plan, () => mixOf([addition(0), read, read]));
 }
 
-/** Generates additions with deltas from `min` to 4. */
+/** Generates `add` operations with a random delta between `min` and 4, inclusive. */
 function addition(min: number): InvocationFactory {
   return (random) => ({ f: "add", value: min + randomBelow(random, 5 - min) });
 }
@@ -49,8 +49,8 @@ function counterOf(
     newClient: () => CLIENT,
     source,
     finalSource: () => oncePerThread(FINAL_READ),
-    // As in Maelstrom, even a read is recorded as indeterminate if it times out, and its client
-    // process is replaced.
+    // As in Maelstrom, reads are not treated as idempotent: a read that times out is recorded as
+    // indeterminate, and its client process is replaced.
     idempotent: [],
     check: (history) => runChecker(() => checkHistory(history, judgement)),
   };

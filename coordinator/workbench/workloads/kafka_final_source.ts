@@ -37,7 +37,7 @@ export class FinalPolls implements OperationGenerator {
   readonly #threads = new Map<number, Progress>();
   readonly #byProcess = new Map<number, Progress>();
 
-  /** @param target Offset that each thread must reach, by key. */
+  /** @param target For each key, the offset up to which every client thread must poll. */
   constructor(target: ClientOffsets, judgement: CheckMode) {
     this.#strict = judgement === "strict";
     this.#target = target;

@@ -9,7 +9,7 @@ import type { LogFinding } from "../checkers/kafka/findings.ts";
 import { formatProcessAt } from "./format.ts";
 import { quote } from "../../../robots/engine/format.ts";
 
-/** Maximum number of messages listed. */
+/** Maximum number of messages to list when describing an anomaly. */
 const MESSAGES_MAX = 10;
 
 /** Formats one occurrence of an anomaly as a single line. */

@@ -20,8 +20,8 @@ import type { MicroOperation } from "./transactions.ts";
 const OPERATIONS_PER_ASSIGN = 64;
 
 /**
- * How often a client is assigned all keys that have unread messages. On average, this happens once
- * in this many `assign` operations.
+ * On average, one in this many `assign` operations gives the client every key that has unread
+ * messages.
  */
 const ASSIGNS_PER_CATCH_UP = 3;
 

@@ -117,9 +117,9 @@ export interface ReadSchema {
 }
 
 /**
- * Client for transactions. In strict mode, the response must repeat the requested steps with the
- * reads filled in. Compat mode accepts any well-formed steps, as Maelstrom does, so nodes that move
- * reads to the front still pass.
+ * Client for transaction workloads. In strict mode, a response must list the same steps as the
+ * request, with the read results filled in. Compat mode follows Maelstrom and accepts any
+ * well-formed steps, even if the node has reordered them.
  */
 export class TransactionClient implements Client {
   readonly #write: WriteName;
@@ -162,9 +162,9 @@ function stepSchema(write: WriteName, read: ReadSchema): ResponseSchema {
 }
 
 /**
- * Adds a note to an invalid or inconclusive result if a response's transaction steps differ from
- * the request. Compat mode accepts such responses, but they often prevent the checker from reaching
- * a verdict.
+ * If the check did not pass, adds a note when a response lists different transaction steps than its
+ * request. Maelstrom compatibility mode accepts such responses, but they often prevent the checker
+ * from reaching a verdict.
  */
 export function withStepMismatch(
   result: WorkloadResult,
@@ -192,7 +192,10 @@ function validateRead(value: unknown, read: ReadSchema): SchemaViolation | undef
   return read.accepts(value) ? undefined : { path: "[2]", required: read.required, given: value };
 }
 
-/** Returns a schema that accepts only the requested transaction with its reads filled in. */
+/**
+ * Returns a schema for a transaction response. The response must repeat the requested steps and
+ * supply a result for each read.
+ */
 function completedSchema(requested: readonly Json[], read: ReadSchema): ResponseSchema {
   return {
     validate(value) {

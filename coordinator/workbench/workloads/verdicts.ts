@@ -1,5 +1,6 @@
 /**
- * Helpers that convert checker findings into Maelstrom-format events and bounded lists of problems.
+ * Helpers for reporting checker findings. They convert events to Maelstrom's format and limit the
+ * number of problems listed.
  *
  * @module
  */
@@ -11,7 +12,10 @@ import type { Anomaly, WorkloadResult } from "../workload.ts";
 /** Maximum number of problems listed per anomaly type. The rest are only counted. */
 export const PROBLEMS_MAX = 10;
 
-/** Runs a checker. If it throws on an invalid history, the verdict is `unknown`. */
+/**
+ * Runs a checker and returns its result. Returns an `unknown` verdict if the checker throws, for
+ * example on a malformed history.
+ */
 export function runChecker(check: () => WorkloadResult): WorkloadResult {
   try {
     return check();
@@ -49,7 +53,10 @@ export function eventOf(history: readonly HistoryEvent[], at: number): { [key: s
   };
 }
 
-/** Returns the invocation and completion indexes of an operation, given either one. */
+/**
+ * Returns the history indexes of an operation's invocation and completion events. `at` is the index
+ * of either event.
+ */
 export function eventsOf(history: readonly HistoryEvent[], at: number): number[] {
   const { process, type } = history[at]!;
   const step = type === "invoke" ? 1 : -1;

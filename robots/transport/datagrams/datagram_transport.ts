@@ -44,7 +44,7 @@ export interface DatagramMedium extends Transport {
 /** Options shared by the UDP and HTTP transports. */
 export interface DatagramTransportOptions {
   /**
-   * A name that must change each time this node starts.
+   * Identifies this instance of the node. It must be different after each restart.
    *
    * @default a generated name that sorts after earlier ones; see {@linkcode generationName}
    */
@@ -78,7 +78,7 @@ const SENT = Promise.resolve();
 export class DatagramTransport implements Transport {
   /** The local node ID. */
   readonly self: RobotId;
-  /** A name that changes each time this node starts. */
+  /** Identifier of this node instance. It changes on every restart. */
   readonly generation: string;
   /** Address advertised to peers. */
   readonly address: string;

@@ -45,7 +45,7 @@ const SEED_RETRY_DELAY_MS_MAX = 1000;
 
 export interface HandshakesOptions {
   readonly self: RobotId;
-  /** A name that changes each time this node starts. */
+  /** Identifier of this node instance. It changes on every restart. */
   readonly generation: string;
   readonly environment: Environment;
   readonly keys: Keyring;
@@ -85,8 +85,8 @@ export class Handshakes {
   readonly #pending = new Map<number, PendingHandshake>();
 
   /**
-   * @param onEstablished Called when a session is established, which means that its handshake was
-   *   not a replay.
+   * @param onEstablished Called when a session is established. A replayed handshake never triggers
+   *   this callback.
    */
   constructor(
     options: HandshakesOptions,

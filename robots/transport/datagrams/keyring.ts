@@ -60,7 +60,8 @@ export class Keyring {
   /**
    * Makes `key` the primary key.
    *
-   * @throws InvalidValueError if it has not been added, since peers might be unable to decrypt.
+   * @throws InvalidValueError if `key` is not in the keyring. Add it on every node first, so that
+   *   peers can decrypt messages that use it.
    */
   use(key: ClusterSecret): void {
     const used = this.#findOrCreate(key);

@@ -40,7 +40,7 @@ export interface LinkOptions {
   readonly retry: Required<RetryOptions>;
   /** Initial sequence number. */
   readonly first: number;
-  /** Sends a datagram with this content. */
+  /** Sends `content` to the peer in one datagram. */
   readonly transmit: (content: Uint8Array) => void;
   readonly deliver: (message: Uint8Array) => void;
   /** Called repeatedly while the peer is unresponsive. */
@@ -142,7 +142,10 @@ export class Link {
     this.#pump();
   }
 
-  /** Whether the peer is responsive but has not acknowledged all messages yet. */
+  /**
+   * Whether any messages are still awaiting acknowledgment. Always false if the peer is
+   * unresponsive.
+   */
   get isBusy(): boolean {
     return !this.outgoing.isEmpty && !this.#isUnresponsive;
   }

@@ -17,15 +17,18 @@ import { CONTENT_BYTES_MAX, ZSTD, PACKED, PART, type Segment } from "./segment.t
 const WAITING_BYTES_MAX = 4 * 1024 * 1024;
 
 /**
- * Fast retransmit threshold. A segment is presumed lost if a later segment is acknowledged first.
- * To tolerate reordering, the segments must be at least this many transmissions apart.
+ * Fast retransmit threshold. An unacknowledged segment is presumed lost once the peer acknowledges
+ * a segment sent at least this many transmissions later. The margin allows for reordering.
  */
 const FAST_RETRANSMIT_THRESHOLD = 3;
 
 /** After this many unanswered transmissions, only the oldest segment is retransmitted. */
 const PAUSE_AFTER_ATTEMPTS = 4;
 
-/** When compression repeatedly fails to save space, it is skipped for up to this many messages. */
+/**
+ * Maximum number of messages for which compression is skipped after it repeatedly fails to save
+ * space.
+ */
 const COMPRESSION_SKIPS_MAX = 63;
 
 /** zstd level 1 is about ten times faster than deflate and produces smaller output. */
@@ -46,8 +49,8 @@ interface TrackedSegment extends Segment {
   dueAtMs: number;
   isRetransmitted: boolean;
   /**
-   * Number of times this segment has been sent since the peer last responded. The count is stale if
-   * `epoch` differs from the link's current epoch.
+   * Number of times this segment has been sent since the peer last responded. Each response
+   * increments `Outgoing.#epoch`, so the count is valid only while `epoch` matches it.
    */
   tries: number;
   epoch: number;
@@ -99,7 +102,9 @@ export class Outgoing {
     return this.#overdueAtMs;
   }
 
-  /** Highest timeout count of any segment since the peer last responded. */
+  /**
+   * The largest number of times that any one segment has timed out since the peer last responded.
+   */
   get failedAttempts(): number {
     return this.#failedAttempts;
   }
@@ -186,8 +191,8 @@ export class Outgoing {
   }
 
   /**
-   * Records activity from the peer. After an outage, all in-flight segments are retransmitted at
-   * once.
+   * Records that the peer has responded. If it had been unresponsive, all in-flight segments are
+   * retransmitted immediately.
    */
   onPeerActivity(nowMs: number): void {
     if (this.#failedAttempts >= PAUSE_AFTER_ATTEMPTS) {

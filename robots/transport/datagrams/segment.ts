@@ -28,7 +28,8 @@ export const ZSTD = 3;
 export const DATAGRAM_BYTES_MAX = 1200;
 
 /**
- * Maximum content size, leaving space for the largest acknowledgment and the encryption overhead.
+ * Maximum payload size of a segment. It leaves room in the datagram for the largest acknowledgment
+ * and the encryption overhead.
  */
 export const CONTENT_BYTES_MAX = 1100;
 

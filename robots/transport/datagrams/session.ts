@@ -1,5 +1,6 @@
 /**
- * A session between two processes: fresh keys and datagram sequence numbers.
+ * A session between two processes. Each session has its own encryption keys and datagram sequence
+ * numbers.
  *
  * ```text
  * HELLO        zeros (4), nonce (12), sealed: id, generation, token (4), secret (16)
@@ -7,8 +8,8 @@
  * DATA         receiver's token (4), sequence number (6), sealed: content
  * ```
  *
- * The keys are derived from both secrets, so traffic recorded in another session is never accepted,
- * and replaying a HELLO cannot establish a session.
+ * The keys are derived from the secrets that both sides send during the handshake. Traffic recorded
+ * in another session is therefore never accepted, and replaying a HELLO cannot establish a session.
  *
  * @module
  */

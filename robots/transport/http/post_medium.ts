@@ -19,8 +19,8 @@ import type { TransportHandlers } from "../transport.ts";
 import { ADDRESS_HEADER, CONTENT_TYPE, pack, readBody, unpack } from "./body.ts";
 
 /**
- * Timeout for each HTTP request. If it expires, the server is probably down, or retrying on a new
- * connection will be faster than waiting.
+ * Timeout for each HTTP request. Waiting longer rarely helps: either the server is down, or a retry
+ * on a new connection will be faster.
  */
 const REQUEST_TIMEOUT_MS = 1000;
 
@@ -171,7 +171,7 @@ export class PostMedium implements DatagramMedium {
       },
       signal,
     });
-    // Errors can also be emitted after the response has started.
+    // Prevent an unhandled "error" event if the request fails after the response has started.
     request.on("error", () => {});
     request.end(body);
     // A protocol upgrade ends the request without a response or error event. Pass the abort signal

@@ -40,7 +40,10 @@ export const INBOX_ENTRIES_MAX_DEFAULT = 1024;
  */
 const ENTRY_MESSAGES_MAX = 64;
 
-/** Maximum total size of the messages in a stream entry. A single message always fits. */
+/**
+ * Maximum total size of the messages in one stream entry. It equals the message size limit, so even
+ * the largest message fits.
+ */
 const ENTRY_BYTES_MAX = MESSAGE_BYTES_MAX;
 
 /** Estimated number of bytes that encoding adds to each stream entry. */

@@ -1,4 +1,7 @@
-/** Tests that the output of every pasted line stays visible. */
+/**
+ * Tests that when several lines are pasted into the chat at once, the output of all of them stays
+ * visible.
+ */
 import { expect, it } from "vitest";
 
 import { CommandOutput } from "../../../apps/chat/command_output.ts";

@@ -69,7 +69,7 @@ it("shows the correct send time when the logical clock or the wall clock is ahea
   expect(times).toEqual(["17:05:09", "17:05:09"]);
 });
 
-it("changes the status from provisional to stable once events stop arriving", () => {
+it("labels the transcript 'provisional' while events are arriving and 'stable' once they stop", () => {
   const events: ChatEvent[] = [{ ...ANN, kind: "joined", seq: 1, name: "ann" }];
   expect(screen(events)).toContain(" provisional: recently updated");
   expect(screen(events, 10_000)).toContain(" stable: no known gaps");

@@ -33,7 +33,7 @@ describe("checkArgs", () => {
     expect(outcome).toEqual({ kind: "accepted" });
   });
 
-  it("does not deliver messages or fire timers during the check", () => {
+  it("does not deliver messages or fire timers while validating a program's arguments", () => {
     let hasFired = false;
     const outcome = checkArgs(
       (node) => {

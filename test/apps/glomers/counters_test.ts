@@ -58,7 +58,7 @@ describe("counter workloads", () => {
     ["g-counter", gCounter],
     ["pn-counter", pnCounter],
   ] as const)(
-    "%s loses no additions when nodes without a disk are killed and links are reliable",
+    "%s loses no increments on a reliable network when diskless nodes are killed",
     async (workload, program) => {
       for (const seed of SEEDS) {
         const { outcome } = await runDiskless(program, { workload, ...KILLS_AND_PAUSES, seed });

@@ -12,7 +12,7 @@ import { DEFAULT_PLAN } from "../../../coordinator/workbench/plan.ts";
 import { nodes, type Plan } from "../../workbench/parts/trial.ts";
 import { startInitializedNode } from "../../robots/node/fixture.ts";
 
-/** Wraps a program so that it calls `disk` to get its disk on every start. */
+/** Wraps a node program so that each start uses the storage returned by `disk()`. */
 function withDisk(program: NodeProgram, disk: () => Disk): NodeProgram {
   return (node) => program(Object.assign(node, { disk: disk() }));
 }

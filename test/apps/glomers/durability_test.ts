@@ -18,9 +18,9 @@ interface Case {
   readonly program: NodeProgram;
   /** A client write request. */
   readonly write: Body;
-  /** A message from a peer that carries a second write. */
+  /** A peer's message that replicates a write other than `write`. */
   readonly news: Body;
-  /** Expected result of a read after both writes. */
+  /** Expected result of a read after the client's write and the peer's write have been applied. */
   readonly both: unknown;
 }
 
@@ -81,13 +81,13 @@ function types(node: NodeHarness): string[] {
 
 describe("a restarted node", () => {
   it.each(EACH)(
-    "restores every write that it had acknowledged or returned in a read: %s",
+    "recovers every acknowledged or previously read write after a restart: %s",
     (_, { program, write, news, both }) => {
       const disk = new MemoryDisk();
       const first = startOnDisk(program, disk);
       first.receive(write);
       expect(types(first)).toContain(`${write.type}_ok`);
-      // Each new node on the same disk simulates an immediate kill and restart.
+      // Simulate a crash and restart by starting a new node on the same disk.
       const second = startOnDisk(program, disk, 0.1);
       second.receive(news, "n2");
       expect(readBy(second)).toEqual(both);
@@ -95,7 +95,7 @@ describe("a restarted node", () => {
     },
   );
 
-  it.each(EACH)("accumulates writes across restarts: %s", (name, { program, write }) => {
+  it.each(EACH)("keeps all writes across several restarts: %s", (name, { program, write }) => {
     const disk = new MemoryDisk();
     for (let restarts = 0; restarts < 3; restarts++)
       startOnDisk(program, disk, restarts / 4).receive(write);
@@ -145,7 +145,7 @@ describe("a node whose disk is full", () => {
     },
   );
 
-  it("does not acknowledge a batch when acting as the hub", () => {
+  it("a hub whose disk is full does not acknowledge a batch", () => {
     const gather = { type: "gather", batches: [1], news: ["x"], again: true };
     const [node, hub] = [
       startOnDisk(broadcastHub, new FullDisk()),
@@ -155,7 +155,7 @@ describe("a node whose disk is full", () => {
     expect([types(node), types(hub)]).toEqual([[], ["got"]]);
   });
 
-  it("does not broadcast new elements when acting as the hub", async () => {
+  it("does not broadcast elements that it could not persist while acting as the hub", async () => {
     const gather = { type: "gather", batches: [1], news: ["x"] };
     const [node, hub] = [
       startOnDisk(broadcastHub, new FullDisk()),

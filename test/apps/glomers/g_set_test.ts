@@ -25,7 +25,7 @@ const FAULTY_PLAN: Plan = {
 };
 
 describe("g-set request handling", () => {
-  it("deduplicates elements and distinguishes JSON types", () => {
+  it("deduplicates elements but treats values of different JSON types as distinct", () => {
     const node = startInitializedNode(gSet);
     for (const element of [1, "1", 1, null, [1], { a: 1 }]) {
       node.receive({ type: "add", msg_id: 1, element });

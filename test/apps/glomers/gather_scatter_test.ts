@@ -9,7 +9,7 @@ import { HubSequences, Hub } from "../../../apps/glomers/broadcast/gather_scatte
 import { PendingBatches } from "../../../apps/glomers/broadcast/pending_batches.ts";
 
 describe("GatherDeadline", () => {
-  it("sends immediately when there are no timing samples", () => {
+  it("schedules a batch immediately until the hub's broadcast timing has been measured", () => {
     expect(new GatherDeadline(400).next(123)).toBe(123);
   });
 
@@ -31,7 +31,7 @@ describe("GatherDeadline", () => {
     },
   );
 
-  it("sends earlier when epochs are long and there are too few timing samples", () => {
+  it("with long epochs, sends batches early until it has collected enough timing samples", () => {
     const deadline = new GatherDeadline(2000);
     for (let epoch = 0; epoch < 3; epoch++) {
       deadline.addSample(100 + 2000 * epoch, 250);
@@ -54,7 +54,7 @@ describe("GatherDeadline", () => {
     expect(deadline.next(5000)).toBe(5149);
   });
 
-  it("limits the safety margin for jitter after one very slow batch", () => {
+  it("caps the send deadline's safety margin when a single batch is very slow", () => {
     const deadline = new GatherDeadline(400);
     deadline.addSample(100, 250);
     deadline.addSample(749, 371);
@@ -71,7 +71,7 @@ describe("GatherDeadline", () => {
     expect(deadline.next(1420)).toBe(1420);
   });
 
-  it("sends immediately when epochs are disabled", () => {
+  it("sends a batch immediately when the epoch length is 0", () => {
     const deadline = new GatherDeadline(0);
     deadline.begin(0);
     deadline.addSample(0, 0);
@@ -123,7 +123,7 @@ describe("PendingBatches", () => {
     expect(pending.overdue(1400).kind).toBe("retransmit");
   });
 
-  it("returns both sent and unsent elements for failover to another hub", () => {
+  it("takeAll() returns unacknowledged and unsent elements so that they can go to a new hub", () => {
     const pending = new PendingBatches(0);
     pending.add(["a"]);
     pending.take(0, 0);
@@ -153,7 +153,7 @@ describe("Hub", () => {
     expect([hub.numberOf("n1"), hub.numberOf("n2")]).toEqual([0, 1]);
   });
 
-  it("does not assume that a peer is waiting for the acknowledgment of a retransmitted batch", () => {
+  it("does not mark a repeated acknowledgment as awaited by the peer", () => {
     const hub = new Hub(["n1"]);
     hub.queueAcks("n1", [5], 0);
     expect(hub.acknowledge("n1", 3)).toEqual([[5, 3]]);
@@ -191,7 +191,7 @@ describe("HubSequences", () => {
 describe("HubChoice", () => {
   const ids = ["n0", "n1", "n2", "n3"];
 
-  it("picks the next node on the first failover and a random node on later failovers", () => {
+  it("picks the next node as the hub on the first failover and a random node on later failovers", () => {
     const choice = new HubChoice(ids, "n3");
     expect([choice.current, choice.isSelf, choice.isSuccessor]).toEqual(["n0", false, false]);
     choice.failOver(0, () => 0);
@@ -218,7 +218,7 @@ describe("HubChoice", () => {
     expect(choice.current).toBe("n0");
   });
 
-  it("switches to a node later in id order only if the current hub appears to have failed", () => {
+  it("switches to a hub with a higher node id only if the current hub appears to have failed", () => {
     const choice = new HubChoice(ids, "n3");
     expect(choice.observe("n2", 0, false)).toBe(false);
     expect(choice.observe("n2", 0, true)).toBe(true);

@@ -40,7 +40,7 @@ class World {
     return createCounter(store, () => `token ${this.#tokens++}`, this.#random);
   }
 
-  /** Returns the sum currently stored. */
+  /** Returns the counter value currently stored in seq-kv. */
   sum(): number {
     this.#apply({ type: "write", key: "now", value: this.#tokens++ });
     return parseStoredCount(this.#apply({ type: "read", key: KEY }).value)?.[0] ?? 0;
@@ -160,13 +160,13 @@ describe("LocalCount", () => {
     await counter.start();
     const before = tokens;
     await addMany(counter, 50, false);
-    // One write for the first addition and one for the other 49.
+    // Expect two writes to the store: one for the first addition, and one batch for the other 49.
     expect(tokens - before).toBe(2);
     expect(counter.sum).toBe(50);
     expect(world.sum()).toBe(0);
   });
 
-  it("rejects additions when 10,000 are pending", () => {
+  it("add() returns false when 10,000 additions are already pending", () => {
     const never = keyValue(() => new Promise(() => {}));
     const counter = createCounter(
       never,
@@ -179,7 +179,7 @@ describe("LocalCount", () => {
 });
 
 describe("SharedReads", () => {
-  it("shares one fresh read among concurrent callers", async () => {
+  it("callers that arrive while a read is in progress all share the next read", async () => {
     let started = 0;
     const reads = new SharedReads(async () => {
       started += 1;

@@ -73,7 +73,7 @@ describe("TxnReplica", () => {
     expect(replica.registers.size).toBe(0);
   });
 
-  it("parses only arrays of read and write operations", () => {
+  it("parseTransaction() rejects anything but an array of read and write operations", () => {
     expect(parseTransaction([["r", 1, null]])).toEqual([["r", 1, null]]);
     for (const txn of [undefined, {}, [1], [["r", 1]], [["append", 1, 2]], [["w", 1, 2, 3]]]) {
       expect(parseTransaction(txn)).toBeUndefined();
@@ -185,7 +185,7 @@ describe("transaction replication", () => {
     );
   });
 
-  it("retains no more transactions than there are registers", () => {
+  it("discards overwritten transactions, so memory use is bounded by the number of keys", () => {
     const replica = new TxnReplica("a");
     const gossip = new GossipReplica(replica.registers);
     const random = seededRandom("memory");

@@ -68,7 +68,7 @@ test("centers the leaderboard on a player and searches by name", async () => {
   expect(await ranks(node, "?search=p7")).toBe("7 P7");
 });
 
-test("yields to the event loop during a long search", async () => {
+test("does not block the event loop while searching a large leaderboard", async () => {
   const node = await openScores();
   const players = Array.from({ length: 2000 }, (_, i) => [`p${i}`, { score: i, timestamp: 1 }]);
   await send(node, "POST /gossip", { body: JSON.stringify(Object.fromEntries(players)) });
@@ -86,7 +86,7 @@ test("does not skip players when one is deleted during a search", async () => {
   const players = Array.from({ length: 1000 }, (_, i) => [`p${i}`, { score: -i, timestamp: 1 }]);
   await send(node, "POST /gossip", { body: JSON.stringify(Object.fromEntries(players)) });
   const search = node.handle(new Request(`${node.url}leaderboard?search=p500`));
-  // The search has scanned the first 500 players and yielded.
+  // At this point, the search has paused after scanning the first 500 players. Delete one of them.
   node.mesh.delete("p499");
   await node.handle(new Request(`${node.url}players/p1`));
   expect(await (await search).json()).toMatchObject({ players: [{ rank: 500, id: "p500" }] });
@@ -163,7 +163,7 @@ test("rejects unauthenticated, cross-site and rate-limited writes", async () => 
   await eventually(async () => (await write({ authorization })).status === 429);
 });
 
-test("enforces playersMax and rejects GET updates when they are disabled", async () => {
+test("rejects new players beyond playersMax, and rejects GET /update when getUpdates is false", async () => {
   const node = await openScores({ playersMax: 1, getUpdates: false });
   expect(await send(node, "GET /update?playerId=a&score=1")).toMatchObject({ status: 405 });
   expect(await send(node, "POST /update?playerId=a&score=1")).toMatchObject({ status: 200 });
@@ -249,7 +249,7 @@ test("lists the losing concurrent write in /conflicts on every node", async () =
   expect((await send(b!, "GET /metrics")).text).toContain("\nhearsay_scores_players 1\n");
 });
 
-test("lists a conflict even if both nodes restarted before syncing", async () => {
+test("GET /conflicts reports concurrent writes even if both writers restarted before syncing", async () => {
   const dirs = [tempDirectory(), tempDirectory()];
   for (const [i, dir] of dirs.entries()) {
     const node = await openScores({ id: `node${i + 1}`, dir });

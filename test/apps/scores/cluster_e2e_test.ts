@@ -84,7 +84,7 @@ test("suggests checking keys and TLS settings when no peer joins", async () => {
   ]);
 });
 
-test("rejects joins and gossip without the cluster key", async () => {
+test("does not let a node join or send gossip unless it has the cluster key", async () => {
   const [a] = await openCluster(2, { keys: ["a hard-to-guess cluster key"] });
   const outsider = await openScores({ id: "outsider", peers: [new URL(a!.url).host] });
   await eventually(() => a!.mesh.peers.length === 1);

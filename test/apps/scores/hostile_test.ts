@@ -1,6 +1,6 @@
 /**
- * Tests that malformed and malicious requests get the correct status and leave other players
- * unchanged.
+ * Tests that malformed and malicious requests receive the correct HTTP status and do not affect
+ * unrelated players.
  */
 import { once } from "node:events";
 import { Agent, type IncomingMessage, request } from "node:http";

@@ -31,7 +31,7 @@ test("sends updates to and receives updates from a peer that only gossips JSON",
   await eventually(() => jsonPeer.state["bob"]!.score === 4);
 });
 
-test("does not let stale JSON gossip bring back a deleted player", async () => {
+test("a deleted player stays deleted when a plain JSON peer resends the old score", async () => {
   const peers: string[] = [];
   const jsonPeer = await startJsonPeer(peers, 20);
   const node = await openScores();
@@ -66,7 +66,7 @@ test("never sends scores in plaintext when HTTPS is enabled", async (context) =>
   await once(listener.listen(0, "127.0.0.1"), "listening");
   const { port } = listener.address() as AddressInfo;
   await openScores({ tls, peers: [`127.0.0.1:${port}`] });
-  // Wait past the two-second delay after which a node pushes JSON to peers outside the mesh.
+  // A node starts pushing JSON to non-mesh peers after two seconds, so wait longer than that.
   await sleep(2500);
   expect(received).not.toHaveLength(0);
   expect(received).not.toContain("POST");

@@ -17,7 +17,7 @@ async function isOk(node: ScoresServer): Promise<boolean> {
   return (await node.handle(new Request(new URL("health", node.url)))).status === 200;
 }
 
-test("loses no players in a rolling restart that waits for /health", async () => {
+test("preserves all players in a rolling restart if each node is healthy before the next one stops", async () => {
   const ports = await freePorts(3);
   const open = (port: number): Promise<ScoresServer> => {
     const peers = ports.filter((other) => other !== port).map((other) => `127.0.0.1:${other}`);
@@ -51,7 +51,7 @@ test("replicates pending writes and rejects new ones during shutdown", async () 
   expect(a.mesh.get("x")).toBe(1);
 });
 
-test("still shuts down if a name conflict occurs during shutdown", async () => {
+test("finishes shutting down even if it detects a duplicate node ID during shutdown", async () => {
   const silent = createServer();
   onTestFinished(() => void silent.close());
   await once(silent.listen(0, "127.0.0.1"), "listening");

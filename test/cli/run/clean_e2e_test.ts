@@ -99,7 +99,7 @@ test("waits for a finished run's remaining leases to end before deleting its key
   expect(await store.redis.keys(`*${run}*`)).toEqual([]);
 });
 
-test("deletes the keys of an active run if none of its robots are running", async () => {
+test("deletes the Redis keys of an unfinished run that has no running robots", async () => {
   const { run, store } = await makeRun();
   expect((await command("clean", run)).code).toBe(0);
   expect(await store.describe()).toBeUndefined();

@@ -96,7 +96,7 @@ describe("kill", () => {
     expect(await testRun.store.redis.xlen(testRun.store.keys.control)).toBe(0);
   });
 
-  test("fails when the run has ended", async () => {
+  test("fails to kill a robot if the run has already ended", async () => {
     const testRun = await createHostedRun();
     await testRun.store.end("stopped");
     const { code, stderr } = await command("kill", testRun.run, "r1");

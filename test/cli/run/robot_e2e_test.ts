@@ -86,7 +86,7 @@ test("exits cleanly and releases its lease on SIGTERM", async () => {
   expect((await eventsOf(store)).at(-1)).toMatchObject({ kind: "stopped", robot: "r1" });
 });
 
-test("replaces a robot that was killed on the same machine and inherits its part of the secret", async () => {
+test("a new process takes over the name and secret share of a robot that was killed on the same machine", async () => {
   const { run, store } = await makeRun({ robots: 2, config: LONG_QUIET_PERIOD });
   const first = startRobot(run, "--host-name", "box");
   await waitForStart(store, r1, first);

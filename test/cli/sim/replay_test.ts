@@ -11,7 +11,7 @@ describe("--replay", () => {
   const scenario = { ...DEFAULT_SCENARIO, robots: 3, words: 4, convergenceRoundsMax: 60 };
   const violation = { checker: "fake", atMs: 2, robot: 1, what: "bad" };
 
-  test("exits with code 0 and reports the mismatch if the violation is not reproduced", async () => {
+  test("reports that the trace differs and exits with code 0 if a replay does not reproduce the violation", async () => {
     const path = writeTempFile(
       replayText(SCENARIO_REPLAY, { scenario, violation, trace: "0123456789abcdef" }),
     );
@@ -103,7 +103,7 @@ describe("--model vector", () => {
     expect(stdout).toContain(`trace       ${String(json["traceHash"])}\n`);
   });
 
-  test("converges more slowly when updates can be dropped, and slower still when any message can be dropped", async () => {
+  test("dropping updates slows convergence, and dropping messages of all types slows it further", async () => {
     const lossless = await roundsToConverge();
     const plan = planFile({ rules: [{ kind: "loss", rate: 0.5, carrying: "update" }] });
     const updates = await roundsToConverge("--faults", plan);

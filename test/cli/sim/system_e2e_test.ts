@@ -44,7 +44,7 @@ test.each([
   expect(result.stderr).toContain(problem);
 });
 
-test("rejects options that require --system secret when a custom system is used", async () => {
+test("rejects --words when simulating a custom system", async () => {
   const result = await sim(["--system", COUNTER, "--words", "3"]);
   expect(result).toMatchObject({ code: 2, stderr: expect.stringContaining("--words") });
 });

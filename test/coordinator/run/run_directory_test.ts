@@ -125,7 +125,7 @@ test("discard() removes the directory", async () => {
   expect(await readdir(dir)).toEqual([]);
 });
 
-test("resultDirectory() ignores names that would escape the results directory", () => {
+test("resultDirectory() falls back to the run name if the given directory name is missing or unsafe", () => {
   expect(resultDirectory("/data", RUN, "x-2")).toBe("/data/x-2");
   for (const directory of ["..", "../y", "/etc", "a/b", "", undefined]) {
     expect(resultDirectory("/data", RUN, directory)).toBe("/data/x");

@@ -79,7 +79,10 @@ export function operation(
   ];
 }
 
-/** Builds the events of a message that is delivered or dropped 1 ms after it is sent. */
+/**
+ * Builds the log events for one message: it is sent at `atMs` and received 1 ms later, or dropped
+ * if `reason` is given.
+ */
 export function messageEvents(
   id: number,
   src: string,

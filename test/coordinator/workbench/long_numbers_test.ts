@@ -49,14 +49,14 @@ describe("64-bit IDs", () => {
     expect(stringifyJson(results)).toContain(`"range":[${FIRST_ID},`);
   });
 
-  it("reports a duplicate ID with all of its digits", async () => {
+  it("reports a duplicate 64-bit ID without losing precision", async () => {
     const { valid, descriptions } = await run({ workload: "unique-ids" }, snowflakes(2));
     expect(valid).toBe(false);
     expect(descriptions[0]).toContain(`id ${FIRST_ID} was issued 2 times`);
   });
 });
 
-describe("kafka log with nanosecond offsets", () => {
+describe("Kafka log that uses nanosecond timestamps as offsets", () => {
   const START_NS = 1_765_984_653_123_456_789n;
 
   /** A node program that stores its Kafka-style logs in memory, without replication. */

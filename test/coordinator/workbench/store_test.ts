@@ -35,7 +35,7 @@ describe("openStore", () => {
   });
 
   test.each(["../x", "/etc/x", "a/b/c", "..", "", "a\\b", ".hidden"])(
-    "rejects the file name %j",
+    "rejects the unsafe or non-portable file name %j",
     async (name) => {
       const run = await openStore(tempDirectory(), ECHO, NOW);
       await expect(run.write(name, "")).rejects.toThrow(
@@ -87,7 +87,7 @@ describe("listRuns", () => {
     ]);
   });
 
-  test("throws a one-line error when the store does not exist", async () => {
+  test("listRuns() throws if the results directory does not exist", async () => {
     await expect(listRuns(join(tempDirectory(), "none"))).rejects.toThrow(
       /is not a readable directory/,
     );

@@ -12,7 +12,10 @@ import { stateDigest } from "../../../robots/crdt/entry_id.ts";
 import { hex } from "../../support/crdt_histories.ts";
 import { testCrdtLaws } from "../../support/crdt_laws.ts";
 
-/** Returns a deterministic record for `offset`, so that replicas never conflict. */
+/**
+ * Returns a record that depends only on `offset`, so that two replicas never hold conflicting
+ * records.
+ */
 const recordOf = (offset: number): Uint8Array => Uint8Array.of(offset, offset * 3);
 
 /**
@@ -51,7 +54,7 @@ describe("AppendLog records", () => {
     expect(logs.append("x", recordOf(6))).toBe(6);
   });
 
-  test("ignores a duplicate record and reports a different record as a conflict", () => {
+  test("ignores a duplicate record but reports a conflict for a different record at the same offset", () => {
     const logs = new AppendLog();
     expect(logs.putAt("x", 1, recordOf(1))).toBe("added");
     expect(logs.putAt("x", 1, recordOf(1))).toBe("known");
@@ -125,7 +128,7 @@ describe("AppendLog commits", () => {
     expect([...logs.keys()]).toEqual(["cx", "rc/a0", "rx/a0"]);
   });
 
-  test("versions commits independently of records and without gaps", () => {
+  test("tracks the versions of offset commits as one contiguous range, separately from record versions", () => {
     const logs = new AppendLog();
     logs.commit("x", 7);
     logs.putAt("x", 2, recordOf(2));

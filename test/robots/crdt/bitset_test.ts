@@ -76,7 +76,7 @@ test("computes the set difference between bitsets of any two sizes", () => {
 
 describe("nextBeyond()", () => {
   test.each([0, 1, 31, 32, 33, 64, 65, 96, 97])(
-    "matches a linear search from every start index in a bitset of size %d",
+    "nextBeyond() agrees with a linear search for every start index in a bitset of size %d",
     (size) => {
       const below =
         size === 0 ? fc.constant([]) : fc.array(fc.nat(size - 1), { maxLength: 2 * size });
@@ -98,7 +98,7 @@ describe("nextBeyond()", () => {
     },
   );
 
-  test("yields the same indexes as minus() when called repeatedly", () => {
+  test("iterating with nextBeyond() yields the same indexes as minus()", () => {
     fc.assert(
       fc.property(anySizeAndIndexes, anySizeAndIndexes, ([size, local], [otherSize, remote]) => {
         const [a, b] = [bitset(size, local), bitset(otherSize, remote)];
@@ -166,7 +166,7 @@ test("keeps a clone and its original independent", () => {
 });
 
 describe("snapshot()", () => {
-  test("is unaffected by later additions to the original", () => {
+  test("a snapshot is unaffected by bits that are later set in the original", () => {
     const original = bitset(64, [1, 40]);
     const before = original.snapshot();
     original.add(2);
@@ -178,7 +178,7 @@ describe("snapshot()", () => {
     expect([...before.values()]).toEqual([1, 40]);
   });
 
-  test("returns a copy that gives the same comparison results and encoding as the original", () => {
+  test("a snapshot behaves like the original bitset when compared or encoded", () => {
     fc.assert(
       fc.property(anySizeAndIndexes, anySizeAndIndexes, ([size, local], [otherSize, remote]) => {
         const [a, b] = [bitset(size, local), bitset(otherSize, remote)];
@@ -238,7 +238,7 @@ describe("Bitset encoding", () => {
     );
   });
 
-  test.each([1, 8, 31, 32, 33, 96])("round-trips a full set of size %d", (size) => {
+  test.each([1, 8, 31, 32, 33, 96])("encodes and decodes a bitset with all %d bits set", (size) => {
     const full = bitset(
       size,
       Array.from({ length: size }, (_, i) => i),

@@ -78,7 +78,7 @@ describe("varint encoding", () => {
     }
   });
 
-  test("rejects truncated, overlong and out-of-range encodings", () => {
+  test("rejects truncated, overlong and out-of-range varints", () => {
     for (let first = 0; first < 256; first++) {
       expect(isCanonical(Uint8Array.of(first))).toBe(first < 0x80);
       for (let second = 0; second < 256; second++) {
@@ -88,7 +88,7 @@ describe("varint encoding", () => {
     }
     for (const bytes of [
       "808000",
-      "ffffffffffffff10", // Encodes 2^53, the first unsafe integer.
+      "ffffffffffffff10", // Exceeds Number.MAX_SAFE_INTEGER.
       "ffffffffffffff7f",
       "ffffffffffffff8f00",
       "808080808080808001",
@@ -159,7 +159,7 @@ describe("string encoding", () => {
     }
   });
 
-  test("preserves a byte order mark so that encodings stay unique", () => {
+  test("keeps a leading byte order mark when decoding a string", () => {
     const reader = new ByteReader(new ByteWriter().text("\ufeffa").finish());
     expect(reader.text()).toBe("\ufeffa");
   });
@@ -188,7 +188,7 @@ test("returns zero or empty values for every read after an error", () => {
   }
 });
 
-test("rejects an item count that exceeds the remaining input", () => {
+test("count() fails if too few bytes remain for the declared number of items", () => {
   const bytes = Uint8Array.of(3, 0, 0, 0, 0, 0, 0);
   expect(new ByteReader(bytes).count(2)).toBe(3);
   const reader = new ByteReader(bytes);
@@ -219,7 +219,7 @@ test("ByteReader returns views of its input, whereas ByteWriter.finish() returns
   expect(written.buffer.byteLength).toBe(1);
 });
 
-test("compares byte arrays like Buffer.compare", () => {
+test("orders byte arrays the same way as Buffer.compare", () => {
   const bytes = fc.uint8Array({ max: 2, maxLength: 3 });
   fc.assert(
     fc.property(bytes, bytes, (a, b) => {

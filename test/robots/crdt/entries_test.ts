@@ -22,7 +22,7 @@ function stateOf(count: number, ...entries: readonly Uint8Array[]): Uint8Array {
 }
 
 describe("joinState", () => {
-  test("reports whether any entry was new", () => {
+  test("joinState returns 'added' if any entry is new and 'known' otherwise", () => {
     const set = new GSet();
     expect(joinState(set, stateOf(0), 0)).toBe("known");
     expect(joinState(set, stateOf(2, entryOf("a"), entryOf("b")), 0)).toBe("added");

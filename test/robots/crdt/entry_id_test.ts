@@ -32,7 +32,7 @@ test("entryId distinguishes inputs that differ only in trailing zeros", () => {
   expect(ids.size).toBe(40);
 });
 
-test("entryId hashes a view and a copy identically", () => {
+test("entryId returns the same ID for a subarray and for a copy of the same bytes", () => {
   const bytes = utf8("abcdefgh");
   expect(entryId(bytes.subarray(1, 6))).toEqual(entryId(bytes.slice(1, 6)));
 });
@@ -64,7 +64,7 @@ test("flipping an input bit flips each ID bit about half the time", () => {
   }
 });
 
-test("200,000 short strings produce no full ID collisions and few 32-bit collisions", () => {
+test("200,000 short strings get distinct IDs, with few collisions in either 32-bit half", () => {
   const count = 200_000;
   const ids = new Set<string>();
   const lows = new Set<number>();
@@ -76,7 +76,8 @@ test("200,000 short strings produce no full ID collisions and few 32-bit collisi
     highs.add(id.high);
   }
   expect(ids.size).toBe(count);
-  // Random 32-bit values would have 4.7 collisions on average.
+  // Check each 32-bit half of the IDs. The same number of truly random values would produce 4.7
+  // collisions on average.
   expect(count - lows.size).toBeLessThan(20);
   expect(count - highs.size).toBeLessThan(20);
 });

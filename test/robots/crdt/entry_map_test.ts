@@ -79,7 +79,7 @@ test("encodes an entry as its key followed by its value, and looks up entries by
 
 test("sorts keys by UTF-16 code units regardless of insertion order", () => {
   const map = new MaxMap();
-  // UTF-8 order would swap the last two keys.
+  // The last two keys would sort in the opposite order if they were compared as UTF-8 bytes.
   const ascending = ["", "B", "a", "aa", "b", "é", "\ud83d\ude00", "\uffff"];
   for (const key of ascending.toReversed()) map.raise(key, 0);
   expect([...map.keys()]).toEqual(ascending);
@@ -97,7 +97,7 @@ test("treats keys with the same UTF-8 encoding as one key", () => {
 });
 
 describe("EntryMap.join", () => {
-  test("returns the outcome that check() predicts", () => {
+  test("join() and check() return the same outcome for an entry", () => {
     const map = new MaxMap();
     map.raise("k", 4);
     const before = hex(encodeState(map));

@@ -207,7 +207,7 @@ describe("EventLog with random histories", () => {
     );
   });
 
-  test("delivers a fully received set of events in a deterministic order", () => {
+  test("once all events have arrived, delivers them in the same order regardless of arrival order", () => {
     fc.assert(
       fc.property(histories, fc.integer(), fc.nat(3), (steps, seed, limit) => {
         const { logs } = runHistory(steps);

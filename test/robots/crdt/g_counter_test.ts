@@ -104,7 +104,7 @@ test("matches the golden encoding and digest", () => {
   expect(stateDigest(counter)).toBe("230d1e431db09bd4");
 });
 
-test("rejects an empty node name in the constructor and in entries", () => {
+test("the constructor and join() both reject an empty node name", () => {
   expect(() => new GCounter("")).toThrow("node name must not be empty");
   const counter = new GCounter("a");
   const entry = Uint8Array.of(0, 1);

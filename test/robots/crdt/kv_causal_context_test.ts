@@ -32,7 +32,7 @@ describe("KvMap.causalContext", () => {
     expect(a.seenBy.get("a")).toEqual(new Map([["b", 2]]));
   });
 
-  test("evicts the oldest peers when there are more than NODES_MAX", () => {
+  test("forgets the oldest peers' version vectors once it tracks more than NODES_MAX peers", () => {
     const a = new KvMap("a");
     for (let i = 0; i < NODES_MAX + 9; i++) {
       a.causalContext.merge(new KvMap(`n${i}`).causalContext.encode(), "unknown", 100);
@@ -44,7 +44,7 @@ describe("KvMap.causalContext", () => {
     ]);
   });
 
-  test("does not mark a peer's reported versions as seen if no entry references them", () => {
+  test("ignores versions that a peer claims to have seen unless a received entry refers to them", () => {
     const [a, b] = [new KvMap("a"), new KvMap("b")];
     b.set("x", ONE, 10);
     a.join(b.entry("x")!, 20);
@@ -56,7 +56,7 @@ describe("KvMap.causalContext", () => {
     expect([a.join(b.entry("x")!, 20), a.get("x")]).toEqual(["added", TWO]);
   });
 
-  test("marks a peer's reported versions as seen if an entry's vector clock references them", () => {
+  test("adopts the versions that a peer reports if they appear in a stored entry's vector clock", () => {
     const [a, b, c] = [new KvMap("a"), new KvMap("b"), new KvMap("c")];
     b.set("x", ONE, 10);
     c.join(b.entry("x")!, 20);

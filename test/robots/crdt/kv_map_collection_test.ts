@@ -132,7 +132,7 @@ function collectWithOfflineReplica(): {
 }
 
 describe("KvMap.collected", () => {
-  test("excludes versions that a peer reported but that not every replica has seen", () => {
+  test("does not mark versions as garbage-collected until every replica has seen them", () => {
     const [a, b] = maps("a", "b");
     a.versions.adopt(new Map([["c", 99]]));
     b.set("x", ONE, 10);
@@ -141,7 +141,7 @@ describe("KvMap.collected", () => {
     expect(a.collected).toEqual(new Map([["b", 1]]));
   });
 
-  test("excludes versions that the local node has not seen, even if the caller passes only the peers' version vectors", () => {
+  test("does not mark versions as garbage-collected if only the peers have seen them", () => {
     const [a, b, c] = maps("a", "b", "c");
     b.set("x", ONE, 10);
     syncAll(b, c);
@@ -149,7 +149,7 @@ describe("KvMap.collected", () => {
     expect([a.collected.size, a.join(b.entry("x")!, 20), a.has("x")]).toEqual([0, "added", true]);
   });
 
-  test("the garbage-collected versions do not decrease when a lagging replica joins", () => {
+  test("versions stay marked as garbage-collected when a lagging replica joins", () => {
     const [a, b, c, d] = maps("a", "b", "c", "d");
     d.set("x", ONE, 10);
     syncAll(a, b, d);
@@ -237,7 +237,7 @@ describe("KvMap after tombstone collection", () => {
     expect(b.history("x")!.deleted).toBe(false);
   });
 
-  test("accepts a delayed write that was never deleted", () => {
+  test("does not mistake a delayed write for one that was deleted and garbage-collected", () => {
     const [a, b] = maps("a", "b");
     a.set("y", ONE, 10);
     const late = a.entry("y")!;
@@ -297,7 +297,7 @@ describe("KvMap under random faults", () => {
   let collected = 0;
 
   test.each(Array.from({ length: 20 }, (_, at) => at * SEEDS_PER_TEST))(
-    "converges without resurrecting or losing values (starting at seed %d)",
+    "converges without losing writes or resurrecting deleted values (starting at seed %d)",
     (from) => {
       for (let seed = from; seed < from + SEEDS_PER_TEST; seed++) {
         const world = new KvWorld(seed);
@@ -328,7 +328,7 @@ describe("KvMap under random faults", () => {
     },
   );
 
-  test("tombstones were garbage-collected during the preceding simulations", () => {
+  test("the randomized runs in this suite exercise tombstone garbage collection", () => {
     expect(collected).toBeGreaterThan(50 * SEEDS_PER_TEST);
   });
 });

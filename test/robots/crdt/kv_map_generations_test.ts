@@ -34,7 +34,7 @@ function syncUntilCollected(a: KvMap, b: KvMap): void {
 }
 
 describe("KvMap.forgetGenerations", () => {
-  test("propagates pruning to peers until garbage collection is complete", () => {
+  test("both replicas garbage-collect a pruned generation after they sync", () => {
     const { a, b } = setUp();
     expect([a.forgetGenerations("a", 1), a.forgetGenerations("a", 1)]).toEqual([true, false]);
     expect([a.isCollected, b.isCollected]).toEqual([false, true]);
@@ -48,7 +48,7 @@ describe("KvMap.forgetGenerations", () => {
     }
   });
 
-  test("does not resurrect a deleted key when a write from a pruned generation arrives again", () => {
+  test("does not resurrect a deleted key when a pre-restart write is redelivered after garbage collection", () => {
     const { a, b, old } = setUp();
     a.delete("x", 20);
     a.forgetGenerations("a", 1);
@@ -58,7 +58,7 @@ describe("KvMap.forgetGenerations", () => {
     expect([b.has("x"), b.has("y")]).toEqual([false, true]);
   });
 
-  test("removes a node's previous runs from vector clocks without reporting false conflicts", () => {
+  test("prunes a node's pre-restart entries from vector clocks without causing false conflicts", () => {
     const { a, b } = setUp();
     a.set("x", ONE, 20);
     expect([...a.history("x")!.clock.keys()]).toEqual(["a.1", "a.2"]);

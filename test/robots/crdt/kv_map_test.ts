@@ -71,7 +71,7 @@ describe("KvMap set and delete", () => {
     expect([map.delete("x", 5), map.versions.seen()]).toEqual([undefined, new Map([["a", 2]])]);
   });
 
-  test("copies the value on set", () => {
+  test("set() copies the value, so later changes to the caller's buffer have no effect", () => {
     const map = new KvMap("a");
     const value = Uint8Array.of(1);
     map.set("x", value, 5);
@@ -79,7 +79,7 @@ describe("KvMap set and delete", () => {
     expect(map.get("x")).toEqual(Uint8Array.of(1));
   });
 
-  test("replicates strings and replaces lone surrogates", () => {
+  test("replicates string values and replaces unpaired UTF-16 surrogates with U+FFFD", () => {
     const [a, b] = createPair();
     for (const text of ["[1,2]", "é", "", "x".repeat(1000)]) {
       a.set("x", text, 5);
@@ -196,7 +196,7 @@ describe("KvMap with clock skew", () => {
     expect([a.get("x"), b.get("x")]).toEqual([Uint8Array.of(1), Uint8Array.of(1)]);
   });
 
-  test("never lets a write lose to its causal predecessor, whatever the clock skew", () => {
+  test("a write always overrides the writes that causally precede it, regardless of clock skew", () => {
     const step = fc.record({
       at: fc.nat(2),
       from: fc.option(fc.nat(2), { nil: undefined }),
@@ -278,7 +278,7 @@ describe("KvMap.versions", () => {
     expect(map.versions.seen().get("b")).toBe(9);
   });
 
-  test("continues numbering writes where it left off after restoring its own writes from a peer", () => {
+  test("a restarted node does not reuse version numbers after recovering its writes from a peer", () => {
     const [a, b] = createPair();
     a.set("x", Uint8Array.of(1), 10);
     a.set("x", Uint8Array.of(2), 10);
@@ -293,7 +293,7 @@ describe("KvMap.versions", () => {
     expect(restarted.versions.seen()).toEqual(new Map([["a", 3]]));
   });
 
-  test("treats overwritten versions as missing until it adopts the peer's version vector", () => {
+  test("a replica considers overwritten writes missing until it adopts the writer's version vector", () => {
     const [a, b] = createPair();
     for (const key of ["x", "y", "x", "z"]) a.set(key, Uint8Array.of(1), 10);
     push(a, b, 10);
@@ -309,7 +309,7 @@ describe("KvMap.versions", () => {
     ]);
   });
 
-  test("marks a late write's version as seen even if the write has already been overwritten", () => {
+  test("marks a write's version as seen even if it arrives after the write that replaced it", () => {
     const [a, b] = createPair();
     a.set("x", Uint8Array.of(1), 10);
     const late = a.entry("x")!;
@@ -318,7 +318,7 @@ describe("KvMap.versions", () => {
     expect([b.join(late, 10), b.versions.seen()]).toEqual(["known", new Map([["a", 2]])]);
   });
 
-  test("rejects further writes only on the node that has reached the maximum version number", () => {
+  test("set() throws when this node runs out of version numbers, but not when a peer does", () => {
     const last = Number.MAX_SAFE_INTEGER;
     const map = new KvMap("a");
     map.join(forged(5, "b", [["b", last]], 1), 5);

@@ -95,7 +95,7 @@ test("does not resurrect a key when merging with a replica that missed the delet
   expect(offline.has("k")).toBe(false);
 });
 
-test("deleting an absent key supersedes older writes that arrive later", () => {
+test("a deletion wins over an older write even if the deletion is applied first", () => {
   const a = new LwwMap("a");
   const b = new LwwMap("b");
   a.set("k", Uint8Array.of(1), 1);

@@ -109,7 +109,7 @@ test("rejects a timestamp impossibly far in the future until local time catches 
   expect(register.join(far, 0)).toBe("known");
 });
 
-test("returns 'known' for an older write even if the local clock is far behind", () => {
+test("join() returns 'known' for a superseded write even if its timestamp is far ahead of the local clock", () => {
   const register = new LwwRegister("a");
   register.set(Uint8Array.of(1), 10 * FUTURE_MS_MAX);
   const old = entryOf({ era: 0, wallMs: 5 * FUTURE_MS_MAX, counter: 0, node: "b" }, 1);
@@ -135,7 +135,7 @@ test("copies the value on set", () => {
   expect(register.get()).toEqual(Uint8Array.of(1, 2));
 });
 
-test("rejects an entry with a non-empty key", () => {
+test("rejects an entry that has a key, since a register uses only the empty key", () => {
   const writer = new ByteWriter().text("k");
   writeStamp(writer, { era: 0, wallMs: 1, counter: 0, node: "a" });
   const entry = writer.bytes(Uint8Array.of(1)).finish();

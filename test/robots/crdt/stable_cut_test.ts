@@ -23,7 +23,7 @@ function cutOf(
   );
 }
 
-test("seenByAll returns the minimum version of each origin", () => {
+test("seenByAll returns the element-wise minimum of the replicas' version vectors", () => {
   expect(seenByAll(seen({ a: { a: 3, b: 1, c: 1 }, b: { a: 2, b: 4 } }))).toEqual(
     new Map(Object.entries({ a: 2, b: 1 })),
   );
@@ -37,7 +37,7 @@ test("reports versions as stable immediately when all replicas have seen all wri
   });
 });
 
-test("reports earlier versions as stable once all concurrent writes have been seen, even while nodes keep writing", () => {
+test("old versions become stable even while nodes keep writing", () => {
   const cuts = new StableCuts();
   expect(cutOf(cuts, { a: { a: 2 }, b: { a: 1, b: 1 } })).toBeUndefined();
   expect(
@@ -54,14 +54,14 @@ test("reports earlier versions as stable once all concurrent writes have been se
   });
 });
 
-test("waits for the writes of a node that joins between snapshots", () => {
+test("reports no stable versions while replicas are missing writes from a node that joined between snapshots", () => {
   const cuts = new StableCuts();
   expect(cutOf(cuts, { a: { a: 2 }, b: { a: 1, b: 1 } })).toBeUndefined();
   const c = { a: 2, b: 1, c: 1 };
   expect(cutOf(cuts, { a: { a: 3, b: 1 }, b: { a: 2, b: 1 }, c })).toBeUndefined();
 });
 
-test("does not wait for a dead node's writes that no replica received", () => {
+test("still advances if a node dies before any other replica has received its writes", () => {
   const cuts = new StableCuts();
   expect(cutOf(cuts, { a: { a: 1 }, b: { a: 1 }, c: { a: 1, c: 5 } })).toBeUndefined();
   expect(cutOf(cuts, { a: { a: 2 }, b: { a: 1 } })).toBeUndefined();

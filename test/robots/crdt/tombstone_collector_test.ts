@@ -35,7 +35,7 @@ describe("TombstoneCollector.collect", () => {
     expect(new TombstoneCollector().collect([x], ALL_SEEN)).toEqual(["x"]);
   });
 
-  test("waits until all replicas have seen the writes concurrent with the deletion", () => {
+  test("keeps a tombstone until all replicas have seen the writes concurrent with the deletion", () => {
     const collector = new TombstoneCollector();
     // Node a has not received node b's two writes, either of which could be to key x.
     const first = seenBy({ a: { a: 2 }, b: { a: 2, b: 2 } });
@@ -53,7 +53,7 @@ describe("TombstoneCollector.collect", () => {
     expect(collector.collect([y], later)).toEqual(["y"]);
   });
 
-  test("retains a tombstone for a grace period after the deleted value reappears", () => {
+  test("keeps a tombstone for a grace period after a peer resends the deleted value", () => {
     const collector = new TombstoneCollector();
     collector.retain("x");
     for (let i = 0; i < GRACE_PERIOD_PASSES; i++) {
@@ -106,7 +106,7 @@ describe("TombstoneCollector.merge", () => {
     ]);
   });
 
-  test("removes an already stable tombstone only if a concurrent write prevents collect() from removing it", () => {
+  test("leaves causally stable tombstones for collect() to remove, except those blocked by a concurrent write", () => {
     const collector = new TombstoneCollector();
     collector.collect([], ALL_SEEN);
     collector.retain("x");

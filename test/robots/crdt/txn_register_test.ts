@@ -52,7 +52,7 @@ function read(state: TxnRegister, register: string): number | undefined {
 }
 
 describe("TxnRegister", () => {
-  test("applies all writes of a transaction and supersedes earlier transactions", () => {
+  test("commit() applies all of its writes, overwriting values from earlier transactions", () => {
     const a = new TxnRegister("a");
     const first = a.commit(writes({ x: 1, y: 1 }), 1_000);
     const second = a.commit(writes({ y: 2 }), 500);
@@ -74,7 +74,7 @@ describe("TxnRegister", () => {
     expect([dropped, [...a.keys()]]).toEqual([["a/a1"], ["a/a2", "a/a3"]]);
   });
 
-  test("lets a node with a slow clock supersede a transaction it has seen", () => {
+  test("a new transaction overwrites one that the node has already received, even if the node's clock is behind", () => {
     const fast = new TxnRegister("a");
     const slow = new TxnRegister("b");
     commit({ x: 1 })(fast, 50_000);
@@ -108,7 +108,7 @@ describe("TxnRegister", () => {
     expect([b.join(late, 0), b.versions.seen()]).toEqual(["known", new Map([["a", 2]])]);
   });
 
-  test("copies the values on commit", () => {
+  test("keeps a committed value intact when the caller later modifies its array", () => {
     const a = new TxnRegister("a");
     const value = Uint8Array.of(1);
     a.commit(new Map([["x", value]]), 0);
@@ -122,7 +122,7 @@ describe("TxnRegister", () => {
     expect(a.size).toBe(0);
   });
 
-  test("reports a conflict for a reused sequence number with different contents", () => {
+  test("reports a conflict if two different transactions have the same sequence number", () => {
     const state = new TxnRegister("z");
     expect(state.join(forgeEntry("a/a1", 5, [["x", 1]]), 9)).toBe("added");
     expect(state.join(forgeEntry("a/a1", 5, [["x", 1]]), 9)).toBe("known");
@@ -140,7 +140,7 @@ describe("TxnRegister", () => {
     ).toBe("conflict");
   });
 
-  test("breaks a timestamp tie by sequence number in any join order", () => {
+  test("with equal timestamps, the higher sequence number wins regardless of merge order", () => {
     const first = forgeEntry("a/a1", 5, [["x", 1]]);
     const second = forgeEntry("a/a2", 5, [["x", 2]]);
     for (const order of [

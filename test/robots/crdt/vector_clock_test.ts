@@ -78,7 +78,7 @@ test("matches causal order in every 6-step history of two nodes", () => {
   expect(tried).toBe(4_096);
 });
 
-test("matches causal order in random histories of three nodes", () => {
+test("vector clock order matches causal order in random three-node histories", () => {
   const step = fc.record({ at: fc.nat(2), syncPeer: fc.option(fc.nat(2), { nil: undefined }) });
   fc.assert(
     fc.property(fc.array(step, { maxLength: 40 }), (steps) => {

@@ -40,7 +40,7 @@ test("reports the same stored and seen versions as a reference model based on a 
   );
 });
 
-test("indexes the later entry when a faulty node reuses a version", () => {
+test("maps a version number to the most recently added key if a faulty node uses the number twice", () => {
   const versions = new VersionIndex();
   versions.add("a", 1, "x");
   versions.add("a", 1, "y");
@@ -57,7 +57,7 @@ test("never reuses a version number for local writes, and rejects an empty node 
   expect(() => new SupersedingVersionIndex("")).toThrow("node name must not be empty");
 });
 
-test("drops a node's ended generation from the index once none of its entries remain", () => {
+test("removes a node's previous generation from the index once it has no entries left", () => {
   const versions = new SupersedingVersionIndex("a.9");
   for (const [origin, key] of Object.entries({ "a.1": "x", "a.2": "y", "b.1": "z", "a.9": "w" })) {
     versions.add(origin, 3, key);
@@ -78,7 +78,7 @@ test("drops a node's ended generation from the index once none of its entries re
   expect([versions.highestReferenced("a.1"), versions.nextOwn()]).toEqual([0, 4]);
 });
 
-test("ignores a peer's report that this node's current run has ended", () => {
+test("ignores a peer's claim that this node's current process has ended", () => {
   const versions = new SupersedingVersionIndex("a.9");
   versions.adopt(new Map([["a.", 9]]));
   expect([versions.seen().size, versions.lastGenerationOf("a")]).toEqual([0, 9]);

@@ -47,8 +47,8 @@ const smallVectors = [0, 1, 2].flatMap((a) =>
 );
 
 /**
- * Builds a version vector by merging the given versions one at a time. Merging removes any node
- * generation that is marked as ended.
+ * Builds a version vector by merging the given versions one at a time. Merging drops the entry of
+ * any generation (one run of a node) that is marked as ended.
  */
 function mergeAll(versions: Iterable<readonly [origin: string, version: number]>): VersionVector {
   return [...versions].reduce<VersionVector>(
@@ -115,7 +115,7 @@ function assertLatticeLaws(a: VersionVector, b: VersionVector, c: VersionVector)
 }
 
 describe("merge, meet and compare", () => {
-  test("satisfy the distributive lattice laws for all vectors with three origins and versions up to 2", () => {
+  test("satisfy the distributive lattice laws for every three-node vector with versions from 0 to 2", () => {
     let tried = 0;
     for (const a of smallVectors) {
       for (const b of smallVectors) {
@@ -128,7 +128,7 @@ describe("merge, meet and compare", () => {
     expect(tried).toBe(27 ** 3);
   });
 
-  test("satisfy the lattice laws for vectors that mark node generations as ended", () => {
+  test("the lattice laws hold for version vectors that record node restarts", () => {
     for (const a of vectorsWithRestarts)
       for (const b of vectorsWithRestarts)
         for (const c of vectorsWithRestarts) assertLatticeLaws(a, b, c);
@@ -147,7 +147,7 @@ describe("merge, meet and compare", () => {
     );
   });
 
-  test("compute the pointwise maximum and minimum without modifying their inputs", () => {
+  test("mergeVersions() and meetVersions() return the pointwise maximum and minimum without modifying their inputs", () => {
     fc.assert(
       fc.property(vectors, vectors, (a, b) => {
         const before = [hex(encode(a)), hex(encode(b))];
@@ -161,7 +161,7 @@ describe("merge, meet and compare", () => {
     );
   });
 
-  test("treat an absent origin as version 0", () => {
+  test("an origin that is missing from a vector has version 0", () => {
     const zero = new Map([["a", 0]]);
     expect(compareVersions(zero, new Map())).toBe("equal");
     expect(exceedsVersions(zero, new Map())).toBe(false);
@@ -203,7 +203,7 @@ describe("version vector encoding", () => {
     expect(read(fromHex(bytes))).toBeUndefined();
   });
 
-  test("rejects truncated input and accepts corrupted input only if it is canonical", () => {
+  test("rejects truncated input, and rejects corrupted input unless it is the canonical encoding of another vector", () => {
     for (const vector of smallVectors) {
       const bytes = encode(vector);
       for (let at = 0; at < bytes.length; at++) {

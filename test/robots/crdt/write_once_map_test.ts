@@ -14,7 +14,10 @@ const puts = fc.array(
   fc.record({ index: fc.nat(SIZE - 1), value: fc.uint8Array({ maxLength: 3 }) }),
 );
 
-/** Returns a deterministic entry for `index`, so that maps never conflict. */
+/**
+ * Returns an entry whose value depends only on `index`, so that two maps never hold conflicting
+ * values.
+ */
 function entryOf(index: number): IndexedValue {
   return { index, value: Uint8Array.of(index, index * 7) };
 }
@@ -149,7 +152,7 @@ describe("WriteOnceMap with a shared value pool", () => {
     { maxLength: 40 },
   );
 
-  test("behaves the same as a map that does not share its values", () => {
+  test("a map behaves the same with and without a shared pool of values", () => {
     fc.assert(
       fc.property(anyPuts, (list) => {
         const common: (IndexedValue | undefined)[] = [];
@@ -167,7 +170,7 @@ describe("WriteOnceMap with a shared value pool", () => {
     );
   });
 
-  test("shares equal values between maps and stores differing values separately", () => {
+  test("maps with a shared pool store equal values once and differing values separately", () => {
     const common: (IndexedValue | undefined)[] = [];
     const [a, b, c] = Array.from({ length: 3 }, () => new WriteOnceMap(SIZE, common)) as [
       WriteOnceMap,

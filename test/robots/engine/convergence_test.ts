@@ -131,7 +131,8 @@ describe.each(EXCHANGES)("%s gossip", (exchange) => {
       fc.property(anyNetwork, (network) => {
         const world = new World(network, exchange);
         for (let i = 0; i < TICKS_MAX && !world.converged; i++) world.step();
-        // Run well past the five-tick quiet period to catch repeated events.
+        // Keep running well past the five-tick quiet period, in case a robot reports an event
+        // twice.
         for (let i = 0; i < 20; i++) world.step();
         const countOf = (robot: RobotId, kind: string) =>
           world.trace.filter(([id, effect]) => id === robot && kinds([effect])[0] === kind).length;

@@ -87,9 +87,9 @@ describe("JSON numbers with a fraction or exponent", () => {
     ]);
   });
 
-  it("serializes a large double with an exponent so that it stays a double", () => {
-    // This is how Python prints time.time() * 1e9. The value of the double is not exactly equal to
-    // the integer with the same digits.
+  it("uses exponent notation for a large double, so that it is not parsed back as a bigint", () => {
+    // Python prints `time.time() * 1e9` in this format. Written without the exponent, the number
+    // would be parsed as a bigint with a slightly different value.
     const text = '{"ts":1.7659846531234568e+18}';
     expect(stringifyJson(parseJson(text))).toBe(text);
     expect(parseJson("1765984653123456800")).toBe(1765984653123456800n);
@@ -123,7 +123,7 @@ describe("compatibility with native JSON", () => {
     );
   });
 
-  it("does not convert digits inside strings and keys", () => {
+  it("does not convert long digit sequences in strings or keys to bigints", () => {
     const text = '{"12345678901234567890":"12345678901234567890","a":1}';
     expect(parseJson(text)).toEqual({ "12345678901234567890": "12345678901234567890", a: 1 });
     expect(stringifyJson(parseJson(text))).toBe(text);

@@ -152,60 +152,69 @@ const POSITIONS = ["first", "second", "third", "fourth"].map((name, position) =>
  */
 const FIXED_KEY_PARTS = [0, 1, -7, hash32("r1")];
 
-describe.each(POSITIONS)("KeyedRandom when the $name key part varies", ({ position }) => {
-  const DRAWS = 16_000;
+describe.each(POSITIONS)(
+  "KeyedRandom with keys that differ only in their $name component",
+  ({ position }) => {
+    const DRAWS = 16_000;
 
-  /** Yields sequences of keys in which one part counts up while the other parts stay fixed. */
-  function* streams(): Generator<{ others: number; keyOf: (count: number) => Key }> {
-    for (const others of FIXED_KEY_PARTS) {
-      const key = [others, others, others, others] as const;
-      yield { others, keyOf: (count) => key.with(position, count) as unknown as Key };
-    }
-  }
-
-  test("distributes the high and low bits of each draw uniformly", () => {
-    for (const { others, keyOf } of streams()) {
-      const draws = new KeyedRandom(`bins of ${others}`);
-      for (const nth of [0, 1, 2]) {
-        const at = (count: number) => drawNumbers(draws, keyOf(count), nth + 1)[nth]!;
-        const high = histogram(BIN_COUNT, (i) => Math.floor(at(i) * BIN_COUNT), DRAWS);
-        const low = histogram(BIN_COUNT, (i) => (at(i) * 2 ** 32) % BIN_COUNT, DRAWS);
-        expect(chiSquare(high), `number ${nth}, others ${others}`).toBeLessThan(CHI_SQUARE_MAX[15]);
-        expect(chiSquare(low), `low, ${nth}, others ${others}`).toBeLessThan(CHI_SQUARE_MAX[15]);
+    /** Yields sequences of keys in which one part counts up while the other parts stay fixed. */
+    function* streams(): Generator<{ others: number; keyOf: (count: number) => Key }> {
+      for (const others of FIXED_KEY_PARTS) {
+        const key = [others, others, others, others] as const;
+        yield { others, keyOf: (count) => key.with(position, count) as unknown as Key };
       }
     }
-  });
 
-  test("shows no correlation between nearby keys or consecutive draws", () => {
-    for (const { others, keyOf } of streams()) {
-      const draws = new KeyedRandom(`pairs of ${others}`);
-      const first = (count: number) => drawNumbers(draws, keyOf(count), 1)[0]!;
-      for (const step of [1, 2, 256]) {
-        const pairs = histogram(BIN_COUNT ** 2, (i) => binOfPair(first(i), first(i + step)), DRAWS);
-        expect(chiSquare(pairs), `step ${step}, others ${others}`).toBeLessThan(
-          CHI_SQUARE_MAX[255],
+    test("distributes the high and low bits of each draw uniformly", () => {
+      for (const { others, keyOf } of streams()) {
+        const draws = new KeyedRandom(`bins of ${others}`);
+        for (const nth of [0, 1, 2]) {
+          const at = (count: number) => drawNumbers(draws, keyOf(count), nth + 1)[nth]!;
+          const high = histogram(BIN_COUNT, (i) => Math.floor(at(i) * BIN_COUNT), DRAWS);
+          const low = histogram(BIN_COUNT, (i) => (at(i) * 2 ** 32) % BIN_COUNT, DRAWS);
+          expect(chiSquare(high), `number ${nth}, others ${others}`).toBeLessThan(
+            CHI_SQUARE_MAX[15],
+          );
+          expect(chiSquare(low), `low, ${nth}, others ${others}`).toBeLessThan(CHI_SQUARE_MAX[15]);
+        }
+      }
+    });
+
+    test("shows no correlation between nearby keys or consecutive draws", () => {
+      for (const { others, keyOf } of streams()) {
+        const draws = new KeyedRandom(`pairs of ${others}`);
+        const first = (count: number) => drawNumbers(draws, keyOf(count), 1)[0]!;
+        for (const step of [1, 2, 256]) {
+          const pairs = histogram(
+            BIN_COUNT ** 2,
+            (i) => binOfPair(first(i), first(i + step)),
+            DRAWS,
+          );
+          expect(chiSquare(pairs), `step ${step}, others ${others}`).toBeLessThan(
+            CHI_SQUARE_MAX[255],
+          );
+        }
+        const within = histogram(
+          BIN_COUNT ** 2,
+          (i) => binOfPair(drawNumbers(draws, keyOf(i), 1)[0]!, draws.next()),
+          DRAWS,
         );
+        expect(chiSquare(within), `within, others ${others}`).toBeLessThan(CHI_SQUARE_MAX[255]);
       }
-      const within = histogram(
-        BIN_COUNT ** 2,
-        (i) => binOfPair(drawNumbers(draws, keyOf(i), 1)[0]!, draws.next()),
-        DRAWS,
-      );
-      expect(chiSquare(within), `within, others ${others}`).toBeLessThan(CHI_SQUARE_MAX[255]);
-    }
-  });
+    });
 
-  test("produces non-overlapping number sequences for adjacent keys", () => {
-    for (const { others, keyOf } of streams()) {
-      const draws = new KeyedRandom(`shared by ${others}`);
-      const numbers = Array.from({ length: 300 }, (_, i) =>
-        drawNumbers(draws, keyOf(i), 10),
-      ).flat();
-      // A random collision occurs for about one seed in a thousand.
-      expect(new Set(numbers).size, `others ${others}`).toBe(numbers.length);
-    }
-  });
-});
+    test("produces non-overlapping number sequences for adjacent keys", () => {
+      for (const { others, keyOf } of streams()) {
+        const draws = new KeyedRandom(`shared by ${others}`);
+        const numbers = Array.from({ length: 300 }, (_, i) =>
+          drawNumbers(draws, keyOf(i), 10),
+        ).flat();
+        // Even with an ideal generator, about one seed in a thousand would produce a duplicate here.
+        expect(new Set(numbers).size, `others ${others}`).toBe(numbers.length);
+      }
+    });
+  },
+);
 
 test("adjacent seeds produce uncorrelated numbers for the same key", () => {
   const firsts = Array.from({ length: 16_001 }, (_, seed) => {

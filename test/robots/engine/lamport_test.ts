@@ -7,7 +7,7 @@ import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { afterReceiving, LAMPORT_START, tickLamport } from "../../../robots/engine/lamport.ts";
 
-test("advances past the local and received timestamps on every event", () => {
+test("sets the clock to max(local, received) + 1 on every event", () => {
   fc.assert(
     fc.property(fc.array(fc.option(fc.nat(1000))), (events) => {
       let clock = LAMPORT_START;
@@ -44,7 +44,7 @@ test("gives every event a higher timestamp than its causal predecessors", () => 
   );
 });
 
-test("saturates at the maximum uint32 timestamp", () => {
+test("stays at the maximum uint32 timestamp instead of overflowing", () => {
   expect(tickLamport(0xffff_fffe)).toBe(0xffff_ffff);
   expect(tickLamport(0xffff_ffff)).toBe(0xffff_ffff);
   expect(afterReceiving(3, 0xffff_fffe)).toBe(0xffff_ffff);

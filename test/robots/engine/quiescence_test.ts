@@ -23,7 +23,7 @@ test("restarts the quiet period on each update", () => {
 describe("Quiescence after the clock moves back an hour", () => {
   const HOUR_MS = 3_600_000;
 
-  test("restarts the quiet period at the new time after the clock jumps backward", () => {
+  test("waits a full quiet period after the clock jumps backward", () => {
     const quiescence = new Quiescence(100, HOUR_MS);
     expect(quiescence.reached(HOUR_MS + 99)).toBe(false);
     expect(quiescence.reached(500)).toBe(false);

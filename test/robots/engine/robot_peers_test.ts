@@ -105,7 +105,7 @@ test.each([
   }
 });
 
-test("uses a new peer list on the next tick, even if its own index in the list changes", () => {
+test("a robot uses an updated peer list on its next tick, even if its own position in the list has changed", () => {
   const robot = robotOf(A, 9);
   const drawn = (...names: RobotId[]) => {
     robot.setPeers(new Roster(names));
@@ -144,7 +144,7 @@ function sendRequest(from: RobotId, roster: readonly RobotId[], sender?: number)
 }
 
 describe("Robot.receive", () => {
-  test("responds to a sender at any index of the peer list", () => {
+  test("responds to the sender regardless of the sender's position in the peer list", () => {
     for (const roster of [[A, B], [B, A], [B], [...NAMES].reverse()]) {
       expect(sendRequest(B, roster).to).toEqual([B]);
     }

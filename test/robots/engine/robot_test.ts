@@ -159,7 +159,7 @@ describe("Effects.send", () => {
     expect(effects.draft.seq, "the draft holds the last message").toBe(3);
   });
 
-  test("later sends do not modify a shallow copy of a sent message", () => {
+  test("a shallow copy of a sent message stays intact when the robot sends more messages", () => {
     const { kept, effects } = createRecorder((message) => ({ ...message }));
     withThreePeers().tick(0, seededRandom("7"), effects);
     expect(kept.map(({ seq, lamport }) => [seq, lamport])).toEqual([
@@ -269,7 +269,7 @@ describe("Effects.done", () => {
     expect(kinds(runTick(a, 10 * QUIET_MS, ALWAYS_FIRST))).toEqual(["send"]);
   });
 
-  test("keeps gossiping and responding after calling done()", () => {
+  test("keeps gossiping and responding to peers after reporting that it is done", () => {
     const a = robot({ items: [0, 1], total: 2 });
     runTick(a, QUIET_MS, ALWAYS_FIRST);
     expect(kinds(runTick(a, QUIET_MS + 1, ALWAYS_FIRST))).toEqual(["send"]);

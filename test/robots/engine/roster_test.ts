@@ -37,6 +37,6 @@ test("is unaffected by later changes to the input array", () => {
   expect([roster.size, roster.at(0), roster.positionOf(robotId("c"))]).toEqual([2, "a", -1]);
 });
 
-test("has size 0 for an empty list", () => {
+test("a roster with no robots has size 0", () => {
   expect(new Roster([]).size).toBe(0);
 });

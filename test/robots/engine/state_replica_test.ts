@@ -45,7 +45,7 @@ function messageFrom(from: string, update: Uint8Array): SyncMessage {
 
 describe("robots replicating a KvMap", () => {
   test.each(STRATEGY_NAMES)(
-    "converge with %s despite message loss, duplication and delay",
+    "replicas converge with the %s strategy despite message loss, duplication and delay",
     (strategy) => {
       const random = seededRandom(strategy);
       const ids = ["a", "b", "c", "d"].map(robotId);
@@ -123,7 +123,7 @@ describe("Robot with a StateReplica", () => {
     expect(encodeState(state)).toEqual(before);
   });
 
-  test("does not respond to unknown senders or to itself", () => {
+  test("does not respond to messages from unknown senders or from its own ID", () => {
     const other = robotOf("z", new GSet(), ["a", "z"]);
     const state = new GSet();
     state.add("x");

@@ -83,7 +83,7 @@ describe("fault determinism", () => {
     const alone = hits(0, rule);
     expect(hits(0, rule, delay)).toEqual(alone);
     expect(hits(1, delay, rule)).toEqual(alone);
-    // Messages that survive the loss rule have the same outcome as before.
+    // Adding a loss rule does not change which of the surviving messages are duplicated.
     const afterLoss = hits(2, loss, delay, rule);
     expect(afterLoss).toEqual(
       alone.map((was, i) => (afterLoss[i] === undefined ? undefined : was)),
@@ -91,7 +91,7 @@ describe("fault determinism", () => {
     expect(afterLoss).toContain(undefined);
   });
 
-  test("adding rules of other kinds does not change which messages a rule affects", () => {
+  test("a rule affects the same messages after rules of other kinds are added", () => {
     const others = fc.array(fc.oneof(anyDrop, anyDelay), { maxLength: 3 });
     fc.assert(
       fc.property(others, anyRule, others, anyTraffic, (before, rule, after, traffic) => {
@@ -186,7 +186,7 @@ describe("fault determinism", () => {
     `);
   });
 
-  test("gives each sequence number the same outcome regardless of evaluation order", () => {
+  test("applies the same fault to a message regardless of the order in which messages are evaluated", () => {
     const rules: Rule[] = [{ kind: "loss", rate: 0.5 }];
     const evaluateAll = (seqs: readonly number[]) => {
       const injector = new FaultInjector({ rules }, "7");

@@ -202,7 +202,7 @@ describe("combined rules", () => {
     });
   });
 
-  test("applies later rules to each duplicate independently", () => {
+  test("applies the rules that follow a 'duplicate' rule to each copy independently", () => {
     const results = series(
       2000,
       { kind: "duplicate", rate: 1, copies: 1 },
@@ -220,7 +220,7 @@ describe("combined rules", () => {
     }
   });
 
-  test("attributes a dropped message only to the rule that dropped it", () => {
+  test("when a message is dropped, counts only the rule that dropped it as having fired", () => {
     const rules: Rule[] = [
       { kind: "duplicate", rate: 1, copies: 2 },
       { kind: "loss", rate: 1 },

@@ -52,7 +52,7 @@ test("applies positive or negative skew only within the time window", () => {
   expect(readAt([rule, { kind: "clock-skew", skewMs: 3_600_000 }], 150)).toEqual([3_599_650]);
 });
 
-test("accumulates drift within the time window and resets it afterward", () => {
+test("a clock drifts while the rule is active and returns to the true time afterward", () => {
   const fast: Rule = { kind: "clock-drift", rate: 3, afterMs: 100, untilMs: 200 };
   expect(readAt([fast], 100, 150, 199, 200)).toEqual([100, 250, 397, 200]);
   const slow: Rule = { kind: "clock-drift", rate: 0.5 };
@@ -126,7 +126,7 @@ describe("clock-freeze", () => {
     expect(readAt([freeze, skew], atMs! + 60, atMs! + 101)).toEqual([atMs, atMs! + 108]);
   });
 
-  test("keeps the clock stopped at the same time across overlapping freezes from one rule", () => {
+  test("keeps the clock's reading constant when freezes from the same rule overlap", () => {
     const always: ScheduledRule = { kind: "clock-freeze", everyMs: 100, forMs: 100 };
     const times = timesOf([always], 10_000);
     // Start time of the current chain of overlapping freezes.
@@ -141,7 +141,7 @@ describe("clock-freeze", () => {
     expect(chains).toBeGreaterThan(20);
   });
 
-  test("does not count a freeze during which the clock is never read", () => {
+  test("counts a clock freeze as an injected fault only if the clock is read during the freeze", () => {
     const { clocks, fired } = createClocks([freeze], ["r1"]);
     const times = timesOf([freeze], 10_000);
     clocks.read(0, times[4]! + 1);
@@ -151,7 +151,7 @@ describe("clock-freeze", () => {
     expect(fired).toEqual([2]);
   });
 
-  test("keeps the clock stopped at the same time across overlapping freezes from different rules", () => {
+  test("keeps the clock's reading constant when freezes from different rules overlap", () => {
     const long: ScheduledRule = { kind: "clock-freeze", everyMs: 1000, forMs: 130, untilMs: 1000 };
     const [atMs] = timesOf([long], 1000);
     const next: ScheduledRule = { ...long, everyMs: 100, forMs: 100, afterMs: atMs! + 20 };
@@ -204,7 +204,7 @@ test("records each clock fault once, when it is first observed", () => {
   expect(fired).toEqual([2, 3, 10, 10, 0]);
 });
 
-test("does not count a jump if the clock is first read after the rule ends", () => {
+test("does not count a clock jump as an injected fault if the clock is first read after the rule expires", () => {
   const { clocks, fired } = createClocks([
     { kind: "clock-jump", everyMs: 100, jumpMs: 1, untilMs: 1000 },
   ]);

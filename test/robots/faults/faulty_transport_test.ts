@@ -113,14 +113,14 @@ describe("pass-through", () => {
 });
 
 describe("fault reporting", () => {
-  test("reports a dropped message and its label only to onFault", async () => {
+  test("reports an injected message drop, with its label, to onFault but not to the lost handler", async () => {
     await createTransport({ kind: "loss", rate: 1 }).send(B, BYTES, { label: LABEL });
     expect(inner.sent).toEqual([]);
     expect(faults).toEqual([{ kind: "lost", to: B, count: 1, rule: 0, label: LABEL }]);
     expect(losses).toEqual([]);
   });
 
-  test("reports a rejection only to onFault, so it is not counted twice", async () => {
+  test("reports a message rejected by a 'saturate' rule to onFault without also reporting it as lost", async () => {
     await createTransport({ kind: "saturate", rate: 1 }).send(B, BYTES);
     expect(inner.sent).toEqual([]);
     expect(faults).toEqual([{ kind: "rejected", to: B, count: 1, rule: 0 }]);
@@ -146,7 +146,7 @@ describe("fault reporting", () => {
 });
 
 describe("rule inputs", () => {
-  test("treats a message as an update only if its label says so", async () => {
+  test("a rule that targets updates affects only messages labeled as containing an update", async () => {
     const transport = createTransport({ kind: "loss", rate: 1, carrying: "update" });
     for (const kind of ["summary", "update", "summary+update"]) {
       await transport.send(B, BYTES, { label: { id: "a-1-1", kind } });
@@ -167,7 +167,7 @@ describe("rule inputs", () => {
     expect(inner.sent).toHaveLength(1);
   });
 
-  test("uses only the shared seed to assign robots to the sides of a partition", () => {
+  test("chooses the sides of a partition using sharedSeed rather than the transport's own seed", () => {
     const robots = Array.from({ length: 20 }, (_, i) => (i === 0 ? "a" : `r${i}`));
     const reached = (seed: string, sharedSeed: string): string => {
       const transport = new FaultyTransport({
@@ -274,7 +274,7 @@ describe("delay", () => {
     expect(transport.heldCount).toBe(0);
   });
 
-  test("reports a loss instead of an unhandled rejection when a delayed send fails", async () => {
+  test("reports a delayed message as lost if sending it fails, without causing an unhandled rejection", async () => {
     const transport = createTransport({ kind: "delay", delayMs: 10 });
     await transport.send(B, BYTES);
     inner.reply = Promise.reject(new Error("broken"));
@@ -284,7 +284,7 @@ describe("delay", () => {
     expect(losses).toEqual(["1 to b: unreachable"]);
   });
 
-  test("drops and reports delayed messages beyond HELD_MESSAGES_MAX", async () => {
+  test("drops new messages and reports the loss once HELD_MESSAGES_MAX messages are being delayed", async () => {
     const transport = createTransport({ kind: "delay", delayMs: 10 });
     for (let i = 0; i < HELD_MESSAGES_MAX + 3; i++) void transport.send(B, BYTES);
     expect(transport.heldCount).toBe(HELD_MESSAGES_MAX);
@@ -292,7 +292,7 @@ describe("delay", () => {
     await transport.close();
   });
 
-  test("drops new messages while the delayed messages would exceed HELD_BYTES_MAX", async () => {
+  test("drops a message if delaying it would grow the buffer beyond HELD_BYTES_MAX", async () => {
     const transport = createTransport({ kind: "delay", delayMs: 10 });
     const large = new Uint8Array(MESSAGE_BYTES_MAX);
     const fit = HELD_BYTES_MAX / MESSAGE_BYTES_MAX;
@@ -343,7 +343,7 @@ describe("setPlan", () => {
     expect(faults.map(({ kind }) => kind)).toEqual(["delayed", "lost"]);
   });
 
-  test("resets the fault counts and keeps time windows relative to the start of the run", async () => {
+  test("setPlan() resets the fault counts but still measures time windows from the start of the run", async () => {
     const transport = createTransport({ kind: "loss", rate: 1, untilMs: 10 });
     await transport.send(B, BYTES);
     expect(transport.injector.fired).toEqual([1]);

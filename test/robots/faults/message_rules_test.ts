@@ -50,7 +50,8 @@ describe("burst-loss", () => {
   test("matches the loss rate and mean burst length of the Gilbert model", () => {
     const lost = lostOf(series(200_000, { kind: "burst-loss", enterRate: 0.02, leaveRate: 0.25 }));
     const fraction = lost.filter(Boolean).length / lost.length;
-    // The expected loss rate is 0.02 / 0.27, and the tolerance is about five standard deviations.
+    // The expected loss rate is enterRate / (enterRate + leaveRate). The tolerance is about five
+    // standard deviations.
     expect(Math.abs(fraction - 0.0741)).toBeLessThan(0.008);
     // The expected burst length is 1 / 0.25, and the tolerance is about five standard deviations.
     expect(Math.abs(mean(runs(lost)) - 4)).toBeLessThan(0.3);
@@ -104,7 +105,7 @@ describe("periodic-loss", () => {
     ).toEqual([false, false, true, true]);
   });
 
-  test("counts only matching messages, including those dropped by another rule", () => {
+  test("periodic-loss counts only messages that match its filter, even if another rule drops them", () => {
     const updatesOnly: Rule = { kind: "periodic-loss", every: 2, carrying: "update" };
     const traffic = [true, false, true, true, false, true].map((carriesUpdate) => ({
       from: "a",
@@ -176,7 +177,8 @@ describe("random delays", () => {
   test("Pareto delays have the expected minimum, mean and tail", () => {
     const delays = delaysOf(series(50_000, { kind: "pareto-delay", minMs: 5, shape: 3 }));
     expect(delays.reduce((least, delayMs) => Math.min(least, delayMs))).toBeGreaterThanOrEqual(5);
-    // The mean is 3 / 2 * 5; the standard deviation per sample is 4.3.
+    // The expected mean is minMs * shape / (shape - 1) = 7.5 ms. A single delay has a standard
+    // deviation of 4.3 ms.
     expect(Math.abs(mean(delays) - 7.5)).toBeLessThan(0.1);
     const beyond = delays.filter((delayMs) => delayMs > 10).length / delays.length;
     expect(Math.abs(beyond - 1 / 8)).toBeLessThan(0.008);
@@ -204,7 +206,8 @@ describe("clog", () => {
   test("holds messages sent during a stall until it ends and does not delay other messages", () => {
     const delays = delaysAt(rule, ...times);
     expect(delays.filter((delayMs) => delayMs > 0)).toHaveLength(120);
-    // The backlog is delivered all at once, at the same phase in every period.
+    // All held messages are delivered together when the stall ends, which is at the same offset in
+    // every 100 ms period.
     const ends = times.filter((_, i) => delays[i]! > 0).map((atMs) => atMs + delays[atMs]!);
     expect(new Set(ends.map((endMs) => (endMs % 100).toFixed(6))).size).toBe(1);
     expect(Math.max(...delays)).toBeLessThanOrEqual(30);
@@ -247,7 +250,7 @@ describe("throttle", () => {
     expect(copiesOf(second!).map(({ delayMs }) => delayMs)).toEqual([100, 100]);
   });
 
-  test("queues messages only during the rule's time window and for at most DELAY_MS_MAX", () => {
+  test("throttles messages only while the rule is active and caps the delay at DELAY_MS_MAX", () => {
     const until = { ...rule, afterMs: 100, untilMs: 250 };
     expect(delaysAt(until, 0, 0, 100, 100, 100, 260)).toEqual([0, 0, 0, 100, 150, 0]);
     const slowest: Rule = { kind: "throttle", messagesPerSec: 1000 / DELAY_MS_MAX };
@@ -322,7 +325,7 @@ describe("corruption", () => {
     expect(deliveredBytes({ kind: "pad", rate: 1, bytes: 2 }, new Uint8Array())).toHaveLength(2);
   });
 
-  test("applies two corruption rules cumulatively", () => {
+  test("applies both corruption rules when two match the same message", () => {
     const pad: Rule = { kind: "pad", rate: 1, bytes: 8 };
     const outcome = singleOutcome(pad, pad);
     expect(copiesOf(outcome)[0]!.bytes).toHaveLength(BYTES.length + 16);

@@ -56,7 +56,7 @@ describe("halves", () => {
     expect(at(199)).toBe(partitions[1]);
   });
 
-  test("chooses the same partition regardless of query order and time window", () => {
+  test("the partition at a given time does not depend on earlier queries or on the rule's start time", () => {
     const rule: Rule = { kind: "halves", everyMs: 100 };
     const injector = new FaultInjector({ rules: [rule] }, "7", TEN);
     const forward = [0, 100, 200].map((atMs) => connectivity(rule, TEN, atMs, injector));
@@ -93,7 +93,7 @@ describe("halves", () => {
     expect(withSeeds("7:1", "7")).not.toEqual(withSeeds("7:1", "8"));
   });
 
-  test("produces stable partitions for a fixed seed", () => {
+  test("always produces the same partition for a given seed", () => {
     expect(groupsOf(connectivity({ kind: "halves" }, TEN))).toMatchInlineSnapshot(`
       [
         "r1 r3 r5 r8 r9",
@@ -104,7 +104,7 @@ describe("halves", () => {
 });
 
 describe("setRobots", () => {
-  test("creates no partition until the robots are set", () => {
+  test("creates no partition until setRobots() provides the list of robots", () => {
     const injector = new FaultInjector({ rules: [{ kind: "isolate" }] }, "7");
     const { size } = new Set(connectivity({ kind: "isolate" }, TEN, 0, injector).values());
     expect(size).toBe(1);
@@ -167,7 +167,7 @@ test("a one-way partition drops messages only from the first half of the robots 
 });
 
 test.each([3, 4, 5, 10])(
-  "bridge splits %i robots into halves connected by exactly one robot",
+  "a bridge partition splits %i robots into two halves, with exactly one robot connected to both",
   (count) => {
     const robots = robotsOf(count);
     const senders = connectivity({ kind: "bridge" }, robots);
@@ -184,7 +184,8 @@ test.each([3, 4, 5, 10])(
 );
 
 describe("majorities-ring", () => {
-  // Seven is excluded: with symmetric links, seven robots cannot each have three neighbors.
+  // Skip a cluster size of 7. Each robot would need exactly three neighbors, which is impossible
+  // with two-way links and an odd number of robots.
   test.each([3, 4, 5, 6, 8, 9, 10])(
     "lets each of %i robots receive from a different minimal majority of the robots",
     (count) => {
@@ -201,7 +202,7 @@ describe("majorities-ring", () => {
     }
   });
 
-  test("drops nothing when there are only two robots, because a majority requires both", () => {
+  test("'majorities-ring' leaves a two-robot cluster connected, because a majority requires both robots", () => {
     expect(sizesOf(connectivity({ kind: "majorities-ring" }, robotsOf(2)))).toEqual([2, 2]);
   });
 });
@@ -209,7 +210,7 @@ describe("majorities-ring", () => {
 describe("flapping", () => {
   const rule: Rule = { kind: "flapping", everyMs: 100, forMs: 40 };
 
-  test("splits the robots into new random halves for the first part of each period", () => {
+  test("partitions the robots into new random halves at the start of each period and heals after forMs", () => {
     const cut = [0, 39, 40, 99, 100, 139, 140].map(
       (atMs) => groupsOf(connectivity(rule, TEN, atMs)).length === 2,
     );

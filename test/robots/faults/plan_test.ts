@@ -59,7 +59,7 @@ describe("rule kinds", () => {
     expect(familyOf("toString")).toBeUndefined();
   });
 
-  test("faultOf accepts message and partition rules and throws for others", () => {
+  test("faultOf() returns the fault name of a message or partition rule and throws for any other rule", () => {
     for (const rule of examplePlan().rules) {
       if (isMessageRule(rule) || isPartitionRule(rule)) expect(faultOf(rule)).toMatch(/^[a-z]+$/);
       else expect(() => faultOf(rule)).toThrow(`got ${rule.kind}`);
@@ -79,7 +79,7 @@ test("appliesAt includes the start of a window and excludes its end", () => {
   expect(appliesAt({}, -1)).toBe(false);
 });
 
-test("drawNames names each rule after its kind and targets, and adds a number to duplicate names", () => {
+test("drawNames() identifies each rule by its kind and targets, with a counter to distinguish duplicates", () => {
   const rules: Rule[] = [
     { kind: "loss", rate: 0.1 },
     { kind: "loss", rate: 0.2, carrying: "update", afterMs: 5 },

@@ -47,7 +47,7 @@ describe("fault times", () => {
     );
   });
 
-  test("truncates the schedule at untilMs and shifts it by afterMs", () => {
+  test("schedules no faults after untilMs, and delays all faults by afterMs", () => {
     const all = between(CRASH, 0, 5000);
     const until = between({ ...CRASH, untilMs: 2500 }, 0, 5000);
     expect(until).toEqual(all.filter(({ atMs }) => atMs < 2500));
@@ -58,10 +58,10 @@ describe("fault times", () => {
     );
   });
 
-  test("rejects an unbounded range unless the rule has an end time", () => {
+  test("throws when asked for faults over an infinite time range, unless the rule has an end time", () => {
     expect(() => between(CRASH, 0, Infinity)).toThrow("untilMs must be finite, got Infinity");
     expect(between({ ...CRASH, untilMs: 1000 }, 0, Infinity)).toHaveLength(10);
-    // A period of 0 can occur only in an unvalidated plan.
+    // Validation rejects a period of 0, but the schedule must still handle it.
     expect(between({ ...CRASH, everyMs: 0 }, 0, 50)).toHaveLength(50);
   });
 });
@@ -99,7 +99,7 @@ describe("fault targets", () => {
     ]);
   });
 
-  test("crash-loop schedules only its first crash", () => {
+  test("schedules only the first crash of a crash-loop rule in advance", () => {
     const rule: ScheduledRule = { kind: "crash-loop", times: 5, downMs: 20, afterMs: 100 };
     const [first, ...others] = between(rule, 0, 100_000);
     expect(others).toEqual([]);

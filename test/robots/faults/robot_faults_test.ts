@@ -66,7 +66,7 @@ describe("TickFaults", () => {
     expect(fired).toEqual([all.filter(Boolean).length]);
   });
 
-  test("tick-burst repeats ticks at the configured rate", () => {
+  test("a tick-burst rule duplicates the configured fraction of ticks", () => {
     const { faults, fired } = createFaults(TickFaults, {
       kind: "tick-burst",
       rate: 0.3,
@@ -85,7 +85,7 @@ describe("TickFaults", () => {
     expectAbout30Percent(delays.filter((delayMs) => delayMs < 9).length);
   });
 
-  test("combines the effects of tick rules unless one skips the tick", () => {
+  test("combines tick-burst and tick-jitter rules, and gives tick-loss precedence", () => {
     const burst: Rule = { kind: "tick-burst", rate: 1, copies: 2 };
     const both = createFaults(TickFaults, burst, { kind: "tick-jitter", jitterMs: 5 }, burst);
     const outcome = both.faults.decide(0, 1, 0);
@@ -124,7 +124,7 @@ describe("LifecycleFaults", () => {
     expect(fired).toEqual([2, 1, 1]);
   });
 
-  test("crash-loop crashes its target after each restart, up to the configured count", () => {
+  test("a crash-loop rule crashes a robot after each restart, up to the configured number of times", () => {
     const rule: Rule = { kind: "crash-loop", times: 3, downMs: 20, robots: ["r2"], afterMs: 100 };
     const { faults, fired } = createFaults(LifecycleFaults, rule);
     expect(faults.crashAfterStart(1, 0), "before the window").toBeUndefined();
@@ -147,7 +147,7 @@ describe("LifecycleFaults", () => {
     expect(crashed.filter(Boolean)).toHaveLength(1);
   });
 
-  test("crash-loop stops when its window ends and never starts if the window is too short", () => {
+  test("a crash-loop rule stops at its end time and causes no crashes if it ends too early", () => {
     const rule: Rule = { kind: "crash-loop", times: 3, downMs: 20, robots: ["r2"], untilMs: 100 };
     const { faults } = createFaults(LifecycleFaults, rule);
     expect(faults.crashAfterStart(1, 99)).toBeDefined();
@@ -156,7 +156,7 @@ describe("LifecycleFaults", () => {
     expect(never.faults.crashAfterStart(1, 0)).toBeUndefined();
   });
 
-  test("limits crash-at-claim and crash-at-write faults to the configured count across all robots", () => {
+  test("all robots share the 'times' limit of a crash-at-claim or crash-at-write rule", () => {
     const { faults, fired } = createFaults(
       LifecycleFaults,
       { kind: "crash-at-claim", times: 2 },
@@ -174,7 +174,7 @@ describe("LifecycleFaults", () => {
     expect(fired).toEqual([2, 1, 1]);
   });
 
-  test("counts crashes from before a restart toward the limit", () => {
+  test("counts crashes from before a restart toward the rule's `times` limit", () => {
     const rules: Rule[] = [{ kind: "crash-at-claim", times: 3 }];
     const faults = new LifecycleFaults({ rules }, "7", ROBOTS, () => {}, [2]);
     expect([faults.crashesAtClaim(0, 0), faults.crashesAtClaim(0, 0)]).toEqual([true, false]);

@@ -101,7 +101,7 @@ describe("RobotNames", () => {
     expect(names.robotOf("c1")).toBeUndefined();
   });
 
-  it("assigns consistent numbered IDs if a node ID is not a valid robot ID", () => {
+  it("falls back to numbered robot IDs, regardless of node order, if a node ID is not a valid robot ID", () => {
     const nodes = ["n-1", "ä", "n".repeat(100), "n2"];
     const names = new RobotNames(nodes);
     const others = new RobotNames(nodes.toReversed());
@@ -116,7 +116,7 @@ describe("RobotNames", () => {
 });
 
 describe("ClusterClock", () => {
-  it("advances from the latest valid timestamp that it has observed", () => {
+  it("the clock jumps forward to a later observed timestamp and ignores earlier or invalid ones", () => {
     let localMs = 10;
     const clock = new ClusterClock(() => localMs);
     expect(clock.now()).toBe(10);

@@ -55,7 +55,7 @@ function skewedIds(...skewsMs: number[]): string[] {
   return findSkewedNodes(new Map(skewsMs.map((skewMs, i) => [IDS[i]!, skewMs])));
 }
 
-test("measures clock skew against the majority of nodes, falling back to the shared clock", () => {
+test("flags nodes whose clocks disagree with the majority, or with the shared clock if there is no majority", () => {
   expect(skewedIds()).toEqual([]);
   expect(skewedIds(0)).toEqual([]);
   expect([skewedIds(0, HOUR_MS), skewedIds(0, -HOUR_MS)]).toEqual([["b"], ["b"]]);
@@ -64,8 +64,8 @@ test("measures clock skew against the majority of nodes, falling back to the sha
 });
 
 /**
- * Starts a node whose wall clock is fast by `aheadMs`. `Date.now` only needs to be replaced
- * briefly, because `Mesh.open()` keeps a reference to it.
+ * Starts a node whose wall clock is `aheadMs` ahead. `Mesh.open()` captures the stubbed `Date.now`,
+ * so the skew persists after the original is restored.
  */
 async function openSkewed(network: MemoryNetwork, id: string, aheadMs: number): Promise<Mesh> {
   const { now } = Date;

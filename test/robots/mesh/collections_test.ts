@@ -225,7 +225,7 @@ test("a log has the same order on every node and can be read starting from a cur
   ]);
 });
 
-test("an ephemeral key is hidden only while its writer is considered dead", () => {
+test("an ephemeral key disappears when its writer is declared dead and reappears when the writer recovers", () => {
   const world = new MeshWorld();
   const [a, b] = [world.start("a"), world.start("b")];
   world.start("c");

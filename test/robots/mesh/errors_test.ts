@@ -111,7 +111,8 @@ test.each([{ id: "a b" }, { peers: ["x"] }, { fanout: Number.NaN }])(
 test("the nameConflict event carries a NameConflictError", async () => {
   await using first = await Mesh.open({ id: "a" });
   await using second = await Mesh.open({ id: "a", peers: [first.status().address] });
-  // Either node may leave if both started in the same millisecond.
+  // Listen on both nodes. If they started in the same millisecond, either one may lose the name
+  // conflict.
   const error = await new Promise<NameConflictError>((resolve) => {
     for (const mesh of [first, second]) mesh.on("nameConflict", resolve);
   });

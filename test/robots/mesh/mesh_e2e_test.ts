@@ -146,7 +146,7 @@ test.each<[string, Partial<MeshOptions>]>([
     { probeIntervalMs: Infinity },
   ],
   ['transport.self must match id "b", got "a"', { id: "b" }],
-])("rejects invalid options with a custom transport: %s", async (problem, options) => {
+])("rejects invalid options when a custom transport is used: %s", async (problem, options) => {
   const transport = new MemoryNetwork().transport("a");
   await expect(Mesh.open({ id: "a", transport, ...options })).rejects.toThrow(problem);
 });
@@ -202,7 +202,7 @@ test("three nodes converge under 30% packet loss", async () => {
   expect(nodes[0]!.status().keyCount).toBe(10);
 });
 
-test("a node with a duplicate ID leaves the mesh even if its seed peer is not the node it conflicts with", async () => {
+test("a node with a duplicate ID leaves the mesh even if it joined through a third node", async () => {
   const [first, other] = (await meshOf(["a", "b"])) as [Mesh, Mesh];
   const onConflict = vi.fn<(reason: Error) => void>();
   first.on("nameConflict", onConflict);

@@ -59,7 +59,8 @@ test(`state size and idle traffic do not grow over ${RESTART_COUNT} restarts`, (
   let earlyBytes = 0;
   for (let round = 1; round <= RESTART_COUNT; round++) {
     runGeneration(world, round % 3 === 0 ? "b" : "a", round);
-    // Sometimes restart the node again before any peer has seen it.
+    // Vary the delay, so that a node sometimes restarts again before any peer has noticed its
+    // previous restart.
     world.advance(round % 10 === 0 ? 20_000 : world.random() * 3000);
     if (round === 20) {
       earlyBytes = measureIdleBytes(world);
@@ -204,13 +205,13 @@ describe("pruning of metadata after a restart", () => {
     expect(readAfterHealing(world.start("a"), world)).toEqual(KEPT);
   });
 
-  test("postpones pruning old metadata while a seed peer has never responded", () => {
+  test("does not prune old metadata until every seed peer has responded at least once", () => {
     const { world, journal } = meshWithIsolatedWrite();
     world.start("b", { journal });
     expect(readAfterHealing(world.start("a"), world)).toEqual(KEPT);
   });
 
-  test("postpones pruning old metadata until members have synced again after another node's restart", () => {
+  test("when another node restarts, waits for the members to resync before pruning old metadata", () => {
     const world = new MeshWorld();
     const links = (...open: string[]) => {
       world.shouldDrop = (from, to) => !open.includes([from, to].sort().join(""));
@@ -330,7 +331,7 @@ test("a node restored from its journal learns of a missed deletion after the del
   for (const node of [restarted, c]) expect([...new MeshMap(node.store, "").entries()]).toEqual([]);
 });
 
-test("a key stays deleted after a restart even if its tombstone was garbage-collected before being pushed", () => {
+test("a deletion survives a restart even if its tombstone is garbage-collected before the next gossip push", () => {
   const world = new MeshWorld();
   const options = { journal: journalInMemory(), pushMs: HOUR_MS };
   const { core, store } = world.start("a", options);

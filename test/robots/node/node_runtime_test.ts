@@ -168,7 +168,7 @@ describe("handlers", () => {
     expect(harness.errors).toEqual([]);
   });
 
-  it("sends both an explicit reply and the handler's return value", () => {
+  it("sends two replies if a handler calls reply() and also returns a value", () => {
     const harness = startInitializedNode((node) => {
       node.on("twice", (request) => {
         node.reply(request, { type: "first" });
@@ -222,7 +222,7 @@ describe("handlers", () => {
     expect(harness.logged).toEqual(["what from c1 has no handler"]);
   });
 
-  it("replaces the previous handler for the same type", () => {
+  it("replaces the previous handler when a message type is registered again", () => {
     const harness = startInitializedNode((node) => {
       node.on("x", () => ({ type: "old" }));
       node.on("x", () => ({ type: "new" }));
@@ -247,7 +247,7 @@ function slowProgram(ms: number): (node: Node) => void {
 
 describe("reply deadline", () => {
   it.each(["handled", "explicit-reply"])(
-    "drops a response to a client that has timed out: %s",
+    "does not respond to a client after its request has timed out: %s",
     async (type) => {
       for (const [ms, src, responses] of [
         [4400, "c1", 1],
@@ -271,7 +271,8 @@ describe("reply deadline", () => {
     harness.init();
     harness.receive({ type: "early", msg_id: 2 });
     await harness.advance(5000);
-    // The reply deadline does not apply to the init message, which has a ten-second timeout.
+    // `init_ok` is still sent after the usual reply deadline, because `init` has a longer timeout
+    // of ten seconds.
     expect(harness.bodies()).toEqual([{ type: "init_ok", in_reply_to: 1 }]);
   });
 });

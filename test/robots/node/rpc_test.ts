@@ -8,7 +8,9 @@ import { type NodeHarness, startInitializedNode, nextTurn } from "./fixture.ts";
 /** The result of a call: its value, or its error code and message. */
 type Outcome = { readonly value: unknown } | { readonly code: number; readonly text: string };
 
-/** Runs `attempt` on a node and captures its requests and outcomes. */
+/**
+ * Calls `attempt` on a test node, and records the requests that it sends and its result or error.
+ */
 function runAttempt(attempt: (node: Node) => Promise<unknown>): {
   harness: NodeHarness;
   requests: Body[];

@@ -107,7 +107,7 @@ describe("runOnStdio", () => {
     expect(ids).toEqual(["1", "2", "3", "4", "5"]);
   });
 
-  it("provides a real clock, timers and randomness", async () => {
+  it("gives the program a real-time clock, timers and random numbers", async () => {
     const node = startNode(`export default async (node) => {
       const startMs = node.now();
       await node.sleep(20);
@@ -129,7 +129,7 @@ describe("runOnStdio", () => {
 });
 
 describe("stdin closing", () => {
-  it("waits for running handlers but not for repeating timers", async () => {
+  it("exits after stdin closes and running handlers finish, even if a repeating timer is active", async () => {
     const node = startNode(`export default (node) => {
       node.every(10, () => {});
       node.on("slow", async () => {
@@ -233,7 +233,7 @@ describe("signals and closed pipes", () => {
     expect(node.stderr()).toBe("");
   });
 
-  it("keeps running when the reader closes stderr", async () => {
+  it("keeps running after the parent process closes the stderr pipe", async () => {
     const node = startNode(`export default (node) => {
       node.on("talk", () => { node.log("hello"); return { type: "talk_ok" }; });
     };`);

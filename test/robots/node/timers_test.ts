@@ -17,7 +17,7 @@ describe("timers", () => {
     expect(harness.pendingTimers).toBe(0);
   });
 
-  it("skips calls missed during a pause and keeps the original schedule", async () => {
+  it("every() skips intervals missed while the node was paused and then resumes its original schedule", async () => {
     const atMs: number[] = [];
     const harness = startInitializedNode(
       (node) => void node.every(100, () => void atMs.push(node.now())),

@@ -1,5 +1,6 @@
 /**
- * Tests that robot events carry the real time and survive a Redis outage.
+ * Tests that event timestamps are unaffected by a robot's clock skew, and that events survive a
+ * Redis outage.
  *
  * @module
  */

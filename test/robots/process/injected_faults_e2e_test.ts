@@ -70,7 +70,7 @@ test("skews the clock until the clock-skew rule expires", async () => {
   expect(Math.abs(monotonicNowMs() - later.now())).toBeLessThan(100);
 });
 
-test("applies rules without a robot filter to a robot that joined after the run started", async () => {
+test("a rule that targets all robots also applies to a robot that joins later", async () => {
   const { make, fired } = await fixture({ kind: "slow", delayMs: 5 });
   expect(make({ robot: robotId("guest") }).slowMs()).toBe(5);
   expect(fired).toEqual([1]);

@@ -1,5 +1,5 @@
 /**
- * Tests the selection of missing items within a byte budget.
+ * Tests how `pickMissing` chooses which of a peer's missing items to send within a size limit.
  *
  * @module
  */

@@ -114,7 +114,7 @@ test("maps an ID to index i with probability about 1 / (1 + i / 2)", () => {
   }
 });
 
-test("maps fixed IDs to the golden sequences of symbol indexes", () => {
+test("maps sample IDs to the symbol indexes recorded in the snapshot", () => {
   expect(indexes(0x01234567, 0x89abcdef)).toMatchInlineSnapshot(`
     [
       0,

@@ -33,7 +33,7 @@ describe("delta overhead", () => {
     expect(idleBytes(delta, a, b)).toBe(2 + 2 + 1 + ORIGINS.length * (5 + 2) + 1);
   });
 
-  test("adds only a query and length prefixes as overhead when no entries were overwritten", () => {
+  test("the only overhead is the query and length prefixes when no entries have been overwritten", () => {
     const logs = writers(210, ["r001"]);
     const [a, b] = [partialLog("a", logs, [200]), partialLog("b", logs, [210])];
     const missing = missingBytes(a, b);
@@ -71,7 +71,7 @@ describe("delta overhead", () => {
     },
   );
 
-  test("meets the overhead target for a map with half of its writes superseded", () => {
+  test("keeps sync overhead within budget when half of a map's writes have been overwritten", () => {
     for (const isOnBoth of [false, true]) {
       const [a, b] = [new KvMap("a"), new KvMap("b")].map((map) => new Reconcilable(map)) as [
         Reconcilable,

@@ -58,7 +58,7 @@ function haveEqualVersions(a: Reconcilable, b: Reconcilable): boolean {
 
 describe("delta strategy after the metadata of a node's previous runs is pruned", () => {
   test.each(["initiates", "responds"])(
-    "converges without version gaps when the new replica %s",
+    "entries and version vectors converge in an exchange where the joining replica %s",
     (role) => {
       const [pruned, joining] = createPair(10);
       const sessions = createSessionPair(delta, pruned, joining, WIDE);

@@ -52,7 +52,7 @@ describe("delta strategy with overwritten versions", () => {
     expect(hasSeenAll(a, b)).toBe(true);
   });
 
-  test("marks the peer's versions as seen one exchange later if the response spans several messages", () => {
+  test("needs a second exchange to update the version vector after a multi-message response", () => {
     const [a, b] = [new Reconcilable(new KvMap("a")), new Reconcilable(mapWithGaps("b", 100))];
     const [left, right] = createSessionPair(delta, a, b, NARROW);
     runExchange(left, right);
@@ -107,7 +107,7 @@ describe("delta strategy with overwritten versions", () => {
     expect(a.entries.versions!.seen()).toEqual(new Map([["b", 1]]));
   });
 
-  test("does not mark a version as seen if another node replaced it with an entry too large to send", () => {
+  test("does not mark a write as seen if the entry that overwrote it is too large to be sent", () => {
     const c = new KvMap("c");
     c.set("key", CONTENT, 1000);
     const b = new KvMap("b");
@@ -142,7 +142,7 @@ describe("delta strategy with overwritten versions", () => {
   });
 });
 
-describe("delta strategy with a peer that falsely claims to have sent versions", () => {
+describe("delta strategy when a peer claims to have sent updates that it never sent", () => {
   /** Builds a response to `query` that claims to cover some versions but contains no entries. */
   function forgeClaims(
     kind: number,

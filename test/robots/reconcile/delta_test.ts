@@ -45,7 +45,7 @@ const [QUERY, PART, LAST, COMPLETE] = [1, 2, 3, 4].map((kind) => FIRST_STRATEGY_
   number,
 ];
 
-test("rejects data types without versioned updates and reports the reason", () => {
+test("the delta strategy rejects a CRDT whose updates have no version numbers, and explains why", () => {
   const set = new Reconcilable(new GSet());
   expect(delta.unsupportedReason(set)).toBe("the data type has no versioned updates");
   expect(() => delta.createSession(set, WIDE)).toThrow(TypeError);
@@ -55,7 +55,7 @@ test("rejects data types without versioned updates and reports the reason", () =
 describe("a single delta exchange", () => {
   const limits: Limits[] = [WIDE, NARROW, { messageBytesMax: 512, burstMessagesMax: 2 }];
   test.each(limits)(
-    "syncs both sides with $messageBytesMax-byte messages in bursts of $burstMessagesMax",
+    "converges when limited to $messageBytesMax bytes per message and $burstMessagesMax messages per burst",
     (limit) => {
       const logs = writers(300);
       const a = partialLog("a", logs, [300, 0, 250, 0, 300, 10, 0, 299]);
@@ -98,8 +98,8 @@ test("never exceeds the message size limit when an entry is close to that limit"
   for (let size = 370; size < 520; size++) {
     const map = new KvMap("a node with a long name");
     map.set("small", CONTENT, 1000);
-    // Overwrite this key to leave a version gap before the large entry. The message that carries
-    // the large entry then also needs space for a version range.
+    // This key is overwritten below, which leaves a gap in the version numbers just before the
+    // large entry. The message with that entry then needs extra bytes to describe the gap.
     map.set("twice", CONTENT, 1000);
     map.set("large", new Uint8Array(size), 1000);
     map.set("twice", CONTENT, 1000);
@@ -151,7 +151,7 @@ test("includes every writer's entries in the first response, even if one writer 
   expect(replies.length).toBeGreaterThan(NARROW.burstMessagesMax / 3);
 });
 
-describe("delta with small messages over a faulty link", () => {
+describe("the delta strategy with a low message size limit and a faulty link", () => {
   const limits: Limits[] = [
     NARROW,
     { messageBytesMax: 512, burstMessagesMax: 1 },
@@ -322,7 +322,7 @@ describe("delta with a malicious peer", () => {
     expect(state.index.digest).toEqual(digest);
   });
 
-  test("sends another query after a truncated response only if that response made progress", () => {
+  test("requests the next page only if the previous response advanced the sync", () => {
     const session = delta.createSession(anyLog(), NARROW);
     session.begin(0);
     const last = message(CODE, LAST).text("").number(0).number(0).finish();

@@ -47,15 +47,18 @@ function measureRelativeError(common: number, differing: number, seed: number): 
   return a.estimate(bytesOf(b)) / differing - 1;
 }
 
-test.each([1, 10, 100, 1000, 20_000])("estimates %i differences without bias", (differing) => {
-  const errors = Array.from({ length: 40 }, (_, seed) =>
-    measureRelativeError(seed === 0 ? 5000 : 0, differing, seed),
-  );
-  const mean = errors.reduce((sum, error) => sum + error, 0) / errors.length;
-  const deviation = Math.sqrt(errors.reduce((sum, e) => sum + e * e, 0) / errors.length);
-  expect(Math.abs(mean)).toBeLessThan(0.12);
-  expect(deviation).toBeLessThan(0.26);
-});
+test.each([1, 10, 100, 1000, 20_000])(
+  "gives an unbiased estimate when the sets differ by %i entries",
+  (differing) => {
+    const errors = Array.from({ length: 40 }, (_, seed) =>
+      measureRelativeError(seed === 0 ? 5000 : 0, differing, seed),
+    );
+    const mean = errors.reduce((sum, error) => sum + error, 0) / errors.length;
+    const deviation = Math.sqrt(errors.reduce((sum, e) => sum + e * e, 0) / errors.length);
+    expect(Math.abs(mean)).toBeLessThan(0.12);
+    expect(deviation).toBeLessThan(0.26);
+  },
+);
 
 test("estimates zero differences for large equal states", () => {
   const sketch = new DifferenceSketch(buildIndex(makeNames("x", 30_000)));

@@ -141,7 +141,7 @@ test("converges despite a truncated ID collision between entries on different re
   expect(syncUntilEqual(pair, sessions, {}, 3)).toBeLessThanOrEqual(3);
 });
 
-test("converges despite a truncated ID collision between entries on the same replica", () => {
+test("converges when two entries on one replica have the same truncated ID", () => {
   const [a, b] = [new GSet(), new GSet()];
   for (const element of findCollision()) b.add(element);
   const pair = [new Reconcilable(a), new Reconcilable(b)] as const;
@@ -163,7 +163,7 @@ test("lists every ID exactly once across pages", () => {
   expect(found.sort((x, y) => x - y)).toEqual(Array.from({ length: 300 }, (_, slot) => slot));
 });
 
-test("makes progress despite overwritten entries when limited to one reply per message", () => {
+test("converges with a burst limit of one message when a replica has an outdated entry", () => {
   const b = new KvMap("b");
   b.set("key", CONTENT, 1000);
   const a = new KvMap("a");
@@ -204,7 +204,7 @@ test.each([
   ["an ID outside its range", pageOf().fixed(8).fixed(9).fixed(4, 1).number(9)],
   ["an ID length of nine bytes", pageOf().fixed(0).fixed(0).fixed(9, 1)],
   ["duplicate IDs", pageOf().fixed(0).fixed(0).fixed(4, 1).raw(new Uint8Array(2))],
-])("rejects a page with %s", (_name, writer) => {
+])("rejects a malformed page of entry IDs: %s", (_name, writer) => {
   const result = digest.createSession(setOf(0, 9), NARROW).receive(writer.finish(), 0);
   expect(result).toEqual({ kind: "refused", reason: "malformed" });
 });

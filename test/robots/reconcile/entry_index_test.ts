@@ -1,4 +1,4 @@
-/** Tests that EntryIndex stays consistent with its state. */
+/** Tests that EntryIndex stays consistent with the CRDT that it indexes. */
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { entryId, hexOf, stateDigest } from "../../../robots/crdt/entry_id.ts";
@@ -30,7 +30,7 @@ function expectIndexed(index: EntryIndex, state: LwwMap): void {
   }
 }
 
-test("tracks random changes to a map from any initial state", () => {
+test("stays consistent with a prepopulated map through random writes and deletions", () => {
   const anyChange = fc.record({ key: fc.integer({ min: 0, max: 40 }), removes: fc.boolean() });
   fc.assert(
     fc.property(fc.array(anyChange), fc.array(anyChange, { size: "large" }), (before, after) => {

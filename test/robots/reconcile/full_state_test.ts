@@ -36,7 +36,7 @@ test("detects equal states with one small message", () => {
   expect(idleBytes(fullState, setOf(0, 0), setOf(0, 0))).toBe(2 + 1 + 8 + 1 + 1);
 });
 
-test("syncs both replicas in one exchange, however many batches of messages it takes", () => {
+test("syncs both replicas in one exchange, even if that takes several batches of messages", () => {
   for (const limits of [WIDE, NARROW, { messageBytesMax: 512, burstMessagesMax: 2 }]) {
     const [a, b] = [setOf(0, 2000), setOf(1000, 3000)];
     const stats = runExchange(...createSessionPair(fullState, a, b, limits));
@@ -55,7 +55,7 @@ test("sends all entries to an empty replica", () => {
   expect(areEqual(a, b)).toBe(true);
 });
 
-test("converges with only one reply per message when both replicas initiate exchanges", () => {
+test("converges with a burst limit of one message if both replicas initiate exchanges", () => {
   const [a, b] = [setOf(0, 100), setOf(50, 150)];
   const limits = { messageBytesMax: 512, burstMessagesMax: 1 };
   const [left, right] = createSessionPair(fullState, a, b, limits);
@@ -106,9 +106,9 @@ test("transfers an entry added between exchanges on a lossy link", () => {
   expect(syncUntilEqual([a, b], [left, right], { random, loss: 0.2 }, 40)).toBeGreaterThan(0);
 });
 
-test("an oversized entry does not block the others", () => {
+test("still syncs the remaining entries when one entry is too large to send", () => {
   const set = new GSet();
-  // The oversized entry sorts first.
+  // Use "!" so that the oversized entry sorts before all other entries.
   set.add("!".repeat(600));
   for (let i = 0; i < 100; i++) set.add(`${i}`);
   const [a, b] = [new Reconcilable(set), setOf(0, 0)];

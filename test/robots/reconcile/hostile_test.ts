@@ -105,7 +105,10 @@ function bytesOf(state: Reconcilable): string {
   return Buffer.from(encodeState(state.entries)).toString("hex");
 }
 
-/** Delivers `message` and checks that the state changes only if new entries are reported. */
+/**
+ * Delivers `message`. If the session rejects it or finds no new entries in it, asserts that the
+ * state is unchanged.
+ */
 function receiveAndCheck(
   session: SyncSession,
   state: Reconcilable,

@@ -71,7 +71,7 @@ test("treats IDs as big-endian integers when comparing them and reading their by
 });
 
 describe("ID list encoding", () => {
-  test("round-trips IDs for any shared prefix length", () => {
+  test("round-trips a list of IDs regardless of the length of their common prefix", () => {
     fc.assert(
       fc.property(anyRange.chain(anyIdsOf), ({ range, ids }) => {
         const writer = new ByteWriter();
@@ -84,7 +84,7 @@ describe("ID list encoding", () => {
     );
   });
 
-  test("omits the prefix that all IDs in the range share", () => {
+  test("encodes IDs without the prefix that is common to their range", () => {
     const writer = new ByteWriter();
     const range = { from: { high: 0x12345600, low: 0 }, to: { high: 0x12345700, low: 0 } };
     writeIds(writer, range, [{ high: 0x12345678, low: 9 }]);

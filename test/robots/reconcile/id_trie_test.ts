@@ -52,7 +52,7 @@ function boundOf(bound: EntryId | number, ids: readonly EntryId[]): EntryId {
   return ids.length === 0 ? START : ids[bound % ids.length]!;
 }
 
-test("answers range queries like a sorted list after random changes", () => {
+test("returns the same range query results as a sorted list after random updates and removals", () => {
   const anyChange = fc.tuple(fc.nat(300), fc.nat(3), fc.boolean());
   const anyRange = fc.tuple(anyBound, anyBound);
   fc.assert(
@@ -105,7 +105,7 @@ describe("IdTrie depth", () => {
     }
   }
 
-  test("increases the depth as IDs are added", () => {
+  test("the trie grows one level at a time as IDs are added", () => {
     const depths = [trie.depth];
     for (let i = 0; i < ID_COUNT; i++) {
       set.raise(`${i}`);
@@ -121,7 +121,7 @@ describe("IdTrie depth", () => {
     expect(new IdTrie(state.index).depth).toBe(trie.depth);
   });
 
-  test("decreases the depth with hysteresis as IDs are removed", () => {
+  test("reduces its depth only once the number of IDs is well below the threshold for growing", () => {
     const sizes = [];
     for (let i = ID_COUNT - 1; i >= 0; i--) {
       const { depth } = trie;
@@ -137,14 +137,14 @@ describe("IdTrie depth", () => {
 });
 
 describe("hashOf", () => {
-  test("returns zero only for an empty range", () => {
+  test("only an empty range hashes to zero", () => {
     expect(hashOf({ count: 0, high: 0, low: 0 })).toEqual(EMPTY_HASH);
     for (let count = 1; count < 1000; count++) {
       expect(hashOf({ count, high: 0, low: 0 })).not.toEqual(EMPTY_HASH);
     }
   });
 
-  test("returns different hashes when the XOR or the count differs", () => {
+  test("gives two ranges different hashes if they differ in the number of IDs or the XOR of their IDs", () => {
     const anySum = fc.record({
       count: fc.integer({ min: 1, max: 50 }),
       high: fc.oneof(fc.nat(3), fc.integer()),
@@ -158,7 +158,7 @@ describe("hashOf", () => {
     );
   });
 
-  test("gives a range a hash that differs from the XOR of its subranges' hashes", () => {
+  test("the hash of a range is not simply the XOR of the hashes of its subranges", () => {
     const part = { count: 1, high: 12345, low: 678 };
     const [a, b] = [hashOf(part), hashOf({ count: 1, high: 99, low: 1 })];
     const combined = hashOf({ count: 2, high: 12345 ^ 99, low: 678 ^ 1 });

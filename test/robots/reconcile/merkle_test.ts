@@ -33,7 +33,7 @@ function stateOf(names: readonly string[]): Reconcilable {
   return new Reconcilable(set);
 }
 
-/** Returns the ID of a set element, whose entry is just the encoded string. */
+/** Returns the entry ID that a GSet assigns to the element `name`. */
 function idOf(name: string): EntryId {
   return entryId(new ByteWriter().text(name).finish());
 }
@@ -55,7 +55,7 @@ function appendFakeHashes(writer: ByteWriter): ByteWriter {
   return writer.raw(new Uint8Array(16 * 8).fill(7));
 }
 
-test("sends all differing nodes at the same tree level in one message", () => {
+test("sends one message per level of the Merkle tree, even when many subtrees differ", () => {
   const [a, b] = pairOf({ both: 3000, a: 30, b: 30 });
   const limits = { messageBytesMax: 128 * 1024, burstMessagesMax: 16 };
   const stats = runExchange(merkle.createSession(a, limits), merkle.createSession(b, limits));
@@ -115,7 +115,7 @@ describe("merkle message validation", () => {
     expect(result).toEqual({ kind: "refused", reason: "malformed" });
   });
 
-  test("accepts well-formed root, hash and ID messages", () => {
+  test("accepts well-formed ROOT, HASHES and IDS messages", () => {
     const state = setOf(["x", 100]);
     const valid = [
       header(ROOT).fixed(1).fixed(2),

@@ -16,7 +16,7 @@ const HASH = 1;
 const IDS = 2;
 const hash = [1, 2, 3, 4, 5, 6, 7, 8];
 
-/** Returns the header byte of a range bound. */
+/** Encodes the header byte that precedes each range boundary in a message. */
 function headerByte(content: number, shared: number, bytes: number): number {
   return content + 3 * (shared + 9 * bytes);
 }

@@ -16,7 +16,7 @@ function entriesOf(state: Entries): Uint8Array[] {
   return [...state.keys()].map((key) => state.entry(key)!);
 }
 
-test("reports the number of new entries", () => {
+test("merge() returns the number of new entries", () => {
   const remote = new LwwMap("b");
   remote.set("x", ONE, 1);
   remote.set("y", ONE, 2);

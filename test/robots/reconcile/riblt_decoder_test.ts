@@ -153,7 +153,7 @@ test("terminates on symbols crafted to cause an infinite loop", () => {
   }
 });
 
-test("does not decode a difference from random bytes", () => {
+test("decode() returns undefined when the received symbols are random bytes", () => {
   const local = stateOf([1, 2, 3]);
   fc.assert(
     fc.property(fc.uint8Array({ minLength: 1, maxLength: 400 }), fc.boolean(), (noise, first) => {

@@ -37,7 +37,8 @@ interface SymbolsFields {
 const DIGEST = { high: 7, low: 9 };
 
 /**
- * Builds a message of invalid symbols. Only the first symbol is consistent with the state digest.
+ * Builds a message of forged RIBLT symbols. Symbol 0 matches the state digest, and the rest are
+ * garbage.
  */
 function symbolsMessage(fields: SymbolsFields = {}): Uint8Array {
   const { digest = DIGEST, count = 5, from = 0, needed = 9, following = 0, symbols = 9 } = fields;
@@ -135,7 +136,7 @@ test.each<[string, SymbolsFields]>([
   expect(peer.session.receive(bytes, 0)).toEqual({ kind: "refused", reason: "contradictory" });
 });
 
-test("rejects symbols with the same digest but a different entry count", () => {
+test("rejects a symbols message that repeats an earlier digest but reports a different entry count", () => {
   const peer = new RibltPeer(["x"]);
   peer.session.begin(0);
   expect(peer.session.receive(symbolsMessage({ following: 1 }), 0).kind).toBe("accepted");

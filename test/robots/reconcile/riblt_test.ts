@@ -160,7 +160,7 @@ describe("riblt limits", () => {
   });
 
   test.each([0, 20])(
-    "restarts the exchange when an entry request goes unanswered (after sending %i entries)",
+    "restarts the exchange if the peer ignores a request for entries (%i entries already sent)",
     (given) => {
       const [a, b] = createPeerPair(10, given, 50);
       runExchange(a.session, {
@@ -175,7 +175,7 @@ describe("riblt limits", () => {
   );
 });
 
-/** Delivers `message` unless it is an entry request. */
+/** Passes `message` to the session, but drops it if it is a request for entries. */
 function dropRequests(session: SyncSession, message: Uint8Array, nowMs: number) {
   if (message[1] === REQUEST) return { kind: "accepted", replies: [], items: 0 } as const;
   return session.receive(message, nowMs);

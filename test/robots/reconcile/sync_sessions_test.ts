@@ -77,7 +77,7 @@ describe("auto strategy", () => {
     expect(remote.choiceWith("a")!.reason).toContain("ids");
   });
 
-  test("syncs a versioned data type", () => {
+  test("syncs two GCounter replicas in one exchange", () => {
     const [a, b] = [new GCounter("a"), new GCounter("b")];
     a.increment(3);
     b.increment(4);

@@ -174,7 +174,7 @@ describe("whenReady", () => {
     expect(ms).toBeLessThan(BOUNDED_MS);
   });
 
-  it("rejects immediately if the client is closed", async () => {
+  it("whenReady() rejects immediately if the Redis client is already closed", async () => {
     const redis = await open(redisUrl);
     await close(redis);
     const { ms } = await captureFailure(whenReady(redis, READY_MS));
@@ -192,7 +192,7 @@ describe("close", () => {
     expect((await captureFailure(redis.ping())).error.message).toBe("Connection is closed.");
   });
 
-  it("does not wait for a blocked read", async () => {
+  it("closes the connection without waiting for a blocking read to finish", async () => {
     const redis = await open(redisUrl, { role: "blocking", blockMsMax: 2 * BOUNDED_MS });
     const read = captureFailure(redis.xread("BLOCK", 2 * BOUNDED_MS, "STREAMS", freshRun(), "$"));
     const beforeMs = performance.now();
@@ -201,7 +201,7 @@ describe("close", () => {
     expect((await read).error.message).toBe("Connection is closed.");
   });
 
-  it("does not wait for a server that hangs", async () => {
+  it("closes the connection promptly even if the server is unresponsive", async () => {
     const { url, pid } = await startRedis();
     const redis = await open(url);
     process.kill(pid, "SIGSTOP");
@@ -212,7 +212,7 @@ describe("close", () => {
     expect(redis.status).toBe("end");
   });
 
-  it("rejects queued commands when called between reconnect attempts", async () => {
+  it("rejects queued commands if the client is closed while waiting to reconnect", async () => {
     const redis = connect("redis://127.0.0.1:1", { role: "bullmq" });
     const waiting = captureFailure(redis.ping());
     await eventually(() => redis.status === "reconnecting");
@@ -285,7 +285,7 @@ describe("parseRedisUrl", () => {
       { host: "h", username: "u", password: "p@", port: 6379, db: 0, tls: false },
     ],
     ["redis://:100%@h", { host: "h", password: "100%", port: 6379, db: 0, tls: false }],
-    // URL forms used by hosting providers, and copy-and-paste artifacts.
+    // URL formats used by hosting providers, and URLs pasted with stray quotes or whitespace.
     ["redis://:p@s/w?r#1@h:7/", { host: "h", password: "p@s/w?r#1", port: 7, db: 0, tls: false }],
     ["redis://h?family=0&commandTimeout=0", { host: "h", port: 6379, db: 0, tls: false }],
     ["rediss://h/1/?ssl_cert_reqs=none", { host: "h", port: 6379, db: 1, tls: true }],

@@ -164,7 +164,7 @@ test("concurrent nextGeneration() calls return distinct consecutive numbers", as
   expect(await store.nextGeneration(R2, 0)).toBe(1);
 });
 
-test("nextGeneration() returns a number above the caller's last known generation after data loss", async () => {
+test("nextGeneration() continues from the caller's last known generation after Redis loses its data", async () => {
   const store = await freshStore();
   for (let i = 0; i < 5; i++) await store.nextGeneration(R1, 0);
   await loseData(store);

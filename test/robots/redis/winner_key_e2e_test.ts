@@ -36,7 +36,7 @@ test("exactly one of 50 robots wins when they claim the winner key concurrently 
   expect(await readWinner(clients[0]!, keys)).toEqual(claims[outcomes.indexOf("won")]);
 });
 
-test("the winning robot still wins when it retries its request to set the winner key", async () => {
+test("a robot that already holds the winner key still wins if it retries the request", async () => {
   const keys = runKeys(freshRun());
   const redis = await open();
   expect(await claimWinner(redis, keys, claimOf("r1"))).toBe("won");

@@ -13,7 +13,7 @@ test("returns the standard CRC-32 check value", () => {
   expect(checksumOf(new Uint8Array(0), 0)).toBe(0);
 });
 
-test("agrees with zlib at every length", () => {
+test("matches zlib's CRC-32 for every input length up to BYTES_MAX", () => {
   const bytes = Uint8Array.from({ length: BYTES_MAX }, (_, i) => (i * 151 + (i >> 3)) & 255);
   for (let end = 0; end <= BYTES_MAX; end++) {
     expect(checksumOf(bytes, end), `${end} bytes`).toBe(crc32(bytes.subarray(0, end)));

@@ -33,7 +33,7 @@ const WORD_COUNT = 30;
 const QUIET_MS = 100;
 const codec = secretCodec(WORD_COUNT);
 
-/** A network with manually triggered delivery. */
+/** A fake network that delivers messages only when the test triggers delivery. */
 class ManualNetwork {
   readonly #due: (() => void)[] = [];
   readonly network: MemoryNetwork;
@@ -189,7 +189,7 @@ test("does not call the done callback before the quiet period ends", async () =>
   expect(a.done).toBe(1);
 });
 
-test("reports as many messages and updates received as were sent", async () => {
+test("reports equal totals of sent and received messages on a lossless network", async () => {
   const world = new ManualNetwork();
   const robots = await Promise.all(
     NAMES.map((name, i) => startRobot(world, name, { words: [i, 10 + i], peers: NAMES })),
@@ -204,7 +204,7 @@ test("reports as many messages and updates received as were sent", async () => {
   expect(sent.count).toBeGreaterThan(60);
   expect(sent.payloads).toBeGreaterThan(0);
   expect(total(events, "ticked").count).toBe(60);
-  // Each robot lacked four of the six words.
+  // Each of the three robots started with two of the six words, so it had to merge four.
   expect(total(events, "merged").count).toBe(12);
   expect(total(events, "lost").count).toBe(0);
 });

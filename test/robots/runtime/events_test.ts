@@ -40,7 +40,7 @@ test("aggregates events of the same kind and keeps different kinds separate", ()
   ]);
 });
 
-test("keeps events with different or missing reasons separate", () => {
+test("merges buffered events only if they have the same `reason` field", () => {
   const events = buffer();
   for (const reason of ["inbox-full", "unreachable", "inbox-full"])
     events.add("lost", 1, { reason });
@@ -70,7 +70,7 @@ test("keeps only the first few distinct message IDs and peers but counts every o
   expect(report!.messageIds).toEqual(Array.from({ length: SAMPLES_MAX }, (_, i) => `r2-1-${i}`));
 });
 
-test("records the time, peer and update flag of each sampled message", () => {
+test("records each sampled message's time and peer, and whether it carried an update", () => {
   const events = buffer();
   events.add("sent", 10, { messageId: "r1-1-1", peer: R2, payload: true });
   events.add("sent", 14, { messageId: "r1-1-2", peer: robotId("r3") });
@@ -86,7 +86,7 @@ test("records the time, peer and update flag of each sampled message", () => {
   ]);
 });
 
-test("keeps events marked 'alone' separate and continues to aggregate the others", () => {
+test("aggregates events except those added with the 'alone' option", () => {
   const events = buffer();
   events.add("merged", 1, { peer: R2, fields: { known: 1, total: 3 } });
   events.add("merged", 2, { alone: true, fields: { known: 2, total: 3 } });
@@ -129,7 +129,7 @@ test("returns requeued events unchanged and ahead of newer events", () => {
   ]);
 });
 
-test("preserves counts across any sequence of drains and requeues", () => {
+test("never loses or double-counts events across any sequence of drains and requeues", () => {
   const steps = fc.array(
     fc.oneof(
       fc.record({

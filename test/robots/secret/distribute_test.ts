@@ -81,7 +81,7 @@ test("produces the same shares for the same seed and different shares otherwise"
   expect(new Set(shares).size).toBe(3);
 });
 
-test("assignWords matches distributeShares and consumes the same random values", () => {
+test("assignWords and distributeShares produce the same shares and consume the same random numbers", () => {
   fc.assert(
     fc.property(inputs, ({ words, robots, copies, seed }) => {
       const [random, same] = [seededRandom(seed), seededRandom(seed)];
@@ -94,7 +94,7 @@ test("assignWords matches distributeShares and consumes the same random values",
   );
 });
 
-test("assignWords draws as many random values for a million robots as for ten", () => {
+test("assignWords() uses the same number of random values regardless of the robot count", () => {
   const drawn = [10, 1_000_000].map((robots) => {
     const random = seededRandom("cost");
     let numbers = 0;

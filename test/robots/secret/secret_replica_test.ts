@@ -76,7 +76,7 @@ test("reaches the same state regardless of update order and duplication", () => 
   );
 });
 
-test("merging through any chain of other replicas gives the same bytes as merging directly", () => {
+test("reaches the same state whether updates arrive directly or are relayed through other replicas", () => {
   fc.assert(
     fc.property(fc.array(indexes, { minLength: 1, maxLength: 5 }), fc.nat(), (shares, rotation) => {
       const relays = shares.map((share) => replicaOf(share));

@@ -67,7 +67,7 @@ test("no word is empty or longer than WORD_BYTES_MAX", () => {
   );
 });
 
-test("splits only after whitespace or at WORD_BYTES_MAX", () => {
+test("ends a word only after whitespace or when it reaches WORD_BYTES_MAX bytes", () => {
   fc.assert(
     fc.property(secrets, (secret) => {
       const words = splitWords(secret);

@@ -72,7 +72,7 @@ describe.each([
 });
 
 describe("FileDisk", () => {
-  it("creates an owner-only directory on the first write", () => {
+  it("creates its directory with mode 0700 on the first write", () => {
     const directory = join(tempDirectory(), "disk");
     const disk = new FileDisk(directory);
     expect([...disk.texts("a")]).toEqual([]);
@@ -100,7 +100,7 @@ const START_COUNTER = `export default (node) => {
 };`;
 
 describe("node.disk", () => {
-  it("loses its data on restart if no storage is configured", () => {
+  it("node.disk is empty after a restart if no storage is configured", () => {
     for (let generation = 0; generation < 2; generation++) {
       expect([...startInitializedNode(recordStart).node.disk.texts("starts")]).toEqual(["n1"]);
     }

@@ -107,7 +107,7 @@ function createJournalDirectory(bytes: Uint8Array): string {
 }
 
 describe.each(Object.entries(FILE_JOURNALS))("journal file recovery (%s)", (kind, open) => {
-  it("loses only the incomplete frame when truncated at any byte", async () => {
+  it("recovers every complete frame, no matter where the file is truncated", async () => {
     const { bytes, ends } = await writeThreeFrames();
     for (let length = ends[0]!; length <= bytes.length; length++) {
       const completeFrames = ends.findLastIndex((end) => end <= length);

@@ -167,7 +167,7 @@ describe("a journal on a failing disk", () => {
     await expect(journal.close()).rejects.toThrow("simulated disk failure");
   });
 
-  it("keeps its records if a snapshot fails", async () => {
+  it("keeps the existing records if writing a snapshot fails", async () => {
     const directory = tempDirectory();
     const journal = await openJournal(directory);
     add(journal, 1);

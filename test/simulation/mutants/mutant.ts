@@ -29,8 +29,8 @@ export type Edit = Pick<Mutant, "file" | "find" | "replace">;
 const WORLD = "coordinator/simulator/world/world.ts";
 
 /**
- * Simulator edits that create rare conditions. A test checks that unmutated robots pass under each
- * one.
+ * Patches to the simulator's source that create the rare conditions needed to expose some mutants.
+ * A test checks that the unmutated code passes with each patch.
  */
 export const SETUPS = {
   /**

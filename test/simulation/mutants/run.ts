@@ -1,6 +1,6 @@
 /**
- * Mutants of the initial word assignment, the winner election, the restart policy, and the
- * simulated network, store and supervisor.
+ * Deliberate bugs for mutation testing. They target the initial word assignment, the winner
+ * election, the restart policy, and the simulated network, store and supervisor.
  *
  * @module
  */

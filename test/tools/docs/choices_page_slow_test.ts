@@ -23,7 +23,7 @@ it.each(FAST_CONFIGS)("the documented results for %s match a new measurement", a
   expect(PAGE).toContain(`\n| ${broadcastCells(await measureBroadcast(choice!)).join(" | ")} |\n`);
 });
 
-it("the documented results for --ack all match a new measurement", async () => {
+it("the documented results for the '--ack all' option match a new measurement", async () => {
   const choice = LOG_CONFIGS.find(({ args, periodMs }) => args.includes("all") && periodMs === 20);
   expect(PAGE).toContain(`\n| ${(await measureLog(choice!)).join(" | ")} |\n`);
 });

@@ -21,7 +21,7 @@ test("shows the last frame when animation is unavailable", () => {
   expect(svg).not.toMatch(/<script|https?:\/\/(?!www\.w3\.org)/);
 });
 
-test("shows each frame for its duration", () => {
+test("displays each animation frame for the specified duration", () => {
   const svg = terminalSvg([frame("a", 1000), frame("b", 2000), frame("c", 1000)], OPTIONS);
   expect(svg).toContain("@keyframes a0-1{0.00%{visibility:visible}25.00%,100%{visibility:hidden}}");
   expect(svg).toContain(
@@ -39,7 +39,7 @@ test("escapes XML special characters", () => {
   expect(svg).toContain(">run &quot;a&quot; &lt;b&gt;<");
 });
 
-test("renders bars as proportional colored rectangles and preserves bold text", () => {
+test("renders progress bars as colored rectangles of matching width and preserves bold text", () => {
   const svg = terminalSvg([frame("\u001b[36m██▌\u001b[39m░ \u001b[1mbold\u001b[22m")], OPTIONS);
   expect(svg).toContain('width="33.6" fill="#21262d"');
   expect(svg).toContain('width="21" fill="#39c5cf"');

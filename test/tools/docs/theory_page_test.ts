@@ -98,7 +98,7 @@ describe("theory page", () => {
     expect(chartFiles(SMALL_PLAN, results)).toEqual(files);
   });
 
-  test("the measured numbers of rounds and payload messages are close to the predictions", () => {
+  test("measured round counts and message counts are close to the theoretical predictions", () => {
     const rows = comparisons(SMALL_PLAN, results);
     expect(rows).toHaveLength(9);
     for (const { rounds, live, expected } of rows) {

@@ -1,6 +1,6 @@
 /**
- * Returns a message that was never broadcast. Expected anomaly: `phantom`. Maelstrom misses this
- * bug.
+ * A deliberately broken node that returns a message that was never broadcast. Expected anomaly:
+ * `phantom`. Maelstrom does not detect this bug.
  *
  * @module
  */

@@ -1,5 +1,6 @@
 /**
- * Alters every twentieth payload. Expected anomaly: `wrong-echo`.
+ * A deliberately broken echo node that alters every twentieth payload. Expected anomaly:
+ * `wrong-echo`.
  *
  * @module
  */

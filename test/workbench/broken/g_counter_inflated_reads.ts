@@ -1,6 +1,7 @@
 /**
- * Returns counter values that are too high until clients stop adding. Expected anomaly:
- * `impossible-read`. Maelstrom misses this bug because it checks only final reads.
+ * A deliberately broken counter that returns inflated values while clients are still incrementing
+ * it. Expected anomaly: `impossible-read`. Maelstrom misses this bug because it checks only final
+ * reads.
  *
  * @module
  */
@@ -8,7 +9,7 @@ import type { Node } from "../../../robots/node/node.ts";
 import { mapResponses } from "../parts/intercept.ts";
 import gCounter from "../correct/g_counter.ts";
 
-/** Time after the last addition at which reads become correct. */
+/** Reads return an inflated value for this long after each addition. */
 const QUIET_MS = 5000;
 
 export default (node: Node): void => {

@@ -1,6 +1,6 @@
 /**
- * Omits an element from every third read until additions stop. Expected anomaly: `forgotten`.
- * Maelstrom treats this as replication lag.
+ * A deliberately broken set that omits an element from every third read while clients are still
+ * adding elements. Expected anomaly: `forgotten`. Maelstrom mistakes this bug for replication lag.
  *
  * @module
  */
@@ -8,7 +8,7 @@ import type { Node } from "../../../robots/node/node.ts";
 import { mapResponses } from "../parts/intercept.ts";
 import gSet from "../correct/g_set.ts";
 
-/** Time after the last addition at which reads become correct. */
+/** Reads become correct once no element has been added for this long. */
 const QUIET_MS = 5000;
 
 export default (node: Node): void => {

@@ -1,5 +1,6 @@
 /**
- * Returns its first element twice. Expected anomaly: `duplicated`. Maelstrom misses this bug.
+ * A faulty g-set node that returns the first element twice in every read. Expected anomaly:
+ * `duplicated`. Maelstrom misses this bug.
  *
  * @module
  */

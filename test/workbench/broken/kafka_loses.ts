@@ -1,5 +1,6 @@
 /**
- * Acknowledges all messages but omits every tenth from polls. Expected anomaly: `lost-write`.
+ * A deliberately broken log that acknowledges all messages but omits every tenth message from poll
+ * results. Expected anomaly: `lost-write`.
  *
  * @module
  */

@@ -1,5 +1,6 @@
 /**
- * Appends every tenth message twice, like a non-idempotent retry. Expected anomaly: `duplicate`.
+ * Deliberately faulty node that appends every tenth message twice, as a non-idempotent retry would.
+ * Expected anomaly: `duplicate`.
  *
  * @module
  */

@@ -1,5 +1,6 @@
 /**
- * Applies cas without comparing the current value. Expected anomaly: `nonlinearizable`.
+ * A deliberately broken node whose compare-and-set writes without checking the current value.
+ * Expected anomaly: `nonlinearizable`.
  *
  * @module
  */

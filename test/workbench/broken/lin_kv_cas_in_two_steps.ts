@@ -1,6 +1,6 @@
 /**
- * Implements cas as a read followed by a delayed write, which races with other clients. Expected
- * anomaly: `nonlinearizable`.
+ * A deliberately broken node that implements compare-and-set as a read followed by a delayed write,
+ * which races with other clients. Expected anomaly: `nonlinearizable`.
  *
  * @module
  */

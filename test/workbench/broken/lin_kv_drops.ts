@@ -1,5 +1,6 @@
 /**
- * Acknowledges but discards every tenth write. Expected anomaly: `nonlinearizable`.
+ * A deliberately broken store that acknowledges every tenth write without applying it. Expected
+ * anomaly: `nonlinearizable`.
  *
  * @module
  */

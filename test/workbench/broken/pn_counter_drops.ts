@@ -1,5 +1,6 @@
 /**
- * Acknowledges but discards every tenth addition. Expected anomaly: `final-read`.
+ * A deliberately broken counter that acknowledges but discards every tenth addition. Expected
+ * anomaly: `final-read`.
  *
  * @module
  */

@@ -8,7 +8,7 @@ import type { Node } from "../../../robots/node/node.ts";
 import { interceptRequests } from "../parts/intercept.ts";
 import pnCounter from "../correct/pn_counter.ts";
 
-/** Time after the last addition at which the node stops responding to reads. */
+/** The node stops responding to reads once it has received no `add` request for this long. */
 const QUIET_MS = 5000;
 
 export default (node: Node): void => {

@@ -1,6 +1,6 @@
 /**
- * Serializes writers but lets read-only transactions observe their intermediate states. Expected
- * anomaly: `G1b`.
+ * A deliberately broken node that runs write transactions one at a time but lets read-only
+ * transactions see uncommitted writes. Expected anomaly: `G1b` (intermediate read).
  *
  * @module
  */

@@ -1,5 +1,6 @@
 /**
- * Exposes writes that the same transaction later overwrites. Expected anomaly: `G1b`.
+ * A deliberately broken node that exposes writes that the same transaction later overwrites.
+ * Expected anomaly: `G1b` (intermediate read).
  *
  * @module
  */

@@ -1,6 +1,6 @@
 /**
- * Occasionally returns a value that was never written. Expected anomaly: `unwritten-value`.
- * Maelstrom misses this bug.
+ * A deliberately broken node that occasionally returns a value that was never written. Expected
+ * anomaly: `unwritten-value`. Maelstrom does not detect this bug.
  *
  * @module
  */

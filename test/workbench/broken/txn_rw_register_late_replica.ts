@@ -1,6 +1,6 @@
 /**
- * Primary with a lagging read replica. A key's first value replicates immediately, and later values
- * take 500 ms. Expected anomaly: `G-single-item-realtime`.
+ * A deliberately broken store whose read replica lags behind the primary. A key's first value
+ * replicates immediately, and later values take 500 ms. Expected anomaly: `G-single-item-realtime`.
  *
  * @module
  */

@@ -1,6 +1,6 @@
 /**
- * Delays its writes and applies them without checking for conflicts. Expected anomaly:
- * `lost-update`.
+ * A deliberately broken node that delays writes and applies them without checking for conflicts.
+ * Expected anomaly: `lost-update`.
  *
  * @module
  */

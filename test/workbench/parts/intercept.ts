@@ -22,7 +22,8 @@ export function interceptRequests(node: Node, type: string, middleware: Middlewa
 }
 
 /**
- * Wraps a node so that responses to one request type are transformed. Thrown errors pass through.
+ * Wraps a node so that `change` rewrites its responses to requests of the given type. Errors thrown
+ * by the handler propagate unchanged.
  */
 export function mapResponses(
   node: Node,

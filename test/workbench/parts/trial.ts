@@ -8,7 +8,10 @@ import { badLinks, DEFAULT_PLAN, type TestPlan } from "../../../coordinator/work
 import { type TestResult, testInVirtualTime } from "../../../coordinator/workbench/run/run_test.ts";
 import type { NodeProgram } from "../../../robots/node/node.ts";
 
-/** Overrides for the default plan, a short three-node test in strict mode. */
+/**
+ * Settings that override the default test plan. By default, a test is a short run with three nodes
+ * in strict mode.
+ */
 export type Plan = Partial<TestPlan> & Pick<TestPlan, "workload">;
 
 /** Returns node names as `--node-count` generates them. */

@@ -44,7 +44,7 @@ const PREFIX_PATTERN = /(?:^|[^\p{L}\p{N}])(ape|bat|bull|chicken|dip|horse)?$/u;
 const SUFFIX_PATTERN =
   /^(bags?|ed|ers?|es|face|hat|heads?|holes?|ies|ing|load|storm|ty|wipe|y)?(?:'?s)?(?:$|[^\p{L}\p{N}])/u;
 
-/** Upper bound on the length of an affix. */
+/** Maximum length of a prefix or suffix attached to a profane word. */
 const AFFIX_LENGTH_MAX = 10;
 
 interface Match extends Span {
@@ -123,8 +123,8 @@ export class Moderator {
     return this.#profanity.getAllMatches(text).flatMap((match) => {
       let start = match.startIndex;
       let end = match.endIndex + 1;
-      // The library treats a run of repeated letters as one letter. Extend the match to the end of
-      // the run.
+      // The profanity matcher collapses repeated letters, so extend the match to cover any repeats
+      // of its last letter.
       while (text[end] === text[end - 1]) end++;
       const before = PREFIX_PATTERN.exec(text.slice(Math.max(0, start - AFFIX_LENGTH_MAX), start));
       const after = SUFFIX_PATTERN.exec(text.slice(end, end + AFFIX_LENGTH_MAX));

@@ -69,7 +69,9 @@ export class NormalizedText {
     return new NormalizedText(chars);
   }
 
-  /** Yields each spaced-out word with its separators removed. */
+  /**
+   * Finds words written with separators between the letters and yields them without the separators.
+   */
   *spacedWords(): Generator<NormalizedText, void> {
     for (const { 0: run, index } of this.text.matchAll(SPACED_WORD)) {
       const chars = this.#chars.slice(index, index + run.length);

@@ -22,10 +22,16 @@ import type { WorldFaults } from "../world_faults.ts";
 const STORE_LATENCY_US = 500;
 const WRITE_US = 5_000;
 
-/** Retry delay, as in robots/process/publish_result.ts. */
+/**
+ * Delay before retrying a failed attempt to publish the result. Matches the value in
+ * robots/process/publish_result.ts.
+ */
 const RETRY_US = 200_000;
 
-/** Time for a robot to detect data loss in the store, as in robots/process/robot_instance.ts. */
+/**
+ * How long a robot takes to notice that the store has lost its data. Matches the value in
+ * robots/process/robot_instance.ts.
+ */
 const HEARTBEAT_US = 250_000;
 
 /**
@@ -103,7 +109,10 @@ export class ResultPublishing {
     this.#attempts.delete(robot);
   }
 
-  /** Handles an {@linkcode EVENT} that is part of publishing a running robot's result. */
+  /**
+   * Performs the next step of a robot's attempt to publish the result. `kind` is the
+   * {@linkcode EVENT} that triggered the step.
+   */
   perform(kind: number, robot: number, generation: number, nowUs: number): void {
     const attempt = this.#attempts.get(robot);
     if (attempt === undefined) {

@@ -25,8 +25,8 @@ export interface RobotStates {
    */
   robot(index: number): SecretRobot | undefined;
   /**
-   * Returns a running robot's replica. With shared state, the result is valid only until another
-   * robot is requested.
+   * Returns a running robot's replica. If the implementation reuses one object for all robots, the
+   * result is valid only until another robot is requested.
    */
   replica(index: number): SecretReplica;
   /** Starts or restarts a robot with empty state. */
@@ -106,7 +106,10 @@ export class PerRobotState implements RobotStates {
   }
 }
 
-/** Reuses one object for all robots. Callers must not retain robots or replicas. */
+/**
+ * Loads each robot's state on demand into one shared object. Callers must not keep references to
+ * the returned robots or replicas.
+ */
 export class SharedState implements RobotStates {
   readonly #robot: SecretRobot;
   readonly #replica: SecretReplica;
@@ -117,7 +120,7 @@ export class SharedState implements RobotStates {
   readonly #known: Int32Array;
   /** Number of 32-bit integers in each robot's bitset. */
   readonly #width: number;
-  /** Index of the currently loaded robot, or -1. */
+  /** Index of the robot whose state is loaded into the shared `#robot` object, or -1 if none. */
   #loaded = -1;
 
   constructor(config: RobotConfig) {

@@ -64,7 +64,10 @@ export interface VectorOutcome {
   readonly payloads: number;
   /** Number of robots that know every word, initially and after each round. */
   readonly complete: readonly number[];
-  /** Total words known by all robots, initially and after each round. */
+  /**
+   * Number of words that each robot knows, summed over all robots. Recorded at the start and after
+   * each round.
+   */
   readonly known: readonly number[];
   /** Hash of all state changes in order, as 16 hex digits. */
   readonly traceHash: string;

@@ -20,7 +20,10 @@ export const GIVES = 2;
 export class VectorBatch {
   readonly callers = new Int32Array(BATCH);
   readonly callees = new Int32Array(BATCH);
-  /** {@linkcode GETS} and {@linkcode GIVES} flags of each exchange, once computed. */
+  /**
+   * For each exchange, the directions in which new words flow, as a bitmask of {@linkcode GETS} and
+   * {@linkcode GIVES}.
+   */
   readonly needs = new Uint8Array(BATCH);
   size = 0;
 

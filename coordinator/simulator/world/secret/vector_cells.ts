@@ -1,6 +1,7 @@
 /**
- * Per-robot bitsets of the vectorized model: the current one and a snapshot from the start of the
- * round. Each robot's data is contiguous, to minimize cache misses.
+ * Stores which words each robot knows in the vectorized simulation. Each robot has two bitsets: its
+ * current state and a snapshot from the start of the round. A robot's data is contiguous to
+ * minimize cache misses.
  *
  * @module
  */
@@ -23,7 +24,7 @@ function sizesOf(words: number, fields: number): { cell: number; external: numbe
   return { cell: Math.ceil((width + fields) / ALIGNMENT) * ALIGNMENT, external: width };
 }
 
-/** Returns the storage size of one robot, in bytes. */
+/** Returns the number of bytes needed to store one robot's state. */
 export function cellBytes(words: number, fields: number): number {
   const { cell, external } = sizesOf(words, fields);
   return (cell + external) * Int32Array.BYTES_PER_ELEMENT;
@@ -101,7 +102,7 @@ export class VectorCells {
     this.prefetchSink = sink;
   }
 
-  /** Prefetches the robots' current bitsets. */
+  /** Loads the current bitsets of the given robots into the CPU cache. */
   prefetchCurrent(robots: Int32Array, count: number): void {
     const now = this.#now;
     const nowSize = this.#nowSize;

@@ -105,7 +105,10 @@ export class VectorLoss {
     batch.size = passed;
   }
 
-  /** Removes exchanges whose reply is dropped. Dropped replies still use a sequence number. */
+  /**
+   * Simulates loss of replies, and removes the affected exchanges from `batch`. A lost reply still
+   * consumes a sequence number.
+   */
   filterReplies(batch: VectorBatch): void {
     const { data, size, fieldsAt } = this.#cells;
     const { callers, callees, needs } = batch;
@@ -131,9 +134,10 @@ export class VectorLoss {
   }
 
   /**
-   * Sends the next batch of deferred updates in order, leaving the delivered ones in `batch`.
+   * Applies message loss to the next batch of deferred updates, in order, and fills `batch` with
+   * the updates that get through.
    *
-   * @returns `false` if no deferred updates remained.
+   * @returns `false` if there were no updates left to process.
    */
   sendDeferred(batch: VectorBatch): boolean {
     const { data, size, fieldsAt } = this.#cells;

@@ -3,16 +3,18 @@
  *
  * A round reproduces the engine's behavior with simultaneous ticks and constant latency. All
  * summaries arrive before any state changes, so every message reflects the state at the start of
- * the round:
+ * the round. An exchange between robots i and j has three messages:
  *
  * ```text
  * i --summary--> j   j --update, summary--> i   i --update--> j
  * ```
  *
- * Three properties follow. The third message carries the words that i had and j lacked at the
- * start, because i has learned only from j by then. A message whose reply would be empty needs no
- * loss decision. Sequence numbers are assigned as in the engine: ticks first, then replies in
- * caller order, then third messages.
+ * The third message carries the words that i had and j lacked at the start of the round, because i
+ * has learned only from j by then. If the reply to a message would be empty, the model need not
+ * decide whether that message is dropped.
+ *
+ * Messages are numbered as in the engine: first the opening summaries, then the replies (ordered by
+ * initiator), then the final updates.
  *
  * @module
  */
@@ -94,7 +96,7 @@ export class VectorWorld {
     return this.#complete;
   }
 
-  /** Total number of words known by all robots. */
+  /** Number of words that each robot knows, summed over all robots. */
   get known(): number {
     return this.#known;
   }

@@ -1,7 +1,7 @@
 /**
- * Checks that a mesh counter never counts an increment twice. After convergence, the counter must
- * also include every acknowledged increment. Both rules apply even while a restarted node is
- * merging its old counts into its new count.
+ * Checks that a mesh counter never counts an increment twice and, after convergence, includes every
+ * acknowledged increment. Both rules must hold even while a node is compacting the increments that
+ * it made before a restart.
  *
  * @module
  */

@@ -52,7 +52,7 @@ export function startMeshInstance(
     wallMs,
     send,
     persist(done) {
-      // The simulated disk flushes synchronously.
+      // The simulated disk flushes synchronously, so there is no need to await the result.
       void journal.flush();
       done();
     },

@@ -52,7 +52,7 @@ export class SystemPopulation<
     return this.ids.length;
   }
 
-  /** Whether faults and client operations have ended. */
+  /** Whether the simulator has stopped injecting faults and generating client operations. */
   get healed(): boolean {
     return this.#healed;
   }

@@ -33,9 +33,9 @@ export class DeliveryTable {
   /** Outcome of each delivery, as an index into {@linkcode DELIVERY_OUTCOMES}. */
   #outcomes = new Uint8Array(GROUP_SIZE);
   #copies = new Uint8Array(GROUP_SIZE);
-  /** Earliest send time in each group of deliveries. */
+  /** Earliest send time in each block of `GROUP_SIZE` consecutive deliveries. */
   readonly #startedS: number[] = [];
-  /** Latest arrival time in each group of deliveries. */
+  /** Latest arrival time in each block of `GROUP_SIZE` consecutive deliveries. */
   readonly #endedS: number[] = [];
 
   add(message: number, fromS: number, toS: number, outcome: number, isCopy: boolean): void {

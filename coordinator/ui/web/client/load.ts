@@ -40,7 +40,8 @@ export async function readMessages(run: Run): Promise<void> {
 }
 
 /**
- * Decodes all matching elements concurrently, so that decompression overlaps with script execution.
+ * Starts decoding the data in all elements that match `selector`. Decompression runs in the
+ * background while the script continues.
  */
 function unpackAll(selector: string): Promise<unknown>[] {
   return [...document.querySelectorAll(selector)].map(unpack);

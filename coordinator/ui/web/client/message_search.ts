@@ -135,7 +135,8 @@ function hasValue(body: string, value: string): boolean {
   let key = "";
   for (const [leaf, name] of body.matchAll(JSON_TOKENS)) {
     if (leaf === value && !MESSAGE_ID_KEYS.includes(key)) return true;
-    // A JSON object key applies only to the token that immediately follows it.
+    // If this token is an object key, remember it for the value that follows. Otherwise, clear the
+    // previous key.
     key = name ?? "";
   }
   return false;

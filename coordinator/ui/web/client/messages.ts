@@ -44,7 +44,7 @@ export class Messages {
   readonly deliveries = new DeliveryTable();
   /** Whether the original copy of each message is still in flight. */
   readonly #isInFlight: boolean[] = [];
-  /** Send times of in-flight duplicates, by message. */
+  /** Maps a message's index to the send times of its duplicates that are still in flight. */
   readonly #copies = new Map<number, number[]>();
   #nowUs = 0;
 

@@ -13,7 +13,7 @@ import { createSurface } from "./surface.ts";
 import { axisTime, drawTimeAxis } from "./time_axis.ts";
 import { REAL_TIME, SPEEDS } from "./speeds.ts";
 
-/** Fade-out duration, in wall-clock seconds. */
+/** How long a delivered or dropped message takes to fade out, in seconds of real time. */
 const FADE_S = 0.6;
 const RING_SIZE_MAX = 640;
 /** Vertical space reserved for the controls below the ring of robots, in pixels. */
@@ -23,10 +23,14 @@ const RING_SIZE_MIN = 300;
 const EMPTY_HEIGHT = 60;
 const AXIS_HEIGHT = 150;
 /**
- * Target for the longest playback time, in seconds. Longer runs start at a higher playback speed.
+ * Preferred maximum playback duration, in seconds. Runs that would take longer to play start at a
+ * higher speed.
  */
 const PLAYBACK_DURATION_S_MAX = 40;
-/** Duration of one playback round in seconds, used when the run has no gossip interval. */
+/**
+ * Playback speed is measured in gossip rounds. If the run has no gossip interval, a round is
+ * assumed to last this many seconds.
+ */
 const DEFAULT_ROUND_S = 1;
 
 const CONDITION_LABELS = {

@@ -111,7 +111,7 @@ function drawRobots(
     context.fill();
     context.globalAlpha = 1;
   }
-  // Skip the background for small circles, where it is invisible and slow to draw.
+  // Skip the background of small circles, because it is slow to draw and would not be visible.
   if (layout.radius >= LABELED_RADIUS_MIN) {
     context.fillStyle = color("paper");
     circles(() => true, layout.radius + 1);

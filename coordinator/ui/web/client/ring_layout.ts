@@ -42,7 +42,10 @@ export function layOutRing(count: number, size: number): RingLayout {
   return { x, y, radius };
 }
 
-/** Finds the number of concentric rows that maximizes the spacing between robots. */
+/**
+ * Chooses how many concentric circles to arrange the robots in, so that they are as far apart as
+ * possible.
+ */
 function rowsOf(count: number, outer: number): { rows: number; pitch: number } {
   let best = { rows: 1, pitch: (2 * Math.PI * outer) / Math.max(1, count) };
   for (let rows = 2; rows <= count; rows++) {

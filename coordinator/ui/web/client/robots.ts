@@ -41,7 +41,7 @@ export class Robots {
   readonly count: number;
   /** Total number of words, or 0 if the run does not track words. */
   readonly total: number;
-  /** Time of each sample in `shares`. */
+  /** Time of each progress sample in `shares`, in seconds. */
   readonly sharesAtS: number[];
   /**
    * Progress samples. Each one is the fraction of the words that a robot knows, averaged over all

@@ -1,5 +1,6 @@
 /**
- * The player's model of a real or simulated run: metadata followed by chronological event blocks.
+ * Data model for playing back a real or simulated run in the browser. A run consists of metadata
+ * followed by blocks of events in chronological order.
  *
  * @module
  */

@@ -41,7 +41,8 @@ export function checkCommits(operations: readonly LogOperation[], findings: LogF
       const keyCommits = commits.get(key);
       const before = keyCommits?.before(invokedAt);
       if (before !== undefined && offset < before.greatest.offset) {
-        // A commit is superseded if a later commit completed before the offsets were listed.
+        // The lower offset is still valid if it could be the latest commit. That is ruled out if
+        // another commit started after it and completed before the offsets were requested.
         const explained = keyCommits!
           .of(offset)
           .some(
@@ -95,8 +96,8 @@ class Commits {
   }
 
   /**
-   * Summarizes the commits acknowledged before history index `at`. Returns the one with the highest
-   * offset, along with the index of the most recent invocation.
+   * Considers the commits acknowledged before history index `at`. Returns the commit with the
+   * highest offset, and the latest history index at which any of them was invoked.
    */
   before(at: number): { greatest: Commit; lastInvokedAt: number } | undefined {
     let [low, high] = [0, this.#acknowledged.length];

@@ -10,7 +10,8 @@ import type { Machine } from "./model.ts";
 import type { IndeterminateOperations } from "./indeterminate.ts";
 
 /**
- * Finds operations with unknown outcomes that could produce the state a pending operation requires.
+ * Given a pending operation that requires a particular state, finds the operations with unknown
+ * outcomes that could produce that state.
  */
 export class Candidates {
   readonly #machine: Machine;

@@ -45,7 +45,7 @@ export class IndeterminateOperations {
     this.#operations = [...kinds.values()];
   }
 
-  /** Returns the history index of the first invocation of `kind`. */
+  /** Returns the history index at which the first operation of the given kind was invoked. */
   firstAt(kind: number): number {
     return this.#operations[kind]![0]!.invokedAt;
   }

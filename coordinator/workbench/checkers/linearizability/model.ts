@@ -45,7 +45,10 @@ export interface SequentialModel {
 /** Returned by `Machine.step` for an action that is illegal in the given state. */
 export const IMPOSSIBLE = -1;
 
-/** Marks an action that has no required state or does not change the state. */
+/**
+ * Wildcard state. As a precondition, it matches any state. As a result, it means that the action
+ * leaves the state unchanged.
+ */
 const ANY = -2;
 
 /**

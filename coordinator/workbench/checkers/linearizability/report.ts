@@ -39,7 +39,10 @@ export interface Nonlinearizable {
    * still pending at the end of the prefix are assigned their eventual outcomes.
    */
   readonly prefixEvents: number;
-  /** Up to 8 states that were possible when the operation had to take effect. */
+  /**
+   * Up to 8 states that the model could have been in when the non-linearizable operation had to
+   * take effect.
+   */
   readonly states: readonly PossibleState[];
   /**
    * The most recent operation that could produce the state that `operation` requires. Only

@@ -76,8 +76,8 @@ const ENDS_MAX = 8;
 const INFEASIBLE_STEPS = 50_000;
 
 /**
- * Memory limit for stored configurations, in 32-bit words (128 MiB). Higher concurrency makes each
- * configuration larger.
+ * Memory limit for visited search states (configurations), in 32-bit words. This equals 128 MiB.
+ * Each state grows with the number of concurrent operations.
  */
 const WORDS_MAX = 2 ** 25;
 
@@ -104,9 +104,14 @@ class Search {
   readonly #actions: readonly TimedAction[];
   readonly #window: OperationWindow;
   readonly #indeterminate: IndeterminateOperations;
-  /** The model action of each operation, in completion order. */
+  /**
+   * The `Machine` action number of each operation. Operations are indexed in order of completion.
+   */
   readonly #actionOf: Int32Array;
-  /** Whether each operation is read-only, in completion order. */
+  /**
+   * A flag for each operation that is set if it is read-only. Operations are indexed in order of
+   * completion.
+   */
   readonly #isReadOnly: Uint8Array;
   readonly #candidates: Candidates;
 
@@ -120,18 +125,23 @@ class Search {
 
   /** The search positions visited so far, each encoded in the same way as `#row`. */
   readonly #rows: Rows;
-  /** The most recent configuration stored for each entry of `#rows`. */
+  /**
+   * For each visited position in `#rows`, the most recently stored configuration at that position.
+   */
   readonly #lastOfRow: number[] = [];
   /** Index in `#rows` of each stored configuration. */
   readonly #rowOf: number[] = [];
-  /** The indeterminate operations that each stored configuration has used. */
+  /**
+   * For each stored configuration, the operations with unknown outcomes that it has already
+   * linearized.
+   */
   readonly #usageOf: number[] = [];
   /** The partial linearization that led to each stored configuration. */
   readonly #prefixOf: number[] = [];
   readonly #earlierOfRow: number[] = [];
   readonly #nextAtFront: number[] = [];
   readonly #prefixes = new PrefixTree();
-  /** The full linearization, once found. */
+  /** Position of the complete linearization in `#prefixes`, or `NONE` if none has been found. */
   #end = NONE;
 
   /**
@@ -223,7 +233,10 @@ class Search {
     this.#stepsMax = Math.min(this.#stepsMax, this.#steps + INFEASIBLE_STEPS);
   }
 
-  /** Returns the configuration after `tried` in the list for `front`. */
+  /**
+   * Returns the configuration that follows `tried` in the linked list of operation `front`, or the
+   * head of that list if `tried` is `NONE`.
+   */
   #nextInList(tried: number, front: number): number {
     return tried === NONE ? this.#listHeads[front]! : this.#nextAtFront[tried]!;
   }
@@ -282,7 +295,7 @@ class Search {
     return waiting;
   }
 
-  /** Makes a configuration the current one. */
+  /** Restores the search state from a stored configuration. */
   #load(configuration: number): void {
     const row = this.#rowOf[configuration]!;
     for (let i = 0; i < this.#row.length; i++) this.#row[i] = this.#rows.at(row, i);
@@ -292,8 +305,8 @@ class Search {
   }
 
   /**
-   * Stores the current configuration, then linearizes operations in completion order for as long as
-   * they are legal.
+   * Stores the current search state, then linearizes operations in the order in which they
+   * completed. Stops at the first operation that the model does not allow.
    */
   #enter(from: number): void {
     let prefix = from;

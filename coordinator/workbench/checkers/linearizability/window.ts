@@ -15,7 +15,7 @@ export interface OperationSpan {
   readonly completedAt: number;
 }
 
-/** A model action with the interval in which it may take effect. */
+/** An action on the sequential model, and the time interval during which it may take effect. */
 export interface TimedAction extends OperationSpan {
   readonly action: number;
 }

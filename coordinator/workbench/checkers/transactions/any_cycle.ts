@@ -34,8 +34,8 @@ export function anyCycle(
 }
 
 /**
- * Like {@linkcode anyCycle}, but also allows nonadjacent anti-dependencies. Snapshot isolation
- * prohibits such cycles (Cerone and Gotsman 2016).
+ * Finds a cycle that may contain anti-dependency edges, but never two in a row. Snapshot isolation
+ * prohibits such cycles (Cerone and Gotsman 2016). See also {@linkcode anyCycle}.
  */
 export function anyNonadjacentCycle(
   graph: Graph,

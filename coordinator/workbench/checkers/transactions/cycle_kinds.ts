@@ -33,8 +33,8 @@ const BASE: readonly CycleKind[] = [
 ];
 
 /**
- * Search order of the anomalies, lowest number first. As in Elle, an anomaly comes before those
- * that it implies, so they can be skipped once it is found.
+ * Order in which to search for anomalies, lowest number first. As in Elle, if anomaly A implies
+ * anomaly B, then A comes first. Once A is found, the search for B can be skipped.
  */
 const DEPTHS: Readonly<Record<string, number>> = {
   "G-single-item": 0,
@@ -87,7 +87,7 @@ export interface Acyclic {
   readonly antiDependenciesApart: boolean;
 }
 
-/** The acyclicity requirement of each model, weakest first. */
+/** The dependency cycles that each consistency model forbids, starting with the weakest model. */
 export const ACYCLIC: readonly Acyclic[] = [
   acyclic("read-uncommitted", "PL-1", WW),
   acyclic("read-committed", "PL-2", WW | WR),

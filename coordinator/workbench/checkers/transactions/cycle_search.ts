@@ -128,8 +128,8 @@ function verticesAfter(path: Path, loopStart: Path): number[] {
 }
 
 /**
- * Searches a loop within a path for a cycle of the given kind. Called when the path revisits a
- * vertex other than its starting vertex.
+ * Searches for a cycle of the given kind among the vertices in `loop`. Called when the search path
+ * revisits a vertex other than its starting vertex.
  */
 function searchLoop(
   subgraph: Subgraph,

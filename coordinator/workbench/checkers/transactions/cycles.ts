@@ -180,8 +180,8 @@ function labelEdges(cycle: Cycle, precedence: readonly number[]): Cycle {
 }
 
 /**
- * Removes the synthetic hub vertices from a cycle, so that each edge leads directly to the next
- * transaction.
+ * Removes the auxiliary (hub) vertices from a cycle, leaving only those that represent
+ * transactions.
  */
 function withoutHubs(cycle: Cycle, transactions: number): Cycle {
   const kept = (_: number, at: number): boolean => cycle.vertices[at]! < transactions;

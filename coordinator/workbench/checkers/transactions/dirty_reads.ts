@@ -10,7 +10,10 @@ import { formatValue } from "./format.ts";
 import { FAIL, NO_INDEX } from "./transactions.ts";
 import type { Transactions } from "./transactions.ts";
 
-/** Reports `G1a` if the version was written by a failed transaction. */
+/**
+ * Reports an aborted read (`G1a`) if the version that `reader` saw was written by a failed
+ * transaction.
+ */
 export function findAborted(
   { writer, outcome, versions, keys }: Transactions,
   reader: number,

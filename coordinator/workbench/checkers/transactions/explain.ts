@@ -16,16 +16,22 @@ import type { Transactions } from "./transactions.ts";
  */
 export interface Reason {
   readonly key: Json;
-  /** The value that the source transaction read or wrote, or null for the key's initial state. */
+  /**
+   * The value that the first transaction of the dependency read or wrote, or null for the key's
+   * initial state.
+   */
   readonly value: Json;
   readonly next?: Json;
-  /** Whether the source transaction wrote the value rather than read it. */
+  /**
+   * True if the transaction at the start of the dependency edge wrote `value`; otherwise, it read
+   * `value`.
+   */
   readonly wrote?: boolean;
   /** Explains how `value` is known to precede `next`. Omitted if the order is obvious. */
   readonly shownBy?: string;
 }
 
-/** Finds the evidence for an existing data dependency. */
+/** Finds the evidence for a dependency edge from transaction `from` to transaction `to`. */
 export type FindReason = (from: number, to: number, relation: number) => Reason | undefined;
 
 /**

@@ -47,7 +47,7 @@ export interface CycleStep {
   readonly key?: Json;
   /** The value that transaction `from` wrote or read, or null for the key's initial state. */
   readonly value?: Json;
-  /** The subsequent value, written by `to`. */
+  /** The next value of the key, written by transaction `to`. */
   readonly next?: Json;
   readonly sentence: string;
 }
@@ -64,15 +64,20 @@ export interface TransactionsResult {
   readonly valid: Verdict;
   /** Example cases of each prohibited anomaly, by name. */
   readonly anomalies: Readonly<Record<string, readonly AnomalyCase[]>>;
-  /** Total number of cases per anomaly. */
+  /** Total number of occurrences of each anomaly, by name. */
   readonly counts: Readonly<Record<string, number>>;
   /** The weakest models that the anomalies rule out. */
   readonly not: readonly ConsistencyModel[];
-  /** Stronger consistency models that are also ruled out, because they imply a model in `not`. */
+  /**
+   * Consistency models that are also violated because they are stronger than a model in the `not`
+   * field.
+   */
   readonly alsoNot: readonly ConsistencyModel[];
 }
 
-/** An occurrence of an anomaly that refers to its transactions by index. */
+/**
+ * An {@linkcode AnomalyCase} that holds transaction indexes instead of the transactions themselves.
+ */
 export type AnomalyDraft = Omit<AnomalyCase, "transactions"> & {
   readonly transactions: readonly number[];
 };
@@ -131,7 +136,10 @@ export class AnomalyFindings {
   }
 }
 
-/** Drops generic `*-cycle-exists` anomalies when a specific anomaly rules out the same model. */
+/**
+ * Removes each generic `*-cycle-exists` anomaly if a more specific anomaly already shows that the
+ * same consistency model is violated.
+ */
 function dropRedundant(names: readonly string[]): string[] {
   const existence = new Map(ACYCLIC.map(({ anomaly, model }) => [anomaly, model]));
   const ruledOut = ruledOutBy(names.filter((name) => !existence.has(name)));

@@ -19,8 +19,8 @@ export const HUB = 32;
 export const RW_REALTIME = 64;
 
 /**
- * Returns the bitmask of anti-dependency relations that a search may follow. It includes
- * `RW_REALTIME` only if `free` does.
+ * Returns the bitmask of anti-dependency edges that a cycle search may follow: `RW`, plus
+ * `RW_REALTIME` if that bit is set in `free`.
  */
 export function antiRelations(free: number): number {
   return RW | (free & RW_REALTIME);
@@ -38,7 +38,10 @@ const CHUNK_EDGES_MAX = 1 << 18;
  * lists.
  */
 const INSERTION_SORT_MAX = 32;
-/** Exclusive upper bound on relation masks, used to pack a target and its mask into one number. */
+/**
+ * Exclusive upper bound on an edge's relation bitmask. Used to pack the edge's target vertex and
+ * bitmask into one number.
+ */
 const RELATIONS_END = 128;
 
 /**
@@ -253,7 +256,7 @@ export function inducedSubgraph(
   const relations = new Uint8Array(start[vertices]!);
   let edges = 0;
   for (const member of members) {
-    // Targets stay sorted because `members` is sorted.
+    // Each vertex's edges stay sorted by target after renumbering, because `members` is sorted.
     for (let e = graph.start[member]!; e < graph.start[member + 1]!; e++) {
       const target = newIndex[graph.to[e]!]!;
       if (target < 0) continue;

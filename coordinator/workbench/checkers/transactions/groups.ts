@@ -18,7 +18,7 @@ export class Groups {
     this.#last = new Int32Array(groups).fill(NONE);
   }
 
-  /** Adds a member, unless it equals the group's last member. */
+  /** Appends `member` to `group`, skipping consecutive duplicates. */
   add(group: number, member: number): void {
     const last = this.#last[group]!;
     if (last !== NONE && this.#member[last] === member) return;

@@ -81,8 +81,8 @@ interface StateLookup {
   /** Returns the state of the list before an append. */
   readonly before: (micro: number) => number;
   /**
-   * Returns the state that a read observed, or {@linkcode NO_INDEX} if no append follows that
-   * state.
+   * Returns the list state that a read observed, or {@linkcode NO_INDEX} if nothing was appended to
+   * the list afterward.
    */
   readonly seen: (micro: number) => number;
   readonly initial: number;

@@ -81,7 +81,8 @@ function findInternal(
 
 /**
  * Expected state of a list after a read returned null. Strict mode always treats the list as empty.
- * Elle treats it as empty only if an append follows; otherwise, the next read may return anything.
+ * Elle (Jepsen's transaction checker) does so only if the next operation on the list is an append.
+ * If it is a read, Elle accepts any result.
  */
 const AFTER_NULL: Expected = { isExact: true, elements: [] };
 

@@ -1,6 +1,6 @@
 /**
- * Detects anomalies in individual list reads: aborted, unwritten and duplicate elements, and
- * incompatible orders.
+ * Detects invalid list reads. A read is invalid if it returns an element that was aborted, never
+ * written or duplicated, or if its order contradicts another read.
  *
  * @module
  */
@@ -14,9 +14,9 @@ import { FAIL, INFO, NO_INDEX, OK, identity } from "./transactions.ts";
 import type { Transactions } from "./transactions.ts";
 
 /**
- * Reports `G1a`, `G1b`, `duplicate-elements`, `incompatible-order` and `unwritten-value`. Compat
- * mode looks for unwritten values only in each key's longest read. That is the only place where
- * Elle notices them (it throws an exception).
+ * Checks list reads for the anomalies `G1a`, `G1b`, `duplicate-elements`, `incompatible-order` and
+ * `unwritten-value`. Compatibility mode looks for unwritten values only in the longest list read
+ * from each key, because Elle detects them only there (by throwing an exception).
  */
 export function findListReads(
   transactions: Transactions,
@@ -53,7 +53,10 @@ export function findListReads(
   findIncompatibleOrders(transactions, orders, findings);
 }
 
-/** A list's invalid elements and their indexes. */
+/**
+ * Elements that a read should not have returned: those from aborted transactions, those never
+ * written, and duplicates.
+ */
 interface InvalidElements {
   readonly aborted: readonly (readonly [index: number, version: number])[];
   readonly unwritten: readonly (readonly [index: number, value: Json])[];

@@ -10,7 +10,8 @@ import { NO_INDEX, OK } from "./transactions.ts";
 import type { Transactions } from "./transactions.ts";
 
 /**
- * Reports `lost-update` for each state that several successful transactions read and then updated.
+ * Reports a `lost-update` anomaly when several successful transactions read the same value of a key
+ * and then all write to that key.
  *
  * @param stateOf Maps a read to a number below `states` that identifies its key and value.
  */

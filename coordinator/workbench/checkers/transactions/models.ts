@@ -170,13 +170,19 @@ export function withStronger(models: Iterable<ConsistencyModel>): Set<Consistenc
   return new Set([...closure(models, (name) => IMPLIED_BY.get(name) ?? [])].filter(isModel));
 }
 
-/** The weakest violated models (`not`) and the stronger ones (`alsoNot`), both sorted. */
+/**
+ * The consistency models that a history violates, as two sorted lists. `not` holds the weakest of
+ * them, and `alsoNot` holds the rest.
+ */
 export interface Boundary {
   readonly not: readonly ConsistencyModel[];
   readonly alsoNot: readonly ConsistencyModel[];
 }
 
-/** Splits the models that `anomalies` rule out into the weakest and the rest. */
+/**
+ * Returns the consistency models that `anomalies` violate. The weakest ones are listed in `not` and
+ * all others in `alsoNot`.
+ */
 export function boundary(anomalies: Iterable<string>): Boundary {
   const out = ruledOutBy(anomalies);
   const weakest = (model: ConsistencyModel): boolean =>

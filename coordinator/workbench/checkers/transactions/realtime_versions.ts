@@ -16,9 +16,9 @@ import { NO_INDEX, OK } from "./transactions.ts";
 import type { Transactions } from "./transactions.ts";
 
 /**
- * Number of earlier and later writes to examine when looking for a value's successors. A key rarely
- * has more concurrent writers than this. Stale reads of a single key are detected regardless of
- * this limit.
+ * Number of writes to examine on each side of a write when searching for the writes that replaced
+ * it. A key rarely has more concurrent writers than this. Stale reads of a single key are detected
+ * regardless of this limit.
  */
 const NEARBY_WRITES = 16;
 
@@ -28,8 +28,8 @@ interface Span {
   readonly writer: number;
   readonly writtenFrom: number;
   /**
-   * Of the transactions that accessed the value, the one that completed first, or
-   * {@linkcode NO_INDEX} if none completed.
+   * The earliest-completing transaction that read or wrote the value, or {@linkcode NO_INDEX} if
+   * none completed.
    */
   readonly firstDone: number;
   readonly completedFirst: number;
@@ -48,8 +48,9 @@ export interface RealtimeEvidence {
 }
 
 /**
- * Adds edges from the readers and writer of each value to the writers of its successors, unless
- * real-time order already implies them. `readers` and `writers` group transactions by version.
+ * Adds dependency edges from the transactions that read or wrote a value to those that overwrote
+ * it. Edges already implied by real-time order are skipped. `readers` and `writers` group
+ * transactions by version.
  */
 export function addRealtimeVersions(
   transactions: Transactions,
@@ -68,8 +69,8 @@ export function addRealtimeVersions(
   }
   for (const spans of byKey) {
     for (const [span, next] of successors(spans)) {
-      // If `next` was written before `span`, it appears to come later only because of a stale read.
-      // Skip this pair, because the reversed pair gives a clearer explanation of that read.
+      // If `next` was actually written before `span`, it only appears to be newer because of a
+      // stale read. Skip it here, since the pair (`next`, `span`) explains that read more clearly.
       if (isBefore(next.writer, span.writer)) continue;
       for (const accessor of [span.writer, ...readers.of(span.version)])
         if (!isBefore(accessor, next.writer)) edges.link(accessor, next.writer, RW_REALTIME);
@@ -140,8 +141,8 @@ function* successors(spans: Span[]): Generator<readonly [Span, Span]> {
  */
 function firstDoneAfter(spans: readonly Span[]): (span: Span) => Span | undefined {
   const byLast = spans.toSorted((a, b) => a.invokedLast - b.invokedLast);
-  // For each suffix of the list, remember the earliest span to complete and the runner-up. The
-  // runner-up is needed because a span cannot be its own successor.
+  // For each suffix of `byLast`, find the two spans that completed earliest. The second is a
+  // fallback for when the first is the span being looked up, which cannot be its own successor.
   const first: Span[] = [];
   const second: (Span | undefined)[] = [];
   for (let at = byLast.length - 1; at >= 0; at--) {

@@ -166,7 +166,10 @@ function createReasonFinder(
   precedes: (before: number, after: number) => boolean,
 ): (from: number, to: number, relation: number) => Reason | undefined {
   const { keys, versions, writer } = transactions;
-  /** Explains a version order inferred from real time. */
+  /**
+   * Explains how the real-time order of two transactions shows that version `source` precedes
+   * version `target`.
+   */
   const explainRealtime = (source: number, target: number, wrote: boolean): Reason | undefined => {
     const known = realtimeEvidence(transactions, readers, writers, source, target);
     if (known === undefined) return undefined;

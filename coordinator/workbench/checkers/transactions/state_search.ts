@@ -124,7 +124,7 @@ function statesAfter(
     (kind.antiDependencies === "apart" && (taken & 1) === 0);
   const anti = antiRelations(kind.free);
   if ((relations & anti) !== 0 && mayTake) {
-    // Prefer a plain rw relation to one inferred from real time.
+    // Prefer a direct read-write dependency to one inferred from real-time order.
     const nowMet = (relations & RW) === 0 ? metAfter(met, relations & anti, kind) : met;
     after.push(nowMet * ANTI_DEPENDENCY_STATES + ((Math.min(2, count + 1) << 1) | 1));
   }

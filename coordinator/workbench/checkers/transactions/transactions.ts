@@ -56,7 +56,9 @@ export class VersionTable {
     return this.values.length;
   }
 
-  /** Returns the version number of a key's value, assigning one if needed. */
+  /**
+   * Returns the version ID that identifies a (key, value) pair, allocating one if the pair is new.
+   */
   of(key: number, value: Json): number {
     const ofKey = (this.#byKey[key] ??= new Map());
     const name = identity(value);
@@ -69,7 +71,10 @@ export class VersionTable {
     return version;
   }
 
-  /** Returns the version number of a key's value, or {@linkcode NO_INDEX} if it has none. */
+  /**
+   * Returns the version number assigned to a key-value pair, or {@linkcode NO_INDEX} if the pair
+   * has not been seen.
+   */
   known(key: number, value: Json): number {
     return this.#byKey[key]?.get(identity(value)) ?? NO_INDEX;
   }

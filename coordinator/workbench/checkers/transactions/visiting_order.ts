@@ -28,10 +28,13 @@ export function trieOrder<T>(items: readonly T[], hashOf: (item: T) => number, s
   return [...inline, ...shared.flatMap((slot) => trieOrder(slot, hashOf, shift + BITS_PER_LEVEL))];
 }
 
-/** Returns Bifurcan's hash of the transaction that completed at this history index. */
+/**
+ * Hashes a transaction by the history index of its completion. Matches the hash used by Bifurcan,
+ * Elle's collections library.
+ */
 export function indexHash(index: number): number {
   const hash = longHash(index);
-  // Equivalent to sign-extending to 64 bits and XORing the two halves.
+  // This is equivalent to sign-extending the hash to 64 bits and XORing its upper and lower halves.
   const folded = hash < 0 ? ~hash : hash;
   const upper = folded ^ (folded >>> 20) ^ (folded >>> 12);
   return upper ^ (upper >>> 7) ^ (upper >>> 4);

@@ -59,7 +59,8 @@ it("can read and append to a journal written in the original file format", async
 it("writes journals that are compatible with the original file format", async () => {
   const directory = tempDirectory();
   await write(directory);
-  // Ignore the 8-byte trailer, which readers of the original format discard as an incomplete write.
+  // Exclude the 8-byte trailer from the comparison. The original format has no trailer, and older
+  // readers safely discard it as an incomplete write.
   expect(readFileSync(join(directory, "chat")).subarray(0, -8)).toEqual(
     readFileSync(join(ORIGINAL_FORMAT_DIR, "chat")),
   );

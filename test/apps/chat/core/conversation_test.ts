@@ -100,7 +100,7 @@ describe.each(seeds(20, 500))("Conversation (seed %s)", (seed) => {
     expect(reported.sort()).toEqual([...known].sort());
   });
 
-  it("reconstructs its state at any earlier point", () => {
+  it("at(n) returns the state of the conversation after its first n events", () => {
     const conversation = conversationOf(all);
     for (const count of [0, 1, 17, all.length])
       expect(conversation.at(count)).toEqual(conversationOf(all.slice(0, count)).now);
@@ -149,7 +149,7 @@ describe("Conversation", () => {
     expect(conversation.gaps).toEqual([{ author: "ann.1", from: 2, to: 3 }]);
   });
 
-  it("computes a peer's missing events from its latest report", () => {
+  it("determines which events a peer is missing from the latest summary that the peer sent", () => {
     const conversation = conversationOf(all);
     expect(conversation.missingAt("ann", false)).toBeUndefined();
     const here = conversation.now.authors;

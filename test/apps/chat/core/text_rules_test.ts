@@ -124,7 +124,7 @@ describe("skeletonOf", () => {
     ["🦊", "🐺"],
     ["Anna", "Hannah"],
     ["bot1", "bot2"],
-  ])("treats %s and %s as distinct", (name, other) => {
+  ])("does not treat the names %s and %s as lookalikes", (name, other) => {
     expect(skeletonOf(other)).not.toBe(skeletonOf(name));
   });
 });

@@ -1,6 +1,6 @@
 /**
- * Tests topology-based broadcast under all faults, and its documented data loss when nodes have no
- * disk.
+ * Tests topology-based broadcast under every kind of fault. Also confirms that nodes without a disk
+ * can lose data, as documented.
  */
 import { describe, expect, it } from "vitest";
 import program from "../../../../apps/glomers/broadcast/broadcast.ts";
@@ -116,7 +116,7 @@ describe("broadcast without a disk", () => {
   });
 
   it.each(KILL_SCENARIOS)(
-    "converges after %s and loses only elements accepted by killed nodes",
+    "converges after %s, and loses an element only if the node that accepted it was killed",
     async (_, plan) => {
       for (let seed = 1; seed <= runs(5, 20); seed++) {
         const tested = await runTrial(disklessProgram, { ...FIVE, ...plan, seed: String(seed) });

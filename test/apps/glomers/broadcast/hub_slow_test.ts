@@ -78,7 +78,7 @@ describe("hub broadcast", () => {
   });
 
   it.each(KILL_SCENARIOS)(
-    "without a disk, loses only writes accepted shortly before a kill (%s)",
+    "a node without a disk loses only the writes it accepted shortly before being killed (%s)",
     async (_, plan) => {
       for (let seed = 1; seed <= runs(3, 20); seed++) {
         const tested = await runTrial(withoutDisk(program), {
@@ -92,8 +92,9 @@ describe("hub broadcast", () => {
         for (const { node, atMs } of lostWrites(tested)) {
           const end = kills.find(({ atNs, nodes }) => atNs / 1e6 >= atMs && nodes!.includes(node));
           expect(end, `seed ${seed}: ${node} at ${atMs}`).toBeDefined();
-          // A write waits up to one epoch at the node that accepted it and up to one more at the
-          // hub. A kill during that time can lose the write, even if links are reliable.
+          // A write is buffered for up to one batching interval on the node that accepted it, and
+          // for up to one more on the hub. Killing a node during that time can lose the write, even
+          // on a reliable network.
           if (plan.faults === undefined) expect(end!.atNs / 1e6 - atMs).toBeLessThan(2000);
         }
       }
@@ -137,7 +138,7 @@ describe("hub broadcast", () => {
     },
   );
 
-  it("meets the targets of challenge 3e when batches reach the hub late during warm-up", async () => {
+  it("meets the performance targets of challenge 3e even if batches reach the hub late during warm-up", async () => {
     const expectations = parseExpectations("servers.msgs-per-op<=0.32,p50<1000,max<2000");
     const args = ["--epoch-ms=1700", "--slack-ms=20"];
     const plan = { args, expectations, delivery: "maelstrom" as const };
@@ -145,7 +146,7 @@ describe("hub broadcast", () => {
     expect(outcome.problems).toEqual([]);
   });
 
-  it("sends at most two extra broadcasts for late batches", async () => {
+  it("broadcasts the first two late batches right away but holds the third until the next epoch", async () => {
     const node = startInitializedNode(program, { args: ["--epoch-ms=2000"] });
     const waits: number[] = [];
     for (let epoch = 1; epoch <= 3; epoch++) {
@@ -227,7 +228,7 @@ describe("hub broadcast", () => {
     expect(String(node.errors)).toMatch("--slack-ms must be an integer from 0 to 100");
   });
 
-  it("handles a high request rate on one and two nodes", async () => {
+  it("handles a high request rate in one-node and two-node clusters", async () => {
     for (const count of [1, 2]) {
       const { outcome } = await runTrial(program, { ...SMALL, nodes: names(count), rate: 200 });
       expect(outcome.valid).toBe(true);

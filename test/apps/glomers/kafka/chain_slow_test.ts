@@ -90,7 +90,7 @@ describe("ChainReplica", () => {
     }
   });
 
-  it("reads several blocks in parallel when it is far behind", async () => {
+  it("a replica that is far behind catches up by reading several blocks in parallel", async () => {
     let [reads, inFlight, inFlightMax] = [0, 0, 0];
     const store = createUnreliableStore(() => 1);
     const writer = createReplica(store, "n0");

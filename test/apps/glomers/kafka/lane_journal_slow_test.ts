@@ -55,7 +55,7 @@ describe("LaneJournal", () => {
     expect(lanes.send("a", 5)).toBeGreaterThan(lanes.logs.committed("a"));
   });
 
-  it("writes each entry once across restarts", () => {
+  it("does not write already saved entries again after a restart", () => {
     const { disk } = createPartlySavedJournal();
     for (let n = 0; n < 3; n++) {
       const { lanes, journal } = openLanes(disk);

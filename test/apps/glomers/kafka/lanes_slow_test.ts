@@ -23,7 +23,10 @@ const LANES = "../../apps/glomers/kafka/lanes";
 /** The official challenge settings, with a shorter time limit. */
 const REFERENCE: Plan = { workload: "kafka", nodes: nodes(2), concurrency: 4, rate: 1000 };
 
-/** Clients block while waiting for replication, so use more clients and more time. */
+/**
+ * Settings for tests in which clients block until their writes are replicated. These tests need
+ * more clients and more time.
+ */
 const SLOWER: Partial<Plan> = { rate: 200, concurrency: 12, timeLimitMs: 8000 };
 
 const NETWORK_FAULTS: Partial<Plan> = {
@@ -240,7 +243,7 @@ describe("kafka-lanes node", () => {
     expect(driven.bodies()).toMatchObject([{ type: "send_ok", offset: 2 }]);
   });
 
-  it("rejects unknown peer sessions and rejoins when a peer rejects its session", async () => {
+  it("rejects messages with an unknown session ID, and restarts recovery if a peer rejects this node's session ID", async () => {
     const { driven, join } = createNodeWithPeer();
     await join({});
     driven.bodies();

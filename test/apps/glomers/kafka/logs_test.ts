@@ -7,7 +7,7 @@ import { nodes, trial } from "../../../workbench/parts/trial.ts";
 import { startInitializedNode } from "../../../robots/node/fixture.ts";
 
 describe("KeyLogs", () => {
-  it("polls from the requested offset or the next existing one", () => {
+  it("starts a poll at the requested offset, or at the next message if that offset is unused", () => {
     const logs = new KeyLogs();
     for (const offset of [2, 5, 9]) logs.put("k", offset, `m${offset}`);
     const from = (offset: number) => logs.poll(new Map([["k", offset]]))["k"]?.[0];

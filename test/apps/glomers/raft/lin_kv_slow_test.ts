@@ -1,6 +1,6 @@
 /**
- * Tests that Raft registers are linearizable under faults, are available with a majority, and
- * report definite errors correctly.
+ * Tests that Raft registers are linearizable under faults, stay available while a majority is
+ * reachable, and report an operation as definitely failed only if it had no effect.
  */
 import { describe, expect, it } from "vitest";
 
@@ -44,7 +44,7 @@ describe("Registers", () => {
     expect(registers.read("x")).toEqual({ type: "read_ok", value: 1 });
   });
 
-  it("restores from a snapshot that is unaffected by later writes", () => {
+  it("restore() returns to the state at the time of the snapshot", () => {
     const registers = new Registers();
     registers.apply(["write", "x", 1]);
     const state = registers.snapshot();
@@ -65,7 +65,7 @@ async function isolatedNode(ms: number): Promise<NodeHarness> {
 }
 
 describe("request timeouts", () => {
-  it("reports that a request definitely failed if no leader was ever known", async () => {
+  it("responds with temporarily-unavailable when a request times out before any leader is known", async () => {
     const node = await isolatedNode(2000);
     for (const [i, type] of ["read", "write", "cas"].entries())
       node.receive({ type, msg_id: 7 + i, key: 1, value: 1, from: 1, to: 2 });
@@ -191,7 +191,7 @@ describe("lin-kv on Raft", () => {
     expect(tested.outcome.valid).toBe(true);
   });
 
-  it("stays available with a majority and loses no data when all nodes are killed", async () => {
+  it("serves requests while a majority is reachable, and recovers all data after a full cluster restart", async () => {
     const ids = nodes(5);
     const plan = { nodes: ids, timeLimitMs: 12_000, concurrency: 20 };
     const { script } = await runTrial(linKvRaft, plan);

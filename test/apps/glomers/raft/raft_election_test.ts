@@ -96,14 +96,14 @@ describe("Raft voting", () => {
 });
 
 describe("Raft pre-vote", () => {
-  it("does not change the term or write to storage", () => {
+  it("is granted without changing the voter's term or writing to storage", () => {
     const member = new Member("a");
     expect(member.receive("b", preVote(7))).toMatchObject({ term: 7, granted: true });
     expect(member.receive("c", preVote(7))).toMatchObject({ term: 7, granted: true });
     expect([member.raft.term, member.actions.includes("save")]).toEqual([0, false]);
   });
 
-  it("is denied by the leader and by followers that recently received a heartbeat", () => {
+  it("the leader and followers with a recent heartbeat both deny a pre-vote request", () => {
     const cluster = new Cluster(["a", "b", "c"]);
     cluster.elect("a");
     const { nowMs } = cluster;
@@ -115,7 +115,7 @@ describe("Raft pre-vote", () => {
     expect(cluster.of("b").receive("c", preVote(2, [9, 1]), late)).toMatchObject({ granted: true });
   });
 
-  it("prevents a rejoining member from disrupting the leader", () => {
+  it("a member that rejoins after a partition does not force a new election", () => {
     const cluster = new Cluster(["a", "b", "c"]);
     cluster.elect("a");
     cluster.isolated.add("c");

@@ -25,7 +25,7 @@ class Fuzzer {
   committed = 0;
   /** Number of reads already checked, per member instance. */
   readonly #seen = new WeakMap<Member, number>();
-  /** Highest commit index at the time of each read, by ticket. */
+  /** Maps each read's ticket to the highest commit index at the time the read was requested. */
   readonly #readFloors = new Map<string, number>();
   #proposed = 0;
   reads = 0;

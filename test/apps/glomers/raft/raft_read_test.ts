@@ -4,19 +4,20 @@ import { describe, expect, it } from "vitest";
 import { appendResponse, Cluster, HEARTBEAT_MS, ELECTION_MS_MAX } from "./raft_fixture.ts";
 
 describe("a Raft read", () => {
-  it("waits for a majority to acknowledge a new heartbeat round", () => {
+  it("serves a read only after a majority acknowledges a heartbeat sent after the request", () => {
     const cluster = new Cluster(["a", "b", "c"]);
     cluster.elect("a");
     const a = cluster.of("a");
     cluster.act("a", ({ raft }) => raft.read("r1", cluster.nowMs));
-    // A response to a heartbeat sent before the read does not count.
+    // This response is for a heartbeat sent before the read began, so it does not count toward the
+    // majority.
     a.raft.receive("b", appendResponse(1, { round: 2, index: 1 }), cluster.nowMs);
     expect(a.readable).toEqual([]);
     cluster.deliver();
     expect(a.readable).toEqual([["r1", 1]]);
   });
 
-  it("is not served by a deposed leader", () => {
+  it("a deposed leader does not serve reads", () => {
     const cluster = new Cluster(["a", "b", "c"]);
     cluster.elect("a");
     cluster.isolated.add("a");
@@ -31,7 +32,7 @@ describe("a Raft read", () => {
     expect(cluster.of("a").raft.read("refused", cluster.nowMs)).toBe(false);
   });
 
-  it("waits until the leader has committed an entry of its own term", () => {
+  it("delays a read until the leader has committed an entry from its current term", () => {
     const cluster = new Cluster(["a", "b", "c"]);
     cluster.elect("a");
     cluster.propose("a", "x");
@@ -56,7 +57,7 @@ describe("a Raft read", () => {
     expect(b.readable).toEqual([["r", 3]]);
   });
 
-  it("shares one heartbeat round with other queued reads", () => {
+  it("queued reads share one round of heartbeats", () => {
     const cluster = new Cluster(["a", "b", "c"]);
     cluster.elect("a");
     cluster.network = [];

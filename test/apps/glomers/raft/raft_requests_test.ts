@@ -13,7 +13,7 @@ describe("RaftSessions", () => {
     expect(sessions.admit(["n2", 1, 1, 1])).toBe(true);
   });
 
-  it("rejects a request that its sender has given up on, even if it was never applied", () => {
+  it("rejects a delayed request that its sender is no longer waiting for, even if it is not a duplicate", () => {
     const sessions = new RaftSessions();
     sessions.admit(["n1", 1, 3, 3]);
     expect(sessions.admit(["n1", 1, 2, 1])).toBe(false);
@@ -91,7 +91,7 @@ describe("reachedByMajority", () => {
     [[7, 3, 5], 5],
     [[1, 2, 3, 4], 2],
     [[9, 0, 0, 4, 4], 4],
-  ])("given the values %j, returns %d", (values, reached) => {
+  ])("the highest value reached by a majority of %j is %d", (values, reached) => {
     expect(reachedByMajority(values)).toBe(reached);
   });
 });

@@ -6,7 +6,7 @@ import { append, Cluster, entries, ELECTION_MS_MAX, Member, vote } from "./raft_
 describe("a Raft snapshot", () => {
   const logMax = 10;
 
-  it("bounds the log and journal size and is restored on restart", () => {
+  it("snapshots keep the log and journal bounded and are restored on restart", () => {
     const cluster = new Cluster(["a", "b", "c"], { logMax });
     cluster.elect("a");
     const commands = Array.from({ length: 200 }, (_, i) => i);
@@ -48,7 +48,7 @@ describe("a Raft snapshot", () => {
     expect(c.restart({ logMax }).applied.length).toBeGreaterThan(40);
   });
 
-  it("is ignored if it is behind the commit index", () => {
+  it("is ignored if the follower has already committed entries beyond the snapshot", () => {
     const member = new Member("a");
     member.receive("b", append(1, { entries: entries(1, 1, 1), commit: 2 }));
     const snapshot = { index: 1, term: 1, state: ["1.0"] };
@@ -58,7 +58,7 @@ describe("a Raft snapshot", () => {
     expect(member.terms).toEqual([1, 1, 1]);
   });
 
-  it("preserves the log entries that follow it only if the log matches the snapshot", () => {
+  it("replaces a follower's whole log if they conflict, and otherwise leaves later entries in place", () => {
     for (const [term, left] of [
       [1, [1]],
       [2, []],

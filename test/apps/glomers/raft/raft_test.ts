@@ -94,8 +94,9 @@ describe("a leader", () => {
     makeLeader(member, 4);
     const agreeUpTo = (from: string, index: number): void =>
       member.raft.receive(from, appendResponse(4, { index }), ELECTION_MS_MAX);
-    // A majority has stored "2.1", but nothing from term 4. A member with entries from term 3 could
-    // still win an election and overwrite "2.1".
+    // A majority stores entry "2.1", but it cannot be committed until a majority also stores an
+    // entry from term 4. Until then, a member with entries from term 3 could win an election and
+    // overwrite it.
     agreeUpTo("b", 2);
     agreeUpTo("c", 2);
     agreeUpTo("d", 2);
@@ -152,7 +153,8 @@ describe("a follower", () => {
   it("commits only entries known to match the current leader's log", () => {
     const member = new Member("a");
     member.receive("b", append(1, { entries: entries(1, 1, 1) }));
-    // Leader c may have different entries at indexes 2 and 3.
+    // The new leader, c, may have different entries at indexes 2 and 3, so only entry 1 can be
+    // committed.
     member.receive("c", append(2, { prevIndex: 1, prevTerm: 1, commit: 3 }));
     expect(member.applied).toEqual(["1.0"]);
     expect(() => member.receive("d", append(3, { entries: entries(3), commit: 1 }))).toThrow(

@@ -69,7 +69,7 @@ export function partitionEvent(
   return { atNs: atMs * NS_PER_MS, f: "cut", what: `partition ${away.join(", ")}`, cuts };
 }
 
-/** Application-level errors, which still show that the service is available. */
+/** Errors that do not count against availability, because the service did process the request. */
 const APPLICATION_ERRORS: readonly unknown[] = ["key-does-not-exist", "precondition-failed"];
 
 /**

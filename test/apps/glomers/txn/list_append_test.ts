@@ -7,7 +7,7 @@ import { startInitializedNode } from "../../../robots/node/fixture.ts";
 import { availabilityIn, ALL_FAULTS, nodes, runTrial } from "../raft/raft_trial.ts";
 
 describe("Lists", () => {
-  it("applies a transaction whose reads observe its own appends", () => {
+  it("a read sees earlier appends from the same transaction", () => {
     const lists = new Lists();
     const first = lists.apply([
       ["r", 1, null],
@@ -31,7 +31,7 @@ describe("Lists", () => {
     expect(first.txn).toMatchObject([{}, {}, {}, ["r", 1, [5, 6]], {}]);
   });
 
-  it("restores from a snapshot that is unaffected by later appends", () => {
+  it("restores the state at the time of the snapshot, without later appends", () => {
     const [lists, others] = [new Lists(), new Lists()];
     lists.apply([["append", 1, 5]]);
     const state = lists.snapshot();
@@ -57,7 +57,7 @@ describe("txn-list-append on Raft", () => {
   );
 
   it.each<CheckMode>(["compat", "strict"])(
-    "is strict serializable under all faults in %s mode",
+    "remains strictly serializable with all faults enabled (checked in %s mode)",
     async (judgement) => {
       for (let n = 1; n <= 10; n++) {
         const seed = `${judgement} ${n}`;

@@ -37,7 +37,7 @@ async function admin(url = redisUrl) {
 /** Waits until ticks resume and returns the milliseconds elapsed since `beforeMs`. */
 async function msUntilResumed(dueTimes: readonly number[], beforeMs: number): Promise<number> {
   const before = dueTimes.length;
-  // Up to two ticks may already have been in flight.
+  // Wait for three more ticks, because the first two may already have been in flight.
   await eventually(() => dueTimes.length > before + 2);
   return performance.now() - beforeMs;
 }

@@ -70,7 +70,7 @@ describe("claimAnySlot()", () => {
     expect((await claimAnySlot(claimant(testRun))).robot).toBe(r2);
   });
 
-  test("takes over the robot of a dead local process before trying robots that have no lease", async () => {
+  test("prefers a robot leased by a dead local process to a robot with no lease", async () => {
     const testRun = await makeRun({ robots: 2 });
     await testRun.leases.acquire(r2, `here/${await deadPid()}`);
     expect((await claimAnySlot(claimant(testRun))).robot).toBe(r2);

@@ -93,7 +93,7 @@ test("keeps reading commands after Redis loses its data", async () => {
   expect(await reader.read()).toEqual([{ command: "kill", robot: "r2" }]);
 });
 
-test("returns a command only once if it arrives during a read", async () => {
+test("a command sent while read() is in progress is delivered exactly once", async () => {
   const { kill, reader } = await fixture();
   await reader.read();
   await kill("r1");

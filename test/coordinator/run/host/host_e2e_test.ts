@@ -28,7 +28,7 @@ async function fixture() {
   return { host, store, leases, isIn };
 }
 
-test("holds a killed robot's lease until a resume command restarts the robot", async () => {
+test("keeps a killed robot's lease and restarts the robot on a resume command", async () => {
   const { host, leases, isIn } = await fixture();
   expect(host.execute({ command: "kill", robot: r1, forMs: LONG_MS })).toBe(true);
   await eventually(isIn(r1, "restarting", 1));

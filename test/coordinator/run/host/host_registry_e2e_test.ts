@@ -75,7 +75,7 @@ test("re-registers after Redis loses its data", async () => {
   expect(await redis.hkeys(keys.hosts)).toEqual(["a/1"]);
 });
 
-test("announce() rejects on a closed connection instead of returning no hosts", async () => {
+test("announce() throws instead of returning an empty host list when the Redis connection is closed", async () => {
   const { redis, registries } = await fixture("a/1");
   await close(redis);
   await expect(registries[0]!.announce(0)).rejects.toThrow(Error);

@@ -44,7 +44,7 @@ test("renews its leases and reports any lease that another process has taken", a
   expect((await leases.holders([r1])).get(r1)).toBe("here/1");
 });
 
-test("dispatches each command sent after the first refresh exactly once", async () => {
+test("ignores commands sent before the first refresh and dispatches later ones exactly once", async () => {
   const { store, keeper, commands } = await fixture();
   await sendControl(store.redis, store.keys, { command: "kill", robot: r1 });
   await keeper.refresh();

@@ -46,7 +46,7 @@ test("lets another holder acquire a lease after it expires", async () => {
   await eventually(() => leases.acquire(R1, "b"));
 });
 
-test("renew() extends a lease and reacquires a missing one", async () => {
+test("renew() extends an existing lease and acquires a lease that has no holder", async () => {
   const { leases, redis, keys } = await fixture();
   await leases.acquire(R1, "a");
   await redis.pexpire(keys.lease(R1), 500);
@@ -57,7 +57,7 @@ test("renew() extends a lease and reacquires a missing one", async () => {
   }
 });
 
-test("renew() reports leases held by others without taking them", async () => {
+test("renew() reports leases that another process holds and does not take them over", async () => {
   const { leases } = await fixture();
   await leases.acquire(R1, "a");
   await leases.acquire(R2, "b");

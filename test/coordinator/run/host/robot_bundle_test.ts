@@ -93,7 +93,7 @@ describe("RobotBundle build failures", () => {
     expect(await readExport(bundle)).toBe("third wire");
   });
 
-  test("rejects project code that uses import.meta", async () => {
+  test("fails to build the bundle if a project source file uses import.meta", async () => {
     await source("robots/word.ts", `export const word: string = import.meta.dirname;`);
     await expect(new RobotBundle(root).build()).rejects.toThrow("import.meta");
   });

@@ -64,7 +64,7 @@ test("a power-cut rule kills all running robots and skips those that are already
   expect(commands.slice(0, 2).map(({ robot }) => robot)).toEqual([R1, "zoe"]);
 });
 
-test("does not pause a robot twice, and resumes all robots when the plan changes", async () => {
+test("does not pause an already paused robot, and resumes all robots when the fault plan changes", async () => {
   const pause: Rule = { kind: "pause", everyMs: 60_000, forMs: 60_000, robots: [R1] };
   const crash: Rule = { kind: "crash", everyMs: 300, downMs: 60_000, robots: [R2] };
   // Each rule fires about once a minute, so use 200 rules to get several pauses within a few

@@ -37,7 +37,8 @@ test("picks robots to kill uniformly at random, in an order determined by the se
   expect(await collectKills("x", 300)).toEqual(victims);
   expect(await collectKills("y", 300)).not.toEqual(victims);
   for (const robot of ROBOTS) {
-    // Binomial(300, 1/3): mean 100, standard deviation 8.2.
+    // Each robot's kill count follows Binomial(300, 1/3), with mean 100 and standard deviation 8.2.
+    // Allow five standard deviations.
     expect(Math.abs(victims.filter((it) => it === robot).length - 100)).toBeLessThan(5 * 8.2);
   }
 });

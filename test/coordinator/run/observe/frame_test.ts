@@ -71,7 +71,7 @@ describe("frame", () => {
     expect(two[5]).toMatch(/ {2}日本 {2}✓$/);
   });
 
-  test("shows a Redis outage and the convergence time", () => {
+  test("shows that Redis is unavailable and how long the robots took to converge", () => {
     const lines = draw(viewOf({ known: [20, 20], state: undefined }));
     expect(lines[0]).toMatch(/Redis unavailable {2}2\.3 s$/);
     expect(lines.join("\n")).toContain("2 of 2 robots know every word, all after 0.0 s");
@@ -99,7 +99,7 @@ describe("frame with many robots", () => {
   const events = [{ kind: "winner", robot: "r5" }] as const;
   const view = viewOf({ known, events });
 
-  test("shows the winner and the slowest robots in order, and summarizes the rest", () => {
+  test("lists the winner and the slowest robots by robot number, and summarizes the others in one line", () => {
     const lines = draw(view);
     expect(lines).toHaveLength(23);
     const table = lines.filter((line) => /^ r\d/.test(line));
@@ -127,7 +127,7 @@ test("hides details to keep the robots' progress visible when the terminal has f
   ]);
 });
 
-describe("frame on a terminal of any size", () => {
+describe("frame() at different terminal sizes", () => {
   const views = [BUSY, viewOf({ known: Array.from({ length: 100 }, () => 3), hosts: ["日本語"] })];
 
   test.for([1, 2, 10, 20, 40, 79, 100, 200])("fits into %i columns", (columns) => {

@@ -52,7 +52,7 @@ const LINES = [
 ];
 
 describe.skipIf(noPseudoTerminal())("hearsay run on a terminal", () => {
-  test("redraws complete lines in place, sends logs to a file and ends with the result", async () => {
+  test("redraws the live view without garbled lines, logs to a file and prints the result last", async () => {
     const run = freshRun();
     const dir = tempDirectory();
     const args = ["--robots", "5", "--quiet-ms", "500", "--kill-every-ms", "400", "--seed", "s"];
@@ -73,7 +73,7 @@ describe.skipIf(noPseudoTerminal())("hearsay run on a terminal", () => {
     expect(screen.cursor.column).toBe(0);
     const seen = [...screen.scrolledOff, ...screen.lines].join("\n");
     expect(seen).toMatch(/✓ r\d reconstructed the secret/);
-    // Exactly one frame remains above the result.
+    // Only one copy of the live view should remain on screen above the final result.
     expect(seen.match(/^ hearsay {2}/gm)).toHaveLength(1);
 
     const log = readFileSync(join(dir, run, "log.jsonl"), "utf8")

@@ -143,7 +143,7 @@ test.each<[string, readonly HearsayEvent[], RegExp]>([
     [unclaimable, claim, unwritable],
     /: r2 won but cannot write/,
   ],
-])("explains a timeout in which %s", (_name, events, reason) => {
+])("reports the cause of a timeout when %s", (_name, events, reason) => {
   const { tally } = ending(events);
   const late = explainTimeout(tally, ["r1", "r2"], { timeoutMs: 4000, robots: 2 });
   expect(late).toMatch(reason);

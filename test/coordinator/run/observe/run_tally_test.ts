@@ -89,7 +89,7 @@ describe("RunTally", () => {
     expect(blockedReason({ kind: "restarted", robot: "r1", generation: 2 }, late)).toBe("");
   });
 
-  test("records the winner and its file", () => {
+  test("records which robot won and the result file that it wrote", () => {
     const file = { path: "/f", bytes: 3, sha256: "abc" };
     const tally = tallyOf(
       { kind: "winner", robot: "r1", count: 1 },

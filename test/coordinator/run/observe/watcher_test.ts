@@ -31,7 +31,7 @@ test.each<[string, boolean, boolean, NodeJS.ProcessEnv]>([
   expect(watcher.ownsTerminal).toBeUndefined();
 });
 
-test("writes to stderr with --json, even on a terminal", () => {
+test("prints notes to stderr when --json is set, even if stdout is a terminal", () => {
   const io = environment(true);
   makeWatcher({ json: true, live: true }, io).note("a line");
   expect(io.stdout.read()).toBeNull();

@@ -62,7 +62,7 @@ test("keeps the delay within bounds for any uptime and jitter", () => {
   );
 });
 
-test("stops restarting a robot after too many consecutive early crashes", () => {
+test("stops restarting a robot that keeps crashing shortly after it starts", () => {
   const policy = new RestartPolicy();
   expect(delays(policy, EARLY_CRASHES_MAX, 0)).not.toContain(undefined);
   expect(policy.recordCrash(0, MAX_RANDOM)).toBeUndefined();
@@ -77,7 +77,7 @@ test("keeps restarting a robot that occasionally stays up long enough to count a
 });
 
 test.each([1, 3, 10, 1000])(
-  "killEveryMsMin(%d) is the shortest kill interval that gives an average uptime of at least HEALTHY_MS",
+  "computes the shortest kill interval at which %d robots stay up for HEALTHY_MS on average",
   (robots) => {
     expect(killEveryMsMin(robots) * robots).toBeGreaterThanOrEqual(HEALTHY_MS);
     expect((killEveryMsMin(robots) - 1) * robots).toBeLessThan(HEALTHY_MS);

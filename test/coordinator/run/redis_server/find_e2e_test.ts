@@ -61,7 +61,7 @@ describe("findRedis with a configured URL", () => {
     await expect(find({ env, url: NOWHERE })).rejects.toThrow("connection refused");
   });
 
-  it("fails instead of falling back when the URL is unreachable", async () => {
+  it("fails instead of starting a local server when the given Redis URL is unreachable", async () => {
     const env = { PATH: await directoryWithServer("redis-server") };
     const error: unknown = await find({ env, url: NOWHERE }).catch((caught: unknown) => caught);
     expect(error).toBeInstanceOf(UserError);
@@ -77,7 +77,7 @@ describe("findRedis with a configured URL", () => {
     expect(found.source).toMatch(new RegExp(`^Redis [\\d.]+ at redis://127.0.0.1:${port}$`));
   });
 
-  it("warns about a low hz setting and key eviction", async () => {
+  it("warns if Redis has a low `hz` setting or is configured to evict keys", async () => {
     const extraArgs = ["--hz", "10", "--maxmemory-policy", "allkeys-lru", "--maxmemory", "9mb"];
     const { url } = await startRedis({ extraArgs });
     const { warnings } = await find({ url });
@@ -100,7 +100,7 @@ describe("findRedis with a running local server", () => {
     expect(await find({ localUrl: url })).toMatchObject({ url, private: false });
   });
 
-  it("skips the local server with HEARSAY_REDIS_PRIVATE=1", async () => {
+  it("starts a private Redis server instead of using the local one when HEARSAY_REDIS_PRIVATE=1", async () => {
     const { url } = await startRedis();
     const env = { PATH: await directoryWithServer("redis-server"), HEARSAY_REDIS_PRIVATE: "1" };
     const found = await find({ localUrl: url, env });
@@ -145,7 +145,7 @@ describe("findRedis without a running server", () => {
     },
   );
 
-  it("fails with a one-line error that lists each source it tried and explains how to install Redis", async () => {
+  it("fails with a one-line error that lists every attempt to find Redis and explains how to install it", async () => {
     const directory = await temporaryDirectory();
     await mkdir(join(directory, "redis/usr/bin"), { recursive: true });
     const broken = join(directory, "redis/usr/bin/redis-server");
@@ -175,12 +175,15 @@ describe("findRedis without a running server", () => {
     ["linux", "apt-get", "sudo apt-get install redis-server"],
     ["linux", "dnf", "sudo dnf install valkey"],
     ["linux", "apk", "sudo apk add valkey"],
-  ] as const)("suggests the install command on %s with %s", async (platform, manager, command) => {
-    const directory = await temporaryDirectory();
-    await writeFile(join(directory, manager), "");
-    await chmod(join(directory, manager), 0o755);
-    expect(noRedisMessage(["a: b"], { PATH: directory }, platform)).toContain(command);
-  });
+  ] as const)(
+    "suggests an install command for platform %s and package manager %s",
+    async (platform, manager, command) => {
+      const directory = await temporaryDirectory();
+      await writeFile(join(directory, manager), "");
+      await chmod(join(directory, manager), 0o755);
+      expect(noRedisMessage(["a: b"], { PATH: directory }, platform)).toContain(command);
+    },
+  );
 });
 
 describe("unpackRedis", () => {

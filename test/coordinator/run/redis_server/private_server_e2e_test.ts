@@ -34,7 +34,10 @@ async function temporaryDirectory(): Promise<string> {
   return directory;
 }
 
-/** Returns the server's working directory, which also appears in the guard's command line. */
+/**
+ * Returns the Redis server's working directory. The path also appears in the command line of the
+ * guard process that supervises the server.
+ */
 async function directoryOf(redis: Redis): Promise<string> {
   const [, directory] = await redis.config("GET", "dir");
   expect(directory).toContain("hearsay-redis-");
@@ -95,7 +98,7 @@ describe("startPrivateServer", () => {
     await expect(start).rejects.toThrow(`port ${port} is in use`);
   });
 
-  it("retries with another port when an ephemeral port is taken", async () => {
+  it("retries on another port if the automatically chosen port is already in use", async () => {
     const binary = redisBinary();
     const directory = await temporaryDirectory();
     const path = join(directory, "redis-server");
@@ -172,7 +175,7 @@ describe("stop", () => {
     expect(isAlive(guarded.pid)).toBe(false);
   });
 
-  it("resolves when the server has already died and been cleaned up", async () => {
+  it("stop() succeeds if the server has already exited and its directory has been removed", async () => {
     const server = await startRedis();
     const directory = await directoryOf(await client(server.url));
     process.kill(server.pid, "SIGKILL");

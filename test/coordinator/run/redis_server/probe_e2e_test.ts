@@ -99,7 +99,7 @@ describe("probe", () => {
     expect(await probe(url, TIMEOUT_MS)).toMatchObject({ hz: 100, maxmemoryPolicy: "noeviction" });
   });
 
-  it("falls back to HELLO when INFO is denied", async () => {
+  it("gets the server version with HELLO if the user is not allowed to run INFO", async () => {
     const { port } = await startRedis({
       extraArgs: ["--user", "eve", "on", ">hunter2", "+@all", "-@dangerous"],
     });
@@ -157,7 +157,7 @@ describe("probe", () => {
   });
 
   it.each(["localhost:6379", "http://:hunter2@x", "", ":hunter2@host"])(
-    "rejects the invalid URL %j without echoing it",
+    "rejects the invalid URL %j without including it in the error message",
     async (url) => {
       expect(await probeError(url)).toMatch(/^invalid Redis URL: expected redis:\/\//);
     },

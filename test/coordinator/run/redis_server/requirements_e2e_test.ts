@@ -25,7 +25,7 @@ const user = (name: string, ...rules: string[]): string[] => [
   ...rules,
 ];
 
-/** Asserts that the check fails and returns the reason. */
+/** Asserts that `checkRequirements` rejects the Redis server, and returns the reason. */
 async function failureReason(url: string, needs: object = {}): Promise<string> {
   const error: unknown = await checkRequirements(url, { run, ...needs }).catch(
     (caught: unknown) => caught,
@@ -45,7 +45,7 @@ test("passes without writing any keys when all requirements are met", async () =
   expect(await redis.dbsize()).toBe(0);
 });
 
-test("passes only if the required connections fit within maxclients", async () => {
+test("fails the check if the required connections would exceed the server's maxclients limit", async () => {
   const { url, port } = await startRedis({ extraArgs: ["--maxclients", "20"] });
   const other = connectTcp(port, "127.0.0.1");
   onTestFinished(() => void other.destroy());

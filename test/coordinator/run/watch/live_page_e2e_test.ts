@@ -108,7 +108,7 @@ it("keeps showing the latest events when the server trims its history or restart
   }
 });
 
-it("disconnects while the tab is hidden and reports a rejected connection", async () => {
+it("disconnects while the browser tab is hidden and shows an error if the server rejects the connection", async () => {
   const feed = new LiveFeed();
   const startedAtMs = monotonicNowMs();
   const live = new LiveRun({

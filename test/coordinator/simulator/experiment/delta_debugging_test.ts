@@ -38,7 +38,7 @@ describe("minimize", () => {
     );
   });
 
-  test("returns a subset that stops failing if any single item is removed", () => {
+  test("returns a minimal failing subset: removing any one item makes it pass", () => {
     fc.assert(
       fc.property(fc.array(fc.nat(9), { maxLength: 20 }), (items) => {
         fc.pre(sum(items) > 0);

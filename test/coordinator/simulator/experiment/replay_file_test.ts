@@ -60,7 +60,7 @@ test("writes each skipped tick on its own line", () => {
   expect(textOf(SCENARIOS[1]!)).toContain('\n      {"robot":0,"tick":3}\n');
 });
 
-test("writeReplay creates a missing parent directory, but not recursively", async () => {
+test("writeReplay creates at most one missing parent directory", async () => {
   const directory = tempDirectory();
   const path = join(directory, "runs", "sim.json");
   await writeReplay(path, "text");

@@ -84,7 +84,7 @@ function shrinkBig(fails: Fails, options: Options = {}, from = BIG): ShrunkScena
 }
 
 describe("shrink", () => {
-  test("returns the smallest scenario if every candidate fails", () => {
+  test("shrinks to the smallest possible scenario if every candidate reproduces the failure", () => {
     const { scenario, attempts } = shrinkBig(failsWhen(() => true));
     expect(scenario).toEqual({
       ...DEFAULT_SCENARIO,
@@ -145,7 +145,7 @@ describe("shrink", () => {
     expect(scenario.faultsMs).toBe(500);
   });
 
-  test("skips all ticks except those needed for the failure", () => {
+  test("removes every tick that is not needed to reproduce the failure", () => {
     const needed = [
       { robot: 0, tick: 3 },
       { robot: 2, tick: 7 },
@@ -179,7 +179,7 @@ describe("shrink", () => {
 });
 
 describe("run truncation", () => {
-  test("ends the run just after the violation", () => {
+  test("shortens the scenario so that it ends just after the invariant is violated", () => {
     const fails = failsWhen(({ faultsMs }) => faultsMs >= 445);
     const { scenario } = shrinkBig(fails, { mayEndEarly: true });
     expect(scenario).toMatchObject({ faultsMs: 446, convergenceRoundsMax: 0 });
@@ -190,7 +190,7 @@ describe("run truncation", () => {
     expect(scenario).toMatchObject({ faultsMs: 1000, convergenceRoundsMax: 5 });
   });
 
-  test("does not shorten the deadline of a run that timed out", () => {
+  test("leaves the convergence deadline unchanged while shrinking a scenario", () => {
     const { scenario } = shrinkBig(failsWhen(() => true));
     expect(scenario.convergenceRoundsMax).toBe(BIG.convergenceRoundsMax);
   });
@@ -203,7 +203,7 @@ test("tries other seeds if a smaller scenario passes with the original seed", ()
   expect(scenario).toMatchObject({ seed: "7~3", robots: 2, words: 1 });
 });
 
-test("never returns a scenario that passes", () => {
+test("returns only scenarios that still reproduce the failure", () => {
   const fails = failsWhen(({ robots }) => robots >= 5);
   expect(shrinkBig(fails).scenario.robots).toBe(5);
   expect(shrink(BIG, () => undefined)).toBeUndefined();
@@ -224,7 +224,7 @@ test("tries a deterministic, bounded sequence of distinct scenarios", () => {
   expect(shrinkBig(fails, { attemptsMax: 10 }).attempts).toBe(10);
 });
 
-test("reports each reduction and returns the best result so far when stopped", () => {
+test("calls onSmaller after each shrink step and returns the smallest scenario so far if stopped early", () => {
   const reductions: ShrunkScenario[] = [];
   const result = shrinkBig(
     failsWhen(() => true),

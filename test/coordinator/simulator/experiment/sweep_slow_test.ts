@@ -1,6 +1,7 @@
 /**
- * Tests running a range of seeds on real threads with a fake simulator. Results must not depend on
- * the number of threads. Partial results must be kept after an abort or a worker crash.
+ * Tests `sweep`, which runs a range of seeds in parallel, using real threads and a fake simulator.
+ * Results must not depend on the number of threads, and partial results must survive an abort or a
+ * worker crash.
  */
 import { expect, test } from "vitest";
 
@@ -41,7 +42,7 @@ test("gives the same results as a sequential loop, with either one or four threa
   expect(four).not.toHaveProperty("died");
 });
 
-test("randomizes faults in swarm mode but preserves fixed settings", async () => {
+test("swarm mode picks random faults for each seed and leaves the settings listed in `fixed` unchanged", async () => {
   const seeds = { first: 1, last: 30 };
   const fixed = ["exchange"] as const;
   const { base } = series();
@@ -55,7 +56,7 @@ test("randomizes faults in swarm mode but preserves fixed settings", async () =>
   expect(tally.rules.size).toBeGreaterThan(20);
 });
 
-test("runs a single non-numeric seed", async () => {
+test("runs a single simulation with a non-numeric seed", async () => {
   const seeds = { first: 1, last: 1 };
   const { tally } = await fakeSweep({ series: { ...series(), seed: "9 x" }, seeds, jobs: 3 });
   const scenario = { ...series().base, seed: "9 x" };

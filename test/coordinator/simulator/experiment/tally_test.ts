@@ -31,7 +31,7 @@ const PLAN: Scenario["plan"] = {
   ],
 };
 
-test("reports the run's own trace hash if only one run was added", () => {
+test("a tally of a single run has the same trace hash as that run", () => {
   expect(tallyOf([7]).traceHash).toBe(simulate(scenarioOf(7)).traceHash);
   expect(tallyOf([]).traceHash).toBe("0".repeat(16));
   const merged = new Tally();
@@ -41,7 +41,7 @@ test("reports the run's own trace hash if only one run was added", () => {
 });
 
 describe("Tally.merge", () => {
-  test("gives the same totals regardless of how runs are grouped", () => {
+  test("merging partial tallies gives the same totals as counting all runs in one tally", () => {
     const combined = tallyOf(SEEDS, PLAN);
     const parts = new Tally();
     for (const [from, to] of [
@@ -57,7 +57,7 @@ describe("Tally.merge", () => {
     expect(parts.rounds).toEqual(combined.rounds);
   });
 
-  test("produces a hash that depends on every seed and trace but not on their order", () => {
+  test("produces a hash that covers every run's seed and trace, regardless of the order of the runs", () => {
     const hash = tallyOf([1, 2, 3]).traceHash;
     expect(hash).toMatch(/^[0-9a-f]{16}$/);
     expect(tallyOf([3, 1, 2]).traceHash).toBe(hash);

@@ -34,8 +34,9 @@ function createLayout(count: number, of: number[][]) {
 }
 
 /**
- * Ways to distribute the secret among the robots. They cover bitsets with one 32-bit block, bitsets
- * with several blocks, and bitsets that differ only in the last block.
+ * Initial distributions of the secret's words among the robots. Known words are tracked in bitsets,
+ * so the cases cover one 32-bit block, several blocks, and robots that differ only in the last
+ * block.
  */
 const LAYOUTS = [
   createLayout(12, shares(12)),
@@ -161,7 +162,7 @@ test("every checker has a test case that violates its invariant", () => {
 });
 
 test.each(Object.entries(VIOLATIONS))(
-  "%s fails when its invariant is violated",
+  "the %s checker detects a violation of its invariant",
   (name, violate) => {
     const run = setup();
     expect(run.checkers.failed).toBe(false);

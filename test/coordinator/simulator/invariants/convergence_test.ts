@@ -19,13 +19,13 @@ function setup() {
   return { checker, robots };
 }
 
-test("passes if all robots are running, know every word and are done, regardless of their order", () => {
+test("passes if every robot is running, knows every word and is done, even if the robots are listed out of order", () => {
   const { checker, robots } = setup();
   checker.ended(robots.toReversed(), 9);
   expect(violationMessages(checker)).toEqual([]);
 });
 
-test("lists the problem of each failing robot", () => {
+test("lists each robot that failed to converge, with the reason", () => {
   const { checker, robots } = setup();
   robots[0]!.resetTo(1, 2, 3);
   checker.generationEnded(robots[1]!);
@@ -41,7 +41,7 @@ test("lists the problem of each failing robot", () => {
   ]);
 });
 
-test("attributes the violation to a robot if it is the only one failing", () => {
+test("attributes the violation to a specific robot if all other robots have converged", () => {
   const { checker, robots } = setup();
   robots[1]!.resetTo(1);
   checker.ended(robots, 9);

@@ -219,7 +219,7 @@ describe("ExchangeModel replies", () => {
     },
   );
 
-  test("expects a robot's reply to account for the words it has just received", () => {
+  test("accepts a reply that includes a word the robot learned from the request", () => {
     const { checker, first } = setup();
     const request = messageFrom(1, { ...pushPull, summary: setOf([1]), update: entriesOf(4) });
     checker.receiving(first, request, 5);

@@ -136,7 +136,7 @@ describe("ExchangeModel ticks", () => {
   });
 });
 
-describe("ExchangeModel outside ticks and message handlers", () => {
+describe("ExchangeModel when a robot sends a message outside a tick or message handler", () => {
   const line = "r1 sent a message outside a tick or message handler";
 
   test.each<[string, (checker: ExchangeModel, robot: FakeRobot) => void]>([
@@ -183,7 +183,7 @@ test.each<[string, (checker: ExchangeModel, robot: FakeRobot, request: SecretMes
   ["was already handled", (checker, robot, request) => checker.received(robot, request, 5)],
   ["caused a crash", (checker) => checker.generationEnded()],
 ])(
-  "does not mistake a message sent on a tick for a reply to an earlier message that %s",
+  "does not treat a new gossip message as a reply when the last received message %s",
   (_name, end) => {
     const { checker, first } = setup();
     const request = messageFrom(1);

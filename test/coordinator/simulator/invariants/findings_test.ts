@@ -20,7 +20,7 @@ function bytes(...of: number[]): Uint8Array {
   return new Uint8Array(of);
 }
 
-test("Findings records only the first violation and keeps the same violations array", () => {
+test("Findings adds the first violation to its existing array and ignores later ones", () => {
   const findings = new Findings("mine");
   const list = findings.violations;
   findings.report(3, 1, "first");

@@ -52,7 +52,7 @@ test("accepts correct words, including duplicates", () => {
   expect(violationMessages(checker)).toEqual([]);
 });
 
-test("accepts a panic caused by a conflicting word", () => {
+test("reports no violation when a robot panics after receiving a conflicting word", () => {
   const { checker, robot } = setup(1, 2);
   checker.receiving(robot, messageFrom(0, { update: [{ index: 2, value: FORGED }] }));
   checker.generationEnded(robot, true, 3);
@@ -96,7 +96,7 @@ test("reports a robot that stores a forged word", () => {
   ]);
 });
 
-test("reports a conflicting word that does not cause a panic", () => {
+test("reports a robot that fails to panic when it receives a conflicting value for a word", () => {
   const { checker, robot } = setup(1);
   deliverUpdate(checker, robot, [{ index: 1, value: FORGED }], () => {});
   expect(violationMessages(checker)).toEqual([
@@ -115,7 +115,7 @@ test.each([
   expect(violationMessages(checker)).toEqual(["r2 panicked without receiving a conflicting word"]);
 });
 
-test("does not accept a conflict from before a restart as the cause of a panic", () => {
+test("reports a panic as a violation if the only conflicting update arrived before the robot restarted", () => {
   const { checker, robot } = setup(1);
   checker.receiving(robot, messageFrom(0, { update: [{ index: 1, value: FORGED }] }));
   checker.generationEnded(robot, true, 3);
@@ -132,7 +132,7 @@ test("reports a word that is marked as known but not stored", () => {
   ]);
 });
 
-test("reports an update that is not merged", () => {
+test("reports a violation if a robot receives a word but does not store it", () => {
   const { checker, robot } = setup(1);
   deliverUpdate(checker, robot, entriesOf(3), () => {});
   expect(violationMessages(checker)).toEqual(["r2 has an invalid word 3: received but not stored"]);
@@ -170,7 +170,7 @@ test("skips crashed robots in the final check", () => {
   expect(violationMessages(checker)).toEqual([]);
 });
 
-test("reports an incorrect word count at startup", () => {
+test("detects a robot that miscounts its known words at startup", () => {
   const checker = new Immutable(truth());
   const robot = new FakeRobot(1);
   robot.known = new (class extends Bitset {

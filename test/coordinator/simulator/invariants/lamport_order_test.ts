@@ -19,7 +19,7 @@ function setup() {
   return { checker, a, b, sends, receives };
 }
 
-test("passes if each robot's timestamps keep increasing until it restarts", () => {
+test("accepts increasing Lamport timestamps and allows them to reset when a robot restarts", () => {
   const { checker, a, b, sends, receives } = setup();
   sends(a, 1);
   sends(a, 3);

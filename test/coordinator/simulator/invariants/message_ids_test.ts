@@ -56,7 +56,7 @@ test.each<[string, Partial<SecretMessage>, number, string]>([
     -1,
     "r2 must send only to robots 1 through 3, but sent to robot 0",
   ],
-])("reports a message with %s", (_name, content, to, what) => {
+])("reports a violation for a message with %s", (_name, content, to, what) => {
   const { checker, sends } = setup();
   sends({ seq: 1 });
   sends(content, to);

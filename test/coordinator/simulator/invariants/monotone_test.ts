@@ -38,7 +38,7 @@ const HOOKS: Record<string, (checker: Monotone, robot: FakeRobot) => void> = {
   ended: (checker, robot) => checker.ended([robot], 7),
 };
 
-test("accepts a robot that starts with its assigned words and gains others only from updates", () => {
+test("reports no violation when a robot knows only its initial words and the words it has received", () => {
   const { checker, robot } = setup(1, 2);
   deliverWords(checker, robot, [0, 2, 7]);
   deliverWords(checker, robot, [0, 2]);
@@ -55,7 +55,7 @@ test("accepts a robot that starts with its assigned words and gains others only 
   expect(violationMessages(checker)).toEqual([]);
 });
 
-test("allows a robot to merge an update before replying", () => {
+test("reports no violation when a robot merges an update before replying", () => {
   const { checker, robot } = setup(1);
   const message = messageFrom(1, { update: entriesOf(3) });
   checker.receiving(robot, message, 0);
@@ -125,7 +125,7 @@ test("reports a robot that gains a word after its message handler has returned",
   expect(violationMessages(checker)).toHaveLength(1);
 });
 
-test("reports a robot that changes its state while panicking on a message", () => {
+test("reports a robot that learns a word from a message that makes it panic", () => {
   const { checker, robot } = setup(1);
   checker.receiving(robot, messageFrom(1, { update: entriesOf(2, 3) }), 0);
   robot.learn(2);
@@ -147,7 +147,7 @@ test.each([[[1, 2, 3]], [[1]], [[1, 3]], [[]]])(
   },
 );
 
-test("reports a robot that restarts with words that a fault had deleted", () => {
+test("reports a violation if a robot whose share was wiped still knows part of it after restarting", () => {
   const { checker, robot } = setup(1, 2);
   checker.generationEnded(robot, false, 5);
   checker.forgot(0);
@@ -158,7 +158,7 @@ test("reports a robot that restarts with words that a fault had deleted", () => 
   ]);
 });
 
-test("reports a robot that still has its words although they were deleted before its first start", () => {
+test("reports a robot that starts with words even though its share of the secret was deleted", () => {
   const checker = new Monotone(truth());
   checker.forgot(0);
   checker.generationStarted(new FakeRobot(0, [1]), 9);
@@ -203,7 +203,7 @@ test("reports violations that involve the word at index 0", () => {
   }
 });
 
-test("reports a robot that gains a word from a message it received before restarting", () => {
+test("reports a violation if a restarted robot applies an update that was delivered before its crash", () => {
   const { checker, robot } = setup(1);
   checker.receiving(robot, messageFrom(1, { update: entriesOf(5) }), 0);
   checker.generationEnded(robot, false, 1);

@@ -86,7 +86,7 @@ test("counts a word received twice as one copy", () => {
   ]);
 });
 
-test("does not count words that were received but not merged", () => {
+test("does not count a word as a surviving copy if it was received but not merged", () => {
   const { checker, robots } = setup([0, 1, 2], [3, 4, 5], [6, 7, 0]);
   checker.received(robots[1]!, messageFrom(0, { update: entriesOf(0, 1, 2) }));
   checker.forgot(0, 3);
@@ -99,7 +99,7 @@ test("reports a word of the secret that no robot has after startup", () => {
   expect(violationMessages(checker)).toEqual(["no robot has word 6 after all robots have started"]);
 });
 
-test("reports nothing until every robot has either started or lost its initial words", () => {
+test("delays reporting a lost word until every robot has started or had its share of the secret deleted", () => {
   const { checker, robots } = setup([0, 1, 2], [3, 4, 5]);
   checker.forgot(1, 1);
   checker.generationEnded(robots[1]!, false, 2);

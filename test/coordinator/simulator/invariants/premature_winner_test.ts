@@ -109,7 +109,7 @@ test("fails if a robot reports done twice without restarting", () => {
   expect(violationMessages(checker)).toEqual(["r1 reported done twice without restarting"]);
 });
 
-test("fails if a restarted robot claims the winner key before reporting done again", () => {
+test("fails if a robot claims the winner key without having reported 'done' since its last restart", () => {
   const { checker, robot, tick } = setup(...ALL);
   tick(1100, true);
   checker.generationStarted(robot);

@@ -29,7 +29,7 @@ test("counts a 'done' report as early if another robot is still missing a word",
   expect(checker).toMatchObject({ doneCount: 3, earlyCount: 2, violations: [] });
 });
 
-test("does not count a 'done' report as early once all robots know the whole secret", () => {
+test("a 'done' report is not premature if every robot already knows the whole secret", () => {
   const { checker, robots } = setup([0, 1], [2, 3, 4], [5, 6, 7]);
   for (const robot of robots) deliverWords(checker, robot, ALL);
   checker.done(robots[1]!, 1);
@@ -39,7 +39,7 @@ test("does not count a 'done' report as early once all robots know the whole sec
   expect(empty).toMatchObject({ doneCount: 1, earlyCount: 0 });
 });
 
-test("treats crashed and unstarted robots as missing words", () => {
+test("counts a 'done' report as early if a crashed or unstarted robot lacks part of the secret", () => {
   const { checker, robots } = setup(ALL, [2, 3, 4]);
   const [a, b] = robots as [FakeRobot, FakeRobot];
   deliverWords(checker, b, ALL);

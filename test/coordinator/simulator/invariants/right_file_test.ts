@@ -28,7 +28,7 @@ test.each([
   [`${SECRET}!`, "the file has 49 bytes instead of 48"],
   [SECRET.replace("word3", "woRd3"), "byte 20 of the file, in word 3, is wrong"],
   [SECRET.replace("word5 word6", "word6 word5"), "byte 34 of the file, in word 5, is wrong"],
-])("reports the incorrect file content %j", (text, difference) => {
+])("reports how an output file containing %j differs from the secret", (text, difference) => {
   expect(checkFile(text).violations).toEqual([
     {
       checker: "right_file",
@@ -39,7 +39,7 @@ test.each([
   ]);
 });
 
-test("fails if a restarted robot writes the output file before reporting done again", () => {
+test("fails if a robot writes the output file without having reported 'done' since its last restart", () => {
   const checker = checkFile(SECRET);
   checker.generationStarted(new FakeRobot(2));
   checker.wrote(new FakeRobot(2), new TextEncoder().encode(SECRET), 8);

@@ -20,7 +20,7 @@ function setup() {
 test("passes if every crashed robot restarts in time", () => {
   const { checker, robots, first } = setup();
   checker.generationEnded(first, false, 10);
-  // Downtime is unlimited during the fault phase.
+  // The restart deadline does not apply while faults are being injected.
   checker.generationStarted(first, 10 + 2 * RESTART_TIMEOUT_MS);
   checker.generationEnded(first, true, 30_000);
   checker.healed(40_000);

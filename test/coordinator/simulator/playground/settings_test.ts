@@ -26,7 +26,7 @@ describe("URL fragment", () => {
     },
   );
 
-  it("parses arbitrary input into valid settings", () => {
+  it("parseFragment() returns valid settings for any URL fragment", () => {
     const name = fc.constantFrom(...Object.keys(DEFAULT_SETTINGS), "cut", "kill");
     const value = fc.oneof(
       fc.string(),
@@ -57,7 +57,7 @@ describe("manual fault", () => {
   ] as const;
   const settings = { ...DEFAULT_SETTINGS, faults };
 
-  it("is active from its start (inclusive) to its end (exclusive)", () => {
+  it("a fault is active from its start time (inclusive) to its end time (exclusive)", () => {
     const now = (nowMs: number): unknown => activeFault(settings, "cut", undefined, nowMs);
     expect([now(99), now(100), now(199), now(200)]).toEqual([
       undefined,
@@ -69,7 +69,7 @@ describe("manual fault", () => {
     expect(activeFault(settings, "kill", 2, 60)).toBe(faults[1]);
   });
 
-  it("ends within the scenario's fault phase", () => {
+  it("the scenario's fault phase lasts until every manually injected fault has ended", () => {
     for (const variant of variantsOf({ ...settings, exchange: "all" })) {
       expect(scenarioOf(settings, variant).faultsMs).toBeGreaterThan(2050);
     }

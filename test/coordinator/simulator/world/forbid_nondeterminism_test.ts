@@ -56,7 +56,7 @@ describe("inside a deterministic run", () => {
     },
   );
 
-  it("errors thrown inside runDeterministically suggest the alternative given by the caller", () => {
+  it("Math.random() inside runDeterministically() throws an error that names the caller's suggested replacement", () => {
     expect(() => runDeterministically("the seeded generator", () => Math.random())).toThrow(
       /^Math\.random .*: use the seeded generator$/,
     );
@@ -84,12 +84,12 @@ describe("inside a deterministic run", () => {
 });
 
 describe("outside a deterministic run", () => {
-  it("platform APIs work while an unrelated run is pending", async () => {
+  it("other code can use nondeterministic APIs while a deterministic run is pending", async () => {
     void runDeterministicallyAsync(() => new Promise(() => {}));
     expect(await collectErrors()).toEqual([]);
   });
 
-  it("platform APIs work during and after overlapping runs", async () => {
+  it("other code can use nondeterministic APIs during and after overlapping deterministic runs", async () => {
     const first = Promise.withResolvers<void>();
     const second = Promise.withResolvers<void>();
     const runs = [
@@ -104,7 +104,7 @@ describe("outside a deterministic run", () => {
     expect(await collectErrors()).toEqual([]);
   });
 
-  it("platform APIs work in callbacks left over from a finished run", async () => {
+  it("allows nondeterministic APIs in callbacks that fire after the simulated run has ended", async () => {
     const over = Promise.withResolvers<void>();
     const { late } = await runDeterministicallyAsync(async () => ({
       late: over.promise.then(collectErrors),

@@ -69,7 +69,7 @@ describe("Medium", () => {
 });
 
 describe("inbox", () => {
-  test("drops messages beyond its capacity while the robot is paused", () => {
+  test("drops messages when a paused robot's inbox is full", () => {
     const rule = { kind: "pause", everyMs: 1000, forMs: 900, robots: ["r1"] } as const;
     const full = runScenario([rule], { inboxMax: 2, robots: 10, faultsMs: 3000 });
     expect(stepsOf(full, "overflowed").length).toBeGreaterThan(0);
@@ -96,7 +96,7 @@ describe("inbox", () => {
     expect(run.outcome.violations).toEqual([]);
   });
 
-  test("retains messages until a crashed robot restarts", () => {
+  test("delivers messages sent to a crashed robot after it restarts", () => {
     const run = runScenario([{ kind: "crash", everyMs: 500, downMs: 300, robots: ["r1"] }], {
       robots: 6,
     });

@@ -94,7 +94,7 @@ describe("pause fault", () => {
     expect(stepsOf(run, "generation-ended")).toEqual([]);
   });
 
-  test("resumes the robot when the fault phase ends", () => {
+  test("resumes a paused robot early when fault injection ends", () => {
     const run = runChecked([{ ...RULE, forMs: 5000 }]);
     expect(stepsOf(run, "resumed").map(({ atMs }) => atMs)).toEqual([1000]);
   });

@@ -99,7 +99,7 @@ describe("swarmScenario", () => {
     expect(histogram(({ latencyJitterMs }) => latencyJitterMs).size).toBe(4);
   });
 
-  test("does not randomize settings that are marked as fixed", () => {
+  test("does not randomize settings that the caller asks to keep", () => {
     const base: Scenario = {
       ...DEFAULT_SCENARIO,
       exchange: "push",
@@ -133,20 +133,17 @@ test.for([1, 2, 3, 4, 1000, ROBOTS_MAX])("generates valid scenarios for %d robot
   }
 });
 
-test.for([2, 3, 10])(
-  "lists a proper subset of the %d robots in each rule, without duplicates",
-  (robots) => {
-    const rules = scenarios(300, { ...DEFAULT_SCENARIO, robots }).flatMap(({ plan }) => plan.rules);
-    const lists = rules.flatMap((rule) =>
-      Object.values(rule).filter((value): value is string[] => Array.isArray(value)),
-    );
-    expect(lists.length).toBeGreaterThan(50);
-    for (const list of lists) {
-      expect(new Set(list).size).toBe(list.length);
-      expect(list.flat().length).toBeLessThan(robots);
-    }
-  },
-);
+test.for([2, 3, 10])("generated rules never list all %d robots or list a robot twice", (robots) => {
+  const rules = scenarios(300, { ...DEFAULT_SCENARIO, robots }).flatMap(({ plan }) => plan.rules);
+  const lists = rules.flatMap((rule) =>
+    Object.values(rule).filter((value): value is string[] => Array.isArray(value)),
+  );
+  expect(lists.length).toBeGreaterThan(50);
+  for (const list of lists) {
+    expect(new Set(list).size).toBe(list.length);
+    expect(list.flat().length).toBeLessThan(robots);
+  }
+});
 
 test("roundsAllowed extends the convergence deadline to allow for the quiet period and the fault phase", () => {
   const allowed = roundsAllowed({ ...DEFAULT_SCENARIO, quietMs: 500, faultsMs: 1000 });

@@ -102,7 +102,7 @@ test("returns events in order even when handlers schedule new events", () => {
 });
 
 describe("TimingWheel.take", () => {
-  test("excludes an event that is due exactly spanUs after the first event of the batch", () => {
+  test("leaves an event out of the batch if it is due exactly spanUs after the batch's first event", () => {
     const wheel = new TimingWheel();
     const batch = new EventBatch();
     for (const [number, atUs] of [1000, 1099, 1100].entries()) put(wheel, { atUs, number });

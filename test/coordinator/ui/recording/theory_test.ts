@@ -117,7 +117,7 @@ function millionRounds(exchange: Exchange, loss: number): number {
   return spread(1e6, classicProbabilities(exchange, loss)).rounds;
 }
 
-test("matches reference round counts for a million robots", () => {
+test("predicts round counts that agree with independent simulations of a million robots", () => {
   // Independent simulations of push, pull and push-pull took a median of 34, 24 and 16 rounds
   // without loss, and 47, 39 and 25 rounds with 30% loss.
   expect(millionRounds("push", 0)).toBeCloseTo(34.9, 1);
@@ -137,11 +137,11 @@ test("matches reference message counts for the textbook protocols", () => {
   expect(Math.abs(classicPayloads(1e6, "push-pull", 0) - 4.3)).toBeLessThan(0.5);
 });
 
-test("predicts 1 / (1 - loss) payload messages per robot for pull", () => {
+test("predicts that pull gossip sends the payload 1 / (1 - loss) times per robot", () => {
   expect(spread(1000, classicProbabilities("pull", 0)).payloads).toBeCloseTo(0.999, 6);
   expect(spreadLossy(1000, "pull", 0.3).payloads).toBeCloseTo(0.999 / 0.7, 6);
 });
 
-test("throws RangeError when both transfer probabilities are zero", () => {
+test("throws RangeError when the push and pull probabilities are both zero", () => {
   expect(() => spread(10, { pull: 0, push: 0 })).toThrow(RangeError);
 });

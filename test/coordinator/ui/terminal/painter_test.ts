@@ -43,7 +43,7 @@ describe("Painter", () => {
     expect(writes).toHaveLength(1);
   });
 
-  test("wraps each update in synchronized output sequences", () => {
+  test("wraps each redraw in the escape codes that begin and end a synchronized terminal update", () => {
     const { writes, paint } = setUp();
     paint("one");
     expect(writes[0]!.startsWith("\u001b[?2026h")).toBe(true);

@@ -38,7 +38,7 @@ describe("showValue()", () => {
 });
 
 describe("hexdump()", () => {
-  test("shows offset, bytes and ASCII", () => {
+  test("formats each line as an offset, hex bytes and ASCII text", () => {
     const bytes = Buffer.from("0123456789abcdefX\n\u0000");
     expect(hexdump(bytes, 64)).toEqual([
       "00000000  30 31 32 33 34 35 36 37 38 39 61 62 63 64 65 66  |0123456789abcdef|",
@@ -46,7 +46,7 @@ describe("hexdump()", () => {
     ]);
   });
 
-  test("reports the number of omitted bytes", () => {
+  test("ends a truncated hex dump with the number of omitted bytes", () => {
     const lines = hexdump(new Uint8Array(100), 32);
     expect(lines).toHaveLength(3);
     expect(lines[2]).toBe("… 68 more bytes");
@@ -59,7 +59,7 @@ describe("ranges()", () => {
     expect(ranges([])).toBe("");
   });
 
-  test("ends with an ellipsis when there are too many ranges", () => {
+  test("truncates the list with an ellipsis when there are too many ranges", () => {
     expect(ranges([0, 2, 4, 6], 3)).toBe("0,2,4,…");
     expect(ranges([0, 2, 4, 5, 6], 3)).toBe("0,2,4-6");
   });

@@ -14,23 +14,23 @@ describe("canRedraw", () => {
     [{ TERM: "xterm", CI: "1" }, false],
     [{ TERM: "xterm", CI: "false" }, true],
     [{ TERM: "xterm", CI: "" }, true],
-  ])("with environment %j returns %s", (env, expected) => {
+  ])("for a terminal with environment %j, canRedraw() returns %s", (env, expected) => {
     expect(canRedraw(terminal, env)).toBe(expected);
   });
 
-  test("returns false for a pipe", () => {
+  test("returns false when the output is a pipe rather than a terminal", () => {
     expect(canRedraw({}, { TERM: "xterm" })).toBe(false);
   });
 });
 
 describe("hasColor", () => {
-  test("returns true on a terminal if NO_COLOR is unset or empty", () => {
+  test("enables color on a terminal if NO_COLOR is unset or empty", () => {
     expect(hasColor(terminal, {})).toBe(true);
     expect(hasColor(terminal, { NO_COLOR: "" })).toBe(true);
     expect(hasColor(terminal, { NO_COLOR: "1" })).toBe(false);
   });
 
-  test("returns false for a pipe or a monochrome terminal", () => {
+  test("hasColor() returns false for a pipe or a monochrome terminal", () => {
     expect(hasColor({}, {})).toBe(false);
     expect(hasColor({ isTTY: true, hasColors: () => false }, {})).toBe(false);
   });

@@ -34,7 +34,7 @@ describe("clipText", () => {
     expect(clipText("日本語", 5, "…")).toBe("日本…");
   });
 
-  test("returns an empty string for zero columns", () => {
+  test("returns an empty string when clipping to a width of 0", () => {
     expect(clipText("robot", 0, "…")).toBe("");
   });
 });

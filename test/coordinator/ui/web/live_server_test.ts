@@ -87,7 +87,7 @@ describe("LiveFeed", () => {
 });
 
 describe("live server", () => {
-  it("serves Prometheus metrics with a TYPE line for each", async () => {
+  it("serves Prometheus metrics, each with its own TYPE line", async () => {
     const feed = new LiveFeed();
     const startedAtMs = monotonicNowMs();
     const run = runOn(feed, startedAtMs);
@@ -115,7 +115,7 @@ describe("live server", () => {
     expect(await statusFor(url, "evil.example")).toBe(403);
   });
 
-  it("accepts commands when enabled and rejects cross-site forms", async () => {
+  it("accepts commands if they are enabled, but rejects cross-site form submissions", async () => {
     const commands: unknown[] = [];
     const execute = async (command: unknown): Promise<void> => {
       if (command === "nonsense") throw new UserError("invalid command");

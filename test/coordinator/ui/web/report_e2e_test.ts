@@ -50,7 +50,7 @@ describe("hearsay sim --report", () => {
     expect(errors).toEqual([]);
   });
 
-  it("shows the number of running nodes instead of word progress for a system that has no secret", async () => {
+  it("shows the number of running nodes when the simulated system has no secret to reconstruct", async () => {
     const file = join(tempDirectory(), "run.html");
     const { code } = await hearsay(["sim", "--system", "mesh", "--robots", "3", "--report", file]);
     expect(code).toBe(0);

@@ -70,26 +70,32 @@ describe("Run", () => {
 });
 
 describe("diagramHeight", () => {
-  it.each([1, 10, 101, 1000])("stays below 700 pixels with %i robots", (count) => {
-    const names = Array.from({ length: count }, (_, i) => `r${i + 1}`);
-    expect(diagramHeight({ names, of: [] })).toBeLessThan(700);
-  });
+  it.each([1, 10, 101, 1000])(
+    "keeps the diagram less than 700 pixels tall with %i robots",
+    (count) => {
+      const names = Array.from({ length: count }, (_, i) => `r${i + 1}`);
+      expect(diagramHeight({ names, of: [] })).toBeLessThan(700);
+    },
+  );
 });
 
 describe("ring layout", () => {
-  it.each([1, 2, 10, 40, 100, 333, 1000])("fits %i robots without overlap", (count) => {
-    const { x, y, radius } = layOutRing(count, 600);
-    const positions = Array.from(x, (each, i) => [each, y[i]!] as const);
-    const nearest = positions.map(([x1, y1], i) =>
-      Math.min(...positions.map(([x2, y2], j) => (i === j ? 600 : Math.hypot(x1 - x2, y1 - y2)))),
-    );
-    expect(Math.min(...nearest)).toBeGreaterThanOrEqual(2 * radius);
-    expect(Math.max(...positions.map(([a, b]) => Math.hypot(a, b)))).toBeLessThanOrEqual(
-      300 - radius,
-    );
-  });
+  it.each([1, 2, 10, 40, 100, 333, 1000])(
+    "positions %i robots so that their circles do not overlap",
+    (count) => {
+      const { x, y, radius } = layOutRing(count, 600);
+      const positions = Array.from(x, (each, i) => [each, y[i]!] as const);
+      const nearest = positions.map(([x1, y1], i) =>
+        Math.min(...positions.map(([x2, y2], j) => (i === j ? 600 : Math.hypot(x1 - x2, y1 - y2)))),
+      );
+      expect(Math.min(...nearest)).toBeGreaterThanOrEqual(2 * radius);
+      expect(Math.max(...positions.map(([a, b]) => Math.hypot(a, b)))).toBeLessThanOrEqual(
+        300 - radius,
+      );
+    },
+  );
 
-  it("moves the sides of a partition apart unless their robots alternate around the ring", () => {
+  it("draws the two sides of a partition apart, unless their robots are interleaved in the circular layout", () => {
     const layout = layOutRing(100, 600);
     const halves = separateGroups(
       layout,

@@ -49,7 +49,7 @@ describe("addFaults()", () => {
     expect(addFaults(PLAN, { survives: [] }, all)).toBe(PLAN);
   });
 
-  it("disables the performance targets only when a fault is added", () => {
+  it("addFaults() removes the performance targets if it adds a fault and keeps them otherwise", () => {
     expect(
       addFaults(PLAN, { survives: ALL_FAULT_KINDS }, { ...NONE, loss: 0.1 }).expectations,
     ).toEqual([]);

@@ -133,18 +133,18 @@ describe("every challenge", () => {
     ).toEqual([]);
   });
 
-  it("has a unique id that needs no shell quoting", () => {
+  it("each challenge has a unique ID that needs no shell quoting", () => {
     const ids = ROWS.map(({ id }) => id);
     expect(new Set(ids).size).toBe(ids.length);
     expect(ids.filter((id) => !/^[a-z0-9-]+$/.test(id))).toEqual([]);
   });
 
-  it("refers to a registered program", () => {
+  it("every challenge refers to a registered program", () => {
     const missing = ROWS.filter(({ program }) => !Object.hasOwn(PROGRAMS, program));
     expect(missing.map(({ id }) => id)).toEqual([]);
   });
 
-  it("has a Maelstrom command that needs no shell quoting", () => {
+  it("the Maelstrom command for each challenge needs no shell quoting", () => {
     for (const row of ROWS) {
       const command = maelstromCommand(row);
       expect(command).toMatch(/^maelstrom\/maelstrom test [-a-z0-9. /]+$/);
@@ -169,7 +169,7 @@ const MAELSTROM_FLAGS = new Set([
 ]);
 
 describe("program arguments", () => {
-  it("selects the program's arguments according to the delivery mode", () => {
+  it("uses a challenge's args for Maelstrom-style delivery and its exactArgs for exact delivery", () => {
     const [row] = rowsNamed(["3d"]);
     const argsOf = (delivery: Delivery): readonly string[] =>
       planForChallenge(row!, "1", { ...NO_FAULTS, delivery }).args;

@@ -33,7 +33,7 @@ describe.each(Object.entries(jobs))("workflow job %s", (_name, job) => {
     expect(job.strategy.matrix.row).toEqual(ROWS.map(({ id }) => id));
   });
 
-  it("passes only options that hearsay glomers supports", () => {
+  it("the CI workflow calls 'hearsay glomers' with supported options only", () => {
     const known = glomersCommand().options.map(({ long }) => long);
     const calls = commandsOf(job)
       .split("\n")

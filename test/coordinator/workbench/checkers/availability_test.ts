@@ -33,7 +33,7 @@ test("passes when the success rate is at least the availability goal", () => {
   expect(availability(historyOf(3, 1), "compat", 0.8).valid).toBe(false);
 });
 
-test("rounds the success fraction to float32 only in compat mode", () => {
+test("compat mode rounds the success rate to float32, whereas strict mode keeps full precision", () => {
   const history = historyOf(9, 1);
   expect(availability(history, "compat", 0.9)).toMatchObject({
     valid: false,

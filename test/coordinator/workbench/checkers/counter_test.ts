@@ -47,12 +47,13 @@ test("strict mode disagrees with Maelstrom only when one of its additional check
     rules.push(...new Set(strict.errors.map(({ kind }) => kind)));
     if (strict.valid !== results["valid?"]) changed.push(`${results["valid?"]} to ${strict.valid}`);
   }
-  // Non-final reads return random values in these histories.
+  // In these recorded histories, all reads except the final ones return random values, so strict
+  // mode reports many impossible reads.
   expect(tally(rules)).toEqual({ "final-read": 28, "impossible-read": 84 });
   expect(tally(changed)).toEqual({ "true to false": 62 });
 });
 
-test("counts successful increments, ignores failed ones and treats indeterminate ones as optional", () => {
+test("a final read must include successful increments, must exclude failed ones and may include indeterminate ones", () => {
   const history = [add(10), add(100, "fail"), add(3, "info"), add(1, "info")].flat();
   const { acceptable } = counter([...history, ...finalRead(13)], "compat");
   expect(acceptable).toEqual([
@@ -68,7 +69,7 @@ test("counts successful increments, ignores failed ones and treats indeterminate
     expect(counter([...history, ...finalRead(value)], "compat").valid).toBe(valid);
 });
 
-test("treats an increment that never completed as indeterminate", () => {
+test("treats the outcome of an increment that never completed as unknown", () => {
   const history = [...finalRead(5), ...add(5).slice(0, 1)];
   expect(counter(history, "compat").acceptable).toEqual([
     [0, 0],
@@ -155,7 +156,7 @@ test("returns an unknown verdict when there are too many possible counter values
   expect(check(2 ** 42).valid).toBe(false);
 });
 
-test("accepts exactly the values that some subset of the increments can produce", () => {
+test("accepts exactly the acknowledged total plus any subset of the additions with unknown outcomes", () => {
   const deltas = fc.array(fc.integer({ min: -9, max: 9 }), { maxLength: 9 });
   fc.assert(
     fc.property(deltas, fc.integer({ min: -5, max: 5 }), (indeterminate, acknowledged) => {

@@ -89,7 +89,7 @@ describe("operationsOf", () => {
   });
 });
 
-test("merges verdicts so that false overrides unknown and unknown overrides true", () => {
+test("combines verdicts by taking the worst: false, then unknown, then true", () => {
   expect(worst([])).toBe(true);
   expect(worst([true, true])).toBe(true);
   expect(worst([true, "unknown"])).toBe("unknown");

@@ -14,7 +14,7 @@ test("computes quantiles by indexing into the sorted values, without interpolati
   expect(quantiles([])).toBeUndefined();
 });
 
-test("returns ascending quantiles that all occur in the input", () => {
+test("returns quantiles in ascending order, each equal to one of the input samples", () => {
   fc.assert(
     fc.property(fc.array(fc.integer(), { minLength: 1 }), (values) => {
       const found = quantiles(values)!;

@@ -74,7 +74,7 @@ test("strict mode disagrees with Jepsen only when one of its additional checks f
   expect(tally(changed)).toEqual(CHANGED_VERDICTS);
 });
 
-test("reports an element as lost, along with its latency, when the last read omits it", () => {
+test("reports an element missing from the last read as lost, and measures how long it took to disappear", () => {
   const times = [0, 1, 2, 3, 8, 9].map((ms) => ms * 1e6);
   const history = [added("a"), read(["a"]), read([])]
     .flat()
@@ -97,7 +97,7 @@ test("reports an element that appears late as stale rather than lost", () => {
   expect(worstStale[0]).toMatchObject({ knownAt: 1, lastAbsentAt: 2, lastPresentAt: 4 });
 });
 
-test("lists stale elements by descending latency, with ties in reverse order", () => {
+test("lists stale elements by descending latency and puts later elements first on a tie", () => {
   const values = Array.from({ length: 10 }, (_, value) => value);
   const history = [
     ...values.map((value) => added(value)),
@@ -127,7 +127,7 @@ test("allows an element to be absent if the outcome of adding it is unknown", ()
   expect(setFull(history, "strict")).toMatchObject({ valid: true, neverRead: [1], stableCount: 1 });
 });
 
-test("returns unknown when no element is confirmed to have stayed in the set", () => {
+test("returns the verdict 'unknown' when no read confirms that an added element is in the set", () => {
   expect(setFull([], "compat").valid).toBe("unknown");
   expect(setFull(added(1), "strict").valid).toBe("unknown");
   expect(setFull([...added(1), ...done(0, "read", null, null, "fail")], "strict").valid).toBe(
@@ -135,7 +135,7 @@ test("returns unknown when no element is confirmed to have stayed in the set", (
   );
 });
 
-test("resets an element's state when it is added again", () => {
+test("disregards earlier reads of an element once it is added again", () => {
   const history = [added(1), read([]), added(1), read([1])].flat();
   expect(setFull(history, "compat")).toMatchObject({ valid: true, attemptCount: 1, staleCount: 0 });
   const unread = [added(1), read([1]), added(1)].flat();
@@ -167,13 +167,14 @@ test("strict mode rejects a read of an element if every attempt to add it failed
 
 test("strict mode reports an element that disappears between two reads by the same process", () => {
   expect(violations(added(1), read([1]), read([]), read([1]))).toEqual(["forgotten [1]"]);
-  // An element that was never added is reported once, and not again when it disappears.
+  // Element 9 was never added, so it is reported as a phantom. Its later disappearance is not
+  // reported separately.
   expect(violations(added(1), read([1, 9]), read([1]))).toEqual(["phantom [9]"]);
-  // A different process reads from a different node, which may lag.
+  // This is not a violation: the empty read comes from another process, whose node may be lagging.
   expect(violations(added(1), read([1]), read([], 1), read([1]))).toEqual([]);
 });
 
-test("strict mode rejects a final read that omits a known element", () => {
+test("strict mode rejects a final read that omits a previously added element", () => {
   expect(violations(added(1), finalRead([], 1), finalRead([1]))).toEqual([
     "missing-at-the-end [1]",
   ]);
@@ -293,7 +294,10 @@ const EXPECTED_VIOLATIONS = {
   phantom: 21,
 };
 
-/** Number of verdicts that strict mode changes, grouped by the bug that produced the history. */
+/**
+ * Number of histories that pass in compat mode but fail in strict mode, grouped by the bug that
+ * produced them.
+ */
 const CHANGED_VERDICTS = {
   "dup: true to false": 9,
   "flaky: true to false": 7,

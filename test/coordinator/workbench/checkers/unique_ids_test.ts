@@ -53,7 +53,7 @@ test("ignores IDs from unacknowledged operations", () => {
   expect([valid, attemptedCount, acknowledgedCount]).toEqual([true, 2, 1]);
 });
 
-test("a history without IDs is valid in compat mode and unknown in strict mode", () => {
+test("if no IDs were generated, compat mode passes and strict mode is inconclusive", () => {
   const history = done(0, "generate", null, null, "info");
   expect(uniqueIds(history, "compat")).toMatchObject({ valid: true, range: undefined });
   expect(uniqueIds(history, "strict").valid).toBe("unknown");
@@ -79,7 +79,7 @@ test("accepts any distinct JSON values as IDs", () => {
   );
 });
 
-test("compareJson is a total order consistent with identityOf", () => {
+test("compareJson defines a total order and returns 0 exactly when identityOf gives equal results", () => {
   const json = fc.jsonValue() as fc.Arbitrary<Json>;
   fc.assert(
     fc.property(json, json, json, (a, b, c) => {

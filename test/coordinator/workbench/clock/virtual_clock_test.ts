@@ -49,7 +49,7 @@ describe("VirtualClock", () => {
     expect(seen).toEqual(["soon"]);
   });
 
-  it("fires an overdue timer at the current time", async () => {
+  it("fires a timer scheduled in the past without moving the clock backward", async () => {
     const clock = new VirtualClock();
     await clock.run(() => sleep(clock, 10));
     let atNs = -1;

@@ -52,7 +52,7 @@ describe("maelstrom delivery", () => {
     expect(await arrivalsOf("maelstrom", SLOW, CLIENT)).toEqual(["slow 100", "client 100"]);
   });
 
-  it("delivers immediately when no message is in flight", async () => {
+  it("delivers a message as soon as it is due if no earlier message is still in flight", async () => {
     const later = { ...CLIENT, label: "later", sentMs: 110, dueMs: 110 };
     expect(await arrivalsOf("maelstrom", SLOW, later)).toEqual(["slow 100", "later 110"]);
   });
@@ -75,7 +75,7 @@ describe("maelstrom delivery", () => {
     ]);
   });
 
-  it("does not block messages to other receivers", async () => {
+  it("a slow message does not delay messages to other receivers", async () => {
     const toOtherNode = { ...CLIENT, to: "n1" };
     expect(await arrivalsOf("maelstrom", SLOW, toOtherNode)).toEqual(["client 10", "slow 100"]);
   });
@@ -122,7 +122,7 @@ describe("broadcast over a 25-node tree at 100 operations per second with 100 ms
     return outcome.latencies.find(({ f, type }) => f === "read" && type === "ok")!.quantilesMs;
   };
 
-  it("completes reads instantly with --delivery exact", async () => {
+  it("adds no latency to client reads with `--delivery exact`", async () => {
     expect((await readLatencies("exact"))["1"]).toBeLessThan(0.001);
   });
 

@@ -64,7 +64,7 @@ describe("nemesisSchedule", () => {
     );
   });
 
-  it("kills at most half of the nodes and restarts the same ones", () => {
+  it("kills at most half of the nodes at a time and then restarts them", () => {
     const faultEvents = scheduleOf(["kill"]);
     for (let i = 0; i + 1 < faultEvents.length; i += 2) {
       expect(faultEvents[i + 1]!.nodes).toEqual(faultEvents[i]!.nodes);
@@ -102,7 +102,8 @@ describe("randomPartition", () => {
         const nodes = Array.from({ length: count }, (_, i) => `n${i}`);
         const { cuts, what } = randomPartition(nodes, false, seededRandom(seed));
         expect(cuts.length).toBeGreaterThan(0);
-        // A three-node ring is asymmetric: each node receives only from the next.
+        // Skip the three-node ring partition, whose links are one-way: each node receives from only
+        // one neighbor.
         if (count === 3 && what.startsWith("majorities-ring")) return;
         const names = new Set(cuts.map((cut) => cut.join()));
         expect(cuts.every(([from, to]) => names.has([to, from].join()))).toBe(true);
@@ -123,8 +124,8 @@ describe("randomPartition", () => {
     );
   });
 
-  // Each node normally reaches a bare majority of the cluster. Symmetric links make that impossible
-  // with 7 or 11 nodes, so those majorities have one extra node.
+  // Each node normally reaches the smallest possible majority. With 7 or 11 nodes, this cannot be
+  // arranged with two-way links, so each node reaches one more.
   it.each([
     [3, 2],
     [4, 3],
@@ -135,7 +136,7 @@ describe("randomPartition", () => {
     [10, 6],
     [25, 13],
   ])(
-    "lets each node in a %i-node ring receive from a different majority of %i nodes",
+    "a ring partition of %i nodes lets each node receive messages from a different majority (%i nodes)",
     (count, majoritySize) => {
       const nodes = Array.from({ length: count }, (_, i) => `n${i}`);
       const rings = Array.from({ length: 50 }, (_, seed) =>

@@ -47,7 +47,7 @@ function createNetwork(changes: Partial<TestPlan> = {}) {
 }
 
 describe("latency", () => {
-  it("delays node and service messages but not client messages", async () => {
+  it("applies latency to all messages except those to or from clients", async () => {
     const { send, settle, arrivals } = createNetwork({
       latency: { meanMs: 100, distribution: "constant" },
     });
@@ -61,7 +61,7 @@ describe("latency", () => {
     expect(at).toEqual({ 0: 100, 1: 100, 2: 100, 3: 0, 4: 0 });
   });
 
-  it("delays a node's message even if the node uses a client's name as src", async () => {
+  it("applies network latency to a node's message even if its src field names a client", async () => {
     const { send, settle, arrivals } = createNetwork({
       latency: { meanMs: 100, distribution: "constant" },
     });
@@ -144,7 +144,7 @@ describe("loss and duplication", () => {
     expect(events).toHaveLength(8);
   });
 
-  it("drops the same messages on a link regardless of other traffic", async () => {
+  it("traffic on other links does not change which messages a link drops", async () => {
     const alone = createNetwork(faults);
     for (let i = 0; i < 50; i++) alone.send("n0", "n1");
     await alone.settle();
@@ -180,7 +180,7 @@ describe("partitions", () => {
     ]);
   });
 
-  it("drops a partitioned node's message even if the node uses a client's name as src", async () => {
+  it("drops a message from a partitioned node even if its src field contains a client's name", async () => {
     const { send, settle, network, events } = createNetwork();
     network.partition([["n0", "n1"]]);
     send("c0", "n1", "n0");

@@ -35,7 +35,10 @@ function timeBroadcaster(node: Node): void {
   });
 }
 
-/** One example of each rule kind, without the `carrying` filter that nodes do not support. */
+/**
+ * One example of each kind of fault rule. The `carrying` filter is removed because the workbench
+ * does not support it.
+ */
 const EXAMPLES: readonly Rule[] = examplePlan().rules.map((rule) => {
   const { carrying: _, ...rest } = { carrying: undefined, ...rule };
   return rest;

@@ -37,7 +37,7 @@ test.each([
     expect(graph[node]!.join(" ")).toBe(others);
 });
 
-test("gives a single node no neighbors, and omits it from the line topology", () => {
+test("for a one-node cluster, the line topology is empty and the others list the node without neighbors", () => {
   for (const name of TOPOLOGIES)
     expect(topologyOf(name, ["n7"])).toEqual(name === "line" ? {} : { n7: [] });
 });

@@ -75,7 +75,7 @@ class Pair {
     this.#events!.send({ src: node, dest: src, body: response });
   }
 
-  /** Responds to `init` without swapping src and dest. */
+  /** Simulates a buggy node that forgets to swap `src` and `dest` when responding to `init`. */
   respondToSelf(node: string): void {
     const { src, dest, body } = this.received[node]![0]!;
     const response = { type: "init_ok", in_reply_to: body.msg_id! };
@@ -107,7 +107,7 @@ describe("message buffering before init", () => {
       expect(await started).toBe(undefined);
     }));
 
-  it("stops buffering once the node sends any message", () =>
+  it("stops buffering messages for a starting node once that node sends a message", () =>
     run(async (pair) => {
       const started = pair.supervisor.start();
       await pair.arrive();
@@ -119,7 +119,7 @@ describe("message buffering before init", () => {
       expect(await started).toBe(undefined);
     }));
 
-  it("buffers peer messages again after a restart", () =>
+  it("buffers peer messages for a restarted node until it responds to init", () =>
     run(async (pair) => {
       const started = pair.supervisor.start();
       await pair.arrive();
@@ -149,7 +149,7 @@ describe("message buffering before init", () => {
       expect(pair.crashes).toEqual([]);
     }));
 
-  it("drops further messages once the buffer is full", () =>
+  it("drops messages to a starting node once its startup buffer is full", () =>
     run(async (pair) => {
       const started = pair.supervisor.start();
       await pair.arrive();
@@ -218,7 +218,7 @@ describe("init", () => {
     }));
 });
 
-it("accepts a known node or client as src and rejects unknown names", () =>
+it("accepts a message only if its `src` field names a known node or client", () =>
   run(async (pair) => {
     const started = pair.supervisor.start();
     await pair.arrive();

@@ -40,7 +40,7 @@ function start(mode: string, options?: ConstructorParameters<typeof HostedNode>[
 }
 
 describe("processHost", () => {
-  it("exchanges messages with a node and preserves its output lines", async () => {
+  it("exchanges messages with a node and keeps the raw JSON line of each response", async () => {
     const node = start("good");
     for (let i = 0; i < 1000; i++) node.send("echo", { echo: `é ${i}` });
     await eventually(() => node.messages.length === 1001);
@@ -192,7 +192,7 @@ describe("startup failures", () => {
 });
 
 describe("invalid output", () => {
-  it("reports the line number, truncated text and reason", async () => {
+  it("reports each invalid output line with its line number, an excerpt and the reason", async () => {
     const node = start("garbage");
     await eventually(() => node.bad.length === 5);
     expect(node.bad.map(({ line, text }) => [line, text.slice(0, 30)])).toEqual([
@@ -228,7 +228,7 @@ describe("invalid output", () => {
     expect(node.bad).toEqual([]);
   });
 
-  it("records the actual sender when src names another node", async () => {
+  it("records the real sender of a message whose src field is forged", async () => {
     const node = start("forged");
     await eventually(() => node.messages.some(({ src }) => src === "n9"));
     const forged = node.messages.findIndex(({ src }) => src === "n9");
@@ -271,7 +271,7 @@ describe("invalid output", () => {
 });
 
 describe("unresponsive programs", () => {
-  it("reports nothing for a node that produces no output", async () => {
+  it("reports no messages, errors or crashes for a node that produces no output", async () => {
     const node = start("silent");
     node.send("echo");
     await node.host.stop();

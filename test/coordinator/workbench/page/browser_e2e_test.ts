@@ -66,7 +66,7 @@ test("draws a dropped message in the error color and labels it with the reason",
   expect(dropColumns).toBeGreaterThan(10);
 });
 
-test("highlights a single dropped message in a log that spans several data blocks", async () => {
+test("highlights the only dropped message in a log of 15,000 messages", async () => {
   const sent = Array.from({ length: 15_000 }, (_, i) => event(i, i / 5000, "sent"));
   const arrived = sent.map(({ id }) =>
     event(id, 3 + id / 15_000, id === 7500 ? "lost" : "received"),

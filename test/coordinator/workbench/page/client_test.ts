@@ -41,7 +41,7 @@ describe("Messages", () => {
     ]);
   });
 
-  test("records a separate delivery for each duplicate", async () => {
+  test("records a separate delivery for each copy of a duplicated message", async () => {
     const { deliveries } = await read([
       event(0, 1, "sent"),
       event(0, 1.25, "duplicated"),
@@ -83,7 +83,7 @@ describe("Messages", () => {
     expect([...search(messages, "n0 n1")!]).toEqual([1, 1]);
   });
 
-  test("finds only exact values for a query that starts with =, ignoring message IDs", async () => {
+  test("a search that starts with = matches exact values and ignores message IDs", async () => {
     const bodies: Json[] = [
       { type: "broadcast", message: 10, msg_id: 3 },
       { type: "broadcast", message: 100, msg_id: 10 },
@@ -108,8 +108,8 @@ describe("Messages", () => {
     expect(found("=null")).toEqual([4]);
     expect(found('=[1,10,{"deep":"ten"}]')).toEqual([3]);
     expect([found(`=${2n ** 60n + 1n}`), found(`=${2n ** 60n}`)]).toEqual([[8], []]);
-    // Truncating a body must not create false matches, either on the leading digits of 1234567 or
-    // on the appended character count.
+    // A truncated message body ends with its original length. The search must match neither that
+    // length nor a number that was cut short (1234 from 1234567).
     expect(found("=1234")).toEqual([]);
     expect(found(`=${JSON.stringify(bodies[6]).length}`)).toEqual([]);
   });
@@ -134,7 +134,7 @@ describe("lanesOf", () => {
   const metadata = { endS: 1, nodes: ["n0", "n1"], services: ["lin-kv"], faults: [] };
   const names = ["c10", "n1", "lin-kv", "c9", "n0"];
 
-  test("orders nodes before services, and can show, merge or hide clients", () => {
+  test("lists nodes before services, and gives clients separate lanes, one shared lane or no lane", () => {
     expect(lanesOf(names, metadata, "separate").names).toEqual(["n0", "n1", "lin-kv", "c9", "c10"]);
     expect(lanesOf(names, metadata, "shared")).toEqual({
       names: ["n0", "n1", "lin-kv", "clients"],

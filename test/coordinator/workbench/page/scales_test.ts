@@ -12,7 +12,7 @@ const valuesOf = (scale: ReturnType<typeof logScale>): number[] =>
   scale.ticks.map(({ value }) => value);
 
 describe("logScale", () => {
-  test("puts zero on a separate row below all positive values", () => {
+  test("plots zero at its own tick, below all positive values", () => {
     const { toY, ticks } = logScale([0, 2000, 5000]);
     const zero = ticks.find(({ value }) => value === 0)!;
     expect(toY(0)).toBe(zero.at);
@@ -20,7 +20,7 @@ describe("logScale", () => {
     expect(zero.at).toBeLessThan(PLOT_BOTTOM);
   });
 
-  test("reserves no space for zero when all values are positive", () => {
+  test("omits zero from a logarithmic axis when all values are positive", () => {
     const { toY, ticks } = logScale([2, 5000]);
     expect(ticks.map(({ value }) => value)).toEqual([1, 10, 100, 1000, 10_000]);
     expect(toY(1)).toBeCloseTo(PLOT_BOTTOM);
@@ -33,11 +33,11 @@ describe("logScale", () => {
     expect(valuesOf(logScale([10]))).toEqual([10, 20, 50, 100]);
   });
 
-  test("has a single tick when all values are zero", () => {
+  test("shows a single axis tick when all values are zero", () => {
     expect(valuesOf(logScale([0, 0]))).toEqual([0]);
   });
 
-  test("maps each tick value to the tick's position", () => {
+  test("places each axis tick at the y coordinate that toY() returns for its value", () => {
     for (const scale of [logScale([0, 3, 70]), logScale([1e-3, 1e4]), linearScale([0, 17])]) {
       for (const { value, at } of scale.ticks) expect(scale.toY(value)).toBe(at);
     }

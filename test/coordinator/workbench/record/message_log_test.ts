@@ -81,7 +81,7 @@ test("filters messages when searching for an integer, but returns all messages f
   expect([...lookUp("é")]).toHaveLength(6);
 });
 
-test("buffers at most one batch and skips a truncated last line", () => {
+test("writes the log in bounded chunks and ignores a truncated last line when reading it back", () => {
   const directory = mkdtempSync(join(tmpdir(), "message-log-"));
   try {
     const path = join(directory, "messages.jsonl");

@@ -20,7 +20,7 @@ const envelope = (id: number, src: string, dest: string): Envelope => ({
 
 const NODE: Endpoint = { kind: "node", deliver: () => {} };
 
-test("counts client messages separately and treats services as servers", () => {
+test("counts client and server traffic separately, with messages to lin-kv as server traffic", () => {
   const tally = new NetTally();
   for (const each of [
     envelope(0, "c1", "n0"),

@@ -79,7 +79,7 @@ test("lists at most three additions that may have been lost and counts the rest"
   ]);
 });
 
-test("does not suggest a cause when the outcome of some additions is unknown", () => {
+test("does not guess why a counter value is wrong if some additions have an unknown outcome", () => {
   expect(explain([...add(0, 1000, 2), ...add(2, 3000, 9, "info"), ...final(1, 20_000, 0)])).toEqual(
     [
       "acknowledged: n0 2 (1 addition); total 2",

@@ -95,7 +95,7 @@ test("finds values of any type in nested fields and object keys", () => {
   expect(trace(records, { a: 1, b: 2 }).legs).toEqual(["n0 n1 1 1"]);
 });
 
-test("ignores counters and message IDs that happen to equal the value", () => {
+test("ignores counters and message IDs that happen to equal the value being traced", () => {
   const events = [
     messageEvents(0, "n2", "n1", 1, gossip([5], { round: 7 })),
     messageEvents(1, "c1", "n0", 10, broadcast(7)),
@@ -106,7 +106,7 @@ test("ignores counters and message IDs that happen to equal the value", () => {
   expect(trace(events)).toEqual({ learned: ["c1 n0", "n0 n1"], legs: ["n0 n1 1 1"] });
 });
 
-test("ignores a value nested inside a client request", () => {
+test("does not trace a value that appears only in a nested field of a client request", () => {
   const poll = { type: "poll", offsets: { "3": 7 } };
   expect(trace([messageEvents(0, "c1", "n0", 10, poll)])).toEqual({ learned: [], legs: [] });
 });

@@ -66,7 +66,7 @@ test("splits a long description at sentence boundaries but not at an ellipsis", 
   ]);
 });
 
-describe("report of a valid run", () => {
+describe("report for a passing run", () => {
   const plan = { expectations: parseExpectations("ok-count>1"), faults: badLinks(0.05) };
   const lines = report(recordOf({ history, plan }), workloadOf(), { directory: "store/7" });
 
@@ -87,7 +87,7 @@ describe("report of a valid run", () => {
   });
 });
 
-describe("report of a lost element", () => {
+describe("failure report for a lost broadcast value", () => {
   const partition = { faultEvents: [{ atNs: 15e6, f: "cut" as const, what: "n2 is alone" }] };
 
   const origin = messageEvents(0, "c1", "n0", 10, broadcast);
@@ -103,7 +103,7 @@ describe("report of a lost element", () => {
     ]);
   });
 
-  test("names the nodes that the element was never sent to", () => {
+  test("lists the nodes to which a lost element was never sent", () => {
     expect(path(partition, origin, toOne)).toEqual([
       "n0 received it from client c1 at 0.011 s",
       "n0 forwarded it to n1 (0.012 s)",
@@ -155,7 +155,7 @@ describe("report of a lost element", () => {
     ]);
   });
 
-  test("notes when no message contains the element as plain JSON", () => {
+  test("says so in the report if the lost value cannot be found in any message between nodes", () => {
     expect(
       path(
         partition,
@@ -166,7 +166,7 @@ describe("report of a lost element", () => {
   });
 });
 
-test("draws conflicting transactions with the names used in the description", () => {
+test("uses the same transaction labels in the diagram as in the description of the anomaly", () => {
   const cycle =
     "T0 appended 1 (key 9), T1 appended 2 after it; T1 appended 3 (key 8), T0 appended 4 after it. So T0 precedes itself, a contradiction. [T0: process 0, events 0 to 2; T1: process 1, events 1 to 3]";
   const [a, b] = [

@@ -19,7 +19,7 @@ test("omits availability when there were no operations", () => {
   expect(row("operations", recordOf())).toBe("none");
 });
 
-test("names faults scheduled after the time limit and suggests --nemesis-interval", () => {
+test("lists faults that were scheduled too late to occur and suggests --nemesis-interval", () => {
   const nemesis = { faults: ["pause", "kill"] as const, intervalMs: 1e9 };
   const short = recordOf({ plan: { nemesis, timeLimitMs: 1000 } });
   const after = "was scheduled after the time limit (see --nemesis-interval)";

@@ -1,5 +1,5 @@
 /**
- * Tests the metrics available to expectations.
+ * Tests the metrics on which performance targets (expectations) can be set.
  *
  * @module
  */

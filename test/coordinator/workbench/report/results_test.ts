@@ -15,7 +15,8 @@ import { recordedRuns, type RecordedCounts } from "../oracle_runs.ts";
 const runs = recordedRuns();
 
 describe("recorded Maelstrom runs", () => {
-  test("loads more than 40 recorded runs", () => expect(runs.length).toBeGreaterThan(40));
+  test("the fixtures contain more than 40 runs recorded by Maelstrom", () =>
+    expect(runs.length).toBeGreaterThan(40));
 
   test.for(runs)(
     "matches Maelstrom's statistics, availability and message counts for $name",

@@ -41,7 +41,7 @@ test("a run without problems is valid", () => {
   expect(results).toMatchObject({ "valid?": true, seed: "7", hearsay: "1.2.3", complaints: [] });
 });
 
-test("marks the run as invalid or unknown if the workload's checker does", () => {
+test("propagates an 'invalid' or 'unknown' verdict from the workload's checker to the run", () => {
   const lost = { anomaly: "lost", what: "7 is lost", events: [0], value: 7 };
   const failed = workloadOf({ valid: false, problems: [lost], results: { "lost-count": 1 } });
   expect(check(recordOf({ history: validHistory }), failed)).toMatchObject({
@@ -52,7 +52,7 @@ test("marks the run as invalid or unknown if the workload's checker does", () =>
   expect(check(recordOf(), workloadOf({ valid: "unknown" })).valid).toBe("unknown");
 });
 
-test("a crash invalidates the run and its last log lines appear in the results", () => {
+test("a crash fails the run, and the results include the crashed node's last log lines", () => {
   const { valid, problems, results } = check(recordOf({ history: validHistory, crashes: [crash] }));
   expect(valid).toBe(false);
   expect(problems[0]!.what).toBe("n1 exited unexpectedly at 2.500 s: exit code 1");
@@ -81,7 +81,7 @@ test("a malformed response invalidates the run only in strict mode", () => {
 describe("success requirements", () => {
   const history = [...validHistory, ...operation(0, "cas", [4, 5], 1, 1, { type: "fail" })];
 
-  test("requires each operation type to succeed at least once unless it is exempt", () => {
+  test("fails a run in which an operation type never succeeds, unless the workload exempts that type", () => {
     const { valid, problems } = check(recordOf({ history }));
     expect(valid).toBe(false);
     expect(problems).toEqual([
@@ -94,7 +94,7 @@ describe("success requirements", () => {
     expect(check(recordOf({ history }), workloadOf({ unchecked: ["cas"] })).valid).toBe(true);
   });
 
-  test("explains an inconclusive result by first listing the operation types that never succeeded", () => {
+  test("lists operation types that never succeeded before other reasons for an inconclusive result", () => {
     const refused = history.map((event) =>
       event.type === "fail" ? { ...event, error: ["not-supported", "not now"] } : event,
     );
@@ -135,7 +135,7 @@ describe("success requirements", () => {
   });
 });
 
-test("an unmet expectation or a missing metric invalidates the run", () => {
+test("fails the run if an --expect threshold is not met or refers to a missing metric", () => {
   const expectations = parseExpectations("p50<400,workload.lost-count=0,latency.max<100");
   const workload = workloadOf({ results: { "stable-latencies": { "0.5": 512 } } });
   const { valid, problems, results } = check(
@@ -163,7 +163,7 @@ describe("aborted runs", () => {
     problems: [{ anomaly: "lost", what: "7", events: [] }],
   });
 
-  test("returns an invalid verdict and skips metric checks when a node fails to start", () => {
+  test("fails the run and skips metric checks when a node does not start", () => {
     const abortReason = "n1 did not respond to init within 10 s";
     const record = recordOf({ abortReason, plan: { expectations, availability: 1 } });
     const { valid, problems } = check(record, workloadOf({ valid: "unknown" }));
@@ -179,7 +179,7 @@ describe("aborted runs", () => {
     expect([valid, found]).toEqual(["unknown", [INTERRUPTED]]);
   });
 
-  test("returns an invalid verdict if a node crashed before the interrupt", () => {
+  test("marks an interrupted run as failed if a node had already crashed", () => {
     const record = recordOf({ abortReason: INTERRUPTED, crashes: [crash] });
     const { valid, found } = check(record, invalid);
     expect([valid, found]).toEqual([false, ["crash", INTERRUPTED]]);

@@ -40,8 +40,8 @@ function echo(node: Node): void {
 }
 
 /**
- * Creates a node that responds after `ms` milliseconds. It sends the response directly, because the
- * node library would suppress a late one.
+ * Creates a node that responds after `ms` milliseconds. It uses `send` instead of `reply`, because
+ * `reply` drops responses to expired requests.
  */
 function respondAfter(ms: number, slowCount = Infinity): NodeProgram {
   return (node) => {
@@ -101,10 +101,10 @@ describe("clients", () => {
   });
 
   it.each(["exact", "maelstrom"] as const)(
-    "reports a response sent after its client has closed (--delivery %s)",
+    "reports a node that responds to a client that has already closed (--delivery %s)",
     async (delivery) => {
-      // Only the first request is slow. Its client closes when the thread starts the next
-      // operation.
+      // Delay only the first response, so that it arrives after the client has timed out and
+      // closed.
       const late = respondAfter(5500, 1);
       const tested = await run({ nodes: ["n0"], delivery, timeLimitMs: 20_000 }, late);
       const { problems, record } = tested.outcome;
@@ -130,7 +130,7 @@ describe("clients", () => {
     },
   );
 
-  it("does not match a duplicate response to the next request", async () => {
+  it("does not mistake a duplicate response for the response to the next request", async () => {
     const tested = await run({ nodes: ["n0"], concurrency: 1, rate: 100 }, (node) => {
       node.on("echo", async (request) => {
         const response = { type: "echo_ok", echo: request.body["echo"] };
@@ -216,7 +216,7 @@ describe("early termination", () => {
     expect(tested.outcome.record.crashes[0]!.how).toMatch(/uncaught error/);
   });
 
-  it("aborts with an unknown verdict when interrupted", async () => {
+  it("stops and reports the verdict 'unknown' when interrupted", async () => {
     const abort = new AbortController();
     const plan = { ...ECHO, timeLimitMs: 60_000 };
     const { outcome } = await testInVirtualTime({

@@ -18,13 +18,13 @@ function step(body: Body, current: Json | undefined): KeyValueStep {
 }
 
 describe("read", () => {
-  test("returns the stored value, including null", () => {
+  test("a read returns the stored value even if that value is null", () => {
     const read = { type: "read", key: "x" };
     expect(step(read, [1])).toEqual({ response: { type: "read_ok", value: [1] } });
     expect(step(read, null)).toEqual({ response: { type: "read_ok", value: null } });
   });
 
-  test("fails with error 20 when the key does not exist", () => {
+  test("reading a missing key fails with key-does-not-exist (code 20)", () => {
     const response = { type: "error", code: 20, text: "key does not exist" };
     expect(step({ type: "read", key: "x" }, undefined)).toEqual({ response });
   });
@@ -77,7 +77,7 @@ describe("cas", () => {
     expect(step(cas(1, 2, create), 3).response["code"]).toBe(22);
   });
 
-  test("fails with error 20 if the key is missing and create_if_not_exists is not set", () => {
+  test("cas fails with key-does-not-exist if the key is missing and create_if_not_exists is not set", () => {
     for (const create of [{}, { create_if_not_exists: false }, { create_if_not_exists: null }]) {
       const response = { type: "error", code: 20, text: "key does not exist" };
       expect(step(cas(null, 2, create), undefined)).toEqual({ response });
@@ -113,8 +113,11 @@ describe("invalid requests", () => {
     },
   );
 
-  test.each(["ts", "toString", ""])("rejects the unknown type %j with error 10", (type) => {
-    const refused = keyValueRequest(request("n0", { type, key: 1 }));
-    expect(refused).toMatchObject({ kind: "refused", response: { type: "error", code: 10 } });
-  });
+  test.each(["ts", "toString", ""])(
+    "rejects the unknown request type %j with error code 10 (not-supported)",
+    (type) => {
+      const refused = keyValueRequest(request("n0", { type, key: 1 }));
+      expect(refused).toMatchObject({ kind: "refused", response: { type: "error", code: 10 } });
+    },
+  );
 });

@@ -107,7 +107,7 @@ describe("two replicas", () => {
   });
 });
 
-test("replicas converge under read-only traffic", () => {
+test("replicas converge after writes stop, as long as reads continue", () => {
   fc.assert(
     fc.property(fc.array(anyStoreRequest(), { maxLength: 60 }), fc.string(), (messages, seed) => {
       const store = new LwwKv(5);

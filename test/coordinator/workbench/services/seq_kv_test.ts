@@ -38,7 +38,7 @@ function storeWithWrites(last: number): Clients {
 }
 
 describe("stale reads by a new client", () => {
-  test("reads any of the last 32 states but none older", () => {
+  test("a read may return any of the last 32 values, but never an older one", () => {
     const last = 100;
     const random = seededRandom("1");
     const seen = new Set<Json | undefined>();
@@ -49,7 +49,7 @@ describe("stale reads by a new client", () => {
     expect([...seen].toSorted((a, b) => Number(b) - Number(a))).toEqual(kept);
   });
 
-  test("may report an existing key as missing", () => {
+  test("a stale read may report an existing key as missing", () => {
     expect(storeWithWrites(1).read("n1", "x", OLDEST)).toBeUndefined();
     expect(storeWithWrites(1).read("n1", "x", NEWEST)).toBe(1);
   });
@@ -76,7 +76,7 @@ describe("per-client ordering", () => {
     expect(clients.read("n1", "x", OLDEST)).toBe(5);
   });
 
-  test("shows a client its own write and all earlier writes", () => {
+  test("a client's reads reflect its own write and all writes that preceded it", () => {
     const clients = storeWithWrites(10);
     clients.write("n1", "y", 1, OLDEST);
     expect(clients.read("n1", "y", OLDEST)).toBe(1);
@@ -113,13 +113,13 @@ describe("operations that change nothing", () => {
     expect(clients.read("n2", "x", NEWEST)).toBe(2);
   });
 
-  test("may apply a compare-and-set that changes nothing to an older state", () => {
+  test("may evaluate a no-op compare-and-set against a stale state", () => {
     const clients = storeWithWrites(10);
     expect(clients.cas("n1", "x", 5, 5, () => 0.5)).toEqual({ type: "cas_ok" });
     expect(clients.read("n0", "x", NEWEST)).toBe(10);
   });
 
-  test("may reject a compare-and-set based on an older state", () => {
+  test("a compare-and-set can fail because the store evaluates it against stale data", () => {
     const clients = storeWithWrites(10);
     expect(clients.cas("n1", "x", 10, 11, OLDEST)).toMatchObject({ code: 20 });
     expect(clients.cas("n1", "x", 10, 11, () => 0.5)).toMatchObject({ code: 22 });
@@ -135,7 +135,7 @@ describe("operations that change the state", () => {
     expect(clients.read("n1", "x", OLDEST)).toBe(10);
   });
 
-  test("updates the newest state when a write restores an earlier value", () => {
+  test("a write that sets a key back to an earlier value is visible to an up-to-date read", () => {
     const clients = storeWithWrites(10);
     clients.write("n1", "x", 5, NEWEST);
     expect(clients.read("n0", "x", NEWEST)).toBe(5);

@@ -123,7 +123,7 @@ function reads(src: string, atMs = 100): ScheduledRequest[] {
   return Array.from({ length: 5 }, (_, n) => ({ atMs: atMs + n, src, dest: "seq-kv", body: read }));
 }
 
-describe("stale reads chosen by the seed", () => {
+describe("determinism of stale reads", () => {
   const writes: ScheduledRequest[] = Array.from({ length: 20 }, (_, n) => ({
     atMs: n,
     dest: "seq-kv",
@@ -143,13 +143,13 @@ describe("stale reads chosen by the seed", () => {
     expect(await readBy(messages, "1")).not.toEqual(await readBy(messages, "2"));
   });
 
-  test("picks a random state for each request, so repeated reads eventually return the newest value", async () => {
+  test("serves each read from a random recent state, so repeated reads eventually return the newest value", async () => {
     const repeatedReads = Array.from({ length: 40 }, (_, n) => reads("n1", 100 + 10 * n)).flat();
     for (const seed of ["1", "2", "3", "4", "5"])
       expect((await readBy([...writes, ...repeatedReads], seed)).at(-1)).toBe(19);
   });
 
-  test("gives each sender an independent random stream", async () => {
+  test("one node's reads do not affect which stale values another node sees", async () => {
     const alone = await readBy([...writes, ...reads("n1")], "1");
     expect(await readBy([...writes, ...reads("n9", 50), ...reads("n1")], "1")).toEqual(alone);
   });

@@ -87,7 +87,7 @@ test("the same seed gives the same operations", () => {
   expect(one).toEqual(other);
 });
 
-test("keeps polling for a lost message and reports it as a lost write", () => {
+test("reports a lost write when repeated polls never return an acknowledged message", () => {
   const lossy = logNode();
   const node: StubNode = (content) => {
     const response = lossy(content);
@@ -148,7 +148,7 @@ describe("LogClient", () => {
   const poll = { f: "poll", value: [["poll"]] };
   const send = { f: "send", value: [["send", "a", 1]] };
 
-  test("ignores committed offsets and commits after each poll in compat mode", () => {
+  test("in compat mode, starts at offset 0 regardless of committed offsets and sends a commit after each poll", () => {
     expect(requestsFor("compat", assign, poll, poll)).toEqual([
       { type: "list_committed_offsets", keys: ["a", "b"] },
       { type: "poll", offsets: { a: 0, b: 0 } },
@@ -174,7 +174,7 @@ describe("LogClient", () => {
     });
   });
 
-  test("seeks to offset 0 when an assignment has the 'from the beginning' hint", () => {
+  test("polls from offset 0 after an assign operation with the 'from the beginning' hint", () => {
     const again = { ...assign, hint: "from the beginning" };
     expect(requestsFor("compat", assign, poll, again, poll).at(-2)).toEqual({
       type: "poll",
@@ -228,7 +228,7 @@ test("lists a poll timeout in the info-txn-causes field of the results", () => {
   });
 });
 
-test("returns an unknown verdict with a reason when the history is malformed", () => {
+test("returns the verdict 'unknown' and a reason when the history is malformed", () => {
   const { valid, problems } = kafka(PLAN).check(done(0, "send", "nonsense"));
   expect(valid).toBe("unknown");
   expect(problems[0]!.what).toContain("invalid history");

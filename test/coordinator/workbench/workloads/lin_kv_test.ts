@@ -79,7 +79,7 @@ describe("generator", () => {
     ]);
   });
 
-  test("keeps using the same key when a single group has more than 20 threads", () => {
+  test("uses only one key when all client threads form a single group of more than 20", () => {
     const nodes = Array.from({ length: 25 }, (_, at) => `n${at}`);
     expect(keysOf(generate({ ...PLAN, nodes, concurrency: 50 }, 5).flat())).toEqual([0]);
   });
@@ -117,11 +117,11 @@ describe("client", () => {
     ["read", { type: "read_ok", value: 1, key: 3 }],
     ["write", { type: "cas_ok" }],
     ["cas", { type: "cas_ok", value: 1 }],
-  ])("rejects the %s response %j", (f, response) => {
+  ])("rejects a malformed response to a %s request: %j", (f, response) => {
     expect(() => performWith(f, [3, [1, 2]], response)).toThrow(MalformedResponseError);
   });
 
-  test("times out after ten times the mean latency, with a minimum of one second", () => {
+  test("sets the request timeout to ten times the mean latency, with a minimum of one second", () => {
     expect([0, 100, 500].map(waitMs)).toEqual([1000, 1000, 5000]);
   });
 });
@@ -180,7 +180,10 @@ function waitMs(meanMs: number) {
   return linKv({ ...PLAN, latency: { meanMs, distribution: "constant" } }).timeoutMs;
 }
 
-/** Checks a history in which key 3 is written and process 1 then gets key-does-not-exist. */
+/**
+ * Runs the checker on a history in which key 3 is written and a later operation fails with a
+ * key-does-not-exist error.
+ */
 function checkMissingKey(judgement: CheckMode, f: string, value: Json) {
   const error = ["key-does-not-exist", "?"];
   const [invoked, ended] = done(1, f, value, value, "fail");

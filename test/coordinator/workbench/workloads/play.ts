@@ -35,7 +35,9 @@ export interface PlayResult {
 /** Time between operations. */
 const STEP_NS = 10 * NS_PER_MS;
 
-/** Step limit for the final phase, equivalent to 10 s for each of ten threads. */
+/**
+ * Maximum number of steps in the final phase. This allows ten threads 10 s of simulated time each.
+ */
 const FINAL_STEPS_MAX = 10_000;
 
 export function play(

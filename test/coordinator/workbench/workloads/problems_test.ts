@@ -1,5 +1,5 @@
 /**
- * Tests the problem descriptions of the echo, unique-ids, set and counter workloads.
+ * Tests how the echo, unique-ids, set and counter workloads describe the anomalies that they find.
  *
  * @module
  */
@@ -49,7 +49,7 @@ test("reports when a lost element was acknowledged, when it was last read and wh
   ]);
 });
 
-test("describes lost elements that were never read or never acknowledged", () => {
+test("explains the loss of an element that was acknowledged but never read, or read but never acknowledged", () => {
   const never = [...done(0, "add", 7), ...done(0, "read", null, [], "ok", final)];
   expect(checkCompat(gSet, never).problems).toMatchObject([
     {
@@ -94,7 +94,7 @@ test("limits the number of lost elements listed and reports the total", () => {
   expect(new Set(problems.map(({ anomaly }) => anomaly))).toEqual(new Set(["lost"]));
 });
 
-test("returns an unknown verdict with operation counts when no element became permanently visible", () => {
+test("returns 'unknown' and reports operation counts if no added element is ever read consistently", () => {
   const { valid, problems } = checkCompat(broadcast, done(0, "broadcast", 1, 1, "info"));
   expect(valid).toBe("unknown");
   const what = "no stable elements: 1 adds invoked, 0 acknowledged, 0 successful reads";

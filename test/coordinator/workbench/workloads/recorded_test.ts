@@ -46,7 +46,7 @@ describe.each(runs)("$name", ({ factory, history, recorded }) => {
     expect(normalizeResults(results)).toEqual(normalizeResults(recorded));
   });
 
-  test("reports problems that refer to existing history events if the run did not pass", () => {
+  test("reports problems only for runs that did not pass, and cites only events that are in the history", () => {
     expect(valid).toBe(recorded["valid?"]);
     expect(problems.length > 0).toBe(valid !== true);
     for (const { what, events } of problems) {
@@ -75,8 +75,9 @@ function check(factory: WorkloadFactory, history: readonly HistoryEvent[]) {
 }
 
 /**
- * Normalizes results for comparison with Maelstrom's. Ignores history indexes (which Maelstrom also
- * assigns to fault events), the order of echo errors and the order of equally stale elements.
+ * Normalizes results for comparison with Maelstrom's. Removes history indexes, which differ because
+ * Maelstrom also numbers fault events. Also ignores the order of echo errors and of set elements
+ * with equal latency.
  */
 function normalizeResults({ "worst-stale": worstStale, errors, ...rest }: Results): object {
   const stale = (worstStale ?? []) as readonly Results[];

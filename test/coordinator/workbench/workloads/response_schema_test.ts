@@ -93,7 +93,7 @@ test.each<[string, ResponseSchema, unknown, string]>([
     [1, "2", 3],
     'value must be an array of two items, got [1,"2",3]',
   ],
-])("reports the path to %s", (_, schema, value, reason) => {
+])("the validation error includes the path to %s", (_, schema, value, reason) => {
   expect(validationError({ ...common, value }, { value: schema })).toContain(reason);
 });
 

@@ -32,15 +32,18 @@ function asInvocation(next: Next): Invocation {
 test.each([
   [broadcast, "broadcast"],
   [gSet, "add"],
-] as const)("set workloads generate 50% reads and add consecutive integers", (factory, add) => {
-  const invocations = generate(factory(DEFAULT_PLAN));
-  const added = invocations.filter(({ f }) => f === add).map(({ value }) => value);
-  expect(added).toEqual(Array.from(added, (_, at) => at));
-  const reads = invocations.filter(({ f }) => f === "read");
-  expect(reads.length + added.length).toBe(SAMPLES);
-  expect(reads.length / SAMPLES).toBeCloseTo(1 / 2, 1);
-  expect(reads[0]).toEqual({ f: "read", value: null });
-});
+] as const)(
+  "set workloads generate an even mix of reads and adds, and the added values are consecutive integers",
+  (factory, add) => {
+    const invocations = generate(factory(DEFAULT_PLAN));
+    const added = invocations.filter(({ f }) => f === add).map(({ value }) => value);
+    expect(added).toEqual(Array.from(added, (_, at) => at));
+    const reads = invocations.filter(({ f }) => f === "read");
+    expect(reads.length + added.length).toBe(SAMPLES);
+    expect(reads.length / SAMPLES).toBeCloseTo(1 / 2, 1);
+    expect(reads[0]).toEqual({ f: "read", value: null });
+  },
+);
 
 test.each([
   [pnCounter, 1 / 2, [-5, -4, -3, -2, -1, 0, 1, 2, 3, 4]],
@@ -81,7 +84,7 @@ test("generators are deterministic per seed and share no state", () => {
   }
 });
 
-test("the final phase reads once per thread", () => {
+test("each client thread performs exactly one final read", () => {
   const random = seededRandom("1");
   for (const factory of [broadcast, gSet, gCounter, pnCounter]) {
     const source = factory(DEFAULT_PLAN).finalSource!();

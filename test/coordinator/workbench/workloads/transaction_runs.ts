@@ -39,7 +39,8 @@ export function testRecorded(
       for (const field of ["anomaly-types", "not", "also-not"])
         expect({ [field]: actual[field] }).toEqual({ [field]: expected[field] ?? [] });
       const counts = Object.entries((expected["anomalies"] ?? {}) as Record<string, Json[]>)
-        // Skip cycle counts, since each checker reports only a sample of the cycles.
+        // Do not compare the counts of cycle anomalies, since each checker reports only a sample of
+        // the cycles.
         .filter(([anomaly]) => !/^G(-|0|1c|2)/.test(anomaly))
         .map(([anomaly, cases]) => [anomaly, cases.length]);
       expect(actual["anomaly-counts"]).toMatchObject(Object.fromEntries(counts));

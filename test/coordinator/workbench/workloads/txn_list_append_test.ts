@@ -116,7 +116,7 @@ test("describes a dependency cycle and where its transactions appear in the hist
   ]);
 });
 
-test("reports transaction steps that differ from the request when compat mode cannot reach a verdict", () => {
+test("returns an unknown verdict with an explanation when a response's steps differ from the request's", () => {
   const requested = [["r", 1, null]];
   const history = [
     { process: 0, type: "invoke" as const, f: "txn", value: requested },

@@ -80,7 +80,7 @@ describe("client", () => {
   });
 });
 
-test("reports a read of an unwritten value only in strict mode", () => {
+test("only strict mode reports a read of a value that was never written", () => {
   const history = [
     ...done(0, "txn", [["w", 1, 7]]),
     ...done(1, "txn", [["r", 1, null]], [["r", 1, 7]]),

@@ -17,7 +17,8 @@ const NAMES = ["r1", "r2", "r3"];
 const FAULT_PHASE_MS = 3000;
 
 /**
- * Time to wait after the faults end. It allows for all retransmissions, even at maximum backoff.
+ * Time to wait after the faults end. It is long enough for all retransmissions to complete, even at
+ * maximum backoff.
  */
 const RECOVERY_MS = 30_000;
 
@@ -118,7 +119,7 @@ describe("Endpoint under 30% packet loss", () => {
     expect(times[0.99 * MESSAGES]).toBeLessThanOrEqual(500);
   });
 
-  test("loses about 30% of the messages sent without retransmission", () => {
+  test("does not recover lost messages when retransmission is disabled", () => {
     const times = latenciesMs(true);
     expect(times.length).toBeGreaterThan(0.6 * MESSAGES);
     expect(times.length).toBeLessThan(0.8 * MESSAGES);

@@ -36,7 +36,7 @@ const HEAP_GROWTH_BYTES_MAX = 256 * 1024 * 1024;
 
 const NOISE = randomize(new Uint8Array(1100), seededRandom("noise"));
 
-/** Random bytes that exceed the maximum fragment size. */
+/** A random payload that is larger than the maximum fragment size. */
 const LONG_NOISE = randomize(new Uint8Array(30_000), seededRandom("noise"));
 
 /**
@@ -144,7 +144,7 @@ describe("without encryption", () => {
     const attacker = new Attacker(world, victim, random);
     const before = heapBytes();
     for (let i = 0; i < DATAGRAM_COUNT; i++) {
-      // Connect often at first, to exceed the maximum number of peers that the victim tracks.
+      // Open many connections early in the test to overflow the victim's peer table.
       if (i % (i < 20_000 ? 4 : 100) === 0) attacker.connect();
       attacker.attack();
       if (i % 1000 === 0) world.timers.advance(10);

@@ -101,7 +101,7 @@ test("delivers a message that was sent before the receiving server started", asy
   expect(b.texts).toEqual(["a: hello"]);
 });
 
-test("backs off from an HTTP server that is not a peer until a request arrives from its address", async () => {
+test("backs off from a server that returns HTTP 400 and resumes after a request from that address", async () => {
   let requests = 0;
   const server = createServer((_, response) => {
     requests += 1;

@@ -93,7 +93,7 @@ test("combines messages added in the same event loop turn into one batch with on
   expect(textsOf(batches)).toEqual(["a", "b", "c"]);
 });
 
-test("an entry's list of message kinds omits consecutive duplicates and unlabeled messages", async () => {
+test("records the kinds of an entry's messages, skipping consecutive repeats and messages with no kind", async () => {
   const { outbox, batches } = fixture();
   for (const kind of ["summary", "summary", "update", "summary"]) {
     void outbox.add(Buffer.from("x"), { id: kind, kind });

@@ -91,7 +91,8 @@ test("ignores a datagram from source port 0", async () => {
   const bind = vi.spyOn(Socket.prototype, "bind");
   onTestFinished(() => bind.mockRestore());
   await open("a", { keys: [KEY] });
-  // Sending from port 0 needs a raw socket, so emit the event instead.
+  // Sending from port 0 would require a raw socket, so simulate the datagram by emitting a
+  // `message` event.
   const socket = bind.mock.contexts[0] as Socket;
   const source = { address: "127.0.0.1", family: "IPv4", port: 0, size: 1 };
   expect(() => socket.emit("message", Buffer.of(3), source)).not.toThrow();

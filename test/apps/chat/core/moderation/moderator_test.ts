@@ -113,7 +113,7 @@ describe("Moderator with harmless text", () => {
     "sluttet fagforeningen seg til dykkerne?",
     "afslutningen på kanalen",
     "een kikker in het kanaal",
-    // Latin, Romanian, Indonesian, Vietnamese, Japanese, Turkish, Polish.
+    // Harmless phrases in Latin, Romanian, Indonesian, Vietnamese, Japanese, Turkish and Polish.
     "summa cum laude, annus mirabilis",
     "cum ești?",
     "nggak, tunggu hingga tinggal satu",
@@ -197,7 +197,7 @@ it("produces censored text that passes moderation when checked again", () => {
   );
 });
 
-it("checks messages of the maximum length", () => {
+it("moderates maximum-length messages made of repeated patterns", () => {
   for (const piece of [
     "x",
     "fuck",

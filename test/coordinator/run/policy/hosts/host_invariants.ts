@@ -35,7 +35,7 @@ const CHECK_INTERVAL_MS = 100;
  */
 const TAKEOVER_MS_MAX = LEASE_MS + ABANDONED_MS + COMMAND_TIMEOUT_MS;
 
-/** Maximum number of starts of a crash-looping robot within {@linkcode LOOP_MS}. */
+/** Maximum number of times that a robot in a crash loop may start within {@linkcode LOOP_MS}. */
 const LOOP_STARTS_MAX = 10;
 /** Length of the time window in which a crash-looping robot's starts are counted. */
 const LOOP_MS = 5000;

@@ -1,7 +1,7 @@
 /**
- * A simulated system of hosts that share a run's robots. Node r1 is Redis, and the remaining nodes
- * are hosts. A host that cannot reach Redis may leave its robots running, because robots can do
- * nothing without Redis.
+ * Simulates hosts that divide the robots of a run among themselves. Node r1 acts as Redis, and the
+ * other nodes are hosts. A host that cannot reach Redis is allowed to leave its robots running,
+ * because they can do nothing without Redis.
  *
  * @module
  */

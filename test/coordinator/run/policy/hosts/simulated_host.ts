@@ -59,7 +59,9 @@ interface SimulatedProcess extends RobotProcess {
 export class SimulatedHost implements SystemNode<HostMessage, Operation> {
   readonly capacity: number;
   readonly robots: HostedRobots<SimulatedProcess>;
-  /** Time since which this host has renewed its leases without a failure or delay. */
+  /**
+   * Start of the current period in which all of this host's lease renewals have succeeded on time.
+   */
   healthySinceMs = Infinity;
   /** Time of the last successful lease renewal and heartbeat. */
   lastPollMs = -Infinity;

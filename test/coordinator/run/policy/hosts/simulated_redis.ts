@@ -47,7 +47,10 @@ export class SimulatedRedis {
     if (this.#holder(robot) === holder) this.#leases.delete(robot);
   }
 
-  /** Returns the lease holder of each non-failed robot, or `null` for a free lease. */
+  /**
+   * Pairs each robot with its lease holder, or with `null` if it has none. Robots that have
+   * permanently failed are omitted.
+   */
   holders(_host: string, robots: readonly RobotId[]): [RobotId, string | null][] {
     return robots
       .filter((robot) => !this.#failed.has(robot))

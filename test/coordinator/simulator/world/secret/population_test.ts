@@ -44,7 +44,7 @@ test("derives the initial word assignment from the seed", () => {
   expect(shares("5")).not.toEqual(shares("6"));
 });
 
-test("restarts a robot with only its initial words and increments its generation", () => {
+test("resets a restarted robot to its initial share of the secret and increments its generation number", () => {
   const robots = population();
   expect(robots.robot(1)).toBeUndefined();
   robots.begin(1, 2_000, 2);
@@ -74,7 +74,7 @@ test("allows deleting a robot's share of the secret only if other copies exist",
   expect(robots.replica(0).known.count).toBe(0);
 });
 
-test("does not allow any robot's words to be deleted if each word has only one copy", () => {
+test("refuses to delete a robot's words if they are the only copies", () => {
   const robots = population({ copies: 1 });
   for (let robot = 0; robot < 4; robot++) expect(robots.mayForget(robot)).toBe(false);
 });

@@ -9,8 +9,8 @@ import type { Rule } from "../../../../../robots/faults/plan.ts";
 import { runScenario, type Recording, stepsOf } from "../steps.ts";
 
 /**
- * Runs a scenario whose fault phase lasts until robots are done, and asserts that it has no
- * violations.
+ * Runs a scenario and asserts that no invariant is violated. Faults stay active long enough for the
+ * robots to finish.
  */
 function runChecked(rules: readonly Rule[], overrides: Partial<Scenario> = {}): Recording {
   const run = runScenario(rules, {

@@ -91,7 +91,7 @@ describe.each(EXCHANGES)("vector model with %s", (exchange) => {
     [0.3, "updates"],
     [0.6, "messages"],
   ] as const)(
-    "matches the full simulator after every round when a fraction %f of %s is dropped",
+    "matches the full simulator after every round with a loss rate of %f for %s",
     (loss, lossOf) => {
       for (const [i, robots] of [2, 3, 7, 31].entries()) {
         for (const words of [1, 32, 65]) {
@@ -105,7 +105,7 @@ describe.each(EXCHANGES)("vector model with %s", (exchange) => {
     },
   );
 
-  test("matches the full simulator when there are too many robots for one batch", () => {
+  test("the vector model matches the full simulator when robots are processed in several batches", () => {
     const most = { robots: 600, words: 5, copies: 1, loss: 0.3, seed: "many" };
     const setting: Setting = { ...most, exchange, lossOf: "messages" };
     const model = runModel(setting);

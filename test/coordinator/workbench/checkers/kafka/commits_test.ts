@@ -28,7 +28,7 @@ function strictErrors(...history: readonly HistoryEvent[][]): readonly string[] 
   return kafka(all, "strict").badErrorTypes;
 }
 
-test("accepts a committed offset whether the commit succeeded, is pending or has an unknown outcome", () => {
+test("allows a node to list an offset from a successful, pending or indeterminate commit", () => {
   expect(strictErrors(committed(3), listed(3))).toEqual([]);
   expect(strictErrors(listed(undefined), committed(3), listed(3))).toEqual([]);
   const [begin, end] = committed(5);
@@ -47,7 +47,7 @@ test("reports 'committed-backwards' when a node returns a lower offset than was 
   expect(strictErrors(committed(3), listed(undefined))).toEqual(["committed-backwards"]);
 });
 
-test("accepts either the latest or the highest committed offset", () => {
+test("allows a node to report either the most recently committed offset or the highest one", () => {
   expect(strictErrors(committed(5), committed(3), listed(3))).toEqual([]);
   expect(strictErrors(committed(5), committed(3), listed(5))).toEqual([]);
   expect(strictErrors(committed(5), committed(3), listed(4))).toEqual(["committed-backwards"]);
@@ -62,14 +62,14 @@ test("reports 'committed-unsent' when a node returns a committed offset past the
     { key: "k", operations: [21], offsets: [9, 7] },
   ]);
   expect(strictErrors(listed(8))).toEqual(["committed-unsent"]);
-  // Valid, because a client explicitly committed this offset.
+  // An offset past the end of the log is valid if a client explicitly committed it.
   expect(strictErrors(committed(12), listed(12))).toEqual([]);
   // Offset 0 is valid without a commit, because clients start there anyway.
   const elsewhere = done(2, "list_committed_offsets", ["l"], { l: 0 });
   expect(strictErrors(elsewhere)).toEqual([]);
 });
 
-test("rejects a committed offset past the known end of the log unless a send and a poll both have unknown outcomes", () => {
+test("allows a committed offset past the last known record only if the history has both an indeterminate send and an indeterminate poll", () => {
   const send: Json = [["send", "k", "x"]];
   const infoSend = done(3, "send", send, send, "info");
   const infoPoll = done(4, "poll", [["poll"]], [["poll"]], "info");

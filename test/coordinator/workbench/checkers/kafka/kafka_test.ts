@@ -276,7 +276,7 @@ test("accepts a key whose polls are all empty, a case that crashes Jepsen's chec
   ]);
 });
 
-test("accepts a polled message whose send has an unknown outcome or no offset", () => {
+test("allows a poll to return a message whose send had an unknown outcome or returned no offset", () => {
   expect(errors("compat", unsent("a", "info"), allSent("b"), polled(letters("ab")))).toEqual([]);
   expect(errors("compat", sent("a", null), polled([[5, "a"]]))).toEqual([]);
   // The outcome of the first send is unknown, but a poll returns its message, so it must be in the
@@ -316,7 +316,7 @@ test("ignores negative offsets", () => {
   expect(errors("compat", ...history)).toEqual([]);
 });
 
-test("a history without dependencies is invalid in compat mode and unknown in strict mode", () => {
+test("a history with an empty dependency graph gets the verdict 'invalid' in compat mode and 'unknown' in strict mode", () => {
   const history = sent("a", 0).slice(0, 1);
   expect(errors("compat", history)).toEqual(["empty-transaction-graph"]);
   expect(kafka(history, "strict")).toMatchObject({

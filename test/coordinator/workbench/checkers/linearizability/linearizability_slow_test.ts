@@ -105,23 +105,26 @@ describe("comparison with brute force", () => {
   test.each([
     [false, 0.99],
     [true, 0.3],
-  ])("matches brute force on small histories (forged results: %s)", (forged, validFractionMin) => {
-    for (const mode of ["compat", "strict"] as const) {
-      const register = casRegister(mode);
-      const verdicts: Verdict[] = [];
-      fc.assert(
-        fc.property(anyHistory(forged), (history) => {
-          const { valid } = checkLinearizability(history, { model: register });
-          verdicts.push(valid);
-          expect(valid).toBe(isLinearizable(history, register));
-        }),
-        runs,
-      );
-      const fraction = verdicts.filter((valid) => valid === true).length / verdicts.length;
-      expect(fraction).toBeGreaterThan(validFractionMin);
-      if (forged) expect(fraction).toBeLessThan(0.8);
-    }
-  });
+  ])(
+    "agrees with a brute-force checker on small histories (forged results: %s)",
+    (forged, validFractionMin) => {
+      for (const mode of ["compat", "strict"] as const) {
+        const register = casRegister(mode);
+        const verdicts: Verdict[] = [];
+        fc.assert(
+          fc.property(anyHistory(forged), (history) => {
+            const { valid } = checkLinearizability(history, { model: register });
+            verdicts.push(valid);
+            expect(valid).toBe(isLinearizable(history, register));
+          }),
+          runs,
+        );
+        const fraction = verdicts.filter((valid) => valid === true).length / verdicts.length;
+        expect(fraction).toBeGreaterThan(validFractionMin);
+        if (forged) expect(fraction).toBeLessThan(0.8);
+      }
+    },
+  );
 
   test("reports the earliest point at which a history stops being linearizable, and the possible states there", () => {
     let failures = 0;
@@ -206,7 +209,7 @@ describe("register histories", () => {
     expect(verdict([...open, ...read(2, 1), ...read(3, 2), ...read(2, 1), ...close])).toBe(false);
   });
 
-  test("accepts an indeterminate write that takes effect late", () => {
+  test("allows a write with an unknown outcome to take effect after a later write", () => {
     expect(verdict([...infoWrite(0, 1), ...write(1, 2), ...read(2, 2), ...read(2, 1)])).toBe(true);
   });
 
@@ -218,7 +221,7 @@ describe("register histories", () => {
     expect(verdict([...read(2, 1), ...infoWrite(0, 1)])).toBe(false);
   });
 
-  test("applies an indeterminate write at most once", () => {
+  test("applies a write with an unknown outcome at most once", () => {
     const seen = [...infoWrite(0, 1), ...read(2, 1), ...write(1, 2)];
     expect(verdict([...seen, ...read(2, 1)])).toBe(false);
     expect(verdict([...seen, ...infoWrite(3, 1), ...read(2, 1)])).toBe(true);
@@ -245,7 +248,7 @@ describe("register histories", () => {
     expect(verdict([...history, ...write(2, 0), ...read(2, 1)])).toBe(false);
   });
 
-  test("uses an indeterminate operation's argument instead of its completion value", () => {
+  test("takes an indeterminate write's value from its invocation event, not its completion event", () => {
     const history = [invoke(0, "write", 1), complete(0, "write", null, "info"), ...read(1, 1)];
     expect(verdict(history)).toBe(true);
   });
@@ -256,7 +259,7 @@ describe("register histories", () => {
     expect(verdict([...failed, ...read(1, 1)])).toBe(false);
   });
 
-  test("only compat mode accepts a read that returns null although the register has a value", () => {
+  test("a null read after a write passes in compat mode and fails in strict mode", () => {
     const history = [...write(0, 1), ...read(1, null)];
     expect(verdict(history)).toBe(true);
     const strict = { model: casRegister("strict") };
@@ -309,7 +312,7 @@ describe("keyed histories", () => {
     });
   });
 
-  test("handles an indeterminate write in a history of [key, value] pairs", () => {
+  test("handles a write with an unknown outcome in a history of [key, value] pairs", () => {
     const history = withKey(
       "x",
       [...infoWrite(0, 4), ...read(1, 4), ...cas(1, 4, 5), ...read(1, 5)],
@@ -346,7 +349,7 @@ describe("search limits", () => {
     },
   );
 
-  test("returns invalid if one key is invalid and another is unknown", () => {
+  test("rejects the history if one key is not linearizable, even if the check of another key is inconclusive", () => {
     const history = [
       ...withKey("hard", hardHistory(0), 0),
       ...withKey("bad", [...write(0, 1), ...read(0, 2)], 30),
@@ -356,7 +359,7 @@ describe("search limits", () => {
     expect([valid, ...results.map((result) => result.valid)]).toEqual([false, "unknown", false]);
   });
 
-  test("returns unknown instead of crashing on 20,000 concurrent writes", () => {
+  test("returns the verdict 'unknown' instead of crashing on 20,000 concurrent writes", () => {
     const all = Array.from({ length: 20_000 }, (_, i) => i);
     const history = [
       ...all.map((i) => invoke(i, "write", i)),

@@ -130,7 +130,7 @@ test("search returns a legal linearization that respects real-time order", () =>
   expect(machine.stateAt(longest.state)).toBe(2);
 });
 
-test("enablingActions finds the actions that produce a required state", () => {
+test("enablingActions finds the actions that could have written the value returned by a read", () => {
   const machine = new Machine(casRegister());
   const actionOf = (f: string, value: number | [number, number]) =>
     machine.actionOf({ f, value, known: true });
@@ -139,7 +139,7 @@ test("enablingActions finds the actions that produce a required state", () => {
   expect(enablingActions(machine, actions, actionOf("read", 4))).toEqual(new Set());
 });
 
-test("Machine makes the same transitions as its model", () => {
+test("Machine makes the same state transitions as the model that it wraps", () => {
   const anyValue = fc.option(fc.nat(2));
   const anyCall = fc.oneof(
     fc.record({ f: fc.constantFrom("read", "write"), value: anyValue, known: fc.boolean() }),
@@ -208,7 +208,7 @@ test("isInfeasible rejects a read only if its value was definitely overwritten",
   expect(isStale(Infinity, 3)).toBe(false);
 });
 
-test("Candidates selects only operations that lead to a state required by a pending operation", () => {
+test("Candidates.of() returns only indeterminate operations that could help explain a pending read", () => {
   const machine = new Machine(casRegister());
   const actionOf = (f: string, value: number | [number, number]) =>
     machine.actionOf({ f, value, known: f !== "cas" });

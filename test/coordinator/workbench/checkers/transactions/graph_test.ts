@@ -148,7 +148,7 @@ test("still finds other kinds of cycle after the search budget for one kind runs
   expect(cyclesOfLadder([])).toEqual(["PL-2.99-cycle-exists", "G2-item"]);
 });
 
-test("finds a short cycle deep inside a large component", () => {
+test("finds a short cycle in the middle of a large dependency graph", () => {
   expect(cyclesOfLadder([[1402, 1400]])).toContain("G-single-item");
 });
 

@@ -95,7 +95,8 @@ export function generateHistory(
       );
       done.push([f, key, given]);
     };
-    // Serializable transactions run atomically; others run one micro-operation per step.
+    // Under serializable isolation, the whole transaction runs at once. At other isolation levels,
+    // it runs one read or write at a time.
     let blocked = false;
     if (isolation === "serializable") for (const micro of micros) step(micro);
     else if (done.length < micros.length) {

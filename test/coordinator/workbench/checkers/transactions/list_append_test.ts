@@ -177,7 +177,7 @@ describe("list-append", () => {
     ]);
   });
 
-  test("returns an unknown verdict if no transaction depends on another", () => {
+  test("returns the verdict 'unknown' if no transaction depends on another", () => {
     const result = checkListAppend(serially([["append", "x", 1]]), { models: ["serializable"] });
     expect([result.valid, Object.keys(result.anomalies)]).toEqual([
       "unknown",

@@ -28,7 +28,7 @@ test("ruledOutBy and forbiddenBy agree for every anomaly and model", () => {
   }
 });
 
-test("boundary() separates the weakest violated consistency models from the stronger ones", () => {
+test("boundary() returns the weakest consistency models that the given anomalies violate", () => {
   expect(boundary(["G1a"]).not).toEqual(["read-committed"]);
   expect(boundary(["internal"]).not).toEqual(["read-atomic"]);
   expect(boundary(["lost-update"]).not).toEqual(["cursor-stability", "update-atomic"]);

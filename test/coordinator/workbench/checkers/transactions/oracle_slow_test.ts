@@ -9,8 +9,8 @@ const WORKLOADS = [
 ] as const;
 
 /**
- * IDs of the histories that crash Elle because a key's longest read contains an element that was
- * never written.
+ * IDs of the histories that crash Elle, Jepsen's transaction checker. In each, the longest list
+ * read from some key contains an element that was never written.
  */
 const ELLE_THREW = [74, 182, 218, 524, 710, 989, 1049, 1173];
 
@@ -40,7 +40,7 @@ describe.each(WORKLOADS)("%s", (name, check) => {
     expect(compared).toBe(name === "txn_list_append" ? 1768 : 1800);
   });
 
-  test("reports 'unwritten-value' for the histories that crash Elle", () => {
+  test("reports 'unwritten-value' for the histories on which Jepsen's Elle checker throws", () => {
     const threw = cases.filter(({ results }) =>
       Object.values(results).some(({ valid }) => valid === "error"),
     );
@@ -83,8 +83,8 @@ describe.each(WORKLOADS)("%s", (name, check) => {
 });
 
 /**
- * Number of (history, model) pairs in which strict mode adds or removes an anomaly or changes the
- * verdict.
+ * Expected differences in strict mode: anomalies added or removed, and verdicts changed. Each
+ * difference is counted once per history and consistency model.
  */
 const DIFFERENCES = {
   txn_list_append: {
@@ -103,16 +103,16 @@ const DIFFERENCES = {
     "+G-single-item-realtime": 48,
     "+G2-item-realtime": 29,
     "-G-single-item-realtime": 1,
-    // If one key's values form a cycle, strict mode still uses the order inferred for the other
-    // keys.
+    // If the inferred order of one key's values is cyclic, strict mode still uses the orders of the
+    // other keys.
     "+G2-item": 2,
     // Strict mode rejects a transaction that reads null and then a different value from the same
     // key.
     "+internal": 20,
     "+unseen-own-write": 172,
     "+unwritten-value": 52,
-    // Strict mode omits these generic anomalies, because a specific anomaly rules out the same
-    // model.
+    // Strict mode omits these generic anomalies when a more specific anomaly already violates the
+    // same consistency model.
     "-PL-1-cycle-exists": 8,
     "-strong-PL-1-cycle-exists": 2,
     // In these histories, no transaction depends on another, so there is nothing to check.

@@ -34,8 +34,8 @@ function register(random: Random, stale: number): HistoryEvent[] {
       history.push(end());
     } else if (random() < 0.5) {
       history.push(event("invoke", "w", step));
-      // A write takes effect at its invocation or its completion, and is occasionally
-      // indeterminate.
+      // Choose at random whether the write takes effect when it is invoked or when it completes.
+      // One write in ten gets an unknown outcome.
       const late = random() < 0.5;
       if (!late) states.push(step);
       const isLost = random() < 0.1;
@@ -64,7 +64,7 @@ function isLinearizable(history: readonly HistoryEvent[]): boolean | "unknown" {
 }
 
 describe("single-operation transactions on one register", () => {
-  it("reports strict serializability exactly when the history is linearizable", () => {
+  it("accepts a history as strictly serializable if and only if it is linearizable", () => {
     const verdicts = { true: 0, false: 0 };
     for (let seed = 0; seed < 300; seed++) {
       const history = register(seededRandom(`${seed}`), (seed % 3) / 10);
@@ -77,7 +77,7 @@ describe("single-operation transactions on one register", () => {
   });
 });
 
-it("strict mode matches brute force on recorded histories, except two that cycle detection cannot decide", () => {
+it("strict mode agrees with a brute-force search on all recorded histories, except two that cycle detection cannot decide", () => {
   const wrong: number[] = [];
   for (const { id, history } of loadCases("txn_rw_register")) {
     const { valid } = checkRwRegister(history, { mode: "strict" });

@@ -58,7 +58,7 @@ const SMALLEST: readonly AnomalyCase[] = [
 describe("rw-register", () => {
   testAnomalies(checkRwRegister, SMALLEST);
 
-  test("a history without dependencies is invalid in compat mode and unknown in strict mode", () => {
+  test("a history with an empty dependency graph fails in compat mode and is inconclusive in strict mode", () => {
     const history = serially([["w", "x", 1]]);
     const models: ConsistencyModel[] = ["read-uncommitted"];
     expect(checkRwRegister(history, { models }).valid).toBe(false);
@@ -85,7 +85,7 @@ describe("rw-register", () => {
     }
   });
 
-  test("strict mode infers a dependency from a read of an indeterminate write", () => {
+  test("strict mode treats a write with an unknown outcome as committed once its value has been read", () => {
     const history = concurrently([[["w", "x", 1]], [["r", "x", 1]]])
       .slice(0, 2)
       .concat([
