@@ -80,7 +80,7 @@ export class NameLease {
       const holders = await this.#leases.holders([COORDINATOR]);
       const { run } = this.#store;
       throw new UserError(
-        `cannot start: the run name is in use (${run} is coordinated by ${holders.get(COORDINATOR)}); choose another --run or stop the run with ${ownCommand()} stop ${run}`,
+        `cannot start: the run name is in use (${run} is coordinated by ${holders.get(COORDINATOR)}); choose another name with --run, or stop the existing run with '${ownCommand()} stop ${run}'`,
       );
     }
     const own = new Map([[COORDINATOR, this.#holder]]);

@@ -32,8 +32,8 @@ export interface CollectionProgress {
 }
 
 /**
- * How long to keep a tombstone after a peer resends the deleted value, in garbage collection
- * passes. This gives the peer time to learn of the deletion. If the peer resends the value after
+ * Number of garbage collection passes to keep a tombstone after a peer resends the deleted
+ * value. This gives the peer time to learn of the deletion. If the peer resends the value after
  * this period, the value is deleted again.
  */
 export const GRACE_PERIOD_PASSES = 8;

@@ -61,7 +61,7 @@ export interface RobotOptions<Summary, Update> {
 
 /** An event for monitoring. The protocol does not depend on events. */
 export type RobotEvent =
-  /** A message from `peer` added `items` new items. */
+  /** A message from `peer` was merged into the replica. `items` is the number of new items. */
   | { readonly kind: "merged"; readonly items: number; readonly peer: RobotId }
   /** The replica has all expected items. Emitted at most once each time the robot starts. */
   | { readonly kind: "converged" }

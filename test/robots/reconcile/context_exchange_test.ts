@@ -75,7 +75,7 @@ describe.each(STRATEGY_NAMES)("tombstone collection with %s", (strategy) => {
     expect(b.map.collected).toEqual(a.map.collected);
   });
 
-  test("keeps collecting tombstones after adding a replica that never saw an idle node's writes", () => {
+  test("still removes tombstones when a new replica has not seen an idle replica's writes", () => {
     const [a, b] = [createReplica("a", strategy), createReplica("b", strategy)];
     a.map.set("x", ONE, 1000);
     a.map.delete("x", 1000);

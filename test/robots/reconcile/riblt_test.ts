@@ -116,7 +116,7 @@ describe("riblt overhead", () => {
     },
   );
 
-  test("requests each missing entry with a four-byte ID and transfers it only once", () => {
+  test("requests missing entries by four-byte ID and transfers each entry only once", () => {
     const [a, b] = createPeerPair(500, 40, 60);
     const [sessionA, sessionB] = [new CountingSession(a.session), new CountingSession(b.session)];
     runExchange(sessionA, sessionB);

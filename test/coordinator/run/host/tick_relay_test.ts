@@ -48,7 +48,7 @@ test("relays a tick within two intervals even if its scheduled time is in the fu
   for (const [, atMs] of ticked) expect(atMs).toBe(2 * PERIOD_MS);
 });
 
-test("caps the delay that absorbs tick jitter at half of the tick interval", async () => {
+test("caps the jitter buffer delay at half the tick interval", async () => {
   expect(await spread(0, ["a", "b"], 10)).toEqual([
     ["a", 5],
     ["b", 10],
