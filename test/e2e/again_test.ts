@@ -39,7 +39,7 @@ test("--again replaces a finished or crashed run but not an active one", async (
   expect(names).toEqual([run, stamped, stamped]);
 }, 180_000);
 
-test("`hearsay robot --again` prints a one-line error and exits with code 0 when the Redis URL is invalid", async () => {
+test("`hearsay robot --again` reports an invalid Redis URL but exits with code 0", async () => {
   const robot = await hearsay(["robot", "x", "--again", "--redis", "http://127.0.0.1"]);
   expect(robot).toMatchObject({ code: 0 });
   expect(robot.stderr).toMatch(/^hearsay: invalid Redis URL.*\n$/);

@@ -9,7 +9,7 @@ import { eventually } from "../support/eventually.ts";
 import { freePorts } from "../support/free_ports.ts";
 import { tempDirectory, hearsay, startHearsay } from "../support/hearsay.ts";
 
-test("bots exchange messages and persist them in separate directories", async () => {
+test("each bot persists sent and received messages in its own directory", async () => {
   const [port] = await freePorts(1);
   const directory = tempDirectory();
   const args = ["--bind", `127.0.0.1:${port}`, "--dir", directory];

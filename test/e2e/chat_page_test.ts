@@ -15,7 +15,7 @@ import { noPseudoTerminal } from "../support/pseudo_terminal.ts";
 const TRANSCRIPT = `[...document.querySelectorAll("#timelines tbody tr")].map((row) => [1, 2].map((i) => row.children[i].textContent))`;
 
 describe.skipIf(noPseudoTerminal())("hearsay chat watch", () => {
-  test("shows the same conversation as the terminals after loss, duplication and a healed partition", async () => {
+  test("the page shows the same conversation as the terminal clients after network faults", async () => {
     const addresses = (await freePorts(2)).map((port) => `127.0.0.1:${port}`) as [string, string];
     const [one, two] = addresses;
     const alice = new ChatUser("--as", "alice", "--bind", one, "--peer", two);

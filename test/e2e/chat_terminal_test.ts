@@ -27,7 +27,7 @@ describe.skipIf(noPseudoTerminal())("ChatTerminal", () => {
     ["/quit", "/quit\r"],
     ["Ctrl-C", "\u0003"],
   ])(
-    "warns when the user exits with %s before any peer has acknowledged the last message",
+    "exiting with %s prints a warning if no peer acknowledged the last message",
     async (_, keys) => {
       const [port] = await freePorts(1);
       const alice = new ChatUser("--as", "alice", "--bind", `127.0.0.1:${port}`);

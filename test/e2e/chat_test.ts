@@ -10,8 +10,8 @@ import { freePorts } from "../support/free_ports.ts";
 import { hearsay, startHearsay } from "../support/hearsay.ts";
 import { noPseudoTerminal } from "../support/pseudo_terminal.ts";
 
-describe.skipIf(noPseudoTerminal())("hearsay chat on terminals", () => {
-  test("shows both users the same conversation after loss, duplication and a healed partition", async () => {
+describe.skipIf(noPseudoTerminal())("hearsay chat in pseudo-terminals", () => {
+  test("the conversation converges despite message loss, duplication and a partition", async () => {
     const [one, two] = (await freePorts(2)).map((port) => `127.0.0.1:${port}`) as [string, string];
     const alice = new ChatUser("--as", "alice", "--bind", one, "--peer", two);
     const bob = new ChatUser("--as", "bob", "--bind", two, "--peer", one);

@@ -63,7 +63,7 @@ describe("docker-compose.yml", () => {
     },
   );
 
-  it("publishes Redis on loopback only", () => {
+  it("publishes the Redis port only on the loopback interface", () => {
     expect(services.redis.ports!.map((port) => interpolate(port))).toEqual(["127.0.0.1:6379:6379"]);
   });
 
@@ -73,7 +73,7 @@ describe("docker-compose.yml", () => {
     }
   });
 
-  it("configures the run with as many robots as there are robot containers", () => {
+  it("the configured robot count matches the number of robot containers", () => {
     expect(services.coordinator.environment!["HEARSAY_ROBOTS"]).toBe(services.robot.scale);
   });
 
@@ -98,7 +98,7 @@ describe("docker-compose.yml", () => {
     expect(Object.keys(services.coordinator.environment!).sort()).toEqual(variables.sort());
   });
 
-  it("every source path that the Dockerfile copies exists and is allowed by .dockerignore", () => {
+  it("all Dockerfile COPY sources exist and are not excluded by .dockerignore", () => {
     const dockerfile = readFileSync(join(ROOT, "Dockerfile"), "utf8");
     const ignored = readFileSync(join(ROOT, ".dockerignore"), "utf8");
     for (const [, sources] of dockerfile.matchAll(/^COPY (?!--)(.*) \S+$/gm)) {
@@ -110,7 +110,7 @@ describe("docker-compose.yml", () => {
   });
 });
 
-test("the commands in the Compose file complete two consecutive runs with the same robots", async () => {
+test("the Compose services complete two consecutive runs with the same robots", async () => {
   const { coordinator, robot } = compose().services;
   const redis = await startRedis();
   const directory = tempDirectory();

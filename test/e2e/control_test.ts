@@ -7,7 +7,7 @@ import { openWatched, startChromium } from "../../tools/chromium.ts";
 import { eventually } from "../support/eventually.ts";
 import { tempDirectory, hearsay, onSharedRedis, startHearsay } from "../support/hearsay.ts";
 
-it("the web page's controls create and heal partitions, kill and revive robots, and set the loss rate", async () => {
+it("the web page can partition the network, kill and restart robots, and set the loss rate", async () => {
   const dir = tempDirectory();
   const at = onSharedRedis("control", dir);
   const flags = "--robots 4 --quiet-ms 600000 --loss 0 --duplicate 0 --delay-ms 0 --json --control";
@@ -24,9 +24,9 @@ it("the web page's controls create and heal partitions, kill and revive robots, 
       eventually(async () => (await page.textContent(selector))!.startsWith(text));
     await waitForText("#rings", "4 of 4 know");
 
-    // A double click must add only one partition.
-    await page.click("#cut");
-    await page.click("#cut");
+    // A double click must add only one partition. Click twice in one task, so that the button cannot
+    // change to "Heal partition" in between.
+    await page.evaluate("cut.click(); cut.click()");
     await waitForText("#cut", "Heal partition");
     expect((await faults()).match(/r1, r2/g)).toHaveLength(1);
     await page.click("#cut");

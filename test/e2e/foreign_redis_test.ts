@@ -61,7 +61,7 @@ async function startConvergedRun(url: string): Promise<Running> {
 }
 
 test(
-  "a run succeeds when Redis allows only the minimum required connections and permissions",
+  "a run succeeds with a minimal Redis ACL and a low maxclients limit",
   { timeout: TEST_TIMEOUT_MS },
   async () => {
     // Allow four connections for the coordinator, eight for its host and two for each robot.

@@ -29,7 +29,9 @@ const linux = process.platform === "linux";
  */
 const BLOCK_WRITES_PLAN: FaultPlan = { rules: [{ kind: "write-error", rate: 1 }] };
 
-/** Starts a run that hosts can join and that cannot finish until its faults are cleared. */
+/**
+ * Starts a run for hosts to join. Injected faults keep it from finishing until they are cleared.
+ */
 async function startRun(...more: string[]) {
   const [run, directory] = [freshRun(), tempDirectory()];
   const plan = join(directory, "plan.json");

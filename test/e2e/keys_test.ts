@@ -2,6 +2,7 @@
 import { expect, test } from "vitest";
 
 import { connect, whenReady } from "../../robots/redis/connect.ts";
+import { BLOCK_CLAIMS, unblockClaims } from "../support/blocked_run.ts";
 import { BOUNDED_MS, eventually } from "../support/eventually.ts";
 import { tempDirectory, hearsay, startHearsay } from "../support/hearsay.ts";
 import { freshRun, startRedis } from "../support/redis.ts";
@@ -13,11 +14,16 @@ test("a run creates the documented Redis keys, and `hearsay clean` removes them 
   await whenReady(redis, BOUNDED_MS);
   await redis.set("unrelated:key", "stays");
   const dir = tempDirectory();
-  // A long quiet period keeps the run active while the test inspects its Redis keys.
+  // Blocking claims keeps the run active while the test inspects its Redis keys.
   const args = ["--robots", "4", "--quiet-ms", "3000", "--redis", url, "--dir", dir, "--json"];
-  const running = startHearsay(["run", "--run", run, ...args]);
+  const running = startHearsay(["run", "--run", run, ...args, ...BLOCK_CLAIMS]);
   const key = (name: string): string => `hearsay:${run}:${name}`;
   await eventually(async () => (await redis.xlen(key("events"))) > 30);
+  // One robot can emit that many events before the others have started.
+  await eventually(async () => {
+    const entries = await redis.hvals(key("roster"));
+    return entries.filter((entry) => JSON.parse(entry).state === "running").length === 4;
+  });
 
   const types: Record<string, string> = {};
   for (const name of await redis.keys("*")) types[name] = await redis.type(name);
@@ -70,6 +76,7 @@ test("a run creates the documented Redis keys, and `hearsay clean` removes them 
     "1",
   ]);
 
+  await unblockClaims(url, run);
   await eventually(async () => (await redis.exists(key("winner"))) === 1);
   expect(JSON.parse((await redis.get(key("winner")))!)).toEqual({
     claimant: expect.stringMatching(/^r[1-4]$/),

@@ -7,6 +7,7 @@ import { expect, test } from "vitest";
 import { connect } from "../../robots/redis/connect.ts";
 import { RunStore } from "../../robots/redis/run_store.ts";
 import { robotId } from "../../robots/engine/ids.ts";
+import { BLOCK_CLAIMS, unblockClaims } from "../support/blocked_run.ts";
 import { eventually } from "../support/eventually.ts";
 import {
   tempDirectory,
@@ -22,7 +23,7 @@ import { freshRun, redisUrl } from "../support/redis.ts";
 const linux = process.platform === "linux";
 const sha256 = (bytes: Uint8Array): string => createHash("sha256").update(bytes).digest("hex");
 
-test("killing a robot every 200 ms still yields one winner, the correct file and no orphan processes", async () => {
+test("completes a run cleanly when a robot is killed every 200 ms", async () => {
   const run = freshRun();
   const dir = tempDirectory();
   const file = join(import.meta.dirname, "../../LICENSE");
@@ -39,7 +40,7 @@ test("killing a robot every 200 ms still yields one winner, the correct file and
   if (linux) expect(await robotProcessesOf(run)).toEqual([]);
 });
 
-test("warns but still runs when --kill-every-ms is too short", async () => {
+test("warns but still runs when the --kill-every-ms interval is too short", async () => {
   const args = ["--kill-every-ms", "50", "--quiet-ms", "5000", "--timeout-ms", "1000", "--json"];
   const done = await hearsay(["run", ...onSharedRedis(freshRun(), tempDirectory()), ...args]);
   expect(done.stderr.match(/warning: .*/g)).toEqual([
@@ -51,7 +52,7 @@ test("warns but still runs when --kill-every-ms is too short", async () => {
 });
 
 test.runIf(linux)(
-  "robots and the private Redis server exit when the coordinator is killed with SIGKILL",
+  "sending SIGKILL to the coordinator also stops the robots and private Redis server",
   async () => {
     const run = freshRun();
     const dir = tempDirectory();
@@ -71,7 +72,7 @@ test.runIf(linux)(
   },
 );
 
-test("a robot that crashed after claiming the winner key writes the result file when it restarts", async () => {
+test("a winner that crashes writes the result file after restarting", async () => {
   const run = freshRun();
   const dir = tempDirectory();
   const running = startHearsay([
@@ -80,11 +81,11 @@ test("a robot that crashed after claiming the winner key writes the result file 
     "--robots",
     "4",
     "--quiet-ms",
-    "2500",
+    "300",
+    ...BLOCK_CLAIMS,
     "--json",
   ]);
-  // Simulate an earlier process of r2 that claimed the winner key and crashed before writing the
-  // file.
+  // Simulate a previous r2 process that claimed the winner key and crashed before writing the file.
   const redis = connect(redisUrl);
   await eventually(() => redis.status === "ready");
   const store = new RunStore(redis, run);
@@ -92,6 +93,7 @@ test("a robot that crashed after claiming the winner key writes the result file 
   const { config } = (await store.describe())!;
   const claim = { claimant: robotId("r2"), boot: 0, digest: config.secret.sha256 };
   await redis.set(store.keys.winner, JSON.stringify(claim));
+  await unblockClaims(redisUrl, run);
   const done = await running.finished;
   redis.disconnect();
   const written = await readFile(join(dir, run, "secret.txt"));

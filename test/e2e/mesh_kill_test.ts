@@ -19,14 +19,14 @@ class Counter {
   attempted = 0;
   /** The last counter value whose write was acknowledged. */
   acknowledged = 0;
-  /** Number of acknowledged writes that were missing after a restart. */
+  /** Number of acknowledged writes lost across restarts. */
   lost = 0;
 
   constructor(options: MeshOptions) {
     this.#options = options;
   }
 
-  /** Starts the node the given number of times, killing it after a few writes each time. */
+  /** Repeatedly starts the node and kills it after a few writes. */
   async runAndKill(times: number): Promise<void> {
     for (let generation = 0; generation < times; generation++) {
       const lines = await this.#runOnce(1 + ((7 * generation) % 40));
@@ -38,8 +38,8 @@ class Counter {
   }
 
   /**
-   * Runs the node until it has made at least the given number of writes, then kills it and returns
-   * its output lines.
+   * Runs the node, kills it after at least the given number of writes, and returns its output
+   * lines.
    */
   async #runOnce(writes: number): Promise<readonly string[]> {
     const args = [PROGRAM, JSON.stringify(this.#options)];

@@ -77,7 +77,7 @@ class User {
   }
 }
 
-test("presence.mjs lists the users on all servers and removes a server's users when it crashes", async () => {
+test("presence.mjs lists users across servers and drops a crashed server's users", async () => {
   const program = new ExampleProgram("presence.mjs");
   const ports = await freePorts(6);
   const servers = ["a", "b", "c"].map((id, i) => {

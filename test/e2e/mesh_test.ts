@@ -1,6 +1,6 @@
 /**
- * Tests that mesh nodes in separate processes converge without losing writes under packet loss,
- * partitions and concurrent writes.
+ * Tests mesh nodes in separate processes under packet loss, partitions and concurrent writes. The
+ * nodes must converge without losing writes.
  */
 import { expect, inject, test } from "vitest";
 
@@ -56,7 +56,7 @@ test("two nodes that declared each other dead merge their writes after the parti
   });
 });
 
-test("five nodes converge without lost writes after random writes and partitions", async () => {
+test("five nodes converge without data loss after random writes and partitions", async () => {
   const nodes = await startMesh(["a", "b", "c", "d", "e"], ...LOSS);
   const endMs = performance.now() + WRITE_PHASE_MS;
   const written = await Promise.all(nodes.map((node) => writeUntil(endMs, node, nodes)));

@@ -83,7 +83,7 @@ test("robots ignore an invalid fault plan written directly to Redis", async () =
   redis.disconnect();
 });
 
-test("a robot restarts once and quarantines a forged update that contradicts a word it knows", async () => {
+test("a robot quarantines a conflicting forged update and restarts once", async () => {
   const { run, directory, running, redis, store } = await startRun();
   const { config } = (await store.describe())!;
   const codec = secretCodec(config.secret.wordCount);

@@ -28,7 +28,10 @@ import { freshRun, redisUrl } from "../support/redis.ts";
 const linux = process.platform === "linux";
 const sha256 = (bytes: Uint8Array): string => createHash("sha256").update(bytes).digest("hex");
 
-/** Starts a four-robot run with `rules`, whose times are relative to the start of the run. */
+/**
+ * Starts a four-robot run with the given fault rules. Rule times are relative to the start of the
+ * run.
+ */
 async function startRun(rules: readonly Rule[], ...more: string[]) {
   const run = freshRun();
   const dir = tempDirectory();
@@ -84,7 +87,7 @@ const PROCESS_FAULTS_END_MS = 6500;
  * Time at which partitions heal. The robots then converge, but still cannot claim the winner key.
  */
 const PARTITIONS_END_MS = PROCESS_FAULTS_END_MS + 1000;
-/** Time after which robots can reach Redis to set the winner key. */
+/** End of the simulated Redis outage. No robot can set the winner key before this time. */
 const STORE_OUTAGE_END_MS = PARTITIONS_END_MS + 3000;
 /** Time at which the injected write errors stop, so that the result file can be written. */
 const WRITE_ERRORS_END_MS = STORE_OUTAGE_END_MS + 2500;
@@ -168,7 +171,7 @@ const EVERY_KIND: readonly Rule[] = [
   { kind: "write-error", rate: 1, untilMs: WRITE_ERRORS_END_MS },
 ];
 
-/** Maximum factor by which fault start and end times are multiplied on a slow machine. */
+/** Maximum factor by which the fault schedule is stretched on a slow machine. */
 const STRETCH_MAX = 16;
 
 /** Returns a copy of `rule` with its start and end times multiplied by `factor`. */
@@ -194,7 +197,7 @@ test("every kind of fault rule fires in a real run, and the result is correct", 
   expect([...left]).toEqual([]);
 });
 
-test("the winner finishes despite crashes while setting the winner key and writing the result file", async () => {
+test("the winner recovers from crashes during the claim and the file write", async () => {
   const run = await startRun([
     { kind: "crash-at-claim", times: 1 },
     { kind: "crash-at-write", times: 1 },
@@ -218,7 +221,7 @@ test("the winner finishes despite crashes while setting the winner key and writi
   expect(partialFiles).toEqual([expect.stringContaining(`.secret.txt.${atWrite!.robot}.`)]);
 });
 
-test("a crash-amnesia rule permanently deletes shares of the secret but never the last copy of a word", async () => {
+test("a crash-amnesia rule deletes a robot's words but never the last copy of a word", async () => {
   // Keep the winner from writing the output file until every robot has crashed several times.
   const run = await startRun([
     { kind: "crash-amnesia", everyMs: 250, downMs: 50, untilMs: 4000 },
@@ -266,8 +269,8 @@ test("a run succeeds despite a store outage and backward clock jumps", async () 
 });
 
 /**
- * Returns rules that pause `robot` for one minute almost immediately. Each of the 60 rules fires
- * about once a minute, so the first fires within about a second.
+ * Returns rules that trigger a one-minute pause of `robot` soon after startup. Each of the 60 rules
+ * fires about once a minute, so the first fires within about a second.
  */
 function longPauses(robot: string): Rule[] {
   const pause = { kind: "pause", everyMs: 60_000, forMs: 60_000, robots: [robot] } as const;
@@ -275,7 +278,7 @@ function longPauses(robot: string): Rule[] {
 }
 
 test.runIf(linux)(
-  "replacing the fault plan during a run brings back the robots that the old plan paused or killed",
+  "replacing the fault plan resumes paused robots and restarts killed ones",
   async () => {
     const waiting: Rule = { kind: "write-error", rate: 1 };
     const started = await startRun([waiting]);

@@ -7,14 +7,24 @@ import { connect } from "../../robots/redis/connect.ts";
 import type { PrivateServer } from "../../coordinator/run/redis_server/private_server.ts";
 import { EventReader } from "../../robots/redis/event_stream.ts";
 import { runKeys, type RunName } from "../../robots/redis/keys.ts";
+import { BLOCK_CLAIMS, unblockClaims } from "../support/blocked_run.ts";
 import { BOUNDED_MS, eventually } from "../support/eventually.ts";
 import { tempDirectory, resultOf, type Running, startHearsay } from "../support/hearsay.ts";
 import { freshRun, startRedis } from "../support/redis.ts";
 
-/** Starts a run that lasts about 8 s on a dedicated Redis server. */
+/** Starts a run that uses a dedicated Redis server and cannot finish until it is unblocked. */
 async function startRun(run: RunName): Promise<{ server: PrivateServer; running: Running }> {
   const server = await startRedis();
-  const args = ["--robots", "6", "--quiet-ms", "8000", "--redis", server.url, "--json"];
+  const args = [
+    "--robots",
+    "6",
+    "--quiet-ms",
+    "8000",
+    ...BLOCK_CLAIMS,
+    "--redis",
+    server.url,
+    "--json",
+  ];
   const running = startHearsay(["run", "--run", run, "--dir", tempDirectory(), ...args]);
   await waitForTick(server.url, run);
   return { server, running };
@@ -51,6 +61,7 @@ test("a run survives a Redis restart that loses all data", async () => {
   await server.stop();
   const restarted = await startRedis({ port: server.port });
   expect(await waitForTick(restarted.url, run)).toBeLessThan(BOUNDED_MS);
+  await unblockClaims(server.url, run);
   await expectSuccess(running);
 });
 
@@ -66,6 +77,7 @@ test("a run survives five rounds of CLIENT KILL on all connections", async () =>
     expect(await waitForTick(server.url, run)).toBeLessThan(BOUNDED_MS);
   }
   redis.disconnect();
+  await unblockClaims(server.url, run);
   await expectSuccess(running);
 });
 
@@ -97,5 +109,6 @@ test("a run survives a 5 s Redis pause while robots are gossiping", async () => 
   });
   process.kill(server.pid, "SIGCONT");
   expect(await waitForTick(server.url, run)).toBeLessThan(BOUNDED_MS);
+  await unblockClaims(server.url, run);
   await expectSuccess(running);
 });

@@ -8,7 +8,7 @@ import { pluralize, formatThousands } from "../../robots/engine/format.ts";
 import { eventually } from "../support/eventually.ts";
 import { tempDirectory, onSharedRedis, resultOf, startHearsay } from "../support/hearsay.ts";
 
-it("the live page and the report match the result of a run with message loss, a partition and killed robots", async () => {
+it("the live page and the report both show the result of a run with injected faults", async () => {
   const dir = tempDirectory();
   const groups = [["r1", "r2", "r3"]];
   const plan = { rules: [{ kind: "partition", groups, afterMs: 0, untilMs: 3000 }] };
@@ -16,19 +16,22 @@ it("the live page and the report match the result of a run with message loss, a 
   const secret = ["--secret", "these seven words must stay strictly private"];
   const args = ["run", ...onSharedRedis("page", dir), ...flags, ...secret, "--json", "--watch"];
   const env = { HEARSAY_COPIES: "3" };
-  const run = startHearsay([...args, "--faults", JSON.stringify(plan)], { env });
   const browser = await startChromium();
   try {
+    // Open the tab first, because the run could end before the browser has started.
+    const live = await openWatched(browser);
+    const run = startHearsay([...args, "--faults", JSON.stringify(plan)], { env });
     const address = /live at (\S+)/;
     await eventually(() => address.test(run.stderr()) || run.process.exitCode !== null);
-    const live = await openWatched(browser);
     await live.page.goto(address.exec(run.stderr())![1]!);
     const result = resultOf(await run.finished);
     const won = `${result.winner} won`;
     const report = join(dir, "page/report.html");
     const ending = `${won}; the full report is in ${report}`;
     await eventually(async () => (await live.page.textContent("#status")) === ending);
-    expect(await live.page.textContent("#rings")).toMatch(/^\d of 6 know all 7 words$/);
+    await eventually(async () =>
+      /^\d of 6 know all 7 words$/.test((await live.page.textContent("#rings"))!),
+    );
     const { messages, restarts } = result;
     expect(await live.page.textContent("#figures")).toBe(
       `${formatThousands(messages.sent)} messages sent, ${formatThousands(messages.lost)} lost, ${pluralize(restarts, "restart")}`,

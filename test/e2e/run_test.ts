@@ -37,7 +37,7 @@ describe("hearsay run", () => {
     }
   });
 
-  test("reconstructs a text file exactly under loss and duplication", async () => {
+  test("reconstructs a text file byte for byte despite message loss and duplication", async () => {
     const run = freshRun();
     const dir = tempDirectory();
     const file = join(import.meta.dirname, "../../package-lock.json");
@@ -99,7 +99,7 @@ describe("hearsay run", () => {
     expect(resultOf(done)).toMatchObject({ robots: 3, bytes: 16 });
   });
 
-  test("exits with code 1 and an explanation on timeout", async () => {
+  test("prints the reason and exits with code 1 when the run times out", async () => {
     const run = freshRun();
     const dir = tempDirectory();
     const plan = join(dir, "plan.json");
@@ -114,7 +114,7 @@ describe("hearsay run", () => {
     expect(resultOf(done)).toMatchObject({ winner: null, file: null, convergedMs: null });
   });
 
-  test("reports the winner and the cause when the output cannot be written", async () => {
+  test("reports the winner and the I/O error if the output file cannot be written", async () => {
     const run = freshRun();
     const dir = tempDirectory();
     const out = join(dir, "copy.txt");

@@ -42,7 +42,7 @@ test("three nodes converge when the documented commands are run verbatim", async
     await eventually(async () => (await runShell(`curl -s localhost:${port}/state`)) === all);
 });
 
-test("gives the same responses as the reference server in a recorded session", async () => {
+test("matches the responses recorded from the reference server", async () => {
   const withPorts = createPortReplacer(await freePorts(3));
   const session = readFileSync(join(import.meta.dirname, "scores_session.txt"), "utf8");
   for (const step of session.split("$ ").slice(1)) {

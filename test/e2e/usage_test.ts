@@ -61,7 +61,7 @@ describe("usage errors exit with code 2", () => {
     expectOneLine(done, /'7' from env 'HEARSAY_LOSS'.*from 0 to 1/);
   });
 
-  test("accepts 1 and 0 for a boolean environment variable and rejects an unrecognized value", async () => {
+  test("parses 1 and 0 as booleans in environment variables and rejects invalid values", async () => {
     const quick = ["run", "--robots", "1", "--quiet-ms", "0", "--redis", redisUrl, "--dir"];
     const on = await hearsay([...quick, tempDirectory()], { env: { HEARSAY_JSON: "1" } });
     expect(JSON.parse(on.stdout)).toMatchObject({ robots: 1, claims: 1 });
@@ -106,7 +106,7 @@ describe("runtime errors exit with code 1", () => {
     expect(await readdir(directory)).toEqual([]);
   });
 
-  test("reports a wrong password without printing it", async () => {
+  test("reports a Redis authentication failure without printing the password", async () => {
     const { port } = await startRedis({ password: "right" });
     const url = `redis://:wrong-guess@127.0.0.1:${port}`;
     const done = await hearsay(["run", "--redis", url], { cwd: tempDirectory() });

@@ -1,0 +1,26 @@
+/**
+ * Keeps a run from finishing until the test is ready, regardless of the machine's speed.
+ *
+ * @module
+ */
+import { connect, whenReady } from "../../robots/redis/connect.ts";
+import type { RunName } from "../../robots/redis/keys.ts";
+import { RunStore } from "../../robots/redis/run_store.ts";
+import { BOUNDED_MS } from "./eventually.ts";
+
+/** Arguments for `hearsay run` that make every attempt to claim the winner key fail. */
+export const BLOCK_CLAIMS = [
+  "--faults",
+  JSON.stringify({ rules: [{ kind: "store-outage", everyMs: 100, forMs: 100 }] }),
+] as const;
+
+/** Removes the rule added by {@linkcode BLOCK_CLAIMS}, along with all other faults. */
+export async function unblockClaims(url: string, run: RunName): Promise<void> {
+  const redis = connect(url);
+  try {
+    await whenReady(redis, BOUNDED_MS);
+    await new RunStore(redis, run).setFaults({ rules: [] });
+  } finally {
+    redis.disconnect();
+  }
+}
