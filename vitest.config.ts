@@ -34,8 +34,8 @@ export default defineConfig(({ mode }) => {
             exclude: [...SMOKE, ...E2E],
             setupFiles: ["test/support/forbid_processes.ts"],
             maxWorkers: "100%",
-            // Reuse workers across test files, because starting a worker takes longer than running
-            // most of the files.
+            // Reuse workers across test files, because worker startup takes longer than most test
+            // files.
             isolate: false,
             unstubEnvs: true,
           },

@@ -8,12 +8,12 @@ import { type Random, randomBelow, seededRandom } from "../robots/engine/random.
 
 const CLIENT_COUNT = 10;
 
-/** Number of distinct values that clients write when values are allowed to repeat. */
+/** Number of distinct values in histories that allow repeated writes of a value. */
 const DISTINCT_VALUE_COUNT = 5;
 
 /** Number of keys in use at any one time (Maelstrom's default). */
 const ACTIVE_KEYS = 10;
-/** Number of writes to a key before it is replaced by a new key (Maelstrom's default). */
+/** Number of writes per key before the key is retired (Maelstrom's default). */
 const WRITES_PER_KEY = 16;
 /** Maximum number of reads and writes in a transaction (Maelstrom's default). */
 const TRANSACTION_LENGTH_MAX = 4;

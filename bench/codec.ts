@@ -21,7 +21,7 @@ const WORD_COUNT = 512;
 
 const SUMMARY_WORDS = [64, 512, 4096, 100_000];
 
-/** Target size of an encoded summary message in bytes, not counting its bitset. */
+/** Target overhead of an encoded summary message: its size in bytes minus the bitset. */
 const SUMMARY_OVERHEAD_BYTES = 20;
 
 export const codec: Benchmark = {

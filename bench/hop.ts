@@ -91,8 +91,7 @@ async function run({ redisUrl, quick, progress }: BenchContext): Promise<Row[]> 
 const noopHandlers: TransportHandlers = { message() {}, malformed() {}, lost() {} };
 
 /**
- * Returns a function that sends one message through the `from` transport and waits until the `to`
- * transport receives a message.
+ * Returns a function that sends one message on `from` and waits for a message to arrive on `to`.
  */
 async function createRoundTrip(from: Transport, to: Transport): Promise<() => Promise<void>> {
   let arrived: (() => void) | undefined;

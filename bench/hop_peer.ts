@@ -1,5 +1,5 @@
 /**
- * Child process for the hop benchmark that echoes every message.
+ * Echo process for the hop benchmark.
  *
  * @module
  */

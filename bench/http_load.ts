@@ -52,6 +52,5 @@ async function runConnection(
     send();
   }
   socket.destroy();
-  if (answered < count)
-    throw new Error(`server responded with 200 to only ${answered} of ${count} requests`);
+  if (answered < count) throw new Error(`only ${answered} of ${count} requests returned HTTP 200`);
 }

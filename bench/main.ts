@@ -159,7 +159,7 @@ function asJson(machine: string, quick: boolean, results: { name: string; rows: 
   return { machine, quick, benchmarks };
 }
 
-/** Returns a function that displays the running benchmark step if the output is a terminal. */
+/** Returns a function that displays the current benchmark step. It prints only to a terminal. */
 function progressLine(name: string): (step: string) => void {
   return (step) => {
     if (!process.stderr.isTTY) return;

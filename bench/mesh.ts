@@ -17,7 +17,7 @@ import { median, quantile, range } from "../tools/statistics.ts";
 
 /** Cluster size for which the performance targets are defined. */
 const NODE_COUNT = 5;
-/** Packet loss rate for which the performance targets are defined. */
+/** Packet loss rate assumed by the performance targets. */
 const LOSS_RATE = 0.3;
 
 /** Number of times to measure recovery from a network partition. */

@@ -63,7 +63,7 @@ export class MeshCluster {
   /**
    * Runs `action`, then waits until every node has the given number of keys.
    *
-   * @returns The times at which membership and data converged.
+   * @returns The convergence times for membership and data.
    */
   async until(
     keys: number,
@@ -84,7 +84,7 @@ export class MeshCluster {
     await this.#broadcast(() => ({ do: "watch", count }));
   }
 
-  /** Returns, for each tracked key, the time by which all nodes had received it. */
+  /** Returns the time at which each tracked key reached the last node. */
   async arrivals(): Promise<readonly number[]> {
     const nodes = (await this.#broadcast(() => ({ do: "meter" }))).map(({ timesMs }) => timesMs!);
     return nodes[0]!.map((_, key) => Math.max(...nodes.map((times) => times[key]!)));

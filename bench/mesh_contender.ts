@@ -59,8 +59,8 @@ const openFullState: OpenNode = async ({ id, ids, addresses }, wire, changed) =>
 };
 
 /**
- * Returns whether a peer is a cluster member. Suspected peers are included because clearing a
- * suspicion emits no event. If they were excluded, the benchmark would not notice their recovery.
+ * Returns whether a peer is a cluster member. Suspected peers count as members, because no event is
+ * emitted when they recover.
  */
 function isPresent({ status }: MeshPeer): boolean {
   return status === "alive" || status === "suspect";

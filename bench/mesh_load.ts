@@ -14,7 +14,7 @@ import { writePlainJavascript } from "./plain_javascript.ts";
 import { interleave, ratio } from "./rounds.ts";
 import { median, range } from "../tools/statistics.ts";
 
-/** Number of existing nodes when a new node joins. */
+/** Cluster size before the new node joins. */
 const EXISTING_NODES = 4;
 
 const LARGE = { count: 10_000, valueBytes: 1000 };

@@ -98,7 +98,7 @@ export interface JoinResult {
   readonly cost: ResourceUsage;
   /** Memory usage (proportional set size) of the new node after the initial sync. */
   readonly memoryMb: number;
-  /** Resources used when each node makes one more write after the initial sync. */
+  /** Cost of one additional write per node after the initial sync. */
   readonly write: ResourceUsage;
 }
 

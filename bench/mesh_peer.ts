@@ -28,7 +28,7 @@ export type MeshRequest =
   | ({ readonly do: "write" } & Writes)
   /** Starts recording the arrival times of the first `count` keys. */
   | { readonly do: "watch"; readonly count: number }
-  /** Sets how many nodes and keys a `wait` request waits for. The node count includes this node. */
+  /** Sets the target node and key counts for `wait`. The node count includes this node. */
   | { readonly do: "expect"; readonly nodes: number; readonly keys: number }
   | { readonly do: "wait" }
   | { readonly do: "partition"; readonly from: readonly string[] }

@@ -16,7 +16,7 @@ export function cpuMs(pid: number): number {
   return (Number(fields[11]) + Number(fields[12])) * TICK_MS;
 }
 
-/** Measures the CPU usage of a set of processes from the moment the meter is created. */
+/** Measures the CPU usage of a set of processes. Measurement starts on construction. */
 export class CpuMeter {
   readonly #startedMs = performance.now();
   readonly #beforeMs: ReadonlyMap<number, number>;

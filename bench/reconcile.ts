@@ -22,9 +22,7 @@ import { symbolsFor } from "../robots/reconcile/riblt.ts";
 import { atLeast, atMost, type BenchContext, type Benchmark, type Row } from "./benchmark.ts";
 import { median, range } from "../tools/statistics.ts";
 
-/**
- * The performance targets for RIBLT apply only when the sets differ in at least this many entries.
- */
+/** Minimum number of differing entries for the RIBLT performance targets to apply. */
 const TARGET_DIFFERENCES_MIN = 100;
 /** Overhead allowed for the `delta` strategy, in bytes per writing node. */
 const OVERHEAD_BYTES_PER_ORIGIN = 16;

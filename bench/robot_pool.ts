@@ -26,9 +26,7 @@ export interface Program {
   readonly env: Readonly<Record<string, string>>;
 }
 
-/**
- * How long to wait for a robot to start. It is long enough even when 100 robots share one machine.
- */
+/** Robot startup timeout. It allows for 100 robots starting on one machine. */
 const START_TIMEOUT_MS = 30_000;
 
 const DAY_MS = 86_400_000;
@@ -81,10 +79,7 @@ export class RobotPool {
     });
   }
 
-  /**
-   * Starts the robot with the given index and returns how many milliseconds pass before it first
-   * reads its inbox.
-   */
+  /** Starts a robot and returns the time to its first inbox read, in milliseconds. */
   async start(program: Program, index: number): Promise<number> {
     const robot = slotName(index);
     const { promise: ready, resolve } = Promise.withResolvers<number>();

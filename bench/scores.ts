@@ -111,7 +111,10 @@ async function delays({ quick, progress }: BenchContext): Promise<Row[]> {
   return rows;
 }
 
-/** Returns the time from each update request until all nodes have the update, in milliseconds. */
+/**
+ * Returns each update's latency in milliseconds, measured from the request until all nodes have the
+ * update.
+ */
 async function measureReplication(loss: number, count: number): Promise<number[]> {
   const nodes: ScoresServer[] = [];
   for (const id of ["node1", "node2", "node3"]) {

@@ -37,8 +37,8 @@ serve(async ({ pages }: ScoresRequest): Promise<ScoresReply> => {
 });
 
 /**
- * Times each leaderboard page request three times and keeps the fastest, to exclude delays caused
- * by other processes.
+ * Times each leaderboard page request. Takes the best of three to exclude noise from other
+ * processes.
  */
 async function timePageRequests(pages: number): Promise<number[]> {
   const timesMs: number[] = [];

@@ -40,7 +40,7 @@ export interface SimulatorReply {
 }
 
 /**
- * Scenario for which the performance targets are defined: 64 words, 10% message loss and 1 to 10 ms
+ * Reference scenario for the performance targets: 64 words, 10% message loss and 1 to 10 ms
  * latency.
  */
 const SCENARIO: Scenario = {

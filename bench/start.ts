@@ -1,6 +1,6 @@
 /**
- * Benchmarks a robot's memory usage and its startup time, measured until it first reads its inbox.
- * The baseline is the same program in plain JavaScript, without a compile cache.
+ * Benchmarks a robot's memory usage and startup time (time to first inbox read). The baseline is
+ * the same program in plain JavaScript, without a compile cache.
  *
  * @module
  */

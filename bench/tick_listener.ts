@@ -1,5 +1,5 @@
 /**
- * Child process that records the arrival times of ticks from its host or from a local timer.
+ * Child process that records when ticks arrive. Ticks come from its host or from a local timer.
  *
  * @module
  */

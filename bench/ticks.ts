@@ -164,7 +164,7 @@ interface TickStats {
   readonly ratePercent: number;
   /** Standard deviation of the time between ticks, as a percentage of the configured period. */
   readonly sdPercent: number;
-  /** 99th percentile of the time between ticks, as a multiple of the configured period. */
+  /** P99 tick interval divided by the configured period. */
   readonly p99Periods: number;
   /** CPU usage of all processes involved, as a percentage of one core. */
   readonly cpuPercent: number;

@@ -6,8 +6,8 @@
 import { median } from "../tools/statistics.ts";
 
 /**
- * Runs `action`, which performs `count` operations, and returns operations per second as measured
- * by `clockMs`.
+ * Times `action` with `clockMs` and returns operations per second. `count` is the number of
+ * operations that `action` performs.
  */
 export async function perSecond(
   count: number,

@@ -40,10 +40,7 @@ export async function contender(
   return name === "bare" ? bare(redisUrl) : ours(name, redisUrl, end);
 }
 
-/**
- * Sends `count` messages with sequence numbers starting at `first`. Returns the time at which
- * sending began, in milliseconds since the Unix epoch.
- */
+/** Sends `count` messages, numbered from `first`. Returns the start time in Unix milliseconds. */
 export async function sendAll(to: Contender, first: number, count: number): Promise<number> {
   const startedAtMs = monotonicNowMs();
   let earlier: Promise<unknown> = Promise.resolve();

@@ -24,8 +24,8 @@ export type TransportRequest =
 /** The response that this child process sends to its parent. */
 export interface TransportReply {
   /**
-   * Time at which the sender sent its first message or the receiver got its last, in milliseconds
-   * since the Unix epoch.
+   * Unix time in milliseconds of the first send (for a sender) or the last receive (for a
+   * receiver).
    */
   readonly atMs: number;
 }

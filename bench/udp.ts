@@ -84,8 +84,7 @@ class ProcessPair {
   }
 
   /**
-   * Measures throughput in bytes per millisecond, from when the first message is sent until the
-   * last one arrives.
+   * Measures throughput in bytes per millisecond, timed from the first send to the last receive.
    */
   async bytesPerMs(count: number, messageBytes: number): Promise<number> {
     const [{ atMs: startMs = 0 }, { atMs: endMs = 0, bytes = 0 }] = await Promise.all([

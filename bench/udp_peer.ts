@@ -26,7 +26,7 @@ export type UdpRequest =
 /** Reply to the parent process. */
 export interface UdpReply {
   readonly port?: number;
-  /** Time at which the sender sent its first message or the receiver got its last. */
+  /** Time of the first send (on the sender) or the last receive (on the receiver). */
   readonly atMs?: number;
   readonly bytes?: number;
 }

@@ -122,7 +122,7 @@ class Bench {
         throw new Error(`benchmark node exited: ${how}\n${lastLines.join("\n")}`);
       },
       badOutput: ({ text, reason }) => {
-        throw new Error(`invalid output from benchmark node: ${text}: ${reason}`);
+        throw new Error(`invalid output from benchmark node: ${text} (${reason})`);
       },
       clockMs: () => 0,
     });
@@ -172,7 +172,7 @@ function measureRoutedRate(ms: number): Promise<number> {
   });
 }
 
-/** Returns messages per second with each node's stdout piped directly to the other's stdin. */
+/** Measures throughput in messages per second when two nodes are connected directly by pipes. */
 async function measureDirectRate(ms: number): Promise<number> {
   const [n0, n1] = NODES.map((node) => {
     const child = spawn(PROGRAM, { stdio: ["pipe", "pipe", "pipe"] });
@@ -226,8 +226,8 @@ function measureEchoRate(ms: number): Promise<number> {
 }
 
 /**
- * Warms up for `ms / 3` milliseconds, and then observes `count()` for `ms` milliseconds. Returns
- * its increase per second.
+ * Measures how fast a counter grows, per second. `ms` is the measurement time. A warm-up one third
+ * as long runs first.
  */
 async function measureRate(ms: number, count: () => number): Promise<number> {
   await sleep(ms / 3);

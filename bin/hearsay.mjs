@@ -21,8 +21,8 @@ const NOT_INSTALLED = "hearsay: dependencies are not installed; run npm ci or np
 /** Termination signals that are forwarded to the child process. */
 const TERMINATION_SIGNALS = ["SIGINT", "SIGTERM", "SIGHUP", "SIGQUIT"];
 /**
- * A signal is ignored if it repeats within this interval. A single Ctrl-C can arrive three times:
- * from the terminal, from npm and from the `timeout` command.
+ * Debounce interval for repeated signals. A single Ctrl-C can arrive three times: from the
+ * terminal, from npm and from the `timeout` command.
  */
 const SAME_SIGNAL_MS = 100;
 /** How long the child process has to restore the terminal after Ctrl-Z, before it is suspended. */
@@ -30,8 +30,7 @@ const SUSPEND_DELAY_MS = 100;
 /** How often to check whether the parent process (the shell started by npm) is still running. */
 const PARENT_POLL_MS = 250;
 /**
- * How long this process waits after sending itself a termination signal. If it is still running by
- * then, it exits with code 1.
+ * How long to wait for a self-sent termination signal to take effect before exiting with code 1.
  */
 const SIGNAL_TIMEOUT_MS = 500;
 

@@ -54,7 +54,8 @@ export function cachedNode() {
 }
 
 /**
- * Returns the command and arguments for running npm. If npm started this script, that copy is used.
+ * Returns the command and arguments for running npm. Prefers the npm executable that launched this
+ * script.
  *
  * @param {string[]} args
  * @returns {[string, string[]]}

@@ -10,8 +10,7 @@ import { VERSION } from "../robots/platform/version.ts";
 import { printable } from "../coordinator/ui/terminal/printable.ts";
 
 /**
- * Functions that import each command on demand. Normally only the invoked command is loaded, but
- * `--help` loads all of them.
+ * Lazy command loaders. Normally only the invoked command is loaded, but `--help` loads them all.
  */
 const COMMANDS: Readonly<Record<string, () => Promise<Command>>> = {
   run: async () => (await import("./run/run.ts")).runCommand(),

@@ -77,13 +77,13 @@ describe("import rules", () => {
     `type X = import("../engine/b.ts").X;`,
     `function f(x: import("../engine/b.ts").X[]) {}`,
     `const x = await import("../engine/b.ts");`,
-  ])("detects a forbidden import from a higher layer: %s", (source) => {
+  ])("rejects a module that imports a higher layer: %s", (source) => {
     expect(check({ "robots/crdt/a.ts": source, "robots/engine/b.ts": "" })).toEqual([
       "robots/crdt/a.ts: must not import robots/engine/b.ts",
     ]);
   });
 
-  it("rejects imports between apps and from robots to the coordinator", () => {
+  it("forbids apps from importing each other and robots/ from importing coordinator/", () => {
     expect(
       check({
         "apps/chat/a.ts": `import { x } from "../../robots/mesh/b.ts"; import "../scores/e.ts";`,
@@ -123,7 +123,7 @@ describe("import rules", () => {
     expect(allowsImport(from, to)).toBe(false);
   });
 
-  it("rejects imports in a coordinator file that has no assigned layer", () => {
+  it("forbids a top-level coordinator file from importing a file inside a layer", () => {
     const files = { "coordinator/a.ts": `import "./run/b.ts";`, "coordinator/run/b.ts": "" };
     expect(check(files)).toEqual(["coordinator/a.ts: must not import coordinator/run/b.ts"]);
   });
@@ -159,7 +159,7 @@ describe("import rules", () => {
     expect(check({ "test/a_test.ts": source, ...others })).toEqual([]);
   });
 
-  it("reports indirect import cycles and missing files", () => {
+  it("reports indirect import cycles and unresolved imports", () => {
     expect(
       check({
         "robots/crdt/a.ts": `import "./b.ts";`,
@@ -242,7 +242,7 @@ describe("pure modules", () => {
     },
   );
 
-  it("allows imports of side-effect-free packages and rejects imports with a computed path", () => {
+  it("allows a pure module to import a pure package but not a computed path", () => {
     expect(check({ [path]: 'import { x } from "pure-rand/generator/x";' })).toEqual([]);
     expect(check({ [path]: "await import(name);" })).toEqual([
       `${path}: a pure module must not compute imports`,

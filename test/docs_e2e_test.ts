@@ -62,7 +62,7 @@ describe.each(pages)("%s", (page) => {
     expect(broken).toEqual([]);
   });
 
-  it("mentions only source paths that exist", () => {
+  it("every source path mentioned in the docs exists", () => {
     const paths =
       text.match(
         /(?<=`)(?:apps|bench|bin|cli|coordinator|proto|robots|test|tools)\/[\w./]*(?=`)/g,
@@ -76,7 +76,7 @@ describe.each(pages)("%s", (page) => {
     expect(named.filter((name) => !(name in scripts))).toEqual([]);
   });
 
-  it("mentions only environment variables that the program reads", () => {
+  it("every environment variable mentioned in the docs is used by the code or a Compose file", () => {
     const sources = globSync(["{robots,coordinator,apps,cli}/**/*.ts", "bin/*.mjs"], { cwd: ROOT })
       .map(read)
       .join();
@@ -114,7 +114,7 @@ describe("CLI documentation", () => {
     expect(flags.get("run")).toContain("--robots");
   });
 
-  it.each(pages)("uses only existing commands and flags in %s", (page) => {
+  it.each(pages)("every command and flag used in %s exists", (page) => {
     const wrong = commandLinesOf(codeOf(read(page))).filter(({ command, flags: used }) => {
       if (command === undefined) return used.some((flag) => !/^--(help|version)$/.test(flag));
       const known = flags.get(command);
@@ -123,7 +123,7 @@ describe("CLI documentation", () => {
     expect(wrong).toEqual([]);
   });
 
-  it("every option listed in the documentation's tables exists", () => {
+  it("option tables list only options that exist", () => {
     const all = new Set([...flags.values()].flat());
     const rows = ["docs/run.md", "docs/simulate.md"].flatMap(
       (page) => read(page).match(/^\|.*`--[a-z].*$/gm) ?? [],
@@ -147,12 +147,12 @@ describe("examples in doc comments", () => {
     examplesOf(join(ROOT, path), read(path)).map((example) => [path, example] as const),
   );
 
-  it("finds at least one example", () => {
+  it("the docs contain at least one example", () => {
     expect(examples.length).toBeGreaterThan(0);
   });
 
   it.each(examples)(
-    "runs the example in %s and gets the documented output",
+    "the example in %s prints the documented output",
     async (_path, { code, prints }) => {
       const file = join(tempDirectory(), "example.ts");
       writeFileSync(file, code);
@@ -165,7 +165,7 @@ describe("examples in doc comments", () => {
 });
 
 describe("documentation parsers", () => {
-  it("extracts links, ignoring those inside code, and generates GitHub-style heading anchors", () => {
+  it("extracts links and heading anchors from Markdown", () => {
     const text = '# A `b` c!\n[x](a.md#b) `[y](z)`\n```\n[q](r)\n# no\n```\n![i](p.svg "t")\n';
     expect(linksOf(text)).toEqual(["a.md#b", "p.svg"]);
     expect(anchorsOf(text)).toEqual(["a-b-c"]);

@@ -11,7 +11,7 @@ import { ROOT, withPublicImports } from "./entries.ts";
 
 const DIST = join(ROOT, "dist");
 
-/** Files that are needed at runtime but that the compiler does not copy to dist/. */
+/** Runtime assets that the compiler does not copy to dist/. */
 const ASSETS = ["{apps,coordinator}/**/*.css", "proto/gen/*"];
 
 /**

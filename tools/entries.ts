@@ -24,9 +24,7 @@ export const ENTRY_SOURCES: Readonly<Record<string, string>> = Object.fromEntrie
   Object.entries(MANIFEST.exports).map(([entry, targets]) => [entry, targets["hearsay-source"]]),
 );
 
-/**
- * Matches the relative module path in a re-export, or in an import inside a doc comment example.
- */
+/** Matches relative module paths in re-exports and in the imports of doc examples. */
 const RELATIVE_SPECIFIER_PATTERN = /(?<=^(?:export|\}| *\*) .*from )"(\.[^"]+)"/gm;
 
 /** Maps each module path to its public import name, such as `hearsay/node`. */

@@ -32,10 +32,7 @@ export class Screen {
   cursorVisible = true;
   /** Number of completed lines that wrapped because they were wider than the screen. */
   wraps = 0;
-  /**
-   * Called whenever the program finishes drawing a frame in the terminal's synchronized output
-   * mode.
-   */
+  /** Called at the end of each synchronized terminal update (one complete frame). */
   onUpdate: () => void = () => {};
   readonly #terminal: Terminal;
   #output = "";

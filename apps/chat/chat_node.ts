@@ -45,7 +45,7 @@ export interface ChatNodeOptions {
  */
 const COMMANDS_MAX = 1000;
 
-/** Delay before retrying persistence after all attempts have failed. */
+/** How long to wait before trying the disk again once retries are exhausted. */
 const DISK_RETRY_MS = 10_000;
 
 /** Maximum time to wait for the initial sync before republishing stored events. */
@@ -210,9 +210,9 @@ export class ChatNode implements AsyncDisposable {
   }
 
   /**
-   * Waits for the chat history to arrive, so that this node's join event sorts after that history.
-   * Otherwise, a participant with a slow clock could appear to have joined first and take another
-   * participant's name.
+   * Waits for the chat history so that this node's join event sorts after it. Otherwise, a
+   * participant with a slow clock could appear to have joined first and steal another participant's
+   * name.
    */
   async #awaitInitialSync(): Promise<void> {
     if (this.#transport.peers.length === 0) return;

@@ -8,12 +8,12 @@
 export interface ChatSnapshot {
   readonly participants: readonly { readonly label: string; readonly state: string }[];
   readonly rows: readonly ChatRow[];
-  /** Status line that says whether messages are missing. */
+  /** Status line showing whether any messages are missing. */
   readonly summary: string;
 }
 
 export interface ChatRow {
-  /** Time at which the message was sent. Empty if the row stands for missing messages. */
+  /** Time the message was sent. Empty if the row is a placeholder for missing messages. */
   readonly time: string;
   readonly author: string;
   readonly text: string;

@@ -1,5 +1,5 @@
 /**
- * Moderator that loads a custom word list from a file and reloads it on change. See
+ * Moderator that loads a custom word list and reloads it when the file changes. See
  * apps/chat/core/moderation/words.ts for the format.
  *
  * @module

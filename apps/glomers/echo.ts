@@ -1,5 +1,5 @@
 /**
- * Challenge 1, echo: responds to each request with the value that it contains.
+ * Challenge 1: echoes each request's payload back to the client.
  *
  * @module
  */

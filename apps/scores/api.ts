@@ -71,12 +71,12 @@ const JSON_TYPE = { "content-type": "application/json" };
 const STATE_BYTES_MAX = 16 * 1024 * 1024;
 
 /**
- * Maximum size of a request body that contains metadata. JSON escapes can triple the size of a
- * string, so this is larger than the limit on decoded metadata.
+ * Body size limit for metadata requests. It exceeds the decoded metadata limit because JSON
+ * escaping can triple a string's size.
  */
 const METADATA_BODY_BYTES_MAX = 4 * METADATA_BYTES_MAX;
 
-/** `/state` is streamed once there are this many players. */
+/** Player count at which `/state` switches to a streamed response. */
 const STREAM_THRESHOLD_PLAYERS = 1000;
 
 /** Number of players to merge or scan before yielding to the event loop. */
@@ -117,7 +117,7 @@ function addUpdateRoutes(app: Hono, api: Api): void {
   app.post("/update", update);
   app.get("/update", (c) => {
     if (getUpdates && c.req.method === "GET") return update(c);
-    throw new HttpError(405, "score updates require POST on this node");
+    throw new HttpError(405, "this node accepts score updates only via POST");
   });
 }
 
@@ -250,7 +250,7 @@ function addErrorHandlers(app: Hono): void {
   });
 }
 
-/** Returns `id`, or throws a 507 error if adding that player would exceed the limit. */
+/** Returns `id` if the player limit allows it. Otherwise, throws a 507 error. */
 function admit({ board, playersMax }: Api, id: string): string {
   if (board.size >= playersMax && board.get(id) === undefined)
     throw new HttpError(507, `cannot add player: limit of ${formatThousands(playersMax)} reached`);

@@ -1,6 +1,6 @@
 /**
- * Pushes score changes to a peer that is not a mesh member and only exchanges state as JSON. The
- * peer sends its own changes to `POST /gossip`.
+ * Pushes score changes as JSON to a peer outside the mesh. The peer sends its own changes to
+ * `POST /gossip`.
  *
  * @module
  */

@@ -44,15 +44,12 @@ export interface ScoresOptions extends ScoresServiceOptions {
 
 type Listener = (request: IncomingMessage, response: ServerResponse) => void;
 
-/**
- * Maximum length of a node name before a port or random suffix is appended. It keeps the full name
- * within the length limit.
- */
+/** Maximum length of a node's base name. Leaves room for a port or random suffix. */
 const NAME_CHARACTERS_MAX = 58;
 
 /**
- * Time allowed for replicating pending writes at shutdown. It is shorter than the ten seconds that
- * Docker waits before killing a container.
+ * Shutdown timeout for replicating pending writes. It fits within Docker's 10-second stop grace
+ * period.
  */
 const DRAIN_TIMEOUT_MS = 7000;
 
@@ -135,7 +132,8 @@ export class ScoresServer {
   }
 
   /**
-   * Restarts under a new name. Exiting instead would lose writes that were already acknowledged.
+   * Restarts the node under a new name after a name conflict. Exiting would lose acknowledged
+   * writes.
    */
   async #rename(): Promise<void> {
     const { mesh, service } = this.#parts;
@@ -184,7 +182,7 @@ function secureServer(tls: NonNullable<ScoresOptions["tls"]>): Server {
     return createSecureServer(tls);
   } catch (error) {
     throw new UserError(
-      `cannot serve HTTPS: certificate and key must be a matching PEM pair: ${(error as Error).message}`,
+      `cannot serve HTTPS: certificate and key must be a matching PEM pair (${(error as Error).message})`,
       2,
     );
   }

@@ -90,7 +90,7 @@ export class ScoresService {
     this.#jsonPeers = jsonPeers.map((peer) => new JsonPeer(urlOf(peer, address), board, isMember));
   }
 
-  /** Rejects further writes and stops sending scores to peers that use JSON gossip. */
+  /** Rejects further writes and stops JSON gossip. */
   close(): void {
     this.#state.leave();
     this.#guard.close();

@@ -67,7 +67,7 @@ export class WriteGuard {
     if (writes > this.#writesPerSecond)
       throw new HttpError(
         429,
-        `rate limit exceeded: ${this.#writesPerSecond} writes per second per address`,
+        `rate limit exceeded: each IP address is limited to ${this.#writesPerSecond} writes per second`,
       );
     this.#writes.set(key, writes);
   }

@@ -29,11 +29,11 @@ interface Flags {
 export function chatLogCommand(): Command {
   return new Command("log")
     .description(
-      "Print the saved chat messages in the order they were received. Can be used while the chat is running.",
+      "Print the saved chat messages in the order they were received. You can run this command while the chat is open.",
     )
     .argument(
       "<directory>",
-      "directory containing the chat history (the value of 'hearsay chat --dir')",
+      "directory containing the chat history (the path passed to 'hearsay chat --dir')",
     )
     .addOption(
       new Option(

@@ -126,7 +126,7 @@ export async function leaveChat(nodes: readonly ChatNode[]): Promise<void> {
   await Promise.all(nodes.map((node) => node.close()));
 }
 
-/** Returns whether this participant's latest message still has no confirmed recipient. */
+/** Returns true if no peer has confirmed receiving this participant's latest message. */
 function hasUndeliveredMessage({ author, conversation }: Chat, self: string): boolean {
   const { timeline, participants } = conversation.now;
   const last = timeline.findLast((event) => event.kind === "message" && event.author === author);

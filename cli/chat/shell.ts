@@ -30,12 +30,12 @@ interface ShellCommand {
 export const CHAT_COMMANDS: Readonly<Record<string, ShellCommand>> = {
   who: {
     usage: "/who",
-    description: "list the participants and how many messages each is missing",
+    description: "list the participants and how many messages each one has yet to receive",
     execute: (_, { node }) => node.view().participants.map(presenceText),
   },
   gaps: {
     usage: "/gaps",
-    description: "list the messages you are missing",
+    description: "list the gaps in your message history",
     execute(_, { node }) {
       const gaps = node.view().rows.filter((row): row is GapRow => row.kind === "gap");
       return gaps.length > 0 ? gaps.map(gapText) : ["no known gaps"];
@@ -63,7 +63,7 @@ export const CHAT_COMMANDS: Readonly<Record<string, ShellCommand>> = {
   faults: {
     usage: "/faults loss 0.3",
     description:
-      'inject faults (loss, duplicate, delay-ms, corrupt or reorder), load them from a file, or clear them with "none"',
+      'inject faults (loss, duplicate, delay-ms, corrupt or reorder); pass a file name to load a fault plan, or "none" to clear all faults',
     async execute(words, shell) {
       const [first] = words;
       if (first === undefined)
@@ -149,9 +149,7 @@ export class ChatShell {
     return this.node.faults.rules.map(describeRule);
   }
 
-  /**
-   * Status lines that describe any changed display settings, active partitions and injected faults.
-   */
+  /** Status lines for changed display settings, active partitions and injected faults. */
   get mode(): string[] {
     return [
       ...(this.order === "causal" ? [] : [`by ${this.order}`]),
@@ -196,24 +194,25 @@ function findParticipants(words: readonly string[], all: readonly Presence[]): P
     const matches = ({ label }: Presence): boolean => `${rest.join(" ")} `.startsWith(`${label} `);
     const [longest] = all.filter(matches).sort((a, b) => b.label.length - a.label.length);
     if (longest === undefined)
-      throw new UserError(`unknown participant ${quote(rest.join(" "))}; see /who`);
+      throw new UserError(
+        `unknown participant ${quote(rest.join(" "))}; type /who to list participants`,
+      );
     found.push(longest);
     rest = rest.slice(longest.label.split(" ").length);
   }
   return found;
 }
 
-/**
- * Parses arguments such as `loss 0.3 delay-ms 50` in the same way as the corresponding command-line
- * flags.
- */
+/** Parses arguments such as `loss 0.3 delay-ms 50` as if they were command-line flags. */
 function parseFaultFlags(words: readonly string[]): FaultFlags {
   const flags: Record<string, unknown> = {};
   for (let i = 0; i < words.length && words[0] !== "none"; i += 2) {
     const [name, value = ""] = words.slice(i);
     const option = faultOptions().find((each) => each.name() === name);
     if (option === undefined)
-      throw new UserError(`unknown fault ${quote(name)}; try /faults loss 0.3`);
+      throw new UserError(
+        `unknown fault ${quote(name)}; expected a command such as /faults loss 0.3`,
+      );
     try {
       flags[option.attributeName()] = option.parseArg!(value, undefined);
     } catch (error) {

@@ -17,7 +17,7 @@ interface Flags extends TransportFlags {
 
 export function chatWatchCommand(): Command {
   return withTransportOptions(new Command("watch"))
-    .description("Serve a live page showing which participants have received each message.")
+    .description("Serve a live web page showing which participants have received each message.")
     .addOption(portOption())
     .addOption(addressOption())
     .action(watch);

@@ -32,13 +32,17 @@ export function glomersCommand(): Command {
   const faults = FAULT_KINDS.join(", ");
   return new Command("glomers")
     .description("Run the Gossip Glomers challenges with their official settings.")
-    .option("--only <ids>", "IDs of the challenges to run, such as 3d,3e or 3*", parseNames)
+    .option(
+      "--only <ids>",
+      "comma-separated IDs of the challenges to run, such as '3d,3e' or '3*'",
+      parseNames,
+    )
     .option("--virtual", "simulate the nodes in one process with a virtual clock (much faster)")
     .addOption(strictOption())
-    .option("--compat", "use Maelstrom-compatible checks (default)")
+    .option("--compat", "apply the same checks as Maelstrom (default)")
     .option(
       "--seeds <n>",
-      "number of times to run each challenge, each with a different seed",
+      "number of runs per challenge; every run uses a different seed",
       integerInRange(1, SEEDS_MAX),
       1,
     )
@@ -72,7 +76,7 @@ export function glomersCommand(): Command {
     .addOption(
       new Option(
         "--print-maelstrom",
-        "print the Maelstrom command for each challenge instead of running it",
+        "print the equivalent Maelstrom commands without running the challenges",
       ).conflicts(WORKBENCH_ONLY_OPTIONS),
     )
     .addOption(jsonOption())

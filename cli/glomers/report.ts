@@ -165,7 +165,9 @@ function verdictWord(result: ChallengeResult): string {
 }
 
 /**
- * Describes the first failed run of a challenge. Returns an empty array if the challenge passed.
+ * Returns the lines to print for a challenge's first failed run: the problem, the command to
+ * reproduce it and the results directory, if any. If the node program could not be loaded, a single
+ * line gives the reason. The array is empty if the challenge passed.
  */
 function failureLines(result: ChallengeResult, flags: SeededFlags): string[] {
   const { row, missing, done } = result;

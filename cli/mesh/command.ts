@@ -34,7 +34,7 @@ interface Flags {
 export function meshCommand(): Command {
   const port = integerInRange(0, PORT_MAX);
   return new Command("mesh")
-    .description("Run a node of a replicated key-value store with an interactive shell.")
+    .description("Start one node of a replicated key-value store and open an interactive shell.")
     .argument("<id>", "unique node ID", nodeId)
     .argument("<port>", "UDP port to listen on", port)
     .argument("[bootstrap-host]", "host of an existing node through which to join the cluster")
@@ -54,7 +54,7 @@ export function meshCommand(): Command {
     .addOption(
       new Option("--loss <rate>", "fraction of outgoing datagrams to drop").argParser(rate),
     )
-    .option("--json", "print each command result and event as one line of JSON")
+    .option("--json", "print command results and events as JSON, one per line")
     .addHelpText(
       "after",
       `

@@ -24,7 +24,7 @@ export interface ShellEnvironment {
   readonly mesh: Mesh;
   /** Blocks traffic between this node and the given members, replacing any previous partition. */
   readonly partition: (ids: readonly string[]) => void;
-  /** Enables or disables printing a line whenever a key changes. */
+  /** Turns printing of key changes on or off. */
   readonly watch: (isOn: boolean) => void;
   /** Path of the encryption key file. */
   readonly keyFile: string | undefined;
@@ -49,7 +49,8 @@ interface ShellCommand {
 const SHELL_COMMANDS: Readonly<Record<string, ShellCommand>> = {
   set: {
     usage: "set KEY VALUE",
-    description: "set a key to a JSON value or a plain string; quote keys that contain spaces",
+    description:
+      "set a key to a JSON value or a plain string; keys that contain spaces must be quoted",
     argsMin: 2,
     execute(key, value, { mesh }) {
       mesh.set(key, parseValue(value));
@@ -122,7 +123,7 @@ const SHELL_COMMANDS: Readonly<Record<string, ShellCommand>> = {
   },
   watch: {
     usage: "watch [off]",
-    description: "print changes to keys as they happen",
+    description: "print updates and deletions as they happen",
     argsMin: 0,
     execute(off, _, { watch }) {
       watch(off !== "off");
@@ -207,7 +208,7 @@ export function completionsOf(line: string): string[] {
 function helpLines(): string[] {
   const commands = [
     ...Object.values(SHELL_COMMANDS),
-    { usage: "quit", description: "leave the mesh" },
+    { usage: "quit", description: "leave the cluster and exit" },
   ];
   return commands.map(({ usage, description }) => `${usage.padEnd(18)} ${description}`);
 }

@@ -33,7 +33,7 @@ interface Flags extends RunFlags {
 
 export function cleanCommand(): Command {
   return commandOnRun("clean", "Delete a run's keys from Redis. Result files are kept.")
-    .addOption(new Option("--force", "stop the run first if it is active"))
+    .addOption(new Option("--force", "if the run is still active, stop it before cleaning up"))
     .addOption(jsonOption())
     .addHelpText(
       "after",
@@ -67,7 +67,7 @@ async function ensureEnded(store: RunStore, force: boolean): Promise<void> {
   if (description !== undefined && !hasEnded(description.state)) {
     if (held.size > 0 && !force) {
       throw new UserError(
-        `cannot clean ${run}: the run is still ${description.state} and has active robots: ${describeHolders(held)}; stop it with ${ownCommand()} stop ${run}, or pass --force`,
+        `cannot clean ${run}: the run is still ${description.state} and has active robots: ${describeHolders(held)}; stop the run with '${ownCommand()} stop ${run}' or pass --force`,
       );
     }
     await endRun(store, "stopped by hearsay clean");

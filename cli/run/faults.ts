@@ -56,7 +56,7 @@ export function faultsCommand(): Command {
     .addOption(
       new Option(
         "--one-way",
-        "with 'partition', block only messages from the first group to the second",
+        "with 'partition', block messages in one direction only, from the first group to the second",
       ),
     )
     .addHelpText(

@@ -30,7 +30,7 @@ interface Flags {
 export function hostCommand(): Command {
   return new Command("host")
     .description(
-      "Host robots for an existing run on this machine, and take over robots from other hosts that fail.",
+      "Add this machine to an existing run as a host for robots. If another host fails, this machine can take over that host's robots.",
     )
     .addArgument(new Argument("<run>", "name of the run").argParser(runName))
     .addOption(

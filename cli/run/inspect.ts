@@ -34,8 +34,8 @@ const STREAMS = ["events", "quarantine", "inbox", "all"] as const;
 const COUNT_MAX = 100_000;
 
 /**
- * Timeout for each blocking Redis read with `--follow`. New inboxes are discovered between reads,
- * so this also limits how long discovery takes.
+ * Timeout for each blocking Redis read in `--follow` mode. New inboxes are discovered between
+ * reads, so this also bounds the discovery delay.
  */
 const FOLLOW_TIMEOUT_MS = 500;
 

@@ -1,5 +1,5 @@
 /**
- * `hearsay kill RUN ROBOT`: kills a robot with SIGKILL on whichever machine runs it.
+ * `hearsay kill RUN ROBOT`: sends SIGKILL to a robot on any host.
  *
  * @module
  */

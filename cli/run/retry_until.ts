@@ -39,10 +39,7 @@ export class RetryUntil {
     this.#wake();
   }
 
-  /**
-   * Registers `fn` to be called when the loop stops. `fn` is also called if the loop has already
-   * stopped.
-   */
+  /** Calls `fn` when the loop stops, even if it has already stopped. */
   onStop(fn: () => void): void {
     void this.#stopped.promise.then(fn);
   }

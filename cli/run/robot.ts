@@ -54,7 +54,7 @@ export function robotCommand(): Command {
     .addOption(
       new Option(
         "--wait-ms <n>",
-        "milliseconds to keep retrying if Redis is unreachable, the run does not exist or the robot name is in use",
+        "how long to retry at startup, in milliseconds, if Redis is unreachable, the run does not exist, or the robot name is in use",
       )
         .argParser(integerInRange(0, DAY_MS))
         .default(0)
@@ -158,8 +158,8 @@ async function runRobot(
 ): Promise<InstanceEnd> {
   const { hostName, dir } = flags;
   const ticks = description.config.ticks === "bullmq" ? CONNECTIONS.ticks : 0;
-  // Check that Redis has enough free connections. This process already has one open, so it needs
-  // one fewer.
+  // Check that Redis has enough free connections, not counting the one this process already has
+  // open.
   await checkRequirements(redis.url, {
     run: store.run,
     connections: CONNECTIONS.robot - 1 + ticks,
@@ -206,7 +206,7 @@ async function findSlot(claimant: SlotClaimant, requested: RobotId | undefined):
   if (slot !== undefined) return slot;
   const holder = (await leases.holders([requested])).get(requested) ?? "another process";
   throw new UserError(
-    `cannot start robot ${requested} in run ${store.run}: the name is already in use by ${holder}`,
+    `cannot start robot ${requested} in run ${store.run}: the robot name is already in use by ${holder}`,
   );
 }
 

@@ -89,7 +89,7 @@ export function runCommand(): Command {
   const period = integerInRange(1, DAY_MS);
   return new RunCommand("run")
     .description(
-      "Split a secret among robot processes, which gossip until one of them has reconstructed it.",
+      "Split a secret among robot processes, which gossip until one robot has reconstructed the whole secret.",
     )
     .option("--robots <n>", "number of robots that take part in the run", robots, 10)
     .addOption(
@@ -97,7 +97,7 @@ export function runCommand(): Command {
         "secretFile",
       ),
     )
-    .option("--secret-file <file>", "read the secret from a file (may be binary)")
+    .option("--secret-file <file>", "read the secret from a text or binary file")
     .option(
       "--chunk-bytes <n>",
       "split the secret into n-byte chunks instead of words",
@@ -111,7 +111,7 @@ export function runCommand(): Command {
     .option("--gossip-ms <n>", "milliseconds between gossip rounds", integerInRange(1, 60_000), 100)
     .option(
       "--quiet-ms <n>",
-      "time in milliseconds that a robot must go without updates before it can win",
+      "quiet period in milliseconds; a robot that has the whole secret can win only after receiving no new words for this long",
       integerInRange(0, DAY_MS),
       1000,
     )
@@ -120,7 +120,7 @@ export function runCommand(): Command {
     .option("--duplicate <rate>", "fraction of messages to duplicate", rate, 0.1)
     .option(
       "--duplicate-count <n>",
-      "number of times that a duplicated message is delivered",
+      "number of copies to deliver when a message is duplicated, including the original",
       integerInRange(1, DUPLICATE_COPIES_MAX + 1),
       2,
     )
@@ -146,7 +146,7 @@ export function runCommand(): Command {
     .option("--kill-every-ms <n>", "kill a random robot with SIGKILL every n milliseconds", period)
     .option(
       "--faults <file>",
-      "JSON file of faults to inject; can be combined with flags such as --loss",
+      "JSON file describing the faults to inject; can be combined with flags such as --loss",
     )
     .option(
       "--seed <text>",
@@ -155,13 +155,13 @@ export function runCommand(): Command {
     .addOption(
       choiceOption(
         "--ticks <source>",
-        "scheduler that triggers gossip rounds; use 'timer' for intervals below 10 ms",
+        "scheduler that triggers gossip rounds; use 'timer' if --gossip-ms is less than 10",
         ["bullmq", "timer"],
         "bullmq",
       ),
     )
     .option("--run <name>", "name of the run (default: generated from the current time)", runName)
-    .option("--again", "if a finished run has the same name, replace it")
+    .option("--again", "replace any finished run that has the same name")
     .option(
       "--hosted <n>",
       "number of robots to host on this machine (default: all)",
@@ -171,7 +171,7 @@ export function runCommand(): Command {
     .addOption(redisOption())
     .option(
       "--download-redis",
-      "download Redis if no server is found (always enabled in a source checkout)",
+      "download Redis if no server is found (always enabled when hearsay runs from a source checkout)",
     )
     .option(
       "--out <file>",
@@ -183,7 +183,7 @@ export function runCommand(): Command {
     .addOption(
       new Option(
         "--watch [port]",
-        "also show the run on a live web page served on this port (default: any free port)",
+        "serve a live web view of the run on this port (default: any free port)",
       )
         .argParser(integerInRange(0, PORT_MAX))
         .preset("0"),
@@ -287,10 +287,7 @@ async function perform(flags: Flags, command: Command): Promise<void> {
   }
 }
 
-/**
- * Returns whether the command is running in a terminal, where a user can open the web page and
- * press Ctrl-C.
- */
+/** Returns whether the command is running in an interactive terminal. */
 function isInteractive(): boolean {
   return process.stdout.isTTY;
 }

@@ -51,7 +51,7 @@ async function perform(run: RunName, flags: Flags): Promise<void> {
 }
 
 /**
- * A robot is highlighted as late if it has not reported a gossip round for this long. Robots
+ * How long a robot can go without reporting a gossip round before it is highlighted as late. Robots
  * normally report five times per second.
  */
 const LATE_THRESHOLD_MS = 2000;

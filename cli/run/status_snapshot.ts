@@ -120,8 +120,8 @@ async function robotsOf(store: RunStore, slots: number, ended: boolean): Promise
 }
 
 /**
- * Determines a robot's state. A robot may exit without reporting it, so its lease is checked as
- * well as its last reported state.
+ * Determines a robot's state from its lease and its last report. The report alone is not enough,
+ * because a robot can exit silently.
  */
 function stateOf(
   entry: RosterEntry | undefined,

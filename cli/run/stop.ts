@@ -26,7 +26,7 @@ interface Stopped {
   /** The run's final state if it ended before this command was issued, or `undefined` otherwise. */
   readonly before: RunState | undefined;
   readonly robots: number;
-  /** Maps each robot that is still running to the process that holds its lease. */
+  /** Maps each robot that is still running to its lease holder. */
   readonly left: ReadonlyMap<RobotId, string>;
 }
 
@@ -60,7 +60,7 @@ async function perform(run: RunName, flags: Flags): Promise<void> {
   }
   if (left.size > 0) {
     throw new UserError(
-      `some robots of ${run} are still running after ${LEASE_RELEASE_TIMEOUT_MS} ms: ${describeHolders(left)}`,
+      `some robots in run ${run} are still running after ${LEASE_RELEASE_TIMEOUT_MS} ms: ${describeHolders(left)}`,
     );
   }
 }

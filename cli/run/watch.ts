@@ -42,7 +42,7 @@ const MEMBER_ADDRESS_PATTERN = /^\[?[\w.:-]+\]?:\d{1,5}$/;
 export function watchCommand(): Command {
   return new Command("watch")
     .description(
-      "Show a run, a mesh cluster or saved test results in the browser. Press Ctrl-C to stop.",
+      "Serve a web page that shows a run, a mesh cluster or saved test results. Press Ctrl-C to stop.",
     )
     .argument(
       "[target]",
@@ -92,7 +92,7 @@ async function newestIn(dir: string): Promise<RecordedRun> {
   const newest = await newestRun(dir);
   if (newest !== undefined) return newest;
   throw new UserError(
-    `no runs found in ${dir}; specify a run name, HOST:PORT of a mesh member, or a directory`,
+    `no runs found in ${dir}; specify a run name, a directory, or a mesh member's address (HOST:PORT)`,
     2,
   );
 }

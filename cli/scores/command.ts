@@ -29,7 +29,10 @@ export function scoresCommand(): Command {
   return new Command("scores")
     .description("Run a leaderboard server that replicates scores by gossip and needs no database.")
     .addOption(
-      new Option("--id <name>", "unique node name (default: hostname and port)").argParser(robotId),
+      new Option(
+        "--id <name>",
+        "unique node name (default: derived from the hostname and port)",
+      ).argParser(robotId),
     )
     .addOption(
       new Option("--addr <host:port>", "address to listen on")
@@ -63,7 +66,7 @@ export function scoresCommand(): Command {
     .addOption(
       choiceOption(
         "--merge <rule>",
-        "rule for combining multiple scores for the same player",
+        "how to combine a new score with the player's existing score",
         SCORE_RULES,
         "last",
       ),
@@ -99,7 +102,7 @@ export function scoresCommand(): Command {
     .addOption(
       new Option(
         "--writes-per-second <n>",
-        "maximum number of writes per second from each client address (default: no limit)",
+        "maximum number of writes per second from each client IP address (default: no limit)",
       ).argParser(count),
     )
     .addHelpText(

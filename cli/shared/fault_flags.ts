@@ -28,8 +28,8 @@ export interface FaultFlags {
 }
 
 /**
- * Maximum delay of a reordered message, in gossip intervals. Long enough for newer messages to
- * overtake it.
+ * Maximum number of gossip intervals to delay a reordered message. Long enough for newer messages
+ * to overtake it.
  */
 const REORDER_DELAY_INTERVALS = 2;
 
@@ -40,7 +40,7 @@ export function faultOptions(): Option[] {
     option("--duplicate <rate>", "fraction of messages to duplicate"),
     option(
       "--duplicate-count <n>",
-      "number of times that a duplicated message is delivered (default: 2)",
+      "number of copies to deliver when a message is duplicated, including the original (default: 2)",
       copies,
     ),
     option(

@@ -90,7 +90,7 @@ export async function redisOfRun(
   } catch (error) {
     if (configuredUrl === undefined && recorded === undefined) {
       throw new UserError(
-        `run ${run} not found in ${options.dir}; pass --dir or --redis to look elsewhere (${(error as Error).message})`,
+        `run ${run} not found in ${options.dir}, and the local Redis server could not be checked (${(error as Error).message}); pass --dir or --redis to look elsewhere`,
       );
     }
     if (recorded?.hasEnded !== true) throw error;

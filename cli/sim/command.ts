@@ -36,7 +36,7 @@ export function simCommand(environment: SimEnvironment = {}): Command {
   const time = integerInRange(1, VIRTUAL_MS_MAX);
   const command = new Command("sim")
     .description(
-      "Simulate a cluster with a virtual clock and check its invariants. A failing simulation is reduced to a minimal case and saved for replay.",
+      "Simulate a cluster in virtual time and check for invariant violations. A failing simulation is reduced to a minimal case and saved for replay.",
     )
     .option(
       "--system <name>",
@@ -69,7 +69,7 @@ export function simCommand(environment: SimEnvironment = {}): Command {
     .addOption(
       new Option(
         "--strategy <name>",
-        "set reconciliation algorithm that robots use to find missing words (default: exchange bitsets)",
+        "algorithm that robots use to reconcile their sets of words (default: bitset comparison)",
       )
         .choices(WORD_STRATEGIES)
         .conflicts(["exchange", "model"]),
@@ -88,28 +88,28 @@ export function simCommand(environment: SimEnvironment = {}): Command {
     )
     .option(
       "--quiet-ms <n>",
-      "milliseconds without new data after which a robot reports that it has finished",
+      "quiet period in milliseconds; a robot that has the whole secret finishes only after receiving no new words for this long",
       integerInRange(0, VIRTUAL_MS_MAX),
       quietMs,
     )
     .addOption(
       new Option(
         "--faults <file>",
-        "JSON file of faults to inject; can be combined with flags such as --loss",
+        "JSON file describing the faults to inject; can be combined with flags such as --loss",
       ).conflicts("swarm"),
     )
-    .option("--swarm", "generate random faults and settings from each seed");
+    .option("--swarm", "randomize the faults and settings of each simulation, based on its seed");
   for (const option of faultOptions()) command.addOption(option);
   return command
     .option(
       "--fault-ms <n>",
-      "stop injecting faults after n ms (default: when the fault plan ends, or after 10 gossip rounds)",
+      "stop injecting faults after n milliseconds of simulated time (default: when the fault plan ends, but no earlier than 10 gossip rounds)",
       time,
     )
     .addOption(
       choiceOption(
         "--model <name>",
-        "simulation model; 'vector' uses simplified synchronous rounds for very large clusters",
+        "simulation model; 'vector' is a simplified, synchronous model that scales to very large clusters",
         ["engine", "vector"],
         "engine",
       ),

@@ -33,10 +33,7 @@ export interface FailureOptions extends SimThreadOptions {
   readonly shrink: boolean;
   /** Path of the replay file. @default `runs/sim-<seed>.json` */
   readonly out?: string | undefined;
-  /**
-   * Signal that stops the search for a smaller failing scenario. The smallest one found so far is
-   * then saved.
-   */
+  /** Aborts shrinking. The smallest failing scenario found so far is saved. */
   readonly signal: AbortSignal;
   readonly progress: ProgressView;
 }

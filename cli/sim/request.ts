@@ -80,8 +80,8 @@ const SECRET_ONLY_FLAGS = new Set([
 const COPIES_DEFAULT = 2;
 
 /**
- * Default duration of fault injection, in gossip intervals. This is about as long as a fault-free
- * run takes to converge.
+ * Default number of gossip intervals during which faults are injected. A fault-free run converges
+ * in about the same time.
  */
 const FAULT_PERIODS_DEFAULT = 10;
 
@@ -248,7 +248,7 @@ function checkPlanFits({ plan, robots, faultsMs }: Scenario, flags: SimFlags): v
   for (const [index, { afterMs = 0 }] of plan.rules.entries()) {
     if (afterMs < faultsMs) continue;
     throw usageError(
-      `cannot use ${source}: rules[${index - ruleBefore}] starts at ${afterMs} ms, but faults end at ${faultsMs} ms; increase --fault-ms`,
+      `cannot use ${source}: rules[${index - ruleBefore}] starts at ${afterMs} ms, but fault injection ends at ${faultsMs} ms; increase --fault-ms`,
     );
   }
 }

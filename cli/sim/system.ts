@@ -18,8 +18,8 @@ const BUILT_IN_SYSTEMS: Readonly<Record<string, URL>> = {
 };
 
 /**
- * Converts a `--system` module path to a path relative to `directory`. The name of a built-in
- * system is returned unchanged.
+ * Makes a `--system` module path relative to `directory`. Built-in system names are returned
+ * unchanged.
  */
 export function relativeSystemPath(directory: string, system: string): string {
   if (system === SECRET || Object.hasOwn(BUILT_IN_SYSTEMS, system)) return system;

@@ -27,7 +27,7 @@ export function testCommand(): Command {
   const { latency, nemesis, ...plan } = DEFAULT_PLAN;
   const command = new Command("test")
     .description("Test nodes that implement the Maelstrom protocol.")
-    .argument("[args...]", "arguments passed to each node (after --)")
+    .argument("[args...]", "arguments to pass to each node; put them after '--'")
     .addOption(choiceOption("-w, --workload <name>", "workload to run", WORKLOADS, plan.workload))
     .addOption(
       new Option(
@@ -37,7 +37,7 @@ export function testCommand(): Command {
     )
     .option(
       "--module <file>",
-      "TypeScript module to test; its nodes are simulated with a virtual clock",
+      "TypeScript module that implements the node to test; the cluster is simulated in virtual time",
     )
     .option(
       "--node-count <n>",
@@ -65,7 +65,7 @@ export function testCommand(): Command {
     )
     .option(
       "--concurrency <n>",
-      "total number of concurrent clients, or clients per node if followed by 'n' (for example, 4n)",
+      "total number of concurrent clients; append 'n' to multiply by the node count (4n means 4 clients per node)",
       "1n",
     )
     .option(
@@ -107,9 +107,13 @@ export function testCommand(): Command {
     )
     .option(
       "--availability <fraction>",
-      "fraction of operations that must succeed, from 0 to 1, or 'total' for all of them",
+      "fraction of operations that must succeed, from 0 to 1 ('total' is the same as 1)",
     )
-    .option("--consistency-models <names>", "consistency models to check", "strict-serializable")
+    .option(
+      "--consistency-models <names>",
+      "comma-separated consistency models that the history must satisfy",
+      "strict-serializable",
+    )
     .option("--key-count <n>", "number of keys that the workload uses at any one time", count)
     .option(
       "--max-txn-length <n>",
@@ -137,7 +141,7 @@ export function testCommand(): Command {
     .option("--compat", "apply the same checks as Maelstrom (default)")
     .option("--store <dir>", "directory in which to save test results", "store")
     .option("--no-store", "do not save results")
-    .option("--no-shrink", "do not reduce a failing --module test to a minimal test case")
+    .option("--no-shrink", "with --module, do not reduce a failing test to a minimal case")
     .option("--replay <file>", "replay a failing test from its saved case.json file")
     .option("--log-stderr", "print the nodes' stderr")
     .option("--log-net-send", "log every sent message")

@@ -67,10 +67,7 @@ export const NODES_MAX = 1000;
 
 const CONCURRENCY_MAX = 10_000;
 
-/**
- * Matches names that nodes cannot use: the names of built-in services, and client names such as
- * `c1`.
- */
+/** Matches reserved node names: built-in services, and clients such as `c1`. */
 const RESERVED_NAME = /^(lin-kv|seq-kv|lww-kv|lin-tso|c\d+)$/;
 
 export function planOf(flags: TestFlags, args: readonly string[], seed: string): TestPlan {

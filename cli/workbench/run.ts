@@ -177,8 +177,8 @@ class TestCommand {
   ): Promise<ShrunkWithMessages | undefined> {
     const { program } = target;
     const { valid, problems } = tested.outcome;
-    // If the test only missed an `--expect` threshold, do not reduce it to a minimal case. A
-    // smaller test would have different metrics.
+    // Skip shrinking if the test only missed an `--expect` threshold, because a smaller test would
+    // have different metrics.
     const isFailure = valid !== true && problems[0]?.anomaly !== "expectation";
     if (!isFailure || program === undefined || !this.#flags.shrink || this.#signal.aborted)
       return undefined;

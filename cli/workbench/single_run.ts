@@ -31,8 +31,8 @@ import type { MessageLookup } from "../../coordinator/workbench/report/failure_l
 import type { Target } from "./target.ts";
 
 /**
- * Size limit of messages.jsonl, enough for a few million messages. The limit prevents a node from
- * filling the disk by flooding the network.
+ * Size limit of messages.jsonl, enough for a few million messages. Without it, a node that floods
+ * the network could fill the disk.
  */
 const MESSAGES_CHARACTERS_MAX = 500_000_000;
 
@@ -53,7 +53,7 @@ export interface SingleRunResult {
   readonly tested: TestResult;
   /** Results directory, if the run was saved. */
   readonly directory?: string;
-  /** Searches the recorded network messages for those that contain a given value. */
+  /** Finds recorded messages that contain a given value. */
   readonly messages?: MessageLookup;
 }
 

@@ -118,7 +118,7 @@ function programTarget(bin: string): Target {
   };
 }
 
-/** Writes the log output of each node in a `--module` test to its own file. */
+/** Writes one log file per node in a `--module` test. */
 class ModuleLogs {
   readonly #options: Pick<TargetRunOptions, "log" | "logDirectory">;
   readonly #sinks = new Map<string, ReturnType<typeof fileSink>>();

@@ -132,7 +132,7 @@ export class RunMonitor {
   }
 
   /**
-   * Writes the run back to Redis after data loss, including the secret shares of robots that have
+   * Restores the run in Redis after data loss. This includes the secret shares of robots that have
    * not started yet.
    */
   async #restore(): Promise<void> {

@@ -15,8 +15,7 @@ import type { RunOptions } from "./options.ts";
 import { reportPage } from "../ui/web/report_page.ts";
 
 /**
- * Placeholder for `--secret-file` in the command that reproduces the run. It is used when no robot
- * wrote a result file.
+ * Placeholder for `--secret-file` in the reproduction command, used if no result file was written.
  */
 const SECRET_PLACEHOLDER = "secret.txt";
 
@@ -79,7 +78,8 @@ export class RunReport {
 
   #command({ file }: RunResult): string {
     const { config, hidesSecret, command = `hearsay run --seed ${config.seed}` } = this.#options;
-    // To avoid revealing the secret, make the command read it from the run's output file.
+    // Have the command read the secret from the run's output file, so that the report does not
+    // reveal the secret.
     return hidesSecret
       ? `${command} --secret-file ${shellQuote(file ?? SECRET_PLACEHOLDER)}`
       : command;

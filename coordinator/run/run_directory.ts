@@ -36,7 +36,7 @@ export class RunDirectory {
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code === "EEXIST") {
         throw new UserError(
-          `cannot start: the run name is in use (${this.path} already exists); pass --again, choose another --run, or remove the directory`,
+          `cannot start: the run name is in use (${this.path} already exists); pass --again to replace the existing run, choose another name with --run, or remove the directory`,
         );
       }
       throw notWritable(this.path, error);

@@ -83,14 +83,14 @@ export async function setUpRun(
     await Promise.all([whenReady(commands), whenReady(blocking)]);
     if (!(await store.create(config))) {
       throw new UserError(
-        `cannot start: the run name is in use (${run} exists in Redis); replace it with --again, choose another --run, or remove it with hearsay clean ${run}`,
+        `cannot start: the run name is in use (${run} exists in Redis); pass --again to replace the existing run, remove it with 'hearsay clean ${run}', or choose another name with --run`,
       );
     }
     const logFile = watcher.ownsTerminal
       ? new LogFile(join(directory.path, "log.jsonl"), logLevel, { run, host })
       : undefined;
     await beforeStart(directory.path);
-    // Each of these steps is safe to repeat.
+    // These steps are idempotent, so they are safe to retry.
     const startedAtMs = await retryFor(SETUP_TIMEOUT_MS, async () => {
       await store.setFaults(faults);
       await store.storeShares(shares);

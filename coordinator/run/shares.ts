@@ -44,7 +44,7 @@ export function createShares(
 export function createRunConfig(options: RunOptions, wordCount: number): RunConfig {
   if (wordCount > WORDS_MAX) {
     throw new UserError(
-      `the secret must have at most ${WORDS_MAX} words, got ${wordCount}; use --chunk-bytes to split it into larger pieces`,
+      `the secret must have at most ${WORDS_MAX} words, got ${wordCount}; use --chunk-bytes to split the secret into fewer, larger pieces`,
       2,
     );
   }

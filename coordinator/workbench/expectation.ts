@@ -45,7 +45,7 @@ export const QUANTILE_KEYS = {
 } as const;
 
 /**
- * All metric names except `workload.COUNT`, which selects any numeric field of the workload's
+ * All metric names except `workload.FIELD`, which selects any numeric field of the workload's
  * results.
  *
  * - `p50`, `max` and so on: stable latencies in ms (broadcast and g-set only).
@@ -61,7 +61,7 @@ export const METRICS: readonly string[] = [
   "rate",
 ];
 
-/** Prefix of the metrics that come from the workload's results, such as `workload.lost-count`. */
+/** Name prefix for workload metrics, as in `workload.lost-count`. */
 export const WORKLOAD_PREFIX = "workload.";
 
 /**
@@ -116,7 +116,7 @@ function parseOne(part: string): Expectation {
       part,
     );
   if (!METRICS.includes(metric) && !WORKLOAD_METRIC.test(metric))
-    throw parseError(`metric must be one of ${METRICS.join(", ")} or workload.COUNT`, metric);
+    throw parseError(`metric must be one of ${METRICS.join(", ")} or workload.FIELD`, metric);
   return { metric, comparison, bound: Number(bound) };
 }
 

@@ -33,8 +33,8 @@ export function clip(text: string, columns: number = QUOTED_MAX): string {
 }
 
 /**
- * Formats a warning about a response that was sent after its client had closed, including how
- * Maelstrom would react.
+ * Formats a warning about a response sent to a closed client. The warning explains how Maelstrom
+ * would react.
  */
 export function formatLateResponse({ node, client, atNs }: LateResponse): string {
   const summary = `${node} responded to closed client ${client} at ${formatTimestamp(atNs)}`;

@@ -144,7 +144,7 @@ function storedRun(path: string): StoredRun {
   const preparePath = async (name: string): Promise<string> => {
     if (!name.split("/").every((part) => part === fileName(part)) || name.split("/").length > 2) {
       throw new RangeError(
-        `file name must be a portable relative path with at most one directory, got ${name}`,
+        `file name must be a portable relative path at most one directory deep, got ${name}`,
       );
     }
     const file = join(path, name);

@@ -85,8 +85,8 @@ export interface Anomaly {
   /** Indexes of the relevant history events, in display order. */
   readonly events: readonly number[];
   /**
-   * Messages for the report to quote as evidence in place of operations, such as a request and its
-   * response.
+   * Messages to quote as evidence, such as a request and its response. The report shows them
+   * instead of operations.
    */
   readonly quotes?: readonly string[];
   /** A value to trace through the message log, such as a lost element. */
@@ -104,10 +104,7 @@ export interface Workload {
    * Generates the operations that run after all faults heal. If omitted, there is no final phase.
    */
   finalSource?(): OperationGenerator;
-  /**
-   * Returns the request that each thread sends first, such as `topology`, and the expected response
-   * type.
-   */
+  /** Returns each thread's initial request (such as `topology`) and the expected response type. */
   setupRequest?(): Content & { readonly responseType: string };
   /**
    * Operation types without side effects. If the outcome of such an operation is unknown, it is

@@ -14,8 +14,7 @@ const WORD_BITS = 32;
 const INLINE_WORDS = 2;
 
 /**
- * Shared empty array for sets of up to 64 bits, which store all of their bits in fields. It is
- * never modified.
+ * Shared empty array, never modified. Used by sets of up to 64 bits, which store their bits inline.
  */
 const NO_WORDS: number[] = [];
 
@@ -169,7 +168,7 @@ export class Bitset {
   }
 
   /**
-   * Saves the set to `words`, starting at offset `at`. Element `i` is stored in bit `i % 32` of
+   * Saves the set to `words` at the given offset. Element `i` is stored in bit `i % 32` of
    * `words[at + Math.floor(i / 32)]`.
    */
   suspend(words: Int32Array, at: number): void {
@@ -237,7 +236,7 @@ export class Bitset {
     else this.#rest[i - INLINE_WORDS] = word;
   }
 
-  /** Returns a copy of this set that stores bits 64 and above in `rest`. */
+  /** Copies this set, using `rest` as the backing array for bits 64 and above. */
   #copyWith(rest: number[]): Bitset {
     const set = new Bitset(0);
     set.#size = this.#size;

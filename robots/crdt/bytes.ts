@@ -216,8 +216,7 @@ export class ByteReader {
   }
 
   /**
-   * Reads an item count. Fails if the remaining input is too short for that many items of
-   * `bytesEach` bytes.
+   * Reads an item count. Fails if the remaining input is shorter than the count times `bytesEach`.
    */
   count(bytesEach = 1): number {
     const count = this.number();

@@ -37,7 +37,7 @@ export class CausalOrder<Event extends Ordered> {
    * the lowest name.
    */
   readonly #ready: string[] = [];
-  /** Maps each author to the other authors that are blocked waiting for one of its events. */
+  /** Authors blocked on a missing event, keyed by the author of that event. */
   readonly #waiting = new Map<string, Waiting[]>();
 
   constructor(find: (author: string, seq: number) => Event | undefined) {
@@ -48,7 +48,7 @@ export class CausalOrder<Event extends Ordered> {
     return this.#ready.length > 0;
   }
 
-  /** Delivered events that no other delivered event depends on, by author. */
+  /** The causal frontier: delivered events with no delivered successor. Keyed by author. */
   get frontier(): VersionVector {
     return this.#frontier;
   }

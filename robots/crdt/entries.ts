@@ -40,7 +40,7 @@ export interface EntryWatcher {
   changed(key: string, before: Uint8Array | undefined, after: Uint8Array | undefined): void;
 }
 
-/** An entry's key, together with the writer (origin) of the entry and its version number. */
+/** An entry's key, origin (writer) and version. */
 export interface Versioned {
   readonly origin: string;
   readonly version: number;
@@ -69,8 +69,8 @@ export interface Versions {
   /** Returns the stored entries newer than `remote`, sorted by origin and version. */
   newer(remote: VersionVector): Iterable<Versioned>;
   /**
-   * Returns the highest version from the writer `origin` that appears in any merged entry. This
-   * replica has no evidence that higher versions exist.
+   * Returns a writer's highest version referenced by any merged entry. No higher version is known
+   * to exist.
    */
   highestReferenced(origin: string): number;
   /**
@@ -105,8 +105,8 @@ export interface CausalContext {
 }
 
 /**
- * Describes whether this replica has every entry that a peer had when it sent its causal context.
- * Entries that this replica considers obsolete are ignored.
+ * How this replica's entries compare with a peer's at the time the peer sent its causal context.
+ * Locally obsolete entries are ignored.
  */
 export type LocalCoverage =
   /** This replica has exactly the peer's entries. */
@@ -186,7 +186,7 @@ export function joinState(state: Entries, encoded: Uint8Array, nowMs: number): J
   return reader.end ? joinAll(state, entries, nowMs) : "malformed";
 }
 
-/** Atomically joins entries with distinct keys. If any entry is rejected, none is applied. */
+/** Joins entries atomically: if any is rejected, none is applied. The keys must be distinct. */
 export function joinAll(
   state: Entries,
   entries: readonly Uint8Array[],

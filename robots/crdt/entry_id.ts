@@ -28,8 +28,8 @@ export function entryId(entry: Uint8Array): EntryId {
   let a = 0x9368e53c;
   let b = 0x586dcd20;
   for (let i = 0; i < entry.length; i += 4) {
-    // The last 4-byte block is padded with zeros. The hash also includes the input length, so
-    // padding cannot be confused with real zero bytes.
+    // Zero-pad the last 4-byte block. The input length is also hashed, so padding cannot be
+    // confused with real zero bytes.
     const word =
       entry[i]! | (entry[i + 1]! << 8) | (entry[i + 2]! << 16) | (entry[i + 3]! << 24) | 0;
     a ^= Math.imul(rotate(Math.imul(word, 0x239b961b), 15), 0xab0e9789);

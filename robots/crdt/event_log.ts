@@ -113,16 +113,13 @@ export class EventLog extends EntryMap<LoggedEvent> {
     return { author, seq };
   }
 
-  /** Returns event `seq` of `author`, or `undefined` if it has not arrived. */
+  /** Looks up an event by author and sequence number. Returns `undefined` if it has not arrived. */
   event(author: string, seq: number): LoggedEvent | undefined {
     const key = this.versions.keyOf(author, seq);
     return key === undefined ? undefined : this.valueAt(key);
   }
 
-  /**
-   * Returns the sequence number of the last event that {@linkcode takeDelivered} has delivered from
-   * each author.
-   */
+  /** Returns the last delivered sequence number for each author. See {@linkcode takeDelivered}. */
   delivered(): VersionVector {
     return this.#order.delivered();
   }

@@ -18,8 +18,8 @@ const RADIX = 36;
 const DIGITS = 11;
 
 /**
- * Returns the name under which a node writes during one generation (one process start). Names of
- * later generations sort higher. `id` may contain dots.
+ * Returns a node's writer name for one generation (process start). Later generations sort higher.
+ * `id` may contain dots.
  */
 export function generationName({
   id,

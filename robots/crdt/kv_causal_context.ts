@@ -20,7 +20,7 @@ export interface KvCausalContext {
    * newer than this time.
    */
   readonly stamp: HlcTimestamp;
-  /** The sender's version vector. The sender has seen every write that it covers. */
+  /** Version vector of the writes that the sender has seen. */
   readonly seen: VersionVector;
   /**
    * Versions up to which tombstones may have been garbage-collected. If a write in this range is no

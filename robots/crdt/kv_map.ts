@@ -43,9 +43,7 @@ import { exceedsVersions, mergeVersions, type VersionVector, versionOf } from ".
 export interface KvHistory {
   /** Timestamp of the write, including the name of the node that made it. */
   readonly stamp: HlcTimestamp;
-  /**
-   * Vector clock covering this write and the earlier writes to the key that the writer had seen.
-   */
+  /** Vector clock of this write and its causal predecessors on the same key. */
   readonly clock: VectorClock;
   /** Whether the write is a deletion. */
   readonly deleted: boolean;
@@ -159,8 +157,8 @@ export class KvMap extends EntryMap<KvWrite> {
   }
 
   /**
-   * Takes ownership of the stored writes that this node made before a restart. The writes keep
-   * their times, so conflicts resolve as before.
+   * Takes ownership of this node's pre-restart writes. Timestamps are preserved, so conflicts
+   * resolve the same way.
    *
    * @param before The node's name before the restart. Must sort before this replica's name.
    */
@@ -244,9 +242,7 @@ export class KvMap extends EntryMap<KvWrite> {
     return this.#collector.collected;
   }
 
-  /**
-   * Whether garbage collection is complete, so that {@linkcode collect} has nothing left to remove.
-   */
+  /** Whether {@linkcode collect} has nothing left to remove. */
   get isCollected(): boolean {
     if (this.#tombstones.size > 0) return false;
     const { cut } = this.#collector;
@@ -274,12 +270,12 @@ export class KvMap extends EntryMap<KvWrite> {
   }
 
   /**
-   * Returns the latest generation of node `id` that is known to have written to the map, or 0 if
-   * there is none. Writes seen by any replica count. Generations above `upTo` are ignored.
+   * Returns a node's latest generation with known writes, or 0 if there is none. Includes writes
+   * that only peers have seen. Ignores generations above `upTo`.
    */
   lastGenerationOf(id: string, upTo = Infinity): number {
-    // Also check the peers' version vectors. If all writes from a generation were overwritten
-    // before reaching this replica, only the peers may know that the generation existed.
+    // Also check the peers' version vectors. This replica never sees a generation whose writes were
+    // all overwritten before they arrived.
     const reported = [...this.seenBy.values()].map((seen) => lastGenerationIn(seen, id, upTo));
     return Math.max(...reported, this.versions.lastGenerationOf(id, upTo));
   }

@@ -27,8 +27,8 @@ export interface KvWrite extends HlcTimestamp {
   /** Sequence number of this write. Each node uses a single sequence for all keys. */
   readonly number: number;
   /**
-   * The earlier writes to this key that the writer had seen. Maps the name of each other node to
-   * the sequence number of its latest such write.
+   * Causal context of this write. Maps each other node to the sequence number of its latest write
+   * to this key, as seen by the writer.
    */
   readonly others: VectorClock;
   /** The value, or `undefined` for a deletion. */
@@ -55,7 +55,7 @@ export function splitClock(clock: VectorClock, node: string): Pick<KvWrite, "num
   return { number, others };
 }
 
-/** Returns whether the clock of `later` dominates or equals the clock of `earlier`. */
+/** Returns whether the second write's vector clock dominates or equals the first write's. */
 export function isCoveredBy(earlier: KvWrite, later: KvWrite): boolean {
   if (earlier.others.size === 0 && earlier.node === later.node)
     return earlier.number <= later.number;

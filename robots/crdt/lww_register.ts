@@ -14,8 +14,7 @@ import { type Stamped, StampedMap } from "./stamped_map.ts";
 const KEY = "";
 
 /**
- * A single value for which the last write wins (Shapiro, Preguiça, Baquero and Zawirski 2011,
- * specification 8).
+ * A last-writer-wins register (Shapiro, Preguiça, Baquero and Zawirski 2011, specification 8).
  *
  * @example
  * ```ts

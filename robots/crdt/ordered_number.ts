@@ -21,7 +21,7 @@ export function parseOrderedNumber(text: string): number | undefined {
     : undefined;
 }
 
-/** Builds a key that sorts by `number` among keys with the same `name`. */
+/** Builds a composite key. Keys with the same name sort in numeric order. */
 export function numberedKey(name: string, number: number): string {
   return `${name}/${orderedNumber(number)}`;
 }

@@ -147,9 +147,8 @@ export class PnCounter extends EntryMap<SignedCounts> {
 }
 
 /**
- * Returns the version of a node's entry, which is the sum of its increments and decrements. Only
- * that node updates the entry, and every update increases the sum. A larger sum therefore always
- * means a newer entry.
+ * Returns the sum of a node's increments and decrements. The sum serves as a version number,
+ * because each entry has a single writer and every update increases the sum.
  */
 function versionOfCounts({ added, subtracted }: SignedCounts): number {
   return added + subtracted;

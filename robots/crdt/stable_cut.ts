@@ -23,8 +23,8 @@ export type SeenBy = ReadonlyMap<string, VersionVector>;
 
 export interface StableCut {
   /**
-   * The causally stable versions. Every replica has received these writes, as well as the writes
-   * that they override. If one of them arrives later, it must be a duplicate.
+   * The causally stable versions. Every replica has received these writes and the writes they
+   * override, so any later delivery is a duplicate.
    */
   readonly cut: VersionVector;
   /** Versions that all replicas have now seen. Always includes {@linkcode cut}. */
@@ -45,7 +45,7 @@ export function seenByAll(seenBy: SeenBy): VersionVector {
 interface Snapshot {
   readonly nodes: readonly string[];
   readonly cut: VersionVector;
-  /** For each node, the version of the last write it made before reporting its version vector. */
+  /** Version of each node's latest write, as of its last reported version vector. */
   readonly written: VersionVector;
 }
 

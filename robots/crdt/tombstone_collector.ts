@@ -9,7 +9,7 @@ import { type SeenBy, StableCuts } from "./stable_cut.ts";
 import type { VectorClock } from "./vector_clock.ts";
 import { exceedsVersions, mergeVersions, type VersionVector, versionOf } from "./version_vector.ts";
 
-/** The information that the garbage collector needs about a deleted key. */
+/** Garbage collection metadata for a deleted key. */
 export interface Tombstone {
   readonly key: string;
   /** Vector clock of the deletion. */
@@ -58,8 +58,8 @@ export class TombstoneCollector implements CollectionProgress {
   #cut: VersionVector = new Map();
   #collected: VersionVector = new Map();
   /**
-   * Number of garbage collection passes for which each tombstone must still be kept. A tombstone
-   * gets this grace period when the value it deleted reappears.
+   * Remaining grace period of each tombstone, counted in garbage collection passes. A grace period
+   * starts when a deleted value reappears.
    */
   readonly #gracePeriods = new Map<string, number>();
 
@@ -120,7 +120,7 @@ export class TombstoneCollector implements CollectionProgress {
     return isWithin(clock, this.#cut);
   }
 
-  /** Starts a grace period for the tombstone at `key` after its deleted value reappears. */
+  /** Starts a grace period for a key's tombstone. Call this when the deleted value reappears. */
   retain(key: string): void {
     this.#gracePeriods.set(key, GRACE_PERIOD_PASSES);
   }

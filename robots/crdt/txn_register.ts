@@ -67,7 +67,7 @@ export class TxnRegister extends EntryMap<Transaction> {
   readonly #clock: HybridLogicalClock;
   /** The latest transaction that wrote each register. */
   readonly #latest = new Map<string, Transaction>();
-  /** For each transaction, the number of registers that still hold a value it wrote. */
+  /** Reference count per transaction: the number of registers that still hold its writes. */
   readonly #refCounts = new Map<Transaction, number>();
 
   /**

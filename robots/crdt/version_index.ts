@@ -29,7 +29,7 @@ export class VersionIndex implements Versions {
     this.markSeen(origin, version);
   }
 
-  /** Records that the entry at `key` no longer stores `version` of `origin`. */
+  /** Removes an update from the index once it is no longer stored at `key`. */
   remove(origin: string, version: number, key: string): void {
     const keys = this.#stored.get(origin)?.keys;
     if (keys?.get(version) === key) keys.delete(version);
@@ -67,7 +67,7 @@ export class VersionIndex implements Versions {
     }
   }
 
-  /** Returns the version up to which all updates from `origin` have been seen. */
+  /** Returns the highest contiguous version seen from `origin`. */
   seenOf(origin: string): number {
     return versionOf(this.#seen, origin);
   }
@@ -77,7 +77,7 @@ export class VersionIndex implements Versions {
     return this.#stored.get(origin)?.last ?? 0;
   }
 
-  /** Returns the key of the entry that stores `version` of `origin`. */
+  /** Returns the entry key for the given origin and version. */
   keyOf(origin: string, version: number): string | undefined {
     return this.#stored.get(origin)?.keys.get(version);
   }
@@ -130,8 +130,8 @@ export class VersionIndex implements Versions {
   }
 
   /**
-   * Does nothing. In this index, updates never replace one another, so an update counts as seen
-   * only if it is stored locally.
+   * No-op. This index never discards updates, so a version counts as seen only if it is stored
+   * locally.
    */
   adopt(_remote: VersionVector): void {}
 

@@ -14,8 +14,8 @@ import type { ByteReader, ByteWriter } from "./bytes.ts";
 import { pruneEnded, hasEnded, isEndedGenerations } from "./generations.ts";
 
 /**
- * Maps each origin (writer) to the version up to which all of its updates have been seen. A missing
- * origin has version 0, and zeros are never stored.
+ * Maps each origin (writer) to the highest contiguous version seen from it. A missing origin has
+ * version 0, and zeros are never stored.
  */
 export type VersionVector = ReadonlyMap<string, number>;
 
@@ -51,8 +51,8 @@ export function meetVersions(a: VersionVector, b: VersionVector): VersionVector 
     const minimum = Math.min(version, versionOf(b, origin));
     if (minimum > 0) result.set(origin, minimum);
   }
-  // Handle node generations that `a` marks as ended. `a` implicitly includes all of their versions,
-  // so the version in `b` is the minimum.
+  // If `a` marks a generation as ended, it implicitly covers all of that generation's versions. The
+  // minimum is then the version in `b`.
   for (const [origin, version] of b) {
     if (version > 0 && !a.has(origin) && hasEnded(a, origin)) result.set(origin, version);
   }

@@ -25,9 +25,7 @@ export type PutOutcome = "added" | "same" | "conflict";
  */
 export class WriteOnceMap {
   readonly #known: Bitset;
-  /**
-   * Value pool shared between maps. Holds the first value that any of them stored at each index.
-   */
+  /** Value pool shared between maps. Holds the first value stored at each index. */
   readonly #common: (IndexedValue | undefined)[];
   /** Values that differ from those in the shared pool, by index. They are private to this map. */
   #own: Map<number, IndexedValue> | undefined;
@@ -97,8 +95,8 @@ export class WriteOnceMap {
   }
 
   /**
-   * Restores the map from `words`, starting at offset `at`. The data must have been saved by
-   * calling {@linkcode suspend} on a map that shares the same value pool.
+   * Restores state saved by {@linkcode suspend}. The saved map must share this map's value pool.
+   * `at` is the offset into the `words` array.
    */
   resume(words: Int32Array, at: number): void {
     this.#own = undefined;

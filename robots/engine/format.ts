@@ -5,10 +5,7 @@
  */
 import { stringifyJson } from "./json.ts";
 
-/**
- * Maximum length of a quoted value, chosen to leave space for an explanation on the same terminal
- * line.
- */
+/** Maximum length of a quoted value. Leaves room for an explanation on the same line. */
 const QUOTE_CHARACTERS_MAX = 100;
 
 const NAMES_MAX = 8;
@@ -39,7 +36,7 @@ export function formatList(names: readonly (string | number)[], max: number = NA
   return names.length > max ? `${head} and ${names.length - max} more` : head;
 }
 
-/** Formats a value as JSON, truncated to `charactersMax` characters. */
+/** Formats a value as JSON and truncates it to the given length. */
 export function quote(value: unknown, charactersMax: number = QUOTE_CHARACTERS_MAX): string {
   if (value === undefined) return "undefined";
   // Handle NaN and Infinity separately, because JSON would serialize them as null.

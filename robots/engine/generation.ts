@@ -7,16 +7,16 @@
 import { type Random, randomBelow } from "./random.ts";
 
 /**
- * Number of generation numbers per millisecond. One is chosen at random to distinguish processes
- * that start in the same millisecond.
+ * Size of the generation range for each millisecond. A process picks a random value in the range,
+ * so simultaneous starts are unlikely to collide.
  */
 const GENERATIONS_PER_MS = 1024;
 
 /**
  * Returns a generation number for a process that starts at `wallMs`.
  *
- * @param supersededBy A generation number that the result must exceed. The result exceeds it by a
- *   random amount, because an earlier run may already have used the very next number.
+ * @param supersededBy Exclusive lower bound on the result. A random gap is left above it, because
+ *   an earlier run may have used the next number.
  */
 export function newGeneration(wallMs: number, random: Random, supersededBy = 0): number {
   const candidate =

@@ -48,7 +48,7 @@ export interface Origin {
   readonly from: RobotId;
   /** The sender's generation, which changes on every restart. */
   readonly generation: number;
-  /** Sequence number of the message. It starts at 1 each time the sender starts. */
+  /** Message sequence number. Resets to 1 when the sender restarts. */
   readonly seq: number;
 }
 

@@ -37,10 +37,7 @@ export class Ranking<T> {
   readonly #weigh: (item: T) => number;
   /** Sorted, non-empty blocks. */
   readonly #blocks: Block<T>[] = [];
-  /**
-   * The last item of each block, used to find the right block without reading the blocks
-   * themselves.
-   */
+  /** The last item of each block. Serves as a sparse index for block lookups. */
   readonly #lastItems: Block<T> = { items: [], weights: [] };
   /**
    * Buffered changes, applied before the next query. Batching is faster than applying each change

@@ -41,8 +41,8 @@ export interface Replica<Summary, Update> {
   /** Returns a summary of the current state. Later merges do not affect the returned summary. */
   summarize(): Summary;
   /**
-   * Returns up to one message's worth of items that `remote` lacks, or `undefined` if it lacks
-   * none.
+   * Returns the items that `remote` is missing, limited to what fits in one message. Returns
+   * `undefined` if `remote` is up to date.
    */
   missing(remote: Summary): Update | undefined;
   /** Returns whether `remote` has items that this replica lacks. */

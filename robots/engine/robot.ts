@@ -89,9 +89,8 @@ export interface Effects<Summary, Update> {
   /** Reports a monitoring event. */
   event(event: RobotEvent): void;
   /**
-   * Called when the robot has all items and the quiet period has elapsed, so it may try to become
-   * the winner of the run. Called at most once each time the robot starts. The robot keeps
-   * responding to peers afterward.
+   * Signals that the robot may try to win the run: it has all items and the quiet period has
+   * elapsed. Called at most once per generation. The robot keeps responding to peers afterward.
    */
   done(): void;
 }
@@ -101,9 +100,9 @@ const NO_PEERS = new Roster([]);
 /** Number of array elements that {@linkcode Robot.suspend} writes. */
 export const SUSPENDED_STATE_LENGTH = 4;
 
-/** Bit that is set in a robot's saved state if the robot has converged. */
+/** Flag that marks a saved robot state as converged. */
 const CONVERGED_FLAG = 1;
-/** Bit that is set in a robot's saved state if the robot has reported that it is done. */
+/** Flag in the saved state, set once the robot has reported completion. */
 const DONE_FLAG = 2;
 const GENERATION_UNIT = 4;
 
@@ -242,8 +241,8 @@ export class Robot<Summary, Update> {
   }
 
   /**
-   * Saves this robot's state, excluding its replica, as four numbers in `memory` at offset `at`.
-   * This lets a simulation run a million robots with one `Robot` object.
+   * Saves the robot's state as four numbers, starting at `memory[at]`. The replica is not saved.
+   * This lets a simulation reuse one `Robot` object for a million robots.
    */
   suspend(memory: Float64Array, at: number): void {
     const flags = (this.#converged ? CONVERGED_FLAG : 0) + (this.#done ? DONE_FLAG : 0);

@@ -9,10 +9,7 @@ import { zeroRange, flipBits, randomize, pad, truncate } from "./corruption.ts";
 import type { Copy, MessageContext } from "./outcome.ts";
 import { DELAY_MS_MAX, type RuleOf } from "./plan.ts";
 
-/**
- * Maximum number of copies of one message across all rules of a plan. This limits the cost of
- * sending a message.
- */
+/** Maximum copies of a message, across all rules. Bounds the cost of a send. */
 export const COPIES_MAX = 64;
 
 /** A rule that duplicates, delays or corrupts a fraction of messages. */

@@ -97,8 +97,8 @@ export class CompiledRule {
 export interface CompileContext {
   readonly draws: KeyedRandom;
   /**
-   * Source of random numbers that is identical on every robot, for decisions that they must agree
-   * on.
+   * Random source for decisions that all robots must agree on. Yields the same values on every
+   * robot.
    */
   readonly sharedDraws: KeyedRandom;
   /** Ordered list of all robots in the run. */
@@ -158,8 +158,7 @@ function partitionDropper(
     case "partition":
       return new Groups(rule);
     case "cut":
-      // Drop unconditionally, because only messages that match the rule's `from` and `to` filters
-      // get this far.
+      // Always drop. The rule's `from` and `to` filters have already been applied.
       return { drops: () => true };
     case "deaf": {
       const deaf = new Set(rule.robots);

@@ -6,8 +6,8 @@
 import { type Random, randomBelow } from "../engine/random.ts";
 
 /**
- * Flips at least one bit in each of `count` distinct bytes, or in every byte if the message is
- * shorter than that.
+ * Corrupts `count` distinct bytes by flipping bits. If the message is too short, every byte is
+ * corrupted.
  */
 export function flipBits(bytes: Uint8Array, count: number, random: Random): Uint8Array {
   const copy = new Uint8Array(bytes);

@@ -11,9 +11,9 @@ import { hash32 } from "../engine/random.ts";
 import type { Rule } from "./plan.ts";
 
 /**
- * Returns a name for each rule, from which the rule's random numbers are derived. A name contains
- * only the rule's kind and targets, so editing a rate or time window does not change those numbers.
- * Duplicate names get a numeric suffix.
+ * Returns the name that seeds each rule's random stream. Names contain only the rule's kind and
+ * targets, so editing a rate or time window does not change the stream. Duplicate names get a
+ * numeric suffix.
  */
 export function drawNames(rules: readonly Rule[]): string[] {
   const seen = new Map<string, number>();

@@ -11,7 +11,7 @@ import type { FaultKind } from "./rule_definition.ts";
 
 export type { FaultKind };
 
-/** A report that a rule fired on a message. */
+/** Record of a fault injected into a message. */
 export interface Fault {
   readonly kind: FaultKind;
   readonly to: RobotId;
@@ -30,5 +30,7 @@ export interface Fault {
 export function faultOf(rule: Rule): FaultKind {
   const fault = isPartitionRule(rule) ? "lost" : RULE_DEFINITIONS[rule.kind].fault;
   if (fault !== undefined) return fault;
-  throw new InvalidTypeError(`rule must be a message or partition rule, got ${rule.kind}`);
+  throw new InvalidTypeError(
+    `rule.kind must specify a message fault or a partition, got ${rule.kind}`,
+  );
 }

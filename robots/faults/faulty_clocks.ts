@@ -120,12 +120,12 @@ function offsetOf(rule: RuleOf<"clock-skew" | "clock-drift">, nowMs: number): nu
 }
 
 /**
- * How far ahead to compute fault times, measured in periods of the rule. Computing ahead lets most
- * clock readings use cached times.
+ * Number of rule periods for which fault times are precomputed, so that most clock readings hit the
+ * cache.
  */
 const PRECOMPUTED_PERIODS = 16;
 
-/** Lazily computed times at which one rule fires on each robot. */
+/** Per-robot schedule of a clock fault rule, computed lazily. */
 class ClockFaultTimes {
   readonly rule: RuleOf<"clock-jump" | "clock-freeze">;
   readonly index: number;

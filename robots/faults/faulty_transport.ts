@@ -112,7 +112,7 @@ export class FaultyTransport implements Transport {
     this.#injector = this.#createInjector(plan);
   }
 
-  /** Sets the list of robots, which must be in the same order on every robot. */
+  /** Sets the list of robots. Every robot must pass the list in the same order. */
   setRobots(robots: readonly string[]): void {
     this.#robots = robots;
     this.#injector.setRobots(robots);
@@ -213,10 +213,7 @@ export class FaultyTransport implements Transport {
   }
 }
 
-/**
- * Returns whether a message's label says that it carries an update. Returns false for an unlabeled
- * message.
- */
+/** Returns whether a message is labeled as carrying an update. */
 function carriesUpdate(label: MessageLabel | undefined): boolean {
   return label !== undefined && label.kind.endsWith("update");
 }

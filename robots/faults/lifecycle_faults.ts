@@ -25,8 +25,8 @@ export interface PendingCrash {
 const CRASH_LOOP_START_MS_MAX = Number.MAX_SAFE_INTEGER;
 
 /**
- * Offset added to the keys from which a crash loop derives its random numbers. Without the offset,
- * they would collide with the keys used by `Schedule`, which start at 0.
+ * Offset for a crash loop's RNG keys. It avoids collisions with the keys used by `Schedule`, which
+ * start at 0.
  */
 const CRASH_LOOP_KEY_OFFSET = 1_000_000;
 
@@ -47,7 +47,7 @@ export class LifecycleFaults {
   /**
    * @param seed Seed to use if the plan has none. Must be the same in all processes.
    * @param robots All robots in the run, in order.
-   * @param priorCrashes Crash counts by rule index from before this process restarted.
+   * @param priorCrashes Crash counts carried over from the previous process, keyed by rule index.
    */
   constructor(
     plan: FaultPlan,
@@ -104,10 +104,7 @@ export class LifecycleFaults {
     return undefined;
   }
 
-  /**
-   * Returns whether `robot` should crash between sending its request to set the winner key and
-   * receiving the response.
-   */
+  /** Returns whether `robot` should crash while its request to set the winner key is in flight. */
   crashesAtClaim(robot: number, sinceStartMs: number): boolean {
     return this.#shouldCrash(this.#atClaim, robot, sinceStartMs);
   }

@@ -43,12 +43,9 @@ export const MESSAGE_RULES = {
   "burst-loss": define({
     fields: {
       ...scope,
-      /** Probability that a burst of losses (the bad state) begins at any given message. */
+      /** Per-message probability of starting a loss burst (entering the bad state). */
       enterRate: rate,
-      /**
-       * Probability, for each message, that a loss burst ends and the link returns to the good
-       * state.
-       */
+      /** Per-message probability that a loss burst ends. */
       leaveRate: rate,
       /** Loss rate during a burst (the bad state). @default 1 */
       lossRate: optional(rate),
@@ -75,7 +72,7 @@ export const MESSAGE_RULES = {
 
   /** Drops large messages, like a path MTU black hole. */
   "oversize-loss": define({
-    /** `bytesMax` is the size of the largest message that is delivered. */
+    /** Messages larger than `bytesMax` are not delivered. */
     fields: { ...scope, bytesMax: integer(0, MESSAGE_BYTES_MAX) },
     fault: "lost",
     describe: (rule) => `drop ${messages(rule)} larger than ${pluralize(rule.bytesMax, "byte")}`,

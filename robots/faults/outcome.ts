@@ -53,5 +53,5 @@ export type MessageOutcome =
 /** Shared outcome for unaffected messages, which avoids an allocation per message. */
 export const PASS: MessageOutcome = { kind: "pass" };
 
-/** Records that the rule at index `rule` fired `count` times. */
+/** Records rule firings. Takes the rule's index and the number of times it fired. */
 export type RecordFiring = (rule: number, count?: number) => void;

@@ -98,7 +98,7 @@ function fieldsOf(kind: unknown): string[] {
 }
 
 /**
- * Returns the path, such as `rules[0].rate`, and the value of the field that failed validation.
+ * Returns the invalid field's path (such as `rules[0].rate`) and value.
  *
  * @param rootName Name to use when the issue concerns `input` itself.
  */

@@ -29,9 +29,7 @@ const downMs = delayMs;
 const clockMs = between(-86_400_000, 86_400_000);
 
 export const PROCESS_RULES = {
-  /**
-   * Kills one robot, which restarts with only the words of the secret that it was initially given.
-   */
+  /** Kills one robot. It restarts with only its initial share of the secret. */
   crash: define({
     fields: { ...victims, everyMs, downMs },
     describe: (rule) =>
@@ -39,7 +37,7 @@ export const PROCESS_RULES = {
     example: { everyMs: 1000, downMs: 100 },
   }),
 
-  /** Kills one robot and erases its part of the secret, so that it restarts with no words. */
+  /** Kills one robot and erases its share of the secret, so that it restarts with empty state. */
   "crash-amnesia": define({
     fields: { ...victims, everyMs, downMs },
     describe: (rule) =>
@@ -65,10 +63,7 @@ export const PROCESS_RULES = {
     example: { everyMs: 20_000, downMs: 300 },
   }),
 
-  /**
-   * Kills a robot after it sends its request to set the winner key but before it receives the
-   * response.
-   */
+  /** Kills a robot while it awaits the response to its winner key claim. */
   "crash-at-claim": define({
     fields: { ...victims, times },
     describe: (rule) =>

@@ -21,9 +21,7 @@ export interface RuleDefinition<F extends Fields> {
   readonly fields: F;
   /** The kind of fault reported to observers. It is set only for rules that affect messages. */
   readonly fault?: FaultKind;
-  /**
-   * Returns a description of the rule, without its sender and receiver filters or its time window.
-   */
+  /** Describes the rule, omitting the sender filter, receiver filter and time window. */
   readonly describe: (rule: ValuesOf<F>) => string;
   /** An example rule for robots r1 to r5. It must fire within a minute under heavy traffic. */
   readonly example: ValuesOf<F>;

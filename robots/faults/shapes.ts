@@ -19,7 +19,7 @@ export function firstSideSize(shape: Shape, size: number): number {
   return shape === "third" ? Math.max(1, Math.floor((size - 1) / 3)) : Math.floor(size / 2);
 }
 
-/** Returns whether messages from position `from` to position `to` are dropped. */
+/** Returns whether the partition blocks messages from the sender's position to the receiver's. */
 export function isSeparated(shape: Shape, from: number, to: number, size: number): boolean {
   if (shape === "majorities-ring") return !receivesInRing(to, from, size);
   const first = firstSideSize(shape, size);
@@ -84,7 +84,7 @@ export class RunRoster implements Roster {
   }
 }
 
-/** A network partition whose sides are chosen at random, as specified by one fault rule. */
+/** A random network partition defined by a fault rule. */
 export class RandomPartition {
   readonly #rule: ShapeRule;
   readonly #ruleKey: number;

@@ -10,11 +10,11 @@ import type { RecordFiring } from "./outcome.ts";
 import type { FaultPlan, RuleOf } from "./plan.ts";
 
 /**
- * Faults applied to a request to set the winner key. The request always reaches the store; only its
- * response is affected.
+ * Faults injected when a robot tries to set the winner key. They affect only the response; the
+ * request always reaches the store.
  */
 export interface ClaimFaults {
-  /** Whether the store's response to the request is dropped. */
+  /** Whether the store's response is dropped. */
   readonly replyLost: boolean;
   /** Extra delay before the store's response reaches the robot. */
   readonly delayMs: number;

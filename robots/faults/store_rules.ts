@@ -8,7 +8,7 @@ import { delayMs, everyMs, forMs, rate, type Victims, victims, window } from "./
 import { targets, duration, list, fraction } from "./format.ts";
 
 export const STORE_RULES = {
-  /** Lets a robot's request to set the winner key reach the store, but drops the response. */
+  /** Drops the response when a robot claims the winner key. The request still reaches the store. */
   "claim-reply-loss": define({
     fields: { ...victims, rate },
     describe: (rule) =>

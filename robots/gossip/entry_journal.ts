@@ -20,10 +20,7 @@ import type { Journal } from "../storage/journal.ts";
  */
 const COMPACTION_THRESHOLD_BYTES = 64 * 1024;
 
-/**
- * Maximum number of entries in each record of a snapshot. The limit lets snapshots be read and
- * written in chunks.
- */
+/** Maximum entries per snapshot record, so that snapshots can be read and written in chunks. */
 const ENTRIES_PER_RECORD = 1000;
 
 export class EntryJournal {
@@ -106,8 +103,7 @@ export class EntryJournal {
   #load(record: Uint8Array): void {
     const reader = new ByteReader(record);
     const entries = readEntries(reader);
-    // Skip the check for timestamps in the future, because these entries were accepted before they
-    // were saved.
+    // Skip the future-timestamp check, because these entries were validated before they were saved.
     const isValid = reader.end && this.#state.merge(entries, Infinity).kind === "merged";
     if (!isValid)
       throw new StorageCorruptError(

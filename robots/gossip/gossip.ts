@@ -56,11 +56,11 @@ const REJECTIONS_LOGGED_MAX = 20;
 export interface GossipOptions {
   /** Anti-entropy interval in milliseconds. @default 500 */
   readonly periodMs?: number;
-  /** How long to batch new entries before pushing them, in milliseconds. May be 0. @default 20 */
+  /** Time in milliseconds to batch new entries before pushing them. May be 0. @default 20 */
   readonly pushMs?: number;
   /**
-   * Number of random peers that new entries are pushed to. If this does not cover all peers,
-   * recipients forward the entries.
+   * Number of random peers to push new entries to. If this is less than the peer count, recipients
+   * forward the entries.
    *
    * @default all peers
    */

@@ -20,7 +20,7 @@ import { entryMessages, isOpening } from "../reconcile/entry_transfer.ts";
 import { MESSAGE_BYTES_MAX } from "../transport/transport.ts";
 import { EntryJournal } from "./entry_journal.ts";
 
-/** Bytes of each message that are reserved for the gossip engine's envelope. */
+/** Bytes reserved in each message for the gossip envelope. */
 const ENVELOPE_BYTES = 256;
 
 const LIMITS = {
@@ -61,7 +61,7 @@ export interface GossipReplicaOptions {
 /** The kind of exchange that the next tick starts. */
 type Round =
   | { readonly kind: "push"; readonly messages: readonly Uint8Array[] }
-  /** Syncs with a single peer, identified by its index among the peers selected for the tick. */
+  /** Syncs with one peer. `peerIndex` indexes into the peers selected for this tick. */
   | { readonly kind: "sync"; readonly peerIndex: number };
 
 export class GossipReplica extends StateReplica<Entries> {

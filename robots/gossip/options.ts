@@ -1,5 +1,5 @@
 /**
- * Command-line options for gossiping nodes, passed after `--`.
+ * Command-line options for gossiping nodes. They are passed after `--`.
  *
  * @module
  */

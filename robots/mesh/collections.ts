@@ -166,10 +166,7 @@ export class MeshSet<V extends Json> {
 export interface LogEntry<V extends MeshInput = Value> {
   /** The appended value. */
   readonly value: V;
-  /**
-   * Time at which the entry was appended, in milliseconds since the Unix epoch, according to the
-   * mesh's shared clock.
-   */
+  /** Append time in Unix milliseconds, taken from the mesh's shared clock. */
   readonly atMs: number;
   /** ID of the node that appended the entry. */
   readonly origin: string;

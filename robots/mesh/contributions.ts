@@ -17,22 +17,21 @@ import { describeType, type Json } from "./values.ts";
 export type Merge<V extends Json> = (a: V, b: V) => V;
 
 /**
- * The amount that one generation (process start) of a node added to a counter. After compaction, it
- * is an array: the combined amount, followed by the names of the older generations that it
- * includes.
+ * The amount that one generation (process start) of a node added to a counter. Compaction turns it
+ * into an array: the total, followed by the names of the merged generations.
  */
 export type Count = number | readonly [count: number, ...included: string[]];
 
 /** Separates the application's key from the writer's generation name in a stored key. */
 export const SEPARATOR = "\0";
 
-/**
- * The contributions that make up one merged value, keyed by the name of the process that wrote each
- * one.
- */
+/** Each writer's contribution to a merged value, keyed by process name. */
 export type Contributions<V extends Json> = ReadonlyMap<string, V>;
 
-/** Rules for combining the contributions that a node made to a value across restarts. */
+/**
+ * Rules for merging a node's contributions to a value. Each restart of the node can leave a
+ * separate contribution.
+ */
 export interface Compactor<S extends Json> {
   /** Combines the given contributions into a single one owned by `writer`. */
   join(contributions: Contributions<S>, writer: string): S;

@@ -28,17 +28,12 @@ export class GenerationCollector {
   readonly #state: KvMap;
   readonly #membership: Membership;
   readonly #onInherit: InheritCallback;
-  /** Hash of the member list at the time of the last sync with each member, keyed by member ID. */
+  /** Maps each member ID to the member list hash as of the last sync with that member. */
   readonly #syncedMemberListHashes = new Map<string, number>();
-  /**
-   * Whether this node has recovered all the writes that it replicated to peers before it restarted.
-   */
+  /** Whether this node has recovered all of its pre-restart writes that reached a peer. */
   #hasAllWrites = false;
   #phase: "none" | "started" | "done" = "none";
-  /**
-   * After a restart, this node takes over its old keys by rewriting them. This is the sequence
-   * number of the last such write.
-   */
+  /** Sequence number of the last write made to reclaim this node's keys after a restart. */
   #lastWriteSeq = 0;
 
   constructor(state: KvMap, membership: Membership, onInherit: InheritCallback) {
@@ -56,9 +51,8 @@ export class GenerationCollector {
   }
 
   /**
-   * This node's highest generation number in the replicated state, or `undefined` if the current
-   * generation is the highest. An earlier process can have a higher number if the clock was set
-   * back since it started.
+   * This node's highest recorded generation if it exceeds the current generation, otherwise
+   * `undefined`. This can happen when the clock is set back between restarts.
    */
   get newerGeneration(): number | undefined {
     const { id, generation } = this.#membership.self;
@@ -67,9 +61,9 @@ export class GenerationCollector {
   }
 
   /**
-   * Removes this node's previous generations (process starts) from the version vector. Does nothing
-   * while a peer may still hold writes from them that this node is missing. Returns whether
-   * anything was removed.
+   * Prunes this node's previous generations (process starts) from the version vector. Does nothing
+   * until the node has recovered all their writes from its peers. Returns whether anything was
+   * pruned.
    */
   collect(): boolean {
     const { self, members, roster, hasPendingSeeds } = this.#membership;

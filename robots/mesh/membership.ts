@@ -86,7 +86,7 @@ export interface MembershipEffects {
 const INDIRECT_PROBE_COUNT = 3;
 /** Number of members that receive membership updates in each gossip round. */
 const RUMOR_FANOUT = 3;
-/** Maximum size of the updates in one message, chosen to fit in a datagram. */
+/** Maximum bytes of membership updates per message, so that the message fits in one datagram. */
 const RUMOR_BYTES_MAX = 900;
 /**
  * Controls how often a membership update is repeated. The number of transmissions is this value
@@ -100,8 +100,8 @@ const SYNC_SCALING_THRESHOLD = 32;
 /** Number of members that a node notifies directly when it leaves the mesh. */
 const LEAVE_FANOUT = 6;
 /**
- * How long to keep gossiping to a member after it is declared dead. If the member is actually
- * alive, this gives it a chance to refute the claim.
+ * How long to keep gossiping to a member after it is declared dead. This lets a live member refute
+ * a false positive.
  */
 const GOSSIP_TO_DEAD_MS = 30_000;
 
@@ -307,9 +307,9 @@ export class Membership {
   }
 
   /**
-   * Picks the suspicion to include in a ping to member `id`. If the recipient is itself suspected,
-   * it is notified so that it can refute the suspicion. Otherwise, the suspicion closest to expiry
-   * is sent, because the recipient may have newer information.
+   * Picks a suspicion to piggyback on a ping to member `id`. A suspicion about the recipient takes
+   * priority, so that the recipient can refute it. Otherwise, picks the suspicion closest to
+   * expiry, because the recipient may have newer information.
    */
   #pickSuspectFor(id: string): Member | undefined {
     const member = this.#members.get(id);
@@ -319,8 +319,8 @@ export class Membership {
   }
 
   /**
-   * Corrects a sender whose information is outdated by replying with a newer member record. Only
-   * the sender's own record and its reports of suspected or dead members are checked.
+   * Replies with a newer member record if the sender's copy is stale. Checks only the sender itself
+   * and the members it reported as suspect or dead.
    */
   #sendCorrections(sender: Member, updates: readonly Member[]): void {
     const accused = updates.filter(({ status }) => status === "suspect" || status === "dead");

@@ -41,9 +41,9 @@ import { checkArray, type Json, type Value, type MeshInput } from "./values.ts";
 const NEWCOMER_PERIOD_MS = 5000;
 
 /**
- * Two nodes with the same ID repeatedly replace each other in the member list. A newly joined node
- * leaves the mesh after being replaced this many times. A very low limit could make both nodes
- * leave.
+ * Number of times a new node can be superseded before it leaves the mesh. This happens when two
+ * nodes share an ID and keep replacing each other in the member list. If the limit were too low,
+ * both could leave.
  */
 const SUPERSEDED_MAX = 10;
 
@@ -81,7 +81,7 @@ export class Mesh implements AsyncDisposable {
   ]);
   /** Time of the first contact with another member. */
   #firstContactMs: number | undefined;
-  /** Whether this node was new to the mesh when its ID first conflicted with another node's. */
+  /** Whether this node had only just joined when an ID conflict was first detected. */
   #isNewcomer: boolean | undefined;
   readonly #joined = Promise.withResolvers<void>();
   readonly #timers = new TimerGroup();
@@ -304,7 +304,10 @@ export class Mesh implements AsyncDisposable {
    * @throws InvalidValueError if `merge` is invalid or `name` contains a NUL character.
    */
   map<V extends MeshInput = Value>(name: string, options?: { readonly merge?: "last" }): MeshMap<V>;
-  /** Returns the map called `name`, which keeps the maximum or the sum for each key. */
+  /**
+   * Returns the map called `name`. Writes to the same key are merged by taking their maximum or
+   * sum.
+   */
   map(name: string, options: { readonly merge: "max" | "sum" }): MergedMap<number>;
   /** Returns the map called `name`, which combines values with a custom merge function. */
   map<V extends Json>(name: string, options: { readonly merge: Merge<V> }): MergedMap<V>;
@@ -335,7 +338,7 @@ export class Mesh implements AsyncDisposable {
   }
 
   /**
-   * Returns the set of JSON values called `name`.
+   * Returns the set called `name`. Its elements are JSON values.
    *
    * @throws InvalidValueError if `name` contains a NUL character.
    */
@@ -476,9 +479,9 @@ export class Mesh implements AsyncDisposable {
   }
 
   /**
-   * Restarts the protocol with a higher generation number, because the current number is outdated.
-   * There are two possible causes. If the clock was set back, the restart solves the problem. If
-   * the node at `address` has the same ID, a handshake with it decides which node must leave.
+   * Restarts the protocol with a higher generation number after the current generation is
+   * superseded. This happens if the clock was set back or another node has the same ID. A restart
+   * fixes the first case. In the second, a handshake with `address` decides which node must leave.
    */
   #startNewGeneration(generation: number, address = ""): void {
     if (address !== this.#transport.address)

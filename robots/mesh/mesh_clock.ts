@@ -1,7 +1,7 @@
 /**
- * The clock shared by all members, whose reading is called mesh time. It starts from the first
- * node's wall clock. Joining nodes adopt it and advance it with their own monotonic clocks, so wall
- * clocks need not be synchronized.
+ * Cluster-wide clock ("mesh time"), initialized from the first node's wall clock. Joining nodes
+ * adopt the current mesh time and advance it with their own monotonic clocks, so wall clocks need
+ * not be synchronized.
  *
  * @module
  */
@@ -65,8 +65,8 @@ export class MeshClock {
   }
 
   /**
-   * Records a peer's clock skew. Adopts the peer's time if its clock has been running longer than
-   * the local clock.
+   * Records a peer's clock skew. If the peer's clock has been running longer than the local clock,
+   * adopts the peer's time.
    */
   observe(id: string, { nowMs, ageMs, skewMs }: MeshTime): void {
     this.#skewsMs.set(id, skewMs);

@@ -253,8 +253,8 @@ export class MeshCore {
   }
 
   /**
-   * Calls `done` once all previous local writes are on disk. On a node without a journal, calls
-   * `done` once a peer has received the writes. Such a node waits indefinitely if it has no peers.
+   * Calls `done` once all previous local writes are on disk. Without a journal, waits until a peer
+   * has received them instead. That wait is indefinite if there are no peers.
    */
   flush(done: () => void): void {
     if (this.#isPersistent) {
@@ -282,10 +282,7 @@ export class MeshCore {
     this.#environment.keysChanged?.(keys);
   }
 
-  /**
-   * Returns whether the process identified by `name` is still a live member. Returns false if its
-   * node has restarted since.
-   */
+  /** Returns whether `name` identifies the current generation of a live member. */
   isAlive(name: string): boolean {
     if (name === this.state.node) return true;
     const member = this.membership.memberOf(nodeOf(name));

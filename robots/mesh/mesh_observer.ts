@@ -71,7 +71,7 @@ export class MeshObserver implements AsyncDisposable {
   }
 
   /**
-   * Starts an observer that discovers and subscribes to all members through `options.peers`.
+   * Starts an observer. It discovers members through `options.peers` and subscribes to all of them.
    *
    * @throws InvalidValueError if the ID, an address or a key is invalid.
    * @throws KeyRequiredError if `bind` is not a loopback address and neither `keys` nor `insecure`

@@ -106,7 +106,7 @@ export function checkOptions(options: MeshOptions): void {
   const udpOption = UDP_OPTIONS.find((name) => options[name] !== undefined);
   if (udpOption !== undefined)
     throw new InvalidValueError(
-      `cannot combine ${udpOption} with a custom transport: set it on the transport instead`,
+      `cannot combine ${udpOption} with a custom transport: pass the option to the transport instead`,
     );
   if (transport.self !== id) throwInvalid(`transport.self must match id "${id}"`, transport.self);
 }

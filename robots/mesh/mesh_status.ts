@@ -17,8 +17,8 @@ export interface MeshPeer {
   /** The peer's status, as determined by the failure detector. */
   readonly status: MemberStatus;
   /**
-   * Offset of the peer's wall clock from the mesh's shared clock in milliseconds; positive if the
-   * peer is ahead.
+   * The peer's clock skew in milliseconds. Positive if its wall clock is ahead of the mesh's shared
+   * clock.
    */
   readonly clockSkewMs: number;
 }
@@ -73,7 +73,7 @@ export interface MeshEvents {
    */
   readonly probePayload: ProbePayloadEvent;
   /**
-   * Emitted with the winning write when concurrent writes to a key in the default map are resolved.
+   * Emitted when a write conflict in the default map is resolved. The payload is the winning write.
    */
   readonly conflict: Change;
   /**

@@ -64,9 +64,7 @@ export class MeshStore {
     return this.#core.state.node;
   }
 
-  /**
-   * Switches to a new `MeshCore`, which must contain the same data as the core that it replaces.
-   */
+  /** Switches to a new `MeshCore`. The old and new cores must hold the same data. */
   attach(core: MeshCore): void {
     this.#core = core;
     this.#hasInherited = false;

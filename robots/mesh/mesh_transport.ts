@@ -33,9 +33,8 @@ export interface MeshPeerInfo {
 /** A transport for a mesh. Transports that route by node ID can omit all optional properties. */
 export interface MeshTransport extends Transport {
   /**
-   * A name that identifies the current process of this node. After each restart, the new name must
-   * sort after the previous one. If two nodes have the same ID, the node with the later name
-   * leaves.
+   * Identifies the node's current process. The value must sort higher after each restart. If two
+   * nodes share an ID, the node with the higher generation leaves.
    */
   readonly generation?: string;
   /** Address advertised to peers. */
@@ -100,8 +99,8 @@ export function connectPeriodically(
 }
 
 /**
- * Calls `use` with an address that a peer advertised, unless the address is empty. Errors thrown by
- * `use` are ignored.
+ * Passes a peer's advertised address to the `use` callback and ignores any error. Skips empty
+ * addresses.
  */
 export function tryAdvertisedAddress(address: string, use: (address: string) => void): void {
   try {

@@ -33,8 +33,8 @@ export function encodeGossip(message: Gossip, generation: number): Uint8Array {
 }
 
 /**
- * Decodes a gossip message along with the generation number of its intended recipient. Returns
- * `undefined` if the message is malformed.
+ * Decodes a gossip message and its intended recipient's generation. Returns `undefined` if the
+ * message is malformed.
  */
 export function decodeGossip(
   body: Uint8Array,

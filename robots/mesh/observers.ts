@@ -37,8 +37,8 @@ export interface ObservedMember {
   /** Returns the digest of the member's state. */
   readonly digest: () => StateDigest;
   /**
-   * Called when observer `id` subscribes or renews its subscription. This tells the node that `id`
-   * is not a member, even if it was listed as a seed peer.
+   * Called when an observer subscribes or renews its subscription. Observers are never members,
+   * even if listed as seed peers.
    */
   readonly onSubscribe: (id: string) => void;
   readonly send: (to: string, report: Uint8Array) => void;

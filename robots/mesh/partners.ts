@@ -10,8 +10,8 @@ import { Roster } from "../engine/roster.ts";
 import { isLive, type Member } from "./member.ts";
 
 /**
- * In a mesh of up to this many members, a node gossips with all of them, including members that
- * have never contacted it.
+ * Maximum cluster size for a full mesh. Up to this size, every member is a gossip partner, even if
+ * it has never contacted this node.
  */
 const FULL_MESH_MAX = 32;
 

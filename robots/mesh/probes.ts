@@ -42,7 +42,7 @@ export interface ProbeEffects {
 
 interface Probe {
   readonly onAck: () => void;
-  /** Number of members that were asked to probe indirectly and have not responded yet. */
+  /** Number of outstanding indirect probe requests. */
   helpers: number;
 }
 
@@ -78,8 +78,8 @@ export class Probes {
       const probe = this.#pending.get(seq);
       if (probe === undefined) return;
       this.#pending.delete(seq);
-      // Worsen this node's health score for each peer that did not respond to its indirect probe
-      // request. If those peers are also unreachable, the problem is probably local.
+      // Penalize the local health score once per unanswered indirect probe request. If the relaying
+      // peers are also unreachable, the problem is probably local.
       health.worsen(Math.max(1, probe.helpers));
       this.#effects.failed(id);
     });

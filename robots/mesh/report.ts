@@ -13,9 +13,7 @@ import { decodeEvent, encodeEvent, type HearsayEvent } from "../runtime/events.t
 import { type Member, readMember, writeMember } from "./member.ts";
 
 export interface Report {
-  /**
-   * Time at which the report was sent, on the mesh's shared clock. Event times use the same clock.
-   */
+  /** Send time according to the mesh's shared clock. Event times use the same clock. */
   readonly nowMs: number;
   readonly members: readonly Member[];
   readonly events: readonly HearsayEvent[];

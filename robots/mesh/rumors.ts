@@ -1,6 +1,6 @@
 /**
- * Queue of membership updates to gossip. Each update is sent a limited number of times, and those
- * that have been sent least often have priority.
+ * Queue of membership updates to gossip. Each update has a retransmit limit, and updates with the
+ * fewest transmissions go first.
  *
  * @module
  */

@@ -7,7 +7,7 @@
  */
 import type { Cancel, Environment } from "../engine/environment.ts";
 
-/** Number of members that must confirm a suspicion for its timeout to shrink to the minimum. */
+/** Number of confirmations needed to reduce the suspicion timeout to its minimum. */
 const CONFIRMATIONS = 3;
 
 /** Ratio of the maximum suspicion timeout to the minimum. */

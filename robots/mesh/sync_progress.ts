@@ -10,8 +10,8 @@ import { exceedsVersions, type VersionVector } from "../crdt/version_vector.ts";
 export function lastReplicatedSeq({ node, seenBy }: KvMap): number {
   let last = 0;
   for (const [name, versions] of seenBy) {
-    // Read the peer's version vector directly instead of relying on its marker for ended processes.
-    // A peer may consider this process ended without having received all of its writes.
+    // Use the raw version and ignore the peer's ended-generation marker. A peer may mark this
+    // generation as ended before it has received all of the writes.
     if (name !== node) last = Math.max(last, versions.get(node) ?? 0);
   }
   return last;
@@ -29,7 +29,7 @@ export class InitialSyncTracker {
   /**
    * Checks whether the initial sync has just completed. Returns true at most once.
    *
-   * @param name Name of the peer whose message was just processed, including its generation number.
+   * @param name Generation-qualified name of the peer that sent the last message.
    */
   reach({ node, seenBy }: KvMap, name: string): boolean {
     if (this.#isReached) return false;

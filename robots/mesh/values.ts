@@ -58,7 +58,7 @@ export function encodeValue(value: MeshInput, ephemeral = false): KvValue {
     ? undefined
     : (findNonJson(value) ?? (text === undefined ? "undefined" : undefined));
   if (nonJson !== undefined)
-    throw new InvalidTypeError(`value must be JSON or a Uint8Array, got ${nonJson}`);
+    throw new InvalidTypeError(`value must be JSON-serializable or a Uint8Array, got ${nonJson}`);
   const length = isBytes ? value.length : lengthOf(text);
   if (length > VALUE_BYTES_MAX)
     throw new InvalidValueError(`value must be at most ${VALUE_BYTES_MAX} bytes, got ${length}`);

@@ -19,7 +19,7 @@ export interface LineHandlers {
 
 const LINE_END = 0x0a;
 
-/** Number of bytes reported from the beginning of a line that is too long. */
+/** Number of leading bytes to report for an overlong line. */
 const PREVIEW_BYTES = 1024;
 
 /** Initial size of the partial-line buffer, which doubles when full. */
@@ -59,7 +59,7 @@ export class LineReader {
     if (end < chunk.length) this.#append(chunk.subarray(end));
   }
 
-  /** The beginning of the current line, whose newline has not arrived yet. */
+  /** The partial line buffered since the last newline. */
   get unfinished(): string {
     return this.#partial.subarray(0, Math.min(this.#partialBytes, PREVIEW_BYTES)).toString();
   }
@@ -76,8 +76,8 @@ export class LineReader {
 
   #split(bytes: Buffer): void {
     const text = bytes.toString();
-    // Invalid UTF-8 decodes to a replacement character. Look for one first, so that most input
-    // skips the slower validation.
+    // Invalid UTF-8 always decodes to a replacement character, so run the slower validation only if
+    // that character is present.
     if (text.includes(REPLACEMENT) && !isUtf8(bytes)) {
       this.#splitBytes(bytes);
       return;

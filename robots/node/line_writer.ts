@@ -51,7 +51,7 @@ export class LineWriter {
       this.#isScheduled = true;
     } else if (this.#pending.length > PENDING_CHARS_MAX) {
       const waiting = `${this.#pending.length} characters buffered`;
-      this.#fail(new Error(`cannot write output: the reader has stalled with ${waiting}`));
+      this.#fail(new Error(`cannot write output: the reader has stalled (${waiting})`));
     } else if (this.#pending.length > HIGH_WATER_MARK_CHARS && !this.#hasBackpressure) {
       this.#hasBackpressure = true;
       this.#events.onBackpressure();

@@ -51,8 +51,8 @@ export const ERROR_CODES = {
 export type ErrorName = keyof typeof ERROR_CODES;
 
 /**
- * Error codes that leave it unknown whether the request took effect. Unrecognized codes are treated
- * the same way.
+ * Indefinite error codes: the request may or may not have taken effect. Unrecognized codes are also
+ * treated as indefinite.
  */
 const INDEFINITE_CODES: readonly number[] = [ERROR_CODES.timeout, ERROR_CODES.crash];
 

@@ -182,8 +182,8 @@ export class NodeRuntime implements Node {
   }
 
   /**
-   * Returns whether `caught` is an {@linkcode RpcError}. If `error` is given, the code must also
-   * match.
+   * Returns whether a thrown value is an {@linkcode RpcError}. If an error name or code is given,
+   * it must also match.
    */
   isError(caught: unknown, error?: ErrorName | number): caught is RpcError {
     return isRpcError(caught, error);
@@ -283,7 +283,10 @@ export class NodeRuntime implements Node {
     const { node_id: id } = init.body;
     if (id === this.id) this.reply(init, { type: "init_ok" });
     else
-      this.#replyWithError(init, malformedRequestError(`cannot change the node ID of ${this.id}`));
+      this.#replyWithError(
+        init,
+        malformedRequestError(`cannot change the node ID: already initialized as ${this.id}`),
+      );
   }
 
   /** Buffers a message until the program is ready, or drops it if the buffer is full. */

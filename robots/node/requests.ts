@@ -9,8 +9,8 @@ import { ERROR_CODES, RpcError } from "./message.ts";
 import type { Cancel } from "./node.ts";
 
 /**
- * Upper bound for the first request ID. The ID is chosen at random so that a restarted node does
- * not mistake an old response for the response to a new request.
+ * Upper bound for the initial request ID. The ID is randomized so that a restarted node does not
+ * match stale responses to new requests.
  */
 const FIRST_ID_MAX = 1_000_000;
 

@@ -13,7 +13,7 @@ export type ImportedDefault =
   /** `problem` is a one-line message; `cause` is the original error. */
   | { readonly ok: false; readonly problem: string; readonly cause?: unknown };
 
-/** Imports the default export of the module at `path`, relative to the working directory. */
+/** Imports a module's default export. `path` is relative to the working directory. */
 export async function importDefault(path: string): Promise<ImportedDefault> {
   const file = resolve(path);
   const found = await stat(file).catch(() => undefined);

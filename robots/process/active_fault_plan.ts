@@ -1,6 +1,5 @@
 /**
- * Holds a robot's active fault plan, along with the injector that applies the plan's process and
- * store rules.
+ * Holds a robot's active fault plan and the injector for process and store faults.
  *
  * @module
  */

@@ -19,8 +19,8 @@ import type { RunKeys } from "../redis/keys.ts";
 import type { PublishingFaults } from "./publish_result.ts";
 
 /**
- * Number of sequence numbers reserved each time a robot starts. Each decision about whether to
- * inject a fault uses one number, so this is far more than a process needs.
+ * Number of sequence numbers reserved per robot start. Each fault injection decision uses one
+ * number. The range is far larger than a process needs.
  */
 const SEQUENCES_PER_GENERATION = 1 << 20;
 
@@ -81,7 +81,7 @@ export class RobotFaults implements PublishingFaults {
     return startedAtMs + this.#clocks.read(this.#self, trueMs - startedAtMs);
   }
 
-  /** Returns the delay before the robot's first start, in milliseconds, and records the fault. */
+  /** Records the late-start fault and returns the startup delay in milliseconds. */
   lateStartMs(): number {
     return this.#lifecycle.lateStartMs(this.#self);
   }

@@ -76,7 +76,7 @@ export class SlowInputs {
   }
 }
 
-/** Wraps `inner` so that incoming messages pass through `inputs`. */
+/** Wraps a transport so that incoming messages pass through the delay queue. */
 export function withInputDelay(inner: Transport, inputs: SlowInputs): Transport {
   return {
     self: inner.self,

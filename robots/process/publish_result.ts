@@ -32,9 +32,10 @@ export interface PublishingFaults {
    */
   claim(send: () => Promise<ClaimOutcome>): Promise<ClaimOutcome>;
   /**
-   * Called before the result file is opened.
+   * Called before the result file is opened. May throw an error with a node:fs code to simulate a
+   * write failure.
    *
-   * @throws Error with a node:fs error code to simulate a write failure.
+   * @throws Error if a write failure is injected.
    */
   openFile(): void;
   /**
@@ -47,8 +48,8 @@ export interface PublishingFaults {
 export interface ResultPublisherOptions extends InstanceContext {
   readonly dir: string;
   /**
-   * Path of an additional output file. It is never read from Redis, because an untrusted path could
-   * be used to overwrite any file.
+   * Path of an additional output file. The path never comes from Redis, because an untrusted path
+   * could be used to overwrite any file.
    */
   readonly out?: string | undefined;
   readonly read: () => Uint8Array;

@@ -65,7 +65,7 @@ export interface RobotInstanceOptions {
   readonly host: string;
   /** Results directory. The winner writes `<dir>/<run>/secret.txt`. */
   readonly dir: string;
-  /** Absolute path of an additional output file, written if this robot wins. */
+  /** Absolute path of an extra output file to write if this robot wins. */
   readonly out?: string | undefined;
   readonly blocking: Redis;
   readonly logger: Logger;
@@ -120,7 +120,9 @@ export class RobotInstance {
     if (share !== undefined) {
       const words = codec.decodeUpdate(share);
       if (words === undefined)
-        throw new Error(`cannot decode robot ${id}'s share of the secret from Redis`);
+        throw new Error(
+          `cannot decode robot ${id}'s share of the secret: the data in Redis is invalid`,
+        );
       replica.merge(words, { from: id, generation, seq: 0 });
     }
     const inner = new RedisStreamsTransport({
@@ -193,7 +195,7 @@ export class RobotInstance {
     return this.#context.run.config.ticks === "timer";
   }
 
-  /** Starts gossiping, after any start delay in the fault plan. */
+  /** Starts gossiping. Waits first if the fault plan specifies a start delay. */
   async start(): Promise<void> {
     await this.#waitForStartDelay();
     this.#started = true;
@@ -242,8 +244,8 @@ export class RobotInstance {
   }
 
   /**
-   * Waits for the startup delay that the fault plan may impose on the robot's first start. Returns
-   * early if the plan changes or the run ends.
+   * Waits out any injected startup delay on the robot's first start. Returns early if the fault
+   * plan changes or the run ends.
    */
   async #waitForStartDelay(): Promise<void> {
     const lateMs = (this.#options.generation === 1 && this.#activePlan.faults?.lateStartMs()) || 0;

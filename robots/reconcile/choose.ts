@@ -12,7 +12,7 @@ export interface CostInputs {
   readonly remote: number;
   /** Mean encoded size of an entry. */
   readonly entryBytes: number;
-  /** Estimated number of entries that are present on only one of the two replicas. */
+  /** Estimated size of the symmetric difference between the replicas, in entries. */
   readonly expected: number;
   /** Number of origins in the version vector, or `undefined` for unversioned types. */
   readonly origins: number | undefined;
@@ -33,19 +33,16 @@ export const RIBLT_ENTRIES_MAX = 10_000_000;
 
 /** Fixed cost per message, covering the envelope and transport overhead. */
 const MESSAGE_OVERHEAD_BYTES = 64;
-/**
- * Number of messages that each strategy sends per exchange, excluding the messages that carry the
- * missing entries.
- */
+/** Number of messages per exchange for each strategy, excluding entry transfers. */
 const MESSAGES_PER_EXCHANGE = { full_state: 1, digest: 3, delta: 2, riblt: 3, range_based: 8 };
 
 /** Maximum number of differences that RIBLT can decode (coded_symbols.ts). */
 const RIBLT_DIFFERENCES_MAX = 1_000_000;
 
 /**
- * Strategies to try when the cheapest one makes no progress. They compare entry IDs, so they find
- * every difference. The full_state and digest strategies would also work, but they are not worth
- * their cost, since the stall may just be due to message loss.
+ * Fallback strategies for when the cheapest strategy stalls. They compare entry IDs, so they find
+ * every difference. A stall may just be message loss, so the more expensive full_state and digest
+ * strategies are excluded.
  */
 const FALLBACK_STRATEGIES: readonly StrategyName[] = ["riblt", "range_based"];
 
@@ -63,7 +60,7 @@ const RIBLT_BYTES_PER_DIFFERENCE = 20;
  * docs/reconciliation.md.
  */
 const RANGE_BYTES_PER_DIFFERENCE = 300;
-/** Bytes that the digest strategy sends per entry, which is the size of a truncated entry ID. */
+/** Per-entry cost of the digest strategy in bytes: one truncated entry ID. */
 const DIGEST_BYTES_PER_ENTRY = 5;
 
 type Cost = [strategy: keyof typeof MESSAGES_PER_EXCHANGE, bytes: number, what: string];

@@ -17,8 +17,8 @@ import { checksum, CHECKSUM_BYTES, symbolAfter } from "./symbol_mapping.ts";
 export const SYMBOL_BYTES = 8 + CHECKSUM_BYTES;
 
 /**
- * Maximum number of coded symbols per state. This many symbols take 21 MB on the wire and can
- * decode 1.5 million differences. Beyond that, sending the full state is cheaper.
+ * Maximum number of coded symbols per state: 21 MB on the wire, enough to decode 1.5 million
+ * differences. Beyond that, sending the full state is cheaper.
  */
 export const SYMBOLS_MAX = 2 ** 21;
 
@@ -56,8 +56,8 @@ export class CodedSymbols implements SlotWatcher {
   }
 
   /**
-   * Returns at least the first `to` symbols. The result is a read-only view that is valid until the
-   * state changes.
+   * Returns a read-only view that covers at least the symbols in [0, to). The view is valid until
+   * the state changes.
    *
    * @param to Number of symbols, at most {@linkcode SYMBOLS_MAX}.
    */
@@ -159,7 +159,9 @@ export function emptySymbols(length: number): SymbolColumns {
   };
 }
 
-/** Returns arrays with capacity for `length` symbols, preserving the first `kept` symbols. */
+/**
+ * Grows the symbol arrays to the given length. `kept` is the number of leading symbols to preserve.
+ */
 export function growSymbols(symbols: SymbolColumns, kept: number, length: number): SymbolColumns {
   if (length <= symbols.high.length) return symbols;
   const enlarged = emptySymbols(length);

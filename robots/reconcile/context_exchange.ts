@@ -42,7 +42,7 @@ export class ContextExchange {
   readonly #limits: Limits;
   #remote: Uint8Array | undefined;
   #queried: Snapshot | undefined;
-  /** Snapshot of the local state from the last time it matched the peer's state. */
+  /** Snapshot of the local state when it was last in sync with the peer. */
   #synced: Snapshot | undefined;
 
   constructor(state: Reconcilable, limits: Limits) {

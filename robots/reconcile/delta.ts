@@ -110,7 +110,7 @@ export const delta: Strategy = {
     const { versions } = state.entries;
     if (versions === undefined) {
       throw new InvalidTypeError(
-        "cannot reconcile with delta: the data type has no versioned updates",
+        "cannot use the delta strategy: the data type has no versioned updates",
       );
     }
     return new DeltaSession(state, versions, limits);
@@ -139,8 +139,8 @@ class DeltaSession extends BaseSession {
   /** The pagination cursor that was sent in the last query. */
   #lastQueryCursor = "";
   /**
-   * Whether the sync has advanced since the last query. It advances when the peer sends new entries
-   * or confirms that it has nothing to send for a range of versions.
+   * Whether the sync has made progress since the last query. Progress means receiving new entries,
+   * or a confirmation that a version range is empty.
    */
   #madeProgress = false;
   /** Number of exchanges started since the session last made progress. */
@@ -189,7 +189,7 @@ class DeltaSession extends BaseSession {
   }
 
   /**
-   * Builds a query that asks the initiating peer for its newer entries from the writers in
+   * Builds a query back to the initiator. It requests newer entries from the writers in
    * `staleOrigins`.
    */
   #reverseQuery(known: DottedVersionVector, staleOrigins: readonly string[]): Uint8Array {
@@ -269,7 +269,7 @@ class DeltaSession extends BaseSession {
     const result = resultOf(merged);
     if (merged.kind === "malformed" || result.kind === "refused") return result;
     if (merged.items > 0) this.#recordProgress();
-    // Rejected entries must be retransmitted, so they must not count as seen.
+    // Do not mark rejected entries as seen, or the peer would not retransmit them.
     if (merged.ahead + merged.contradictions === 0) {
       this.#acceptClaims(claims);
       if (queryId !== undefined) this.#adopt(queryId, claims);

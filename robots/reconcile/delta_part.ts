@@ -6,9 +6,9 @@
  * claim   origin, from, number of versions covered
  * ```
  *
- * A claim states that the sender has seen every version in the range (from, to], and that each one
- * the receiver lacks is either in this message or superseded. It stays valid even if other messages
- * are lost. Consecutive versions need no claim.
+ * A claim states that the sender has seen every version in the range (from, to]. If the receiver is
+ * missing one of these versions, that version is either in this message or superseded. A claim
+ * stays valid even if other messages are lost. Consecutive versions need no claim.
  *
  * @module
  */
@@ -53,10 +53,7 @@ export function writePart(writer: ByteWriter, { claims, entries }: DeltaPart): v
   writeEntries(writer, entries);
 }
 
-/**
- * Reads the version ranges covered by a response message. The message's entries can be read from
- * `reader` next.
- */
+/** Reads the version ranges that a response covers, leaving `reader` positioned at the entries. */
 export function readClaims(reader: ByteReader): VersionClaim[] {
   const claims: VersionClaim[] = [];
   for (let count = reader.count(3); count > 0 && reader.ok; count--) {

@@ -27,9 +27,8 @@ const NAMED = 3;
 const ALL_PENDING = 4;
 
 /**
- * Maximum number of already received version ranges that a query can list. Message loss creates
- * gaps, which increases the number of ranges. Omitting a range is safe: the peer just resends its
- * entries.
+ * Maximum number of received version ranges per query. Message loss creates gaps and therefore more
+ * ranges. Omitting a range is safe: the peer just resends those entries.
  */
 const RUNS_MAX = 256;
 
@@ -41,18 +40,18 @@ const OVERHEAD_BYTES = 2 + 3 + 2;
 
 /** A version vector, plus the ranges of later versions that were received out of order. */
 export interface DottedVersionVector {
-  /** For each writer, the version up to which the replica needs no more updates. */
+  /** High-water mark for each writer. The replica needs no updates at or below it. */
   readonly vector: VersionVector;
   /**
-   * For each writer, the version ranges that were received out of order and are not covered by
-   * `vector`, in ascending order.
+   * Sorted version ranges that arrived out of order, keyed by writer. They are not covered by
+   * `vector`.
    */
   readonly beyond: ReadonlyMap<string, readonly VersionRun[]>;
 }
 
 /**
- * A decoded query for missing entries. It lists the versions that the peer already has from some or
- * all writers.
+ * A decoded query for missing entries. It lists the versions the peer already has and may cover
+ * only some writers.
  */
 export interface DeltaQuery extends DottedVersionVector {
   /** Query ID, which the responder echoes if its entire response fits in one message. */
@@ -61,7 +60,7 @@ export interface DeltaQuery extends DottedVersionVector {
   readonly covers: (origin: string) => boolean;
   /** Whether the query covers all origins. */
   readonly coversAll: boolean;
-  /** Whether the peer expects a response even if it is not missing any entries. */
+  /** Whether the peer expects a response even when there are no entries to send. */
   readonly isPending: boolean;
   /** Pagination cursor. The query covers only the origins whose names sort after this value. */
   readonly after: string;
@@ -71,8 +70,9 @@ export interface DeltaQuery extends DottedVersionVector {
 
 /**
  * Encodes a query that lists the known version of every origin (writer). If the list exceeds
- * `bytesMax`, encodes only one page of it, starting with the first origin that sorts after `after`.
+ * `bytesMax`, only one page is encoded.
  *
+ * @param after Pagination cursor. The page starts at the next origin.
  * @returns `all` if every origin fit, `end` for the last page, and `page` otherwise.
  */
 export function writeQuery(
@@ -114,7 +114,7 @@ export function writeQueryForOrigins(
   writeOrigins(writer, named, known, end);
 }
 
-/** Returns the longest prefix of `origins` that fits in `bytes`. */
+/** Returns the longest prefix of `origins` that fits in the byte budget. */
 function takeFitting(origins: readonly string[], vector: VersionVector, bytes: number): string[] {
   let left = bytes;
   const end = origins.findIndex(

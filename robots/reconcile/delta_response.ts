@@ -28,8 +28,8 @@ export interface DeltaResponse {
 const CLAIM_BYTES_MAX = 8 + 8;
 
 /**
- * Finds the writers whose updates the peer is missing and returns their names, sorted. Only writers
- * within the scope of `query` are considered.
+ * Returns the sorted names of writers with updates that the peer lacks. Only writers covered by the
+ * query are considered.
  */
 function findMissingRemotely(query: DeltaQuery, versions: Versions): string[] {
   const { vector, beyond, covers, after } = query;
@@ -56,10 +56,7 @@ function findMissingRemotely(query: DeltaQuery, versions: Versions): string[] {
   return [...staleOrigins].filter((origin) => covers(origin) && originFits(origin)).sort();
 }
 
-/**
- * Finds the writers in `remote` whose updates this replica is missing and returns their names,
- * sorted.
- */
+/** Returns the sorted names of the writers for which `remote` has updates that `local` lacks. */
 export function findMissingLocally(
   remote: DottedVersionVector,
   local: DottedVersionVector,
@@ -108,8 +105,8 @@ export function buildResponse(
 }
 
 /**
- * Builds the lower bound to pass to `versions.newer()`. The bound selects the entries that the peer
- * has not seen, but only from the writers in `staleOrigins`.
+ * Builds the lower bound for `versions.newer()`. It selects the entries from `staleOrigins` that
+ * the peer has not seen.
  */
 function lowerBoundOf({ vector }: DeltaQuery, versions: Versions, staleOrigins: readonly string[]) {
   const lowerBound = new Map<string, number>();
@@ -121,7 +118,7 @@ function lowerBoundOf({ vector }: DeltaQuery, versions: Versions, staleOrigins: 
   return lowerBound;
 }
 
-/** Returns whether the name of every origin (writer) in `versions` is within the size limit. */
+/** Returns whether all origin names in `versions` are within the size limit. */
 function allOriginsFit(versions: Versions): boolean {
   for (const origin of versions.seen().keys()) if (!originFits(origin)) return false;
   return versions.beyond().every(({ origin }) => originFits(origin));
@@ -135,19 +132,16 @@ class OriginResponse {
   readonly origin: string;
   readonly #packer: PartPacker;
   readonly #peerRuns: readonly VersionRun[] | undefined;
-  /** Version up to which the responder has seen every update. */
+  /** Highest contiguous version that the responder has seen. */
   readonly #seen: number;
   readonly #claimBytes: number;
-  /**
-   * Index of the last response message in which space was reserved for a version range, or -1 if
-   * there is none.
-   */
+  /** Index of the last response message with space reserved for a version range, or -1 if none. */
   #reservedPartIndex = -1;
   /** Exclusive lower bound of the version range that the current message covers. */
   #rangeStart: number;
   /**
-   * Inclusive upper bound of the version range that the current message covers. The message
-   * contains every entry that the peer lacks in this range.
+   * Inclusive end of the current message's version range. The message contains all of the peer's
+   * missing entries in that range.
    */
   #rangeEnd: number;
   #hasGap = false;
@@ -178,8 +172,8 @@ class OriginResponse {
   }
 
   /**
-   * Adds an entry to the response, unless the peer already has it or the response has reached
-   * `allowance` bytes.
+   * Adds an entry to the response, unless the peer already has it or the byte budget (`allowance`)
+   * is used up.
    */
   offer(version: number, entryOf: () => Uint8Array, allowance: number): void {
     if (this.#isTruncated) return;
@@ -240,10 +234,7 @@ class OriginResponse {
   }
 }
 
-/**
- * Returns whether one of the ranges in `runs` contains every version from `from` to `to`,
- * inclusive.
- */
+/** Returns whether a single version range covers all of [from, to]. */
 function containsRange(runs: readonly VersionRun[] | undefined, from: number, to: number): boolean {
   return runs?.some((run) => run.from <= from && to <= run.to) === true;
 }

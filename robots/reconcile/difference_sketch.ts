@@ -19,9 +19,9 @@ import type { EntryIndex, SlotWatcher } from "./entry_index.ts";
  */
 export const SKETCH_BYTES = 64;
 
-/** Shift that extracts the top six bits of an entry ID, which select the counter to update. */
+/** The top six bits of an entry ID select the counter. This shift extracts them. */
 const COUNTER_SHIFT = 32 - 6;
-/** The bit of an entry ID that determines whether its counter is incremented or decremented. */
+/** Mask for the entry ID bit that selects between incrementing and decrementing a counter. */
 const SIGN_BIT = 1 << (COUNTER_SHIFT - 1);
 
 export class DifferenceSketch implements SlotWatcher {

@@ -45,8 +45,8 @@ const LAST = FIRST_STRATEGY_KIND + 2;
 const MISSING = FIRST_STRATEGY_KIND + 3;
 
 /**
- * Maximum number of bytes that can be added to a truncated entry ID to resolve collisions. This is
- * enough to extend a 4-byte ID to the full 8 bytes.
+ * Maximum number of extra ID bytes used to resolve collisions. Enough to extend a 4-byte ID to the
+ * full 8 bytes.
  */
 const EXTRA_BYTES_MAX = 4;
 
@@ -135,8 +135,8 @@ class DigestSession extends BaseSession {
   }
 
   /**
-   * Responds to a page of the peer's entry IDs. If there are too many replies to send at once,
-   * `queries` take priority because they keep the exchange going.
+   * Responds to a page of the peer's entry IDs. If the replies exceed the burst limit, queries take
+   * priority because they keep the exchange going.
    */
   #receivePage(reader: ByteReader, queries: readonly Uint8Array[]): ReceiveResult {
     const difference = comparePage(this.state, reader, this.#pageLimits);
@@ -149,8 +149,8 @@ class DigestSession extends BaseSession {
     if (messages.length + queries.length <= burstMessagesMax) {
       return accepted([...messages, ...queries]);
     }
-    // The messages exceed the burst limit, so send a different subset each time. Always sending the
-    // same subset could stall the sync if the peer has newer versions of all the entries in it.
+    // The messages exceed the burst limit, so rotate through them. A fixed subset could stall the
+    // sync if the peer already has newer versions of those entries.
     this.#rotation += 1;
     const start = (mix32(this.#rotation) >>> 0) % messages.length;
     const rotated = [...messages.slice(start), ...messages.slice(0, start)];

@@ -25,7 +25,7 @@ const HIGH_END = END.high;
 /** Upper limit on the expected number of collisions between truncated entry IDs. */
 const EXPECTED_COLLISIONS_MAX = 1e-3;
 
-/** Size of a page's header, which holds the bounds of its ID range and the length of each ID. */
+/** Page header size: the ID range bounds plus the ID length. */
 const PAGE_HEADER_BYTES = 2 * HIGH_BYTES + 1;
 
 /** Limits on the size and number of pages in one response. */
@@ -34,10 +34,7 @@ export interface PageLimits {
   readonly pagesMax: number;
 }
 
-/**
- * Returns the number of bytes to which entry IDs are truncated, given the local and remote entry
- * counts.
- */
+/** Returns the ID length, in bytes, that makes collisions unlikely for the given entry counts. */
 export function shortIdBytes(local: number, remote: number): number {
   let bytes = HIGH_BYTES;
   while (bytes < ID_BYTES && local * remote >= EXPECTED_COLLISIONS_MAX * 256 ** bytes) bytes += 1;
@@ -60,8 +57,8 @@ export function listShortIds(
 ): { readonly pages: readonly Uint8Array[]; readonly next: number } {
   const local = state.index.count;
   const bytes = Math.min(ID_BYTES, shortIdBytes(local, remote) + extraBytes);
-  // Base the width of each page's ID range on the larger of the two replicas, so that the peer's
-  // entries in that range fit in one response.
+  // The peer's entries for a page must fit in one response, so size the ID ranges for the larger
+  // replica.
   const idsMax = Math.floor((limits.bytesMax - PAGE_HEADER_BYTES) / (bytes + 1));
   const width = Math.max(1, Math.floor((HIGH_END * idsMax) / Math.max(1, local, remote)));
   const pages: Uint8Array[] = [];
@@ -211,8 +208,8 @@ function readShortIds(reader: ByteReader): { bytes: number; shortIds: EntryId[] 
 }
 
 /**
- * Returns the exclusive upper bound of the IDs that share their first `bytes` bytes with the given
- * ID.
+ * Returns the exclusive upper bound of the ID range that shares the given ID's prefix. `bytes` is
+ * the prefix length.
  */
 function nextPrefix({ high, low }: EntryId, bytes: number): EntryId {
   const above = low + 256 ** (ID_BYTES - bytes);

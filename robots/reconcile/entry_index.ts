@@ -48,7 +48,7 @@ export class EntryIndex implements EntryWatcher {
     return this.#count;
   }
 
-  /** One more than the highest slot number ever used. Some of the slots below it may be empty. */
+  /** Exclusive upper bound of the slots ever used. Some of these slots may now be empty. */
   get slotsEnd(): number {
     return this.#keys.length;
   }
@@ -84,7 +84,7 @@ export class EntryIndex implements EntryWatcher {
     return this.#keys[slot];
   }
 
-  /** Returns the keys of entries larger than `bytes`. Runs in O(slots). */
+  /** Returns the keys of entries that exceed the given size in bytes. Runs in O(slots). */
   keysAbove(bytes: number): string[] {
     return this.#keys.filter(
       (key, slot) => key !== undefined && this.#bytes[slot]! > bytes,
@@ -102,8 +102,8 @@ export class EntryIndex implements EntryWatcher {
   }
 
   /**
-   * Returns the slots of all entries whose ID has `low` as its lower 32 bits. There is rarely more
-   * than one.
+   * Finds entries by the low 32 bits of their ID and returns their slots. Multiple matches are
+   * rare.
    */
   findByLow(low: number): number[] {
     const mask = this.#table.length - 1;

@@ -16,9 +16,9 @@ import { ByteReader, ByteWriter, numberBytes } from "../crdt/bytes.ts";
 import type { MergeResult, Reconcilable } from "./reconcilable.ts";
 import type { ReceiveResult, Limits, RefusalReason } from "./strategy.ts";
 
-/** Message kind that all strategies use to send entries. */
+/** Message kind for sending entries. Shared by all strategies. */
 export const ENTRIES = 1;
-/** Message kind that all strategies use to request entries by ID. */
+/** Message kind for requesting entries by ID. Shared by all strategies. */
 export const REQUEST = 2;
 /**
  * The lowest strategy-specific message kind. Every strategy uses it for the message that opens an
@@ -91,8 +91,8 @@ function entryMessage(code: number, entries: readonly Uint8Array[], bytes: numbe
 }
 
 /**
- * Builds as many request messages as `limits` allows. Each requested entry is identified by the
- * lower half of its ID.
+ * Builds as many request messages as `limits` allows. Entries are requested by the low 32 bits of
+ * their ID.
  */
 export function requestMessages(
   code: number,

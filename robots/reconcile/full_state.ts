@@ -35,7 +35,7 @@ import { QueryTracker } from "./query_tracker.ts";
 const CODE = STRATEGY_CODES.full_state;
 const OPEN = FIRST_STRATEGY_KIND;
 const QUERY = FIRST_STRATEGY_KIND + 1;
-/** Tag of the message that carries the last batch of entries in a response. */
+/** Message tag for the last batch of entries in a response. */
 export const LAST: number = FIRST_STRATEGY_KIND + 2;
 
 /**

@@ -95,8 +95,8 @@ export function readIds(reader: ByteReader, range: IdRange): EntryId[] {
 }
 
 /**
- * Returns the length of the prefix shared by all IDs in `range`, capped at 7 so that each ID takes
- * at least one byte.
+ * Returns the length in bytes of the prefix shared by all IDs in `range`. The result is at most 7,
+ * so every encoded ID keeps at least one byte.
  */
 function commonBytes({ from, to }: IdRange): number {
   const last =

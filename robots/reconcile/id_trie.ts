@@ -24,9 +24,9 @@ export interface IdSum {
 const DEPTH_MAX = 5;
 
 /**
- * Maximum average number of IDs per bucket. The trie gains a level above this average, and loses a
- * level when the average falls below one. The ID count must double or halve between rebuilds, so
- * updates take amortized constant time.
+ * Maximum load factor (IDs per bucket). The trie gains a level above this value and loses a level
+ * below 1. The ID count must double or halve between rebuilds, so updates take amortized constant
+ * time.
  */
 const BUCKET_MEAN_MAX = 32;
 

@@ -1,7 +1,7 @@
 /**
- * Exchanges entry ID lists once a reconciliation strategy has found the ID ranges in which two
- * replicas differ. One replica lists its IDs in a range. The other sends the entries missing from
- * that list and requests the ones that it lacks.
+ * Exchanges entry ID lists for the ranges in which two replicas differ. One replica lists its IDs
+ * in a range. The other compares the list with its own, sends any unlisted entries and requests any
+ * that it lacks.
  *
  * @module
  */

@@ -59,8 +59,8 @@ const CHILDREN = 16;
 const LISTING_HEADER_BYTES = 1 + ID_BYTES + 1;
 
 /**
- * Maximum number of IDs listed for one tree node, chosen to fit in the smallest message. Larger
- * buckets are split one level further, which is rare because the limit is twice the mean bucket
+ * Maximum number of IDs to list per tree node. The list must fit within the smallest message size
+ * limit. Larger buckets are split further, which is rare because this is twice the mean bucket
  * size.
  */
 const IDS_MAX = Math.floor((MESSAGE_BYTES_MIN - HEADER_BYTES - LISTING_HEADER_BYTES) / ID_BYTES);
@@ -78,10 +78,7 @@ interface Mismatches {
    * Lists of local entry IDs, one for each tree node that is empty or small enough to list in full.
    */
   readonly local: Listing[];
-  /**
-   * The peer's entry IDs, grouped by tree node. Only nodes for which the peer's IDs are known are
-   * included.
-   */
+  /** The peer's entry IDs, where known, grouped by tree node. */
   readonly remote: Listing[];
 }
 

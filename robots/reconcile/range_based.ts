@@ -53,9 +53,9 @@ const IDS_MAX = 16;
 
 /** Tag for an ID range that needs no comparison and carries no data. */
 const SKIP = 0;
-/** Wire tag indicating that an ID range is summarized by a hash of its IDs. */
+/** Wire tag for a range summarized by a hash of its IDs. */
 const HASH = 1;
-/** Tag for an ID range that is followed by a list of its IDs. */
+/** Tag for a range sent as an explicit ID list. */
 const IDS = 2;
 const TAG_COUNT = 3;
 
@@ -102,8 +102,8 @@ class RangeBasedSession extends BaseSession {
   }
 
   /**
-   * Splits `range`, which contains `count` local IDs, into subranges that contain equal numbers of
-   * IDs.
+   * Splits `range` into subranges with equal numbers of local IDs. `count` is the total number of
+   * IDs in the range.
    */
   #split(range: IdRange, count: number): RangeSummary[] {
     const { trie } = this.state;
@@ -122,8 +122,8 @@ class RangeBasedSession extends BaseSession {
   }
 
   /**
-   * Returns the shortest ID prefix that separates the lowest `rank` IDs from the rest. There must
-   * be at least one ID on each side.
+   * Returns the shortest ID prefix that splits the sorted IDs at index `rank`. Both sides must be
+   * nonempty.
    */
   #boundAt(rank: number): EntryId {
     const before = this.state.trie.at(rank - 1);

@@ -48,8 +48,8 @@ const SYMBOLS = FIRST_STRATEGY_KIND + 2;
 const SYMBOLS_HEADER_BYTES = HEADER_BYTES + 8 + 8 + 3 * 4;
 
 /**
- * Maximum number of symbol ranges in one request. This is enough to request all of the symbols that
- * were lost from one batch of messages.
+ * Maximum number of symbol ranges per request. Large enough to cover all losses in one message
+ * batch.
  */
 const RANGES_MAX = 16;
 
@@ -68,21 +68,21 @@ const MARGIN_LARGE = 0.4;
 const MANY_DIFFERENCES = 10_000;
 
 /**
- * Maximum number of times that decoding restarts because the peer's state changed. After that, the
+ * Maximum number of decoding restarts caused by changes in the peer's state. After that, the
  * session waits for the next exchange.
  */
 const RESTARTS_MAX = 8;
 
 /**
- * Minimum number of extra symbols to request when decoding fails. Normally, the symbol count grows
- * by one eighth.
+ * Minimum number of extra symbols to request when decoding fails. Above this minimum, each retry
+ * requests 12.5% more symbols.
  */
 const EXTRA_SYMBOLS_MIN = 8;
 
 /**
- * The number of requested symbols is limited to twice the combined entry count of both replicas,
- * plus this constant. A larger value would not help: the probability that two IDs map to exactly
- * the same symbols is already below 10^-10.
+ * Headroom in the symbol limit, which is 2 * (local entries + remote entries) + headroom. More
+ * would not help: the probability that two IDs map to exactly the same symbols is already below
+ * 10^-10.
  */
 const SYMBOL_LIMIT_HEADROOM = 1024;
 
@@ -93,9 +93,9 @@ export const riblt: Strategy = {
 };
 
 /**
- * Returns how many symbols are needed to decode `differences` differing entries at least 75% of the
- * time. This is 2 symbols per entry for 10 entries, 1.52 for 100, and 1.35 in the limit. The
- * formula is fitted to measurements that agree with the RIBLT paper.
+ * Returns the number of symbols needed to decode a set difference with at least 75% probability.
+ * The overhead factor is 2 for 10 differences, 1.52 for 100, and 1.35 in the limit. The formula is
+ * fitted to measurements that agree with the RIBLT paper.
  */
 export function symbolsFor(differences: number): number {
   return Math.ceil(1.35 * differences + 1.5 * Math.sqrt(differences) + 2);
@@ -168,10 +168,7 @@ class RibltSession extends BaseSession {
     return writer.finish();
   }
 
-  /**
-   * Builds a request for the symbols that were lost in transit, or for additional symbols if none
-   * were lost.
-   */
+  /** Builds a request to resend lost symbols. If none were lost, requests additional symbols. */
   #requestMoreSymbols(decoder: RibltDecoder): Uint8Array {
     const { end, digest } = decoder;
     const gaps = decoder.gaps(RANGES_MAX);
@@ -266,8 +263,7 @@ class RibltSession extends BaseSession {
     if (!this.#awaitingSymbols) return NO_REPLY;
     const decoder = this.#getOrCreateDecoder(digest, count);
     const limit = this.#symbolLimit(decoder);
-    // To limit memory use, reject symbols that are more than one full batch of messages ahead of
-    // the symbols received so far.
+    // To bound memory use, reject symbols that are more than one burst ahead of the decoder.
     const indexLimit = decoder.end + this.#symbolsPerMessage * this.limits.burstMessagesMax;
     if (
       count !== decoder.count ||
@@ -287,10 +283,7 @@ class RibltSession extends BaseSession {
     return refused("contradictory");
   }
 
-  /**
-   * Returns the decoder for the peer's state with the given `digest`. A decoder for a different
-   * state is discarded.
-   */
+  /** Returns the decoder for the peer's state. Creates a new decoder if `digest` has changed. */
   #getOrCreateDecoder(digest: EntryId, count: number): RibltDecoder {
     if (this.#decoder !== undefined && equalIds(this.#decoder.digest, digest)) return this.#decoder;
     if (this.#decoder !== undefined) this.#restarts += 1;

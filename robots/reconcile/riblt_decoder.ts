@@ -42,9 +42,9 @@ export interface SymbolRange {
 
 /** Symmetric difference of two states. */
 export interface Difference {
-  /** Positions in the local entry index of the entries that the peer is missing. */
+  /** Entries that the peer is missing, as positions in the local entry index. */
   readonly toSend: readonly number[];
-  /** The lower 32 bits of the ID of each entry that is missing locally. */
+  /** IDs of the entries missing locally, truncated to their low 32 bits. */
   readonly toRequest: readonly number[];
 }
 
@@ -180,7 +180,7 @@ function peel(
     filled += 1;
     if (checksumMatches(i)) round.push(i);
   }
-  // One flag per symbol index, set to 1 if that symbol is queued for the next decoding pass.
+  // Flags the symbols that are queued for the next decoding pass.
   const queued = new Uint8Array(end);
   while (round.length > 0 && ids < 2 * end) {
     const next: number[] = [];

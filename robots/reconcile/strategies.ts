@@ -23,8 +23,9 @@ const CONCRETE_STRATEGIES: readonly Strategy[] = [
 ];
 
 /**
- * Creates a session that starts exchanges with the `opening` strategy and can respond to any
- * strategy.
+ * Creates a session that can respond to any strategy.
+ *
+ * @param opening Strategy used to initiate exchanges.
  */
 export function createAutoSession(
   state: Reconcilable,

@@ -49,8 +49,8 @@ export interface Limits {
 export const MESSAGE_BYTES_MIN = 512;
 
 /**
- * Default limit on the number of replies to one message. It is small enough for a 1,000-message
- * inbox to absorb replies from many peers at once.
+ * Default maximum number of replies per message. Kept small so that concurrent replies from many
+ * peers fit in a 1,000-message inbox.
  */
 export const BURST_MESSAGES_MAX = 16;
 

@@ -43,8 +43,8 @@ const MESSAGE_BYTES_DEFAULT = 64 * 1024;
 const ENTRY_OVERHEAD_BYTES = 64;
 
 /**
- * Maximum number of sessions. Beyond this limit, the least recently used session is evicted, which
- * delays syncing with that peer by one exchange.
+ * Maximum number of sessions. Beyond this limit, the least recently used session is evicted. Its
+ * peer then needs one extra exchange to sync.
  */
 export const PEERS_MAX = 256;
 
@@ -66,10 +66,7 @@ export class SyncSessions {
   readonly #state: Reconcilable;
   readonly #limits: Limits;
   readonly #strategy: StrategyName;
-  /**
-   * Sessions by peer name. The Map's insertion order is used to keep the least recently used
-   * session first.
-   */
+  /** Sessions by peer name, in LRU order (oldest first). */
   readonly #peers = new Map<string, Peer>();
 
   /**
@@ -91,7 +88,7 @@ export class SyncSessions {
     }
     const reason = strategyOf(this.#strategy).unsupportedReason(state);
     if (reason !== undefined) {
-      throw new InvalidValueError(`cannot reconcile with ${this.#strategy}: ${reason}`);
+      throw new InvalidValueError(`cannot use the ${this.#strategy} strategy: ${reason}`);
     }
     validateMinimum("messageBytesMax", this.#limits.messageBytesMax, MESSAGE_BYTES_MIN);
     validateMinimum("burstMessagesMax", this.#limits.burstMessagesMax, 1);

@@ -41,7 +41,7 @@ export interface ConnectOptions {
    * automatically.
    */
   readonly onError?: (error: Error) => void;
-  /** Environment variables from which the paths of the TLS files are read. @default process.env */
+  /** Environment variables that supply the TLS file paths. @default process.env */
   readonly env?: NodeJS.ProcessEnv;
 }
 
@@ -55,8 +55,8 @@ export const COMMAND_TIMEOUT_MS = 2_000;
  */
 const BLOCK_MS_MAX = 1_000;
 /**
- * How long to wait for a reply after the BLOCK timeout has expired before treating the connection
- * as dead.
+ * Grace period after the BLOCK timeout. If no reply arrives by then, the connection is considered
+ * dead.
  */
 const BLOCK_GRACE_MS = 2_000;
 /** Connection timeout. Even an intercontinental TLS handshake takes less than a second. */
@@ -71,16 +71,13 @@ const SOCKET_TIMEOUT_MS = 5_000;
  */
 const BULLMQ_SOCKET_TIMEOUT_MS = 15_000;
 /**
- * Amount by which the reconnect delay grows with each attempt. It is small because most disconnects
- * are caused by quick local restarts.
+ * Reconnect delay increment per attempt. Kept small because most disconnects are quick local
+ * restarts.
  */
 const RETRY_STEP_MS = 25;
 /** Maximum reconnect delay, chosen so that a run recovers within 2 s of Redis coming back. */
 const RETRY_MS_MAX = 250;
-/**
- * How long to wait for the server to send its last replies and close the connection before
- * destroying the socket.
- */
+/** How long to wait for a graceful disconnect before destroying the socket. */
 const DISCONNECT_TIMEOUT_MS = 500;
 /** Timeout for `close`. It exceeds both the reconnect delay and the disconnect timeout. */
 const CLOSE_TIMEOUT_MS = 1_000;
@@ -218,10 +215,7 @@ const sendOnce: RoleOptions = {
   maxRetriesPerRequest: 0,
 };
 
-/**
- * Returns the delay before a reconnect attempt. Jitter prevents robots that were disconnected
- * together from all reconnecting at once.
- */
+/** Returns the reconnect delay, with jitter to avoid a thundering herd. */
 function retryMs(attempt: number): number {
   return Math.min(attempt * RETRY_STEP_MS, RETRY_MS_MAX) * (0.5 + Math.random() / 2);
 }

@@ -18,7 +18,7 @@ export function isRunName(text: string): text is RunName {
   return RUN_NAME.test(text);
 }
 
-/** ACL key patterns that a Redis user needs for hearsay's keys and BullMQ's. */
+/** ACL patterns required to access the hearsay and BullMQ keys. */
 export const KEY_PERMISSIONS = { own: "~hearsay:*", bullmq: "~{hearsay:*" } as const;
 
 export interface RunKeys {
@@ -34,14 +34,17 @@ export interface RunKeys {
    * start count) and `state`.
    */
   readonly roster: string;
-  /** Redis hash that maps each host to a JSON object with its capacity and heartbeat counter. */
+  /**
+   * Redis hash keyed by host. Each value is a JSON object with the host's capacity and heartbeat
+   * counter.
+   */
   readonly hosts: string;
   /**
    * Redis hash that maps each robot to its initial share of the secret (an `Update` in
    * secret.proto). A robot reloads its share on every restart.
    */
   readonly shares: string;
-  /** Redis hash that maps each robot to the number of times it has been started. */
+  /** Redis hash that maps each robot to its start count. */
   readonly generations: string;
   /** Redis hash that holds the active fault plan in the fields `version` and `plan` (JSON). */
   readonly faults: string;

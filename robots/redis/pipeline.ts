@@ -12,7 +12,7 @@ import type { ChainableCommander } from "ioredis";
  */
 export async function execAll(pipeline: ChainableCommander): Promise<unknown[]> {
   const replies = await pipeline.exec();
-  if (replies === null) throw new Error("the transaction was aborted");
+  if (replies === null) throw new Error("the Redis transaction was aborted");
   return replies.map(([error, value]) => {
     if (error) throw error;
     return value;

@@ -28,7 +28,9 @@ export async function fetchRedisOffsetMs(redis: Redis): Promise<number> {
   return redisOffsetMs(await redis.time(), sentAtMs);
 }
 
-/** Extracts the creation time, on the Redis clock, from a stream entry ID. */
+/**
+ * Extracts the timestamp from a stream entry ID. The timestamp comes from the Redis server's clock.
+ */
 export function entryTimeMs(id: string): number {
   return Number(id.split("-")[0]);
 }

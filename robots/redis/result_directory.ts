@@ -1,5 +1,5 @@
 /**
- * Resolves a run's results directory from the name that its processes share through Redis.
+ * Resolves a run's results directory from the directory name stored in Redis.
  *
  * @module
  */

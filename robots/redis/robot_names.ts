@@ -1,6 +1,6 @@
 /**
- * Names of a run's initial robots (those that are assigned a share of the secret), in the same
- * order in every process.
+ * Names of a run's initial robots, which hold the shares of the secret. Every process lists them in
+ * the same order.
  *
  * @module
  */
@@ -11,8 +11,8 @@ export function slotNames(robots: number): RobotId[] {
 }
 
 /**
- * Orders robots deterministically: the initial robots first, then those that joined later, sorted
- * by name.
+ * Orders robots deterministically. The initial robots come first. Late joiners follow in name
+ * order.
  */
 export function robotsInOrder(
   slots: readonly RobotId[],

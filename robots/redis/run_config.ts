@@ -14,8 +14,8 @@ export interface RunConfig {
   readonly version: string;
   readonly seed: string;
   /**
-   * Number of robots among which the secret is distributed. More robots may join later, but they
-   * start with no words.
+   * Number of robots that receive a share of the secret. Robots that join later start with no
+   * words.
    */
   readonly robots: number;
   readonly copies: number;

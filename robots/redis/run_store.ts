@@ -35,8 +35,8 @@ return ''`;
 const SHARES_POLL_MS = 50;
 
 /**
- * Maximum number of polls (30 s in total) while waiting for the secret to be distributed, which
- * normally takes well under a second.
+ * Maximum number of polls (30 s in total) to wait for the shares. Distribution normally takes well
+ * under a second.
  */
 const SHARES_POLLS_MAX = 600;
 
@@ -59,7 +59,7 @@ export interface RunDescription {
   readonly config: RunConfig;
   readonly state: RunState;
   /**
-   * Time at which distribution of the secret finished, on the local {@linkcode monotonicNowMs}
+   * Time at which the secret was fully distributed. Uses the local {@linkcode monotonicNowMs}
    * clock.
    */
   readonly startedAtMs: number;
@@ -289,7 +289,7 @@ export class RunStore {
   /** Restores the fault plan after data loss. Never overwrites an existing plan. */
   async restoreFaults(version: string | undefined, plan: FaultPlan): Promise<void> {
     if (version === undefined) return;
-    // Use a transaction so that the version of one plan is never stored with the rules of another.
+    // Use a transaction so that the plan's version and rules are updated atomically.
     const steps = this.redis.multi();
     for (const [field, value] of Object.entries({ version, ...planFields(plan) })) {
       steps.hsetnx(this.keys.faults, field, value);

@@ -8,7 +8,7 @@ import type { ConnectionOptions } from "node:tls";
 
 import { UserError } from "../platform/user_error.ts";
 
-/** Variables that hold the paths of the CA certificate, client certificate and client key (PEM). */
+/** Environment variables for the CA certificate, client certificate and client key paths (PEM). */
 const VARIABLES = {
   ca: "HEARSAY_REDIS_CA",
   cert: "HEARSAY_REDIS_CERT",

@@ -51,8 +51,8 @@ export function parseRedisUrl(url: string): RedisAddress {
 }
 
 /**
- * Removes credentials and the query from `url` for display. Returns a placeholder for an invalid
- * URL.
+ * Returns `url` without its credentials and query string, so that it is safe to display. Returns a
+ * placeholder for an invalid URL.
  */
 export function redactRedisUrl(url: string): string {
   const parts = partsOf(url);

@@ -10,13 +10,10 @@ import type { RunKeys } from "./keys.ts";
 import { decodeClaim, encodeClaim } from "./stored_json.ts";
 import { UserError } from "../platform/user_error.ts";
 
-/** An invalid value is truncated to this many characters when it is quoted in an error message. */
+/** Maximum number of characters of an invalid value to quote in an error message. */
 const QUOTED_LENGTH_MAX = 40;
 
-/**
- * Tries to set the winner key. The call is safe to retry, because a robot recognizes a value that
- * it wrote earlier.
- */
+/** Tries to set the winner key. Safe to retry, because a robot recognizes its own claim. */
 export async function claimWinner(
   redis: Redis,
   keys: RunKeys,
@@ -39,6 +36,6 @@ export async function readWinner(redis: Redis, keys: RunKeys): Promise<Claim | u
   if (claim !== undefined) return claim;
   const quotedValue = JSON.stringify(held.slice(0, QUOTED_LENGTH_MAX));
   throw new UserError(
-    `${keys.winner} must be JSON with the fields "claimant", "boot" and "digest", got ${quotedValue}`,
+    `Redis key ${keys.winner} must hold a JSON object with the fields "claimant", "boot" and "digest", got ${quotedValue}`,
   );
 }

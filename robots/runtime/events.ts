@@ -217,7 +217,7 @@ export class EventBuffer {
   }
 }
 
-/** Adds a sample unless it is a duplicate or the list is full. Returns whether it was added. */
+/** Adds a sample. Returns false if it is a duplicate or the list is full. */
 function addSample(samples: string[], sample: string): boolean {
   if (samples.length >= SAMPLES_MAX || samples.includes(sample)) return false;
   samples.push(sample);

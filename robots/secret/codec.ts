@@ -1,5 +1,5 @@
 /**
- * Wire encoding of the secret's summaries and updates (proto/secret.proto).
+ * Wire encoding of summary and update messages (proto/secret.proto).
  *
  * @module
  */

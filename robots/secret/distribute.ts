@@ -25,8 +25,8 @@ export function distributeShares(
 }
 
 /**
- * Streaming version of {@linkcode distributeShares} for very large clusters. Its cost is
- * independent of `robots`.
+ * Streaming version of {@linkcode distributeShares} for very large clusters. Its cost does not
+ * depend on the number of robots.
  *
  * @param assign Called for each copy of each word, in no particular order.
  */
@@ -51,8 +51,8 @@ export function assignWords(
 /** Samples `count` distinct integers from [0, `bound`), excluding `except`. */
 function sampleExcept(bound: number, except: number, count: number, random: Random): Set<number> {
   const chosen = new Set<number>();
-  // Use Floyd's algorithm to sample from `bound - 1` values. To skip `except`, results at or above
-  // it are then increased by one.
+  // Sample from `bound - 1` values with Floyd's algorithm. Then skip `except` by adding 1 to each
+  // result >= `except`.
   for (let top = bound - 1 - count; top < bound - 1; top++) {
     const candidate = randomBelow(random, top + 1);
     chosen.add(chosen.has(candidate) ? top : candidate);

@@ -85,7 +85,7 @@ export class SecretReplica implements Replica<SecretSummary, SecretUpdate> {
     return { known: this.#known.count, total: this.#wordCount };
   }
 
-  /** A live view of which words of the secret this replica has. */
+  /** Live view of the words known to this replica. */
   get known(): SecretSummary {
     return this.#known;
   }
@@ -103,7 +103,7 @@ export class SecretReplica implements Replica<SecretSummary, SecretUpdate> {
     this.#words.suspend(memory, at);
   }
 
-  /** Restores the state of `robot` from `memory` at offset `at`. */
+  /** Restores a robot's state from the given offset in `memory`. */
   resume(robot: RobotId, memory: Int32Array, at: number): void {
     this.#robot = robot;
     this.#words.resume(memory, at);

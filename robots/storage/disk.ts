@@ -1,6 +1,6 @@
 /**
- * An in-memory disk. The simulator keeps one per node, so the data survives simulated restarts. It
- * is also the fallback for nodes with no storage configured, whose data is lost on exit.
+ * An in-memory disk. The simulator keeps one per node, so data survives simulated restarts. Real
+ * nodes fall back to it if no storage is configured, and lose their data on exit.
  *
  * @module
  */

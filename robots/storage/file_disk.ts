@@ -50,7 +50,7 @@ export class FileDisk implements Disk {
   readonly #directory: string;
   readonly #open = new Map<string, OpenFile>();
 
-  /** @param directory Directory for the files, which is created on the first write. */
+  /** @param directory Data directory. It is created on the first write. */
   constructor(directory: string) {
     this.#directory = directory;
   }

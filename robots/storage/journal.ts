@@ -52,7 +52,7 @@ export interface Journal {
 
 /** Permissions that make the directory accessible only to its owner. */
 const DIRECTORY_MODE = 0o700;
-/** Permissions that make the file accessible only to its owner. */
+/** Owner-only file permissions. */
 const FILE_MODE = 0o600;
 
 /**
@@ -211,7 +211,7 @@ class FileJournal implements Journal {
   }
 }
 
-/** An open file, and the offset at which its last frame ends. */
+/** An open file and the end offset of its last frame. */
 interface OpenFile {
   readonly file: FileHandle;
   end: number;

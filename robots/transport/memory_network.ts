@@ -1,7 +1,6 @@
 /**
- * An in-process network for tests, for running many robots in one process, and as a benchmark
- * baseline. Messages are copied as on a real network, and inboxes survive robot restarts, like
- * Redis streams.
+ * An in-process network for tests, single-process clusters and benchmark baselines. Messages are
+ * copied, as on a real network. Inboxes survive robot restarts, as Redis streams do.
  *
  * @module
  */

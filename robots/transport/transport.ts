@@ -7,9 +7,8 @@ import { InvalidValueError } from "../errors.ts";
 import type { RobotId } from "../engine/ids.ts";
 
 /**
- * Maximum message size for all transports (128 KiB). The limit bounds the cost of decoding a
- * malicious message. It still leaves room for the summary of a secret that is half a million words
- * long.
+ * Maximum message size for all transports (128 KiB). Bounds the cost of decoding a malicious
+ * message, but still fits the summary of a 500,000-word secret.
  */
 export const MESSAGE_BYTES_MAX = 128 * 1024;
 

@@ -117,14 +117,14 @@ describe.each(NODES)("hearsay on %s", (_name, node) => {
     expect(spawnSync(node, [shim, "exit", "0"]).status).toBe(0);
   });
 
-  it("runs the CLI on Node.js 22 or later and does not leak HEARSAY_SHIM into its environment", () => {
+  it("runs the CLI on Node.js 22 or later without leaking HEARSAY_SHIM", () => {
     const { stdout } = spawnSync(node, [sandbox(), "env"], { encoding: "utf8" });
     const [version, shimmed] = stdout.trim().split(" ");
     expect(Number(/^v(\d+)/.exec(version!)![1])).toBeGreaterThanOrEqual(22);
     expect(shimmed).toBe("none");
   });
 
-  it("terminates with the signal that killed the CLI child process", () => {
+  it("re-raises the signal that killed the CLI child process", () => {
     const shim = sandbox();
     for (const name of ["SIGKILL", "SIGTERM", "SIGINT"] as const) {
       expect(spawnSync(node, [shim, "fall", name]).signal).toBe(name);
@@ -155,7 +155,7 @@ describe.each(NODES)("hearsay on %s", (_name, node) => {
     expect(stderr).toBe("hearsay: dependencies are not installed; run npm ci or npm start\n");
   });
 
-  it("prints a one-line error if a single dependency is missing", () => {
+  it("prints a one-line error if an imported package is not installed", () => {
     const main = `import "no-such-package"; export async function main() {}`;
     const { status, stderr } = spawnSync(node, [sandbox({ main })], { encoding: "utf8" });
     expect(status).toBe(1);
@@ -173,7 +173,7 @@ describe.skipIf(oldNode === undefined)("hearsay on an unsupported Node.js versio
     expect(lines).toEqual(["SIGTERM"]);
   });
 
-  it("forwards a burst of identical signals only once", async () => {
+  it("forwards only one signal from a burst of identical signals", async () => {
     const { child, lines } = await wait(oldNode!, sandbox(), ["setsid"]);
     const group = -child.pid!;
     for (const name of ["SIGINT", "SIGINT", "SIGINT"]) process.kill(group, name);
@@ -209,7 +209,7 @@ describe.skipIf(oldNode === undefined)("hearsay on an unsupported Node.js versio
     expect(await end(child)).toBe(7);
   });
 
-  it("suggests running the setup script if Node.js is too old and no newer version has been downloaded", () => {
+  it("suggests the setup script if no supported Node.js is available", () => {
     const shim = sandbox({ bare: true });
     mkdirSync(join(shim, "../../node_modules"));
     const { status, stdout, stderr } = spawnSync(oldNode!, [shim], { encoding: "utf8" });

@@ -53,10 +53,7 @@ function pin(tarball: Buffer): void {
   writeFileSync(join(root, "bin/node_packages.json"), JSON.stringify(packages));
 }
 
-/**
- * Runs the `prepare` script as `npm ci` would. The Node.js version is overridden so that it appears
- * to be 20.
- */
+/** Runs the `prepare` script as `npm ci` would, with the Node.js version faked as 20. */
 function prepare(overrides: NodeJS.ProcessEnv = {}) {
   const env = {
     PATH: `${root}/node_modules/.bin:${root}/path`,

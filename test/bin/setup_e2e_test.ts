@@ -101,7 +101,7 @@ function calls(root: string): string[] {
 }
 
 describe("setup", () => {
-  it("runs npm to install dependencies on the first run only, and writes nothing to stdout", () => {
+  it("installs dependencies once, without writing to stdout", () => {
     const root = clone();
     // Use a local tarball so that nothing is downloaded.
     mkdirSync(join(root, "dep"));

@@ -121,7 +121,7 @@ export async function addToInbox(
   await redis.xadd(keys.inbox(to), "*", ...fields, "body", body);
 }
 
-/** Waits until the command under test has polled the leases another `pollCount` times. */
+/** Waits for the command under test to poll the leases `pollCount` more times. */
 export async function waitForLeasePolls(pollCount: number): Promise<void> {
   const spy = vi.spyOn(Leases.prototype, "holders");
   await eventually(() => spy.mock.calls.length >= pollCount);

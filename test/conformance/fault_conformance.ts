@@ -61,8 +61,8 @@ export function faultConformance(open: () => Promise<Harness>): void {
   }
 
   /**
-   * Waits for delivery and checks that `expected` messages arrived. A lossy transport may deliver
-   * fewer.
+   * Waits for delivery and checks the message count. A lossy transport may deliver fewer messages
+   * than expected.
    */
   async function expectCount(listener: Listener, expected: number): Promise<void> {
     if (harness.lossless) await eventually(() => listener.received.length >= expected);
@@ -81,7 +81,7 @@ export function faultConformance(open: () => Promise<Harness>): void {
     expect(a.lost("inbox-full"), "losses reported to the sender").toBe(0);
   });
 
-  test("delivers one extra copy for each duplication that the fault injector reports", async () => {
+  test("delivers as many duplicates as the fault injector reports", async () => {
     const [a, b] = await pairUnder({ kind: "duplicate", rate: 0.2, copies: 3 });
     const sent = numberedTexts("m", MESSAGE_COUNT);
     await sendAll(a, b.id, sent);
@@ -94,7 +94,7 @@ export function faultConformance(open: () => Promise<Harness>): void {
     }
   });
 
-  test("never delivers a message that was not sent, despite loss, duplication, delay and reordering", async () => {
+  test("delivers only messages that were actually sent, despite network faults", async () => {
     const [a, b] = await pairUnder(
       { kind: "loss", rate: 0.2 },
       { kind: "duplicate", rate: 0.3, copies: 2 },
@@ -115,7 +115,7 @@ export function faultConformance(open: () => Promise<Harness>): void {
     );
   });
 
-  test("delivers delayed messages only after the delay", async () => {
+  test("a delay rule holds messages for at least delayMs", async () => {
     const [a, b] = await pairUnder({ kind: "delay", delayMs: 40 });
     const startMs = performance.now();
     await sendAll(a, b.id, numberedTexts("m", 20));
@@ -137,7 +137,7 @@ export function faultConformance(open: () => Promise<Harness>): void {
     expect(count("lost")).toBe(20);
   });
 
-  test("a partition blocks traffic between groups, but not within them, until it heals", async () => {
+  test("an active partition blocks traffic between groups but not within a group", async () => {
     const plan: FaultPlan = { rules: [{ kind: "partition", groups: [["a", "b"]] }] };
     const [a, b, c] = await Promise.all(["a", "b", "c"].map((name) => joinUnder(plan, name)));
     await sendAll(a!, b!.id, numberedTexts("m", 10));
@@ -181,7 +181,7 @@ export function faultConformance(open: () => Promise<Harness>): void {
     expect(count("truncated")).toBe(50);
   });
 
-  test("under burst loss, delivers every message that is not reported as lost", async () => {
+  test("every message is either delivered or reported lost under burst loss", async () => {
     const [a, b] = await pairUnder({ kind: "burst-loss", enterRate: 0.05, leaveRate: 0.3 });
     await sendAll(a, b.id, numberedTexts("m", MESSAGE_COUNT));
     expect(count("lost")).toBeGreaterThan(0);
@@ -214,7 +214,7 @@ export function faultConformance(open: () => Promise<Harness>): void {
     for (const listener of all) await expectCount(listener, 5);
   });
 
-  test("the 'garbage', 'blank' and 'pad' faults alter the received bytes but not the sender's buffer", async () => {
+  test("'garbage', 'blank' and 'pad' corrupt messages without modifying the sender's buffer", async () => {
     const [a, b] = await pairUnder({ kind: "garbage", rate: 1 });
     const bytes = message("0123456789");
     for (const rule of [
@@ -232,7 +232,7 @@ export function faultConformance(open: () => Promise<Harness>): void {
     if (harness.lossless) expect(b.received.map(({ length }) => length)).toEqual([10, 10, 15]);
   });
 
-  test("a simulated full inbox rejects messages and reports them only to the onFault callback", async () => {
+  test("reports simulated inbox overflows to onFault but does not notify the sender", async () => {
     const [a, b] = await pairUnder({ kind: "saturate", rate: 0.5 });
     await sendAll(a, b.id, numberedTexts("m", MESSAGE_COUNT));
     expect(count("rejected")).toBeGreaterThan(0);

@@ -24,8 +24,8 @@ export interface Harness {
 }
 
 /**
- * Maximum number of unread messages that a datagram transport holds, counting both its 4 MiB send
- * queue and the messages in flight.
+ * Maximum number of unread messages in a datagram transport, including the 4 MiB send queue and
+ * in-flight messages.
  */
 export const UNREAD_DATAGRAMS_MAX = 260_000;
 
@@ -82,8 +82,8 @@ export async function join(harness: Harness, name: string): Promise<Listener> {
 export const END_MARKER = "the last one";
 
 /**
- * Returns the messages that a test should expect. A lossless transport must deliver all of `sent`.
- * For a lossy transport, the result is the received messages that appear in `sent`.
+ * Returns the expected messages: all of `sent` for a lossless transport. For a lossy transport,
+ * only the sent messages that arrived.
  */
 export function expectedMessages(
   harness: Harness,

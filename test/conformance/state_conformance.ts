@@ -92,7 +92,7 @@ export function stateConformance(open: () => Promise<Harness>): void {
   ]);
 
   test.each(cases)(
-    "replicas converge using the %s strategy with %s",
+    "replicas converge using the %s strategy (%s)",
     async (strategy, _label, plan) => {
       const states: KvMap[] = [];
       for (const name of ROBOTS) states.push(await startRobot(name, strategy, plan));

@@ -1,5 +1,5 @@
 /**
- * The conformance suite for all transports. Each transport is tested on its own, wrapped in an
+ * The conformance suite for all transports. Each is tested three ways: directly, through an
  * inactive fault injection layer, and with faults injected.
  *
  * @module
@@ -33,9 +33,7 @@ const NEVER_FIRING_PLAN: FaultPlan = { rules: [{ kind: "loss", rate: 0 }] };
 /** Delay before resending a message that may have been lost. */
 const RESEND_DELAY_MS = 200;
 
-/**
- * Number of messages sent at a time when flooding a robot. It is below the capacity of any outbox.
- */
+/** Batch size for flooding a robot. Small enough to fit in any outbox. */
 const FLOOD_BATCH_SIZE = 256;
 
 /** Registers the suite for one transport. @param open Creates a fresh harness. */
@@ -114,7 +112,7 @@ function bareConformance(open: () => Promise<Harness>): void {
   }
 
   /**
-   * Waits until `expected` messages have arrived. On a lossy transport, waits for the end marker
+   * Waits for the expected number of messages. On a lossy transport, waits for the end marker
    * instead.
    */
   async function waitForMessages(listener: Listener, expected: number): Promise<void> {
@@ -134,14 +132,14 @@ function bareConformance(open: () => Promise<Harness>): void {
     }
   });
 
-  test("delivers a burst of 1,000 messages and preserves their order if the transport is lossless", async () => {
+  test("delivers a burst of 1,000 messages (in order on lossless transports)", async () => {
     const sent = numberedTexts("m", 1000);
     await sendAll(a, b.id, sent);
     await waitForMessages(b, sent.length);
     expect(b.texts()).toEqual(expectedMessages(harness, sent, b.texts()));
   });
 
-  test("delivers messages from several senders, preserving each sender's order if the transport is lossless", async () => {
+  test("delivers messages from multiple senders; lossless transports keep per-sender order", async () => {
     const senders = await Promise.all(["c", "d", "e", "f"].map((name) => join(harness, name)));
     await Promise.all(senders.map((sender) => sendAll(sender, b.id, numberedTexts(sender.id, 50))));
     await waitForMessages(b, 200);
@@ -207,11 +205,11 @@ function bareConformance(open: () => Promise<Harness>): void {
     expect(reasons.filter((reason) => !(reason instanceof TransportClosedError))).toEqual([]);
   });
 
-  test("stops delivering after close(); a lossless transport delivers the backlog after a restart", async () => {
+  test("stops delivering after close() and resumes after a restart", async () => {
     await b.transport.close();
     await sendAll(a, b.id, numberedTexts("m", 20));
-    // Wait for a message to reach another robot. This gives the closed transport time to deliver
-    // its messages, in case it is wrongly still active.
+    // Wait for a delivery to another robot. If the closed transport were still active, this would
+    // give it time to deliver too.
     await deliver(message("elsewhere"), await join(harness, "c"));
     const firstGeneration = b;
     b = await join(harness, "b");
@@ -220,7 +218,7 @@ function bareConformance(open: () => Promise<Harness>): void {
     expect(firstGeneration.received).toEqual([]);
   });
 
-  test("never redelivers a discarded message after a restart", async () => {
+  test("a discarded message is not redelivered when the receiver restarts", async () => {
     await deliver(message("poison"));
     await Promise.all(b.sources.map((source) => b.transport.discard(source)));
     await b.transport.close();
@@ -229,7 +227,7 @@ function bareConformance(open: () => Promise<Harness>): void {
     expect(b.texts()).toEqual(expectedMessages(harness, ["after"], b.texts()));
   });
 
-  test("bounds the backlog for a robot that is not reading and reports the overflow as lost", async () => {
+  test("bounds a stalled receiver's backlog and reports the overflow as lost", async () => {
     await b.transport.close();
     let sent = 0;
     while (a.lost() === 0) {

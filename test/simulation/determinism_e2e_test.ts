@@ -97,7 +97,7 @@ describe("trace hash", () => {
   );
 
   test(
-    "a sweep produces the same trace hash with one worker thread as with three",
+    "a sweep's trace hash does not depend on the worker count",
     async () => {
       const series = { base: DEFAULT_SCENARIO, swarm: { fixed: [] } };
       const seeds = { first: 1, last: SEEDS };
@@ -114,7 +114,7 @@ describe("trace hash", () => {
 describe("divergence reporting", () => {
   const scenario = { ...DEFAULT_SCENARIO, robots: 3, words: 6, convergenceRoundsMax: 60 };
 
-  test("firstDifference() finds the step at which one of two runs skips a tick", () => {
+  test("firstDifference() locates a skipped tick", () => {
     const skipping = { ...scenario, skippedTicks: [{ robot: 1, tick: 2 }] };
     const steps = recordRun(scenario).steps;
     const others = recordRun(skipping).steps;

@@ -36,7 +36,7 @@ describe("firstDifference with recorded runs", () => {
     );
   });
 
-  test("reports the end of the shorter run if it is a prefix of the other", () => {
+  test("reports 'end of run' if one run is a prefix of the other", () => {
     expect(firstDifference(recorded(), recorded([STEPS[0]!]))).toMatch(
       /^step 2 differs: 2.500 ms {2}r2 misses .* \| end of run$/,
     );
@@ -55,7 +55,7 @@ describe("firstDifference with scenarios", () => {
     expect(recordRun(SCENARIO).steps.length).toBeGreaterThan(20);
   });
 
-  test("finds a difference between scenarios with different seeds", () => {
+  test("reports the step at which runs with different seeds diverge", () => {
     expect(firstDifference(SCENARIO, { ...SCENARIO, seed: "2" })).toMatch(
       /^step \d+ differs: .* \| /,
     );

@@ -14,11 +14,9 @@ export interface MutantTask {
   readonly name: string;
   readonly edits: readonly Edit[];
   readonly wire: boolean;
-  /** Maximum number of seeds to try, starting at 1. */
+  /** Maximum number of seeds to try. Seeds start at 1. */
   readonly seeds: number;
-  /**
-   * Time limit for reducing a failing run to a minimal case. If it is 0, the run is not reduced.
-   */
+  /** Time limit for shrinking a failing run. 0 disables shrinking. */
   readonly shrinkMs: number;
 }
 

@@ -15,7 +15,7 @@ import type { MutantResult, MutantTask } from "./mutant_runner.ts";
 import { MutantLoader } from "./mutant_loader.ts";
 import { scenarioOfSeed } from "./series.ts";
 
-/** Name of the check that fails if enabling message serialization changes a run's trace. */
+/** Name of the check that compares traces with and without message serialization. */
 const SAME_BY_WIRE = "same_by_wire";
 
 const loader = new MutantLoader();
@@ -56,10 +56,7 @@ function inMemory(simulate: Simulate): Simulate {
   return (scenario, options) => simulate(scenario, { wheel, ...options });
 }
 
-/**
- * Wraps a simulator so that it serializes every message and checks that doing so does not change
- * the trace.
- */
+/** Wraps a simulator to serialize every message and verify that the trace is unchanged. */
 function withSerialization(simulate: Simulate): Simulate {
   return (scenario, options) => {
     const outcome = simulate(scenario, { wheel, ...options, wire: true });
@@ -83,8 +80,8 @@ function shrinkFailure(scenario: Scenario, run: Simulate, shrinkMs: number): Par
 }
 
 /**
- * Kinds of steps that are side effects of other steps. They are excluded from the event count of a
- * minimized failure.
+ * Step kinds that are side effects of other steps. They do not count toward the size of a minimized
+ * failure.
  */
 const DERIVED_STEPS: ReadonlySet<string> = new Set([
   "sent",

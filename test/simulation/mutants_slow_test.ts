@@ -40,7 +40,7 @@ function formatResult({ name, checker, what, seeds }: MutantResult): string {
 }
 
 describe("mutant list", () => {
-  test("has at least 100 mutants with unique names", () => {
+  test("has at least 100 mutants and no duplicate names", () => {
     expect(MUTANTS.length).toBeGreaterThanOrEqual(100);
     expect(new Set(MUTANTS.map(({ name }) => name)).size).toBe(MUTANTS.length);
   });

@@ -40,7 +40,10 @@ export async function pack(directory: string): Promise<string> {
   return join(directory, globSync("*.tgz", { cwd: directory })[0]!);
 }
 
-/** Copies the working tree, without ignored files, to a directory that is removed after the test. */
+/**
+ * Copies the working tree to a temporary directory, skipping ignored files. The copy is removed
+ * after the test.
+ */
 export function copyProject(): string {
   const directory = mkdtempSync(join(tmpdir(), "hearsay-clone-"));
   onTestFinished(() => rmSync(directory, { recursive: true, force: true }));

@@ -47,7 +47,7 @@ export interface History<S> {
  */
 export const LATE_MS = 2 ** 40;
 
-/** Replica names. Two replicas expose most bugs, and additional ones rarely find more. */
+/** Replica names. Two replicas are enough to expose most bugs. */
 const NODES = ["a", "b", "c", "d", "e"] as const;
 
 /** Name of a replica that never writes. */
@@ -121,7 +121,10 @@ export class Group<S extends Entries> {
     this.#checkInvariants(at % this.states.length);
   }
 
-  /** Joins the entries selected by the `parts` bitmask from one replica into another. */
+  /**
+   * Merges entries from one replica into another. The `parts` bitmask selects which entries to
+   * merge.
+   */
   sync(from: number, to: number, nowMs: number, parts = 2 ** PARTS - 1): void {
     const source = this.#at(from);
     const target = this.#at(to);

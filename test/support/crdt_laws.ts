@@ -29,7 +29,7 @@ import { runs } from "./runs.ts";
 
 export type { TypeUnderTest } from "./crdt_histories.ts";
 
-/** The latest time that a decoded timestamp can have. */
+/** Maximum time in a decoded timestamp. */
 const END_MS = Math.floor(Number.MAX_SAFE_INTEGER / 2);
 
 /** Maximum number of entries for which all permutations are tested. */
@@ -38,8 +38,7 @@ const PERMUTED_MAX = 4;
 const EMPTY = new Uint8Array(0);
 
 /**
- * Number of runs of the entry corruption test. It is low because trying every single-byte change
- * takes thousands of merges per entry.
+ * Number of runs for the corruption test. Kept low because each entry takes thousands of merges.
  */
 const MUTATION_RUNS = 10;
 
@@ -130,7 +129,7 @@ export function testCrdtLaws<S extends Entries>(type: TypeUnderTest<S>): void {
       );
     });
 
-    test("encoding and then decoding a state yields the same state", () => {
+    test("state survives an encode/decode round trip", () => {
       fc.assert(
         fc.property(histories(type), (history) => {
           for (const state of Group.after(type, history).states) {
@@ -209,7 +208,7 @@ export function testCrdtLaws<S extends Entries>(type: TypeUnderTest<S>): void {
       );
     });
 
-    test("every sequence of up to three operations on two replicas converges in any join order", () => {
+    test("two replicas converge regardless of merge order for all sequences of up to three operations", () => {
       let tried = 0;
       for (const sequence of sequences(type.sampleOperations)) {
         assertOrderIndependent(type, sequence);
@@ -279,10 +278,7 @@ function corruptByte(entry: Uint8Array, random: Random): Uint8Array {
   return changed;
 }
 
-/**
- * Returns true if the CRDT either rejects `bytes` as malformed, or accepts the entry and encodes it
- * back to the same bytes.
- */
+/** Returns true if `bytes` is either rejected as malformed or round-trips unchanged. */
 function isRejectedOrCanonical<S extends Entries>(
   type: TypeUnderTest<S>,
   bytes: Uint8Array,

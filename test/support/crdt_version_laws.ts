@@ -21,7 +21,7 @@ import {
 /** Registers the version index tests for `type`. */
 export function testVersionLaws<S extends Entries>(type: TypeUnderTest<S>): void {
   describe("version index", () => {
-    test("newer() yields each entry that the given version vector does not cover, once and in ascending order", () => {
+    test("newer() yields entries not covered by the version vector, in ascending order", () => {
       fc.assert(
         fc.property(histories(type), fc.nat(3), (history, amount) => {
           const { states } = Group.after(type, history);
@@ -40,7 +40,7 @@ export function testVersionLaws<S extends Entries>(type: TypeUnderTest<S>): void
       );
     });
 
-    test("replicas converge by sending only entries newer than the peer's version vector", () => {
+    test("replicas converge by exchanging deltas based on version vectors", () => {
       fc.assert(
         fc.property(histories(type), fc.integer(), (history, seed) => {
           const { states } = Group.after(type, history);
@@ -79,8 +79,7 @@ function pull(to: Entries, from: Entries): void {
 }
 
 /**
- * Asserts that the state tracks the version of every entry. A version must appear either in the
- * version vector or among the versions received out of order.
+ * Asserts that every entry's version is covered by the version vector or by an out-of-order range.
  */
 function assertVersionsCovered(state: Entries): void {
   const seen = state.versions!.seen();

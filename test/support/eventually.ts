@@ -8,8 +8,8 @@
 const DEADLINE_MS = 300_000;
 
 /**
- * Time limit for asserting that an operation did not hang. It is generous because speed depends on
- * the machine and is measured by the benchmarks instead.
+ * Timeout for detecting hangs. It is generous because machine speeds vary; performance is covered
+ * by the benchmarks.
  */
 export const BOUNDED_MS = 60_000;
 

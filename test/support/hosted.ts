@@ -15,14 +15,11 @@ import type { Message } from "../../robots/node/message.ts";
 
 export const HOSTILE = join(import.meta.dirname, "../workbench/hostile");
 
-/**
- * Environment variable that identifies every process started, directly or indirectly, by the
- * current test file.
- */
+/** Environment variable that tags all descendant processes of the current test file. */
 const MARKER = `HEARSAY_TEST_FAMILY=${randomUUID()}`;
 process.env["HEARSAY_TEST_FAMILY"] = MARKER.split("=")[1];
 
-/** Returns the command lines of the processes started by this test file that are still running. */
+/** Returns the command lines of any processes that this test file left running. */
 export function orphans(): string[] {
   return (
     readdirSync("/proc")

@@ -69,10 +69,7 @@ export function syncReplicas(a: Replica, b: Replica, link: Link, nowMs: number):
   return messages;
 }
 
-/**
- * Garbage-collects a replica's tombstones based on the version vectors that the live replicas have
- * reported.
- */
+/** Garbage-collects a replica's tombstones using the version vectors reported by live replicas. */
 export function collectTombstones({ map }: Replica, live: readonly Replica[]): number {
   const none: VersionVector = new Map();
   const { seenBy } = map;

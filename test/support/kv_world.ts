@@ -129,7 +129,7 @@ export class KvWorld {
     return latestOf([...this.writes.values()].filter((write) => write.key === key));
   }
 
-  /** Returns the write that produced the current value of `map` at `key`. */
+  /** Returns the write that produced a key's current value in `map`. */
   currentWrite(map: KvMap, key: string): Write | undefined {
     return map.has(key) ? this.writes.get(nameOf(map.history(key)!.stamp)) : undefined;
   }
@@ -207,7 +207,7 @@ export class KvWorld {
     return outcome;
   }
 
-  /** Asserts that `map` does not hold a value that it previously saw overwritten or deleted. */
+  /** Asserts that no overwritten or deleted value has reappeared in `map`. */
   #assertNotResurrected(map: KvMap, key: string, observed: ReadonlySet<Write>): void {
     const current = this.currentWrite(map, key);
     const latest = latestOf(observed);

@@ -149,7 +149,7 @@ export function testRangeHashStrategy(strategy: Strategy, hopsMax: number): void
 
   describe("with equal states", () => {
     test.each([0, 1, 20, 1000])(
-      "needs only one small message to confirm that two states of %i entries are equal",
+      "sends only one small message if both nodes have the same %i entries",
       (both) => {
         const [a, b] = pairOf({ both, a: 0, b: 0 });
         const idle = runExchange(
@@ -163,7 +163,7 @@ export function testRangeHashStrategy(strategy: Strategy, hopsMax: number): void
   });
 
   describe("with different states", () => {
-    test("converges in one exchange when the message limits are high enough", () => {
+    test("converges in one exchange when the message size and burst limits are high", () => {
       const few = fc.nat(40);
       const many = fc.nat(500);
       const anySizes = fc.record({ both: fc.oneof(few, fc.nat(3000)), a: many, b: many });
@@ -186,15 +186,12 @@ export function testRangeHashStrategy(strategy: Strategy, hopsMax: number): void
       );
     });
 
-    test.each([1, 2, 10, 100, 500])(
-      "reconciles %i differences without exceeding the expected number of message hops",
-      (d) => {
-        const [a, b] = pairOf({ both: 10_000 - d, a: d - Math.floor(d / 2), b: Math.floor(d / 2) });
-        const stats = runExchange(strategy.createSession(a, WIDE), strategy.createSession(b, WIDE));
-        expect(agree(a, b)).toBe(true);
-        expect(stats.hops).toBeLessThanOrEqual(hopsMax);
-      },
-    );
+    test.each([1, 2, 10, 100, 500])("reconciles %i differences within the hop limit", (d) => {
+      const [a, b] = pairOf({ both: 10_000 - d, a: d - Math.floor(d / 2), b: Math.floor(d / 2) });
+      const stats = runExchange(strategy.createSession(a, WIDE), strategy.createSession(b, WIDE));
+      expect(agree(a, b)).toBe(true);
+      expect(stats.hops).toBeLessThanOrEqual(hopsMax);
+    });
 
     test("transfers all entries without comparing ranges when one replica is empty", () => {
       const [nothing, all] = pairOf({ both: 0, a: 0, b: 5000 });
@@ -240,7 +237,7 @@ export function testRangeHashStrategy(strategy: Strategy, hopsMax: number): void
       );
     });
 
-    test("converges with a burst limit of one message, even if most of the entries sent are outdated", () => {
+    test("converges when most entries are stale, even with a burst limit of 1", () => {
       // Most values in replica `a` are older than those in `b`, so sending them to `b` has no
       // effect.
       const [a, b] = [new Highest(), new Highest()];
@@ -303,7 +300,7 @@ export function testRangeHashStrategy(strategy: Strategy, hopsMax: number): void
       expect(refusals).toBeGreaterThan(messages.length);
     });
 
-    test("a message with a flipped bit causes no exception and no oversized reply", () => {
+    test("handles a bit flip without throwing or sending an oversized reply", () => {
       const messages = captureMessages(sizes);
       fc.assert(
         fc.property(fc.nat(messages.length - 1), fc.nat(4095), (which, bit) => {

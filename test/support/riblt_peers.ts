@@ -43,8 +43,8 @@ export function numberedStrings(prefix: string, count: number): string[] {
 }
 
 /**
- * Creates two peers that share `common` entries. The first has `a` additional entries of its own,
- * and the second has `b`.
+ * Creates two peers with overlapping entries. `common` is the number of shared entries; `a` and `b`
+ * are the numbers unique to each peer.
  */
 export function createPeerPair(
   common: number,

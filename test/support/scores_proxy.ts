@@ -13,7 +13,7 @@ import type { ScoresServer } from "../../apps/scores/server.ts";
 
 export class ScoresProxy {
   readonly url: string;
-  /** Selects the server to forward a request to, based on the request's URL path. */
+  /** Selects the upstream server for a URL path. */
   route: (path: string) => ScoresServer | undefined | Promise<never>;
   /** Number of open event streams. */
   subscribers = 0;

@@ -27,7 +27,7 @@ export interface ExchangeStats {
   readonly refusals: readonly string[];
 }
 
-/** An exchange with more messages than this is assumed not to terminate. */
+/** Message limit used to detect an exchange that never terminates. */
 const MESSAGES_MAX = 100_000;
 
 /** Runs an exchange initiated by `a` until no messages are in flight. */

@@ -97,7 +97,8 @@ export function idleBytes(strategy: Strategy, a: Reconcilable, b: Reconcilable):
 }
 
 /**
- * Delivers invalid messages to a sync session. Asserts that the state does not change unless the
+ * Delivers fuzzed messages to a new sync session. A corrupted message can still decode and add
+ * entries to the receiver's `state`. Asserts that `state` does not change unless the
  * session reports new entries.
  */
 export function receiveAndCheckAll(

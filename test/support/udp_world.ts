@@ -30,7 +30,7 @@ export interface UdpNode {
 }
 
 export interface JoinOptions {
-  /** Identifier that distinguishes this start of the node from earlier ones. @default "1" */
+  /** Generation ID, which changes on each restart. @default "1" */
   readonly generation?: string;
   /** Encryption keys, primary first. @default none */
   readonly keys?: readonly Uint8Array[];
@@ -42,7 +42,7 @@ export interface JoinOptions {
 /** A simulated network in which each node's address is its ID. */
 export class UdpWorld {
   readonly timers = new ManualTimers();
-  /** Called with every datagram that fault injection does not drop. */
+  /** Called for each datagram that survives fault injection. */
   sniff: (datagram: Uint8Array, from: string, to: string) => void = () => {};
   datagrams = 0;
   readonly #seed: string;

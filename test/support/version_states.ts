@@ -12,7 +12,7 @@ export const CONTENT = new Uint8Array(24);
 /** Names of eight writer nodes, each four characters long. */
 export const ORIGINS = Array.from({ length: 8 }, (_, i) => `r${String(i).padStart(3, "0")}`);
 
-/** Creates one event log per origin, each containing the given number of events. */
+/** Creates one event log of the given length per origin. */
 export function writers(events: number, origins: readonly string[] = ORIGINS): EventLog[] {
   return origins.map((origin) => {
     const log = new EventLog(origin);
@@ -47,10 +47,7 @@ export function mapOf(node: string, keys: number, times = 2): KvMap {
   return map;
 }
 
-/**
- * Creates a map with gaps in its version numbers. The gaps are left by writes that were
- * overwritten.
- */
+/** Creates a map in which overwrites have left gaps in the version numbers. */
 export function mapWithGaps(node: string, keys: number): KvMap {
   const map = new KvMap(node);
   for (let i = 0; i < keys; i++) {

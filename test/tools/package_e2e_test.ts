@@ -19,10 +19,7 @@ import { copyProject, pack, ConsumerProject } from "../support/consumer_project.
 
 const ROOT = join(import.meta.dirname, "../..");
 
-/**
- * Additional Node.js versions to test in long test runs, starting with the oldest supported
- * version.
- */
+/** Additional Node.js versions for long test runs. The first is the oldest supported version. */
 const NODE_VERSIONS = inject("isLong") ? ["22.18.0", "24", "26"] : [];
 
 /** JavaScript runtimes other than Node.js, each with the arguments needed to run a script. */
@@ -96,7 +93,7 @@ describe.each(["current", ...NODE_VERSIONS])("on Node %s", (version) => {
     expect(await runProgram(code, fresh(), "node")).toBe(normalizeOutput(expectedOutputOf(code)));
   });
 
-  it("the example programs in docs/nodes.md pass their tests, and 'hearsay serve' lists the results", async () => {
+  it("the examples in docs/nodes.md pass, and 'hearsay serve' lists their results", async () => {
     const work = fresh();
     for (const code of blocks("docs/nodes.md", "js", "ts"))
       work.write(exampleFileName(code)!, code);
@@ -147,7 +144,7 @@ it("creating the tarball does not delete unrelated files in the output directory
   expect(readFileSync(join(dirname(file), "notes.txt"), "utf8")).toBe("unrelated");
 });
 
-it("a git checkout still imports the source files rather than dist/ after a build", () => {
+it("in a git checkout, package imports resolve to the sources even if dist/ exists", () => {
   const code = `const [entry, source] = [await import("hearsay/mesh"), await import("./robots/mesh/mod.ts")];
     process.stdout.write(String(entry.Mesh === source.Mesh));`;
   expect(existsSync(join(ROOT, "dist/robots/mesh/mod.js"))).toBe(true);
@@ -156,9 +153,7 @@ it("a git checkout still imports the source files rather than dist/ after a buil
   );
 });
 
-it("installs a working command and library from a git URL, without development tools", async ({
-  onTestFinished,
-}) => {
+it("installs the CLI and library from a git URL without dev tools", async ({ onTestFinished }) => {
   const cwd = copyProject();
   const config = ["user.name=test", "user.email=test@example.com", "commit.gpgsign=false"].flatMap(
     (setting) => ["-c", setting],
@@ -222,7 +217,7 @@ it.each(["votes.js", "redis_votes.js"])(
   },
 );
 
-describe("type-checking the package's declarations with strict on and skipLibCheck off", () => {
+describe("type declarations under strict compiler settings", () => {
   it("the main entry point's declarations compile without @types/node", async () => {
     const code = `import { type Gossip, GSet, MemoryNetwork, replicate } from "hearsay";
       const network = new MemoryNetwork();

@@ -13,7 +13,7 @@ import { seeds } from "../support/runs.ts";
 
 const SEEDS = seeds(1, 3);
 
-/** Minimum number of deliberately buggy node programs that each workload must be tested with. */
+/** Minimum number of deliberately broken node programs per workload. */
 const BROKEN_MIN = 3;
 
 interface FaultyCase {

@@ -15,7 +15,7 @@ import { PROGRAMS } from "../../apps/glomers/programs.ts";
 import { markdownTable, replaceGeneratedSection } from "./markdown_parts.ts";
 import { median } from "../statistics.ts";
 
-/** Random seeds with which each configuration is run. The tables report the median result. */
+/** Each configuration is run with these seeds. The tables report the median result. */
 const SEEDS = ["1", "2", "3", "4", "5"];
 
 const NO_FAULTS = { nemesis: [], loss: 0, duplicate: 0 } as const;
@@ -82,7 +82,7 @@ interface PropagationLatency {
 /** Measurements of one broadcast configuration. */
 export interface BroadcastResult {
   readonly choice: BroadcastConfig;
-  /** Messages per operation when the network delivers messages the way Maelstrom does. */
+  /** Messages per operation under Maelstrom's delivery model. */
   readonly messages: number;
   readonly maelstrom: PropagationLatency;
   readonly exact: PropagationLatency;

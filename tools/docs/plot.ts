@@ -48,7 +48,7 @@ export interface Chart {
 
 const PANEL = { width: 400, height: 300, margin: 34, marginLeft: 56, marginBottom: 46 };
 const LEGEND_HEIGHT = 54;
-/** Estimated width of a character in pixels, because text cannot be measured without a browser. */
+/** Approximate character width in pixels. Measuring text exactly would require a browser. */
 const CHARACTER_WIDTH = 6.6;
 
 const LIGHT = "#bc4c00 #0969da #1a7f37 #8250df #bf3989 #9a6700 #57606a #cf222e".split(" ");
@@ -71,7 +71,10 @@ ${renderAt(0, PANEL.height, legendOptions(chart, width))}
 `;
 }
 
-/** Plot draws in `currentColor`, so a theme only needs to set `color` for each series class. */
+/**
+ * Returns the CSS for a theme. Observable Plot draws in `currentColor`, so setting `color` on each
+ * series is enough.
+ */
 function themeCss(text: string, background: string, palette: readonly string[]): string {
   const series = palette.map((color, i) => `g[class$="-${i}"]{color:${color}}`).join("");
   return `svg{color:${text}}.page,[class^="rings"]{fill:${background}}${series}`;

@@ -95,10 +95,7 @@ function heightOf({ rows }: TerminalFrame): number {
   return rows.findLastIndex((row) => row.some(({ character }) => character !== " ")) + 1;
 }
 
-/**
- * Selects evenly spaced snapshots as animation frames and keeps each frame's duration within the
- * allowed range.
- */
+/** Selects evenly spaced snapshots as animation frames and clamps their durations. */
 function selectFrames(snapshots: readonly Snapshot[]): TerminalFrame[] {
   const count = Math.min(FRAMES_MAX, snapshots.length);
   const chosen = snapshots.filter(
@@ -113,8 +110,8 @@ function selectFrames(snapshots: readonly Snapshot[]): TerminalFrame[] {
 }
 
 /**
- * Divides the range from 0 to `end` into `steps` equal parts, and returns whether a new part begins
- * at index `i`.
+ * Returns whether `i` starts a new interval when the range from 0 to `end` is split into `steps`
+ * equal intervals.
  */
 function isStepBoundary(i: number, steps: number, end: number): boolean {
   return Math.floor((i * steps) / end) > Math.floor(((i - 1) * steps) / end);

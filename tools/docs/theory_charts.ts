@@ -17,7 +17,7 @@ import {
 import { predictSpread } from "./theory_table.ts";
 import { type TrialResults, type TrialResult, type Trial, trialKey } from "./theory_trials.ts";
 
-/** Number of points to plot on a curve for each tenfold increase in the number of robots. */
+/** Number of curve points per decade (factor of 10) of cluster size. */
 const POINTS_PER_DECADE = 8;
 
 const LOSS_STEPS = 25;

@@ -16,16 +16,13 @@ export const NO_LOSS: Loss = { loss: 0, lossOf: "messages" };
 export const UPDATES_LOST: Loss = { loss: 0.3, lossOf: "updates" };
 const MESSAGES_LOST: Loss = { loss: 0.3, lossOf: "messages" };
 
-/** Message loss settings used in the tables and in the charts that vary the number of robots. */
+/** Message loss settings for the tables and the cluster-size charts. */
 export const LOSSES: readonly Loss[] = [NO_LOSS, UPDATES_LOST, MESSAGES_LOST];
 
 /** Loss rates sampled in the loss chart. */
 export const LOSS_RATES: readonly number[] = [0, 0.1, 0.2, 0.3, 0.4, 0.5];
 
-/**
- * Rumor counts for the trials that spread several rumors at once. Each rumor is one word of the
- * secret.
- */
+/** Secret lengths in words for the multi-rumor trials. Each word is one rumor. */
 export const WORD_COUNTS: readonly number[] = [1, 8, 64, 512];
 
 /**
@@ -37,7 +34,7 @@ export interface Plan {
   readonly rounds: ReadonlyMap<number, number>;
   /** Number of seeds to run for each cluster size in the asynchronous model. */
   readonly robots: ReadonlyMap<number, number>;
-  /** Number of robots used for the chart that varies the message loss rate. */
+  /** Number of robots for the message loss chart. */
   readonly lossRobots: number;
   /** Robot count for the trials with multiple rumors. */
   readonly wordRobots: number;

@@ -34,7 +34,7 @@ export interface TrialResult {
 
 const ROUNDS_MAX = 5000;
 
-/** Returns a key that identifies a trial regardless of its seed count. */
+/** Returns a trial's lookup key. The number of seeds is not part of the key. */
 export function trialKey({ model, robots, words, exchange, loss, lossOf }: Trial): string {
   const lost = loss === 0 ? "0" : `${loss} of ${lossOf}`;
   return `${model}: ${robots} robots, ${words} words, ${exchange}, loss ${lost}`;

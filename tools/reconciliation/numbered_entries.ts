@@ -26,7 +26,7 @@ const VERSION_DIGITS = 9;
 interface OriginState {
   /** All versions from 1 through this number are present. */
   prefix: number;
-  /** Versions that are stored even though an earlier version is missing. */
+  /** Stored versions beyond the first gap. */
   readonly later: Set<number>;
 }
 
@@ -114,8 +114,7 @@ export class NumberedEntries implements Entries {
   }
 
   /**
-   * Returns the total encoded size of the entries that are included in the version vector `counts`
-   * but not in `others`.
+   * Returns the encoded size of the entries covered by the second version vector but not the first.
    */
   static bytesBetween(others: VersionVector, counts: VersionVector): number {
     let bytes = 0;
@@ -142,8 +141,8 @@ export class NumberedEntries implements Entries {
   }
 
   /**
-   * Removes one entry. If this leaves a gap in the origin's consecutive versions, the caller must
-   * lower `prefix`, which counts them.
+   * Removes one entry. If the entry is within the origin's contiguous prefix, the caller must also
+   * lower `prefix`.
    */
   #remove(origin: string, version: number): void {
     this.#origins.get(origin)!.later.delete(version);

@@ -15,26 +15,23 @@ import { NumberedEntries } from "./numbered_entries.ts";
 export const ORIGINS = Array.from({ length: 8 }, (_, i) => `r${String(i).padStart(3, "0")}`);
 
 /**
- * Transport limits. The message size is the same as for Redis Streams, and one burst of messages
- * can carry 100,000 entries.
+ * Transport limits. The maximum message size matches the Redis Streams transport. One burst can
+ * carry 100,000 entries.
  */
 const LIMITS: Limits = { messageBytesMax: 128 * 1024, burstMessagesMax: 64 };
 
 /** A trial fails if the replicas have not converged after this many exchanges. */
 const EXCHANGES_MAX = 1000;
 
-/**
- * Theoretical minimum number of bytes to send for each differing entry, which is the size of one
- * 64-bit ID.
- */
+/** Theoretical minimum cost per differing entry: one 64-bit ID. */
 export const LOWER_BOUND_BYTES_PER_DIFFERENCE = 8;
 
 export interface Cost {
   /** Total number of bytes sent, excluding the contents of the missing entries. */
   readonly overheadBytes: number;
   /**
-   * Number of bytes sent to find out which entries differ. Requesting and transferring those
-   * entries is not counted.
+   * Bytes sent to identify the differing entries. Excludes the cost of requesting and transferring
+   * them.
    */
   readonly discoveryBytes: number;
   /** Encoded size of the missing entries. */
@@ -44,7 +41,7 @@ export interface Cost {
   readonly discoveryTrips: number;
   /** Round trips until both replicas have all entries. */
   readonly trips: number;
-  /** Number of sync exchanges that were needed for the replicas to converge. */
+  /** Number of sync exchanges until convergence. */
   readonly exchanges: number;
 }
 
@@ -143,7 +140,7 @@ function reconcile(a: Reconcilable, b: Reconcilable, name: StrategyName): Traffi
         }
         const result = sides[receiver]!.receive(message, 0);
         if (result.kind === "refused")
-          throw new Error(`${name} rejected a message: ${result.reason}`);
+          throw new Error(`strategy ${name} rejected a message: ${result.reason}`);
         replies.push(...result.replies);
       }
       burst = { by: receiver, messages: replies };

@@ -12,11 +12,11 @@ import { median } from "../statistics.ts";
 export interface ReconciliationPlan {
   /** Replica sizes, in entries. */
   readonly sizes: readonly number[];
-  /** Returns the numbers of differing entries to test for a replica of the given size. */
+  /** Returns the difference sizes to test, given the number of entries in a replica. */
   readonly differences: (entries: number) => readonly number[];
 }
 
-/** Largest fraction of entries that differ between the replicas in any measurement. */
+/** Maximum fraction of differing entries in a measurement. */
 const DIFFERENCE_FRACTION_MAX = 0.1;
 
 export const FULL_PLAN: ReconciliationPlan = {
@@ -36,8 +36,8 @@ export interface StrategyCost extends Cost {
 }
 
 /**
- * Number of trials from which the median cost is taken. For some strategies, the cost varies
- * depending on which entries differ.
+ * Number of trials per measurement. The median is used, because the cost of some strategies depends
+ * on which entries differ.
  */
 const TRIAL_COUNT = 15;
 /** Strategies whose cost does not depend on which IDs differ. */
@@ -61,8 +61,7 @@ export function* measureStrategies(
     progress(`two replicas of ${entries} entries`);
     const plain = new ReconciliationTrial(entries, false);
     const numbered = new ReconciliationTrial(entries, true);
-    // The same count can appear twice, for example as 1,000 and as 10% of 10,000. Measure it only
-    // once.
+    // Skip duplicates. An absolute count (1,000) can equal a relative count (10% of 10,000).
     for (const differences of new Set(plan.differences(entries))) {
       for (const strategy of STRATEGY_NAMES) {
         progress(`${entries} entries, ${differences} differences, ${strategy}`);

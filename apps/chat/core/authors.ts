@@ -11,8 +11,8 @@ export interface Author {
   /** The author's events, sorted by sequence number. */
   readonly events: ChatEvent[];
   /**
-   * Maps each other author to the highest sequence number it has referenced among this author's
-   * events. References are tracked per author because some could be forged.
+   * Highest sequence number that each of the other authors claims to have seen from this author.
+   * Claims are stored separately because any of them could be forged.
    */
   readonly claims: Map<string, number>;
 }
@@ -44,7 +44,7 @@ export const byAuthor: Projection<Authors> = {
     ),
 };
 
-/** An inclusive range of one author's missing sequence numbers. */
+/** An inclusive range of sequence numbers missing from an author's log. */
 export interface Gap {
   readonly author: string;
   readonly from: number;

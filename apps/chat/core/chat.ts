@@ -11,9 +11,9 @@ import { decodeHoldings, encodeHoldings } from "./holdings.ts";
 import type { SharedLog } from "./shared_log.ts";
 
 /**
- * Limit on how far ahead of the mesh clock an event may push the local clock. Without a limit, an
- * attacker could exhaust the timestamp range. One year is enough to tolerate a clock that is set to
- * the wrong day or month.
+ * Maximum distance that an event may push the local clock ahead of the mesh clock. This stops an
+ * attacker from exhausting the timestamp range. One year tolerates clocks set to the wrong day or
+ * month.
  */
 const AHEAD_MS_MAX = 366 * 24 * 3600 * 1000;
 

@@ -19,17 +19,17 @@ export interface Projections {
 }
 
 /**
- * Time without new events after which a view counts as stable. This is a heuristic, because events
- * that are still in flight cannot be detected.
+ * Idle time before a view is considered stable. This is a heuristic, because in-flight events
+ * cannot be detected.
  */
 export const QUIET_MS = 3000;
 
-/** Prefix of the placeholder name that is shown when only a hash of the author's ID is known. */
+/** Prefix of the placeholder name for an author known only by ID hash. */
 export const UNKNOWN_AUTHOR = "?";
 
 interface PeerReport {
   readonly holdings: Holdings;
-  /** Events that this node had and the peer lacked when the peer last reported its state. */
+  /** Local events that the peer was missing as of its last report. */
   readonly missing: readonly Gap[];
 }
 
@@ -40,7 +40,7 @@ export class Conversation {
   readonly #timeline = new Projected(causalTimeline, this.#events);
   readonly #authors = new Projected(byAuthor, this.#events);
   readonly #participants = new Projected(participants, this.#events);
-  /** Each participant's latest report of which events it has. */
+  /** The latest report of received events from each participant. */
   readonly #reports = new Map<string, PeerReport>();
 
   get events(): readonly ChatEvent[] {
@@ -65,10 +65,10 @@ export class Conversation {
   }
 
   /**
-   * Returns the local events that a participant is missing, or `undefined` if it has not reported
-   * yet.
+   * Returns the local events that a participant is missing, or `undefined` if the participant has
+   * not yet reported which events it has.
    *
-   * @param isUnreachable If true, events added since its last report also count as missing.
+   * @param isUnreachable If true, events added since the last report also count as missing.
    */
   missingAt(participant: string, isUnreachable: boolean): readonly Gap[] | undefined {
     const report = this.#reports.get(participant);

@@ -32,10 +32,7 @@ export const participants: Projection<Participants> = {
   copy: (all) => new Map([...all].map(([id, each]) => [id, { ...each, names: [...each.names] }])),
 };
 
-/**
- * Length of the suffix that distinguishes participants with the same name. The suffix is taken from
- * the participant's public key.
- */
+/** Length of the public key suffix used to tell apart participants with the same name. */
 const SUFFIX_CHARACTERS = 4;
 
 /** Returns the display label of each participant. */

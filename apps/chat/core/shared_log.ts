@@ -43,7 +43,8 @@ export class SharedLog {
   }
 
   /**
-   * Delivers a trusted event, such as one from the local disk, without verifying or publishing it.
+   * Delivers an event without verifying or publishing it. Use only for trusted sources such as the
+   * local disk.
    */
   deliver(event: ChatEvent): void {
     const key = eventKey(event);

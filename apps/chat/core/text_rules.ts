@@ -10,7 +10,7 @@ import { foldText } from "./confusables.ts";
 /** Maximum message size. It is bounded because every message is replicated to every participant. */
 export const TEXT_BYTES_MAX = 8192;
 
-/** Maximum size of a name in UTF-8, enough for 64 Latin letters or 21 Chinese characters. */
+/** Maximum name length in UTF-8 bytes. This fits 64 Latin letters or 21 Chinese characters. */
 export const NAME_BYTES_MAX = 64;
 
 /**

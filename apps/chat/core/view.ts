@@ -63,11 +63,11 @@ export interface ChatView {
 
 export interface ViewOptions {
   readonly order?: Order;
-  /** Shows the chat as it was after this many events had arrived. @default all */
+  /** Number of events to include, in arrival order. Used to rewind the chat. @default all */
   readonly until?: number;
   /** Number of most recent rows that the caller needs. The view may contain more. @default all */
   readonly last?: number;
-  /** Monotonic time, from the same clock as in {@linkcode Conversation.receive}. */
+  /** Monotonic time. Must use the same clock as {@linkcode Conversation.receive}. */
   readonly nowMs: number;
   /** Returns whether a participant is reachable. */
   readonly isAlive: (id: string) => boolean;
@@ -125,8 +125,8 @@ function nameBefore(event: Named, participants: Participants): string | undefine
 }
 
 /**
- * Inserts a placeholder row for each range of missing events, just before the first event that
- * depends on that range.
+ * Inserts a placeholder row for each range of missing events. The row goes just before the first
+ * dependent event.
  */
 function withGaps(
   rows: readonly (Row & { readonly kind: "event" })[],

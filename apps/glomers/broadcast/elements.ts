@@ -17,7 +17,7 @@ export class Elements {
   readonly reconcilable = new Reconcilable(this.#set);
   readonly #journal: EntryJournal;
 
-  /** @param disk Storage from which the elements saved before a restart are restored. */
+  /** @param disk Storage that persists the elements across restarts. */
   constructor(disk: Disk) {
     this.#journal = new EntryJournal(new DiskJournal(disk, "entries"), this.reconcilable);
   }

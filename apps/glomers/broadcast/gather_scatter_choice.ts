@@ -64,8 +64,8 @@ export class HubChoice {
   }
 
   /**
-   * Handles a message from another node that is acting as the hub. Switches to that node if it
-   * comes earlier in id order or the current hub is failing.
+   * Handles a message from a competing hub. Switches to that hub if its ID sorts first or the
+   * current hub is failing.
    *
    * @param isSuspect Whether the current hub's acknowledgments are overdue.
    * @returns Whether the hub changed.

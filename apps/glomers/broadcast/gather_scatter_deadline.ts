@@ -9,24 +9,23 @@
 /** Number of recent timing samples to keep. The slowest one determines the send deadline. */
 const SAMPLES_MAX = 8;
 /**
- * Number of timing samples to keep when the interval between hub broadcasts is long. Keeping only a
- * few ensures that slow samples from the warm-up period are soon discarded.
+ * Number of timing samples to keep when hub broadcasts are infrequent. A small window quickly
+ * evicts slow warm-up samples.
  */
 const LONG_EPOCH_SAMPLES_MAX = 4;
 
 /** Default safety margin before the deadline, equal to the timer resolution. */
 export const SLACK_MS_DEFAULT = 1;
 
-/** Upper bound on the safety margin added for jitter, so that a single stall has little effect. */
+/** Maximum jitter margin. The cap limits the effect of a single stall. */
 const JITTER_MS_MAX = 5;
 
 /** Minimum number of samples needed to estimate jitter. */
 const SAMPLES_MIN = 4;
 
 /**
- * Initial jitter estimate, as a fraction of the hub's broadcast interval (the epoch). It is used
- * until there are enough samples, and only for long epochs, where missing a broadcast causes a long
- * delay.
+ * Jitter estimate to use until there are enough samples, as a fraction of the epoch (the hub's
+ * broadcast interval). Applies only to long epochs, where a missed broadcast is costly.
  */
 const INITIAL_JITTER_FRACTION = 0.01;
 export const LONG_EPOCH_MS = 1000;
@@ -47,13 +46,13 @@ export class GatherDeadline {
   readonly #epochMs: number;
   readonly #slackMs: number;
   /**
-   * For each recent batch, the time at which it should have been sent to avoid waiting at the hub.
-   * Ordered oldest first.
+   * Ideal send times of recent batches, oldest first. A batch sent at its ideal time does not wait
+   * at the hub.
    */
   #idealSendTimesMs: number[] = [];
   /**
-   * Estimated deadline for sending a batch in time for the hub's first broadcast. The estimate
-   * assumes that the hub and this node started at the same time.
+   * Estimated send deadline for the hub's first broadcast. Assumes that this node and the hub
+   * started at the same time.
    */
   #firstDeadlineMs = -Infinity;
 
@@ -119,10 +118,7 @@ export class GatherDeadline {
     return this.#firstDeadlineMs + Math.ceil(lateMs / this.#epochMs) * this.#epochMs;
   }
 
-  /**
-   * Returns `a - b` modulo the epoch length. The result is within half an epoch of zero and may be
-   * negative.
-   */
+  /** Returns the signed phase difference `a - b`, wrapped to within half an epoch of zero. */
   #phaseOffset(a: number, b: number): number {
     const epochs = (a - b) / this.#epochMs;
     return (epochs - Math.round(epochs)) * this.#epochMs;

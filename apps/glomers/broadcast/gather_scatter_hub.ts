@@ -8,8 +8,8 @@
 import { BATCH_ELEMENTS_MAX } from "./pending_batches.ts";
 
 /**
- * Acknowledgment of a batch, with the time that the batch waited for the hub's next broadcast. The
- * wait is negative if the batch arrived after that broadcast was due.
+ * A batch acknowledgment. Includes how long the batch waited for the hub's next broadcast. The wait
+ * is negative if the batch arrived late.
  */
 export type BatchAck = readonly [batch: number, waitedMs: number];
 
@@ -107,7 +107,7 @@ export class Hub {
   }
 }
 
-/** Uses gaps in sequence numbers to detect that messages from a hub were lost. */
+/** Detects lost hub messages from gaps in their sequence numbers. */
 export class HubSequences {
   /** Generation and highest sequence number seen, by hub. */
   readonly #hubs = new Map<string, { generation: string; number: number }>();

@@ -9,8 +9,7 @@
 import { LONG_EPOCH_MS } from "./gather_scatter_deadline.ts";
 
 /**
- * A late batch triggers an extra broadcast only if it is late by at most this fraction of the
- * epoch.
+ * Maximum lateness, as a fraction of the epoch, at which a batch still triggers an extra broadcast.
  */
 const LATENESS_FRACTION_MAX = 0.05;
 const SCATTERS_MAX = 2;
@@ -18,7 +17,7 @@ const SCATTERS_MAX = 2;
 export class ExtraScatters {
   readonly #epochMs: number;
   #endMs = -Infinity;
-  /** Remaining budget of unscheduled broadcasts, which the hub sends when a batch arrives late. */
+  /** Number of extra broadcasts that the hub may still send for late batches. */
   #remaining = SCATTERS_MAX;
 
   constructor(epochMs: number) {
@@ -31,8 +30,8 @@ export class ExtraScatters {
   }
 
   /**
-   * Decides whether a late batch should trigger an extra broadcast. If so, returns how long to wait
-   * before broadcasting and when the missed epoch ended.
+   * Plans an extra broadcast for a late batch. Returns the delay until the broadcast and the end
+   * time of the missed epoch, or `undefined` if no extra broadcast is allowed.
    */
   next(nowMs: number): { readonly waitMs: number; readonly endMs: number } | undefined {
     const endMs = this.#endMs;

@@ -44,7 +44,7 @@ import { type Batch, PendingBatches } from "./pending_batches.ts";
 /** How often to check for timeouts. */
 const TICK_MS = 100;
 
-/** Extra idle time, in addition to one epoch, after which a node sends its digest to the hub. */
+/** A node sends its digest to the hub after being idle for one epoch plus this delay. */
 const QUIET_MS = 1000;
 
 /**
@@ -82,22 +82,19 @@ class Broadcaster {
   readonly #extraScatters: ExtraScatters;
   readonly #sequences = new HubSequences();
   /**
-   * Random id that changes on every restart. It is included in the messages that this node sends as
-   * the hub.
+   * Random ID that changes on every restart. Included in outgoing messages while this node is the
+   * hub.
    */
   readonly #generation: string;
   #hasStarted = false;
   #endEpochs: Cancel = () => {};
-  /** Cancels the timer that sends the next batch to the hub, if one is set. */
+  /** Cancels the pending timer, if any, for sending the next batch to the hub. */
   #cancelGather: Cancel | undefined;
   /** Whether a failover is in progress and the new hub has not yet acknowledged a batch. */
   #isFailingOver = false;
   /** Whether this node has acted as hub and has yet to verify that all peers are in sync. */
   #mustVerifyPeers = false;
-  /**
-   * Whether all local elements have been distributed. An element counts as distributed if this node
-   * has broadcast it or all peers are known to have it.
-   */
+  /** Whether every local element has been broadcast or is known to be on all peers. */
   #hasDistributedAll = true;
   /** Whether this node may have missed a message from the hub. */
   #mayHaveMissedMessage = false;
@@ -267,8 +264,8 @@ class Broadcaster {
     }
     if (fresh.length === 0) return;
     this.#lastUpdateMs = nowMs;
-    // The sender believes that this node is the hub. If it is not, forward the elements to the
-    // actual hub.
+    // The sender treats this node as the hub. If another node is the hub, forward the elements
+    // there.
     if (!this.#choice.isSelf) this.#sendToHub(fresh);
     if (this.#epochMs === 0) this.#scatter();
     const missed = this.#choice.isSelf ? this.#extraScatters.next(nowMs) : undefined;
@@ -297,8 +294,8 @@ class Broadcaster {
     const wasAwaited = this.#receiveAcks(hub, acks, true);
     if (this.#choice.observe(hub, nowMs, this.#pending.isHubSuspect)) this.#onHubChange();
     if (this.#sequences.hasGap(hub, generation, number, true)) this.#onGap(hub);
-    // There is no need to report the digest to the hub. This node was expecting the message, so the
-    // hub can treat silence as confirmation that the message arrived.
+    // Skip the digest report. This node was expecting the message, so the hub can treat silence as
+    // an acknowledgment.
     if (wasAwaited && !this.#mayHaveMissedMessage) this.#lastReport = this.#state;
   }
 
@@ -375,8 +372,8 @@ class Broadcaster {
     const overdue = this.#pending.overdue(nowMs);
     if (overdue.kind === "retransmit") this.#sendBatches(overdue.batches, true);
     else if (overdue.kind === "given-up") this.#failOver();
-    // If no message appears to have been lost, delay anti-entropy by one broadcast interval in case
-    // more elements arrive.
+    // More elements may still arrive, so postpone anti-entropy by one epoch unless message loss is
+    // suspected.
     const isHealthy = this.#choice.isSelf ? this.#hasDistributedAll : !this.#mayHaveMissedMessage;
     const quietMs = nowMs - this.#lastUpdateMs - (isHealthy ? this.#epochMs : 0);
     if (quietMs < QUIET_MS || !this.#pending.isSettled) this.#repairs.cancelUnbounded();
@@ -388,8 +385,8 @@ class Broadcaster {
   #verifyConvergence(quietMs: number): void {
     const { current, isSelf, isSuccessor } = this.#choice;
     const nowMs = this.#node.now();
-    // Requesting a response reveals whether the hub is still alive. Only a node that may have
-    // missed a message, or that is next in line to become the hub, needs to check.
+    // Request a response as a liveness check on the hub. This is needed only if this node may have
+    // missed a message or is the hub's successor.
     const needsResponse = this.#mayHaveMissedMessage || isSuccessor;
     if (!isSelf && needsResponse && !this.#repairs.isInSync(current))
       this.#repairs.begin(current, nowMs, SYNC_ATTEMPTS_MAX);
@@ -404,8 +401,8 @@ class Broadcaster {
   }
 
   /**
-   * The hub's ID and the digest of the local elements, combined to detect whether either has
-   * changed since the last report.
+   * The hub's ID plus the digest of the local elements. Used to detect changes since the last
+   * report.
    */
   get #state(): string {
     return `${this.#choice.current} ${this.#elements.digest}`;

@@ -7,8 +7,8 @@ import { SLACK_MS_DEFAULT } from "./gather_scatter_deadline.ts";
 import { parseOptions, integerOption } from "../../../robots/node/options.ts";
 
 /**
- * Default epoch length, tuned for challenge 3d, which requires delivery to all nodes within 600 ms
- * at 100 ms per hop.
+ * Default epoch length. Tuned for challenge 3d: delivery to all nodes within 600 ms at 100 ms per
+ * hop.
  */
 const EPOCH_MS_DEFAULT = 400;
 
@@ -29,7 +29,7 @@ const ANSWER_MS_MAX = 10;
 export interface HubOptions {
   /** Interval between the hub's broadcasts. A value of 0 disables batching. */
   readonly epochMs: number;
-  /** How much earlier than necessary to send each batch to the hub, in case timers fire late. */
+  /** Safety margin for late timers. Each batch is sent to the hub this much earlier. */
   readonly slackMs: number;
   /**
    * Delay before acknowledging a client's request. It lowers the measured latency without speeding

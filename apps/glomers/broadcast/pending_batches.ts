@@ -31,7 +31,7 @@ const BACKOFF_FACTOR = 1.5;
 /** Upper bound on the timeout, so that a hub that has recovered is noticed quickly. */
 const TIMEOUT_MS_MAX = 2000;
 
-/** Number of round-trip times to keep. The longest of them determines the timeout. */
+/** Number of RTT samples to keep. The timeout is based on the largest sample. */
 const ROUND_TRIPS_MAX = 8;
 
 /** Elements sent to the hub together. */
@@ -72,8 +72,8 @@ export class PendingBatches {
   #roundTripsMs: number[] = [];
 
   /**
-   * @param firstId Id of the first batch. It must change on every restart so that stale
-   *   acknowledgments match no batch.
+   * @param firstId ID of the first batch. It must change on every restart so that stale
+   *   acknowledgments are ignored.
    */
   constructor(firstId: number) {
     this.#nextId = firstId;

@@ -24,11 +24,11 @@ const BACKOFF_FACTOR = 1.5;
 /** Upper bound on the retry delay, so that a peer catches up soon after a partition heals. */
 const RETRY_MS_MAX = 2000;
 
-/** Number of round-trip times to keep. The longest of them determines the retry delay. */
+/** Number of round-trip time samples to keep. The largest sample determines the retry delay. */
 const ROUND_TRIPS_MAX = 8;
 
 /**
- * When a peer requests all elements, send only one message, which is enough for thousands of small
+ * Limits the response to a full-state request to one message, which holds thousands of small
  * elements. Later sync sessions transfer the rest.
  */
 const FULL_TRANSFER_LIMITS = { messageBytesMax: 64 * 1024, burstMessagesMax: 1 };
@@ -59,7 +59,7 @@ export class Repairs {
   readonly #sessions: SyncSessions;
   readonly #send: (to: string, message: RepairMessage) => void;
   readonly #active = new Map<string, ActiveRepair>();
-  /** Maps each peer to the last local digest that the peer was known to match. */
+  /** The digest at which each peer was last known to be in sync. */
   readonly #syncedDigests = new Map<string, string>();
   /**
    * Recent round-trip times, measured from the start of a sync session to its first response. The
@@ -86,7 +86,7 @@ export class Repairs {
     this.#syncedDigests.set(peer, this.#elements.digest);
   }
 
-  /** Sends the local digest to `peer`, which responds only if its own differs. */
+  /** Sends the local digest to `peer`. The peer responds only if the digests differ. */
   sendDigest(peer: string, nowMs: number): void {
     this.#transfer(peer, this.#sessions.begin(peer, nowMs));
   }

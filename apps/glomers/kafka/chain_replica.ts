@@ -161,8 +161,8 @@ export class ChainReplica {
   }
 
   /**
-   * Reads and applies up to `count` blocks. `isMore` is true if all requested blocks existed. If
-   * this node's pending block was among them, the result also contains that block's outcome.
+   * Reads and applies up to `count` blocks. In the result, `isMore` is true if all of them existed.
+   * `mine` is the outcome of this node's pending block, if that block was read.
    */
   async #read(count: number, mine?: Block): Promise<{ isMore: boolean; mine?: Outcome }> {
     const first = this.chain.length;

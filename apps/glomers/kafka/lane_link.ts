@@ -14,8 +14,8 @@ import { RoundTrip } from "./round_trip.ts";
 export const BATCH_ENTRIES_MAX = 1000;
 
 /**
- * A peer counts as unresponsive if an expected response takes longer than this. The value exceeds a
- * round trip at 100 ms per hop.
+ * How long to wait for a response before treating a peer as unresponsive. Long enough for a round
+ * trip with 100 ms of one-way latency.
  */
 export const SILENCE_MS = 300;
 
@@ -28,7 +28,7 @@ export const RETRY_MS_MAX = 1000;
 export interface LaneMessage {
   /** Entries from the sender's own log. */
   readonly batch: LaneBatch;
-  /** Number of entries from the receiver's log that the sender already has. */
+  /** Number of the receiver's log entries that the sender already has. */
   readonly held: number;
   /** Whether the receiver should retransmit its entries, starting at index `held`. */
   readonly again: boolean;
@@ -40,15 +40,15 @@ export interface LaneMessage {
    */
   readonly asked: number;
   /**
-   * Sequence number of the latest sync request that the sender has fully answered, either in this
-   * message or earlier.
+   * Sequence number of the latest sync request that the sender has fully answered. Acts as a
+   * cumulative acknowledgment.
    */
   readonly answers: number;
   /** Time at which the message was sent, on the sender's clock. */
   readonly atMs: number;
   /**
-   * The last `atMs` that the sender received, plus the time elapsed since it arrived. Used to
-   * measure the round-trip time.
+   * Timestamp echo for measuring round-trip time: the last `atMs` received, plus the time since it
+   * arrived.
    */
   readonly echoMs: number | null;
 }
@@ -109,7 +109,7 @@ export class LaneLink {
     return ++this.#syncRequested;
   }
 
-  /** Returns whether an expected response is long overdue. */
+  /** Returns whether the peer's response is long overdue. */
   isUnresponsive(nowMs: number): boolean {
     return (
       this.#waitingSinceMs !== undefined &&

@@ -20,12 +20,12 @@ export type LaneEntry =
 
 /** Consecutive entries from one node's log (lane). */
 export interface LaneBatch {
-  /** Index of the batch's first entry in that node's log. */
+  /** Index of the batch's first entry in the source log. */
   readonly base: number;
   readonly entries: readonly LaneEntry[];
   /** The watermark. Any entry that follows this batch has a Lamport timestamp above this value. */
   readonly promise: number;
-  /** Whether the batch extends to the end of the log that it was taken from. */
+  /** Whether the batch reaches the end of the source log. */
   readonly isWhole: boolean;
 }
 
@@ -52,7 +52,7 @@ export class LaneLog {
   #isRecovered = false;
   #clock = 0;
   #top = 0;
-  /** Number of local entries that all nodes have. */
+  /** Number of local entries replicated to all nodes. */
   #replicatedCount = 0;
   /**
    * Highest offset that this node has assigned for each key, including records that are not yet

@@ -1,7 +1,7 @@
 /**
- * Session and recovery handling for one peer. On startup, a node pulls all per-node logs (lanes),
- * including its own, from every peer before it serves requests. Messages carry the session ids of
- * both sides, so messages from before a restart are ignored and no offset is assigned twice.
+ * Handles sessions and recovery for one peer. Before serving requests, a starting node fetches all
+ * per-node logs (lanes), including its own, from every peer. Messages carry both session IDs so
+ * that pre-restart messages can be ignored. This prevents an offset from being assigned twice.
  *
  * @module
  */
@@ -12,16 +12,16 @@ import type { LaneBatch, LaneLog } from "./lane_log.ts";
 
 /** Message type for log replication between nodes. */
 export const LANES = "lanes";
-/** Message type with which a recovering node requests a peer's entries. */
+/** Message type used by a recovering node to request a peer's entries. */
 export const LANES_PULL = "lanes_pull";
 const LANES_PULLED = "lanes_pulled";
-/** Message type that tells a peer that its session id was not recognized. */
+/** Message type for rejecting an unknown session id. */
 export const LANES_UNKNOWN_SESSION = "lanes_stranger";
 
 /** Range of random session ids, large enough to make collisions negligible. */
 const SESSION_ID_RANGE = 2 ** 48;
 
-/** Maximum number of entries in one response to a recovery request, about 100 kB. */
+/** Maximum number of entries per recovery response. A full response is about 100 kB. */
 const PAGE_ENTRIES_MAX = 1000;
 
 /**
@@ -61,7 +61,7 @@ export interface Pull {
 interface PullResponse {
   readonly session: number;
   readonly parts: readonly (readonly [lane: number, batch: LaneBatch])[];
-  /** Number of entries from the requesting node's log that the responding node has. */
+  /** Number of the requester's log entries held by the responder. */
   readonly held: number;
   /** Whether the responder has had an earlier session with the requester. */
   readonly isKnown: boolean;
@@ -101,7 +101,7 @@ export class LanePeer {
     this.link = new LaneLink({ lanes, local: this.#local, remote: this.#remote, periodMs });
   }
 
-  /** Whether the peer reported having had an earlier session with this node. */
+  /** Whether the peer reported a previous session with this node. */
   get wasKnown(): boolean {
     return this.#wasKnown;
   }

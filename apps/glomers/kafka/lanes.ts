@@ -64,7 +64,10 @@ const OPTIONS = {
   ),
 };
 
-/** Timeout for querying all nodes: two round trips at 100 ms per hop, plus one retransmission. */
+/**
+ * Timeout for querying all nodes. Allows for two round trips at 100 ms per hop and one
+ * retransmission.
+ */
 const LIST_OFFSETS_TIMEOUT_MS = 1500;
 
 /**
@@ -89,7 +92,7 @@ export default (node: Node): void => {
   const lanes = new LaneLog(node.ids.length, node.ids.indexOf(node.id), ack === "all");
   const journal = ack === "all" ? new LaneJournal(node.disk, lanes) : undefined;
   const save = (): void => journal?.save();
-  /** Writes that are waiting for replication, in the order in which they will complete. */
+  /** Writes waiting for replication, in completion order. */
   const writers: Waiting[] = [];
   const listers = new Set<Waiting>();
 
@@ -129,9 +132,7 @@ export default (node: Node): void => {
   };
 
   const unavailable = (reason: string): Error => node.error("temporarily-unavailable", reason);
-  /**
-   * With `--ack all`, returns a promise that resolves when all nodes have the latest local entry.
-   */
+  /** With `--ack all`, waits until the latest local entry is replicated to all nodes. */
   const awaitReplication = (): Promise<void> | undefined => {
     onChange();
     const { length } = lanes;

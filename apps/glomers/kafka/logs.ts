@@ -7,7 +7,7 @@
 /** Maximum messages per key in a poll response. */
 export const POLLED_PER_KEY_MAX = 100;
 
-/** Maximum total messages in a poll response, for clients that poll many keys. */
+/** Maximum number of messages in a poll response, across all keys. */
 export const POLLED_MAX = 1000;
 
 /** Maps each key to its `[offset, message]` pairs. */
@@ -62,8 +62,7 @@ export class KeyLogs {
   }
 
   /**
-   * Returns whether the log has a message at or above `offset`, which is required for `offset` to
-   * be committed.
+   * Returns whether the log has a message at or above `offset`. Only such offsets can be committed.
    */
   reaches(key: string, offset: number): boolean {
     return offset < this.end(key);

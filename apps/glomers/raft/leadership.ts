@@ -117,7 +117,7 @@ export class Leadership<Ticket> {
     follower.round = Math.max(follower.round, response.round);
     const isAwaited = follower.inFlight?.round === response.round;
     if (response.agreed) follower.advance(response.index);
-    // Act only on a rejection of the batch in flight. Rejections of earlier messages are stale.
+    // Only handle a rejection of the in-flight batch. Earlier rejections are stale.
     else if (isAwaited) follower.retreat(response.index);
     if (isAwaited || follower.match >= (follower.inFlight?.upTo ?? Infinity))
       follower.inFlight = undefined;
@@ -128,8 +128,8 @@ export class Leadership<Ticket> {
   }
 
   /**
-   * Calls `readable` once a majority confirms that this member was still the leader at the time of
-   * this call.
+   * Queues a read. The `readable` callback fires once a majority confirms that this node is still
+   * the leader.
    */
   read(ticket: Ticket, nowMs: number): void {
     this.#reads.add(ticket);

@@ -12,7 +12,7 @@ export interface RaftEntry {
   readonly command: Json;
 }
 
-/** Contents of the state machine after applying the log entry identified by `index` and `term`. */
+/** Snapshot of the state machine as of the log entry at `index` and `term`. */
 export interface Snapshot {
   readonly index: number;
   readonly term: number;
@@ -58,8 +58,8 @@ export interface Append {
 }
 
 /**
- * InstallSnapshot request. Sent when a follower needs entries that the leader has already removed
- * from its log.
+ * InstallSnapshot request. Sent when a follower needs entries that the leader has already
+ * compacted.
  */
 export interface Install {
   readonly type: "raft_install";

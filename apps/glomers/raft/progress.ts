@@ -25,8 +25,7 @@ export class FollowerProgress {
   inFlight: AppendBatch | undefined;
 
   /**
-   * Commit index that is waiting to be sent to the follower, or Infinity if there is none. It is
-   * sent once the follower has stored that entry.
+   * Commit index to send once the follower has stored that entry, or Infinity if none is pending.
    */
   notifyIndex = Infinity;
 
@@ -53,8 +52,8 @@ export function majorityOf(members: number): number {
 }
 
 /**
- * Returns the highest value that a majority has reached, given one value per member including the
- * leader.
+ * Returns the highest value that a majority has reached. `values` has one entry per member,
+ * including the leader.
  */
 export function reachedByMajority(values: readonly number[]): number {
   return values.toSorted((a, b) => b - a)[majorityOf(values.length) - 1]!;

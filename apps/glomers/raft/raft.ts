@@ -153,8 +153,8 @@ export class Raft<Ticket> {
   }
 
   /**
-   * Starts a linearizable read (ReadIndex). The log index at which it is safe to read is passed to
-   * {@linkcode RaftWorld.readable}, unless this member loses leadership first.
+   * Starts a linearizable read (ReadIndex). Calls {@linkcode RaftWorld.readable} with the read
+   * index unless this member loses leadership first.
    *
    * @returns False if this member is not the leader.
    */

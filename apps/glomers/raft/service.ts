@@ -89,7 +89,7 @@ export class RaftService {
   readonly #sessions = new RaftSessions();
   readonly #updates = new RaftOutbox<Update>();
   readonly #reads = new RaftOutbox<Read>();
-  /** Reads that wait until this node has applied the log up to `index`. */
+  /** Pending reads. Each group is served once this node has applied the log up to `index`. */
   #waitingReads: { readonly index: number; readonly numbers: readonly number[] }[] = [];
   /**
    * Followers whose forwarded requests have just been committed. They need the new commit index in

@@ -11,9 +11,9 @@
 import type { Json } from "../../../robots/engine/json.ts";
 
 /**
- * Identifies a request by its node, the node's generation and a sequence number (both start at 1).
- * `open` is the sequence number of the node's oldest unfinished request. A tuple is used to keep
- * log entries small.
+ * A request ID: node, generation and sequence number. Generations and sequence numbers start at 1.
+ * `open` is the sequence number of the node's oldest unfinished request. A tuple keeps log entries
+ * small.
  */
 export type RequestId = readonly [node: string, generation: number, number: number, open: number];
 

@@ -18,7 +18,7 @@ export interface StateMachine {
   apply(command: Json): void;
   /** Returns a copy of the current state. Later commands do not affect the copy. */
   snapshot(): Json;
-  /** Replaces the state with that of a snapshot. */
+  /** Restores the state from a snapshot. */
   restore(state: Json): void;
 }
 
@@ -28,8 +28,8 @@ export interface RaftStateOptions {
   readonly storage: RaftStorage;
   readonly machine: StateMachine;
   /**
-   * Log size that triggers compaction. Once the log holds this many applied entries, a snapshot is
-   * taken and half of the entries are discarded.
+   * Number of applied entries that triggers log compaction. Compaction takes a snapshot and
+   * discards half of these entries.
    */
   readonly logMax: number;
 }

@@ -15,9 +15,8 @@ import { generationName } from "../../../robots/gossip/generation_name.ts";
 import { parseTransaction, TxnReplica } from "./replica.ts";
 
 /**
- * Interval at which transactions are batched for replication. Under heavy load, it is long enough
- * to collect dozens of transactions per message. A longer interval would mainly add replication
- * lag.
+ * Replication batch interval. Under heavy load, each batch holds dozens of transactions. A longer
+ * interval would mainly add replication lag.
  */
 const PUSH_MS = 50;
 

@@ -27,7 +27,8 @@ export function listenToForm(onChange: () => void): void {
   const save = async (): Promise<void> => {
     const query = `playerId=${encodeURIComponent(player.value)}&score=${score.value}`;
     const headers = {
-      // A JSON content type passes the CSRF check even behind a proxy that rewrites Host.
+      // Send JSON so that the request passes the CSRF check even if a proxy rewrites the Host
+      // header.
       "content-type": "application/json",
       ...(token.value !== "" && { authorization: `Bearer ${token.value}` }),
     };

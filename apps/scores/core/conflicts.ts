@@ -32,7 +32,7 @@ export class Conflicts {
       // the losing write.
       const lost = board.get(id);
       const winner = decodeScore(value);
-      // Only the node whose write lost records the conflict, which avoids duplicates.
+      // Record the conflict only on the losing node to avoid duplicates.
       if (lost?.by !== mesh.id || origin === mesh.id || winner?.score === lost.score) return;
       this.#map.set(id, {
         id,

@@ -37,8 +37,8 @@ export function compareRanks(a: Player, b: Player): number {
 }
 
 /**
- * Returns a timestamp for a write at `nowMs` that is strictly later than `before`, even if `before`
- * is in the future.
+ * Returns the timestamp for a write at `nowMs`. The result is strictly later than `before`, even if
+ * `before` is in the future.
  */
 export function timeAfter(before: Time | undefined, nowMs: number): Time {
   const now = { atMs: Math.trunc(nowMs), nanos: 0 };

@@ -89,7 +89,9 @@ export class Scoreboard {
     // Reject an out-of-range total only if this write moves it further from zero. Concurrent writes
     // on different nodes can push the total out of range, and clients must be able to correct it.
     if (this.#scores.isAdditive && sum * score > 0 && !Number.isSafeInteger(sum + score))
-      throw new RangeError("a player's total score must stay below 2^53");
+      throw new RangeError(
+        "cannot add score: the player's total would be outside the safe integer range",
+      );
     this.#scores.write(id, score, timeAfter(before, this.#nowMs()));
   }
 

@@ -110,7 +110,7 @@ function sums(mesh: ScoresMesh): SharedScores {
   };
 }
 
-/** Returns the store methods that are the same for the `last` and `max` merge rules. */
+/** Returns the store methods shared by the `last` and `max` merge rules. */
 function commonMethods(
   map: Pick<MeshMap<StoredScore>, "delete" | "entries" | "onChange">,
   writerOf: (id: string) => string = () => "",

@@ -32,7 +32,7 @@ const LOCK_MS = 2000;
  */
 const STALLS_MAX = 1000;
 
-/** How long a host that is at capacity waits after declining a job before it takes another job. */
+/** Backoff after a host declines a job because it is at capacity. */
 const FULL_BACKOFF_MS = 200;
 
 const CLOSE_TIMEOUT_MS = 1000;
@@ -88,8 +88,8 @@ export class StartQueue {
 }
 
 /**
- * BullMQ worker that handles requests to start robots. The `ensure` callback, which is called for
- * each request, must be fast and idempotent.
+ * BullMQ worker that starts robots. It calls `ensure` for each request, so that callback must be
+ * fast and idempotent.
  */
 export class StartWorker {
   readonly #worker: Worker<{ robot: RobotId }>;

@@ -20,10 +20,7 @@ export const BULLMQ_PERIOD_MS_MIN = 10;
 /** How often the watchdog checks whether a tick is overdue. */
 const WATCHDOG_INTERVAL_MS = 200;
 
-/**
- * The watchdog assumes that the job scheduler has been lost once a tick is this many milliseconds
- * late.
- */
+/** How late a tick can be before the watchdog assumes that the job scheduler is gone. */
 const OVERDUE_THRESHOLD_MS = 600;
 
 /**
@@ -43,7 +40,7 @@ export interface TicksOptions {
   readonly queue: string;
   readonly everyMs: number;
   readonly redisUrl: string;
-  /** Called for each tick with its scheduled time on the local clock. */
+  /** Called on each tick. `dueAtMs` is the scheduled time, according to the local clock. */
   readonly onTick: (dueAtMs: number) => void;
   /**
    * Called when a tick is overdue, which typically happens on a busy machine. The callback lets the

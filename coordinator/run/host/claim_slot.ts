@@ -15,12 +15,12 @@ import { sortRobots } from "./robot_order.ts";
 const POLL_MS = 100;
 
 /**
- * Maximum number of robot names to try when joining. This also limits how many robots can join
- * concurrently.
+ * Maximum number of names that a joining robot tries. This also limits the number of concurrent
+ * joins.
  */
 const JOIN_ATTEMPTS_MAX = 1000;
 
-/** Time within which every existing lease will either be renewed or expire. */
+/** Maximum time for every existing lease to be renewed or to expire. */
 const LEASE_SETTLE_TIMEOUT_MS = LEASE_MS + 2 * RENEW_MS;
 
 export interface SlotClaimant {
@@ -109,8 +109,8 @@ function rankOf(holder: string | undefined, hasShare: boolean): number {
 }
 
 /**
- * Checks whether a lease can be taken. A lease that has this process's host name and PID counts as
- * free: a restarted container reuses its PID, so the lease is left over from before the restart.
+ * Checks whether a lease can be acquired. A lease with this process's host name and PID is stale
+ * and counts as free. This happens when a container restarts and reuses its PID.
  */
 function isFree({ holder: own, hostName }: SlotClaimant, holder: string | undefined): boolean {
   return holder === undefined || holder === own || isDeadLocalProcess(holder, hostName);

@@ -40,8 +40,8 @@ export interface ControlCommand {
    */
   readonly forget?: boolean;
   /**
-   * Description of the fault rule that triggered the command. The process that executes the command
-   * reports this text in an event.
+   * Description of the fault rule that triggered the command. It is included in the resulting
+   * event.
    */
   readonly reason?: string;
 }

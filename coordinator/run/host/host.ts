@@ -299,8 +299,8 @@ export class Host {
   }
 
   /**
-   * Enqueues start jobs for abandoned robots, meaning those whose lease has been free for some
-   * time. Does nothing if this host is at capacity.
+   * Enqueues start jobs for abandoned robots. A robot is abandoned once its lease has gone
+   * unclaimed for a while. Does nothing if this host is at capacity.
    */
   async #enqueueAbandonedRobots(robots: readonly RobotId[]): Promise<void> {
     if (this.#robots.spareCapacity <= 0) return;

@@ -38,8 +38,8 @@ export interface LeaseKeeperOptions {
 export class LeaseKeeper {
   readonly #options: LeaseKeeperOptions;
   readonly #control: ControlReader;
-  // Time at which this process joined the run. The run's timeout is measured from this time,
-  // because the recorded start time may come from another machine's clock.
+  // When this process joined the run. Used for the run timeout, because the recorded start time may
+  // come from another machine's clock.
   readonly #joinedMs = monotonicNowMs();
   #timer: NodeJS.Timeout | undefined;
   #polling = false;
@@ -57,7 +57,7 @@ export class LeaseKeeper {
     clearInterval(this.#timer);
   }
 
-  /** Executes the commands sent since the previous call and renews the leases. */
+  /** Executes new control commands and renews the leases. */
   async refresh(): Promise<void> {
     const { leases, holder, robots, execute, onLeaseLost } = this.#options;
     for (const command of await this.#control.read()) await execute(command);

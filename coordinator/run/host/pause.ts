@@ -23,7 +23,7 @@ export function pauseUntilClosed(pid: number): () => void {
   const guard = spawn("sh", ["-c", RESUME_SCRIPT, "sh", String(pid)], {
     stdio: ["pipe", "ignore", "ignore"],
   });
-  // Send SIGSTOP only after the guard has started, so that the target is resumed even if this
+  // Start the guard process before sending SIGSTOP. The guard resumes the target even if this
   // process dies.
   guard.once("spawn", () => signalProcess(pid, "SIGSTOP"));
   guard.on("error", () => {});

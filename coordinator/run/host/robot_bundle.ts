@@ -1,6 +1,6 @@
 /**
- * Bundles the robot program into one JavaScript file in `.cache/robot`, which cuts startup time by
- * a third. This is only an optimization: without a bundle, robots start from source.
+ * Bundles the robot program into one JavaScript file in `.cache/robot`. Bundling cuts startup time
+ * by a third, but is optional: without a bundle, robots start from source.
  *
  * @module
  */
@@ -9,7 +9,7 @@ import { existsSync, readdirSync, statSync } from "node:fs";
 import { mkdir, readdir, rename, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 
-/** Source directories that are checked for changes to decide whether the bundle is up to date. */
+/** Source directories. A change in any of them invalidates the bundle. */
 const DIRECTORIES = ["robots", "proto/gen"];
 
 /** File used to detect dependency changes. npm rewrites it on every install. */

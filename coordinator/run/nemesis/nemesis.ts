@@ -30,7 +30,7 @@ export class Nemeses {
     });
   }
 
-  /** Number of times fault injection deleted the Redis key that records the winner. */
+  /** Number of times an injected fault deleted the winner key from Redis. */
   get deletedClaims(): number {
     return this.#faults.deletedClaims;
   }

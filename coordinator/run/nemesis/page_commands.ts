@@ -13,10 +13,7 @@ import { sendControl } from "../host/control.ts";
 import type { RunStore } from "../../../robots/redis/run_store.ts";
 import { changeFaults, checkRobots, withoutPartitions } from "./change_faults.ts";
 
-/**
- * Delay before a robot that was killed from the web page restarts, unless the user revives it
- * sooner.
- */
+/** Automatic restart delay for a robot killed from the web page. */
 const DOWN_MS = 30_000;
 
 const rate = z.number().min(0).max(1);

@@ -1,7 +1,6 @@
 /**
- * Injects the fault plan's scheduled faults from outside the robots. These faults kill or pause a
- * process, or delete a share of the secret or the winner key from Redis. A kill or pause is
- * reported by the process that carries it out.
+ * Injects scheduled faults from outside the robots: kills, pauses, and deletion of a secret share
+ * or the winner key from Redis. Kills and pauses are reported by the process that performs them.
  *
  * @module
  */
@@ -202,8 +201,8 @@ export class FaultNemesis {
   }
 
   /**
-   * Kills a robot and deletes its share of the secret. Does nothing if the share contains a word
-   * that no other share has.
+   * Kills a robot and deletes its share of the secret, unless the share holds the only copy of a
+   * word.
    */
   async #deleteShare(robot: RobotId, forMs: number, reason: string): Promise<void> {
     const { store, config, onShareDeleted } = this.#options;

@@ -23,7 +23,7 @@ export function formatSeconds(timeMs: number): string {
   return `${(Math.max(0, timeMs) / 1000).toFixed(1)} s`;
 }
 
-/** Returns the fraction of the secret's words that the robots know on average, from 0 to 1. */
+/** Returns the average fraction of the secret known per robot, from 0 to 1. */
 export function knownFraction(rows: readonly RobotRow[]): number {
   const known = rows.reduce((sum, row) => sum + row.known, 0);
   const total = rows.reduce((sum, row) => sum + row.total, 0);
@@ -32,7 +32,7 @@ export function knownFraction(rows: readonly RobotRow[]): number {
 
 export interface SpreadOptions {
   readonly columns: number;
-  /** Samples of how much of the secret the robots knew (0 to 1), oldest first. */
+  /** History of the robots' progress (0 to 1), oldest sample first. */
   readonly trail: readonly number[];
   readonly glyphs: Glyphs;
 }

@@ -1,5 +1,5 @@
 /**
- * Renders one frame of the live view to fit the terminal. Performs no I/O.
+ * Renders one frame of the live view, sized to the terminal. Performs no I/O.
  *
  * @module
  */

@@ -1,5 +1,6 @@
 /**
- * Log file for this process and its robots, used while the live view occupies the terminal.
+ * Captures logs from this process and its robots in a file while the live view occupies the
+ * terminal.
  *
  * @module
  */

@@ -20,8 +20,8 @@ export interface OutcomeOptions {
 const LABEL_COLUMNS = 12;
 
 /**
- * Text shown if there was no moment at which every robot knew the whole secret. This can happen
- * even in a successful run, because killed robots lose their state.
+ * Shown if the robots never all knew the whole secret at once. This can happen even in a successful
+ * run, because killed robots lose their state.
  */
 const NEVER_CONVERGED = "never (at least one robot was always missing words)";
 

@@ -60,7 +60,7 @@ export class RunTally {
     rejected: 0,
   };
   readonly robots = new Map<string, RobotTally>();
-  /** Number of times each fault rule fired, keyed by its description. */
+  /** Maps each fault rule's description to the number of times the rule fired. */
   readonly fired = new Map<string, number>();
   readonly violationReasons: string[] = [];
   payloadMessages = 0;
@@ -177,8 +177,8 @@ export class RunTally {
   }
 
   /**
-   * Uses an event's sequence number to check whether it is a duplicate. Duplicates occur because a
-   * robot resends its events if the reply from Redis is lost.
+   * Detects duplicate events by sequence number. A robot resends its events if the reply from Redis
+   * is lost.
    */
   #isDuplicate({ robot, generation = 0, seq }: HearsayEvent): boolean {
     if (!seq) return false;

@@ -5,7 +5,7 @@
  * @module
  */
 
-/** Maximum number of samples to keep, which is more than the widest sparkline can show. */
+/** Maximum number of samples to keep. Enough to fill the widest sparkline. */
 const SAMPLES_MAX = 256;
 
 export class Trail {

@@ -10,8 +10,8 @@ import type { Cancel, Environment } from "../../../robots/engine/environment.ts"
 import { RestartPolicy } from "./restart_policy.ts";
 
 /**
- * A robot counts as abandoned after this long without a lease. A host then enqueues a job to start
- * it.
+ * How long a robot can go without a lease before a host considers it abandoned and enqueues a start
+ * job.
  */
 export const ABANDONED_MS = 1000;
 
@@ -92,7 +92,7 @@ export class HostedRobots<Process extends RobotProcess> {
     return record;
   }
 
-  /** The robot processes on this host, in the order in which they were started. */
+  /** The robot processes on this host, in start order. */
   get children(): Process[] {
     return [...this.#records.values()].flatMap(({ child }) => child ?? []);
   }
@@ -216,9 +216,7 @@ export class HostedRobots<Process extends RobotProcess> {
     return record.robot;
   }
 
-  /**
-   * Returns the robots that have had no lease for `ABANDONED_MS`, given the current lease holders.
-   */
+  /** Returns the robots that have had no lease holder for at least `ABANDONED_MS`. */
   abandoned(holders: ReadonlyMap<RobotId, string | undefined>): RobotId[] {
     const nowMs = this.#options.nowMs();
     return [...holders].flatMap(([robot, holder]) => {

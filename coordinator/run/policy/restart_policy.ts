@@ -36,9 +36,9 @@ export class RestartPolicy {
   #earlyCrashes = 0;
 
   /**
-   * Records a crash and returns the restart delay in milliseconds, or `undefined` if the robot has
-   * crashed soon after startup too many times in a row. Uses exponential backoff with 50% jitter,
-   * so that robots that crash together do not restart together.
+   * Records a crash and returns the restart delay in milliseconds. Returns `undefined` after too
+   * many consecutive early crashes. Uses exponential backoff with 50% jitter to avoid synchronized
+   * restarts.
    */
   recordCrash(uptimeMs: number, random: Random): number | undefined {
     this.#earlyCrashes = uptimeMs >= HEALTHY_MS ? 0 : this.#earlyCrashes + 1;

@@ -28,13 +28,13 @@ export interface UnpackedProgram {
  * connection.
  */
 const UPDATE_TIMEOUT_MS = 90_000;
-/** Download timeout, long enough for a 100 MB browser package. Redis is only 1.4 MB. */
+/** Download timeout. Sized for the browser package (100 MB); the Redis package is only 1.4 MB. */
 const DOWNLOAD_TIMEOUT_MS = 180_000;
 /** Timeout for unpacking one package. The largest normally takes three seconds. */
 const EXTRACT_TIMEOUT_MS = 60_000;
 /**
- * A partial download older than this is assumed to be left over from a killed process. An active
- * download would have timed out sooner.
+ * Age at which a partial download is considered abandoned. An active download would have timed out
+ * by then.
  */
 const ABANDONED_MS = 15 * 60_000;
 /** Maximum amount of apt output to capture. The output is used only in error messages. */
@@ -92,8 +92,8 @@ async function download(
     reason = (error as Error).message;
   }
   for (const names of packages) {
-    // Download packages even if they are already installed, because some files, such as fonts, must
-    // be in the unpacked directory.
+    // Download installed packages too, because files such as fonts must be present in the unpacked
+    // directory.
     const install = ["install", "--reinstall", "--no-install-recommends", "--download-only"];
     try {
       await run("apt-get", [...apt, ...install, ...names], DOWNLOAD_TIMEOUT_MS, env);
@@ -129,7 +129,7 @@ Acquire::https::Timeout "10";
 }
 
 /**
- * Moves the directory `root` to the path `finished`. Any broken copy at that path is moved aside
+ * Renames the directory `root` to `finished`. Any broken copy at the destination is moved aside
  * first, because `rename` cannot replace a non-empty directory.
  */
 async function replace(finished: string, root: string, broken: string): Promise<void> {

@@ -19,8 +19,8 @@ export interface FindOptions {
    */
   readonly url?: string | undefined;
   /**
-   * Environment variables. If HEARSAY_REDIS_PRIVATE=1 is set, a Redis server that is already
-   * running on this machine is not used.
+   * Environment variables. Set HEARSAY_REDIS_PRIVATE=1 to ignore any Redis server already running
+   * on this machine.
    */
   readonly env: NodeJS.ProcessEnv;
   /** Directory in which a downloaded redis-server binary is cached. */

@@ -17,8 +17,7 @@ const INSTALL_COMMANDS: readonly (readonly [string, string])[] = [
 ];
 
 /**
- * Builds a one-line error message that explains how to install Redis and why each attempt in
- * `tried` failed.
+ * Builds a one-line error with Redis installation instructions and the reason each attempt failed.
  */
 export function noRedisMessage(
   tried: readonly string[],

@@ -18,7 +18,7 @@ import { probe, type RedisInfo } from "./probe.ts";
 export interface PrivateServerOptions {
   /** Port to listen on. @default an ephemeral port */
   readonly port?: number;
-  /** Directory for an append-only file, so that data survives a server restart. */
+  /** Directory for the append-only file (AOF). Set this to persist data across server restarts. */
   readonly persistence?: string;
   /** Password to require. It is included in {@linkcode PrivateServer.url}. */
   readonly password?: string;
@@ -55,8 +55,7 @@ const START_POLL_MS = 5;
  */
 const PROBE_TIMEOUT_MS = 500;
 /**
- * Number of ports to try, since another program occasionally takes a free port before the server
- * binds it.
+ * Maximum number of ports to try. Another program can take a free port before the server binds it.
  */
 const PORT_ATTEMPTS_MAX = 5;
 
@@ -154,7 +153,9 @@ async function waitUntilReady(
     }
     await sleep(START_POLL_MS);
   }
-  throw new UserError(`cannot start a private Redis server within ${START_TIMEOUT_MS} ms: ${last}`);
+  throw new UserError(
+    `cannot start a private Redis server within ${START_TIMEOUT_MS} ms (last error: ${last})`,
+  );
 }
 
 /** Finds a free loopback port. The port is not reserved. */

@@ -1,7 +1,6 @@
 /**
- * Checks that Redis has enough connections, memory and ACL permissions for a process. The check
- * runs at startup because robots report errors through Redis, which they cannot do once Redis
- * rejects them.
+ * Checks that Redis provides enough connections, memory and ACL permissions. This must happen at
+ * startup: robots report errors through Redis, so they could not report being rejected by it.
  *
  * @module
  */

@@ -1,5 +1,6 @@
 /**
- * Downloads Redis from the Linux distribution's package repository if it is not installed.
+ * Downloads Redis from the Linux distribution's package repository. Used when Redis is not
+ * installed.
  *
  * @module
  */

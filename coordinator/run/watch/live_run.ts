@@ -48,7 +48,7 @@ export class LiveRun {
   readonly #options: LiveRunOptions;
   readonly #recording: EventRecording;
   readonly #timer: NodeJS.Timeout;
-  /** Values from which the last metadata message was built, kept to detect changes. */
+  /** Inputs to the last metadata message, used for change detection. */
   #sentInputs: readonly unknown[] = [];
   #ending: string | undefined;
   #lastEventMs = monotonicNowMs();

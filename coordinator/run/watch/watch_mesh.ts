@@ -32,8 +32,7 @@ export async function watchMesh(
     startedAtMs: monotonicNowMs(),
     metadata: () => ({ endS: 0, services: [], faults: [] }),
   });
-  // The mesh's clock may differ from the local clock. Estimate the offset using the event that
-  // arrived with the lowest latency.
+  // Estimate the offset between the mesh clock and the local clock from the lowest-latency event.
   let aheadMs = Infinity;
   const observer = await MeshObserver.open({
     peers: [member],

@@ -31,8 +31,8 @@ const READ_MS = 100;
 const FINAL_REPORTS_TIMEOUT_MS = 10_000;
 
 /**
- * The run's state is polled once per this many reads of the event stream. Polling is needed because
- * no event is emitted when another process stops the run.
+ * Number of event stream reads between polls of the run's state. Polling is needed because no event
+ * is emitted when another process stops the run.
  */
 const READS_PER_STATE_POLL = 10;
 

@@ -51,8 +51,8 @@ export function* minimize<T, C>(
 }
 
 /**
- * Returns smaller numbers to try in place of `value`, in ascending order. They start at `min`, grow
- * in exponentially larger steps, and end at `value - 1`.
+ * Returns shrink candidates for `value` in ascending order. They run from `min` to `value - 1` with
+ * exponentially growing gaps.
  */
 export function smallerNumbers(value: number, min: number): number[] {
   const found: number[] = [];

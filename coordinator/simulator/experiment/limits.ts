@@ -12,12 +12,12 @@ export const ROBOTS_MAX = 10_000_000;
 /** Maximum number of words in the secret, the same as in real runs. */
 export const WORDS_MAX = 262_144;
 
-/** Estimated memory use of one simulated robot in bytes, excluding the words that it stores. */
+/** Estimated bytes per simulated robot, excluding its words of the secret. */
 const ROBOT_BYTES = 1200;
 
 /**
- * Estimated memory that one robot needs for each word of the secret, in bytes. This includes a
- * reference to the word, plus one bit in each copy of the robot's bitset.
+ * Estimated bytes per word per robot: a reference to the word, plus one bit in each copy of the
+ * bitset.
  */
 const WORD_BYTES = 16;
 

@@ -15,10 +15,7 @@ interface SimulatorModule {
   readonly default?: System<unknown, unknown, SystemNode<unknown, unknown>>;
 }
 
-/**
- * Text that tells the user what to call instead of the real clock or unseeded randomness. Appears
- * in error messages.
- */
+/** Error message hint that lists the deterministic alternatives to real clocks and randomness. */
 const REPLACEMENT_HINT =
   "the environment passed to create(), which provides after(), nowMs(), wallMs() and random()";
 

@@ -38,8 +38,8 @@ const EXTRA_SEEDS = 20;
 const PASSES_MAX = 20;
 
 /**
- * The simplest settings, which the shrinker tries in place of the scenario's own. They are the
- * defaults with latency jitter disabled.
+ * Baseline settings that the shrinker tries to substitute: the defaults, with latency jitter
+ * disabled.
  */
 const SIMPLEST_SETTINGS = {
   exchange: DEFAULT_SCENARIO.exchange,
@@ -51,8 +51,8 @@ const SIMPLEST_SETTINGS = {
 } as const;
 
 /**
- * The shrinker tries to remove individual ticks only if the run has at most this many. The trace of
- * a longer run would remain too long to read anyway.
+ * Maximum tick count at which the shrinker tries to remove individual ticks. Longer traces would be
+ * unreadable even after shrinking.
  */
 const TICKS_MAX = 4000;
 

@@ -23,12 +23,12 @@ const RATE_AND_COUNT_FIELDS = [
   "times",
 ];
 
-/** Smallest step by which a rule's time window is narrowed. */
+/** Minimum step size when shrinking a rule's time window. */
 const WINDOW_MS_MIN = 10;
 
 /**
- * Restricts `scenario` to its first `robots` robots, dropping rules and skipped ticks that apply
- * only to the removed robots.
+ * Reduces `scenario` to the given number of robots. Drops any rules and skipped ticks that apply
+ * only to removed robots.
  */
 export function withRobots(scenario: Scenario, robots: number): Scenario {
   const names = new Set<string>(Array.from({ length: robots }, (_, index) => robotName(index)));
@@ -46,9 +46,7 @@ export function withRobots(scenario: Scenario, robots: number): Scenario {
   );
 }
 
-/**
- * Returns a copy of `scenario` that skips the given ticks instead of the ones it currently skips.
- */
+/** Returns a copy of `scenario` with its list of skipped ticks replaced. */
 export function withSkippedTicks(
   scenario: Scenario,
   skipped: NonNullable<Scenario["skippedTicks"]>,

@@ -8,16 +8,13 @@ import { createHash } from "node:crypto";
 import { stringifyJson } from "../../../robots/engine/json.ts";
 import type { Trials } from "./delta_debugging.ts";
 
-/** A reduced failing case, together with the number of candidates that were tried to find it. */
+/** A shrunk failing case and the number of candidates tried. */
 export type Shrunk<Failure> = Failure & { readonly attempts: number };
 
 export interface ShrinkOptions<Failure> {
   /** Maximum number of candidates to run. */
   readonly attemptsMax: number;
-  /**
-   * If this callback returns true, the search stops and returns the smallest failing case found so
-   * far.
-   */
+  /** Return true to stop the search early with the smallest failing case found so far. */
   readonly shouldStop?: () => boolean;
   /** Called whenever a smaller failing case is found. */
   readonly onSmaller?: (shrunk: Shrunk<Failure>) => void;

@@ -9,21 +9,17 @@ import { SimThread, type SimThreadOptions, WorkerExitError } from "./sim_thread.
 import { Tally, type TallyData } from "./tally.ts";
 
 /**
- * Maximum number of seeds given to a worker at a time (one chunk). Small chunks finish in a
- * fraction of a second, which keeps the load balanced.
+ * Maximum number of seeds per chunk of work. Small chunks finish in a fraction of a second, which
+ * keeps the workers evenly loaded.
  */
 const CHUNK_SEEDS_MAX = 200;
 
 /**
- * Limits the work given to a worker at a time, measured as seeds multiplied by robots. The more
- * robots a scenario has, the fewer seeds a worker receives.
+ * Maximum chunk size, measured as seeds times robots. Larger scenarios get fewer seeds per chunk.
  */
 const CHUNK_ROBOTS_MAX = 10_000;
 
-/**
- * The seeds are split into at least this many chunks per worker, so that all workers finish at
- * about the same time.
- */
+/** Minimum number of seed chunks per worker. Smaller chunks balance the load between workers. */
 const CHUNKS_PER_JOB = 4;
 
 /** Grace period for workers to finish their current seed before they are terminated. */

@@ -72,9 +72,7 @@ export class Tally {
   generations = 0;
   /** Number of times a robot reported that it was done. */
   done = 0;
-  /**
-   * Number of times a robot reported that it was done while another robot was still missing a word.
-   */
+  /** Number of times a robot reported "done" before all robots had the whole secret. */
   earlyDone = 0;
   /** Number of runs that did not converge. */
   unconverged = 0;
@@ -88,8 +86,8 @@ export class Tally {
   readonly #found: SeedFailure[] = [];
 
   /**
-   * The first {@linkcode VIOLATIONS_KEPT_MAX} failing seeds and their violations, in the order in
-   * which they were added.
+   * The first {@linkcode VIOLATIONS_KEPT_MAX} failing seeds and their violations, in insertion
+   * order.
    */
   get found(): readonly SeedFailure[] {
     return this.#found;

@@ -21,8 +21,7 @@ export interface GroundTruth {
   readonly quietMs: number;
   readonly inboxMax: number;
   /**
-   * Maximum total size of the words in one update, in bytes. An update that contains only one word
-   * may exceed this limit.
+   * Maximum number of bytes of word data per update. A single-word update may exceed this limit.
    */
   readonly updateBytesMax: number;
 }

@@ -22,8 +22,8 @@ import { pluralize } from "../../../robots/engine/format.ts";
 const WORD_OVERHEAD_BYTES = 14;
 
 /**
- * How often to check a summary or update bit by bit: once in every 64. Checking all of them would
- * be too slow, and a sample is enough because a bitset bug affects many messages.
+ * Sampling interval for bit-by-bit checks of summaries and updates. Checking every message would be
+ * too slow, and a bitset bug affects enough messages to show up in a sample.
  */
 const SCAN_INTERVAL = 64;
 
@@ -35,7 +35,7 @@ export class ExchangeModel extends Findings implements Checker {
   readonly #offers: boolean;
   readonly #exchangesPerTick: number;
   readonly #ids: (RobotId | undefined)[];
-  /** For each robot, the number of the last tick in which it was chosen as a peer. */
+  /** Most recent tick in which each robot was selected as a peer. */
   readonly #lastContactTick: Int32Array;
   #tick = 0;
   #summaries = 0;
@@ -158,8 +158,8 @@ export class ExchangeModel extends Findings implements Checker {
   }
 
   /**
-   * Checks that an update contains the words that the peer is missing, according to its summary
-   * (`remote`). The words must be in ascending order and must stop at the update size limit.
+   * Checks that an update contains the words missing from the peer's summary (`remote`). Words must
+   * be in ascending order, up to the update size limit.
    */
   #checkUpdate(
     known: Bitset,

@@ -19,7 +19,7 @@ export class Findings {
     this.name = name;
   }
 
-  /** Records a violation for a robot index, or for the whole cluster if `robot` is -1. */
+  /** Records a violation. `robot` is the robot's index, or -1 for a cluster-wide violation. */
   report(atMs: number, robot: number, what: string): void {
     if (this.violations.length > 0) return;
     (this.violations as Violation[]).push({ checker: this.name, atMs, robot, what });

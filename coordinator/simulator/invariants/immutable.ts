@@ -1,7 +1,6 @@
 /**
- * Checks that each robot's stored words match the secret and are counted correctly. Also checks
- * that a robot panics if, and only if, it receives a different value for a word that it already
- * knows.
+ * Checks that each robot's stored words match the secret and are counted correctly. A robot must
+ * panic if and only if it receives a conflicting value for a known word.
  *
  * @module
  */

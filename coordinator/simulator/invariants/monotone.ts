@@ -107,9 +107,7 @@ export class Monotone extends Findings implements Checker {
     }
   }
 
-  /**
-   * Compares the words that the robot knows now with the words that it knew at the previous check.
-   */
+  /** Compares the robot's known words against the previous check. */
   #check(robot: RobotView, atMs: number): void {
     const seen = this.#seen[robot.index];
     const { known } = robot;

@@ -15,7 +15,10 @@ export class PrematureWinner extends Findings implements Checker {
   readonly #words: number;
   readonly #quietMs: number;
   readonly #counts: Int32Array;
-  /** Local clock time at which each robot's quiet period (time without new words) began. */
+  /**
+   * Start of each robot's quiet period, on its local clock. A robot is quiet while it learns no new
+   * words.
+   */
   readonly #quietSinceMs: Float64Array;
   readonly #done: Uint8Array;
 

@@ -20,14 +20,13 @@ export class SingleWinner extends Findings implements Checker {
   readonly #holdsClaim: Uint8Array;
   readonly #wrote: Uint8Array;
   /**
-   * For each robot, the earliest epoch in which its pending request for the winner key could have
-   * been processed. A new epoch begins whenever the store loses the key, which can happen while the
-   * robot is waiting for the reply.
+   * Earliest possible epoch of each robot's pending claim on the winner key. A new epoch begins
+   * whenever the store loses the key, which can happen while a claim is in flight.
    */
   readonly #claimEpochs: Int32Array;
   /**
-   * For each robot, the earliest epoch in which its most recent win could have occurred. A new
-   * epoch begins whenever the store loses the winner key.
+   * Lower bound on the epoch of each robot's latest win. A new epoch begins whenever the store
+   * loses the winner key.
    */
   readonly #winEpochs: Int32Array;
   #epoch = 0;

@@ -10,8 +10,8 @@ import { robotName } from "../../../robots/engine/ids.ts";
 import { pluralize, formatList } from "../../../robots/engine/format.ts";
 
 /**
- * Time within which a robot must restart after faults end: up to 5 s of restart backoff, plus a
- * safety margin.
+ * Restart deadline, measured from the end of the faults. Covers up to 5 s of backoff plus a safety
+ * margin.
  */
 export const RESTART_TIMEOUT_MS = 10_000;
 

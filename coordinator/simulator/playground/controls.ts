@@ -13,7 +13,7 @@ import type { Settings } from "./settings.ts";
  */
 const SIZES = [2, 5, 10, 20, 40, 100, 200, 500, 1000];
 
-/** Sliders that map directly to a setting, with their units. */
+/** Each slider that maps directly to a setting, and the slider's unit. */
 const SLIDERS = [
   ["words", ""],
   ["fanout", ""],

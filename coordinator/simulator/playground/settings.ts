@@ -67,10 +67,7 @@ export interface Settings {
   readonly duplicate: number;
   /** Minimum extra latency per message, in milliseconds. The maximum is twice this value. */
   readonly delayMs: number;
-  /**
-   * How long a robot waits after learning the last word of the secret before it reports that it is
-   * done.
-   */
+  /** Quiet period: how long a robot with the full secret waits before reporting completion. */
   readonly quietMs: number;
   /** Current lesson step, starting at 1; 0 outside the lesson. */
   readonly lesson: number;
@@ -109,12 +106,12 @@ export const LIMITS = {
 
 type Numbers = keyof typeof LIMITS;
 
-/** Duration of a partition or robot outage if the user does not end it manually. */
+/** Default duration of a partition or robot outage. The user can end the fault sooner. */
 const FAULT_MS_DEFAULT = 2000;
 
 /**
- * Length of the time window for a manually triggered crash. The crash occurs at a random time
- * within the window, so a very short window makes it coincide with the user's click.
+ * Time window for a manually triggered crash. The crash time is random within the window, so the
+ * window is kept short to make the crash immediate.
  */
 const CRASH_WINDOW_MS = 1;
 
@@ -274,7 +271,7 @@ function parseFault(name: string, value: string, robots: number): ManualFault | 
   const [, robot, from, to] = /^(?:r(\d{1,4}):)?(\d{1,5})-(\d{1,5})?$/.exec(value) ?? [];
   if (from === undefined || Number(from) > TIME_MS_MAX) return undefined;
   const fromMs = Number(from);
-  // Ignore faults with no duration, such as one that the user undid immediately.
+  // Ignore zero-length faults, which occur when the user undoes a fault immediately.
   if (to !== undefined && Number(to) <= fromMs) return undefined;
   const span = { fromMs, ...(to !== undefined && { toMs: Number(to) }) };
   if (name === "cut" && robot === undefined) return { kind: "cut", ...span };

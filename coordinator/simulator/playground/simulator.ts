@@ -1,5 +1,6 @@
 /**
- * Entry point of the playground's web worker, which runs scenarios on the production robot engine.
+ * Entry point of the playground's web worker. Runs scenarios with the same gossip engine as real
+ * robots.
  *
  * @module
  */

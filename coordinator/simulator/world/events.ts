@@ -8,7 +8,7 @@
 export const EVENT = {
   /** A gossip tick is due. Arguments: robot index, generation. */
   tick: 1,
-  /** A gossip tick that was delayed by a fault is due. Arguments: robot index, generation. */
+  /** A delayed gossip tick fires. Arguments: robot index, generation. */
   lateTick: 2,
   /**
    * A message reaches its receiver's inbox. Argument: the message's index in the in-flight pool.
@@ -49,7 +49,7 @@ export const EVENT = {
 } as const;
 
 /**
- * Event handlers must schedule new events at least this far ahead. Events within this time span can
- * therefore be dequeued as a batch, because no new event can come between them.
+ * Minimum delay for events scheduled by a handler. No new event can land inside this window, so the
+ * whole window can be dequeued as one batch.
  */
 export const LOOKAHEAD_US = 100;

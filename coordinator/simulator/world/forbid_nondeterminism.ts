@@ -34,10 +34,7 @@ const REPLACEMENTS = {
  */
 interface Run {
   isOver: boolean;
-  /**
-   * Alternative to suggest in the error message when a forbidden API is called. Overrides the
-   * default suggestion.
-   */
+  /** Replacement API to suggest in the error message. Overrides the default suggestion. */
   readonly instead?: string;
 }
 
@@ -47,8 +44,8 @@ const RUNS = new AsyncLocalStorage<Run>();
 const GUARDS = new WeakSet<object>();
 
 /**
- * Runs the async function `work`. Until its promise settles, any call it makes to a built-in clock,
- * random number generator or timer throws an error.
+ * Runs the async function `work` deterministically. Until it settles, its calls to built-in clocks,
+ * random number generators and timers throw.
  */
 export async function runDeterministicallyAsync<T>(work: () => Promise<T>): Promise<T> {
   guardPlatform();

@@ -76,7 +76,7 @@ export class InFlight<Summary, Update> {
     return this.#bytes[slot];
   }
 
-  /** Copies the fields of the message in `slot` to the mutable message `into`. */
+  /** Loads the message stored in `slot`, overwriting the fields of the `into` argument. */
   load(slot: number, from: RobotId, into: Draft<Summary, Update>): void {
     const flags = this.#flags[slot]!;
     into.from = from;

@@ -40,8 +40,8 @@ export class Inboxes {
   }
 
   /**
-   * Removes the oldest message from a robot's inbox and returns its slot index, or -1 if the inbox
-   * is empty.
+   * Dequeues a robot's oldest message. Returns the message's slot index, or -1 if the inbox is
+   * empty.
    */
   take(robot: number): number {
     const slot = this.#heads[robot]!;

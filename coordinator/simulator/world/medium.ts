@@ -169,7 +169,7 @@ export class Medium<Summary, Update> {
   }
 }
 
-/** Returns a sequence number for the message that stays unique across restarts of the sender. */
+/** Returns a message sequence number that is unique across sender restarts. */
 function sequence({ generation, seq }: Message<unknown, unknown>): number {
   return (seq + Math.imul(generation - 1, MESSAGES_PER_GENERATION)) | 0;
 }

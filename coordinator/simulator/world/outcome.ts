@@ -19,8 +19,8 @@ export interface SimulationOutcome {
   /** Duration of the run in virtual milliseconds. */
   readonly virtualMs: number;
   /**
-   * Time that the nodes took to converge after faults ended, in gossip periods, or `undefined` if
-   * they did not converge.
+   * Number of gossip periods from the end of faults to convergence, or `undefined` if the nodes did
+   * not converge.
    */
   readonly rounds: number | undefined;
   /** Number of messages sent, including dropped ones. */
@@ -50,8 +50,8 @@ export interface SimulationOutcome {
 /**
  * Collects the outcome of a finished run.
  *
- * @param quiescence Number of times robots reported being done, in total and prematurely. Omitted
- *   for systems that do not report completion.
+ * @param quiescence Total and premature counts of "done" reports. Omitted for systems that do not
+ *   report completion.
  */
 export function outcomeOf<Summary, Update, View>(
   world: World<Summary, Update, View>,

@@ -35,7 +35,7 @@ export class SimulatedProcesses {
   readonly #options: SimulatedProcessesOptions;
   readonly #states: Uint8Array;
   readonly #policies = new Map<number, RestartPolicy>();
-  /** For each robot in a crash loop, how long it will stay down after its next crash. */
+  /** Downtime after the next crash, for each crash-looping robot. */
   readonly #downMs = new Map<number, number>();
   #activeCount = 0;
   #startCount = 0;

@@ -46,7 +46,7 @@ export interface Scenario {
   readonly robots: number;
   /** Number of words in the secret. Applies only to the `secret` system. @default 64 */
   readonly words: number;
-  /** Number of robots that start with each word. Applies only to the `secret` system. @default 2 */
+  /** Initial replication factor of each word. Applies only to the `secret` system. @default 2 */
   readonly copies: number;
   /** Gossip exchange mode. Applies only to the `secret` system. @default "push-pull" */
   readonly exchange: Exchange;
@@ -60,8 +60,8 @@ export interface Scenario {
   /** Interval between a node's ticks, in milliseconds. @default 100 */
   readonly gossipMs: number;
   /**
-   * How long a robot waits after learning the last word of the secret before it reports that it is
-   * done, in milliseconds. Applies only to the `secret` system.
+   * Quiet period in milliseconds. After learning the whole secret, a robot waits this long before
+   * reporting that it is done. Applies only to the `secret` system.
    *
    * @default 300
    */
@@ -70,7 +70,7 @@ export interface Scenario {
   readonly inboxMax: number;
   /** Minimum message latency in milliseconds. Must be positive. @default 1 */
   readonly latencyMs: number;
-  /** Maximum extra latency in milliseconds, uniformly distributed. @default 9 */
+  /** Maximum latency jitter in milliseconds. Jitter is uniformly distributed. @default 9 */
   readonly latencyJitterMs: number;
   /** Whether all robots tick simultaneously, as in the synchronous round model. @default false */
   readonly synchronous: boolean;

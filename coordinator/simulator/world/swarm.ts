@@ -34,10 +34,7 @@ const PHASE_PERIODS_MIN = 5;
 /** Maximum duration of the fault phase, in gossip periods. */
 const PHASE_PERIODS_MAX = 15;
 
-/**
- * Exchange modes to pick from. Push-pull is the default, so it is listed twice to be picked more
- * often.
- */
+/** Exchange modes to pick from. Push-pull is the default, so it gets double weight. */
 const EXCHANGES: readonly Exchange[] = ["push-pull", "push-pull", "pull", "push"];
 
 /**
@@ -49,8 +46,8 @@ function isSecretOnly(kind: RuleKind): boolean {
 }
 
 /**
- * Returns whether a fault kind targets the publishing of the result. Such faults have no effect
- * unless a robot finishes during the fault phase.
+ * Returns whether a fault kind affects result publishing. Such faults only take effect if a robot
+ * finishes during the fault phase.
  */
 function affectsPublishing(kind: RuleKind): boolean {
   return kind === "crash-at-claim" || kind === "crash-at-write" || familyOf(kind) === "store";
@@ -137,9 +134,9 @@ function maybeAddWindow(rule: Rule, random: SwarmRandom): Rule {
 }
 
 /**
- * Returns the convergence deadline, in gossip periods after faults end. It includes time for delays
- * left over from the fault phase. It also includes `quietMs` twice, because a backward clock jump
- * can make a robot start waiting again.
+ * Returns the number of gossip periods allowed for convergence once faults end. This includes time
+ * for any remaining injected delays. `quietMs` is counted twice, because a backward clock jump can
+ * restart a robot's quiet period.
  */
 export function roundsAllowed(scenario: Omit<Scenario, "convergenceRoundsMax">): number {
   const { robots, gossipMs, quietMs, faultsMs, latencyMs, latencyJitterMs } = scenario;

@@ -19,14 +19,14 @@ type Generators = {
 };
 
 /**
- * Candidate thresholds for fault rules that depend on message size, in bytes. They span the range
- * of typical message sizes.
+ * Candidate byte thresholds for size-dependent fault rules. They span the range of typical message
+ * sizes.
  */
 const MESSAGE_BYTES = [24, 40, 64, 100, 200, 400];
 
 /**
- * Maximum number of robots listed in a partition group, which keeps fault plans readable in large
- * clusters.
+ * Maximum number of robots listed in a partition group. The limit keeps fault plans readable in
+ * large clusters.
  */
 const GROUP_MAX = 50;
 
@@ -120,7 +120,7 @@ const GENERATORS: Generators = {
   "write-error": rate,
 };
 
-/** Generates a rule of `kind` without a time window. */
+/** Generates a rule of the given kind. The rule has no time window. */
 export function drawRule(kind: RuleKind, random: SwarmRandom): Rule {
   return { kind, ...drawTargets(kind, random), ...GENERATORS[kind](random) } as Rule;
 }
@@ -169,9 +169,7 @@ function maybeEvery(random: SwarmRandom): { everyMs?: number } {
   return random.chance(0.5) ? { everyMs: random.periods(1, 5) } : {};
 }
 
-/**
- * Generates the timing of a recurring crash: how often it occurs and how long the robot stays down.
- */
+/** Generates the interval and downtime of a recurring crash. */
 function crashes(random: SwarmRandom): { everyMs: number; downMs: number } {
   return { everyMs: random.periods(0.5, 6), downMs: random.periods(0, 4) };
 }

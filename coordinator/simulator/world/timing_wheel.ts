@@ -17,10 +17,7 @@ const SLOT_MASK = SLOT_COUNT - 1;
 /** Latest time that can be scheduled, in microseconds (about 71 minutes). */
 export const WHEEL_US_MAX = SLOT_COUNT * SLOT_COUNT - 1;
 
-/**
- * Initial number of events that the wheel can hold. The capacity doubles whenever the wheel is
- * full.
- */
+/** Initial capacity in events. Doubles whenever the wheel is full. */
 const INITIAL_CAPACITY = 1024;
 
 /** Each event is stored as four adjacent integers, for cache locality. */
@@ -40,7 +37,7 @@ const NONE = -1;
 class Level {
   readonly heads = new Int32Array(SLOT_COUNT).fill(NONE);
   readonly tails = new Int32Array(SLOT_COUNT);
-  /** Bitmap with one bit per slot. A bit is set if its slot contains events. */
+  /** Bitmap of non-empty slots. */
   readonly #used = new Int32Array(SLOT_COUNT / 32);
   readonly #usedWords = new Int32Array(SLOT_COUNT / 1024);
 
@@ -120,7 +117,7 @@ export class EventBatch {
 export class TimingWheel {
   /** Events in the current 65.5 ms time window, with one slot per microsecond. */
   readonly #near = new Level();
-  /** Events after the current time window, with one slot per window. */
+  /** Events in future time windows. Each slot covers one window. */
   readonly #far = new Level();
   #nowUs = 0;
   #pending = 0;
@@ -161,9 +158,9 @@ export class TimingWheel {
   }
 
   /**
-   * Fills `batch` with the next event and any events due less than `spanUs` after it. The clock
-   * advances to the last event in the batch. Handlers must therefore schedule new events at least
-   * `spanUs` ahead, or those events could be in the past.
+   * Fills `batch` with the events due in a window of `spanUs`, starting at the next event. Advances
+   * the clock to the last of them. Handlers must schedule new events at least `spanUs` ahead to
+   * avoid scheduling in the past.
    */
   take(batch: EventBatch, spanUs: number): void {
     batch.size = 0;

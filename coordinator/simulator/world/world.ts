@@ -25,9 +25,9 @@ import { EventBatch } from "./timing_wheel.ts";
 import type { RuleFault } from "./world_faults.ts";
 
 /**
- * Number of robots at which the simulator switches to large-cluster mode. In this mode, ticks are
- * spread evenly over the gossip period. The robots also share one state object, unless checkers or
- * a recorder are attached.
+ * Robot count threshold for large-cluster mode. In this mode, ticks are spread evenly over the
+ * gossip period. The robots also share one state object, unless checkers or a recorder are
+ * attached.
  */
 export const LARGE_CLUSTER_ROBOTS = 1000;
 
@@ -131,8 +131,8 @@ export class World<Summary, Update, View> implements WorldEffects<Summary, Updat
   }
 
   /**
-   * Time that the nodes took to converge, in gossip periods. Measured from the end of the fault
-   * phase, or from the start of the run if `untilConverged` is set.
+   * Convergence time in gossip periods. Measured from the end of the fault phase, or from the start
+   * of the run if `untilConverged` is set.
    */
   get rounds(): number | undefined {
     if (this.#convergedUs === undefined) return undefined;
@@ -254,10 +254,7 @@ export class World<Summary, Update, View> implements WorldEffects<Summary, Updat
     }
   }
 
-  /**
-   * Returns whether a robot is running and has not restarted since the event was scheduled in
-   * `generation`.
-   */
+  /** Returns whether a robot is still running in the given generation. */
   #isCurrent(robot: number, generation: number): boolean {
     return (
       this.#options.population.generations[robot] === generation && this.processes.isActive(robot)

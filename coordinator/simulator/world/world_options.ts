@@ -19,8 +19,7 @@ export interface Publishing {
   /** Whether the winning robot has published the run's result. */
   readonly announced: boolean;
   /**
-   * Handles one step of publishing the result for a running robot. `kind` is an {@linkcode EVENT}
-   * code.
+   * Advances a running robot's result publishing by one step. `kind` is an {@linkcode EVENT} code.
    */
   perform(kind: number, robot: number, generation: number, nowUs: number): void;
   /** Called when a robot crashes. */

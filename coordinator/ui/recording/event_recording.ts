@@ -1,5 +1,5 @@
 /**
- * Converts robot events into the blocks of data that the web page uses to replay a run.
+ * Converts robot events into data blocks for the web player.
  *
  * @module
  */
@@ -75,8 +75,8 @@ export class EventRecording {
   }
 
   /**
-   * Time at which a majority of the robots had started, relative to the start of the run. It is 0
-   * if that has not happened yet.
+   * Time from the start of the run until a majority of robots were up, or 0 if that has not
+   * happened yet.
    */
   get gossipStartMs(): number {
     const half = this.names.length >> 1;
@@ -209,7 +209,7 @@ export class EventRecording {
 
 const MEMBERSHIP_EVENTS: readonly string[] = ["joined", "left", "failed", "returned"];
 
-/** Maps each event kind to the state that the robot is in after the event. */
+/** Maps each event kind to the resulting robot state. */
 const CONDITIONS: Partial<Record<HearsayEvent["kind"], Condition>> = {
   started: "up",
   quiescent: "done",

@@ -77,8 +77,8 @@ export function expectedPeriods(expectation: Expectation): number {
 }
 
 /**
- * A word is considered fully propagated once the expected number of robots that lack it falls below
- * this value.
+ * Convergence threshold. A word counts as fully propagated once fewer than this many robots are
+ * expected to lack it.
  */
 const MISSING_MAX = 0.1;
 

@@ -1,5 +1,5 @@
 /**
- * Uses a run's events to determine which fault plan was active at each point in time.
+ * Reconstructs the history of fault plan changes from a run's events.
  *
  * @module
  */
@@ -7,10 +7,7 @@ import { describeRule } from "../../../robots/faults/describe.ts";
 import { type FaultPlan, isPartitionRule, type Rule } from "../../../robots/faults/plan.ts";
 import type { HearsayEvent } from "../../../robots/runtime/events.ts";
 
-/**
- * A partition rule and the interval in which it was active, in milliseconds since the start of the
- * run.
- */
+/** A partition rule and its active interval. Times are milliseconds since the start of the run. */
 export interface PartitionInterval {
   readonly rule: Rule;
   readonly fromMs: number;
@@ -24,10 +21,7 @@ export class PlanHistory {
   #last: FaultPlan = { rules: [] };
   #hasChanged = false;
   #partitions: readonly PartitionInterval[] = [];
-  /**
-   * Descriptions of all partition rules seen so far. Events quote these descriptions as the reason
-   * that a message was dropped.
-   */
+  /** Descriptions of all partition rules seen so far. Events use these strings as drop reasons. */
   readonly #reasons = new Set<string>();
 
   /** @param startedAtMs Start of the run, on the same clock as the event timestamps. */

@@ -38,10 +38,7 @@ export interface RunParameters {
 
 const SECRET_SYSTEM = "secret";
 
-/**
- * Latency assumed when predicting the progress of a real run (1 to 10 ms), because real runs have
- * no latency setting.
- */
+/** Real runs have no latency setting, so their progress prediction assumes 1 to 10 ms. */
 const ASSUMED_LATENCY = { latencyMs: 1, latencyJitterMs: 9 };
 
 /** Builds the metadata of a real (not simulated) run. */
@@ -86,8 +83,8 @@ export function buildRunMetadata(
       gossip: {
         words,
         payload: PAYLOAD,
-        // Omit the prediction if a reconciliation strategy is set, because only the default gossip
-        // protocol is modeled.
+        // The convergence prediction models only the default gossip protocol, so omit it if a
+        // reconciliation strategy is set.
         ...(strategy === undefined && {
           expected: {
             fromS: gossipStartMs / 1000,

@@ -27,8 +27,8 @@ export interface SpreadPrediction {
   /** Expected number of rounds until all robots are informed. */
   readonly rounds: number;
   /**
-   * Average number of messages that each robot sends to pass the rumor to uninformed robots,
-   * including messages that are dropped.
+   * Average number of rumor messages per robot. Counts only those sent to uninformed robots,
+   * whether or not they arrive.
    */
   readonly payloads: number;
 }

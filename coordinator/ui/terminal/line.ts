@@ -50,7 +50,9 @@ export function justify(left: TerminalLine, right: TerminalLine, columns: number
   return [...left, span(" ".repeat(Math.max(2, gap))), ...right];
 }
 
-/** Wraps `items` into lines that are at most `columns` wide, without splitting an item. */
+/**
+ * Wraps items onto multiple lines without splitting any item. `columns` is the maximum line width.
+ */
 export function wrapItems(
   items: readonly TextSpan[],
   columns: number,

@@ -10,8 +10,8 @@ import { stripVTControlCharacters } from "node:util";
 const UNPRINTABLE = /[\p{C}\p{Zl}\p{Zp}]/gu;
 
 /**
- * Matches text in which every character is one column wide. The width of such text equals its
- * length, which is a fast path for almost all output.
+ * Matches text with only single-width characters. This is the common case, in which display width
+ * equals string length.
  */
 const NARROW = /^[\x20-\x7e·×…─-▟✓✗♛]*$/;
 
@@ -30,8 +30,8 @@ export function plainText(text: string): string {
 
 /** Strips terminal escape sequences, such as color codes. */
 export function stripEscapes(text: string): string {
-  // Remove CSI escape sequences first to work around a bug in Node 22. Its `stripVTControlCharacters`
-  // also deletes a word that appears between a CSI sequence and a BEL character.
+  // Strip CSI sequences first to work around a Node 22 bug: `stripVTControlCharacters` deletes a
+  // word between a CSI sequence and a BEL character.
   return stripVTControlCharacters(text.replaceAll(CSI_SEQUENCE, ""));
 }
 
@@ -43,7 +43,7 @@ export function textWidth(text: string): number {
   return stringWidth(text);
 }
 
-/** Returns the longest prefix of `text` that fits in `columns`. */
+/** Returns the longest prefix of `text` that fits in the given width. */
 export function headOf(text: string, columns: number): string {
   let head = "";
   let width = 0;
@@ -55,7 +55,7 @@ export function headOf(text: string, columns: number): string {
   return head;
 }
 
-/** Truncates `text` to `columns`, ending it with `ellipsis` if it is too long. */
+/** Truncates `text` to the given width, appending `ellipsis` if anything was cut. */
 export function clipText(text: string, columns: number, ellipsis: string): string {
   if (textWidth(text) <= columns) return text;
   const available = columns - textWidth(ellipsis);

@@ -9,7 +9,7 @@ import type { MessageBlock } from "./client/messages.ts";
 import { type Condition, CONDITIONS, type RobotBlock } from "./client/robots.ts";
 import type { RunBlock } from "./client/run.ts";
 
-/** Target number of events per block, which amounts to a few megabytes of JSON. */
+/** Target number of events per block. A full block is a few megabytes of JSON. */
 const BLOCK_EVENTS = 20_000;
 
 export interface MessageMetadata {

@@ -5,7 +5,7 @@
  */
 import { FAULT_KINDS, type NemesisKind } from "../plan.ts";
 
-/** A kind of node fault or network fault that a program can be expected to tolerate. */
+/** A node or network fault that a program may be required to tolerate. */
 export type SurvivedFault = NemesisKind | "loss" | "duplicate";
 
 export const ALL_FAULT_KINDS: readonly SurvivedFault[] = [...FAULT_KINDS, "loss", "duplicate"];

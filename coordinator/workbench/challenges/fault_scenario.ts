@@ -7,7 +7,7 @@ import { describeRule } from "../../../robots/faults/describe.ts";
 import { badLinks, FAULT_KINDS, type NemesisKind, type TestPlan } from "../plan.ts";
 import { type Challenge, ALL_FAULT_KINDS } from "./challenge.ts";
 
-/** Faults to inject in addition to those that the challenge itself specifies. */
+/** Extra faults to inject on top of the challenge's own. */
 export interface FaultScenario {
   readonly nemesis: readonly NemesisKind[];
   /** Mean interval between nemesis actions. @default the plan's interval */

@@ -1,6 +1,6 @@
 /**
- * Builds the command that runs a challenge under Maelstrom from the repository root. Maelstrom
- * supports neither performance targets nor seeds.
+ * Builds the Maelstrom command for a challenge. The command must be run from the repository root.
+ * Maelstrom supports neither performance targets nor seeds.
  *
  * @module
  */
@@ -9,8 +9,8 @@ import type { Challenge } from "./challenge.ts";
 const MAELSTROM = "maelstrom/maelstrom";
 
 /**
- * Path of the launcher script. It needs only one process per node on any Node.js version, which
- * matters because Maelstrom gives 25 nodes only 10 seconds to start.
+ * Path of the launcher script. On any Node.js version, it starts just one process per node. Startup
+ * time matters because Maelstrom allows only 10 seconds to start 25 nodes.
  */
 const BIN = "bin/hearsay";
 

@@ -11,8 +11,8 @@ import { ALL_FAULT_KINDS, type SurvivedFault, type Challenge } from "./challenge
 const NETWORK_FAULTS: readonly SurvivedFault[] = ["partition", "one-way", "loss", "duplicate"];
 
 /**
- * All faults except kills, for programs that have no persistence and could lose acknowledged writes
- * when killed.
+ * All faults except kills. Used for programs without persistence, where a kill could lose
+ * acknowledged writes.
  */
 const ALL_BUT_KILL: readonly SurvivedFault[] = ALL_FAULT_KINDS.filter((fault) => fault !== "kill");
 
@@ -169,8 +169,7 @@ export const ROWS: readonly Challenge[] = [
 ];
 
 /**
- * Returns the challenges whose IDs match patterns such as `3d` or `3*`, in the order they are
- * defined.
+ * Selects challenges by ID pattern, such as `3d` or `3*`. Results are in definition order.
  *
  * @throws UserError with exit code 2 if a pattern matches no challenge.
  */

@@ -175,7 +175,7 @@ function errorOf(kind: CounterErrorKind, read: Operation, sums: Sums): CounterEr
 function deltaOf(value: Json): number {
   if (typeof value === "number" && Number.isSafeInteger(value)) return value;
   const given = isList(value) ? "an array" : stringifyJson(value);
-  throw new RangeError(`counter deltas must be integers below 2^53, got ${given}`);
+  throw new RangeError(`counter deltas must be safe integers, got ${given}`);
 }
 
 /** The set of values that can be reached by adding any subset of the deltas to a base value. */
@@ -188,7 +188,7 @@ class Sums {
     this.ranges = [[base, base]];
   }
 
-  /** Extends the set with the result of adding `delta` to each existing sum. */
+  /** Adds `sum + delta` to the set for every existing sum. */
   add(delta: number): void {
     if (delta === 0) return;
     const moved = this.ranges.map(([low, high]): Range => [low + delta, high + delta]);

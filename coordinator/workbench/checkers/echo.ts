@@ -8,8 +8,8 @@ import type { Completion, HistoryEvent, Json, CheckMode, Verdict } from "./histo
 import { identityOf, isRecord } from "./json_values.ts";
 
 /**
- * Maximum number of errors listed in the result, because a faulty node tends to fail every request.
- * Further errors are only counted.
+ * Maximum number of errors to list; the rest are only counted. A faulty node tends to fail every
+ * request.
  */
 const ECHO_ERRORS_SHOWN_MAX = 32;
 

@@ -42,7 +42,7 @@ export interface Operation {
   readonly type: Completion;
   /** The argument that the operation was invoked with. */
   readonly argument: Json;
-  /** The value recorded when the operation completed, or its argument if it never completed. */
+  /** The operation's result, or its argument if it never completed. */
   readonly value: Json;
   readonly invokedNs: number;
   readonly completedNs: number;

@@ -17,8 +17,8 @@ import type { Json } from "./history.ts";
  * ```
  */
 export function identityOf(value: Json): number | string {
-  // Numbers are the common case, so they are used directly as keys. The key of a bigint is a string
-  // of digits, which cannot collide with the key of any other value.
+  // Fast path: use numbers directly as keys. A bigint becomes a string of digits, which cannot
+  // collide with any other key.
   return typeof value === "number" ? value : canonical(value);
 }
 

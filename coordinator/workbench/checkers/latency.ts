@@ -15,7 +15,7 @@ export const QUANTILES = ["0", "0.5", "0.95", "0.99", "1"] as const;
 /** Maps each quantile to its value, in the same unit as the input samples. */
 export type Quantiles = Readonly<Record<(typeof QUANTILES)[number], number>>;
 
-/** Latencies of the operations that have the same name and outcome. */
+/** Latencies for one operation name and outcome. */
 export interface Latencies {
   readonly f: string;
   readonly type: Completion;

@@ -29,7 +29,7 @@ export function casRegister(mode: CheckMode = "compat"): SequentialModel {
       }
       const given = `${f} ${stringifyJson(value)}`;
       throw new RangeError(
-        `register operation must be read, write or cas [from, to], got ${given}`,
+        `register operation must be a read, a write, or a cas with a [from, to] pair, got ${given}`,
       );
     },
   };

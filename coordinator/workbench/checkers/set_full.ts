@@ -18,10 +18,7 @@ import { findSetViolations } from "./set_full_strict.ts";
 import type { SetViolation } from "./set_full_strict.ts";
 import { compareJson } from "./json_values.ts";
 
-/**
- * Maximum number of elements that get a detailed timeline in the report. The elements with the
- * highest latency are chosen.
- */
+/** Maximum number of element timelines in the report. The highest-latency elements are shown. */
 const ELEMENTS_SHOWN_MAX = 8;
 
 /** The points in the history at which a set element was added, observed and found missing. */
@@ -31,9 +28,9 @@ export interface ElementTimeline {
   readonly addedAt: number;
   /** History index at which the element was first acknowledged or read. */
   readonly knownAt: number | undefined;
-  /** History index at which the last read that contained the element was invoked. */
+  /** Invocation index of the last read that returned the element. */
   readonly lastPresentAt: number | undefined;
-  /** History index at which the last read that omitted the element was invoked. */
+  /** Invocation index of the last read that omitted the element. */
   readonly lastAbsentAt: number | undefined;
   /**
    * Time until the element became permanently visible or, for a lost element, until it disappeared.
@@ -146,8 +143,8 @@ function timelineOf(element: SetElement, until: SetRead | undefined): ElementTim
 }
 
 /**
- * Returns the timelines with the highest latency. On a tie, the later one in `timelines` comes
- * first, as in Jepsen.
+ * Returns the timelines with the highest latency. Ties are listed in reverse input order, as in
+ * Jepsen.
  */
 function worstOf(timelines: readonly ElementTimeline[]): ElementTimeline[] {
   const ascending = timelines.toSorted((a, b) => a.latencyMs - b.latencyMs);

@@ -14,7 +14,7 @@ export interface SetElement {
   knownNs: number;
   lastPresent: SetRead | undefined;
   lastAbsent: SetRead | undefined;
-  /** Identifies the last read in which the scan found this element. */
+  /** Identifies the most recently scanned read that contained this element. */
   stamp: number;
 }
 

@@ -33,7 +33,7 @@ export interface SetViolation {
   readonly kind: SetViolationKind;
   /** Number of affected elements. */
   readonly count: number;
-  /** Example elements, each with the invocation index of the first offending read. */
+  /** A sample of the affected elements. `read` is the history index of the first offending read. */
   readonly shown: readonly { readonly element: Json; readonly read: number }[];
 }
 
@@ -73,8 +73,8 @@ export function findSetViolations({
   }
   const known = [...elements].toSorted(([, a], [, b]) => a.knownAt - b.knownAt);
   /**
-   * Keep only the previous read of each process, because elements that disappeared before that read
-   * have already been reported.
+   * Keep only each process's most recent read. Elements that disappeared earlier have already been
+   * reported.
    */
   const previousReads = new Map<number, readonly Json[]>();
   for (const { operation, values } of reads) {

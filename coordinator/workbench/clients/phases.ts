@@ -146,8 +146,8 @@ export class RateLimited extends BasePhase {
   }
 
   /**
-   * Asks the generator for an operation, trying each idle thread in turn, starting with a random
-   * one.
+   * Requests an operation from the generator. Idle threads are tried round-robin from a random
+   * starting point.
    */
   #choose(random: Random): { thread: number; ask: Invocation } | "later" | "done" {
     const { count } = this.clients;
@@ -164,10 +164,7 @@ export class RateLimited extends BasePhase {
   }
 }
 
-/**
- * Maximum number of overdue operations. If the run falls further behind schedule, it skips them
- * instead of catching up.
- */
+/** Maximum backlog of overdue operations. A larger backlog is skipped. */
 const OVERDUE_OPERATIONS_MAX = 10;
 
 /** Runs operations back to back until the generator returns `done` for every thread. */

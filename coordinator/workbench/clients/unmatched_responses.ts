@@ -15,7 +15,7 @@ import { clip, clipJson } from "../format.ts";
  */
 const RETAINED_MAX = 32;
 
-/** Maximum number of columns that a response may occupy when it is quoted in a report. */
+/** Maximum display width of a response quoted in a report. */
 const RESPONSE_COLUMNS = 160;
 
 /** A request that timed out. */

@@ -1,5 +1,6 @@
 /**
- * Interface of the real and virtual clocks that schedule all timers in a test.
+ * Common interface for the real and virtual clocks. A test schedules all of its timers through this
+ * interface.
  *
  * @module
  */

@@ -21,8 +21,8 @@ const ACTIONS_PER_TURN = 1024;
 const WAKEUP_LATENCY_NS = 80_000;
 
 /**
- * If a deadline is less than this far away, the clock polls with `setImmediate`. The alarm thread
- * is too slow for such short waits.
+ * Waits shorter than this are handled by polling with `setImmediate`, because the alarm thread
+ * wakes up too slowly.
  */
 const POLL_THRESHOLD_NS = 2 * WAKEUP_LATENCY_NS;
 

@@ -9,8 +9,7 @@ import type { Message } from "../../../robots/node/message.ts";
 export interface Envelope extends Message {
   readonly id: number;
   /**
-   * The line of JSON that the sender wrote, if available. It lets the message be forwarded without
-   * being serialized again.
+   * The sender's raw JSON line, if available. Avoids reserializing the message when forwarding it.
    */
   readonly line?: string;
   /**

@@ -16,8 +16,7 @@ export interface FaultEvent {
   /** Human-readable description. */
   readonly what: string;
   /**
-   * Links that a partition event blocks, as [sender, receiver] pairs. They replace those of the
-   * previous partition.
+   * Blocked links, as [sender, receiver] pairs. Each partition event replaces the previous list.
    */
   readonly cuts?: readonly BlockedLink[];
   /** Target nodes of `kill`, `restart`, `pause` and `resume`. */

@@ -30,8 +30,8 @@ export interface NetworkOptions {
 }
 
 /**
- * Routes messages between endpoints. Whether the n-th message on a link is delayed, dropped or
- * duplicated depends only on the seed.
+ * Routes messages between endpoints. Delays, drops and duplicates on each link are deterministic
+ * for a given seed.
  */
 export class Network {
   readonly faults: WorldFaults;
@@ -228,5 +228,5 @@ interface Link {
   sent: number;
 }
 
-/** A duplicate is delayed by up to this value plus twice the mean latency. */
+/** Base for the maximum delay of a duplicate. Twice the mean latency is added to this value. */
 const DUPLICATE_DELAY_MS = 10;

@@ -29,8 +29,7 @@ export function faultsOf({
 }
 
 /**
- * Returns an error message for the first fault rule that cannot be applied to the nodes under test,
- * or `undefined` if all rules are supported.
+ * Returns an error message for the first unsupported fault rule, or `undefined` if there is none.
  *
  * @param isVirtual Whether the nodes run in virtual time.
  */

@@ -1,5 +1,5 @@
 /**
- * Generates random partitions in the shapes used by Jepsen's nemesis, and one-way partitions.
+ * Generates random partitions: the standard Jepsen shapes, plus one-way partitions.
  *
  * @module
  */
@@ -27,8 +27,8 @@ const SPLITS: readonly Shape[] = ["isolate", "third", "halves"];
 const RING_MIN = 3;
 
 /**
- * Picks a random partition, which isolates one node, isolates a third of the nodes, splits the
- * cluster in half, or forms a ring of overlapping majorities.
+ * Picks a random partition type: one node isolated, a third of the nodes isolated, an even split,
+ * or a ring of overlapping majorities.
  */
 export function randomPartition(
   nodes: readonly string[],

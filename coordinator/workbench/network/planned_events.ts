@@ -41,7 +41,7 @@ function processFaults(
   { scheduled: planned, lifecycle }: WorldFaults,
 ): FaultEvent[] {
   const all = planned.flatMap((fault) => expandCrashLoop(fault, lifecycle));
-  // Skip faults that target a node that is already down or paused.
+  // Skip a fault if its target is already down or paused.
   const recoveredAtMs = nodes.map(() => 0);
   const effective = all
     .sort((a, b) => a.atMs - b.atMs)

@@ -1,6 +1,6 @@
 /**
- * Runs a node program that was loaded as a JavaScript module, using virtual time. A restarted node
- * has fresh state unless the program uses module-level variables.
+ * Runs a JavaScript module as a node program in virtual time. A restart resets all state except
+ * module-level variables.
  *
  * @module
  */
@@ -25,7 +25,7 @@ export interface ModuleHostOptions {
   readonly args: readonly string[];
   /** Called with each line that a node logs. */
   readonly log?: (node: string, line: string) => void;
-  /** Called with the name of a node before its code runs. */
+  /** Called just before a node's code runs. Receives the node's name. */
   readonly acting?: (node: string) => void;
 }
 
@@ -60,9 +60,7 @@ class ModuleHost implements NodeHost {
   readonly #options: ModuleHostOptions;
   readonly #events: HostEvents;
   readonly #instances = new Map<string, NodeInstance>();
-  /**
-   * Number of times each node has started, used to give it a new random stream after every restart.
-   */
+  /** Start count per node. Used to reseed the node's random generator on each restart. */
   readonly #startCounts = new Map<string, number>();
   /** Each node's disk, which survives restarts within the run. */
   readonly #disks = new Map<string, MemoryDisk>();

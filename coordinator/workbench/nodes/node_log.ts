@@ -12,10 +12,7 @@ import { LineReader } from "../../../robots/node/line_reader.ts";
 /** Number of lines included in a crash report. */
 const LAST_LINES_MAX = 20;
 
-/**
- * Number of bytes at the end of the log to keep for crash reports. This is about ten times the size
- * of a 20-line stack trace.
- */
+/** Size of the log tail kept for crash reports. Fits about ten 20-line stack traces. */
 const TAIL_BYTES = 16_384;
 
 /** Log size limit per node, so that a runaway program cannot fill the disk. */

@@ -32,8 +32,8 @@ export const BACKLOG_CHARACTERS_MAX = LINE_BYTES_MAX;
 const DRAIN_TIMEOUT_MS = 500;
 
 /**
- * Grace period before a closed stdin or stdout is reported, since the process is usually about to
- * exit.
+ * Grace period before reporting a closed stdin or stdout. A closed pipe usually means the process
+ * is about to exit.
  */
 const CLOSE_GRACE_MS = 500;
 

@@ -49,14 +49,14 @@ export class NodeSupervisor {
   readonly #killed = new Set<string>();
   readonly #paused = new Set<string>();
   readonly #crashed = new Set<string>();
-  /** Nodes that responded to a client that had already been closed after a timeout. */
+  /** Nodes that responded after the client had timed out and closed. */
   readonly #lateResponders = new Set<string>();
   /** Callbacks that abort pending `init` requests, by node. */
   readonly #pendingInits = new Map<string, (problem: string) => void>();
   /**
-   * Messages held back from each starting node until it produces its first output. Many programs
-   * handle messages concurrently. Without this buffer, a node could respond to a peer before it has
-   * learned its own ID from `init`.
+   * Per-node buffer of incoming messages, held until the starting node first writes output. Many
+   * programs handle messages concurrently and could otherwise respond to a peer before learning
+   * their own ID from `init`.
    */
   readonly #startupBuffers = new Map<string, Envelope[]>();
   #isPartitioned = false;
@@ -129,8 +129,7 @@ export class NodeSupervisor {
     switch (f) {
       case "cut":
       case "heal":
-        // Nothing to do if the partition comes from a fault plan rule, because the network's fault
-        // injector enforces it.
+        // Skip partitions from the fault plan. The network's fault injector enforces them.
         if (rule !== undefined) break;
         this.#options.network.partition(cuts);
         this.#isPartitioned = f === "cut";
@@ -198,9 +197,8 @@ export class NodeSupervisor {
   }
 
   /**
-   * Reports a response that was sent after its client had closed. Reporting stops once any node has
-   * been paused. A pause delays responses through no fault of the program, and Maelstrom never
-   * pauses nodes.
+   * Reports a response sent to a closed client. Does nothing once any node has been paused: the
+   * delay may not be the program's fault, and Maelstrom never pauses nodes.
    */
   #reportLateResponse(node: string, client: string): void {
     const { clock, onLateResponse } = this.#options;

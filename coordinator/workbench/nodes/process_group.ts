@@ -19,7 +19,7 @@ export const MARK_VARIABLE = "HEARSAY_NODE";
 const SCANS_MAX = 40;
 
 /**
- * Number of consecutive scans that must find no process. One is not enough, because a process's
+ * Number of consecutive empty process scans required. One is not enough, because a process's
  * environment is briefly unreadable during exec.
  */
 const EMPTY_SCANS = 2;

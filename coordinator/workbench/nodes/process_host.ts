@@ -23,8 +23,8 @@ import { Watchdog } from "./watchdog.ts";
 export const BAD_OUTPUT_MAX = 100;
 
 /**
- * Number of in-flight messages and timers at which backpressure starts. A normal run stays far
- * below this limit, which corresponds to a few hundred megabytes of small messages.
+ * Backpressure threshold for in-flight messages and timers. It corresponds to a few hundred
+ * megabytes of small messages. Normal runs stay far below it.
  */
 export const WAITING_MAX = 200_000;
 

@@ -11,7 +11,7 @@ import { type Html, html } from "../../ui/web/html.ts";
 import { formatTimestamp } from "../clock/clock.ts";
 
 /**
- * Maximum number of events listed per anomaly, and of anomalies listed per type. results.json has
+ * Limit on both the anomalies listed per type and the events listed per anomaly. results.json has
  * the full lists.
  */
 const LISTED_MAX = 200;

@@ -31,10 +31,7 @@ const MARKS = ["m-2 0h4m-2 -2v4", "m-2 -2h4v4h-4z", "m-2 2h4l-2 -4z", "m-2 -2l4 
 /** Marker for charts with a single operation type. Its short SVG path keeps the page small. */
 const DOT = "m-1.5 0h3";
 
-/**
- * Largest gap that a chart line may span, measured in time windows. Points that are farther apart
- * are not connected.
- */
+/** Maximum number of time windows between two connected points. Larger gaps break the line. */
 const GAP_WINDOWS_MAX = 1.5;
 
 /** Unit label of the latency charts. */
@@ -124,8 +121,8 @@ export function lineChart(
 }
 
 /**
- * Returns the CSS class of a chart line. Throughput lines are colored by outcome, and other lines
- * are colored by their index.
+ * Returns a chart line's CSS class. Throughput lines are colored by outcome, and all others by
+ * index.
  */
 function lineClass(name: string, i: number): string {
   const type = /(?:^| )(ok|fail|info)$/.exec(name)?.[1];

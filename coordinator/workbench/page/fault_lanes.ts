@@ -27,8 +27,8 @@ const NAME_MAX = 24;
 const ROWS_MAX = 4;
 
 /**
- * A bar that represents a fault above the chart. Nodes that were down during the same interval
- * share one bar.
+ * A fault, drawn as a bar above the chart. Nodes that were down during the same interval share one
+ * bar.
  */
 export interface Band {
   readonly span: FaultSpan;

@@ -23,7 +23,10 @@ export interface Filter {
   readonly verdict: string | undefined;
 }
 
-/** Style sheet of these pages. The server includes its hash in the Content Security Policy. */
+/**
+ * Style sheet for the pages that list stored runs. The server includes its hash in the Content
+ * Security Policy.
+ */
 export const STYLE: string =
   SHARED_STYLE + readFileSync(join(import.meta.dirname, "style.css"), "utf8");
 

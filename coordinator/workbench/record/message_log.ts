@@ -99,7 +99,8 @@ export function* readChunks(path: string): Generator<string> {
  * Parses events from the chunks of a log. Skips an unterminated last line left by an interrupted
  * writer.
  *
- * @param substring Restricts parsing to messages that contain this string, which is much faster.
+ * @param substring If set, only messages containing this string are parsed. This is much faster
+ *   than parsing all of them.
  */
 export function* readMessages(chunks: Iterable<string>, substring = ""): Generator<MessageEvent> {
   /**

@@ -60,10 +60,7 @@ export interface RunRecord {
   readonly crashes: readonly Crash[];
   readonly badOutput: readonly BadOutput[];
   readonly badResponses: readonly BadResponse[];
-  /**
-   * Responses sent to a client that had already closed. At most one is recorded per node between
-   * restarts.
-   */
+  /** Responses sent to closed clients. Only the first from each node process is recorded. */
   readonly lateResponses: readonly LateResponse[];
   readonly endedNs: number;
   /** Reason the run was aborted, such as a node failing to start or {@linkcode INTERRUPTED}. */

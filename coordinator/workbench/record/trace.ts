@@ -13,7 +13,7 @@ const RECEIVED = 2;
 const DUPLICATED = 3;
 const LOST: Readonly<Record<EnvelopeLossReason, number>> = { loss: 4, cut: 5, down: 6, gone: 7 };
 
-/** Times are converted to microseconds before hashing, so that about an hour fits in 32 bits. */
+/** Timestamps are hashed as microseconds, so 32 bits cover about an hour. */
 const NS_PER_US = 1000;
 
 export class TraceJournal implements NetworkJournal {

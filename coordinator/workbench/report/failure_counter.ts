@@ -1,7 +1,7 @@
 /**
  * Explains why the final value of a counter is wrong. Lists each node's acknowledged additions and
- * reads. If the counter is off by N, any additions of N and messages that contain N are listed as
- * likely causes.
+ * reads. If the counter is off by N, it also lists likely causes: additions of N, and messages that
+ * contain N.
  *
  * @module
  */
@@ -76,8 +76,7 @@ function additions(count: number): string {
 }
 
 /**
- * Lists the additions and messages that would explain the wrong counter value if they had been lost
- * or duplicated.
+ * Lists the additions and messages whose loss or duplication would explain the wrong counter value.
  */
 function suspects(context: CounterContext, acknowledged: readonly Operation[]): string[] {
   const { read, record, messages } = context;

@@ -166,8 +166,8 @@ function detailsOf(problem: Anomaly, context: ReportContext, messages?: MessageL
 const COUNTER_ANOMALIES: readonly string[] = ["final-read", "diverged"];
 
 /**
- * Describes the faults that affected the nodes involved, from the start of the first operation to
- * the end of the last.
+ * Describes the faults that affected the operations' nodes. Covers the period from the first
+ * invocation to the last completion.
  */
 function faultLines(involved: readonly Operation[], record: RunRecord): string[] {
   const nodes = involved.map((operation) => record.nodeOf.get(operation.process) ?? "");

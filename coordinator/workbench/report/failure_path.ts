@@ -20,11 +20,11 @@ export interface Receipt {
   readonly node: string;
   readonly from: string;
   readonly atNs: number;
-  /** Every time at which the node received the value, from any sender. */
+  /** Arrival times of the value at this node, from all senders. */
   readonly arrivalsNs: readonly number[];
 }
 
-/** Counts the messages that carried the traced value from one node to another. */
+/** Per-link counts of the messages that carried the traced value. */
 export interface LinkTraffic {
   readonly from: string;
   readonly to: string;
@@ -43,8 +43,8 @@ export interface Loss {
 
 export interface ValuePath {
   /**
-   * The first time that each node or service received the value, in chronological order. Nodes that
-   * received it from a client come first.
+   * When each node or service first received the value, in chronological order. Nodes that received
+   * it from a client come first.
    */
   readonly learned: readonly Receipt[];
   readonly legs: readonly LinkTraffic[];

@@ -16,7 +16,7 @@ import type { Operation } from "../checkers/history.ts";
 export const DIAGRAM_COLUMNS = 100;
 /** Maximum number of operations drawn, to keep the diagram readable. */
 const OPERATIONS_MAX = 12;
-/** Minimum length to which labels are truncated when the diagram is too wide. */
+/** Minimum label length after truncation. */
 const LABEL_LENGTH_MIN = 6;
 const LABEL_LENGTH_MAX = 60;
 

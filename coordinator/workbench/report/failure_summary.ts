@@ -153,8 +153,8 @@ function badResponses({
 }
 
 /**
- * Returns a warning if a node responded after its client had closed, because that would break the
- * run under Maelstrom. The warning is omitted if the response is already reported as a problem.
+ * Returns a warning if a node responded to a closed client, which would break a Maelstrom run.
+ * Skips responses already reported as problems.
  */
 function lateResponse({ record, problems }: TestOutcome): string | undefined {
   const [first] = record.lateResponses;

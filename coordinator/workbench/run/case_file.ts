@@ -1,5 +1,5 @@
 /**
- * Schema of case.json, which contains everything needed to replay a failure with the same module.
+ * Schema of case.json. Together with the node module, this file is enough to replay a failure.
  *
  * @module
  */

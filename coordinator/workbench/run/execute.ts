@@ -47,8 +47,7 @@ const REPORTS_MAX = 1000;
 const FLOOD_MESSAGES = 1_000_000;
 
 /**
- * Operations and faults recorded from an earlier run, replayed instead of being generated from the
- * plan.
+ * Operations and faults recorded from an earlier run. They are replayed in place of generated ones.
  */
 export interface Script {
   readonly operations: readonly ScriptedInvocation[];
@@ -169,8 +168,7 @@ class TestRun {
       endedNs: this.#options.clock.nowNs(),
       ...(this.#abortReason === undefined ? {} : { abortReason: this.#abortReason }),
     };
-    // Leave out the faults that the fault plan injected, because the plan injects them again during
-    // a replay.
+    // Omit faults that came from the fault plan, since a replay injects them again.
     const faultEvents = this.#faultEvents.filter(({ rule }) => rule === undefined);
     return { record, script: { operations: this.#invocations, faultEvents } };
   }
@@ -274,10 +272,7 @@ class TestRun {
     this.#phase = undefined;
   }
 
-  /**
-   * Creates a network observer that aborts the run if the nodes send so many messages that memory
-   * could run out.
-   */
+  /** Creates a network observer that aborts the run before a message flood exhausts memory. */
   #floodDetector(): NetworkJournal {
     let second = 0;
     let messages = 0;

@@ -98,9 +98,7 @@ function* trialsFrom(best: () => FailedCase): Trials<TestCase> {
   yield withPlan({ delivery: "exact" });
 }
 
-/**
- * Tries shorter time limits, starting with one that ends the test right after its last operation.
- */
+/** Tries shorter time limits. The first attempt ends the test right after its last operation. */
 function* endEarlier(best: () => FailedCase): Trials<TestCase> {
   const { plan, script } = best().case;
   const lastNs = Math.max(0, ...script.operations.map(({ atNs }) => atNs));

@@ -87,8 +87,8 @@ function merge(from: Replica, to: Replica): void {
   for (const key of differing) {
     const remote = from.entries.get(key);
     const local = to.entries.get(key);
-    // Skip the key if `to` has the newer entry. The key stays in the set of differences, so a later
-    // merge can copy the entry back to `from`.
+    // Skip the key if the target has the newer entry. The key stays marked as different, so a later
+    // merge can copy the entry back to the source.
     if (remote === undefined || (local !== undefined && local.at > remote.at)) continue;
     if (local !== remote) {
       to.entries.set(key, remote);

@@ -30,7 +30,7 @@ export class LogClient implements Client {
   /** Result of the last `list_committed_offsets`. */
   #committed: ReadonlyMap<string, JsonNumber> = new Map();
 
-  /** @param known Highest offset per key seen by any client. This client updates the map. */
+  /** @param known Each key's highest observed offset, shared by all clients. Updated in place. */
   constructor(judgement: CheckMode, known: Map<string, JsonNumber>) {
     this.#known = known;
     this.#strict = judgement === "strict";
@@ -99,7 +99,9 @@ export class LogClient implements Client {
     const [step] = isList(value) ? value : [];
     const [f, key, message] = isList(step) ? step : [];
     if (f !== "send" || typeof key !== "string" || message === undefined)
-      throw new RangeError(`send value must be [["send", key, message]], got ${quote(value)}`);
+      throw new RangeError(
+        `the value of a send operation must be [["send", key, message]], got ${quote(value)}`,
+      );
     const { offset } = validateResponse(yield { type: f, key, msg: message }, "send_ok", {
       offset: integer,
     });

@@ -15,7 +15,7 @@ import { mergeOffsets, observedOffsets } from "./kafka_offsets.ts";
 import type { ClientOffsets } from "./kafka_offsets.ts";
 import { listCommitted } from "./kafka_source.ts";
 
-/** Mean interval between a thread's polls, which gives new messages time to replicate. */
+/** Mean poll interval per thread. The pause gives new messages time to replicate. */
 const POLL_INTERVAL_NS = 200 * NS_PER_MS;
 
 /** Polling state of one thread. */
@@ -37,7 +37,7 @@ export class FinalPolls implements OperationGenerator {
   readonly #threads = new Map<number, Progress>();
   readonly #byProcess = new Map<number, Progress>();
 
-  /** @param target For each key, the offset up to which every client thread must poll. */
+  /** @param target Per-key offsets that every client thread must reach. */
   constructor(target: ClientOffsets, judgement: CheckMode) {
     this.#strict = judgement === "strict";
     this.#target = target;

@@ -1,6 +1,6 @@
 /**
- * Measures consumer lag, which is the age of the oldest message that a client has still not read
- * after a poll. Lag is reported but does not affect the verdict.
+ * Measures consumer lag: the age of a client's oldest unread message after each poll. Lag is
+ * reported but does not affect the verdict.
  *
  * @module
  */
@@ -23,10 +23,7 @@ interface Watermark {
   readonly atNs: number;
 }
 
-/**
- * Returns the largest consumer lag in the history. If several polls have that lag, the earliest is
- * reported.
- */
+/** Returns the largest consumer lag in the history. Ties go to the earliest poll. */
 export function worstLag(history: readonly HistoryEvent[]): Lag | undefined {
   const watermarks = watermarksOf(history);
   const assignments = new Map<number, Map<string, JsonNumber>>();
@@ -70,7 +67,7 @@ function watermarksOf(history: readonly HistoryEvent[]): ReadonlyMap<string, rea
   return watermarks;
 }
 
-/** Returns the time at which the log was first known to extend past `offset`. */
+/** Returns when the log was first seen to extend past `offset`. */
 function passedNs(watermarks: readonly Watermark[], offset: JsonNumber): number {
   let [low, high] = [0, watermarks.length];
   while (low < high) {

@@ -10,10 +10,7 @@ import { isList, isRecord } from "../checkers/json_values.ts";
 /** Highest offset per key. */
 export type ClientOffsets = ReadonlyMap<string, JsonNumber>;
 
-/**
- * Returns, for each key, the highest offset that a successful operation wrote and the highest that
- * it read.
- */
+/** Returns a successful operation's highest written and highest read offsets, by key. */
 export function observedOffsets({ type, f, value }: HistoryEvent): {
   sent: ClientOffsets;
   polled: ClientOffsets;

@@ -20,18 +20,15 @@ import type { MicroOperation } from "./transactions.ts";
 const OPERATIONS_PER_ASSIGN = 64;
 
 /**
- * On average, one in this many `assign` operations gives the client every key that has unread
- * messages.
+ * Mean number of `assign` operations per catch-up. A catch-up assigns the client every key with
+ * unread messages.
  */
 const ASSIGNS_PER_CATCH_UP = 3;
 
 /** Mean time between crashes of each client. */
 const CRASH_INTERVAL_NS = 30 * NS_PER_S;
 
-/**
- * Mean number of operations between two `list_committed_offsets` requests, which are generated only
- * in strict mode.
- */
+/** Mean number of operations between `list_committed_offsets` requests. Strict mode only. */
 const OPERATIONS_PER_LISTING = 64;
 const LISTED_KEYS_MAX = 32;
 
@@ -53,7 +50,7 @@ export class LogSource implements OperationGenerator {
   readonly #known: ClientOffsets;
   /** Highest offset written to each key that still has unread messages. */
   readonly #sent = new Map<string, JsonNumber>();
-  /** Highest offset read from each key that still has unread messages. */
+  /** Highest offset read per key. Includes only keys with unread messages. */
   readonly #polled = new Map<string, JsonNumber>();
   readonly #pendingWork = new Map<number, PendingWork>();
   readonly #threadOf = new Map<number, number>();
@@ -92,8 +89,8 @@ export class LogSource implements OperationGenerator {
   }
 
   /**
-   * Generates the next operation in strict mode, in which a client fetches the committed offsets
-   * before each `assign` and commits its offsets after each poll.
+   * Generates the next operation for strict mode. Clients fetch committed offsets before each
+   * `assign` and commit after each poll.
    */
   #nextStrict(worker: Worker, random: Random): Invocation {
     const pending = this.#pendingWorkOf(worker);
@@ -137,7 +134,9 @@ export class LogSource implements OperationGenerator {
     return isDue;
   }
 
-  /** Returns the worker's pending work. A new process does not inherit its predecessor's work. */
+  /**
+   * Returns the worker's pending work, which is reset when the worker starts a new client process.
+   */
   #pendingWorkOf({ thread, process: client }: Worker): PendingWork {
     const before = this.#pendingWork.get(thread);
     if (before?.process === client) return before;

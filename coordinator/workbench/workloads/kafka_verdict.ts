@@ -94,8 +94,8 @@ function problemOf(
 }
 
 /**
- * Converts an anomaly to its results.json format. For the `unseen` anomaly, it counts and lists the
- * messages of each key, using only the findings that the checker kept for display.
+ * Converts an anomaly to the results.json format. For `unseen`, the per-key counts and message
+ * lists cover only the findings in `shown`.
  */
 function anomalyToJson(
   name: string,
@@ -116,7 +116,7 @@ function anomalyToJson(
   return { count, errs };
 }
 
-/** Returns the distinct errors of the `send` and `poll` operations whose outcome is unknown. */
+/** Returns the distinct errors from indeterminate `send` and `poll` operations. */
 function causesOf(history: readonly HistoryEvent[]): Json[] {
   const causes = new Map<number | string, Json>();
   for (const { type, f, error } of history)

@@ -49,8 +49,8 @@ const TIMEOUT_LATENCY_FACTOR = 10;
 const VALUE_COUNT = 5;
 
 /**
- * Maximum number of client processes that may use one key. Each process leaves at most one
- * operation with an unknown outcome, so this bounds the cost of checking a key.
+ * Maximum number of client processes per key. Each process leaves at most one indeterminate
+ * operation, so this bounds the cost of checking a key.
  */
 const PROCESSES_PER_KEY_MAX = 20;
 
@@ -62,10 +62,9 @@ interface Group {
 }
 
 /**
- * Generates operations like jepsen.tests.linearizable-register. Client threads are split into
- * groups of two threads per node, and each group works on one key. Half of a group's threads
- * perform `read`, and the other half perform `write` and `cas`. If the last group is smaller, its
- * threads perform all three operations.
+ * Generates operations like jepsen.tests.linearizable-register. With n nodes, each key is assigned
+ * a group of 2n client threads. Half of them perform `read`; the rest perform `write` and `cas`. If
+ * the last group is smaller, its threads perform all three operations.
  */
 class RegisterSource implements OperationGenerator {
   readonly #nodes: number;
@@ -114,7 +113,9 @@ class RegisterSource implements OperationGenerator {
 class RegisterClient implements Client {
   *perform({ f, value }: Invocation): ClientProtocol {
     if (!isList(value) || value.length !== 2)
-      throw new RangeError(`${f} value must be [key, value], got ${stringifyJson(value)}`);
+      throw new RangeError(
+        `the value of a ${f} operation must be a [key, value] pair, got ${stringifyJson(value)}`,
+      );
     const [key, argument] = [value[0]!, value[1]!];
     switch (f) {
       case "read": {

@@ -12,10 +12,7 @@ import { quote } from "../../../robots/engine/format.ts";
 
 /** A schema violation. */
 export interface SchemaViolation {
-  /**
-   * Path to the invalid part of the value, such as `.k[3]`, or an empty string if the value as a
-   * whole is invalid.
-   */
+  /** Path to the invalid part of the value, such as `.k[3]`. Empty for the root. */
   readonly path: string;
   /** Description of the expected value, such as `an integer`. */
   readonly required: string;

@@ -154,9 +154,7 @@ function violationProblems(history: readonly HistoryEvent[], violation: SetViola
   return limitProblems(kind, count, all);
 }
 
-/**
- * Returns the history index of the previous successful read by the client that produced event `at`.
- */
+/** Given a history index, returns the index of the same client's previous successful read. */
 function lastReadBefore(history: readonly HistoryEvent[], at: number): number {
   const reader = history[at]!.process;
   return history.findLastIndex(

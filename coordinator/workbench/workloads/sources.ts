@@ -6,7 +6,7 @@
 import { type Random, randomBelow } from "../../../robots/engine/random.ts";
 import type { Invocation, OperationGenerator } from "../workload.ts";
 
-/** Generates the next operation of one type. */
+/** Generates operations of a single type. */
 export type InvocationFactory = (random: Random) => Invocation;
 
 /** Generates an endless, uniformly random mix of operation types. */

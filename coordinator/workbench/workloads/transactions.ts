@@ -47,9 +47,9 @@ export interface GeneratorLimits {
 }
 
 /**
- * Generates transactions of 1 to `maxLength` steps, about half of which are reads. Keys are drawn
- * from a pool in which each key is twice as likely to be chosen as the one before it. A key is
- * replaced when it reaches its write limit.
+ * Generates transactions of 1 to `maxLength` steps. About half of the steps are reads. Keys are
+ * drawn from a pool with exponential (base 2) weights, and a key is replaced when it reaches its
+ * write limit.
  */
 export class TransactionGenerator {
   readonly #write: WriteName;
@@ -86,9 +86,7 @@ export class TransactionGenerator {
     return [this.#write, this.#keys[at]!, ++this.#written[at]!];
   }
 
-  /**
-   * Samples a key index from a truncated geometric distribution, counting back from the last key.
-   */
+  /** Samples a key index from a truncated geometric distribution that favors the last keys. */
   #sampleKeyIndex(random: Random): number {
     const count = this.#keys.length;
     const behind = Math.floor(-Math.log2(1 - random() * (1 - 2 ** -count)));
@@ -162,9 +160,8 @@ function stepSchema(write: WriteName, read: ReadSchema): ResponseSchema {
 }
 
 /**
- * If the check did not pass, adds a note when a response lists different transaction steps than its
- * request. Maelstrom compatibility mode accepts such responses, but they often prevent the checker
- * from reaching a verdict.
+ * Adds a note to a failed or inconclusive result if a response's transaction steps differ from the
+ * request's. Compatibility mode accepts such responses, but they often prevent a verdict.
  */
 export function withStepMismatch(
   result: WorkloadResult,
@@ -289,7 +286,7 @@ function toElleNames(models: readonly ConsistencyModel[]): string[] {
     .toSorted();
 }
 
-/** Maximum number of transactions whose history positions are listed, to limit line length. */
+/** Maximum number of transaction positions to list. Keeps the line short. */
 const POSITIONS_MAX = 8;
 
 function problemOf(anomaly: string, { sentence, transactions }: AnomalyCase): Anomaly {

@@ -1,5 +1,5 @@
 /**
- * The `txn-list-append` workload: transactions that read and append to lists.
+ * The `txn-list-append` workload: transactions made of list reads and appends.
  *
  * @module
  */

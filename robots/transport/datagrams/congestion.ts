@@ -7,12 +7,12 @@
 
 /** Retransmission settings. */
 export interface RetryOptions {
-  /** Timeout used until a round-trip time has been measured, in milliseconds. @default 100 */
+  /** Initial timeout in milliseconds, used until the first RTT sample. @default 100 */
   readonly firstTimeoutMs?: number;
   /** Maximum timeout in milliseconds. The timeout doubles with each retry. @default 8000 */
   readonly timeoutMsMax?: number;
   /**
-   * Minimum timeout in milliseconds, which allows for scheduling delays on a busy peer.
+   * Minimum timeout in milliseconds. The lower bound allows for scheduling delays on a busy peer.
    *
    * @default 20 (100 for HTTP)
    */
@@ -34,7 +34,7 @@ const WINDOW_INITIAL = 32;
 /** Minimum congestion window, so that random packet loss cannot stall the link. */
 const WINDOW_MIN = 16;
 
-/** Factor by which the window is multiplied after a loss. */
+/** Multiplicative decrease factor applied to the congestion window after a loss. */
 const WINDOW_DECREASE_FACTOR = 0.7;
 
 export class CongestionControl {
@@ -73,7 +73,7 @@ export class CongestionControl {
     this.#smoothedMs += (tripMs - this.#smoothedMs) / 8;
   }
 
-  /** Grows the window after `count` datagrams are acknowledged. */
+  /** Grows the congestion window. `count` is the number of newly acknowledged datagrams. */
   grow(count: number): void {
     this.#window += this.#window < this.#threshold ? count : count / this.#window;
   }

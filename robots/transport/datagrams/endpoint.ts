@@ -46,7 +46,7 @@ interface Peer {
   readonly id: RobotId;
   readonly link: Link;
   generation: string | undefined;
-  /** The address that the peer's datagrams most recently came from. */
+  /** Source address of the peer's most recent datagram. */
   address: string;
   /** The peer's address as reported by other nodes. */
   hint: string;
@@ -108,8 +108,8 @@ export class Endpoint {
   }
 
   /**
-   * Records the address that other nodes report for a peer, and starts a handshake if the address
-   * has changed.
+   * Records a peer's address as reported by other nodes. Starts a handshake if the address has
+   * changed.
    */
   setAddress(id: RobotId, address: string): void {
     if (id === this.#options.self) return;

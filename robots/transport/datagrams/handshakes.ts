@@ -26,9 +26,7 @@ import {
 /** Maximum number of half-open handshakes. */
 const HALF_OPEN_MAX = 1024;
 
-/**
- * Once this many handshakes are pending, datagrams from unknown senders no longer start new ones.
- */
+/** Limit on pending handshakes. At the limit, unknown senders cannot trigger new handshakes. */
 const PENDING_MAX = 256;
 
 /**
@@ -148,8 +146,8 @@ export class Handshakes {
   #open(datagram: Uint8Array, address: string): [Session, Uint8Array] | undefined {
     const session = this.#sessions.get(tokenOf(datagram));
     if (session === undefined || !this.#options.keys.all.includes(session.key)) {
-      // Start a new handshake, because the sender may be using a session that no longer exists.
-      // Sessions are lost when this node restarts or their key is removed.
+      // Start a new handshake, because the sender may be using a stale session. A session is lost
+      // when its key is removed or this node restarts.
       const addresses = [address];
       const hasCapacity = this.#pending.size < PENDING_MAX;
       if (hasCapacity && !this.isConnecting(address))

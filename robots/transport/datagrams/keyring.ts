@@ -97,7 +97,7 @@ export class Keyring {
     this.#set(keys.map((key) => this.#findOrCreate(key)));
   }
 
-  /** Returns the installed key that matches `key`, or creates a key object if none matches. */
+  /** Returns the installed key for the given secret, creating a key object if there is none. */
   #findOrCreate(key: ClusterSecret): ClusterKey {
     if (!this.first.isEncrypted)
       throw new InvalidValueError("cannot change keys: the node was started without encryption");

@@ -15,8 +15,8 @@ import { CONTENT_BYTES_MAX, UNRELIABLE, readSegment, writeSegment } from "./segm
 const ACK_DELAY_MS = 5;
 
 /**
- * Once this many received segments are unacknowledged, an acknowledgment is sent immediately so
- * that the sender does not stall.
+ * Number of unacknowledged segments that triggers an immediate acknowledgment, so the sender does
+ * not stall.
  */
 const ACK_AFTER_SEGMENTS = 8;
 
@@ -26,7 +26,7 @@ const BURST_MAX = 32;
 /** Delay between two bursts of datagrams. */
 const BURST_PAUSE_MS = 1;
 
-/** Size of the send queue above which backpressure is applied. */
+/** Send queue size that triggers backpressure. */
 const HIGH_WATER_MARK_BYTES = 256 * 1024;
 
 /**
@@ -217,9 +217,7 @@ export class Link {
     this.#wakeBy(sent === BURST_MAX ? nowMs + BURST_PAUSE_MS : nextMs);
   };
 
-  /**
-   * Begins a new datagram, which acknowledges any segments received since the last acknowledgment.
-   */
+  /** Starts a new datagram and piggybacks any pending acknowledgments. */
   #startDatagram(): ByteWriter {
     const content = new ByteWriter(CONTENT_BYTES_MAX + 100);
     if (this.#unacknowledgedCount === 0) return content.number(0);

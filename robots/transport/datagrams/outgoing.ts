@@ -11,14 +11,14 @@ import { REPLAY_WINDOW_SIZE } from "./replay_window.ts";
 import { CONTENT_BYTES_MAX, ZSTD, PACKED, PART, type Segment } from "./segment.ts";
 
 /**
- * Maximum size of each peer's send queue, enough for about 30 of the largest messages. Further
- * messages are dropped.
+ * Maximum size of each peer's send queue: about 30 maximum-size messages. Messages are dropped when
+ * the queue is full.
  */
 const WAITING_BYTES_MAX = 4 * 1024 * 1024;
 
 /**
- * Fast retransmit threshold. An unacknowledged segment is presumed lost once the peer acknowledges
- * a segment sent at least this many transmissions later. The margin allows for reordering.
+ * Fast retransmit threshold. A segment is presumed lost when the highest acknowledged transmission
+ * is at least this far ahead of it. The margin tolerates reordering.
  */
 const FAST_RETRANSMIT_THRESHOLD = 3;
 
@@ -26,8 +26,8 @@ const FAST_RETRANSMIT_THRESHOLD = 3;
 const PAUSE_AFTER_ATTEMPTS = 4;
 
 /**
- * Maximum number of messages for which compression is skipped after it repeatedly fails to save
- * space.
+ * Cap on the compression backoff: the number of messages sent uncompressed after compression
+ * repeatedly fails to save space.
  */
 const COMPRESSION_SKIPS_MAX = 63;
 
@@ -102,9 +102,7 @@ export class Outgoing {
     return this.#overdueAtMs;
   }
 
-  /**
-   * The largest number of times that any one segment has timed out since the peer last responded.
-   */
+  /** Highest per-segment timeout count since the peer last responded. */
   get failedAttempts(): number {
     return this.#failedAttempts;
   }
@@ -289,8 +287,8 @@ export class Outgoing {
   }
 
   /**
-   * Compresses `message` if doing so reduces the number of datagrams. Compression is attempted less
-   * and less often while the data is incompressible.
+   * Compresses `message` if that reduces the number of datagrams. Backs off while the data is
+   * incompressible.
    */
   #tryCompress(message: Uint8Array): Uint8Array | undefined {
     this.#compressionSkips -= 1;

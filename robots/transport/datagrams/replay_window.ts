@@ -12,7 +12,7 @@
 export const REPLAY_WINDOW_SIZE = 384;
 
 export class ReplayWindow {
-  /** Ring buffer of flags that mark which sequence numbers have been received. */
+  /** Ring buffer of flags marking received sequence numbers. */
   readonly #seen = new Uint8Array(REPLAY_WINDOW_SIZE);
   #floor = 0;
   #end = 0;
@@ -48,8 +48,8 @@ export class ReplayWindow {
   }
 
   /**
-   * Returns a bitmap of the received sequence numbers from the start of the window, least
-   * significant bit first.
+   * Returns a bitmap of the received sequence numbers. The least significant bit corresponds to the
+   * start of the window.
    */
   bits(): Uint8Array {
     const bits = new Uint8Array(Math.ceil((this.#end - this.#floor) / 8));

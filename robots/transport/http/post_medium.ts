@@ -30,7 +30,7 @@ const LINGER_MS = 250;
 /** Maximum number of per-address outboxes, well above the number of peers that a node tracks. */
 const OUTBOXES_MAX = 10_000;
 
-/** Maximum address length. Addresses are included in every membership update. */
+/** Maximum address length. Kept small because every membership update includes addresses. */
 const ADDRESS_LENGTH_MAX = 256;
 
 /**
@@ -52,7 +52,7 @@ export class PostMedium implements DatagramMedium {
   readonly #agents: { readonly http: HttpAgent; readonly https: HttpsAgent };
   readonly #routes = new Routes();
   readonly #outboxes = new Map<string, Outbox>();
-  /** Backoff state of HTTP servers that responded but are not hearsay peers, keyed by address. */
+  /** Per-address backoff state for HTTP servers that turned out not to be hearsay peers. */
   readonly #backoffs = new Map<string, { readonly pauseMs: number; readonly endMs: number }>();
   /** The response currently being built, and the requester's address. */
   #reply: { readonly address: string; readonly datagrams: Uint8Array[] } | undefined;

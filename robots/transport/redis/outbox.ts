@@ -7,7 +7,7 @@
 import type { LossReason, MessageLabel } from "../transport.ts";
 
 /**
- * Maximum number of batches in flight. Allowing two lets one be in transit while the server
+ * Maximum number of batches in flight. With two, one batch can be in transit while the server
  * processes the other.
  */
 const BATCHES_IN_FLIGHT_MAX = 2;

@@ -31,7 +31,7 @@ export { TransportClosedError } from "../transport.ts";
 
 const { Batch } = hearsay.v1;
 
-/** Default inbox capacity in stream entries. */
+/** Default maximum number of stream entries per inbox. */
 export const INBOX_ENTRIES_MAX_DEFAULT = 1024;
 
 /**
@@ -46,12 +46,12 @@ const ENTRY_MESSAGES_MAX = 64;
  */
 const ENTRY_BYTES_MAX = MESSAGE_BYTES_MAX;
 
-/** Estimated number of bytes that encoding adds to each stream entry. */
+/** Estimated encoding overhead per stream entry. */
 const ENTRY_OVERHEAD_BYTES = 128;
 /** Estimated number of bytes needed to encode each message's length, kind and ID. */
 const MESSAGE_OVERHEAD_BYTES = 48;
 
-/** Maximum number of bytes of a malformed entry kept for diagnosis. */
+/** Maximum number of bytes to keep from a malformed entry for debugging. */
 const EVIDENCE_BYTES_MAX = 4096;
 
 /**
@@ -89,7 +89,11 @@ export interface RedisStreamsOptions {
   readonly blocking: Redis;
   /** Returns the key of a robot's inbox stream. */
   readonly inboxKey: (robot: RobotId) => string;
-  /** Inbox capacity in stream entries. Entries sent to a full inbox are dropped. @default 1024 */
+  /**
+   * Maximum number of stream entries per inbox. Entries sent to a full inbox are dropped.
+   *
+   * @default 1024
+   */
   readonly inboxEntriesMax?: number;
   /** Whether several messages may be packed into one stream entry. @default true */
   readonly packing?: boolean;

@@ -1,6 +1,6 @@
 /**
- * Exposes a raw UDP socket as an unreliable transport, so that the fault layer can be inserted
- * between the socket and the reliability protocol.
+ * Exposes a raw UDP socket as an unreliable transport, so that faults can be injected below the
+ * reliability layer.
  *
  * @module
  */

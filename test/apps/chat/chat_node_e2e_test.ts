@@ -32,7 +32,7 @@ const messagesOf = (node: ChatNode): string[] =>
     .view()
     .rows.flatMap((row) => ("event" in row && "text" in row.event ? [row.event.text] : []));
 
-it("reports a moderator failure and sends the queued messages after restarting the moderator", async () => {
+it("reports a moderator crash, restarts the moderator and sends the queued messages", async () => {
   const notices: string[] = [];
   let starts = 0;
   const moderator = () => {
@@ -54,7 +54,7 @@ it("reports a moderator failure and sends the queued messages after restarting t
   expect(notices).toEqual(["moderation worker failed, restarting: moderator crashed"]);
 });
 
-it("rejects a message that fails on every attempt and processes the next one", async () => {
+it("rejects a message that crashes the moderator, then processes later messages", async () => {
   const node = await open({
     moderator: () => ({
       check(text) {
@@ -70,7 +70,7 @@ it("rejects a message that fails on every attempt and processes the next one", a
   expect((await node.execute({ kind: "say", text: "water" })).kind).toBe("accepted");
 });
 
-it("rejects messages when the queue is full and delivers all accepted ones", async () => {
+it("rejects new messages when the queue is full, without losing queued messages", async () => {
   const node = await open();
   const texts = Array.from({ length: 1500 }, (_, i) => `message ${i}`);
   const decisions = await Promise.all(texts.map((text) => node.execute({ kind: "say", text })));
@@ -114,7 +114,7 @@ it("converges over Redis Streams despite message loss and duplication", async ()
   expect(labels.sort()).toEqual(["alice", "alice#", "alice#"]);
 });
 
-it("does not let a new participant with a slow clock take over a name that is in use", async () => {
+it("a newcomer with a slow clock cannot steal an existing name", async () => {
   const chat = overRedis(redisUrl, freshRun());
   const first = await open({ open: chat });
   const late = await open({ open: chat });
@@ -123,7 +123,7 @@ it("does not let a new participant with a slow clock take over a name that is in
   expect(joined?.seen).toEqual({ [first.chat.author]: 1 });
 });
 
-it("restores identity and history after a restart and shares the history with new peers", async () => {
+it("restores identity and history on restart and serves the history to peers", async () => {
   const dir = tempDirectory();
   const first = await open({ dir });
   await first.execute({ kind: "say", text: "remember" });

@@ -1,12 +1,9 @@
-/**
- * Tests that when several lines are pasted into the chat at once, the output of all of them stays
- * visible.
- */
+/** Tests that a multiline paste keeps every command's output visible. */
 import { expect, it } from "vitest";
 
 import { CommandOutput } from "../../../apps/chat/command_output.ts";
 
-it("shows the output of all pasted lines until the user types another line", () => {
+it("accumulates output from pasted commands and clears it on the next input", () => {
   const output = new CommandOutput();
   output.add(["refused"], 5000);
   output.add([], 5010);

@@ -69,7 +69,7 @@ it("shows the correct send time when the logical clock or the wall clock is ahea
   expect(times).toEqual(["17:05:09", "17:05:09"]);
 });
 
-it("labels the transcript 'provisional' while events are arriving and 'stable' once they stop", () => {
+it("changes the transcript's label from 'provisional' to 'stable' once events stop arriving", () => {
   const events: ChatEvent[] = [{ ...ANN, kind: "joined", seq: 1, name: "ann" }];
   expect(screen(events)).toContain(" provisional: recently updated");
   expect(screen(events, 10_000)).toContain(" stable: no known gaps");
@@ -97,7 +97,7 @@ it("lists a lagging peer in the status line only while it is reachable", () => {
   expect(status(false)).toContain("bob (unreachable, missing 1)");
 });
 
-it("truncates command output that does not fit and shows the remaining line count", () => {
+it("truncates long command output and shows how many lines are hidden", () => {
   const notes = ["one", "two", "three", "four", "five", "six"];
   const lines = screen([], 0, { notes });
   expect(lines.slice(3, 7)).toEqual([

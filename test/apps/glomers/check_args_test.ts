@@ -33,7 +33,7 @@ describe("checkArgs", () => {
     expect(outcome).toEqual({ kind: "accepted" });
   });
 
-  it("does not deliver messages or fire timers while validating a program's arguments", () => {
+  it("argument validation delivers no messages and fires no timers", () => {
     let hasFired = false;
     const outcome = checkArgs(
       (node) => {

@@ -58,7 +58,7 @@ describe("counter workloads", () => {
     ["g-counter", gCounter],
     ["pn-counter", pnCounter],
   ] as const)(
-    "%s loses no increments on a reliable network when diskless nodes are killed",
+    "%s loses no increments when diskless nodes are killed on a lossless network",
     async (workload, program) => {
       for (const seed of SEEDS) {
         const { outcome } = await runDiskless(program, { workload, ...KILLS_AND_PAUSES, seed });
@@ -113,7 +113,7 @@ describe("counter request handling", () => {
     ["g-counter", gCounter, Number.MAX_SAFE_INTEGER],
     ["pn-counter", pnCounter, 2 ** 52 - 1],
     ["pn-counter", pnCounter, -(2 ** 52 - 1)],
-  ])("%s rejects a delta that would overflow", (_, program, limit) => {
+  ])("%s rejects a delta that would overflow the counter", (_, program, limit) => {
     const node = startInitializedNode(program);
     const responseTo = (body: { type: string; delta?: number }) => {
       node.receive({ ...body, msg_id: 1 });

@@ -1,6 +1,5 @@
 /**
- * Helpers for testing restarts with disks that keep their data, lose it (as under Maelstrom), or
- * fail.
+ * Disk fixtures for restart tests: persistent, volatile (as under Maelstrom) and failing.
  *
  * @module
  */

@@ -18,7 +18,7 @@ interface Case {
   readonly program: NodeProgram;
   /** A client write request. */
   readonly write: Body;
-  /** A peer's message that replicates a write other than `write`. */
+  /** A replication message that carries a different write from a peer. */
   readonly news: Body;
   /** Expected result of a read after the client's write and the peer's write have been applied. */
   readonly both: unknown;
@@ -81,7 +81,7 @@ function types(node: NodeHarness): string[] {
 
 describe("a restarted node", () => {
   it.each(EACH)(
-    "recovers every acknowledged or previously read write after a restart: %s",
+    "a restart preserves every write that was acknowledged or returned by a read: %s",
     (_, { program, write, news, both }) => {
       const disk = new MemoryDisk();
       const first = startOnDisk(program, disk);
@@ -135,15 +135,12 @@ describe("a node whose disk is full", () => {
     expect(types(node)).toEqual([]);
   });
 
-  it.each(EACH)(
-    "crashes rather than serve a peer's update that it could not persist: %s",
-    (_, { program, news }) => {
-      const node = startOnDisk(program, new FullDisk());
-      node.receive(news, "n2");
-      expect(readBy(node)).toBeUndefined();
-      expect(String(node.errors)).toBe("Error: no space left on device");
-    },
-  );
+  it.each(EACH)("crashes if it cannot persist a peer's update: %s", (_, { program, news }) => {
+    const node = startOnDisk(program, new FullDisk());
+    node.receive(news, "n2");
+    expect(readBy(node)).toBeUndefined();
+    expect(String(node.errors)).toBe("Error: no space left on device");
+  });
 
   it("a hub whose disk is full does not acknowledge a batch", () => {
     const gather = { type: "gather", batches: [1], news: ["x"], again: true };
@@ -155,7 +152,7 @@ describe("a node whose disk is full", () => {
     expect([types(node), types(hub)]).toEqual([[], ["got"]]);
   });
 
-  it("does not broadcast elements that it could not persist while acting as the hub", async () => {
+  it("the hub does not broadcast elements that it failed to persist", async () => {
     const gather = { type: "gather", batches: [1], news: ["x"] };
     const [node, hub] = [
       startOnDisk(broadcastHub, new FullDisk()),
@@ -168,7 +165,7 @@ describe("a node whose disk is full", () => {
 });
 
 describe("the broadcast hub", () => {
-  it("persists batches from several peers in one write before broadcasting them", async () => {
+  it("uses a single disk write to persist several peers' batches before broadcasting them", async () => {
     let appends = 0;
     class CountingDisk extends MemoryDisk {
       override append(name: string, ...lines: readonly string[]): void {

@@ -82,7 +82,7 @@ describe("g-set workload", () => {
     }
   });
 
-  it("loses no elements when nodes without a disk are killed and links are reliable", async () => {
+  it("loses no elements when diskless nodes are killed on a reliable network", async () => {
     for (const seed of SEEDS) {
       const { outcome } = await runDiskless(gSet, { workload: "g-set", ...KILLS_AND_PAUSES, seed });
       expect({ seed, problems: outcome.problems }).toEqual({ seed, problems: [] });

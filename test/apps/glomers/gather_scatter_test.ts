@@ -9,11 +9,11 @@ import { HubSequences, Hub } from "../../../apps/glomers/broadcast/gather_scatte
 import { PendingBatches } from "../../../apps/glomers/broadcast/pending_batches.ts";
 
 describe("GatherDeadline", () => {
-  it("schedules a batch immediately until the hub's broadcast timing has been measured", () => {
+  it("adds no delay while the hub's broadcast timing is unknown", () => {
     expect(new GatherDeadline(400).next(123)).toBe(123);
   });
 
-  it("schedules each batch to arrive just before the hub's next broadcast", () => {
+  it("times each batch to arrive just before the hub's next broadcast", () => {
     const deadline = new GatherDeadline(400);
     deadline.addSample(100, 250);
     expect(deadline.next(300)).toBe(349);
@@ -21,17 +21,14 @@ describe("GatherDeadline", () => {
     expect(deadline.next(2000)).toBe(2349);
   });
 
-  it.each([0, 1, 40])(
-    "moves the send time earlier by the configured margin of %i ms",
-    (slackMs) => {
-      const deadline = new GatherDeadline(400, slackMs);
-      deadline.addSample(100, 250);
-      expect(deadline.next(200)).toBe(350 - slackMs);
-      expect(deadline.next(350.5)).toBe(750 - slackMs);
-    },
-  );
+  it.each([0, 1, 40])("subtracts a safety margin of %i ms from the deadline", (slackMs) => {
+    const deadline = new GatherDeadline(400, slackMs);
+    deadline.addSample(100, 250);
+    expect(deadline.next(200)).toBe(350 - slackMs);
+    expect(deadline.next(350.5)).toBe(750 - slackMs);
+  });
 
-  it("with long epochs, sends batches early until it has collected enough timing samples", () => {
+  it("sends batches early during warm-up when epochs are long", () => {
     const deadline = new GatherDeadline(2000);
     for (let epoch = 0; epoch < 3; epoch++) {
       deadline.addSample(100 + 2000 * epoch, 250);
@@ -41,7 +38,7 @@ describe("GatherDeadline", () => {
     expect(deadline.next(6350)).toBe(8349);
   });
 
-  it("bases the send time on the slowest recent batch, even if it missed the hub's broadcast", () => {
+  it("bases the send time on the slowest recent batch, even if that batch arrived late", () => {
     const deadline = new GatherDeadline(400);
     deadline.addSample(100, 250);
     // This batch took 3 ms longer to arrive, so it missed the hub's broadcast and waited almost a
@@ -54,7 +51,7 @@ describe("GatherDeadline", () => {
     expect(deadline.next(5000)).toBe(5149);
   });
 
-  it("caps the send deadline's safety margin when a single batch is very slow", () => {
+  it("the safety margin before the send deadline stays capped after one very slow batch", () => {
     const deadline = new GatherDeadline(400);
     deadline.addSample(100, 250);
     deadline.addSample(749, 371);
@@ -114,7 +111,7 @@ describe("PendingBatches", () => {
     expect(pending.overdue(3250).kind).toBe("given-up");
   });
 
-  it("extends the timeout by the time the hub may hold a batch", () => {
+  it("adds the hub's batching delay to the retransmission timeout", () => {
     const pending = new PendingBatches(0);
     pending.addRoundTrip(200);
     pending.add(["a"]);
@@ -123,7 +120,7 @@ describe("PendingBatches", () => {
     expect(pending.overdue(1400).kind).toBe("retransmit");
   });
 
-  it("takeAll() returns unacknowledged and unsent elements so that they can go to a new hub", () => {
+  it("takeAll() returns both unacknowledged and unsent elements", () => {
     const pending = new PendingBatches(0);
     pending.add(["a"]);
     pending.take(0, 0);
@@ -134,7 +131,7 @@ describe("PendingBatches", () => {
 });
 
 describe("Hub", () => {
-  it("sends each peer the other nodes' elements along with its batch acknowledgments", () => {
+  it("piggybacks batch acknowledgments on the messages that carry new elements", () => {
     const hub = new Hub(["n1", "n2"]);
     hub.add(["a"], "n1");
     hub.queueAcks("n1", [5], 10);
@@ -146,14 +143,14 @@ describe("Hub", () => {
     expect(hub.scatter(50)).toEqual([]);
   });
 
-  it("skips a peer with no new elements and no pending acknowledgments", () => {
+  it("skips a peer if there are no elements or acknowledgments to send to it", () => {
     const hub = new Hub(["n1", "n2"]);
     hub.add(["a"], "n1");
     expect(hub.scatter(0).map(({ to }) => to)).toEqual(["n2"]);
     expect([hub.numberOf("n1"), hub.numberOf("n2")]).toEqual([0, 1]);
   });
 
-  it("does not mark a repeated acknowledgment as awaited by the peer", () => {
+  it("sets isAwaited to false when resending an acknowledgment", () => {
     const hub = new Hub(["n1"]);
     hub.queueAcks("n1", [5], 0);
     expect(hub.acknowledge("n1", 3)).toEqual([[5, 3]]);
@@ -191,7 +188,7 @@ describe("HubSequences", () => {
 describe("HubChoice", () => {
   const ids = ["n0", "n1", "n2", "n3"];
 
-  it("picks the next node as the hub on the first failover and a random node on later failovers", () => {
+  it("fails over to the next node first, then to random nodes", () => {
     const choice = new HubChoice(ids, "n3");
     expect([choice.current, choice.isSelf, choice.isSuccessor]).toEqual(["n0", false, false]);
     choice.failOver(0, () => 0);
@@ -202,7 +199,7 @@ describe("HubChoice", () => {
     expect(choice.isSelf).toBe(true);
   });
 
-  it("selects the local node when it is next in line after the failed hub", () => {
+  it("the local node becomes the hub on failover if it is next in line", () => {
     const choice = new HubChoice(ids, "n1");
     expect(choice.isSuccessor).toBe(true);
     choice.failOver(0, () => 0);
@@ -218,7 +215,7 @@ describe("HubChoice", () => {
     expect(choice.current).toBe("n0");
   });
 
-  it("switches to a hub with a higher node id only if the current hub appears to have failed", () => {
+  it("switches to a higher-ID hub only if the current hub is suspected to be down", () => {
     const choice = new HubChoice(ids, "n3");
     expect(choice.observe("n2", 0, false)).toBe(false);
     expect(choice.observe("n2", 0, true)).toBe(true);

@@ -102,7 +102,7 @@ async function addMany(counter: LocalCount, count: number, isKilled: boolean): P
 }
 
 describe("LocalCount", () => {
-  it("counts each acknowledged addition once across restarts on an unreliable network", async () => {
+  it("counts each acknowledged addition once despite restarts and network faults", async () => {
     await fc.assert(
       fc.asyncProperty(fc.nat(), fc.constantFrom(0, 0.2, 0.5), async (seed, faultRate) => {
         const world = new World(seed, faultRate);
@@ -179,7 +179,7 @@ describe("LocalCount", () => {
 });
 
 describe("SharedReads", () => {
-  it("callers that arrive while a read is in progress all share the next read", async () => {
+  it("calls made while a read is in flight share a single follow-up read", async () => {
     let started = 0;
     const reads = new SharedReads(async () => {
       started += 1;

@@ -93,7 +93,7 @@ function createReplicas() {
 
 describe("transaction replication", () => {
   // Each transaction writes the same new value to x and y, and sometimes to a unique key.
-  it("makes transactions visible atomically and converges", () => {
+  it("transactions become visible atomically and replicas converge", () => {
     fc.assert(
       fc.property(fc.nat(), (seed) => {
         const random = seededRandom(String(seed));
@@ -158,7 +158,7 @@ describe("transaction replication", () => {
     );
   });
 
-  it("orders a new write after all writes known to its node, despite clock skew", () => {
+  it("orders a write after all locally known writes despite clock skew", () => {
     fc.assert(
       fc.property(fc.nat(100_000), fc.nat(50_000), (firstMs, laterMs) => {
         const [a, b] = createReplicas() as [
@@ -185,7 +185,7 @@ describe("transaction replication", () => {
     );
   });
 
-  it("discards overwritten transactions, so memory use is bounded by the number of keys", () => {
+  it("discards overwritten transactions to bound memory use", () => {
     const replica = new TxnReplica("a");
     const gossip = new GossipReplica(replica.registers);
     const random = seededRandom("memory");
@@ -356,7 +356,10 @@ function transact(node: NodeHarness, txn: readonly TxnStep[]): unknown {
   return node.bodies().find(({ type }) => type === "txn_ok")?.["txn"];
 }
 
-/** Advances `from` past its push interval and delivers its gossip to `to`. */
+/**
+ * Advances the sender's clock past its push interval and delivers the resulting gossip to the
+ * receiver.
+ */
 async function exchange(from: NodeHarness, to: NodeHarness): Promise<void> {
   await from.advance(60);
   for (const body of from.bodies()) if (body.type === "gossip") to.receive(body, from.node.id);

@@ -29,7 +29,7 @@ describe("unique ids", () => {
     expect(names.every((name) => /^n1\.[0-9a-z]{8}$/.test(name))).toBe(true);
   });
 
-  it("answers every request during partitions without sending messages to other nodes", async () => {
+  it("stays available during partitions and sends no inter-node messages", async () => {
     const plan = { workload: "unique-ids", rate: 1000, availability: "total" } as const;
     for (const seed of ["1", "2", "3"]) {
       const { outcome } = await trial(FILE, { ...plan, ...PARTITIONS, seed });

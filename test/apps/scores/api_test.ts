@@ -58,7 +58,7 @@ test("applies the 4 KiB metadata limit after decoding JSON escapes", async () =>
   });
 });
 
-test("centers the leaderboard on a player and searches by name", async () => {
+test("?around centers the leaderboard on a player, and ?search filters by name", async () => {
   const node = await openScores();
   for (let i = 1; i <= 9; i++) await send(node, `POST /update?playerId=P${i}&score=${-i}`);
   expect(await ranks(node, "?around=P5&limit=3")).toBe("4 P4, 5 P5, 6 P6");
@@ -81,7 +81,7 @@ test("does not block the event loop while searching a large leaderboard", async 
   expect(await ranks(node, "?search=p0")).toBe("2000 p0");
 });
 
-test("does not skip players when one is deleted during a search", async () => {
+test("still finds a player if another player is deleted during the search", async () => {
   const node = await openScores();
   const players = Array.from({ length: 1000 }, (_, i) => [`p${i}`, { score: -i, timestamp: 1 }]);
   await send(node, "POST /gossip", { body: JSON.stringify(Object.fromEntries(players)) });
@@ -134,13 +134,13 @@ test.each([
   ["POST /gossip", '{"a":{"score":1}}', 400],
   ["POST /gossip", '{"a":{"score":1,"timestamp":-1}}', 400],
   ["POST /gossip", "[]", 400],
-])("rejects %s with body %.60s", async (line, body, status) => {
+])("rejects %s when the request body is %.60s", async (line, body, status) => {
   const node = await openScores();
   expect(await send(node, line, { body })).toMatchObject({ status });
   expect((await send(node, "GET /state")).text).toBe("{}\n");
 });
 
-test("rejects unauthenticated, cross-site and rate-limited writes", async () => {
+test("rejects writes that are unauthenticated, cross-site or over the rate limit", async () => {
   const node = await openScores({ token: "secret", writesPerSecond: 2 });
   const write = (headers: Record<string, string>): Promise<HttpResult> =>
     send(node, "GET /update?playerId=a&score=1", { headers });
@@ -163,7 +163,7 @@ test("rejects unauthenticated, cross-site and rate-limited writes", async () => 
   await eventually(async () => (await write({ authorization })).status === 429);
 });
 
-test("rejects new players beyond playersMax, and rejects GET /update when getUpdates is false", async () => {
+test("enforces the playersMax and getUpdates options", async () => {
   const node = await openScores({ playersMax: 1, getUpdates: false });
   expect(await send(node, "GET /update?playerId=a&score=1")).toMatchObject({ status: 405 });
   expect(await send(node, "POST /update?playerId=a&score=1")).toMatchObject({ status: 200 });
@@ -190,7 +190,7 @@ test("HEAD /events returns headers without opening a stream", async () => {
   ]);
 });
 
-test("keeps the highest score with --merge max and adds scores with --merge sum", async () => {
+test("keeps the highest score with --merge max and the total with --merge sum", async () => {
   const [best] = await openCluster(1, { merge: "max" });
   const [sums, other] = await openCluster(2, { merge: "sum" });
   for (const each of [5, 7, 6]) {
@@ -210,7 +210,7 @@ test("keeps the highest score with --merge max and adds scores with --merge sum"
   await eventually(async () => (await scoreOfEve(sums!)) === 20);
 });
 
-test("lets clients correct a total that overflowed because of concurrent writes", async () => {
+test("lets clients correct a score after concurrent increments push it beyond the safe integer range", async () => {
   const nodes = await openCluster(2, { merge: "sum" });
   for (const node of nodes) node.mesh.partition("all");
   for (const node of nodes) await send(node, "POST /update?playerId=eve&score=9007199254740000");
@@ -222,7 +222,7 @@ test("lets clients correct a total that overflowed because of concurrent writes"
   expect(await scoreOfEve(nodes[0]!)).toBe(1);
 });
 
-test("lists the losing concurrent write in /conflicts on every node", async () => {
+test("after two concurrent writes, /conflicts lists the losing write on every node", async () => {
   const [a, b] = await openCluster(2);
   await eventually(() => a!.mesh.peers.length === 1 && b!.mesh.peers.length === 1);
   a!.mesh.partition(["node2"]);
@@ -305,7 +305,7 @@ test("responds with 503 while the data directory is missing, then recovers", asy
   expect(await scoreOfEve(await openScores({ dir }))).toBe(1);
 });
 
-test("close() rejects but still stops the server if the data directory is missing", async () => {
+test("if the data directory is missing, close() stops the server and rejects", async () => {
   const dir = tempDirectory();
   const node = await openScores({ dir });
   rmSync(dir, { recursive: true });

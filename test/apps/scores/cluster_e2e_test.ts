@@ -20,7 +20,7 @@ test("replicates over HTTPS with a shared self-signed certificate", async (conte
   await eventually(() => b!.mesh.get("eve") !== undefined);
 });
 
-test("fails to start with an invalid certificate", async () => {
+test("fails to start if the TLS certificate is invalid", async () => {
   const tls = { cert: "none", key: "none" };
   await expect(openScores({ tls })).rejects.toThrow(/^cannot serve HTTPS: .* matching PEM pair/);
 });
@@ -38,7 +38,7 @@ test("warns once when a peer uses a different merge rule", async () => {
 });
 
 test.each(["memory", "a directory"])(
-  "renames the newer node on a name conflict and preserves its writes (stored in %s)",
+  "resolves a name conflict by renaming the newer node without losing writes (storage: %s)",
   async (storage) => {
     const [port] = await freePorts(1);
     let faults!: FaultyTransport;
@@ -75,7 +75,7 @@ test("warns when the data directory was written with a different merge rule", as
   expect(lines).toEqual(["scores stored with --merge last are not visible with --merge max"]);
 });
 
-test("suggests checking keys and TLS settings when no peer joins", async () => {
+test("suggests checking the key file and TLS settings when no peer joins", async () => {
   const lines: string[] = [];
   await openScores({ peers: ["127.0.0.1:9"], warn: (line) => lines.push(line) });
   await eventually(() => lines.length > 0);
@@ -84,7 +84,7 @@ test("suggests checking keys and TLS settings when no peer joins", async () => {
   ]);
 });
 
-test("does not let a node join or send gossip unless it has the cluster key", async () => {
+test("requires the cluster key to join or gossip", async () => {
   const [a] = await openCluster(2, { keys: ["a hard-to-guess cluster key"] });
   const outsider = await openScores({ id: "outsider", peers: [new URL(a!.url).host] });
   await eventually(() => a!.mesh.peers.length === 1);

@@ -73,7 +73,7 @@ const OTHER_REQUESTS: readonly (readonly [line: string, status: number, body?: s
   ["PUT /players/control", 413, `{"metadata":"${"x".repeat(5000)}"}`],
 ];
 
-test(`returns the expected status for ${REQUESTS} malicious requests`, async () => {
+test(`returns the expected HTTP status for each of ${REQUESTS} malicious requests`, async () => {
   const node = await openScores();
   await send(node, "POST /update?playerId=control&score=42");
   const { hostname, port } = new URL(node.url);

@@ -10,7 +10,7 @@ import { eventually } from "../../support/eventually.ts";
 import { startJsonPeer } from "../../support/json_peer.ts";
 import { send, openCluster, openScores } from "../../support/scores_cluster.ts";
 
-test("sends updates to and receives updates from a peer that only gossips JSON", async () => {
+test("exchanges updates with a JSON-only peer", async () => {
   const peers: string[] = [];
   const jsonPeer = await startJsonPeer(peers, 100);
   const node = await openScores({ peers: [jsonPeer.address] });

@@ -25,7 +25,7 @@ async function waitForText(page: Page, selector: string, text: string): Promise<
   await eventually(async () => ((await page.textContent(selector)) ?? "").includes(text));
 }
 
-test("shows a score that was submitted through another node's page", async () => {
+test("shows a score submitted on another node", async () => {
   const [a, b] = await openCluster(2);
   const first = await openWatched(browser);
   const second = await openWatched(browser);
@@ -101,7 +101,7 @@ test("eventually shows a score when events and queries are routed to different n
   expect(errors).toEqual([]);
 });
 
-test("accepts same-site writes and rejects cross-site writes behind a proxy that rewrites Host", async () => {
+test("CSRF protection works behind a proxy that rewrites the Host header", async () => {
   const node = await openScores();
   const proxy = await ScoresProxy.open(() => node);
   const { page } = await openWatched(browser);
@@ -150,7 +150,7 @@ test.each([
   { merge: "max", title: "Submit a score", answer: "Eve has 1,000" },
   { merge: "sum", title: "Add points", answer: "Eve has 1,050" },
 ] as const)(
-  "shows the form title and resulting score for merge rule $merge",
+  "shows the correct form title and score with merge rule $merge",
   async ({ merge, title, answer }) => {
     const node = await openScores({ merge });
     await send(node, "POST /update?playerId=Eve&score=1000");
@@ -166,7 +166,7 @@ test.each([
   },
 );
 
-test("fits the longest score in a 320-pixel viewport", async () => {
+test("the widest score fits in a 320-pixel viewport", async () => {
   const node = await openScores();
   await send(node, "POST /update?playerId=Eve&score=-9007199254740991");
   const { page } = await openWatched(browser, { viewport: { width: 320, height: 640 } });

@@ -17,7 +17,7 @@ async function isOk(node: ScoresServer): Promise<boolean> {
   return (await node.handle(new Request(new URL("health", node.url)))).status === 200;
 }
 
-test("preserves all players in a rolling restart if each node is healthy before the next one stops", async () => {
+test("loses no players during a rolling restart", async () => {
   const ports = await freePorts(3);
   const open = (port: number): Promise<ScoresServer> => {
     const peers = ports.filter((other) => other !== port).map((other) => `127.0.0.1:${other}`);
@@ -37,7 +37,7 @@ test("preserves all players in a rolling restart if each node is healthy before 
   expect(length).toBe(PLAYERS);
 });
 
-test("replicates pending writes and rejects new ones during shutdown", async () => {
+test("during shutdown, replicates pending writes and rejects new writes with HTTP 503", async () => {
   const [a, b] = (await openCluster(2)) as [ScoresServer, ScoresServer];
   await b.mesh.joined();
   // Partition the node so that the next write is not replicated.
@@ -51,7 +51,7 @@ test("replicates pending writes and rejects new ones during shutdown", async () 
   expect(a.mesh.get("x")).toBe(1);
 });
 
-test("finishes shutting down even if it detects a duplicate node ID during shutdown", async () => {
+test("completes a shutdown even if a name conflict is detected midway", async () => {
   const silent = createServer();
   onTestFinished(() => void silent.close());
   await once(silent.listen(0, "127.0.0.1"), "listening");

@@ -76,7 +76,7 @@ async function runChallenges(
 }
 
 describe("Matrix in virtual time", () => {
-  it("runs every challenge with every seed in order and reports progress", async () => {
+  it("runs each challenge once per seed, in order, and reports progress", async () => {
     const { results, updates } = await runChallenges([ECHO, BROADCAST], { seeds: 3, seed: 5 });
     expect(results.map(({ row, done }) => [row.id, done.map(({ seed }) => seed)])).toEqual([
       ["a", ["5", "6", "7"]],
@@ -140,7 +140,7 @@ describe("Matrix in virtual time", () => {
     );
   });
 
-  it("returns the completed results when interrupted", async () => {
+  it("when interrupted, returns the results collected so far", async () => {
     const abort = new AbortController();
     const stopping: NodeProgram = (self) => {
       self.on("echo", ({ body }) => {
@@ -204,7 +204,7 @@ describe("hearsay glomers", () => {
     expect(code).toBe(0);
   });
 
-  it("runs the nodes as real processes and saves the results even if the challenge passes", async () => {
+  it("runs nodes as real processes and saves results even on success", async () => {
     const store = join(tempDirectory(), "store");
     const short = { ...ECHO, flags: "-w echo --node-count 2 --time-limit 1 --rate 20" };
     const { results } = await runChallenges([short], { virtual: false, store });

@@ -92,7 +92,7 @@ describe("results table", () => {
     expect(text).toContain("Each metric is the worst value across the test's seeds.");
   });
 
-  it("uses color only on a terminal, and aligns the output the same way with or without color", () => {
+  it("uses color only on a terminal and keeps the columns aligned", () => {
     const rows = [result("1", 1, good("7")), result("2", 1, bad("7")), result("3a", 1)];
     const plain = report(rows);
     const colored = report(rows, FLAGS, terminal());

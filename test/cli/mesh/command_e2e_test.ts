@@ -19,7 +19,7 @@ test.each([
   expect([code, stderr]).toEqual([2, `hearsay: ${problem}\n`]);
 });
 
-test("rejects an encryption key that is too short and names the key file in the error", async () => {
+test("includes the key file's path in the error if an encryption key is too short", async () => {
   const file = join(tempDirectory(), "keys");
   writeFileSync(file, "a key that is long enough\nshort\n");
   const { code, stderr } = await hearsay(["mesh", "a", "0", "--key-file", file]);
@@ -72,7 +72,9 @@ test("exits with code 1 when a command is invalid or the seed peer does not resp
   process.stdin!.end("foo\nset x 1e999\n");
   const { code, stdout, stderr } = await finished;
   expect(code).toBe(1);
-  expect(stdout).toMatch(/^unknown command "foo".*\nvalue must be JSON .* got Infinity\n$/);
+  expect(stdout).toMatch(
+    /^unknown command "foo".*\nvalue must be JSON-serializable .* got Infinity\n$/,
+  );
   expect(stderr).toMatch(/^hearsay: no response from 127.0.0.1:9: .*\n$/);
 });
 

@@ -29,7 +29,7 @@ test("deletes thousands of keys and prints the count", async () => {
   expect(await store.redis.exists(...names)).toBe(0);
 });
 
-test("does not delete keys that belong to similarly named runs or have other prefixes", async () => {
+test("preserves unrelated keys and the keys of similarly named runs", async () => {
   const run = freshRun();
   const store = await openStore(run);
   const parent = run.slice(0, -1);
@@ -63,21 +63,23 @@ test("does not treat a dot in the run name as a wildcard", async () => {
   await store.redis.unlink(...kept);
 });
 
-test("fails without deleting anything while robots are running", async () => {
+test("fails and deletes nothing if robots are still running", async () => {
   const { run, store, leases } = await makeRun();
   await leases.acquire(r1, "box/1");
+  await store.redis.persist(store.keys.lease(r1));
   const { code, stdout, stderr } = await command("clean", run);
   expect(stderr).toBe(
-    `hearsay: cannot clean ${run}: the run is still running and has active robots: r1 (box/1); stop it with hearsay stop ${run}, or pass --force\n`,
+    `hearsay: cannot clean ${run}: the run is still running and has active robots: r1 (box/1); stop the run with 'hearsay stop ${run}' or pass --force\n`,
   );
   expect({ code, stdout }).toEqual({ code: 1, stdout: "" });
   expect((await store.describe())?.state).toBe("running");
   expect(await store.share(r1)).toBeDefined();
 });
 
-test("--force stops the run first and waits for its robots", async () => {
+test("--force stops the run and waits for all leases to be released before deleting keys", async () => {
   const { run, store, leases } = await makeRun();
   await leases.acquire(r1, "box/1");
+  await store.redis.persist(store.keys.lease(r1));
   const result = command("clean", run, "--force");
   await eventually(async () => (await store.describe())?.state === "stopped");
   await waitForLeasePolls(3);
@@ -87,9 +89,10 @@ test("--force stops the run first and waits for its robots", async () => {
   expect(await store.redis.keys(`*${run}*`)).toEqual([]);
 });
 
-test("waits for a finished run's remaining leases to end before deleting its keys", async () => {
+test("waits until no leases remain before deleting a finished run's keys", async () => {
   const { run, store, leases } = await makeRun();
   await leases.acquire(r1, "box/1");
+  await store.redis.persist(store.keys.lease(r1));
   await store.end("won");
   const result = command("clean", run);
   await waitForLeasePolls(3);
@@ -99,7 +102,7 @@ test("waits for a finished run's remaining leases to end before deleting its key
   expect(await store.redis.keys(`*${run}*`)).toEqual([]);
 });
 
-test("deletes the Redis keys of an unfinished run that has no running robots", async () => {
+test("deletes the Redis keys of an abandoned run", async () => {
   const { run, store } = await makeRun();
   expect((await command("clean", run)).code).toBe(0);
   expect(await store.describe()).toBeUndefined();

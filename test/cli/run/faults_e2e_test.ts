@@ -17,7 +17,7 @@ test("prints the current fault plan when no action is given", async () => {
   expect(await output("faults", testRun.run, "show")).toBe("drop 50% of messages from r1\n");
 });
 
-test("'set' replaces the fault plan with one rule for each flag", async () => {
+test("'set' replaces the fault plan with rules built from its flags", async () => {
   const testRun = await makeRun();
   await testRun.store.setFaults({ rules: [{ kind: "truncate", rate: 1 }] });
   const { version } = await testRun.store.faults();
@@ -101,7 +101,7 @@ test("--json prints the plan's rules and their descriptions", async () => {
   });
 });
 
-test("rejects a plan that names an unknown robot and keeps the current plan", async () => {
+test("fails and leaves the current plan unchanged if the new plan names an unknown robot", async () => {
   const testRun = await makeRun({ robots: 3 });
   const file = join(tempDirectory(), "plan.json");
   writeFileSync(file, JSON.stringify({ rules: [{ kind: "loss", rate: 1, to: ["r9"] }] }));

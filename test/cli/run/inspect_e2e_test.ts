@@ -25,7 +25,7 @@ function records(stdout: string): PlainRecord[] {
 }
 
 describe("inboxes", () => {
-  test("shows the fields of an inbox entry and of each message in it", async () => {
+  test("shows the fields of an inbox entry and of the messages it contains", async () => {
     const { run, store } = await makeRun();
     await addToInbox(store, r1, [message(r2, words), message(r2, words.slice(0, 1))]);
     const lines = (await output("inspect", run, "--stream", "inbox")).trimEnd().split("\n");
@@ -42,7 +42,7 @@ describe("inboxes", () => {
     ]);
   });
 
-  test("--json prints the words of the secret as text, or in hexadecimal if they are binary", async () => {
+  test("--json prints the secret's words as text, using hex for binary data", async () => {
     const { run, store } = await makeRun();
     const binary = { index: 3, value: Uint8Array.of(0xff, 0) };
     await addToInbox(store, r1, [message(r2, [words[0]!, binary])]);
@@ -94,7 +94,7 @@ describe("inboxes", () => {
 });
 
 describe("events", () => {
-  test("prints each non-empty event field with its name", async () => {
+  test("prints the name and value of each non-empty event field", async () => {
     const { run, store } = await makeRun();
     await appendEvents(store.redis, store.keys, [
       {
@@ -139,7 +139,7 @@ describe("events", () => {
   });
 });
 
-test("prints why a message was quarantined, where it came from and a hex dump of its first bytes", async () => {
+test("prints the reason, source and hex dump for a quarantined message", async () => {
   const { run, store } = await makeRun();
   const evidence = Buffer.alloc(100, "ab");
   const refused = { robot: r1, reason: "the checksum does not match", source: "17-0", evidence };
@@ -158,7 +158,7 @@ test("prints why a message was quarantined, where it came from and a hex dump of
 });
 
 describe("filtering and ordering", () => {
-  test("--count and --robot select a robot's newest entries in chronological order", async () => {
+  test("--count with --robot prints that robot's latest entries, oldest first", async () => {
     const { run, store } = await makeRun();
     for (let count = 1; count <= 1500; count += 500) {
       const events = Array.from({ length: 500 }, (_, i) => ({
@@ -197,7 +197,7 @@ describe("filtering and ordering", () => {
   });
 });
 
-test("--follow prints existing and new entries until Ctrl-C, including those of a robot that joins later", async () => {
+test("--follow streams entries from existing and newly joined robots until Ctrl-C", async () => {
   const { run, store } = await makeRun();
   await addToInbox(store, r1, [message(r2, words)]);
   const args = ["inspect", run, "--follow", "--redis", redisUrl, "--dir", tempDirectory()];

@@ -21,6 +21,8 @@ async function createHostedRun(): Promise<TestRun> {
   const testRun = await makeRun();
   await testRun.store.setRoster(r1, entry(1, "running"));
   await testRun.leases.acquire(r1, "box/1");
+  // No host renews this lease, so remove its expiry.
+  await testRun.store.redis.persist(testRun.store.keys.lease(r1));
   return testRun;
 }
 
@@ -50,9 +52,8 @@ describe("kill", () => {
     });
   });
 
-  test("reports that the killed robot has not been restarted yet", async () => {
+  test("prints 'restart pending' if the killed robot has not restarted yet", async () => {
     const testRun = await createHostedRun();
-    await testRun.store.redis.persist(testRun.store.keys.lease(r1));
     const result = command("kill", testRun.run, "r1");
     await waitForKillCommand(testRun);
     await testRun.store.setRoster(r1, entry(1, "restarting"));
@@ -63,7 +64,6 @@ describe("kill", () => {
 
   test("reports that the killed robot has reached its restart limit", async () => {
     const testRun = await createHostedRun();
-    await testRun.store.redis.persist(testRun.store.keys.lease(r1));
     const result = command("kill", testRun.run, "r1", "--json");
     await waitForKillCommand(testRun);
     await testRun.store.setRoster(r1, entry(1, "failed"));
@@ -77,7 +77,6 @@ describe("kill", () => {
 
   test("fails when the robot's host ignores the kill command", async () => {
     const testRun = await createHostedRun();
-    await testRun.store.redis.persist(testRun.store.keys.lease(r1));
     const { code, stdout, stderr } = await command("kill", testRun.run, "r1");
     expect(stderr).toBe(
       "hearsay: r1 did not exit within 4000 ms of the kill command; process box/1 may be hung\n",
@@ -96,7 +95,7 @@ describe("kill", () => {
     expect(await testRun.store.redis.xlen(testRun.store.keys.control)).toBe(0);
   });
 
-  test("fails to kill a robot if the run has already ended", async () => {
+  test("kill exits with an error if the run has already ended", async () => {
     const testRun = await createHostedRun();
     await testRun.store.end("stopped");
     const { code, stderr } = await command("kill", testRun.run, "r1");
@@ -138,7 +137,6 @@ describe("stop", () => {
 
   test("reports an error listing the robots that did not exit", async () => {
     const testRun = await createHostedRun();
-    await testRun.store.redis.persist(testRun.store.keys.lease(r1));
     const { code, stdout, stderr } = await command("stop", testRun.run, "--json");
     expect(JSON.parse(stdout)).toMatchObject({
       run: testRun.run,
@@ -147,7 +145,9 @@ describe("stop", () => {
       robots: 1,
       left: { r1: "box/1" },
     });
-    expect(stderr).toMatch(/some robots of \S+ are still running after \d+ ms: r1 \(box\/1\)\n$/);
+    expect(stderr).toMatch(
+      /some robots in run \S+ are still running after \d+ ms: r1 \(box\/1\)\n$/,
+    );
     expect(code).toBe(1);
   });
 });

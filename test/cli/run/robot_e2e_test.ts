@@ -86,7 +86,7 @@ test("exits cleanly and releases its lease on SIGTERM", async () => {
   expect((await eventsOf(store)).at(-1)).toMatchObject({ kind: "stopped", robot: "r1" });
 });
 
-test("a new process takes over the name and secret share of a robot that was killed on the same machine", async () => {
+test("a new process on the same host inherits a killed robot's name and share of the secret", async () => {
   const { run, store } = await makeRun({ robots: 2, config: LONG_QUIET_PERIOD });
   const first = startRobot(run, "--host-name", "box");
   await waitForStart(store, r1, first);
@@ -111,7 +111,7 @@ test("a new process takes over the name and secret share of a robot that was kil
   );
 });
 
-test("replaces a dead robot on another machine once that robot's lease expires", async () => {
+test("replaces a robot that died on another host once the lease expires", async () => {
   const { run, store } = await makeRun({ robots: 1, config: LONG_QUIET_PERIOD });
   const first = startRobot(run, "--host-name", "box-a");
   await waitForStart(store, r1, first);
@@ -121,7 +121,7 @@ test("replaces a dead robot on another machine once that robot's lease expires",
   expect(await store.slots()).toEqual(["r1"]);
 });
 
-test("joins as an extra robot and learns the secret if no robot needs replacing", async () => {
+test("joins as an extra robot when all slots are taken", async () => {
   const { run, store } = await makeRun({ robots: 1, config: LONG_QUIET_PERIOD });
   const first = startRobot(run);
   await waitForStart(store, r1, first);
@@ -137,7 +137,7 @@ test("joins as an extra robot and learns the secret if no robot needs replacing"
   expect(await store.share(r2)).toBeUndefined();
 });
 
-test("exits immediately when another process takes its lease", async () => {
+test("exits immediately when another process takes over the robot's lease", async () => {
   const { run, store } = await makeRun({ config: LONG_QUIET_PERIOD });
   const robot = startRobot(run);
   await waitForStart(store, r1, robot);
@@ -167,7 +167,7 @@ test("hearsay kill terminates only the targeted robot", async () => {
   await eventually(async () => (await eventsOf(store)).some(isLaterTick));
 });
 
-test("quarantines a message that violates an invariant and exits with code 70", async () => {
+test("quarantines the message and exits with code 70 when a message violates an invariant", async () => {
   const { run, store, leases } = await makeRun({ config: LONG_QUIET_PERIOD });
   const robot = startRobot(run, "--robot", "r1");
   await waitForStart(store, r1, robot);
@@ -216,7 +216,7 @@ describe("--robot", () => {
     expect(await command("robot", run, "--robot", "r1")).toEqual({
       code: 1,
       stdout: "",
-      stderr: `hearsay: cannot start robot r1 in run ${run}: the name is already in use by there/1\n`,
+      stderr: `hearsay: cannot start robot r1 in run ${run}: the robot name is already in use by there/1\n`,
     });
   });
 

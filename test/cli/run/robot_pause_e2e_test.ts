@@ -16,7 +16,7 @@ import { redisUrl } from "../../support/redis.ts";
 import { makeRun } from "../fixture.ts";
 
 test.runIf(process.platform === "linux")(
-  "a standalone robot pauses when requested, resumes automatically and reports the pause as a fault",
+  "a standalone robot pauses on request, resumes and reports the fault",
   async () => {
     const { run, store } = await makeRun({ config: { quietMs: 60_000 } });
     const r1 = robotId("r1");

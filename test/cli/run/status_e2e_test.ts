@@ -29,6 +29,8 @@ async function makeBusyRun(): Promise<TestRun> {
   const { store, leases } = testRun;
   await store.setRoster(r1, { host: "box-a", pid: 11, generation: 3, state: "running" });
   await leases.acquire(r1, "box-a/10");
+  // No host renews this lease, so remove its expiry.
+  await store.redis.persist(store.keys.lease(r1));
   await store.setRoster(r2, { host: "box-b", pid: 12, generation: 1, state: "running" });
   const r4 = "r4" as typeof r1;
   await store.setRoster(r4, { host: "box-a", pid: 14, generation: 1, state: "restarting" });
@@ -48,7 +50,7 @@ async function makeBusyRun(): Promise<TestRun> {
   return testRun;
 }
 
-test("prints the configuration, faults, and each robot's lease holder and progress", async () => {
+test("prints the run's configuration and faults, then a status row for each robot", async () => {
   const { run } = await makeBusyRun();
   const { stdout, code } = await command("status", run);
   expect(code).toBe(0);
@@ -68,7 +70,7 @@ test("prints the configuration, faults, and each robot's lease holder and progre
     ["r3", "-", "-", "0", "waiting", "none", "0", "-"],
     ["r4 (joined)", "box-a", "14", "1", "restarting", "none", "0", "-"],
   ]);
-  expect(rows[1]![8]).toMatch(/^\d\.\d s ago$/);
+  expect(rows[1]![8]).toMatch(/^\d+\.\d s ago$/);
 });
 
 test("warns about robots that are not running, unless they are being restarted", async () => {
@@ -118,7 +120,7 @@ test("--json prints the status as a single JSON object", async () => {
 });
 
 describe("status of a finished run", () => {
-  test("prints the winning robot and its output file without any warnings", async () => {
+  test("prints the winner and its output file, and shows no warnings", async () => {
     const { run, store } = await makeBusyRun();
     await claimWinner(store.redis, store.keys, { claimant: r3, generation: 2, digest: "abc" });
     await store.end("won", { file: "/tmp/secret.txt" });

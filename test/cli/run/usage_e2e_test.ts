@@ -74,7 +74,7 @@ describe("usage errors exit with code 2", () => {
     ["{", /invalid JSON/],
     ["[]", /the plan must be an object with rules/],
     ['{"rules":[{"kind":"loss","rate":2}]}', /rules\[0\].rate must be a number from 0 to 1, got 2/],
-  ] as const)("faults set rejects a plan file containing %s", async ([content, problem]) => {
+  ] as const)("'faults set' rejects a plan file containing %s", async ([content, problem]) => {
     const { run } = await makeRun();
     const file = temporaryFile(content);
     const { code, stderr } = await command("faults", run, "set", file);

@@ -34,7 +34,7 @@ describe("hearsay sim with one seed", () => {
     expect(stdout).toContain("violations  none\n");
   });
 
-  test("reports how often each fault was injected and warns about faults that were never injected", async () => {
+  test("reports fault counts and warns about faults that never fired", async () => {
     const rules = [
       { kind: "loss", rate: 0.5 },
       { kind: "loss", rate: 0 },
@@ -113,7 +113,7 @@ describe("hearsay sim --seeds", () => {
 });
 
 describe("hearsay sim failures", () => {
-  test("saves a minimal version of a failing scenario and prints a command to replay it", async () => {
+  test("saves a minimized failing scenario and prints the replay command", async () => {
     const directory = enterTempDirectory();
     const failing = scriptFlags({ failing: [9, 5], failingRobots: 3 });
     const { code, stdout } = await sim(["--seeds", "1..20", ...failing], fake);
@@ -143,7 +143,7 @@ describe("hearsay sim failures", () => {
     );
   });
 
-  test("--json includes the replay path and prints the replay command to stderr", async () => {
+  test("with --json, prints the replay path to stdout and the replay command to stderr", async () => {
     enterTempDirectory();
     const out = "found.json";
     const args = ["--seed", "5", ...scriptFlags({ failing: [5] }), "--json", "--out", out];
@@ -175,7 +175,7 @@ describe("hearsay sim failures", () => {
     });
   });
 
-  test("uses a hash as the replay file's name if the seed contains unsafe characters", async () => {
+  test("names the replay file after the seed's hash if the seed contains unsafe characters", async () => {
     enterTempDirectory();
     const { stdout } = await sim(["--seed", "5 ../x", ...scriptFlags({ failing: [5] })], fake);
     expect(stdout).toMatch(/^replay: hearsay sim --replay runs\/sim-[0-9a-f]{16}\.json$/m);
@@ -193,7 +193,7 @@ describe("hearsay sim failures", () => {
 });
 
 describe("hearsay sim settings", () => {
-  test("takes the fault duration from --fault-ms or the fault plan, and defaults to ten gossip intervals", async () => {
+  test("derives the fault duration from --fault-ms, the plan or the gossip interval", async () => {
     expect(await faultEndMs("--loss", "0.1")).toBe(1000);
     expect(await faultEndMs("--loss", "0.1", "--gossip-ms", "50")).toBe(500);
     expect(await faultEndMs("--loss", "0.1", "--fault-ms", "70")).toBe(70);
@@ -212,7 +212,7 @@ describe("hearsay sim settings", () => {
     [2, 3 * 222_400_000, 2],
     [8, 222_400_000, 1],
   ] as const)(
-    "--jobs %i with %i bytes of memory uses %i threads",
+    "given --jobs %i and %i bytes of memory, the thread count is %i",
     async ([jobs, memoryBytes, expected]) => {
       const simulation = await checkSimulation(simCommand(), { ...FLAGS, jobs }, { memoryBytes });
       expect(simulation.jobs).toBe(expected);

@@ -47,7 +47,7 @@ describe.skipIf(noPseudoTerminal() !== undefined)("hearsay sim on a terminal", (
 });
 
 describe("hearsay sim with piped output", () => {
-  test("omits the progress bar and prints the same trace hash each time it is run", async () => {
+  test("omits the progress bar and prints a reproducible trace hash", async () => {
     const args = ["sim", "--seeds", "1..200", "--swarm", "--json"];
     const [one, two] = await Promise.all([
       hearsay([...args, "--jobs", "1"]),

@@ -11,7 +11,7 @@ describe("--replay", () => {
   const scenario = { ...DEFAULT_SCENARIO, robots: 3, words: 4, convergenceRoundsMax: 60 };
   const violation = { checker: "fake", atMs: 2, robot: 1, what: "bad" };
 
-  test("reports that the trace differs and exits with code 0 if a replay does not reproduce the violation", async () => {
+  test("reports a trace mismatch and exits 0 if the violation is not reproduced", async () => {
     const path = writeTempFile(
       replayText(SCENARIO_REPLAY, { scenario, violation, trace: "0123456789abcdef" }),
     );
@@ -73,7 +73,7 @@ test.for([
   [{ plan: { rules: [{ kind: "mute", robots: ["r99"] }] } }, /unknown robot r99/],
   [{ robots: 1_000_000 }, /about 2.2 GB of memory is needed, but only 1.0 GB is available/],
 ] as const)(
-  "rejects a replay file whose scenario has the invalid settings %j",
+  "rejects a replay file with invalid scenario settings: %j",
   async ([changed, problem]) => {
     const scenario = { ...DEFAULT_SCENARIO, ...changed } as Scenario;
     const violation = { checker: "fake", atMs: 2, robot: 1, what: "bad" };
@@ -103,7 +103,7 @@ describe("--model vector", () => {
     expect(stdout).toContain(`trace       ${String(json["traceHash"])}\n`);
   });
 
-  test("dropping updates slows convergence, and dropping messages of all types slows it further", async () => {
+  test("losing messages of every kind slows convergence more than losing only updates", async () => {
     const lossless = await roundsToConverge();
     const plan = planFile({ rules: [{ kind: "loss", rate: 0.5, carrying: "update" }] });
     const updates = await roundsToConverge("--faults", plan);

@@ -24,7 +24,7 @@ test("finds the bug in the example counter and replays the failure from another 
   expect(again.stdout).toContain('executes "add": 1');
 });
 
-test("succeeds when no faults are injected and includes the module's path in the report", async () => {
+test("passes when no faults are injected and reports the system's module path", async () => {
   const result = await sim(["--system", COUNTER, "--robots", "3", "--json", "--jobs", "1"]);
   expect(result.code).toBe(0);
   expect(JSON.parse(result.stdout)).toMatchObject({ system: COUNTER, robots: 3, failures: 0 });

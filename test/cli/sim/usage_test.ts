@@ -48,7 +48,7 @@ describe("hearsay sim usage errors", () => {
     [{ rules: [{ kind: "deaf", robots: ["x"] }] }, /unknown robot x, /],
     [
       { rules: [{ kind: "loss", rate: 1, afterMs: 300 }] },
-      /rules\[0\] starts at 300 ms, but faults end at 300 ms; increase --fault-ms$/,
+      /rules\[0\] starts at 300 ms, but fault injection ends at 300 ms; increase --fault-ms$/,
     ],
   ] as const)("rejects the fault plan %j", async ([plan, problem]) => {
     const { code, stderr } = await sim(["--faults", planFile(plan), "--fault-ms", "300"]);

@@ -47,7 +47,7 @@ describe("hearsay test --module", () => {
     });
   });
 
-  it("fails with a report and a minimal test case when a node loses data", async () => {
+  it("reports data loss and produces a minimal test case", async () => {
     const { code, stdout, cwd } = await runTest(...LOSSY_BROADCAST, "--seed", "1");
     expect(code).toBe(1);
     expect(stdout).toMatch(/^INVALID {2}broadcast on 5 nodes, seed 1/);
@@ -59,7 +59,7 @@ describe("hearsay test --module", () => {
     expect(again.stdout).toMatch(/^INVALID {2}broadcast/);
   });
 
-  it("reduces a failing test's fault plan to the rules that cause the failure", async () => {
+  it("shrinks a failing fault plan to the rules that cause the failure", async () => {
     const deaf = { kind: "deaf", robots: ["n1"], afterMs: 500 };
     const faults = JSON.stringify({ rules: [{ kind: "slow", delayMs: 3 }, deaf] });
     const { stdout, cwd } = await runTest(
@@ -107,7 +107,7 @@ describe("hearsay test --module", () => {
     expect(unmet.stdout).toMatch(/expected servers\.msgs-per-op < 0\.5, got \d/);
   });
 
-  it("redirects console output to stderr and passes arguments after -- to the node", async () => {
+  it("redirects console output to stderr and passes the node any arguments that follow '--'", async () => {
     const cwd = tempDirectory();
     writeFileSync(
       join(cwd, "node.ts"),
@@ -146,7 +146,7 @@ async function runTestOnSource(source: string): Promise<Finished> {
 describe("Maelstrom-compatible flags", () => {
   const MODULE = ["--module", correctNode("echo")];
 
-  it("combines the node names from --node, --nodes and --nodes-file, and warns about ignored flags", async () => {
+  it("merges --node, --nodes and --nodes-file and warns about ignored flags", async () => {
     const hosts = join(tempDirectory(), "hosts");
     writeFileSync(hosts, "first\n\n  second\n");
     const named = [
@@ -219,7 +219,7 @@ describe("misbehaving modules", () => {
     expect(stdout).toContain("process.exit must not be used");
   });
 
-  it("rejects a module that calls Math.random() on import", async () => {
+  it("rejects a module that calls Math.random() at import time", async () => {
     const { code, stderr } = await runTestOnSource(
       `const r = Math.random(); export default (node) => node.on("echo", () => r);`,
     );
@@ -227,7 +227,7 @@ describe("misbehaving modules", () => {
     expect(stderr).toContain("use node.random()");
   });
 
-  it("warns about module-level state", async () => {
+  it("warns if the node program declares module-level state", async () => {
     const { code, stderr } = await runTestOnSource(
       `let requests = 0;
       export default (node) => node.on("echo", ({ body }) => ({ type: "echo_ok", echo: body.echo, ...(requests++, {}) }));`,
@@ -260,7 +260,7 @@ describe("hearsay test --bin", () => {
     expect(stdout).toContain("no such table");
   });
 
-  it("kills all child processes and prints a report on Ctrl-C", async () => {
+  it("Ctrl-C kills all child processes and prints a report", async () => {
     const cwd = tempDirectory();
     const script = "#!/bin/sh\necho $$ > pid\nsleep 1000 &\necho $! > child\nexec sleep 1000\n";
     writeFileSync(join(cwd, "node.sh"), script.replaceAll("> ", `> ${cwd}/`), { mode: 0o755 });

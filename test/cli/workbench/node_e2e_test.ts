@@ -38,7 +38,7 @@ describe("program arguments", () => {
 });
 
 describe("module loading", () => {
-  it("runs a TypeScript module that imports types from hearsay/node even if hearsay is not installed", async () => {
+  it("allows type imports from hearsay/node when hearsay is not installed", async () => {
     const node = startNode(`import type { Node } from "hearsay/node";
       export default function program(node: Node): void {
         node.on<{ echo: string }>("echo", ({ body }) => {
@@ -119,7 +119,7 @@ describe("load errors", () => {
 });
 
 describe("program lookup", () => {
-  it("loads the built-in program when a file with the same name also exists", async () => {
+  it("prefers a built-in program over a file with the same name", async () => {
     const requested: string[] = [];
     const named = {
       echo: {
@@ -187,7 +187,7 @@ describe("built-in programs", () => {
     expect(node.stdout()).toBe("");
   });
 
-  it("lists the built-in programs when the name is unknown", async () => {
+  it("lists the built-in programs if the requested program does not exist", async () => {
     const { code, stdout, stderr } = await hearsay(["node", "ecko"]);
     expect(code).toBe(2);
     expect(stdout).toBe("");
@@ -199,7 +199,7 @@ describe("built-in programs", () => {
 });
 
 describe("startup", () => {
-  it("does not import dependencies that a node does not need", async () => {
+  it("starts a node without loading zod, ioredis, bullmq, protobufjs or pino", async () => {
     const file = writeModule(
       `import { registerHooks } from "node:module";
       const seen = [];

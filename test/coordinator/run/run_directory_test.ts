@@ -52,7 +52,7 @@ test("close() removes partial files left by crashed robots", async () => {
   expect((await readdir(directory.path)).sort()).toEqual(["events.jsonl", "secret.txt"]);
 });
 
-test("writes one line per event and flushes all of them on close", async () => {
+test("writes one line per event and flushes the log on close", async () => {
   const directory = new RunDirectory(tempDirectory(), RUN);
   await directory.create();
   const many = 20_000;
@@ -125,7 +125,7 @@ test("discard() removes the directory", async () => {
   expect(await readdir(dir)).toEqual([]);
 });
 
-test("resultDirectory() falls back to the run name if the given directory name is missing or unsafe", () => {
+test("resultDirectory() falls back to the run name if the directory name is missing or unsafe", () => {
   expect(resultDirectory("/data", RUN, "x-2")).toBe("/data/x-2");
   for (const directory of ["..", "../y", "/etc", "a/b", "", undefined]) {
     expect(resultDirectory("/data", RUN, directory)).toBe("/data/x");
@@ -171,7 +171,7 @@ test("recordedRun() reads the Redis URL from run.json and ignores invalid record
   await directory.close();
 });
 
-test("checkOutput() accepts new and existing files, and rejects directories and missing parents", async () => {
+test("checkOutput() requires a file path in an existing directory", async () => {
   const dir = tempDirectory();
   await checkOutput(join(dir, "new.txt"));
   await writeFile(join(dir, "old.txt"), "old");

@@ -51,14 +51,14 @@ test.for([
   [">", [false, false, true]],
   [">=", [false, true, true]],
   ["=", [false, true, false]],
-] as const)("evaluates %s for values below, at and above the bound", ([comparison, met]) => {
+] as const)("evaluates '%s' for values below, at and above the bound", ([comparison, met]) => {
   const results = [1, 2, 3].flatMap((actual) =>
     evaluate([{ metric: "p50", comparison, bound: 2 }], () => actual),
   );
   expect(results.map((each) => each.met)).toEqual(met);
 });
 
-test("fails an expectation if the run does not report its metric", () => {
+test("an expectation fails if it refers to a metric that the run did not report", () => {
   const [result] = evaluate(parseExpectations("p50>=0"), () => undefined);
   expect(result).toMatchObject({ met: false, actual: undefined });
 });

@@ -80,7 +80,7 @@ export function operation(
 }
 
 /**
- * Builds the log events for one message: it is sent at `atMs` and received 1 ms later, or dropped
+ * Builds the log events for a message sent at `atMs`. The message arrives 1 ms later, or is dropped
  * if `reason` is given.
  */
 export function messageEvents(

@@ -10,7 +10,7 @@ const NOW = new Date("2026-11-20T20:13:03.123Z");
 const ECHO = { workload: "echo", seed: "7" } as const;
 
 describe("openStore", () => {
-  test("names the directory after the workload, time and seed, and updates the 'latest' link", async () => {
+  test("creates a <workload>/<time>-<seed> directory and points the 'latest' link to it", async () => {
     const dir = tempDirectory();
     const run = await openStore(dir, ECHO, NOW);
     expect(run.path).toBe(join(dir, "echo", "20261120T201303.123Z-7"));
@@ -44,7 +44,7 @@ describe("openStore", () => {
     },
   );
 
-  test("sanitizes a long or unsafe seed in the directory name", async () => {
+  test("sanitizes a long or unsafe seed before using it in the directory name", async () => {
     const dir = tempDirectory();
     const run = await openStore(dir, { workload: "echo", seed: `../${"x".repeat(500)}` }, NOW);
     expect(run.path.startsWith(join(dir, "echo", "20261120T201303.123Z-_"))).toBe(true);
@@ -61,7 +61,7 @@ describe("openStore", () => {
 });
 
 describe("listRuns", () => {
-  test("lists runs newest first with their verdicts and skips other directories", async () => {
+  test("lists runs with their verdicts, newest first, and skips unrelated directories", async () => {
     const dir = tempDirectory();
     const older = await openStore(dir, ECHO, NOW);
     await older.write("results.json", '{"valid?":false,"net":{"servers":{"msgs-per-op":2.5}}}');

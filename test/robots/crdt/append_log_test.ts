@@ -12,10 +12,7 @@ import { stateDigest } from "../../../robots/crdt/entry_id.ts";
 import { hex } from "../../support/crdt_histories.ts";
 import { testCrdtLaws } from "../../support/crdt_laws.ts";
 
-/**
- * Returns a record that depends only on `offset`, so that two replicas never hold conflicting
- * records.
- */
+/** Derives a record from its offset, so that replicas never hold conflicting records. */
 const recordOf = (offset: number): Uint8Array => Uint8Array.of(offset, offset * 3);
 
 /**
@@ -54,7 +51,7 @@ describe("AppendLog records", () => {
     expect(logs.append("x", recordOf(6))).toBe(6);
   });
 
-  test("ignores a duplicate record but reports a conflict for a different record at the same offset", () => {
+  test("ignores a duplicate record but reports a conflict if records at one offset differ", () => {
     const logs = new AppendLog();
     expect(logs.putAt("x", 1, recordOf(1))).toBe("added");
     expect(logs.putAt("x", 1, recordOf(1))).toBe("known");
@@ -73,7 +70,7 @@ describe("AppendLog records", () => {
     expect(logs.poll("x", 0, 1)).toEqual([[0, recordOf(1)]]);
   });
 
-  test("polls records in order and reports the first missing offset", () => {
+  test("poll() returns records in order and contiguousEnd() returns the first missing offset", () => {
     fc.assert(
       fc.property(
         fc.uniqueArray(fc.nat(20), { maxLength: 20, size: "max" }),
@@ -105,7 +102,7 @@ describe("AppendLog records", () => {
 });
 
 describe("AppendLog commits", () => {
-  test("never decreases the committed offset, whether by a local commit or by a merge", () => {
+  test("neither commits nor merges move the committed offset backward", () => {
     const a = new AppendLog();
     const b = new AppendLog();
     expect([a.commit("x", 0), a.commit("x", 4), a.commit("x", 4), a.commit("x", 3)]).toEqual([
@@ -120,7 +117,7 @@ describe("AppendLog commits", () => {
     expect([a.committed("x"), b.committed("x"), a.committed("y")]).toEqual([4, 4, undefined]);
   });
 
-  test("stores commits and records under distinct keys", () => {
+  test("uses distinct keys for committed offsets and log records", () => {
     const logs = new AppendLog();
     logs.append("x", recordOf(0));
     logs.commit("x", 7);
@@ -128,7 +125,7 @@ describe("AppendLog commits", () => {
     expect([...logs.keys()]).toEqual(["cx", "rc/a0", "rx/a0"]);
   });
 
-  test("tracks the versions of offset commits as one contiguous range, separately from record versions", () => {
+  test("tracks commit versions separately from record versions", () => {
     const logs = new AppendLog();
     logs.commit("x", 7);
     logs.putAt("x", 2, recordOf(2));

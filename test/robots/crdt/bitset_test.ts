@@ -36,10 +36,7 @@ function referenceNextBeyond(
   return ascending(local).find((index) => index >= from && !remote.includes(index)) ?? -1;
 }
 
-/**
- * Generates a sequence of steps, each of which adds an index to a set, takes a snapshot of a set,
- * or clones a set.
- */
+/** Generates a sequence of add, snapshot and clone operations on bitsets. */
 const anySteps = fc.constantFrom(33, 64, 65, 100).chain((size) => {
   const anyAction = fc.oneof(fc.constantFrom("snapshot", "snapshot", "clone"), fc.nat(size - 1));
   const steps = fc.array(fc.record({ of: fc.nat(), act: anyAction }), { maxLength: 40 });
@@ -76,7 +73,7 @@ test("computes the set difference between bitsets of any two sizes", () => {
 
 describe("nextBeyond()", () => {
   test.each([0, 1, 31, 32, 33, 64, 65, 96, 97])(
-    "nextBeyond() agrees with a linear search for every start index in a bitset of size %d",
+    "nextBeyond() matches a linear search from every index (size %d)",
     (size) => {
       const below =
         size === 0 ? fc.constant([]) : fc.array(fc.nat(size - 1), { maxLength: 2 * size });
@@ -166,7 +163,7 @@ test("keeps a clone and its original independent", () => {
 });
 
 describe("snapshot()", () => {
-  test("a snapshot is unaffected by bits that are later set in the original", () => {
+  test("setting bits does not affect earlier snapshots", () => {
     const original = bitset(64, [1, 40]);
     const before = original.snapshot();
     original.add(2);
@@ -195,35 +192,32 @@ describe("snapshot()", () => {
   test.each([
     ["originals and clones", false],
     ["originals, clones and snapshots", true],
-  ])(
-    "keeps all copies independent when bits are added to %s in any order",
-    (_name, alsoToSnapshots) => {
-      fc.assert(
-        fc.property(anySteps, ({ size, steps }) => {
-          const sets = [{ set: new Bitset(size), model: new Set<number>(), open: true }];
-          for (const { of, act } of steps) {
-            const { set, model, open } = sets[of % sets.length]!;
-            if (typeof act === "string") {
-              const taken = { set: set[act](), model: new Set(model) };
-              sets.push({ ...taken, open: alsoToSnapshots || act === "clone" });
-            } else if (open) {
-              expect(set.add(act)).toBe(!model.has(act));
-              model.add(act);
-            }
-            for (const each of sets) {
-              expect([...each.set.values()]).toEqual(ascending(each.model));
-              expect(each.set.count).toBe(each.model.size);
-            }
+  ])("copies stay independent when %s are modified", (_name, alsoToSnapshots) => {
+    fc.assert(
+      fc.property(anySteps, ({ size, steps }) => {
+        const sets = [{ set: new Bitset(size), model: new Set<number>(), open: true }];
+        for (const { of, act } of steps) {
+          const { set, model, open } = sets[of % sets.length]!;
+          if (typeof act === "string") {
+            const taken = { set: set[act](), model: new Set(model) };
+            sets.push({ ...taken, open: alsoToSnapshots || act === "clone" });
+          } else if (open) {
+            expect(set.add(act)).toBe(!model.has(act));
+            model.add(act);
           }
-        }),
-        { numRuns: 500 },
-      );
-    },
-  );
+          for (const each of sets) {
+            expect([...each.set.values()]).toEqual(ascending(each.model));
+            expect(each.set.count).toBe(each.model.size);
+          }
+        }
+      }),
+      { numRuns: 500 },
+    );
+  });
 });
 
 describe("Bitset encoding", () => {
-  test("stores index i at bit i % 8 of byte i / 8 and omits trailing zeros", () => {
+  test("stores index i at bit i % 8 of byte i / 8 and omits trailing zero bytes", () => {
     expect([...bitset(100, [0, 9, 34]).toBytes()]).toEqual([0b1, 0b10, 0, 0, 0b100]);
     expect([...new Bitset(100).toBytes()]).toEqual([]);
   });
@@ -247,7 +241,7 @@ describe("Bitset encoding", () => {
     expect([decoded!.count, decoded!.full]).toEqual([size, true]);
   });
 
-  test("decodes arbitrary bytes only if they fit within the bitset's size", () => {
+  test("fromBytes() rejects input that exceeds the bitset's capacity", () => {
     fc.assert(
       fc.property(fc.nat(80), fc.uint8Array({ maxLength: 12 }), (size, bytes) => {
         const bits = [...bytes].flatMap((byte, i) =>
@@ -260,7 +254,7 @@ describe("Bitset encoding", () => {
     );
   });
 
-  test("decodes the highest valid bit and rejects the first bit beyond the bitset's size", () => {
+  test("decodes the highest valid bit and rejects an out-of-range bit", () => {
     expect(Bitset.fromBytes(9, Uint8Array.of(0, 0b10))).toBeUndefined();
     expect(Bitset.fromBytes(9, Uint8Array.of(0, 0b01))!.has(8)).toBe(true);
     expect(Bitset.fromBytes(8, Uint8Array.of(0, 0))).toBeUndefined();

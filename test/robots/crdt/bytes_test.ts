@@ -62,7 +62,7 @@ describe("varint encoding", () => {
     }
   });
 
-  test("writes the number of bytes that numberBytes() predicts", () => {
+  test("numberBytes() matches the encoded length", () => {
     fc.assert(
       fc.property(numbers, (value) => {
         expect(new ByteWriter().number(value).length).toBe(numberBytes(value));
@@ -70,7 +70,7 @@ describe("varint encoding", () => {
     );
   });
 
-  test("rejects values that are not integers from 0 to 2^53 - 1", () => {
+  test("throws unless the value is an integer from 0 to 2^53 - 1", () => {
     for (const value of [-1, 0.5, MAX + 1, Number.NaN, Number.POSITIVE_INFINITY]) {
       expect(() => new ByteWriter().number(value)).toThrow(
         new InvalidValueError(`varint must be an integer from 0 to 2^53 - 1, got ${value}`),
@@ -98,7 +98,7 @@ describe("varint encoding", () => {
     }
   });
 
-  test("accepts random bytes only if they are a canonical varint encoding", () => {
+  test("given random bytes, accepts only canonical varint encodings", () => {
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 9 }), (bytes) => {
         const reader = new ByteReader(bytes);

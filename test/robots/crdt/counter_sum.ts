@@ -7,7 +7,10 @@ import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { type Entries, encodeState, joinState } from "../../../robots/crdt/entries.ts";
 
-/** Defines a test that three randomly synced replicas converge to the sum of all deltas. */
+/**
+ * Registers a test in which three replicas sync randomly and must converge to the sum of all
+ * deltas.
+ */
 export function testCounterSum<C extends Entries & { readonly value: number }>(
   create: (node: string) => C,
   deltas: fc.Arbitrary<number>,

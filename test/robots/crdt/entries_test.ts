@@ -45,7 +45,7 @@ describe("joinState", () => {
     expect(set.size).toBe(0);
   });
 
-  test("applies no entries if any of them has a timestamp too far in the future", () => {
+  test("rejects the whole batch if any timestamp is too far in the future", () => {
     const source = new LwwMap("c");
     source.set("a", Uint8Array.of(1), 0);
     const ahead = { era: FUTURE_MS_MAX + 1, wallMs: 0, counter: 0, node: "b" };

@@ -32,15 +32,14 @@ test("entryId distinguishes inputs that differ only in trailing zeros", () => {
   expect(ids.size).toBe(40);
 });
 
-test("entryId returns the same ID for a subarray and for a copy of the same bytes", () => {
+test("entryId returns the same ID for a subarray and its copy", () => {
   const bytes = utf8("abcdefgh");
   expect(entryId(bytes.subarray(1, 6))).toEqual(entryId(bytes.slice(1, 6)));
 });
 
 test("flipping an input bit flips each ID bit about half the time", () => {
   const random = seededRandom("avalanche");
-  // With this many samples, the chance that an unbiased bit flips only 45% of the time is about
-  // 10^-9.
+  // With this sample size, an unbiased bit has about a 10^-9 chance of a flip rate below 45%.
   const samples = 4_000;
   for (const length of [3, 4, 9]) {
     for (let bit = 0; bit < 8 * length; bit++) {
@@ -76,8 +75,8 @@ test("200,000 short strings get distinct IDs, with few collisions in either 32-b
     highs.add(id.high);
   }
   expect(ids.size).toBe(count);
-  // Check each 32-bit half of the IDs. The same number of truly random values would produce 4.7
-  // collisions on average.
+  // Count collisions in each 32-bit half. A truly random sample of this size averages 4.7
+  // collisions.
   expect(count - lows.size).toBeLessThan(20);
   expect(count - highs.size).toBeLessThan(20);
 });

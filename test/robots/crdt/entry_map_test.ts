@@ -129,7 +129,7 @@ test("returns 'known' for an obsolete entry and does not store it", () => {
   expect([map.size, map.entry("k"), changes]).toEqual([0, undefined, []]);
 });
 
-test("calls afterJoin for each accepted entry once the state is updated", () => {
+test("calls afterJoin after applying each accepted entry", () => {
   const map = new MaxMap();
   for (const number of [0, 4, 2, 3, 12, 6]) {
     map.check(entryOf("k", number), 9);
@@ -173,7 +173,7 @@ describe("EntryMap.watch", () => {
     expect(mirror.encoded()).toEqual(Uint8Array.of(0));
   });
 
-  test("replaces the previous watcher", () => {
+  test("a new watcher replaces the previous one", () => {
     const { map, changes } = createWatchedMap();
     const mirror = new Mirror(map);
     map.raise("k", 2);

@@ -93,7 +93,7 @@ describe("EventLog delivery", () => {
     expect(takeLabels(cal)).toEqual(["ann2", "ann3"]);
   });
 
-  test("omits transitive dependencies from a new event", () => {
+  test("a new event lists only its direct dependencies", () => {
     const ann = new EventLog("ann");
     const bob = new EventLog("bob");
     const cal = new EventLog("cal");
@@ -112,7 +112,7 @@ describe("EventLog delivery", () => {
     expect(appendEvent(cal).after).toEqual(new Map([["ann", 2]]));
   });
 
-  test("keeps a direct dependency that is newer than a transitive dependency on the same author", () => {
+  test("keeps a direct dependency that is not also a transitive dependency", () => {
     const ann = new EventLog("ann");
     const bob = new EventLog("bob");
     const cal = new EventLog("cal");
@@ -184,7 +184,7 @@ function runHistory(steps: Steps): { logs: EventLog[]; pasts: Map<string, Set<st
 }
 
 describe("EventLog with random histories", () => {
-  test("delivers each event after all of its causal predecessors, whatever the arrival order", () => {
+  test("delivers events in causal order regardless of arrival order", () => {
     fc.assert(
       fc.property(histories, fc.integer(), (steps, seed) => {
         const { logs, pasts: predecessors } = runHistory(steps);
@@ -207,7 +207,7 @@ describe("EventLog with random histories", () => {
     );
   });
 
-  test("once all events have arrived, delivers them in the same order regardless of arrival order", () => {
+  test("the final event order is independent of arrival order", () => {
     fc.assert(
       fc.property(histories, fc.integer(), fc.nat(3), (steps, seed, limit) => {
         const { logs } = runHistory(steps);
@@ -257,7 +257,7 @@ describe("EventLog with random histories", () => {
 });
 
 describe("EventLog entries", () => {
-  test("reports a conflict for a reused event ID with a different payload or dependencies", () => {
+  test("reports a conflict when an event ID is reused with different content", () => {
     const log = new EventLog("z");
     const entry = forgeEntry("ann", 1, {});
     expect(log.join(entry, 0)).toBe("added");
@@ -277,7 +277,7 @@ describe("EventLog entries", () => {
     expect(new EventLog("z").join(entry, 0)).toBe("malformed");
   });
 
-  test("continues an author's sequence numbers after restoring its events from a peer", () => {
+  test("resumes sequence numbering after restoring the log from a peer", () => {
     const ann = new EventLog("ann");
     const bob = new EventLog("bob");
     appendEvent(ann);
@@ -305,7 +305,7 @@ test("does not mark missing events as seen when adopting a peer's version vector
   expect(log.versions.beyond()).toEqual([{ origin: "ann", from: 3, to: 3 }]);
 });
 
-test("handles a very large sequence number without iterating over the missing numbers below it", () => {
+test("handles a huge sequence number without iterating over the gap", () => {
   const log = new EventLog("z");
   log.join(forgeEntry("ann", 1, { bob: 2 ** 52 }), 0);
   const far = new ByteWriter()

@@ -34,7 +34,7 @@ testCrdtLaws<GCounter>({
 
 testCounterSum((node) => new GCounter(node), fc.nat(1_000), increment);
 
-test("rejects an increment that is not a non-negative safe integer", () => {
+test("rejects an increment unless it is an integer from 0 to 2^53 - 1", () => {
   for (const by of [-1, 0.5, Number.NaN, Number.POSITIVE_INFINITY, MAX + 1]) {
     expect(() => new GCounter("a").increment(by)).toThrow(
       new InvalidValueError(`increment must be an integer from 0 to 2^53 - 1, got ${by}`),

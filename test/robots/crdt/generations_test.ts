@@ -1,7 +1,4 @@
-/**
- * Tests how node generations (one per process start) are named, and how they are pruned after they
- * end.
- */
+/** Tests the naming and pruning of node generations (one per process start). */
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
 
@@ -15,7 +12,7 @@ import {
   parseGeneration,
 } from "../../../robots/crdt/generations.ts";
 
-test("parses the node ID and generation number back out of a generation name", () => {
+test("parses a generation name into its node ID and number", () => {
   const ids = fc.stringMatching(/^[a-z0-9._]{1,8}$/);
   fc.assert(
     fc.property(ids, fc.maxSafeNat(), fc.maxSafeNat(), (id, generation, other) => {

@@ -53,7 +53,7 @@ function read(bytes: Uint8Array): HlcTimestamp | undefined {
 
 describe("HybridLogicalClock", () => {
   test.each([Number.NaN, Number.POSITIVE_INFINITY, Number.NEGATIVE_INFINITY])(
-    "rejects a wall time of %d without changing the clock",
+    "rejects wall time %d and leaves the clock unchanged",
     (nowMs) => {
       const clock = new HybridLogicalClock("a");
       expect(() => clock.next(nowMs)).toThrow(`nowMs must be a finite number, got ${nowMs}`);
@@ -87,7 +87,7 @@ describe("HybridLogicalClock", () => {
     );
   });
 
-  test("uses the wall time when it advances and increments the counter otherwise", () => {
+  test("follows the wall clock, or increments the counter if time has not advanced", () => {
     const clock = new HybridLogicalClock("a");
     expect(clock.next(5)).toEqual({ era: 0, wallMs: 5, counter: 0, node: "a" });
     expect(clock.next(5.9)).toEqual({ era: 0, wallMs: 5, counter: 1, node: "a" });
@@ -95,7 +95,7 @@ describe("HybridLogicalClock", () => {
     expect(clock.next(6)).toEqual({ era: 0, wallMs: 6, counter: 0, node: "a" });
   });
 
-  test("issues timestamps that are later than every observed timestamp and within a minute of wall time", () => {
+  test("issues increasing timestamps that stay within a minute of wall time", () => {
     const steps = fc.array(
       fc.record({ nowMs: times, observes: fc.option(stamps, { nil: undefined }) }),
     );
@@ -122,7 +122,7 @@ describe("HybridLogicalClock", () => {
     );
   });
 
-  test("adopts a remote timestamp only if it is at most a minute ahead of local time", () => {
+  test("does not adopt remote timestamps more than a minute in the future", () => {
     const clock = new HybridLogicalClock("a");
     clock.observe({ era: 0, wallMs: FUTURE_MS_MAX + 10, counter: 0 });
     expect(clock.next(10)).toEqual({
@@ -199,7 +199,7 @@ test("preserves causal order under arbitrary clock skew", () => {
 });
 
 describe("HlcTimestamp", () => {
-  test("orders timestamps by their era, wallMs, counter and node fields, in that order", () => {
+  test("orders timestamps by era, then wallMs, counter and node", () => {
     const ascending: HlcTimestamp[] = [
       { era: 0, wallMs: 0, counter: 9, node: "z" },
       { era: 0, wallMs: 1, counter: 0, node: "a" },
@@ -224,7 +224,7 @@ describe("HlcTimestamp", () => {
     );
   });
 
-  test("isAhead detects a timestamp whose clock reset count is impossibly high", () => {
+  test("isAhead detects an impossibly high clock reset count", () => {
     const stamp = { era: FUTURE_MS_MAX + 5, wallMs: 0, counter: 0, node: "a" };
     expect(isAhead(stamp, 5)).toBe(false);
     expect(isAhead(stamp, 4)).toBe(true);
@@ -236,7 +236,7 @@ describe("HlcTimestamp", () => {
     );
   });
 
-  test("fails to decode a timestamp with an out-of-range field", () => {
+  test("rejects an encoded timestamp with an out-of-range field", () => {
     const greatest = { era: WALL_MS_MAX, wallMs: WALL_MS_MAX, counter: COUNTER_MAX, node: "a" };
     expect(read(encode(greatest))).toEqual(greatest);
     expect(read(encode({ ...greatest, wallMs: WALL_MS_MAX + 1 }))).toBeUndefined();

@@ -32,7 +32,7 @@ describe("KvMap.causalContext", () => {
     expect(a.seenBy.get("a")).toEqual(new Map([["b", 2]]));
   });
 
-  test("forgets the oldest peers' version vectors once it tracks more than NODES_MAX peers", () => {
+  test("evicts the oldest version vectors when the peer count exceeds NODES_MAX", () => {
     const a = new KvMap("a");
     for (let i = 0; i < NODES_MAX + 9; i++) {
       a.causalContext.merge(new KvMap(`n${i}`).causalContext.encode(), "unknown", 100);
@@ -44,7 +44,7 @@ describe("KvMap.causalContext", () => {
     ]);
   });
 
-  test("ignores versions that a peer claims to have seen unless a received entry refers to them", () => {
+  test("ignores a peer's version claims unless received entries confirm them", () => {
     const [a, b] = [new KvMap("a"), new KvMap("b")];
     b.set("x", ONE, 10);
     a.join(b.entry("x")!, 20);
@@ -56,7 +56,7 @@ describe("KvMap.causalContext", () => {
     expect([a.join(b.entry("x")!, 20), a.get("x")]).toEqual(["added", TWO]);
   });
 
-  test("adopts the versions that a peer reports if they appear in a stored entry's vector clock", () => {
+  test("accepts peer-reported versions that appear in a stored vector clock", () => {
     const [a, b, c] = [new KvMap("a"), new KvMap("b"), new KvMap("c")];
     b.set("x", ONE, 10);
     c.join(b.entry("x")!, 20);
@@ -66,7 +66,7 @@ describe("KvMap.causalContext", () => {
     expect(a.versions.seen()).toEqual(new Map(Object.entries({ b: 1, c: 1 })));
   });
 
-  test("removes a tombstone that a peer has garbage-collected, even if a dead node wrote to the key concurrently", () => {
+  test("drops a tombstone that a peer has garbage-collected, even if a dead node wrote the key concurrently", () => {
     const [a, b, c] = [new KvMap("a"), new KvMap("b"), new KvMap("c")];
     c.set("x", ONE, 5);
     const late = c.entry("x")!;
@@ -82,7 +82,7 @@ describe("KvMap.causalContext", () => {
     ).toEqual(["added", "added"]);
   });
 
-  test("keeps a tombstone after merging a peer's causal context if the deleted value has reappeared", () => {
+  test("merging a causal context keeps a tombstone that was recreated to suppress a stale write", () => {
     const [a, b] = [new KvMap("a"), new KvMap("b")];
     a.set("x", ONE, 10);
     const old = a.entry("x")!;

@@ -58,7 +58,7 @@ describe("KvMap.collect", () => {
     expect(collected).toBeGreaterThan(15);
   });
 
-  test("retains a tombstone as long as a concurrent write to the deleted key may still be in flight", () => {
+  test("retains a tombstone while a concurrent write may be in flight", () => {
     const [a, b, c] = maps("a", "b", "c");
     a.set("x", ONE, 10);
     syncAll(a, b, c);
@@ -95,7 +95,7 @@ describe("KvMap.collect", () => {
     expect(a.collect(seenBy(a, b)), "c's writes have now been seen").toBe(1);
   });
 
-  test("waits for a newly joined replica to see a deletion, but does not wait for a dead replica", () => {
+  test("tombstone collection waits for new replicas but not for dead replicas", () => {
     const [a, b, c] = maps("a", "b", "c");
     a.set("x", ONE, 10);
     syncAll(a, b);
@@ -141,7 +141,7 @@ describe("KvMap.collected", () => {
     expect(a.collected).toEqual(new Map([["b", 1]]));
   });
 
-  test("does not mark versions as garbage-collected if only the peers have seen them", () => {
+  test("does not mark a write as garbage-collected before receiving it", () => {
     const [a, b, c] = maps("a", "b", "c");
     b.set("x", ONE, 10);
     syncAll(b, c);
@@ -149,7 +149,7 @@ describe("KvMap.collected", () => {
     expect([a.collected.size, a.join(b.entry("x")!, 20), a.has("x")]).toEqual([0, "added", true]);
   });
 
-  test("versions stay marked as garbage-collected when a lagging replica joins", () => {
+  test("the garbage collection watermark does not regress when a lagging replica joins", () => {
     const [a, b, c, d] = maps("a", "b", "c", "d");
     d.set("x", ONE, 10);
     syncAll(a, b, d);
@@ -160,7 +160,7 @@ describe("KvMap.collected", () => {
 });
 
 describe("KvMap after tombstone collection", () => {
-  test("does not resurrect a deleted key when a duplicate of the old write arrives late", () => {
+  test("a late duplicate write does not resurrect a deleted key", () => {
     const { all, old } = collectWithOfflineReplica();
     const [a, b] = all;
     expect(a.check(old, 30)).toBe("added");
@@ -172,7 +172,7 @@ describe("KvMap after tombstone collection", () => {
     expect([a.size, b.size]).toEqual([0, 0]);
   });
 
-  test("does not resurrect a deleted key when several of its old writes arrive in sequence", () => {
+  test("a series of stale writes does not resurrect a deleted key", () => {
     const [a, b] = maps("a", "b");
     a.set("x", ONE, 10);
     const first = a.entry("x")!;
@@ -227,7 +227,7 @@ describe("KvMap after tombstone collection", () => {
     expect(a.history("x")).toMatchObject({ clock: new Map([["a", 3]]), contested: false });
   });
 
-  test("accepts a new write to the deleted key from a replica that comes back online", () => {
+  test("lets a reconnected replica write to a deleted key", () => {
     const { all, old } = collectWithOfflineReplica();
     const [a, b, c] = all;
     c.join(old, 30);
@@ -263,7 +263,7 @@ describe("KvMap after tombstone collection", () => {
     expect([new Set(sizes), a.size]).toEqual([new Set([1]), 1]);
   });
 
-  test("cancels the tombstone's grace period when the key is written and deleted again", () => {
+  test("cancels a tombstone's grace period when its key is recreated and deleted again", () => {
     const { all, old } = collectWithOfflineReplica();
     const [a, b] = all;
     a.join(old, 30);
@@ -275,7 +275,7 @@ describe("KvMap after tombstone collection", () => {
 });
 
 describe("KvMap timestamp validation", () => {
-  test("does not let a far-future write to a deleted key advance the clock", () => {
+  test("rejects a future-dated write to a deleted key and does not advance the clock", () => {
     const [a] = collectWithOfflineReplica().all;
     for (const value of [9, undefined]) {
       expect(a.join(forgedWrite(30, "a", [["a", 1]], value, 4.4e15), 30)).toBe("ahead");

@@ -1,6 +1,4 @@
-/**
- * Tests that KvMap behaves the same after it prunes the version metadata of a node's previous runs.
- */
+/** Tests that pruning version metadata for ended generations does not change KvMap's behavior. */
 import { describe, expect, test } from "vitest";
 
 import { KvMap } from "../../../robots/crdt/kv_map.ts";
@@ -10,7 +8,7 @@ const ONE = Uint8Array.of(1);
 
 /**
  * Creates a restarted node `a` and a peer `b`. Both have the writes that `a` made before
- * restarting. Also returns one of those writes, to key x, as `old`.
+ * restarting. `old` is the pre-restart entry for key x.
  */
 function setUp(): { a: KvMap; b: KvMap; old: Uint8Array } {
   const first = new KvMap("a.1");
@@ -48,7 +46,7 @@ describe("KvMap.forgetGenerations", () => {
     }
   });
 
-  test("does not resurrect a deleted key when a pre-restart write is redelivered after garbage collection", () => {
+  test("a redelivered pre-restart write does not resurrect a garbage-collected key", () => {
     const { a, b, old } = setUp();
     a.delete("x", 20);
     a.forgetGenerations("a", 1);
@@ -58,7 +56,7 @@ describe("KvMap.forgetGenerations", () => {
     expect([b.has("x"), b.has("y")]).toEqual([false, true]);
   });
 
-  test("prunes a node's pre-restart entries from vector clocks without causing false conflicts", () => {
+  test("pruning old generations from vector clocks causes no false conflicts", () => {
     const { a, b } = setUp();
     a.set("x", ONE, 20);
     expect([...a.history("x")!.clock.keys()]).toEqual(["a.1", "a.2"]);
@@ -76,7 +74,7 @@ describe("KvMap.forgetGenerations", () => {
   });
 });
 
-test("takeOver assigns a node's pre-restart writes to its new name without changing which write wins", () => {
+test("takeOver() moves writes to the new generation without affecting conflict resolution", () => {
   const [first, other] = [new KvMap("a.1"), new KvMap("b.1")];
   for (const key of ["x", "y", "z"]) first.set(key, ONE, 10);
   first.delete("z", 11);

@@ -135,7 +135,7 @@ describe("KvMap tombstones", () => {
 });
 
 describe("KvMap with clock skew", () => {
-  test("lets a node whose clock is an hour behind overwrite a value it has seen", () => {
+  test("a node whose clock is an hour behind can still overwrite a value", () => {
     const [a, b] = createPair();
     a.set("x", Uint8Array.of(1), HOUR_MS);
     push(a, b, 0);
@@ -161,7 +161,7 @@ describe("KvMap with clock skew", () => {
     expect(a.set("x", Uint8Array.of(1), 30).wallMs, "the peer's clock does not jump").toBe(30);
   });
 
-  test("orders a new write after a deletion, even if a peer has already removed the tombstone", () => {
+  test("a new write wins over a deletion even if the writer never received the tombstone", () => {
     const [a, b, c] = [new KvMap("a"), new KvMap("b"), new KvMap("c")];
     a.set("x", Uint8Array.of(1), DAY_MS);
     a.delete("x", DAY_MS);
@@ -196,7 +196,7 @@ describe("KvMap with clock skew", () => {
     expect([a.get("x"), b.get("x")]).toEqual([Uint8Array.of(1), Uint8Array.of(1)]);
   });
 
-  test("a write always overrides the writes that causally precede it, regardless of clock skew", () => {
+  test("a write overrides its causal predecessors regardless of clock skew", () => {
     const step = fc.record({
       at: fc.nat(2),
       from: fc.option(fc.nat(2), { nil: undefined }),
@@ -230,7 +230,7 @@ describe("KvMap with clock skew", () => {
 });
 
 describe("KvMap vector clocks", () => {
-  test("builds each vector clock from a per-node write counter and the writes already seen", () => {
+  test("a write's vector clock includes the remote write it replaces", () => {
     const [a, b] = createPair();
     a.set("y", Uint8Array.of(1), 10);
     a.set("x", Uint8Array.of(1), 10);
@@ -254,7 +254,7 @@ describe("KvMap vector clocks", () => {
     expect(b.history("x")!.contested).toBe(false);
   });
 
-  test("includes a write that lost a conflict in the vector clock of the next write", () => {
+  test("after a conflict, the next write's vector clock dominates both conflicting writes", () => {
     const [a, b] = createPair();
     a.set("x", Uint8Array.of(1), 10);
     b.set("x", Uint8Array.of(2), 20);
@@ -278,7 +278,7 @@ describe("KvMap.versions", () => {
     expect(map.versions.seen().get("b")).toBe(9);
   });
 
-  test("a restarted node does not reuse version numbers after recovering its writes from a peer", () => {
+  test("a restarted node does not reuse version numbers after restoring state from a peer", () => {
     const [a, b] = createPair();
     a.set("x", Uint8Array.of(1), 10);
     a.set("x", Uint8Array.of(2), 10);
@@ -293,7 +293,7 @@ describe("KvMap.versions", () => {
     expect(restarted.versions.seen()).toEqual(new Map([["a", 3]]));
   });
 
-  test("a replica considers overwritten writes missing until it adopts the writer's version vector", () => {
+  test("adopting the writer's version vector fills gaps left by overwritten writes", () => {
     const [a, b] = createPair();
     for (const key of ["x", "y", "x", "z"]) a.set(key, Uint8Array.of(1), 10);
     push(a, b, 10);
@@ -309,7 +309,7 @@ describe("KvMap.versions", () => {
     ]);
   });
 
-  test("marks a write's version as seen even if it arrives after the write that replaced it", () => {
+  test("marks a write as seen even if it arrives after the write that superseded it", () => {
     const [a, b] = createPair();
     a.set("x", Uint8Array.of(1), 10);
     const late = a.entry("x")!;
@@ -318,7 +318,7 @@ describe("KvMap.versions", () => {
     expect([b.join(late, 10), b.versions.seen()]).toEqual(["known", new Map([["a", 2]])]);
   });
 
-  test("set() throws when this node runs out of version numbers, but not when a peer does", () => {
+  test("set() throws only if the local version counter overflows", () => {
     const last = Number.MAX_SAFE_INTEGER;
     const map = new KvMap("a");
     map.join(forged(5, "b", [["b", last]], 1), 5);

@@ -24,7 +24,7 @@ describe("KvMap writes from a faulty node", () => {
     2,
   );
 
-  test("resolves writes with identical timestamps to the same value and vector clock in any merge order", () => {
+  test("resolves timestamp ties identically in any merge order", () => {
     for (const [entries, winner] of [
       [[value, greater], greater],
       [[greater, text], text],
@@ -74,7 +74,7 @@ describe("KvMap writes from a faulty node", () => {
   });
 });
 
-test("keeps the stored value intact when the Buffer passed to join() is reused", () => {
+test("reusing the Buffer passed to join() does not corrupt the stored value", () => {
   const [a, b] = [new KvMap("a"), new KvMap("b")];
   a.set("x", Uint8Array.of(1, 2, 3), 0);
   const entry = Buffer.from(a.entry("x")!);

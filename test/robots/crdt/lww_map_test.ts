@@ -95,7 +95,7 @@ test("does not resurrect a key when merging with a replica that missed the delet
   expect(offline.has("k")).toBe(false);
 });
 
-test("a deletion wins over an older write even if the deletion is applied first", () => {
+test("a deletion wins over an older write that arrives later", () => {
   const a = new LwwMap("a");
   const b = new LwwMap("b");
   a.set("k", Uint8Array.of(1), 1);
@@ -105,7 +105,7 @@ test("a deletion wins over an older write even if the deletion is applied first"
   expect(b.get("k")).toEqual(Uint8Array.of(2));
 });
 
-test("breaks a timestamp tie by preferring a deletion over a value, and a greater value over a smaller one", () => {
+test("on a timestamp tie, a deletion beats a write and a greater value beats a smaller one", () => {
   const stamp = { era: 0, wallMs: 1, counter: 0, node: "a" };
   const ascending = [entryOf(stamp, []), entryOf(stamp, [0]), entryOf(stamp, [9]), entryOf(stamp)];
   for (const [at, lesser] of ascending.entries()) {
@@ -119,7 +119,7 @@ test("breaks a timestamp tie by preferring a deletion over a value, and a greate
   }
 });
 
-test("rejects a timestamp impossibly far in the future without changing the state or clock", () => {
+test("rejects a far-future timestamp without changing the state or clock", () => {
   const map = new LwwMap("a");
   map.set("k", Uint8Array.of(1), 100);
   const far = entryOf({ era: FUTURE_MS_MAX + 101, wallMs: 0, counter: 0, node: "b" });
@@ -133,7 +133,7 @@ test("rejects a timestamp impossibly far in the future without changing the stat
   });
 });
 
-test("gives a new write a later timestamp than every received write, including writes to other keys", () => {
+test("gives a new write a higher timestamp than any received write to any key", () => {
   const map = new LwwMap("a");
   map.join(entryOf({ era: 0, wallMs: 500, counter: 7, node: "b" }, [1]), 100);
   expect(map.set("other", Uint8Array.of(1), 100)).toEqual({

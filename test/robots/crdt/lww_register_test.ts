@@ -98,7 +98,7 @@ test("can overwrite a value received from a node whose clock is far ahead", () =
   expect([register.join(far, 100), register.get()]).toEqual(["known", Uint8Array.of(2)]);
 });
 
-test("rejects a timestamp impossibly far in the future until local time catches up", () => {
+test("rejects a far-future timestamp until local time catches up", () => {
   const register = new LwwRegister("a");
   const far = entryOf({ era: FUTURE_MS_MAX + 101, wallMs: 0, counter: 0, node: "b" }, 1);
   expect(register.join(far, 100)).toBe("ahead");
@@ -109,14 +109,14 @@ test("rejects a timestamp impossibly far in the future until local time catches 
   expect(register.join(far, 0)).toBe("known");
 });
 
-test("join() returns 'known' for a superseded write even if its timestamp is far ahead of the local clock", () => {
+test("join() returns 'known' for a superseded write even if its timestamp is far in the future", () => {
   const register = new LwwRegister("a");
   register.set(Uint8Array.of(1), 10 * FUTURE_MS_MAX);
   const old = entryOf({ era: 0, wallMs: 5 * FUTURE_MS_MAX, counter: 0, node: "b" }, 1);
   expect(register.join(old, 0)).toBe("known");
 });
 
-test("can overwrite a value that has the highest timestamp a peer can send", () => {
+test("a local write overwrites a remote value that has the maximum allowed timestamp", () => {
   const register = new LwwRegister("a");
   const [era, wallMs] = [100 + FUTURE_MS_MAX, WALL_MS_MAX];
   const stamp = { era, wallMs, counter: COUNTER_MAX, node: "\uffff" };
@@ -127,7 +127,7 @@ test("can overwrite a value that has the highest timestamp a peer can send", () 
   expect(joinState(peer, encodeState(register), 101)).toBe("added");
 });
 
-test("copies the value on set", () => {
+test("set() stores a copy of the value", () => {
   const register = new LwwRegister("a");
   const value = Buffer.from([1, 2]);
   register.set(value, 0);
@@ -135,7 +135,7 @@ test("copies the value on set", () => {
   expect(register.get()).toEqual(Uint8Array.of(1, 2));
 });
 
-test("rejects an entry that has a key, since a register uses only the empty key", () => {
+test("rejects an entry with a non-empty key", () => {
   const writer = new ByteWriter().text("k");
   writeStamp(writer, { era: 0, wallMs: 1, counter: 0, node: "a" });
   const entry = writer.bytes(Uint8Array.of(1)).finish();

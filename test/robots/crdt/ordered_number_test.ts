@@ -40,7 +40,7 @@ test.each([
   expect(parseOrderedNumber(text)).toBeUndefined();
 });
 
-test("parseNumberedKey recovers any name and number passed to numberedKey", () => {
+test("parseNumberedKey() is the inverse of numberedKey()", () => {
   fc.assert(
     fc.property(fc.oneof(fc.string(), fc.constant("a/b1/")), numbers, (name, number) => {
       expect(parseNumberedKey(numberedKey(name, number))).toEqual({ name, number });

@@ -83,7 +83,7 @@ test("enforces the per-node maximum separately for increments and decrements", (
   }
 });
 
-test("rejects an update that would raise the cluster-wide increment or decrement total above 2^53 - 1", () => {
+test("rejects an update that would push a total above 2^53 - 1", () => {
   const counter = new PnCounter("a");
   counter.join(entryOf("b", COUNT_MAX, 0), 0);
   counter.join(entryOf("c", COUNT_MAX, 0), 0);

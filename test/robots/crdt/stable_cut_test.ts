@@ -1,6 +1,5 @@
 /**
- * Tests how StableCuts uses two snapshots of the replicas' version vectors to find causally stable
- * versions.
+ * Tests how StableCuts finds causally stable versions.
  *
  * @module
  */
@@ -37,7 +36,7 @@ test("reports versions as stable immediately when all replicas have seen all wri
   });
 });
 
-test("old versions become stable even while nodes keep writing", () => {
+test("old versions become causally stable even while nodes keep writing", () => {
   const cuts = new StableCuts();
   expect(cutOf(cuts, { a: { a: 2 }, b: { a: 1, b: 1 } })).toBeUndefined();
   expect(
@@ -54,14 +53,14 @@ test("old versions become stable even while nodes keep writing", () => {
   });
 });
 
-test("reports no stable versions while replicas are missing writes from a node that joined between snapshots", () => {
+test("does not advance until a new node's writes have replicated", () => {
   const cuts = new StableCuts();
   expect(cutOf(cuts, { a: { a: 2 }, b: { a: 1, b: 1 } })).toBeUndefined();
   const c = { a: 2, b: 1, c: 1 };
   expect(cutOf(cuts, { a: { a: 3, b: 1 }, b: { a: 2, b: 1 }, c })).toBeUndefined();
 });
 
-test("still advances if a node dies before any other replica has received its writes", () => {
+test("the stable cut advances even if a node dies with unreplicated writes", () => {
   const cuts = new StableCuts();
   expect(cutOf(cuts, { a: { a: 1 }, b: { a: 1 }, c: { a: 1, c: 5 } })).toBeUndefined();
   expect(cutOf(cuts, { a: { a: 2 }, b: { a: 1 } })).toBeUndefined();

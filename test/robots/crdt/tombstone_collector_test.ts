@@ -35,7 +35,7 @@ describe("TombstoneCollector.collect", () => {
     expect(new TombstoneCollector().collect([x], ALL_SEEN)).toEqual(["x"]);
   });
 
-  test("keeps a tombstone until all replicas have seen the writes concurrent with the deletion", () => {
+  test("keeps a tombstone until all replicas have seen any concurrent writes", () => {
     const collector = new TombstoneCollector();
     // Node a has not received node b's two writes, either of which could be to key x.
     const first = seenBy({ a: { a: 2 }, b: { a: 2, b: 2 } });
@@ -45,7 +45,7 @@ describe("TombstoneCollector.collect", () => {
     expect(collector.collect([x], seenBy({ a: { a: 2, b: 2 }, b: { a: 2, b: 9 } }))).toEqual(["x"]);
   });
 
-  test("retains a tombstone until a known concurrent write to the same key is causally stable", () => {
+  test("retains a tombstone until concurrent writes are causally stable", () => {
     const collector = new TombstoneCollector();
     const y = tombstone("y", { a: 1 }, { c: 1 });
     expect(collector.collect([x, y], ALL_SEEN)).toEqual(["x"]);
@@ -65,7 +65,7 @@ describe("TombstoneCollector.collect", () => {
     expect(collector.collect([x], ALL_SEEN)).toEqual(["x"]);
   });
 
-  test("treats a tombstone as obsolete only if every version in its vector clock is causally stable", () => {
+  test("a tombstone is obsolete only once its whole vector clock is stable", () => {
     const collector = new TombstoneCollector();
     collector.collect([], ALL_SEEN);
     const clocks = [{ a: 2 }, { a: 1, b: 1 }, { a: 1, b: 2 }, { c: 1 }];
@@ -80,7 +80,7 @@ describe("TombstoneCollector.collect", () => {
   });
 });
 
-test("isDeleted returns true for exactly the versions that all replicas have seen", () => {
+test("isDeleted() returns true if and only if all replicas have seen the version", () => {
   const collector = new TombstoneCollector();
   expect(collector.isDeleted("a", 1)).toBe(false);
   collector.collect([], ALL_SEEN);
@@ -94,7 +94,7 @@ test("isDeleted returns true for exactly the versions that all replicas have see
 });
 
 describe("TombstoneCollector.merge", () => {
-  test("catches up with a peer's garbage collection by removing the same tombstones", () => {
+  test("removes tombstones that a peer has already garbage-collected", () => {
     const collector = new TombstoneCollector();
     const [x, y] = [tombstone("x", { a: 2 }), tombstone("y", { a: 3 })];
     expect(collector.merge(progress({ a: 2 }), [x, y])).toEqual(["x"]);
@@ -106,7 +106,7 @@ describe("TombstoneCollector.merge", () => {
     ]);
   });
 
-  test("leaves causally stable tombstones for collect() to remove, except those blocked by a concurrent write", () => {
+  test("merge() skips a stable tombstone unless its key has an unstable concurrent write", () => {
     const collector = new TombstoneCollector();
     collector.collect([], ALL_SEEN);
     collector.retain("x");

@@ -52,7 +52,7 @@ function read(state: TxnRegister, register: string): number | undefined {
 }
 
 describe("TxnRegister", () => {
-  test("commit() applies all of its writes, overwriting values from earlier transactions", () => {
+  test("commit() applies all writes and overwrites earlier values", () => {
     const a = new TxnRegister("a");
     const first = a.commit(writes({ x: 1, y: 1 }), 1_000);
     const second = a.commit(writes({ y: 2 }), 500);
@@ -74,7 +74,7 @@ describe("TxnRegister", () => {
     expect([dropped, [...a.keys()]]).toEqual([["a/a1"], ["a/a2", "a/a3"]]);
   });
 
-  test("a new transaction overwrites one that the node has already received, even if the node's clock is behind", () => {
+  test("a causally later transaction wins even if its node's clock is behind", () => {
     const fast = new TxnRegister("a");
     const slow = new TxnRegister("b");
     commit({ x: 1 })(fast, 50_000);
@@ -84,7 +84,7 @@ describe("TxnRegister", () => {
     expect([read(fast, "x"), read(slow, "x")]).toEqual([2, 2]);
   });
 
-  test("accepts a transaction from a node whose clock is a day ahead and lets a later commit supersede it", () => {
+  test("accepts a future-dated transaction and lets a later commit overwrite it", () => {
     const a = new TxnRegister("a");
     const b = new TxnRegister("b");
     const dayMs = 86_400_000;
@@ -108,7 +108,7 @@ describe("TxnRegister", () => {
     expect([b.join(late, 0), b.versions.seen()]).toEqual(["known", new Map([["a", 2]])]);
   });
 
-  test("keeps a committed value intact when the caller later modifies its array", () => {
+  test("commit() copies the caller's buffer", () => {
     const a = new TxnRegister("a");
     const value = Uint8Array.of(1);
     a.commit(new Map([["x", value]]), 0);
@@ -190,7 +190,7 @@ describe("TxnRegister with random histories", () => {
     { maxLength: 30, size: "max" },
   );
 
-  test("reads each register from the latest received transaction and never exposes a partial transaction", () => {
+  test("applies transactions atomically and keeps the latest write to each register", () => {
     fc.assert(
       fc.property(steps, (list) => {
         const states = ["a", "b", "c"].map((node) => new TxnRegister(node));

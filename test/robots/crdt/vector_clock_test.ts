@@ -61,7 +61,7 @@ function assertCausality(writes: readonly Write[]): void {
   }
 }
 
-test("matches causal order in every 6-step history of two nodes", () => {
+test("clock order matches causal order in every six-step history of two nodes", () => {
   const choices: readonly Step[] = [
     { at: 0 },
     { at: 1 },
@@ -87,7 +87,7 @@ test("vector clock order matches causal order in random three-node histories", (
   );
 });
 
-test("tick increments the node's count without modifying its input", () => {
+test("tick() increments the node's counter without mutating the original clock", () => {
   const clock: VectorClock = new Map([["a", 1]]);
   expect(tick(clock, "a")).toEqual(new Map([["a", 2]]));
   expect(tick(clock, "b")).toEqual(

@@ -7,7 +7,7 @@ import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { VersionIndex, SupersedingVersionIndex } from "../../../robots/crdt/version_index.ts";
 
-test("reports the same stored and seen versions as a reference model based on a Set", () => {
+test("stored and seen versions match a Set-based reference model", () => {
   const step = fc.record({ version: fc.integer({ min: 1, max: 12 }), isHeld: fc.boolean() });
   fc.assert(
     fc.property(fc.array(step, { size: "max", maxLength: 40 }), fc.nat(13), (steps, from) => {
@@ -40,7 +40,7 @@ test("reports the same stored and seen versions as a reference model based on a 
   );
 });
 
-test("maps a version number to the most recently added key if a faulty node uses the number twice", () => {
+test("keeps the latest key when a faulty node reuses a version number", () => {
   const versions = new VersionIndex();
   versions.add("a", 1, "x");
   versions.add("a", 1, "y");
@@ -57,7 +57,7 @@ test("never reuses a version number for local writes, and rejects an empty node 
   expect(() => new SupersedingVersionIndex("")).toThrow("node name must not be empty");
 });
 
-test("removes a node's previous generation from the index once it has no entries left", () => {
+test("removes an old generation once its last entry is gone", () => {
   const versions = new SupersedingVersionIndex("a.9");
   for (const [origin, key] of Object.entries({ "a.1": "x", "a.2": "y", "b.1": "z", "a.9": "w" })) {
     versions.add(origin, 3, key);
@@ -73,12 +73,12 @@ test("removes a node's previous generation from the index once it has no entries
   expect(["a.1", "a.2", "b.1"].map((origin) => versions.highestReferenced(origin))).toEqual([
     0, 3, 5,
   ]);
-  // A late reference to a previous run of the node is ignored and does not affect the current run.
+  // A late reference to an old generation must not affect the current generation.
   versions.markReferenced("a.1", 7);
   expect([versions.highestReferenced("a.1"), versions.nextOwn()]).toEqual([0, 4]);
 });
 
-test("ignores a peer's claim that this node's current process has ended", () => {
+test("ignores a version vector that marks the local node's current generation as ended", () => {
   const versions = new SupersedingVersionIndex("a.9");
   versions.adopt(new Map([["a.", 9]]));
   expect([versions.seen().size, versions.lastGenerationOf("a")]).toEqual([0, 9]);

@@ -41,15 +41,12 @@ function read(bytes: Uint8Array): VersionVector | undefined {
   return reader.end ? vector : undefined;
 }
 
-/** All 27 version vectors in which each of three nodes has a version from 0 to 2. */
+/** All 27 three-node version vectors with versions 0 to 2. */
 const smallVectors = [0, 1, 2].flatMap((a) =>
   [0, 1, 2].flatMap((b) => [0, 1, 2].map((c) => vectorOf(a, b, c))),
 );
 
-/**
- * Builds a version vector by merging the given versions one at a time. Merging drops the entry of
- * any generation (one run of a node) that is marked as ended.
- */
+/** Merges the given versions into a version vector. Entries for ended generations are dropped. */
 function mergeAll(versions: Iterable<readonly [origin: string, version: number]>): VersionVector {
   return [...versions].reduce<VersionVector>(
     (vector, [origin, version]) => mergeVersions(vector, new Map([[origin, version]])),
@@ -58,8 +55,8 @@ function mergeAll(versions: Iterable<readonly [origin: string, version: number]>
 }
 
 /**
- * Version vectors for a node that has restarted. They cover every combination of versions 0 to 2
- * for two of its runs, with up to three runs marked as ended.
+ * Version vectors for a restarted node: all combinations of versions 0 to 2 in two generations,
+ * with zero to three generations marked as ended.
  */
 const vectorsWithRestarts = [0, 1, 2].flatMap((first) =>
   [0, 1, 2].flatMap((second) =>
@@ -115,7 +112,7 @@ function assertLatticeLaws(a: VersionVector, b: VersionVector, c: VersionVector)
 }
 
 describe("merge, meet and compare", () => {
-  test("satisfy the distributive lattice laws for every three-node vector with versions from 0 to 2", () => {
+  test("small version vectors satisfy the distributive lattice laws", () => {
     let tried = 0;
     for (const a of smallVectors) {
       for (const b of smallVectors) {
@@ -134,8 +131,7 @@ describe("merge, meet and compare", () => {
         for (const c of vectorsWithRestarts) assertLatticeLaws(a, b, c);
     const seen = new Map(Object.entries({ "a.1": 7, "a.2": 9 }));
     expect(compareVersions(seen, new Map([["a.", 1]]))).toBe("concurrent");
-    // A vector that marks a generation as ended is later than one that lists any specific version
-    // of that generation.
+    // An end-of-generation marker dominates every version from that generation.
     expect(compareVersions(seen, new Map([["a.", 2]]))).toBe("before");
   });
 
@@ -147,7 +143,7 @@ describe("merge, meet and compare", () => {
     );
   });
 
-  test("mergeVersions() and meetVersions() return the pointwise maximum and minimum without modifying their inputs", () => {
+  test("mergeVersions() and meetVersions() return the pointwise maximum and minimum", () => {
     fc.assert(
       fc.property(vectors, vectors, (a, b) => {
         const before = [hex(encode(a)), hex(encode(b))];
@@ -203,7 +199,7 @@ describe("version vector encoding", () => {
     expect(read(fromHex(bytes))).toBeUndefined();
   });
 
-  test("rejects truncated input, and rejects corrupted input unless it is the canonical encoding of another vector", () => {
+  test("rejects truncated or non-canonical input", () => {
     for (const vector of smallVectors) {
       const bytes = encode(vector);
       for (let at = 0; at < bytes.length; at++) {

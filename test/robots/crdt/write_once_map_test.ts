@@ -152,7 +152,7 @@ describe("WriteOnceMap with a shared value pool", () => {
     { maxLength: 40 },
   );
 
-  test("a map behaves the same with and without a shared pool of values", () => {
+  test("sharing a value pool does not change a map's behavior", () => {
     fc.assert(
       fc.property(anyPuts, (list) => {
         const common: (IndexedValue | undefined)[] = [];
@@ -170,7 +170,7 @@ describe("WriteOnceMap with a shared value pool", () => {
     );
   });
 
-  test("maps with a shared pool store equal values once and differing values separately", () => {
+  test("a shared pool deduplicates equal values across maps", () => {
     const common: (IndexedValue | undefined)[] = [];
     const [a, b, c] = Array.from({ length: 3 }, () => new WriteOnceMap(SIZE, common)) as [
       WriteOnceMap,
@@ -197,7 +197,7 @@ test.each([SIZE, -1, 1.5, Number.NaN])("rejects index %d without changing the ma
   expect([...map.entries()]).toEqual([]);
 });
 
-test("returns undefined for empty and out-of-range indexes", () => {
+test("get() returns undefined if the index is unset or out of range", () => {
   const map = mapOf([0, SIZE - 1]);
   for (const index of [-1, 1, SIZE - 2, SIZE, 2 ** 32]) expect(map.get(index)).toBeUndefined();
 });

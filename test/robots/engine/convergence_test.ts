@@ -17,7 +17,7 @@ import { GSet } from "../../support/g_set.ts";
 type Summary = ReadonlySet<number>;
 type Update = readonly number[];
 
-/** Far more ticks than 6 robots need to converge at 50% message loss. */
+/** Generous tick limit for 6 robots to converge at 50% message loss. */
 const TICKS_MAX = 400;
 
 interface NetworkConfig {

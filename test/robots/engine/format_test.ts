@@ -9,7 +9,7 @@ import {
   times,
 } from "../../../robots/engine/format.ts";
 
-test("formats thousands separators, plurals, repetitions and percentages", () => {
+test("formats large numbers, plurals, repeat counts and percentages", () => {
   expect([0, 999, 1234567].map(formatThousands)).toEqual(["0", "999", "1,234,567"]);
   expect([0, 1, 2000].map((count) => pluralize(count, "word"))).toEqual([
     "0 words",

@@ -42,7 +42,7 @@ const plain = fc.object({
 });
 
 describe("JSON integers", () => {
-  it("preserves every digit of an integer through parsing and serialization", () => {
+  it("round-trips integers without losing precision", () => {
     fc.assert(
       fc.property(anyIntegerLiteral, (text) => {
         expect(stringifyJson(parseJson(text))).toBe(text);
@@ -81,13 +81,13 @@ describe("JSON integers", () => {
 });
 
 describe("JSON numbers with a fraction or exponent", () => {
-  it("parses fractions and exponents as doubles", () => {
+  it("parses a number as a double if it has a decimal point or an exponent", () => {
     expect(parseJson("[1.0, 1e2, 1e20, 0.30000000000000004, 12345678901234567890.5]")).toEqual([
       1, 100, 1e20, 0.30000000000000004, 12345678901234567000,
     ]);
   });
 
-  it("uses exponent notation for a large double, so that it is not parsed back as a bigint", () => {
+  it("uses exponent notation to distinguish large doubles from bigints", () => {
     // Python prints `time.time() * 1e9` in this format. Written without the exponent, the number
     // would be parsed as a bigint with a slightly different value.
     const text = '{"ts":1.7659846531234568e+18}';
@@ -107,7 +107,7 @@ describe("compatibility with native JSON", () => {
     );
   });
 
-  it("serializes ordinary values like JSON.stringify", () => {
+  it("produces the same output as JSON.stringify for ordinary values", () => {
     fc.assert(
       fc.property(plain, fc.nat(3), (value, indent) => {
         expect(stringifyJson(value, indent)).toBe(JSON.stringify(value, undefined, indent));

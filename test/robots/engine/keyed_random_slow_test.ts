@@ -40,7 +40,7 @@ function binOfPair(a: number, b: number): number {
   return Math.floor(a * BIN_COUNT) * BIN_COUNT + Math.floor(b * BIN_COUNT);
 }
 
-test("returns the same numbers for a key regardless of numbers drawn for other keys", () => {
+test("gives each key an independent random sequence", () => {
   const anyOtherDraws = fc.array(fc.tuple(anyKey, fc.nat(3)), { maxLength: 10 });
   fc.assert(
     fc.property(fc.string(), anyKey, anyOtherDraws, (seed, key, otherDraws) => {
@@ -157,7 +157,7 @@ describe.each(POSITIONS)(
   ({ position }) => {
     const DRAWS = 16_000;
 
-    /** Yields sequences of keys in which one part counts up while the other parts stay fixed. */
+    /** Yields key sequences that increment one component and hold the others fixed. */
     function* streams(): Generator<{ others: number; keyOf: (count: number) => Key }> {
       for (const others of FIXED_KEY_PARTS) {
         const key = [others, others, others, others] as const;
@@ -238,7 +238,7 @@ describe("hash32()", () => {
     `);
   });
 
-  test("hashes robot names so that every 4-bit group of the hash is uniformly distributed, for any salt", () => {
+  test("every nibble of hash32(name, salt) is uniformly distributed", () => {
     for (const salt of [0, 1, 0x9e37_79b9]) {
       for (let shift = 0; shift < 32; shift += 4) {
         const binOf = (i: number) => (hash32(`r${i}`, salt) >>> shift) & (BIN_COUNT - 1);

@@ -44,7 +44,7 @@ test("gives every event a higher timestamp than its causal predecessors", () => 
   );
 });
 
-test("stays at the maximum uint32 timestamp instead of overflowing", () => {
+test("saturates at the uint32 maximum instead of overflowing", () => {
   expect(tickLamport(0xffff_fffe)).toBe(0xffff_ffff);
   expect(tickLamport(0xffff_ffff)).toBe(0xffff_ffff);
   expect(afterReceiving(3, 0xffff_fffe)).toBe(0xffff_ffff);

@@ -19,27 +19,24 @@ test("samples min(count, fanout) distinct peer indexes", () => {
   );
 });
 
-test.each([1, 2, 3, 4])(
-  "selects every subset of %d out of five peers with equal probability",
-  (fanout) => {
-    const random = seededRandom("sets");
-    const times = new Map<string, number>();
-    const draws = 20_000;
-    for (let i = 0; i < draws; i++) {
-      const set = samplePeers(5, fanout, random)
-        .sort((a, b) => a - b)
-        .join();
-      times.set(set, (times.get(set) ?? 0) + 1);
-    }
-    const sets = [5, 10, 10, 5][fanout - 1]!;
-    expect(times.size).toBe(sets);
-    // Allow five standard deviations of the binomial distribution.
-    const tolerance = 5 * Math.sqrt((draws / sets) * (1 - 1 / sets));
-    for (const count of times.values()) {
-      expect(Math.abs(count - draws / sets)).toBeLessThan(tolerance);
-    }
-  },
-);
+test.each([1, 2, 3, 4])("samples %d out of 5 peers uniformly", (fanout) => {
+  const random = seededRandom("sets");
+  const times = new Map<string, number>();
+  const draws = 20_000;
+  for (let i = 0; i < draws; i++) {
+    const set = samplePeers(5, fanout, random)
+      .sort((a, b) => a - b)
+      .join();
+    times.set(set, (times.get(set) ?? 0) + 1);
+  }
+  const sets = [5, 10, 10, 5][fanout - 1]!;
+  expect(times.size).toBe(sets);
+  // The counts are binomially distributed. Allow five standard deviations.
+  const tolerance = 5 * Math.sqrt((draws / sets) * (1 - 1 / sets));
+  for (const count of times.values()) {
+    expect(Math.abs(count - draws / sets)).toBeLessThan(tolerance);
+  }
+});
 
 test("matches the golden samples that replay files depend on", () => {
   const random = seededRandom("7");

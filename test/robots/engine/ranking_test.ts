@@ -3,7 +3,7 @@ import { expect, test } from "vitest";
 
 import { Ranking } from "../../../robots/engine/ranking.ts";
 
-test("returns correct ranks and pages of items when the list spans many storage blocks", () => {
+test("ranks and paginates correctly in a large list", () => {
   const ranking = new Ranking<number>((a, b) => a - b);
   // A permutation of the integers below 7919.
   const numbers = Array.from({ length: 7919 }, (_, i) => (i * 4321) % 7919);

@@ -20,7 +20,10 @@ function robotOf(id: RobotId, fanout = 1, items: readonly number[] = []) {
   return new Robot({ id, generation: 1, replica: new GSet(items), fanout, quietMs: 100, nowMs: 0 });
 }
 
-/** Returns a fake random number generator that always selects option `nth` out of `count`. */
+/**
+ * Returns a fake random number generator that always picks index `nth` from a list of length
+ * `count`.
+ */
 function fixedRandom(nth: number, count: number): Random {
   return () => (nth + 0.5) / count;
 }
@@ -31,7 +34,7 @@ describe.each(NAMES.map((_, position) => position))(
     const self = NAMES[position]!;
     const others = NAMES.filter((name) => name !== self);
 
-    test("selects peers in list order as the random value increases, skipping the robot itself", () => {
+    test("uses the random value as an index into the list of other robots", () => {
       const robot = robotOf(self);
       robot.setPeers(new Roster(NAMES));
       const drawn = others.flatMap((_, nth) =>
@@ -84,7 +87,7 @@ test("selects the same peers as samplePeers and consumes the same random numbers
   );
 });
 
-test("a robot that is not in its own peer list can select any listed peer", () => {
+test("can select any peer when the robot is not in its own roster", () => {
   const outside = robotOf(robotId("z"));
   outside.setPeers(new Roster(NAMES));
   const drawn = NAMES.flatMap((_, nth) =>
@@ -105,7 +108,7 @@ test.each([
   }
 });
 
-test("a robot uses an updated peer list on its next tick, even if its own position in the list has changed", () => {
+test("uses an updated, reordered peer list on the next tick", () => {
   const robot = robotOf(A, 9);
   const drawn = (...names: RobotId[]) => {
     robot.setPeers(new Roster(names));
@@ -128,8 +131,7 @@ test("multiple robots can share one peer list", () => {
 });
 
 /**
- * Creates a robot and delivers a request to it from the peer `from`. Returns the peers that the
- * robot replied to and the items that the robot holds afterward.
+ * Sends a request to a new robot. Returns the recipients of its replies and its resulting items.
  */
 function sendRequest(from: RobotId, roster: readonly RobotId[], sender?: number) {
   const robot = robotOf(A, 1, [1]);
@@ -144,13 +146,13 @@ function sendRequest(from: RobotId, roster: readonly RobotId[], sender?: number)
 }
 
 describe("Robot.receive", () => {
-  test("responds to the sender regardless of the sender's position in the peer list", () => {
+  test("responds to a sender at any position in the peer list", () => {
     for (const roster of [[A, B], [B, A], [B], [...NAMES].reverse()]) {
       expect(sendRequest(B, roster).to).toEqual([B]);
     }
   });
 
-  test("uses the sender's index, if given, instead of looking up the sender's name", () => {
+  test("skips the name lookup when given the sender's index", () => {
     expect(sendRequest(robotId("unknown"), [A, B], 1).to).toEqual([B]);
     expect(
       sendRequest(robotId("unknown"), [A, B], 0).to,
@@ -158,7 +160,7 @@ describe("Robot.receive", () => {
     ).toEqual([]);
   });
 
-  test("merges an update without responding if the sender is unknown or is the robot itself", () => {
+  test("merges an update but does not reply if the sender is unknown or is the robot itself", () => {
     for (const from of [robotId("unknown"), A]) {
       for (const roster of [[A, B], [B], [A], []]) {
         expect(sendRequest(from, roster)).toEqual({ to: [], held: [1, 3] });

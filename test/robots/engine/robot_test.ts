@@ -120,7 +120,7 @@ describe("Robot exchange", () => {
   });
 
   test.each<Exchange>(["push-pull", "pull", "push"])(
-    "%s sends only one summary when the states are equal",
+    "%s mode sends only one summary when the states are equal",
     (mode) => {
       expect(runExchange(mode, [1], [1]).flow).toHaveLength(1);
     },
@@ -132,7 +132,10 @@ describe("Robot exchange", () => {
   });
 });
 
-/** Creates effect handlers that pass each sent message through `keep` and record the result. */
+/**
+ * Creates effect handlers that record sent messages. The `keep` callback transforms each message
+ * before it is recorded.
+ */
 function createRecorder(keep: (message: GossipMessage) => GossipMessage) {
   const kept: GossipMessage[] = [];
   const effects: Effects<Summary, Update> = {
@@ -159,7 +162,7 @@ describe("Effects.send", () => {
     expect(effects.draft.seq, "the draft holds the last message").toBe(3);
   });
 
-  test("a shallow copy of a sent message stays intact when the robot sends more messages", () => {
+  test("later sends do not modify a shallow copy of an earlier message", () => {
     const { kept, effects } = createRecorder((message) => ({ ...message }));
     withThreePeers().tick(0, seededRandom("7"), effects);
     expect(kept.map(({ seq, lamport }) => [seq, lamport])).toEqual([
@@ -170,7 +173,7 @@ describe("Effects.send", () => {
     for (const { summary } of kept) expect([...summary!]).toEqual([1]);
   });
 
-  test("leaks no fields from the previous message when robots share a reusable message object", () => {
+  test("does not leak stale fields when the message object is reused", () => {
     const { kept, effects } = createRecorder((message) => ({ ...message }));
     const [a, b] = [
       robot({ items: [1], generation: 2 }),
@@ -205,7 +208,7 @@ describe("Effects.send", () => {
   });
 });
 
-test("identifies messages by robot, generation and sequence number, and advances the Lamport clock", () => {
+test("stamps messages with sender, generation, sequence number and Lamport time", () => {
   const a = robot({ generation: 3 });
   const first = sends(runTick(a, 0, ALWAYS_FIRST))[0]!;
   expect(first).toMatchObject({ from: A, generation: 3, seq: 1, lamport: 1 });
@@ -217,7 +220,7 @@ test("identifies messages by robot, generation and sequence number, and advances
 });
 
 describe("Effects.done", () => {
-  test("calls done() once, on the first tick after the robot has converged and the quiet period has elapsed", () => {
+  test("calls done() exactly once, after the robot converges and the quiet period elapses", () => {
     // Compare random interleavings of updates and ticks with a reference model.
     const anyInputs = fc.array(
       fc.record({ afterMs: fc.nat(60), item: fc.option(fc.nat(2), { nil: undefined }) }),
@@ -291,7 +294,7 @@ describe("Robot.receive", () => {
     expect(kinds(runTick(a, 0, ALWAYS_FIRST))).toEqual(["send"]);
   });
 
-  test("merges a message's update before responding to the summary in the same message", () => {
+  test("merges the update first if a message carries both an update and a summary", () => {
     const a = robot({ items: [0], total: 3 });
     const message = { ...update(1, 2), wantsUpdate: true, summary: new Set([1, 2]) };
     const effects = runReceive(a, message, 0);
@@ -305,14 +308,14 @@ describe("Robot.receive", () => {
     expect(kinds(runTick(a, QUIET_MS, ALWAYS_FIRST))).toContain("done");
   });
 
-  test("sends no messages and emits no events when an update depends on a missing earlier update", () => {
+  test("silently ignores an update with a missing dependency", () => {
     const a = robot({ items: [0], total: 1 });
     a.replica.merge = () => ({ kind: "gap" });
     expect(runReceive(a, update(0), 50)).toEqual([]);
     expect(kinds(runTick(a, QUIET_MS, ALWAYS_FIRST))).toContain("done");
   });
 
-  test("propagates an InvariantViolation together with the details of the conflict", () => {
+  test("propagates an InvariantViolation with the conflict details", () => {
     const a = robot();
     a.replica.merge = () => {
       throw new InvariantViolation({

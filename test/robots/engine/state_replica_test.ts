@@ -89,7 +89,7 @@ describe("robots replicating a KvMap", () => {
 });
 
 describe("Robot with a StateReplica", () => {
-  test("opens an exchange on each tick by sending a sync message instead of a state summary", () => {
+  test("sends a sync message instead of a summary on each tick", () => {
     const robot = robotOf("a", new GSet(), ["a", "b"]);
     const [message] = sends(runTick(robot, 0, seededRandom("1")));
     expect(message).toMatchObject({ from: "a", seq: 1, summary: undefined, wantsUpdate: false });

@@ -31,8 +31,8 @@ import {
 } from "../../support/fault_outcomes.ts";
 
 /**
- * Sends 1,000 messages and returns, for each one, whether the rule at `index` fired. The entry for
- * a dropped message is `undefined`.
+ * Sends 1,000 messages and returns whether the rule at `index` fired on each. Dropped messages
+ * yield `undefined`.
  */
 function hits(index: number, ...rules: Rule[]): (boolean | undefined)[] {
   return series(1000, ...rules).map((outcome) => {
@@ -91,7 +91,7 @@ describe("fault determinism", () => {
     expect(afterLoss).toContain(undefined);
   });
 
-  test("a rule affects the same messages after rules of other kinds are added", () => {
+  test("adding rules of other kinds does not change which messages a rule affects", () => {
     const others = fc.array(fc.oneof(anyDrop, anyDelay), { maxLength: 3 });
     fc.assert(
       fc.property(others, anyRule, others, anyTraffic, (before, rule, after, traffic) => {
@@ -112,7 +112,7 @@ describe("fault determinism", () => {
     );
   });
 
-  test("adding a time window to a rule removes only the faults outside that window", () => {
+  test("adding a time window to a rule removes only the faults outside the window", () => {
     fc.assert(
       fc.property(anyWindowIndependentRule, anyTraffic, (rule, traffic) => {
         const wide = applyPlan({ rules: [rule] }, "7", traffic, ROBOTS);
@@ -127,7 +127,7 @@ describe("fault determinism", () => {
     );
   });
 
-  test("adding a time window to a loss rule does not change which messages it drops inside that window", () => {
+  test("within its time window, a loss rule drops the same messages as a rule with no window", () => {
     const traffic = Array.from({ length: 300 }, (_, atMs) => ({ from: "a", to: "b", atMs }));
     const [wide, narrow] = [{}, { afterMs: 100, untilMs: 200 }].map((window) =>
       applyPlan({ rules: [{ kind: "loss", rate: 0.5, ...window }] }, "7", traffic).map(
@@ -144,7 +144,7 @@ describe("fault determinism", () => {
     expect(low.filter((kind, i) => kind === "drop" && high[i] !== "drop")).toEqual([]);
   });
 
-  test("makes independent random choices for each seed, link, direction, and copy of a rule", () => {
+  test("each seed, link, direction and rule has an independent random stream", () => {
     const loss: Rule = { kind: "loss", rate: 0.5 };
     const pattern = (seed: string, from: string, to: string, planSeed?: string) =>
       applyPlan(
@@ -169,7 +169,7 @@ describe("fault determinism", () => {
     expect(Math.abs(lost - 750)).toBeLessThan(70);
   });
 
-  test("produces stable outcomes for a fixed seed", () => {
+  test("matches the golden fault outcomes for a fixed seed", () => {
     const [outcome] = series(
       1,
       { kind: "corrupt", rate: 1 },
@@ -186,7 +186,7 @@ describe("fault determinism", () => {
     `);
   });
 
-  test("applies the same fault to a message regardless of the order in which messages are evaluated", () => {
+  test("the same messages are dropped regardless of evaluation order", () => {
     const rules: Rule[] = [{ kind: "loss", rate: 0.5 }];
     const evaluateAll = (seqs: readonly number[]) => {
       const injector = new FaultInjector({ rules }, "7");

@@ -19,7 +19,7 @@ import {
 } from "../../support/fault_outcomes.ts";
 
 describe("rule effects", () => {
-  test("returns the same 'pass' outcome object for every message when the plan is empty", () => {
+  test("reuses one 'pass' outcome object when the plan is empty", () => {
     const injector = new FaultInjector({ rules: [] }, "7");
     expect(injector.idle).toBe(true);
     expect(injector.decide("a", "b", 0, BYTES)).toEqual({ kind: "pass" });
@@ -43,7 +43,7 @@ describe("rule effects", () => {
     expect(copiesOf(outcome)).toEqual([asSent, asSent, asSent, asSent]);
   });
 
-  test("delay is constant without jitter, and jitter only increases it", () => {
+  test("a delay rule delays a message by delayMs plus up to jitterMs", () => {
     expect(copiesOf(singleOutcome({ kind: "delay", delayMs: 5 }))[0]!.delayMs).toBe(5);
     const delays = delaysOf(series(1000, { kind: "delay", delayMs: 5, jitterMs: 10 }));
     expect(Math.min(...delays)).toBeGreaterThanOrEqual(5);
@@ -57,7 +57,7 @@ describe("rule effects", () => {
     expect(Math.max(...delays)).toBeLessThan(10);
   });
 
-  test("a corrupt rule changes exactly the requested number of bytes in a copy of the message", () => {
+  test("a 'corrupt' rule copies the message and alters the requested number of bytes", () => {
     fc.assert(
       fc.property(
         fc.uint8Array({ minLength: 1, maxLength: 50 }),
@@ -103,7 +103,7 @@ describe("rule effects", () => {
     expect(injector.fired).toEqual([0, 1]);
   });
 
-  test("reports the rule index when a saturate rule rejects a message or a loss rule drops it", () => {
+  test("reports which rule rejected or dropped a message", () => {
     const passing: Rule = { kind: "loss", rate: 0 };
     expect(singleOutcome(passing, { kind: "saturate", rate: 1 })).toEqual({
       kind: "reject",
@@ -134,13 +134,10 @@ describe("rule filters", () => {
     ["b", "a", "pass"],
     ["a", "c", "pass"],
     ["c", "b", "pass"],
-  ])(
-    "with a one-way partition from a to b, a message from %s to %s has the outcome %s",
-    (from, to, kind) => {
-      const rule: Rule = { kind: "cut", from: ["a"], to: ["b"] };
-      expect(applyPlan({ rules: [rule] }, "7", [{ from, to, atMs: 0 }])[0]!.kind).toBe(kind);
-    },
-  );
+  ])("one-way partition from a to b: sending from %s to %s yields %s", (from, to, kind) => {
+    const rule: Rule = { kind: "cut", from: ["a"], to: ["b"] };
+    expect(applyPlan({ rules: [rule] }, "7", [{ from, to, atMs: 0 }])[0]!.kind).toBe(kind);
+  });
 
   test("the 'carrying' filter selects messages by whether they contain an update", () => {
     const traffic = [true, false].map((carriesUpdate) => ({
@@ -155,7 +152,7 @@ describe("rule filters", () => {
     expect(lost("summary")).toEqual([false, true]);
   });
 
-  test("does not apply process and store rules to messages, but still records when they fire", () => {
+  test("ignores process and store rules when handling messages", () => {
     const injector = new FaultInjector(
       {
         rules: [
@@ -202,7 +199,7 @@ describe("combined rules", () => {
     });
   });
 
-  test("applies the rules that follow a 'duplicate' rule to each copy independently", () => {
+  test("applies later rules to each copy of a duplicated message independently", () => {
     const results = series(
       2000,
       { kind: "duplicate", rate: 1, copies: 1 },
@@ -220,7 +217,7 @@ describe("combined rules", () => {
     }
   });
 
-  test("when a message is dropped, counts only the rule that dropped it as having fired", () => {
+  test("when a rule drops a message, no other rule is counted as fired", () => {
     const rules: Rule[] = [
       { kind: "duplicate", rate: 1, copies: 2 },
       { kind: "loss", rate: 1 },
@@ -232,7 +229,7 @@ describe("combined rules", () => {
     expect(injector.neverFired()).toEqual([0, 2]);
   });
 
-  test("limits the total number of copies to COPIES_MAX", () => {
+  test("delivers at most COPIES_MAX copies of a message when several duplicate rules match", () => {
     const rules = Array.from({ length: 10 }, () => ({
       kind: "duplicate" as const,
       rate: 1,

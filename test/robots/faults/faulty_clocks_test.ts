@@ -40,7 +40,7 @@ function timesOf(rules: readonly ScheduledRule[], untilMs: number, index = 0): n
   return all.map(({ atMs }) => atMs);
 }
 
-test("returns true time when the plan has no clock rules", () => {
+test("returns the time unchanged when the plan has no clock rules", () => {
   const { clocks } = createClocks([{ kind: "loss", rate: 1 }]);
   expect(clocks.idle).toBe(true);
   expect(clocks.read(1, 1234.5)).toBe(1234.5);
@@ -126,7 +126,7 @@ describe("clock-freeze", () => {
     expect(readAt([freeze, skew], atMs! + 60, atMs! + 101)).toEqual([atMs, atMs! + 108]);
   });
 
-  test("keeps the clock's reading constant when freezes from the same rule overlap", () => {
+  test("keeps the clock frozen across overlapping freezes", () => {
     const always: ScheduledRule = { kind: "clock-freeze", everyMs: 100, forMs: 100 };
     const times = timesOf([always], 10_000);
     // Start time of the current chain of overlapping freezes.
@@ -141,7 +141,7 @@ describe("clock-freeze", () => {
     expect(chains).toBeGreaterThan(20);
   });
 
-  test("counts a clock freeze as an injected fault only if the clock is read during the freeze", () => {
+  test("counts a freeze only if the clock is read while frozen", () => {
     const { clocks, fired } = createClocks([freeze], ["r1"]);
     const times = timesOf([freeze], 10_000);
     clocks.read(0, times[4]! + 1);
@@ -151,7 +151,7 @@ describe("clock-freeze", () => {
     expect(fired).toEqual([2]);
   });
 
-  test("keeps the clock's reading constant when freezes from different rules overlap", () => {
+  test("keeps the clock frozen when freezes from different rules overlap", () => {
     const long: ScheduledRule = { kind: "clock-freeze", everyMs: 1000, forMs: 130, untilMs: 1000 };
     const [atMs] = timesOf([long], 1000);
     const next: ScheduledRule = { ...long, everyMs: 100, forMs: 100, afterMs: atMs! + 20 };
@@ -204,7 +204,7 @@ test("records each clock fault once, when it is first observed", () => {
   expect(fired).toEqual([2, 3, 10, 10, 0]);
 });
 
-test("does not count a clock jump as an injected fault if the clock is first read after the rule expires", () => {
+test("counts no clock jumps if the rule expires before the clock is first read", () => {
   const { clocks, fired } = createClocks([
     { kind: "clock-jump", everyMs: 100, jumpMs: 1, untilMs: 1000 },
   ]);

@@ -87,14 +87,14 @@ function createTransport(...rules: Rule[]): FaultyTransport {
 }
 
 describe("pass-through", () => {
-  test("passes a send straight through to the inner transport when the fault plan is empty", () => {
+  test("passes messages straight through when the fault plan is empty", () => {
     const transport = createTransport();
     expect(transport.send(B, BYTES, { label: LABEL })).toBe(inner.reply);
     expect(inner.sent[0]!.bytes).toBe(BYTES);
     expect(inner.sent[0]!.label).toBe(LABEL);
   });
 
-  test("passes a send straight through to the inner transport when no rule fires", () => {
+  test("delegates to the inner transport when no rule fires", () => {
     const transport = createTransport(
       { kind: "loss", rate: 0 },
       { kind: "loss", rate: 1, to: ["c"] },
@@ -113,14 +113,14 @@ describe("pass-through", () => {
 });
 
 describe("fault reporting", () => {
-  test("reports an injected message drop, with its label, to onFault but not to the lost handler", async () => {
+  test("reports an injected drop to onFault but does not notify the sender", async () => {
     await createTransport({ kind: "loss", rate: 1 }).send(B, BYTES, { label: LABEL });
     expect(inner.sent).toEqual([]);
     expect(faults).toEqual([{ kind: "lost", to: B, count: 1, rule: 0, label: LABEL }]);
     expect(losses).toEqual([]);
   });
 
-  test("reports a message rejected by a 'saturate' rule to onFault without also reporting it as lost", async () => {
+  test("reports a send rejected by a 'saturate' rule as a fault, not as a lost message", async () => {
     await createTransport({ kind: "saturate", rate: 1 }).send(B, BYTES);
     expect(inner.sent).toEqual([]);
     expect(faults).toEqual([{ kind: "rejected", to: B, count: 1, rule: 0 }]);
@@ -146,7 +146,7 @@ describe("fault reporting", () => {
 });
 
 describe("rule inputs", () => {
-  test("a rule that targets updates affects only messages labeled as containing an update", async () => {
+  test("an update-only rule affects only messages labeled as updates", async () => {
     const transport = createTransport({ kind: "loss", rate: 1, carrying: "update" });
     for (const kind of ["summary", "update", "summary+update"]) {
       await transport.send(B, BYTES, { label: { id: "a-1-1", kind } });
@@ -155,7 +155,7 @@ describe("rule inputs", () => {
     expect(inner.sent.map(({ label }) => label?.kind)).toEqual(["summary", undefined]);
   });
 
-  test("partitions the robots passed to setRobots, even after the fault plan changes", async () => {
+  test("keeps the robot list from setRobots() when the fault plan changes", async () => {
     const transport = createTransport({ kind: "isolate" });
     await transport.send(B, BYTES);
     expect(inner.sent, "no robots are known yet").toHaveLength(1);
@@ -167,7 +167,7 @@ describe("rule inputs", () => {
     expect(inner.sent).toHaveLength(1);
   });
 
-  test("chooses the sides of a partition using sharedSeed rather than the transport's own seed", () => {
+  test("uses sharedSeed to choose the sides of a partition", () => {
     const robots = Array.from({ length: 20 }, (_, i) => (i === 0 ? "a" : `r${i}`));
     const reached = (seed: string, sharedSeed: string): string => {
       const transport = new FaultyTransport({
@@ -192,7 +192,7 @@ describe("rule inputs", () => {
 });
 
 describe("echo", () => {
-  test("echoes a copy to the sender with the same delay as the original, and reports the fault", async () => {
+  test("echoes a copy back to the sender and reports the fault", async () => {
     const transport = createTransport({ kind: "echo", rate: 1 });
     await transport.send(B, BYTES, { label: LABEL });
     expect(inner.sent.map(({ to }) => to)).toEqual([B, A]);
@@ -248,7 +248,7 @@ describe("delay", () => {
     expect(inner.sent[0]!.bytes).toEqual(BYTES);
   });
 
-  test("copies a pooled Buffer before delaying it", async () => {
+  test("copies a delayed message so that the sender can reuse its pooled Buffer", async () => {
     const bytes = Buffer.from(BYTES);
     await createTransport({ kind: "delay", delayMs: 10 }).send(B, bytes);
     bytes.fill(0);
@@ -274,7 +274,7 @@ describe("delay", () => {
     expect(transport.heldCount).toBe(0);
   });
 
-  test("reports a delayed message as lost if sending it fails, without causing an unhandled rejection", async () => {
+  test("reports a delayed message as lost if the underlying send() fails", async () => {
     const transport = createTransport({ kind: "delay", delayMs: 10 });
     await transport.send(B, BYTES);
     inner.reply = Promise.reject(new Error("broken"));
@@ -284,7 +284,7 @@ describe("delay", () => {
     expect(losses).toEqual(["1 to b: unreachable"]);
   });
 
-  test("drops new messages and reports the loss once HELD_MESSAGES_MAX messages are being delayed", async () => {
+  test("when the delay buffer is full, drops new messages and reports them as lost", async () => {
     const transport = createTransport({ kind: "delay", delayMs: 10 });
     for (let i = 0; i < HELD_MESSAGES_MAX + 3; i++) void transport.send(B, BYTES);
     expect(transport.heldCount).toBe(HELD_MESSAGES_MAX);
@@ -292,7 +292,7 @@ describe("delay", () => {
     await transport.close();
   });
 
-  test("drops a message if delaying it would grow the buffer beyond HELD_BYTES_MAX", async () => {
+  test("drops a message that would overflow the delay buffer", async () => {
     const transport = createTransport({ kind: "delay", delayMs: 10 });
     const large = new Uint8Array(MESSAGE_BYTES_MAX);
     const fit = HELD_BYTES_MAX / MESSAGE_BYTES_MAX;
@@ -316,7 +316,7 @@ describe("send errors", () => {
     expect(faults).toEqual([]);
   });
 
-  test("rejects a send after close even if the plan would drop it", async () => {
+  test("send() rejects after close(), even if the message would be dropped", async () => {
     const transport = createTransport({ kind: "loss", rate: 1 });
     await transport.close();
     await expect(transport.send(B, BYTES)).rejects.toThrow(TransportClosedError);
@@ -343,7 +343,7 @@ describe("setPlan", () => {
     expect(faults.map(({ kind }) => kind)).toEqual(["delayed", "lost"]);
   });
 
-  test("setPlan() resets the fault counts but still measures time windows from the start of the run", async () => {
+  test("setPlan() resets the fault counts but not the elapsed time", async () => {
     const transport = createTransport({ kind: "loss", rate: 1, untilMs: 10 });
     await transport.send(B, BYTES);
     expect(transport.injector.fired).toEqual([1]);

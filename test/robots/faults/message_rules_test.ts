@@ -70,7 +70,7 @@ describe("burst-loss", () => {
     expect(Math.abs(lost / 100_000 - 0.275)).toBeLessThan(0.015);
   });
 
-  test("tracks loss bursts separately for each link, with no burst in progress at the start", () => {
+  test("tracks loss bursts independently for each link", () => {
     const stuck: Rule = { kind: "burst-loss", enterRate: 1, leaveRate: 0 };
     const never: Rule = { kind: "burst-loss", enterRate: 0, leaveRate: 0 };
     expect(lostOf(series(3, stuck))).toEqual([true, true, true]);
@@ -81,7 +81,7 @@ describe("burst-loss", () => {
   });
 });
 
-test("stateful rules update their state even for messages outside their time window", () => {
+test("a stateful rule updates its state even outside its time window", () => {
   const traffic = [0, 20, 30, 40].map((atMs) => ({ from: "a", to: "b", atMs }));
   const rules: Rule[] = [
     { kind: "burst-loss", enterRate: 1, leaveRate: 1 },
@@ -105,7 +105,7 @@ describe("periodic-loss", () => {
     ).toEqual([false, false, true, true]);
   });
 
-  test("periodic-loss counts only messages that match its filter, even if another rule drops them", () => {
+  test("'periodic-loss' counts only matching messages, including those dropped by other rules", () => {
     const updatesOnly: Rule = { kind: "periodic-loss", every: 2, carrying: "update" };
     const traffic = [true, false, true, true, false, true].map((carriesUpdate) => ({
       from: "a",
@@ -132,7 +132,7 @@ describe("periodic-loss", () => {
   });
 });
 
-test("oversize-loss passes a message of exactly bytesMax and drops a larger one", () => {
+test("an 'oversize-loss' rule drops only messages larger than bytesMax", () => {
   expect(singleOutcome({ kind: "oversize-loss", bytesMax: BYTES.length }).kind).toBe("pass");
   expect(singleOutcome({ kind: "oversize-loss", bytesMax: BYTES.length - 1 }).kind).toBe("drop");
 });
@@ -203,7 +203,7 @@ describe("clog", () => {
   const rule: Rule = { kind: "clog", everyMs: 100, forMs: 30 };
   const times = Array.from({ length: 400 }, (_, i) => i);
 
-  test("holds messages sent during a stall until it ends and does not delay other messages", () => {
+  test("holds messages until a stall ends", () => {
     const delays = delaysAt(rule, ...times);
     expect(delays.filter((delayMs) => delayMs > 0)).toHaveLength(120);
     // All held messages are delivered together when the stall ends, which is at the same offset in
@@ -243,14 +243,14 @@ describe("throttle", () => {
     expect(delaysOf(applyPlan({ rules: [rule] }, "7", traffic))).toEqual([0, 0, 100, 100]);
   });
 
-  test("counts each message once toward the rate limit, even if it is dropped or duplicated", () => {
+  test("a message counts once toward the rate limit even if it is dropped or duplicated", () => {
     const [, , third] = series(3, { kind: "periodic-loss", every: 2 }, rule);
     expect(copiesOf(third!)[0]!.delayMs).toBe(200);
     const [, second] = series(2, { kind: "duplicate", rate: 1, copies: 1 }, rule);
     expect(copiesOf(second!).map(({ delayMs }) => delayMs)).toEqual([100, 100]);
   });
 
-  test("throttles messages only while the rule is active and caps the delay at DELAY_MS_MAX", () => {
+  test("throttles only while active and caps the delay at DELAY_MS_MAX", () => {
     const until = { ...rule, afterMs: 100, untilMs: 250 };
     expect(delaysAt(until, 0, 0, 100, 100, 100, 260)).toEqual([0, 0, 0, 100, 150, 0]);
     const slowest: Rule = { kind: "throttle", messagesPerSec: 1000 / DELAY_MS_MAX };

@@ -45,7 +45,7 @@ describe("halves", () => {
     expect(groups.join(" ").split(" ").sort()).toEqual(robotsOf(count).sort());
   });
 
-  test("changes the sides of the partition over time only when everyMs is set", () => {
+  test("reshuffles the partition only if everyMs is set", () => {
     expect(connectivity({ kind: "halves" }, TEN, 100_000)).toEqual(
       connectivity({ kind: "halves" }, TEN, 0),
     );
@@ -56,7 +56,7 @@ describe("halves", () => {
     expect(at(199)).toBe(partitions[1]);
   });
 
-  test("the partition at a given time does not depend on earlier queries or on the rule's start time", () => {
+  test("computes the same partition regardless of query order or rule start time", () => {
     const rule: Rule = { kind: "halves", everyMs: 100 };
     const injector = new FaultInjector({ rules: [rule] }, "7", TEN);
     const forward = [0, 100, 200].map((atMs) => connectivity(rule, TEN, atMs, injector));
@@ -65,7 +65,7 @@ describe("halves", () => {
     expect(connectivity({ ...rule, afterMs: 150 }, TEN, 200)).toEqual(forward[2]);
   });
 
-  test("puts two robots on the same side with the expected probability", () => {
+  test("two given robots end up on the same side of the partition with the expected probability", () => {
     const rule: Rule = { kind: "halves", everyMs: 1 };
     const injector = new FaultInjector({ rules: [rule] }, "7", TEN);
     let together = 0;
@@ -104,7 +104,7 @@ describe("halves", () => {
 });
 
 describe("setRobots", () => {
-  test("creates no partition until setRobots() provides the list of robots", () => {
+  test("creates no partition until setRobots() is called", () => {
     const injector = new FaultInjector({ rules: [{ kind: "isolate" }] }, "7");
     const { size } = new Set(connectivity({ kind: "isolate" }, TEN, 0, injector).values());
     expect(size).toBe(1);
@@ -141,7 +141,7 @@ describe("setRobots", () => {
     expect(connectivity(rule, robotsOf(3), 0, twice)).toEqual(connectivity(rule, robotsOf(3)));
   });
 
-  test("preserves the partition and link state when the robot list is unchanged", () => {
+  test("setRobots() preserves partitions and per-link state if the robot list is unchanged", () => {
     const rules: Rule[] = [{ kind: "periodic-loss", every: 2 }, { kind: "halves" }];
     const injector = new FaultInjector({ rules }, "7", ["a", "b"]);
     injector.decide("a", "c", 0, BYTES);
@@ -161,13 +161,13 @@ test("an isolate rule disconnects one randomly chosen robot per period", () => {
   expect(new Set(isolated).size).toBe(10);
 });
 
-test("a one-way partition drops messages only from the first half of the robots to the second", () => {
+test("a one-way partition drops messages in only one direction", () => {
   const senders = connectivity({ kind: "one-way" }, TEN);
   expect(sizesOf(senders)).toEqual([5, 5, 5, 5, 5, 10, 10, 10, 10, 10]);
 });
 
 test.each([3, 4, 5, 10])(
-  "a bridge partition splits %i robots into two halves, with exactly one robot connected to both",
+  "a bridge partition splits %i robots into halves linked by one robot",
   (count) => {
     const robots = robotsOf(count);
     const senders = connectivity({ kind: "bridge" }, robots);
@@ -187,7 +187,7 @@ describe("majorities-ring", () => {
   // Skip a cluster size of 7. Each robot would need exactly three neighbors, which is impossible
   // with two-way links and an odd number of robots.
   test.each([3, 4, 5, 6, 8, 9, 10])(
-    "lets each of %i robots receive from a different minimal majority of the robots",
+    "connects each of %i robots to a different minimal majority of the cluster",
     (count) => {
       const senders = connectivity({ kind: "majorities-ring" }, robotsOf(count));
       expect(new Set(senders.values()).size).toBe(count);
@@ -202,7 +202,7 @@ describe("majorities-ring", () => {
     }
   });
 
-  test("'majorities-ring' leaves a two-robot cluster connected, because a majority requires both robots", () => {
+  test("'majorities-ring' leaves a two-robot cluster connected", () => {
     expect(sizesOf(connectivity({ kind: "majorities-ring" }, robotsOf(2)))).toEqual([2, 2]);
   });
 });
@@ -210,7 +210,7 @@ describe("majorities-ring", () => {
 describe("flapping", () => {
   const rule: Rule = { kind: "flapping", everyMs: 100, forMs: 40 };
 
-  test("partitions the robots into new random halves at the start of each period and heals after forMs", () => {
+  test("splits the robots into random halves each period and heals after forMs", () => {
     const cut = [0, 39, 40, 99, 100, 139, 140].map(
       (atMs) => groupsOf(connectivity(rule, TEN, atMs)).length === 2,
     );
@@ -221,7 +221,7 @@ describe("flapping", () => {
     expect(new Set(partitions).size).toBe(4);
   });
 
-  test("never heals the partition when its duration (forMs) equals its period (everyMs)", () => {
+  test("the partition never heals if forMs equals everyMs", () => {
     const always: Rule = { kind: "flapping", everyMs: 100, forMs: 100 };
     for (const atMs of [0, 50, 99.9, 100]) {
       expect(groupsOf(connectivity(always, TEN, atMs))).toHaveLength(2);
@@ -229,7 +229,7 @@ describe("flapping", () => {
   });
 });
 
-test("a 'deaf' rule drops a robot's incoming messages and a 'mute' rule drops its outgoing messages", () => {
+test("'deaf' drops incoming messages and 'mute' drops outgoing messages", () => {
   const deaf = connectivity({ kind: "deaf", robots: ["r1", "r2"] }, robotsOf(3));
   expect([...deaf.values()]).toEqual(["r1", "r2", "r1 r2 r3"]);
   const mute = connectivity({ kind: "mute", robots: ["r1", "r2"] }, robotsOf(3));
@@ -243,7 +243,7 @@ test.each<ShapeRule>([
   { kind: "bridge" },
   { kind: "majorities-ring" },
   { kind: "flapping", everyMs: 10, forMs: 10 },
-])("$kind drops nothing with fewer than two robots", (rule) => {
+])("a $kind rule drops no messages if there are fewer than two robots", (rule) => {
   expect(sizesOf(connectivity(rule, ["r1"]))).toEqual([1]);
   const injector = new FaultInjector({ rules: [rule] }, "7", []);
   expect(injector.decide("r1", "r2", 0, BYTES).kind).toBe("pass");

@@ -36,7 +36,7 @@ function problem(...rules: unknown[]): string {
   return parsed.ok ? "none" : parsed.problem;
 }
 
-test("accepts the example of every rule kind, including after a JSON round trip", () => {
+test("accepts an example rule of every kind, both before and after a JSON round trip", () => {
   const plan = examplePlan();
   expect(parsePlan(structuredClone(plan))).toEqual({ ok: true, plan });
   expect(parsePlan(JSON.parse(JSON.stringify(plan)))).toEqual({ ok: true, plan });
@@ -211,7 +211,7 @@ test.each([
   expect(parsePlan(input)).toEqual({ ok: false, problem: expected });
 });
 
-test("keeps the error to one short line for long or multiline values", () => {
+test("the error message is one short line even if the invalid value is long or multiline", () => {
   const rules = Array.from({ length: 257 }, () => ({ kind: "loss", rate: 1 }));
   const text = problem(...rules);
   expect(text).toMatch(/^rules must be an array of at most 256 rules, got \[.*…$/);

@@ -59,7 +59,7 @@ describe("rule kinds", () => {
     expect(familyOf("toString")).toBeUndefined();
   });
 
-  test("faultOf() returns the fault name of a message or partition rule and throws for any other rule", () => {
+  test("faultOf() supports only message and partition rules", () => {
     for (const rule of examplePlan().rules) {
       if (isMessageRule(rule) || isPartitionRule(rule)) expect(faultOf(rule)).toMatch(/^[a-z]+$/);
       else expect(() => faultOf(rule)).toThrow(`got ${rule.kind}`);
@@ -79,7 +79,7 @@ test("appliesAt includes the start of a window and excludes its end", () => {
   expect(appliesAt({}, -1)).toBe(false);
 });
 
-test("drawNames() identifies each rule by its kind and targets, with a counter to distinguish duplicates", () => {
+test("drawNames() builds a unique name from each rule's kind and targets", () => {
   const rules: Rule[] = [
     { kind: "loss", rate: 0.1 },
     { kind: "loss", rate: 0.2, carrying: "update", afterMs: 5 },
@@ -96,7 +96,7 @@ test("drawNames() identifies each rule by its kind and targets, with a counter t
   ]);
 });
 
-/** Exercises a rule with one minute of heavy activity and returns how often it fired. */
+/** Runs a rule under heavy load for one minute and returns the number of times it fired. */
 function countFirings(rule: Rule): number {
   const plan: FaultPlan = { ...examplePlan(), rules: [rule] };
   const injector = new FaultInjector(plan, "", EXAMPLE_ROBOTS);

@@ -36,7 +36,7 @@ describe("fault times", () => {
     expect(Math.max(...offsets)).toBeLessThan(100);
   });
 
-  test("returns the same faults whether a time range is queried all at once or in parts", () => {
+  test("returns the same faults when a time range is split across queries", () => {
     const anyCuts = fc.array(fc.double({ min: 0, max: 2000, noNaN: true }), { maxLength: 10 });
     fc.assert(
       fc.property(anyCuts, (cuts) => {
@@ -58,7 +58,7 @@ describe("fault times", () => {
     );
   });
 
-  test("throws when asked for faults over an infinite time range, unless the rule has an end time", () => {
+  test("rejects an unbounded time range unless the rule has an end time", () => {
     expect(() => between(CRASH, 0, Infinity)).toThrow("untilMs must be finite, got Infinity");
     expect(between({ ...CRASH, untilMs: 1000 }, 0, Infinity)).toHaveLength(10);
     // Validation rejects a period of 0, but the schedule must still handle it.
@@ -81,7 +81,7 @@ describe("fault targets", () => {
     expect(between({ ...CRASH, robots: ["r9"] }, 0, 5000)).toEqual([]);
   });
 
-  test("power-cut targets all eligible robots at the same time", () => {
+  test("a power-cut rule targets all eligible robots at the same time", () => {
     const rule: ScheduledRule = { kind: "power-cut", everyMs: 100, downMs: 20 };
     const cuts = Map.groupBy(between(rule, 0, 500), ({ atMs }) => atMs);
     expect(cuts.size).toBe(5);

@@ -40,7 +40,7 @@ function expectAbout30Percent(count: number): void {
 
 const MANY = Array.from({ length: 10_000 }, (_, i) => i);
 
-test("injects no tick, lifecycle or store faults when the plan has only message rules", () => {
+test("message rules cause no tick, lifecycle or store faults", () => {
   const loss: Rule = { kind: "loss", rate: 1 };
   const ticks = createFaults(TickFaults, loss).faults;
   const lifecycle = createFaults(LifecycleFaults, loss).faults;
@@ -78,7 +78,7 @@ describe("TickFaults", () => {
     expect(fired[0]).toBe(ticks.filter((count) => count === 3).length);
   });
 
-  test("tick-jitter delays ticks uniformly by up to jitterMs", () => {
+  test("tick-jitter adds a uniformly distributed delay of up to jitterMs", () => {
     const { faults } = createFaults(TickFaults, { kind: "tick-jitter", jitterMs: 30 });
     const delays = MANY.map((tick) => faults.decide(0, tick, 0).delayMs);
     expect(Math.max(...delays)).toBeLessThan(30);
@@ -124,7 +124,7 @@ describe("LifecycleFaults", () => {
     expect(fired).toEqual([2, 1, 1]);
   });
 
-  test("a crash-loop rule crashes a robot after each restart, up to the configured number of times", () => {
+  test("a crash-loop rule crashes a robot the configured number of times", () => {
     const rule: Rule = { kind: "crash-loop", times: 3, downMs: 20, robots: ["r2"], afterMs: 100 };
     const { faults, fired } = createFaults(LifecycleFaults, rule);
     expect(faults.crashAfterStart(1, 0), "before the window").toBeUndefined();
@@ -147,7 +147,7 @@ describe("LifecycleFaults", () => {
     expect(crashed.filter(Boolean)).toHaveLength(1);
   });
 
-  test("a crash-loop rule stops at its end time and causes no crashes if it ends too early", () => {
+  test("a crash-loop rule causes no crashes after its end time", () => {
     const rule: Rule = { kind: "crash-loop", times: 3, downMs: 20, robots: ["r2"], untilMs: 100 };
     const { faults } = createFaults(LifecycleFaults, rule);
     expect(faults.crashAfterStart(1, 99)).toBeDefined();
@@ -174,7 +174,7 @@ describe("LifecycleFaults", () => {
     expect(fired).toEqual([2, 1, 1]);
   });
 
-  test("counts crashes from before a restart toward the rule's `times` limit", () => {
+  test("crashes that occurred before a restart count toward the rule's `times` limit", () => {
     const rules: Rule[] = [{ kind: "crash-at-claim", times: 3 }];
     const faults = new LifecycleFaults({ rules }, "7", ROBOTS, () => {}, [2]);
     expect([faults.crashesAtClaim(0, 0), faults.crashesAtClaim(0, 0)]).toEqual([true, false]);
@@ -182,7 +182,7 @@ describe("LifecycleFaults", () => {
 });
 
 describe("StoreFaults", () => {
-  test("delays or drops the response, as configured, when a robot tries to set the winner key", () => {
+  test("delays or drops the response when a robot claims the winner key", () => {
     const { faults, fired } = createFaults(
       StoreFaults,
       { kind: "claim-reply-loss", rate: 0.3 },
@@ -219,7 +219,7 @@ describe("StoreFaults", () => {
     expect(faults.outageMs(0, start + outages[start]! + 0.001)).toBe(0);
   });
 
-  test("starts store outages at different times for different seeds", () => {
+  test("the seed determines when store outages start", () => {
     const rules: Rule[] = [{ kind: "store-outage", everyMs: 100, forMs: 30 }];
     const start = ["7", "8", "9", "10"].map((seed) => {
       const faults = new StoreFaults({ rules }, seed, ROBOTS, () => {});
@@ -228,7 +228,7 @@ describe("StoreFaults", () => {
     expect(new Set(start).size).toBeGreaterThan(2);
   });
 
-  test("applies a store outage only to the listed robots and only during the rule's time window", () => {
+  test("a store outage affects only the targeted robots and ends at untilMs", () => {
     const { faults } = createFaults(StoreFaults, {
       kind: "store-outage",
       everyMs: 100,

@@ -44,7 +44,7 @@ describe("EntryJournal", () => {
     expect(equalStates(openSet(disk).set, set)).toBe(true);
   });
 
-  it("writes new entries as one record and writes nothing if there are none", () => {
+  it("batches new entries into one record and skips empty batches", () => {
     const disk = new MemoryDisk();
     const { set, journal } = openSet(disk);
     for (let n = 0; n < 50; n++) set.add(`element ${n}`);
@@ -58,7 +58,7 @@ describe("EntryJournal", () => {
     expect([...disk.records(FILE)]).toHaveLength(1);
   });
 
-  it("the journal keeps a counter's latest value and stays small across many updates and restarts", () => {
+  it("keeps a counter's journal compact and up to date across restarts", () => {
     const disk = new MemoryDisk();
     for (let generation = 1; generation <= 3; generation++) {
       const { counter, journal } = openCounter(disk, `node ${generation}`);

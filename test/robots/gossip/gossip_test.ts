@@ -73,7 +73,7 @@ describe("push gossip", () => {
     expect(node.bodies()).toEqual([]);
   });
 
-  it("push() sends pending writes immediately and does not send them again", async () => {
+  it("push() sends pending writes immediately and only once", async () => {
     const { node, set, gossip } = startSetNode({ pushMs: 20 });
     await node.advance(100);
     node.bodies();
@@ -150,7 +150,7 @@ describe("push gossip", () => {
     expect(replica.pendingCount).toBe(0);
   });
 
-  it("limits a push to one burst of messages and skips the entries that do not fit", () => {
+  it("sends at most one burst of messages per push", () => {
     const set = new GSet();
     const replica = new GossipReplica(set);
     for (let n = 0; n < 40; n++) set.add(String(n).padStart(100_000, "x"));
@@ -187,7 +187,7 @@ describe("anti-entropy", () => {
   });
 
   it.each(STRATEGY_NAMES.filter((name) => name !== "delta"))(
-    "recovers entries from lost push messages using the %s strategy",
+    "the %s strategy recovers entries after push messages are lost",
     async (strategy) => {
       const ids = ["n1", "n2"];
       const a = startSetNode({ strategy }, 0, "n1", ids);
@@ -214,7 +214,7 @@ describe("anti-entropy", () => {
 });
 
 describe("a gossiping node", () => {
-  it("picks a new generation number on each start so that message IDs are not reused", async () => {
+  it("does not reuse message IDs after a restart", async () => {
     const generations = [0.1, 0.2].map((randomValue) => {
       const { node, set, gossip } = startSetNode({}, randomValue);
       set.add("x");
@@ -308,7 +308,7 @@ describe("gossip options", () => {
     },
   );
 
-  it("rejects out-of-range values", () => {
+  it("rejects out-of-range periodMs, pushMs and fanout options", () => {
     for (const options of [{ periodMs: 0 }, { pushMs: -1 }, { fanout: 0 }, { fanout: NaN }]) {
       const node = startInitializedNode(
         (self: Node) => void startGossip(self, new GSet(), options),

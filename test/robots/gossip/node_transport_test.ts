@@ -67,7 +67,7 @@ describe("NodeTransport", () => {
     await expect(a.transport.send(b.id, large)).rejects.toThrow(RangeError);
   });
 
-  it("rejects sends and stops delivering after close()", async () => {
+  it("after close(), send() rejects and no more messages are delivered", async () => {
     const [a, b] = await pair();
     await b.transport.close();
     await b.transport.close();
@@ -101,7 +101,7 @@ describe("RobotNames", () => {
     expect(names.robotOf("c1")).toBeUndefined();
   });
 
-  it("falls back to numbered robot IDs, regardless of node order, if a node ID is not a valid robot ID", () => {
+  it("assigns stable numbered IDs when node IDs are not valid robot IDs", () => {
     const nodes = ["n-1", "ä", "n".repeat(100), "n2"];
     const names = new RobotNames(nodes);
     const others = new RobotNames(nodes.toReversed());
@@ -116,7 +116,7 @@ describe("RobotNames", () => {
 });
 
 describe("ClusterClock", () => {
-  it("the clock jumps forward to a later observed timestamp and ignores earlier or invalid ones", () => {
+  it("ignores a received timestamp that is invalid or behind the clock", () => {
     let localMs = 10;
     const clock = new ClusterClock(() => localMs);
     expect(clock.now()).toBe(10);

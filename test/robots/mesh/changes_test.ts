@@ -3,7 +3,7 @@ import { expect, test } from "vitest";
 
 import { ChangeQueue } from "../../../robots/mesh/changes.ts";
 
-test("pending next() calls receive changes in order until return() ends the iteration", async () => {
+test("resolves pending next() calls in order until return() is called", async () => {
   const queue = new ChangeQueue<{ readonly key: string }>(() => {});
   const waiting = [queue.next(), queue.next(), queue.next()];
   queue.add({ key: "a" });

@@ -55,7 +55,7 @@ function skewedIds(...skewsMs: number[]): string[] {
   return findSkewedNodes(new Map(skewsMs.map((skewMs, i) => [IDS[i]!, skewMs])));
 }
 
-test("flags nodes whose clocks disagree with the majority, or with the shared clock if there is no majority", () => {
+test("flags nodes whose clocks disagree with the majority", () => {
   expect(skewedIds()).toEqual([]);
   expect(skewedIds(0)).toEqual([]);
   expect([skewedIds(0, HOUR_MS), skewedIds(0, -HOUR_MS)]).toEqual([["b"], ["b"]]);
@@ -80,7 +80,7 @@ async function openSkewed(network: MemoryNetwork, id: string, aheadMs: number): 
 }
 
 test.each(CLOCKS)(
-  "status() reports node %s, whose clock is off by %i ms, as skewed until the node leaves",
+  "status() reports node %s (clock offset %i ms) as skewed until it leaves",
   async (skewedId, aheadMs) => {
     vi.useFakeTimers();
     onTestFinished(() => void vi.useRealTimers());

@@ -17,7 +17,7 @@ function openMergedMap(node: WorldNode, merge: MergeRule<number>): MergedMap<num
   return new MergedMap(node.store, "scores", merge);
 }
 
-test("a map replicates JSON and bytes and lists entries by prefix", () => {
+test("MeshMap replicates JSON and binary values, and entries() filters by key prefix", () => {
   const [world, a, b] = startPair();
   const [local, remote] = [new MeshMap(a.store, ""), new MeshMap(b.store, "")];
   const values: Record<string, Value> = {
@@ -41,15 +41,15 @@ test("rejects an invalid key or value and keeps the previous value", () => {
   const map = new MeshMap(a.store, "");
   map.set("x", 1);
   expect(() => map.set("x", new Uint8Array(VALUE_BYTES_MAX + 1))).toThrow("at most 102400 bytes");
-  expect(() => map.set("x", (() => 1) as never)).toThrow("JSON or a Uint8Array");
+  expect(() => map.set("x", (() => 1) as never)).toThrow("JSON-serializable or a Uint8Array");
   expect(() => map.set("x", { toJSON() {} } as never)).toThrow(
-    "JSON or a Uint8Array, got undefined",
+    "JSON-serializable or a Uint8Array, got undefined",
   );
   expect(() => map.set("\ud800", 2)).toThrow("key must be valid Unicode");
   expect(map.get("x")).toBe(1);
 });
 
-test("emits one change per key for a batch of writes", () => {
+test("emits one change event per key for a batch of writes", () => {
   const [, a] = startPair();
   const changes: unknown[] = [];
   new MeshMap(a.store, "").onChange(({ key, value }) => changes.push([key, value]));
@@ -71,7 +71,7 @@ test("treats a malformed stored value as absent", () => {
   expect([...map.entries()]).toEqual([["y", 1]]);
 });
 
-test("a merged map is unaffected when readers or the merge function mutate values", () => {
+test("a MergedMap is unaffected if a caller or the merge function mutates a value", () => {
   const [world, a, b] = startPair();
   type Times = Record<string, number>;
   const latest = (x: Times, y: Times): Times => {
@@ -138,7 +138,7 @@ test.each<[string, MergeRule<number>, [string, number][]]>([
       ["bob", 1],
     ],
   ],
-])("a merged map converges to %s after a partition", (_label, merge, expected) => {
+])("a merged map converges to %s after a partition heals", (_label, merge, expected) => {
   const [world, a, b] = startPair();
   const [local, remote] = [openMergedMap(a, merge), openMergedMap(b, merge)];
   world.shouldDrop = () => true;
@@ -153,7 +153,7 @@ test.each<[string, MergeRule<number>, [string, number][]]>([
   expect([...local.entries({ prefix: "b" })]).toEqual([["bob", 1]]);
 });
 
-test("a map that sums values counts each addition once, even if a node restarts without its state", () => {
+test("a sum map counts each addition once, even if a node restarts with empty state", () => {
   const [world, a, b] = startPair();
   const remote = openMergedMap(b, "sum");
   const seen: (number | undefined)[] = [];
@@ -162,7 +162,7 @@ test("a map that sums values counts each addition once, even if a node restarts 
   world.advance(1000);
   for (const delta of [2, 3, 4]) {
     openMergedMap(world.start("a"), "sum").add("ann", delta);
-    // Wait until the restarted node has compacted the amounts that it added before the restart.
+    // Wait for the node to compact its pre-restart contributions.
     world.advance(60_000);
   }
   expect(remote.get("ann")).toBe(10);
@@ -199,7 +199,7 @@ test("a set replicates additions and deletions", () => {
   expect([...local.values()]).toEqual([{ deep: 1 }]);
 });
 
-test("a log has the same order on every node and can be read starting from a cursor", () => {
+test("log entries have the same order on all nodes and can be read from a cursor", () => {
   const [world, a, b] = startPair();
   const [local, remote] = [a, b].map(
     ({ core, store }) => new MeshLog<string>(store, "chat", () => core.nowMs()),
@@ -225,7 +225,7 @@ test("a log has the same order on every node and can be read starting from a cur
   ]);
 });
 
-test("an ephemeral key disappears when its writer is declared dead and reappears when the writer recovers", () => {
+test("hides an ephemeral key while its writer is considered dead", () => {
   const world = new MeshWorld();
   const [a, b] = [world.start("a"), world.start("b")];
   world.start("c");
@@ -246,7 +246,7 @@ test("an ephemeral key disappears when its writer is declared dead and reappears
   expect(seen).toEqual([true, undefined, true, undefined]);
 });
 
-test("does not emit a second change event when a deleted key's tombstone is garbage-collected", () => {
+test("emits no change event when a tombstone is garbage-collected", () => {
   const [world, a, b] = startPair();
   const changes: unknown[] = [];
   new MeshMap(b.store, "").onChange(({ value }) => changes.push(value));

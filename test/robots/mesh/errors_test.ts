@@ -35,7 +35,7 @@ async function captureError(action: () => unknown): Promise<unknown[]> {
   }
 }
 
-test("pending and new operations on a closed mesh fail with MeshClosedError", async () => {
+test("close() makes pending and subsequent operations fail with MeshClosedError", async () => {
   const mesh = await Mesh.open({ id: "a" });
   mesh.set("x", 1);
   const pending = [() => mesh.joined(), () => mesh.flush()].map(captureError);
@@ -142,7 +142,7 @@ test.each<[string, (dir: string) => void]>([
   ["header", (dir) => writeFileSync(join(dir, "journal"), "not a journal")],
   ["record", (dir) => new FileDisk(dir).write("journal", ["not an entry"])],
 ])(
-  "open() throws StorageCorruptError for an invalid journal %s and releases the directory lock",
+  "open() throws StorageCorruptError and releases the directory lock if a journal %s is invalid",
   async (_, write) => {
     const dir = tempDirectory();
     write(dir);
@@ -153,7 +153,7 @@ test.each<[string, (dir: string) => void]>([
   },
 );
 
-test("FileDisk reports a corrupt file with StorageCorruptError", async () => {
+test("FileDisk throws StorageCorruptError when reading a corrupt file", async () => {
   const dir = tempDirectory();
   writeFileSync(join(dir, "log"), "not a journal");
   const error = await captureError(() => [...new FileDisk(dir).records("log")]);

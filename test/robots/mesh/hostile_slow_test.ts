@@ -20,7 +20,7 @@ const PING = 1;
 /** Maximum allowed heap growth, regardless of the number of messages. */
 const HEAP_GROWTH_BYTES_MAX = 64 * 1024 * 1024;
 
-test("recovers from forged, corrupted and replayed messages without exceeding the memory limit", () => {
+test("keeps memory bounded and recovers after a flood of forged, corrupted and replayed messages", () => {
   const world = new MeshWorld();
   const nodes = ["a", "b", "c"].map((id) => world.start(id));
   const [a, b] = nodes;
@@ -47,7 +47,7 @@ test("recovers from forged, corrupted and replayed messages without exceeding th
   world.until(() => nodes.every(({ store }) => store.get("m\0x") === "still there"));
 });
 
-test("bounds the member list under a flood of forged members and keeps replicating", () => {
+test("a flood of forged members neither stops replication nor grows the member list without bound", () => {
   const world = new MeshWorld();
   const nodes = ["a", "b", "c"].map((id) => world.start(id));
   const [a, b] = nodes;

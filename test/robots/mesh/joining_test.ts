@@ -6,7 +6,7 @@ import { MeshWorld } from "./mesh_world.ts";
 const KEY_COUNT = 6000;
 const VALUE = "x".repeat(1000);
 
-test("an empty node receives the state from one peer rather than from every peer", () => {
+test("a node that joins with no data downloads the state from only one peer", () => {
   const world = new MeshWorld();
   const nodes = ["a", "b", "c", "d"].map((id) => world.start(id));
   for (let key = 0; key < KEY_COUNT; key++)

@@ -73,14 +73,14 @@ test(`${NODE_COUNT} nodes rediscover each other within 10 s of a simultaneous re
   ).toBeLessThan(10_000);
 });
 
-test("all members learn within a second that a node has left gracefully", () => {
+test("all members are notified within a second when a node leaves gracefully", () => {
   const [world, nodes] = startMesh(5);
   nodes[1]!.core.close();
   const others = nodes.filter((_, i) => i !== 1);
   expect(world.until(() => saw(others, "n1 left"))).toBeLessThan(1000);
 });
 
-test("no member of a 100-node mesh is declared dead during 30 s of 50% message loss", () => {
+test("a 100-node mesh does not mark live nodes as failed under 50% message loss", () => {
   for (const seed of seeds(1, 20)) {
     const [world, nodes] = startMesh(100, seed);
     world.shouldDrop = () => world.random() < 0.5;
@@ -93,7 +93,7 @@ test("no member of a 100-node mesh is declared dead during 30 s of 50% message l
   }
 });
 
-test("both sides of a partition reconnect after it heals", () => {
+test("nodes on opposite sides of a partition reconnect after the partition heals", () => {
   const [world, nodes] = startMesh(6);
   world.shouldDrop = (from, to) => isInFirstHalf(from) !== isInFirstHalf(to);
   world.until(() => nodes.every(({ core }) => core.membership.size === 3));
@@ -123,7 +123,7 @@ test("a stopped node emits no further membership events", () => {
   expect(events).toEqual([]);
 });
 
-test("a node that restarts with its clock set back detects that its generation number is too low", () => {
+test("detects a stale generation number after restarting with the clock set back", () => {
   const [world] = startMesh(3);
   const restarted = world.start("n1", { peers: ["n0"] }, -3_600_000);
   world.advance(3000);

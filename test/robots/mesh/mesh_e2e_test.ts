@@ -177,7 +177,7 @@ test("requires an encryption key for a non-loopback address", async () => {
   await expect(Mesh.open({ id: "a", bind: { host: "0.0.0.0" } })).rejects.toThrow(/key/);
 });
 
-test("a node without peers locks its data directory and restores its state from it", async () => {
+test("a standalone node locks its data directory and restores its saved state", async () => {
   const dir = tempDirectory();
   const first = await Mesh.open({ id: "a", dir });
   first.set("kept", [1, 2]);
@@ -202,7 +202,7 @@ test("three nodes converge under 30% packet loss", async () => {
   expect(nodes[0]!.status().keyCount).toBe(10);
 });
 
-test("a node with a duplicate ID leaves the mesh even if it joined through a third node", async () => {
+test("a node with a duplicate ID emits 'nameConflict' even if it joins through a third node", async () => {
   const [first, other] = (await meshOf(["a", "b"])) as [Mesh, Mesh];
   const onConflict = vi.fn<(reason: Error) => void>();
   first.on("nameConflict", onConflict);
@@ -283,7 +283,7 @@ test("a closed mesh does not keep the process alive", async () => {
   expect(stdout).toBe("true\n");
 });
 
-test("callers cannot change a stored byte array by mutating their own copy", async () => {
+test("makes defensive copies of byte arrays", async () => {
   const [a, b] = await meshOf(["a", "b"]);
   const changes = b!.changes();
   const written = Buffer.of(1, 2, 3);

@@ -25,7 +25,10 @@ async function open(id: string, options: Partial<MeshOptions> = {}): Promise<Mes
 interface Watcher {
   readonly observer: MeshObserver;
   readonly events: HearsayEvent[];
-  /** Returns whether `robot` reported an event of `kind`, optionally about a given key or peer. */
+  /**
+   * Returns whether `robot` reported an event of the given kind. `subject` optionally filters by
+   * key or peer.
+   */
   readonly saw: (robot: string, kind: string, subject?: string) => boolean;
 }
 

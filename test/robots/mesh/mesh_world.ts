@@ -1,5 +1,5 @@
 /**
- * A simulated network of mesh nodes whose virtual clock is advanced by the test.
+ * A simulated network of mesh nodes. Tests advance its virtual clock manually.
  *
  * @module
  */

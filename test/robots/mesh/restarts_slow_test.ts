@@ -77,7 +77,7 @@ test(`state size and idle traffic do not grow over ${RESTART_COUNT} restarts`, (
   expect(new MergedMap<number>(watcher.store, "best", Math.max).get("score")).toBe(6);
 });
 
-test("a MeshCore that has been replaced is released from memory", async () => {
+test("a replaced MeshCore is garbage-collected", async () => {
   const world = new MeshWorld();
   world.start("b");
   world.start("a");
@@ -92,7 +92,7 @@ test("a MeshCore that has been replaced is released from memory", async () => {
   expect(superseded.deref() === undefined).toBe(true);
 });
 
-test("loses no writes when a clock rollback makes a node reuse an old generation number", () => {
+test("loses no writes when a clock rollback causes generation reuse", () => {
   const world = new MeshWorld();
   const watcher = world.start("b");
   world.start("a");
@@ -120,7 +120,7 @@ function encodedState({ core }: WorldNode): string {
   return encodeState(core.state).join();
 }
 
-test("converges and keeps flushed writes when all nodes repeatedly restart at once", () => {
+test("converges and keeps flushed writes across repeated full-cluster restarts", () => {
   const world = new MeshWorld();
   const ids = ["a", "b", "c", "d", "e"];
   const journals = new Map(ids.map((id) => [id, journalInMemory()]));
@@ -154,7 +154,7 @@ function waitForCollection(world: MeshWorld, id: string, { core: { state } }: Wo
   world.until(() => state.versions.seen().has(`${id}.`) && state.isCollected, 300_000);
 }
 
-test("a new node receives writes made before a restart, even after their metadata was pruned", () => {
+test("a new node receives writes from a peer's previous generation even after that generation is pruned", () => {
   const world = new MeshWorld();
   const first = world.start("a");
   world.start("b");
@@ -200,7 +200,7 @@ function readAfterHealing(node: WorldNode, world: MeshWorld): unknown[] {
 const KEPT = ["at risk", "at risk"];
 
 describe("pruning of metadata after a restart", () => {
-  test("postpones pruning old metadata while an unreachable member may have unreplicated writes", () => {
+  test("defers pruning while an unreachable member may have unreplicated writes", () => {
     const { world } = meshWithIsolatedWrite();
     expect(readAfterHealing(world.start("a"), world)).toEqual(KEPT);
   });
@@ -211,7 +211,7 @@ describe("pruning of metadata after a restart", () => {
     expect(readAfterHealing(world.start("a"), world)).toEqual(KEPT);
   });
 
-  test("when another node restarts, waits for the members to resync before pruning old metadata", () => {
+  test("after a peer restarts, does not prune metadata until the members have resynced", () => {
     const world = new MeshWorld();
     const links = (...open: string[]) => {
       world.shouldDrop = (from, to) => !open.includes([from, to].sort().join(""));
@@ -253,7 +253,7 @@ test("an isolated node does not prune the metadata from before its restart", () 
   expect(new MeshMap(b.store, "").get("x")).toBe("at risk");
 });
 
-test("ignores delayed messages from a node that has since restarted and pruned its old metadata", () => {
+test("ignores delayed pre-restart messages even after garbage collection", () => {
   const world = new MeshWorld();
   const [a, b] = [world.start("a"), world.start("b")];
   new MeshMap(b.store, "").set("x", "current");
@@ -270,7 +270,7 @@ test("ignores delayed messages from a node that has since restarted and pruned i
   expect(new MeshMap(b.store, "").get("x")).toBe("current");
 });
 
-test("a restarted node ignores gossip that was sent to it before the restart", () => {
+test("a restarted node ignores gossip addressed to its previous generation", () => {
   const world = new MeshWorld();
   const b = world.start("b");
   world.start("a");
@@ -286,7 +286,7 @@ test("a restarted node ignores gossip that was sent to it before the restart", (
   expect(world.until(() => new MeshMap(restarted.store, "").has("x"))).toBeLessThan(2000);
 });
 
-test("a node with a journal restarts with a higher generation number even if its clock is set back", () => {
+test("a persistent node's generation increases on restart despite a clock rollback", () => {
   const world = new MeshWorld();
   const b = world.start("b");
   const journal = journalInMemory();
@@ -310,7 +310,7 @@ test("a node with a journal restarts with a higher generation number even if its
   expect(new MeshMap(b.store, "").get("x")).toBe("flushed");
 });
 
-test("a node restored from its journal learns of a missed deletion after the deleting node has left", () => {
+test("a node restored from its journal learns of a deletion even if the deleting node has left", () => {
   const world = new MeshWorld();
   const [optionsA, optionsB] = [{ journal: journalInMemory() }, { journal: journalInMemory() }];
   const a = world.start("a", optionsA);
@@ -331,7 +331,7 @@ test("a node restored from its journal learns of a missed deletion after the del
   for (const node of [restarted, c]) expect([...new MeshMap(node.store, "").entries()]).toEqual([]);
 });
 
-test("a deletion survives a restart even if its tombstone is garbage-collected before the next gossip push", () => {
+test("persists a deletion whose tombstone is collected before the next push", () => {
   const world = new MeshWorld();
   const options = { journal: journalInMemory(), pushMs: HOUR_MS };
   const { core, store } = world.start("a", options);

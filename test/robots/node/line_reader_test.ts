@@ -34,7 +34,7 @@ describe("LineReader", () => {
     expect(recorder.reader.unfinished).toBe("");
   });
 
-  it("emits an unterminated final line once when the stream ends", () => {
+  it("emits an unterminated final line only once, even if end() is called twice", () => {
     const recorder = new Recorder();
     recorder.reader.push(Buffer.from("one\ntwo"));
     recorder.reader.end();

@@ -71,7 +71,7 @@ describe("LineWriter", () => {
     expect(slow.writes).toEqual(["first\n", `${long}\n${long}\n`]);
   });
 
-  it("fails when a stalled reader causes the buffer limit to be exceeded", async () => {
+  it("fails when a stalled reader causes the buffer to overflow", async () => {
     const slow = new ManualStream();
     const { writer, events } = writerTo(slow);
     writer.write("first");
@@ -81,7 +81,7 @@ describe("LineWriter", () => {
     expect(events).toEqual([
       "backpressure",
       expect.stringMatching(
-        /^cannot write output: the reader has stalled with \d+ characters buffered$/,
+        /^cannot write output: the reader has stalled \(\d+ characters buffered\)$/,
       ),
     ]);
     slow.take();

@@ -17,7 +17,7 @@ function recordingProgram(
 }
 
 describe("init", () => {
-  it("passes node IDs to the program and sends init_ok once it is ready", async () => {
+  it("passes node IDs to the program and delays init_ok until the program is ready", async () => {
     const { promise: ready, resolve: go } = Promise.withResolvers<void>();
     const seen: unknown[] = [];
     const harness = new NodeHarness(
@@ -71,7 +71,7 @@ describe("init", () => {
   );
 
   it.each([{ node_ids: [] }, { node_ids: ["n2", "n3"] }, { node_ids: ["n1", "n2", "n2"] }])(
-    "rejects a node_ids list that contains duplicates or lacks the node's own ID: %j",
+    "rejects init if node_ids contains duplicates or omits node_id: %j",
     (fields) => {
       const harness = new NodeHarness(() => expect.unreachable());
       harness.receive({ type: "init", msg_id: 7, node_id: "n1", ...fields });
@@ -106,7 +106,7 @@ describe("messages during initialization", () => {
     expect(harness.bodies()).toEqual([{ type: "init_ok", in_reply_to: 1 }]);
   });
 
-  it("drops messages beyond the buffer limit and logs once", async () => {
+  it("drops messages when the buffer is full and logs only the first drop", async () => {
     const received: unknown[] = [];
     const harness = new NodeHarness(recordingProgram(received, Promise.resolve()));
     for (let n = 0; n < 10_005; n++) harness.receive({ type: "gossip", n }, "n2");
@@ -210,7 +210,7 @@ describe("handlers", () => {
     expect(harness.errors).toEqual([]);
   });
 
-  it("returns a not-supported error for an unhandled message type and logs the type only once", () => {
+  it("returns a not-supported error for an unknown message type and logs the type only once", () => {
     const harness = startInitializedNode(() => {});
     harness.receive({ type: "what", msg_id: 2 });
     harness.receive({ type: "what", msg_id: 3 });
@@ -247,7 +247,7 @@ function slowProgram(ms: number): (node: Node) => void {
 
 describe("reply deadline", () => {
   it.each(["handled", "explicit-reply"])(
-    "does not respond to a client after its request has timed out: %s",
+    "drops the response if the client has already timed out: %s",
     async (type) => {
       for (const [ms, src, responses] of [
         [4400, "c1", 1],
@@ -263,7 +263,7 @@ describe("reply deadline", () => {
     },
   );
 
-  it("counts time spent waiting for initialization toward a request's reply deadline", async () => {
+  it("a request's reply deadline includes time spent waiting for init", async () => {
     const harness = new NodeHarness(async (node) => {
       await node.sleep(4600);
       node.on("early", () => ({ type: "ok" }));

@@ -10,7 +10,7 @@ describe("parseOptions", () => {
     expect(parseOptions([], OPTIONS)).toEqual({ "epoch-ms": 400, ack: "local" });
   });
 
-  it("accepts a value after a space or an equals sign", () => {
+  it("accepts both '--name value' and '--name=value'", () => {
     const read = parseOptions(["--epoch-ms", "0", "--ack=all"], OPTIONS);
     expect(read).toEqual({ "epoch-ms": 0, ack: "all" });
   });

@@ -8,9 +8,7 @@ import { type NodeHarness, startInitializedNode, nextTurn } from "./fixture.ts";
 /** The result of a call: its value, or its error code and message. */
 type Outcome = { readonly value: unknown } | { readonly code: number; readonly text: string };
 
-/**
- * Calls `attempt` on a test node, and records the requests that it sends and its result or error.
- */
+/** Runs `attempt` on a test node and records its requests and outcome. */
 function runAttempt(attempt: (node: Node) => Promise<unknown>): {
   harness: NodeHarness;
   requests: Body[];
@@ -102,7 +100,7 @@ describe("rpc", () => {
     ]);
   });
 
-  it("turns an RPC failure that a handler does not catch into an error response", async () => {
+  it("sends an error response if a handler does not catch an RPC error", async () => {
     const harness = startInitializedNode((node) =>
       node.on("x", async () => {
         await node.rpc("n2", { type: "ask" });
@@ -140,7 +138,7 @@ describe("kv", () => {
     ]);
   });
 
-  it("compareAndSet() returns false if the value differs or the key is missing, and rejects on a timeout", async () => {
+  it("compareAndSet() returns false on a failed precondition and rejects on timeout", async () => {
     const [request, outcome] = await runKvCall(
       (kv) => kv.compareAndSet("k", 1, 2, { create: true }),
       {
@@ -163,7 +161,7 @@ describe("kv", () => {
 });
 
 describe("timestamp", () => {
-  it("returns the lin-tso timestamp and rejects a non-numeric one", async () => {
+  it("timestamp() resolves with the value from lin-tso, or rejects if it is not a number", async () => {
     for (const [ts, outcome] of [
       [7, { value: 7 }],
       ["7", { code: 13, text: 'lin-tso timestamp must be a number, got "7"' }],

@@ -14,7 +14,7 @@ const ECHO = `export default (node) => {
 };`;
 
 describe("runOnStdio", () => {
-  it("responds to a final request that has no trailing newline, and exits when stdin closes", async () => {
+  it("handles an unterminated final line and exits when stdin closes", async () => {
     const node = startNode(ECHO);
     node.send(INIT);
     node.child.stdin.end('{"src":"c1","dest":"n1","body":{"type":"echo","msg_id":2,"echo":"hä"}}');
@@ -77,7 +77,7 @@ describe("runOnStdio", () => {
     );
   });
 
-  it("pauses stdin while stdout has backpressure", async () => {
+  it("stops reading stdin until stdout drains", async () => {
     const stdin = new PassThrough();
     const stdout = new ManualStream();
     let handled = 0;
@@ -129,7 +129,7 @@ describe("runOnStdio", () => {
 });
 
 describe("stdin closing", () => {
-  it("exits after stdin closes and running handlers finish, even if a repeating timer is active", async () => {
+  it("exits gracefully when stdin closes, even with an active repeating timer", async () => {
     const node = startNode(`export default (node) => {
       node.every(10, () => {});
       node.on("slow", async () => {
@@ -175,7 +175,7 @@ describe("uncaught errors", () => {
     },
   );
 
-  it("prints a thrown value that is not an Error", async () => {
+  it("prints a thrown value even if it is not an Error", async () => {
     const node = startNode('export default () => { throw "a string"; };');
     node.send(INIT);
     expect(await node.closed).toBe(1);
@@ -184,7 +184,7 @@ describe("uncaught errors", () => {
 });
 
 describe("invalid arguments", () => {
-  it("prints a one-line message and exits with code 2 if the program throws an OptionsError", async () => {
+  it("reports an OptionsError on one line and exits with code 2", async () => {
     const stdin = new PassThrough();
     const stderr = new PassThrough();
     const ended = runOnStdio(

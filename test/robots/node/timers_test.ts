@@ -4,7 +4,7 @@ import { describe, expect, it } from "vitest";
 import { startInitializedNode } from "./fixture.ts";
 
 describe("timers", () => {
-  it("every() fires repeatedly without drifting until it is canceled", async () => {
+  it("every() fires at a fixed interval until canceled and does not drift", async () => {
     const atMs: number[] = [];
     const harness = startInitializedNode((node) => {
       const cancel = node.every(100, () => {
@@ -17,7 +17,7 @@ describe("timers", () => {
     expect(harness.pendingTimers).toBe(0);
   });
 
-  it("every() skips intervals missed while the node was paused and then resumes its original schedule", async () => {
+  it("every() skips missed intervals and keeps its original schedule", async () => {
     const atMs: number[] = [];
     const harness = startInitializedNode(
       (node) => void node.every(100, () => void atMs.push(node.now())),
@@ -29,7 +29,7 @@ describe("timers", () => {
     expect(atMs).toEqual([300, 1234, 1300, 1400]);
   });
 
-  it("rejects non-numeric durations and periods below 1 ms", () => {
+  it("throws if a duration is not a number or a period is below 1 ms", () => {
     const node = startInitializedNode(() => {}).node;
     expect(() => node.every(0, () => {})).toThrow("periodMs must be at least 1, got 0");
     expect(() => node.every(NaN, () => {})).toThrow("got NaN");

@@ -24,7 +24,7 @@ test("clears its timer when the wrapped promise resolves or rejects", async () =
   expect(vi.getTimerCount()).toBe(0);
 });
 
-test("rejects exactly at the deadline with an error that names the operation and the timeout", async () => {
+test("rejects at the deadline with an error that includes the operation name and timeout", async () => {
   const settled = vi.fn<(error: unknown) => void>();
   withDeadline(NEVER, 250, "closing the socket").catch(settled);
   await vi.advanceTimersByTimeAsync(249);

@@ -36,7 +36,7 @@ test("timestamps events with the real time when the robot's clock is skewed", as
   for (const { atMs } of events) expect(atMs).toBeGreaterThanOrEqual(beforeMs);
 });
 
-test("keeps events buffered in order when sending fails", async () => {
+test("preserves buffered events and their order after a failed send", async () => {
   const server = await startRedis();
   const { reporter } = await fixture(server.url);
   reporter.record("started", { alone: true });

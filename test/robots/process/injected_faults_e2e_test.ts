@@ -60,23 +60,31 @@ function mockKill(): string[] {
   return killed;
 }
 
+/** Checks the robot's clock against real readings taken before and after it, to within 1 ms. */
+function expectSkew(faults: RobotFaults, skewMs: number): void {
+  const beforeMs = monotonicNowMs();
+  const unskewedMs = faults.now() - skewMs;
+  expect(unskewedMs).toBeGreaterThanOrEqual(beforeMs - 1);
+  expect(unskewedMs).toBeLessThanOrEqual(monotonicNowMs() + 1);
+}
+
 test("skews the clock until the clock-skew rule expires", async () => {
   const { make, fired } = await fixture({ kind: "clock-skew", skewMs: -3_600_000, untilMs: 5000 });
   const faults = make();
-  expect(monotonicNowMs() - faults.now()).toBeCloseTo(3_600_000, -2);
+  expectSkew(faults, -3_600_000);
   expect(make({ robot: R2 }).now()).toBeLessThan(monotonicNowMs() - 3_000_000);
   expect(fired).toEqual([2]);
   const later = make({ startedAtMs: monotonicNowMs() - 6000 });
-  expect(Math.abs(monotonicNowMs() - later.now())).toBeLessThan(100);
+  expectSkew(later, 0);
 });
 
-test("a rule that targets all robots also applies to a robot that joins later", async () => {
+test("a rule that targets all robots also applies to late joiners", async () => {
   const { make, fired } = await fixture({ kind: "slow", delayMs: 5 });
   expect(make({ robot: robotId("guest") }).slowMs()).toBe(5);
   expect(fired).toEqual([1]);
 });
 
-test("drops, duplicates and delays ticks", async () => {
+test("applies the tick-loss, tick-burst and tick-jitter rules", async () => {
   const lost = await fixture({ kind: "tick-loss", rate: 1 });
   const tick = vi.fn<() => void>();
   lost.make().tick(tick);
@@ -104,14 +112,14 @@ test("a claim-reply-loss rule drops the response after a robot sets the winner k
   expect(fired).toEqual([1]);
 });
 
-test("a claim-delay rule delays the response when a robot tries to set the winner key", async () => {
+test("a 'claim-delay' rule delays claiming the winner key", async () => {
   const { make } = await fixture({ kind: "claim-delay", delayMs: 50 });
   const beforeMs = performance.now();
   expect(await make().claim(won)).toBe("won");
   expect(performance.now() - beforeMs).toBeGreaterThanOrEqual(49);
 });
 
-test("fails to claim the winner key during a store outage and succeeds afterward", async () => {
+test("claim() fails during a store outage and succeeds afterward", async () => {
   const outage = { kind: "store-outage", everyMs: 1000, forMs: 1000, untilMs: 5000 } as const;
   const { make, fired } = await fixture(outage);
   const send = vi.fn<() => Promise<ClaimOutcome>>(won);
@@ -123,7 +131,7 @@ test("fails to claim the winner key during a store outage and succeeds afterward
   expect(await make({ startedAtMs: monotonicNowMs() - 6000 }).claim(send)).toBe("won");
 });
 
-test("a write-error rule makes opening the result file throw ENOSPC", async () => {
+test("opening the result file throws ENOSPC under a write-error rule", async () => {
   const { make } = await fixture({ kind: "write-error", rate: 1 });
   expect(() => make().openFile()).toThrow(expect.objectContaining({ code: "ENOSPC" }));
 });
@@ -156,7 +164,7 @@ test("crashes only the targeted robot, even if reporting the fault fails", async
   await eventually(() => killed.length === 1);
 });
 
-test("delays the start of only the robots that the rule targets", async () => {
+test("delays startup only for the targeted robots", async () => {
   const { make, fired } = await fixture({ kind: "late-start", delayMs: 300, robots: ["r2"] });
   expect([make().lateStartMs(), make({ robot: R2 }).lateStartMs()]).toEqual([0, 300]);
   expect(fired).toEqual([1]);

@@ -35,7 +35,7 @@ test("handles inputs synchronously when the delay is zero", () => {
   expect(vi.getTimerCount()).toBe(0);
 });
 
-test("starts each input's delay after the previous input is handled, and computes the delay only once", () => {
+test("delays inputs sequentially and computes each delay once", () => {
   const { state, take: enqueue } = fixture(10);
   enqueue(1, 2, 3);
   vi.advanceTimersByTime(9);
@@ -60,7 +60,7 @@ test("preserves order when the delay drops to zero with inputs still queued", ()
   expect(state.handled).toEqual([1, 2, 3, 4]);
 });
 
-test("drops new inputs when the queue is full and counts how many were dropped", () => {
+test("drops and counts new inputs when the queue is full", () => {
   const { state, take: enqueue } = fixture(10, 2);
   enqueue(1, 2, 3, 4);
   vi.advanceTimersByTime(100);
@@ -76,7 +76,7 @@ test("flush() handles all queued inputs in order", () => {
   expect(vi.getTimerCount()).toBe(0);
 });
 
-test("handles no inputs after close()", () => {
+test("discards both queued and new inputs after close()", () => {
   const { state, take: enqueue, inputs } = fixture(10);
   enqueue(1, 2);
   inputs.close();

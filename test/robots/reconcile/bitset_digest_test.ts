@@ -1,5 +1,5 @@
 /**
- * Tests how `pickMissing` chooses which of a peer's missing items to send within a size limit.
+ * Tests how `pickMissing` selects items to send under a size limit.
  *
  * @module
  */
@@ -18,7 +18,7 @@ function bitset(indexes: readonly number[]): Bitset {
   return set;
 }
 
-test("selects missing items in order until the byte budget is reached, and always selects at least one", () => {
+test("selects missing items in order up to the byte limit, but always at least one item", () => {
   const anyBytes = fc.array(fc.integer({ min: 1, max: 50 }), { minLength: SIZE, maxLength: SIZE });
   fc.assert(
     fc.property(anyIndexes, anyIndexes, fc.nat(300), anyBytes, (local, remote, bytesMax, bytes) => {
@@ -27,8 +27,8 @@ test("selects missing items in order until the byte budget is reached, and alway
       expect(picked).toEqual(missing.slice(0, picked.length));
       expect(picked.length === 0).toBe(missing.length === 0);
       const bytesOf = (indexes: number[]) => indexes.reduce((sum, i) => sum + bytes[i]!, 0);
-      // The selection may exceed the byte budget only if it is a single item. Adding the next item
-      // must exceed the budget.
+      // The selection must fit the byte budget unless it is a single item. It must also leave no
+      // room for the next item.
       expect(picked.length <= 1 || bytesOf(picked) <= bytesMax).toBe(true);
       const more = missing.slice(0, picked.length + 1);
       expect(more.length === picked.length || bytesOf(more) > bytesMax).toBe(true);
@@ -43,7 +43,7 @@ test("includes an item that exactly fills the byte budget", () => {
   expect(pickMissing(local, remote, 0, () => 10)).toEqual([1]);
 });
 
-test("eventually selects every missing item when called repeatedly, whatever the byte budget", () => {
+test("eventually selects every missing item under any byte budget", () => {
   fc.assert(
     fc.property(anyIndexes, anyIndexes, fc.nat(30), (local, remote, bytesMax) => {
       const [a, b] = [bitset(local), bitset(remote)];

@@ -35,13 +35,13 @@ test.each([
   );
 });
 
-test("estimates a higher sync cost when one replica has many more entries than the other", () => {
+test("estimates a higher sync cost when replica sizes differ greatly", () => {
   const few = chooseStrategy({ ...LARGE, expected: 1 });
   const more = chooseStrategy({ ...LARGE, remote: 999_000, expected: 1 });
   expect(more.bytes).toBeGreaterThan(few.bytes + 1000);
 });
 
-test("falls back from delta to riblt to range_based, then returns to delta once all have been tried", () => {
+test("tries 'delta', 'riblt' and 'range_based' in that order, then starts over", () => {
   const without = new Set<StrategyName>();
   const choices = Array.from({ length: 4 }, () => {
     const { strategy } = chooseStrategy({ ...LARGE, origins: 5 }, without);
@@ -51,7 +51,7 @@ test("falls back from delta to riblt to range_based, then returns to delta once 
   expect(choices).toEqual(["delta", "riblt", "range_based", "delta"]);
 });
 
-test("does not choose riblt when the expected number of differences exceeds its decoding limit", () => {
+test("avoids RIBLT when the estimated difference is too large to decode", () => {
   const sets = { ...LARGE, local: 5_000_000, remote: 5_000_000, entryBytes: 1e6 };
   const few = { ...sets, expected: 1000 };
   expect(chooseStrategy(few).strategy).toBe("riblt");

@@ -114,7 +114,7 @@ test("maps an ID to index i with probability about 1 / (1 + i / 2)", () => {
   }
 });
 
-test("maps sample IDs to the symbol indexes recorded in the snapshot", () => {
+test("the mapping from IDs to symbol indexes matches the snapshot", () => {
   expect(indexes(0x01234567, 0x89abcdef)).toMatchInlineSnapshot(`
     [
       0,
@@ -162,6 +162,6 @@ test("maps sample IDs to the symbol indexes recorded in the snapshot", () => {
   `);
 });
 
-test("gives ID 0 a nonzero checksum so that it differs from an empty symbol", () => {
+test("gives ID 0 a nonzero checksum so that it cannot be mistaken for an empty symbol", () => {
   expect(checksum(0, 0)).not.toBe(0);
 });

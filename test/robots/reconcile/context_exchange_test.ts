@@ -59,7 +59,7 @@ describe.each(STRATEGY_NAMES)("tombstone collection with %s", (strategy) => {
     expect(idle, "an idle exchange takes one message").toEqual([1, 1]);
   });
 
-  test("converges when one replica collects a tombstone and then overwrites another key", () => {
+  test("converges when a replica garbage-collects a tombstone and then overwrites another key", () => {
     const [a, b] = [createReplica("a", strategy), createReplica("b", strategy)];
     a.map.set("x", ONE, 1000);
     b.map.set("y", ONE, 1000);
@@ -75,7 +75,7 @@ describe.each(STRATEGY_NAMES)("tombstone collection with %s", (strategy) => {
     expect(b.map.collected).toEqual(a.map.collected);
   });
 
-  test("still removes tombstones when a new replica has not seen an idle replica's writes", () => {
+  test("an idle writer does not block tombstone collection after a new replica joins", () => {
     const [a, b] = [createReplica("a", strategy), createReplica("b", strategy)];
     a.map.set("x", ONE, 1000);
     a.map.delete("x", 1000);
@@ -98,7 +98,7 @@ describe.each(STRATEGY_NAMES)("tombstone collection with %s", (strategy) => {
 describe("ContextExchange", () => {
   const [SMALL, LARGE] = [1024, 64 * 1024];
 
-  test("does not send a context that exceeds the message size limit", () => {
+  test("does not send a causal context that exceeds the message size limit", () => {
     const { sessions, map } = createReplica("a", "auto");
     expect(sessions.begin("b", 0).length).toBe(2);
     for (let i = 0; i < 300; i++) {
@@ -112,7 +112,7 @@ describe("ContextExchange", () => {
     expect(large.begin("b", 0).length).toBe(2);
   });
 
-  test("rejects a causal context if it is malformed or the data type does not use one", () => {
+  test("rejects a malformed or unsupported causal context", () => {
     const [, context] = createReplica("b", "auto").sessions.begin("a", 0) as [
       Uint8Array,
       Uint8Array,
@@ -126,7 +126,7 @@ describe("ContextExchange", () => {
   });
 });
 
-test("replicas converge and collect all tombstones with mixed strategies and message loss", () => {
+test("converges and garbage-collects all tombstones despite message loss and mixed sync strategies", () => {
   let collected = 0;
   for (let seed = FIRST_SEED; seed < FIRST_SEED + SEED_COUNT; seed++) {
     const world = new KvGossip(seed);

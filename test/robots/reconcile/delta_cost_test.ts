@@ -26,14 +26,14 @@ function missingBytes(a: Reconcilable, b: Reconcilable): number {
 }
 
 describe("delta overhead", () => {
-  test("sends one message of about seven bytes per writer when the states are equal", () => {
+  test("syncs equal states in one message, using about seven bytes per writer", () => {
     const logs = writers(300);
     const counts = ORIGINS.map(() => 300);
     const [a, b] = [partialLog("a", logs, counts), partialLog("b", logs, counts)];
     expect(idleBytes(delta, a, b)).toBe(2 + 2 + 1 + ORIGINS.length * (5 + 2) + 1);
   });
 
-  test("the only overhead is the query and length prefixes when no entries have been overwritten", () => {
+  test("when no key was overwritten, the only overhead is the query and the length prefixes", () => {
     const logs = writers(210, ["r001"]);
     const [a, b] = [partialLog("a", logs, [200]), partialLog("b", logs, [210])];
     const missing = missingBytes(a, b);
@@ -49,7 +49,7 @@ describe("delta overhead", () => {
     ),
   );
   test.each(cases)(
-    "meets the overhead target for $origins origins with $differences entries missing on $where",
+    "stays within the overhead limit (origins: $origins, missing entries: $differences on $where)",
     (given) => {
       // An exchange involves at least two replicas.
       const replicas = Math.max(2, given.origins);
@@ -71,7 +71,7 @@ describe("delta overhead", () => {
     },
   );
 
-  test("keeps sync overhead within budget when half of a map's writes have been overwritten", () => {
+  test("keeps sync overhead within budget with a 50% overwrite rate", () => {
     for (const isOnBoth of [false, true]) {
       const [a, b] = [new KvMap("a"), new KvMap("b")].map((map) => new Reconcilable(map)) as [
         Reconcilable,

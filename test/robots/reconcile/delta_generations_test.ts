@@ -1,6 +1,6 @@
 /**
- * Tests that the delta strategy replicates entries written before a node restarted, even after
- * their versions were pruned from the version vectors.
+ * Tests that delta sync still replicates a node's pre-restart entries after the version vectors are
+ * pruned.
  */
 import { describe, expect, test } from "vitest";
 
@@ -22,7 +22,10 @@ import { CONTENT } from "../../support/version_states.ts";
 
 const GENERATION_COUNT = 20;
 
-/** Builds a map in which node `a` has restarted repeatedly and written `keys` keys in each run. */
+/**
+ * Builds a map that simulates repeated restarts of node `a`. The node writes the given number of
+ * keys after each start.
+ */
 function mapAfterRestarts(node: string, keys: number): KvMap {
   const map = new KvMap(node);
   for (let generation = 1; generation <= GENERATION_COUNT; generation++) {
@@ -36,8 +39,8 @@ function mapAfterRestarts(node: string, keys: number): KvMap {
 }
 
 /**
- * Creates two replicas. One has pruned the version metadata of all previous runs of node `a`, and
- * the other has only some of that node's early writes.
+ * Creates two replicas. The first has pruned the metadata of node `a`'s old generations. The second
+ * has received only a few of `a`'s early writes.
  */
 function createPair(keys: number): [Reconcilable, Reconcilable] {
   const pruned = mapAfterRestarts("b.1", keys);
@@ -56,9 +59,9 @@ function haveEqualVersions(a: Reconcilable, b: Reconcilable): boolean {
   return !exceedsVersions(local!, remote!) && !exceedsVersions(remote!, local!);
 }
 
-describe("delta strategy after the metadata of a node's previous runs is pruned", () => {
+describe("delta strategy after pruning pre-restart metadata", () => {
   test.each(["initiates", "responds"])(
-    "entries and version vectors converge in an exchange where the joining replica %s",
+    "entries and version vectors converge when the joining replica %s",
     (role) => {
       const [pruned, joining] = createPair(10);
       const sessions = createSessionPair(delta, pruned, joining, WIDE);

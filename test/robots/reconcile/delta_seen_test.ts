@@ -23,7 +23,7 @@ import { forgedWrite } from "../../support/kv_world.ts";
 import { runExchange } from "../../support/sync_exchange.ts";
 import { CONTENT, mapWithGaps, mapOf } from "../../support/version_states.ts";
 
-/** Message kind for one part of a response that spans several messages. See delta.ts. */
+/** Message kind for one part of a multipart response. See delta.ts. */
 const PART = FIRST_STRATEGY_KIND + 2;
 /** Message kind for a response that fits in a single message. */
 const COMPLETE = FIRST_STRATEGY_KIND + 4;
@@ -34,14 +34,14 @@ function hasSeenAll(a: Reconcilable, b: Reconcilable): boolean {
 }
 
 describe("delta strategy with overwritten versions", () => {
-  test("marks the peer's versions as seen immediately if the whole response fits in one message", () => {
+  test("marks the peer's versions as seen after a single-message response", () => {
     const [a, b] = [new Reconcilable(new KvMap("a")), new Reconcilable(mapOf("b", 50, 3))];
     runExchange(...createSessionPair(delta, a, b, WIDE));
     expect(hasSeenAll(a, b)).toBe(true);
     expect(idleBytes(delta, a, b)).toBe(2 + 2 + 1 + (2 + 2) + 1);
   });
 
-  test("marks the peer's versions as seen only in an exchange that the local replica initiated", () => {
+  test("only the initiator adopts its peer's version vector", () => {
     const [a, b] = [new Reconcilable(new KvMap("a")), new Reconcilable(mapOf("b", 50, 3))];
     const [left, right] = createSessionPair(delta, a, b, WIDE);
     runExchange(right, left);
@@ -63,8 +63,8 @@ describe("delta strategy with overwritten versions", () => {
     expect(runExchange(left, right).messages).toBe(1);
   });
 
-  test("does not mark an overwritten version as seen until the newer write from another node has arrived", () => {
-    // Node c overwrites the value that node b wrote to the key.
+  test("marks an overwritten version as seen only after its replacement arrives", () => {
+    // Node c overwrites node b's value.
     const b = new KvMap("b");
     b.set("key", CONTENT, 1000);
     for (let i = 0; i < 40; i++) b.set(`${i}`, CONTENT, 1000);
@@ -82,7 +82,7 @@ describe("delta strategy with overwritten versions", () => {
     expect(a.entries.versions!.seen().get("b")).toBe(undefined);
   });
 
-  test("does not mark versions as seen if an entry is rejected because its timestamp is in the future", () => {
+  test("does not advance the version vector after rejecting a future-dated entry", () => {
     const b = new KvMap("b");
     b.set("x", CONTENT, 1000);
     b.join(forgedWrite(1000, "b", [["b", 2]], 7, 1e9), 1e9);
@@ -95,7 +95,7 @@ describe("delta strategy with overwritten versions", () => {
     expect(areEqual(a, ahead)).toBe(true);
   });
 
-  test("does not mark versions as seen if they follow an entry that is too large to send", () => {
+  test("does not advance the version vector past an oversized entry", () => {
     const b = new KvMap("b");
     b.set("first", CONTENT, 1000);
     b.set("large", new Uint8Array(600), 1000);
@@ -107,7 +107,7 @@ describe("delta strategy with overwritten versions", () => {
     expect(a.entries.versions!.seen()).toEqual(new Map([["b", 1]]));
   });
 
-  test("does not mark a write as seen if the entry that overwrote it is too large to be sent", () => {
+  test("does not mark a write as seen if the superseding write is too large to send", () => {
     const c = new KvMap("c");
     c.set("key", CONTENT, 1000);
     const b = new KvMap("b");
@@ -119,7 +119,7 @@ describe("delta strategy with overwritten versions", () => {
     expect(a.entries.versions!.seen().size).toBe(0);
   });
 
-  test("requests entries again when the message that carried them is lost", () => {
+  test("requests entries again if the response is lost", () => {
     const [a, b] = [new Reconcilable(new KvMap("a")), new Reconcilable(mapWithGaps("b", 100))];
     const [left, right] = createSessionPair(delta, a, b, NARROW);
     const result = right.receive(left.begin(0)[0]!, 0);
@@ -130,7 +130,7 @@ describe("delta strategy with overwritten versions", () => {
     expect(areEqual(a, b)).toBe(true);
   });
 
-  test("does not mark versions as seen based on a response to an outdated query", () => {
+  test("a stale response does not advance the version vector", () => {
     const [a, b] = [new Reconcilable(new KvMap("a")), new Reconcilable(mapOf("b", 3, 3))];
     const session = delta.createSession(a, WIDE);
     const result = delta.createSession(b, WIDE).receive(session.begin(0)[0]!, 0);
@@ -142,7 +142,7 @@ describe("delta strategy with overwritten versions", () => {
   });
 });
 
-describe("delta strategy when a peer claims to have sent updates that it never sent", () => {
+describe("delta strategy when a peer falsely claims to have sent updates", () => {
   /** Builds a response to `query` that claims to cover some versions but contains no entries. */
   function forgeClaims(
     kind: number,
@@ -156,7 +156,7 @@ describe("delta strategy when a peer claims to have sent updates that it never s
   }
 
   test.each([PART, COMPLETE])(
-    "still receives new writes after a peer falsely reports having already sent them (message kind %i)",
+    "a forged version range does not block later writes (message kind %i)",
     (kind) => {
       const b = mapOf("b", 2, 1);
       const a = new Reconcilable(new KvMap("a"));
@@ -173,7 +173,7 @@ describe("delta strategy when a peer claims to have sent updates that it never s
   );
 
   test.each([PART, COMPLETE])(
-    "does not store version ranges that a peer reports for unknown writers (message kind %i)",
+    "ignores version claims for unknown writers (message kind %i)",
     (kind) => {
       const a = new Reconcilable(mapOf("a", 2, 1));
       const session = delta.createSession(a, WIDE);

@@ -45,7 +45,7 @@ const [QUERY, PART, LAST, COMPLETE] = [1, 2, 3, 4].map((kind) => FIRST_STRATEGY_
   number,
 ];
 
-test("the delta strategy rejects a CRDT whose updates have no version numbers, and explains why", () => {
+test("the delta strategy rejects an unversioned CRDT and explains why", () => {
   const set = new Reconcilable(new GSet());
   expect(delta.unsupportedReason(set)).toBe("the data type has no versioned updates");
   expect(() => delta.createSession(set, WIDE)).toThrow(TypeError);
@@ -65,7 +65,7 @@ describe("a single delta exchange", () => {
     },
   );
 
-  test("takes two network hops if one replica is missing entries and three if both are", () => {
+  test("syncs in two network hops if one replica lacks entries and in three if both do", () => {
     const logs = writers(9);
     const empty = ORIGINS.map(() => 0);
     const all = ORIGINS.map(() => 9);
@@ -94,7 +94,7 @@ describe("a single delta exchange", () => {
   });
 });
 
-test("never exceeds the message size limit when an entry is close to that limit", () => {
+test("stays within the message size limit when a single entry nearly fills a message", () => {
   for (let size = 370; size < 520; size++) {
     const map = new KvMap("a node with a long name");
     map.set("small", CONTENT, 1000);
@@ -121,7 +121,7 @@ function pageOf([query]: readonly Uint8Array[]): Uint8Array {
   return query!.slice(3, 20);
 }
 
-test("resumes an interrupted paginated exchange at the same page", () => {
+test("requests the same page again after a response is lost", () => {
   const names = Array.from({ length: 300 }, (_, i) => `origin ${i}`);
   const counts = names.map(() => 1);
   const a = partialLog("a", writers(1, names), counts);
@@ -134,7 +134,7 @@ test("resumes an interrupted paginated exchange at the same page", () => {
   expect(pageOf(second)).not.toEqual(pageOf(first));
 });
 
-test("includes every writer's entries in the first response, even if one writer has a large backlog", () => {
+test("one writer's backlog does not crowd others out of the first response", () => {
   const names = ["busy", "calm", "zeal"];
   const [busy, calm, zeal] = writers(2000, names) as [EventLog, EventLog, EventLog];
   const full = partialLog("b", [busy, calm, zeal], [2000, 3, 3]);
@@ -151,13 +151,13 @@ test("includes every writer's entries in the first response, even if one writer 
   expect(replies.length).toBeGreaterThan(NARROW.burstMessagesMax / 3);
 });
 
-describe("the delta strategy with a low message size limit and a faulty link", () => {
+describe("delta strategy with small messages over a faulty link", () => {
   const limits: Limits[] = [
     NARROW,
     { messageBytesMax: 512, burstMessagesMax: 1 },
     { messageBytesMax: 700, burstMessagesMax: 5 },
   ];
-  test.each(limits)("converges with at most $burstMessagesMax replies per message", (limit) => {
+  test.each(limits)("converges when limited to $burstMessagesMax messages per burst", (limit) => {
     for (let seed = 0; seed < 4; seed++) {
       const random = seededRandom(`delta ${seed}`);
       const link = { random, loss: 0.3, duplicate: 0.3, reorder: 0.3 };
@@ -187,7 +187,7 @@ describe("the delta strategy with a low message size limit and a faulty link", (
     expect(exchanges).toBeGreaterThan(10);
   });
 
-  test("transfers a map whose entries have nonconsecutive versions despite 50% message loss", () => {
+  test("syncs a map that has version gaps, despite 50% message loss", () => {
     const pair = [
       new Reconcilable(new KvMap("a")),
       new Reconcilable(mapWithGaps("b", 1500)),
@@ -246,7 +246,7 @@ describe("delta with a malicious peer", () => {
   const queryHeader = (): ByteWriter => message(CODE, QUERY).fixed(1, 1);
   const MAX = 2 ** 53 - 1;
 
-  test("replies with a query and no entries when the peer claims to have every version", () => {
+  test("sends no entries to a peer that claims to have every version", () => {
     const all = message(CODE, FIRST_STRATEGY_KIND).fixed(1, 1).fixed(0, 1).number(ORIGINS.length);
     for (const origin of ORIGINS) all.text(origin).number(MAX);
     const result = delta.createSession(anyLog(), NARROW).receive(all.number(0).finish(), 0);
@@ -307,7 +307,7 @@ describe("delta with a malicious peer", () => {
     expect(result).toEqual({ kind: "refused", reason: "malformed" });
   });
 
-  test("skips a conflicting entry and refuses the message only if it contains nothing new", () => {
+  test("skips a conflicting entry and merges the rest of the message", () => {
     const forged = new EventLog(ORIGINS[0]!);
     const honest = new EventLog("else");
     honest.append(Uint8Array.of(7));
@@ -322,7 +322,7 @@ describe("delta with a malicious peer", () => {
     expect(state.index.digest).toEqual(digest);
   });
 
-  test("requests the next page only if the previous response advanced the sync", () => {
+  test("requests the next page only if the cursor advanced", () => {
     const session = delta.createSession(anyLog(), NARROW);
     session.begin(0);
     const last = message(CODE, LAST).text("").number(0).number(0).finish();

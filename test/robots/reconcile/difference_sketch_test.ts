@@ -34,10 +34,7 @@ function bytesOf(sketch: DifferenceSketch): Uint8Array {
   return writer.finish();
 }
 
-/**
- * Returns the relative error of the estimate for two states that share `common` entries and differ
- * in `differing` entries.
- */
+/** Returns the sketch's relative error for the given numbers of shared and differing entries. */
 function measureRelativeError(common: number, differing: number, seed: number): number {
   const both = makeNames("both", common);
   const half = Math.ceil(differing / 2);

@@ -41,14 +41,14 @@ function setOf(from: number, to: number): Reconcilable {
 
 const CONTENT = new Uint8Array(20);
 
-/** Creates a log with `events` events written by `node`. */
+/** Creates a log with the given number of events, all written by `node`. */
 function logOf(node: string, events: number): Reconcilable {
   const log = new EventLog(node);
   for (let i = 0; i < events; i++) log.append(CONTENT);
   return new Reconcilable(log);
 }
 
-/** Creates a map with `keys` keys, half of them overwritten once. */
+/** Creates a map of the given size and overwrites half of its keys once. */
 function mapOf(node: string, keys: number): Reconcilable {
   const map = new KvMap(node);
   for (let i = 0; i < keys; i++) map.set(`${node} ${i}`, CONTENT, 1000);
@@ -62,14 +62,14 @@ const PAIRS: readonly [string, (sizeOfB: number) => readonly [Reconcilable, Reco
   ["a map", (b) => [mapOf("r001", 400), mapOf("r002", b)]],
 ];
 
-describe.each(PAIRS)("digest with %s", (_name, pairOf) => {
-  test("detects equal states with one small message", () => {
+describe.each(PAIRS)("digest strategy syncing %s", (_name, pairOf) => {
+  test("needs only one small message to detect equal states", () => {
     const [a, b] = pairOf(100);
     expect(syncUntilEqual([a, b], createSessionPair(digest, a, b, WIDE), {}, 1)).toBeGreaterThan(0);
     expect(idleBytes(digest, a, b)).toBe(2 + 2 + 8 + 1 + 1 + 1);
   });
 
-  test("syncs both sides in at most two round trips", () => {
+  test("syncs both replicas within two round trips", () => {
     for (const size of [0, 3, 100]) {
       const [a, b] = pairOf(size);
       const stats = runExchange(...createSessionPair(digest, a, b, WIDE));
@@ -105,7 +105,7 @@ describe.each(PAIRS)("digest with %s", (_name, pairOf) => {
   });
 });
 
-test("transfers 10,000 entries at 50% message loss", () => {
+test("transfers 10,000 entries despite 50% message loss", () => {
   const pair = [setOf(0, 10_000), setOf(5_000, 12_000)] as const;
   const link = { random: seededRandom("half"), loss: 0.5 };
   expect(
@@ -113,7 +113,7 @@ test("transfers 10,000 entries at 50% message loss", () => {
   ).toBeGreaterThan(0);
 });
 
-test("makes truncated IDs long enough to keep the collision probability below 1/1000", () => {
+test("chooses an ID length that keeps the collision probability below 1/1000", () => {
   expect(shortIdBytes(0, 0)).toBe(4);
   expect(shortIdBytes(2000, 2000)).toBe(4);
   expect(shortIdBytes(2100, 2100)).toBe(5);
@@ -122,14 +122,14 @@ test("makes truncated IDs long enough to keep the collision probability below 1/
   expect(shortIdBytes(1e9, 1e9)).toBe(8);
 });
 
-test("uses about four bytes per ID for 10,000 entries", () => {
+test("sends about four bytes per ID to sync a 10,000-entry set", () => {
   const [a, b] = [setOf(0, 10_000), setOf(0, 10_001)];
   const { bytes } = runExchange(...createSessionPair(digest, a, b, WIDE));
   expect(areEqual(a, b)).toBe(true);
   expect(bytes / 10_000).toBeLessThan(4.1);
 });
 
-test("converges despite a truncated ID collision between entries on different replicas", () => {
+test("converges when truncated IDs collide across replicas", () => {
   const [first, second] = findCollision();
   const [a, b] = [new GSet(), new GSet()];
   a.add(first);
@@ -163,7 +163,7 @@ test("lists every ID exactly once across pages", () => {
   expect(found.sort((x, y) => x - y)).toEqual(Array.from({ length: 300 }, (_, slot) => slot));
 });
 
-test("converges with a burst limit of one message when a replica has an outdated entry", () => {
+test("repairs an outdated entry even with a burst limit of 1", () => {
   const b = new KvMap("b");
   b.set("key", CONTENT, 1000);
   const a = new KvMap("a");

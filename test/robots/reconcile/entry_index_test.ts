@@ -30,7 +30,7 @@ function expectIndexed(index: EntryIndex, state: LwwMap): void {
   }
 }
 
-test("stays consistent with a prepopulated map through random writes and deletions", () => {
+test("stays in sync with its map under random writes and deletions", () => {
   const anyChange = fc.record({ key: fc.integer({ min: 0, max: 40 }), removes: fc.boolean() });
   fc.assert(
     fc.property(fc.array(anyChange), fc.array(anyChange, { size: "large" }), (before, after) => {
@@ -85,7 +85,7 @@ test("reuses freed slots and notifies subscribers", () => {
   expect(index.slotsEnd).toBe(2);
 });
 
-test("indexes only the first of two colliding entries and ignores removal of the second", () => {
+test("indexes only the first of two entries with colliding IDs", () => {
   const index = new EntryIndex(new GSet());
   const bytes = new Uint8Array([7]);
   index.changed("a", undefined, bytes);

@@ -48,7 +48,7 @@ test("packs entries into as few messages as possible", () => {
   expect(other.index.digest).toEqual(state.index.digest);
 });
 
-test("stops packing entries after burstMessagesMax messages", () => {
+test("packs entries into at most burstMessagesMax messages", () => {
   const state = many(100, 40);
   const limits = { messageBytesMax: 512, burstMessagesMax: 3 };
   expect(entryMessages(state, CODE, slotsOf(state), limits).map(entriesIn)).toEqual([12, 12, 12]);
@@ -60,7 +60,7 @@ test("skips an oversized entry and sends the rest", () => {
   expect(entryMessages(state, CODE, slotsOf(state), limits).map(entriesIn)).toEqual([2]);
 });
 
-test("responds to a request that identifies entries by the lower halves of their IDs", () => {
+test("returns the matching entries when a peer requests them by truncated ID", () => {
   const state = many(300, 10);
   const limits = { messageBytesMax: 512, burstMessagesMax: 50 };
   const requested = slotsOf(state).filter((slot) => slot % 2 === 0);

@@ -36,7 +36,7 @@ test("detects equal states with one small message", () => {
   expect(idleBytes(fullState, setOf(0, 0), setOf(0, 0))).toBe(2 + 1 + 8 + 1 + 1);
 });
 
-test("syncs both replicas in one exchange, even if that takes several batches of messages", () => {
+test("syncs both replicas in a single multi-batch exchange", () => {
   for (const limits of [WIDE, NARROW, { messageBytesMax: 512, burstMessagesMax: 2 }]) {
     const [a, b] = [setOf(0, 2000), setOf(1000, 3000)];
     const stats = runExchange(...createSessionPair(fullState, a, b, limits));
@@ -55,7 +55,7 @@ test("sends all entries to an empty replica", () => {
   expect(areEqual(a, b)).toBe(true);
 });
 
-test("converges with a burst limit of one message if both replicas initiate exchanges", () => {
+test("converges when bursts are limited to one message and both replicas initiate exchanges", () => {
   const [a, b] = [setOf(0, 100), setOf(50, 150)];
   const limits = { messageBytesMax: 512, burstMessagesMax: 1 };
   const [left, right] = createSessionPair(fullState, a, b, limits);
@@ -96,7 +96,7 @@ test("duplicated messages do not cause exponential traffic", () => {
   expect(duplicated.messages).toBeLessThan(3 * baseline.messages);
 });
 
-test("transfers an entry added between exchanges on a lossy link", () => {
+test("an entry added after the first sync reaches the peer despite message loss", () => {
   const set = new GSet();
   const [a, b] = [new Reconcilable(set), setOf(0, 400)];
   const [left, right] = createSessionPair(fullState, a, b, NARROW);

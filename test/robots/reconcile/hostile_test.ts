@@ -22,7 +22,7 @@ const MESSAGE_COUNT = 150;
 const LIMITS = { messageBytesMax: 1024, burstMessagesMax: 8 };
 const NOW_MS = 1_000_000;
 
-/** Creates a state by applying `times` random operations. */
+/** Creates a state by applying the given number of random operations. */
 function createRandomState(
   type: AnyType,
   node: string,
@@ -147,7 +147,7 @@ describe.each(STRATEGY_NAMES)("%s", (strategy) => {
     },
   );
 
-  test("rejects messages that are oversized, empty or truncated, or that use an unknown strategy", () => {
+  test("rejects a message that is oversized, empty or truncated, or has an unknown strategy", () => {
     const state = createRandomState(types[0]!, "n", 30, seededRandom("1"));
     const session = strategyOf(strategy).createSession(state, LIMITS);
     const code = STRATEGY_CODES[strategy];

@@ -47,7 +47,7 @@ function anyIdsOf(range: IdRange) {
     .map((values) => ({ range, ids: values.map(idOf).sort(compareIds) }));
 }
 
-test("treats IDs as big-endian integers when comparing them and reading their bytes", () => {
+test("uses big-endian order for ID comparison and byte access", () => {
   fc.assert(
     fc.property(anyId, anyId, fc.nat(8), fc.nat(7), (a, b, bytes, position) => {
       expect(compareIds(a, b) < 0).toBe(valueOf(a) < valueOf(b));
@@ -71,7 +71,7 @@ test("treats IDs as big-endian integers when comparing them and reading their by
 });
 
 describe("ID list encoding", () => {
-  test("round-trips a list of IDs regardless of the length of their common prefix", () => {
+  test("round-trips ID lists with any common prefix length", () => {
     fc.assert(
       fc.property(anyRange.chain(anyIdsOf), ({ range, ids }) => {
         const writer = new ByteWriter();
@@ -84,7 +84,7 @@ describe("ID list encoding", () => {
     );
   });
 
-  test("encodes IDs without the prefix that is common to their range", () => {
+  test("omits the range's common prefix when encoding IDs", () => {
     const writer = new ByteWriter();
     const range = { from: { high: 0x12345600, low: 0 }, to: { high: 0x12345700, low: 0 } };
     writeIds(writer, range, [{ high: 0x12345678, low: 9 }]);

@@ -52,7 +52,7 @@ function boundOf(bound: EntryId | number, ids: readonly EntryId[]): EntryId {
   return ids.length === 0 ? START : ids[bound % ids.length]!;
 }
 
-test("returns the same range query results as a sorted list after random updates and removals", () => {
+test("range queries match a sorted list after random updates and removals", () => {
   const anyChange = fc.tuple(fc.nat(300), fc.nat(3), fc.boolean());
   const anyRange = fc.tuple(anyBound, anyBound);
   fc.assert(
@@ -117,11 +117,11 @@ describe("IdTrie depth", () => {
     expect(depths).toEqual([0, 1, 2, 3]);
   });
 
-  test("has the same depth whether it is built all at once or incrementally", () => {
+  test("bulk loading and incremental insertion produce the same depth", () => {
     expect(new IdTrie(state.index).depth).toBe(trie.depth);
   });
 
-  test("reduces its depth only once the number of IDs is well below the threshold for growing", () => {
+  test("shrinks with hysteresis as IDs are removed", () => {
     const sizes = [];
     for (let i = ID_COUNT - 1; i >= 0; i--) {
       const { depth } = trie;
@@ -144,7 +144,7 @@ describe("hashOf", () => {
     }
   });
 
-  test("gives two ranges different hashes if they differ in the number of IDs or the XOR of their IDs", () => {
+  test("a range's hash depends on both the number of IDs and their XOR", () => {
     const anySum = fc.record({
       count: fc.integer({ min: 1, max: 50 }),
       high: fc.oneof(fc.nat(3), fc.integer()),
@@ -158,7 +158,7 @@ describe("hashOf", () => {
     );
   });
 
-  test("the hash of a range is not simply the XOR of the hashes of its subranges", () => {
+  test("a range's hash differs from the XOR of its subrange hashes", () => {
     const part = { count: 1, high: 12345, low: 678 };
     const [a, b] = [hashOf(part), hashOf({ count: 1, high: 99, low: 1 })];
     const combined = hashOf({ count: 2, high: 12345 ^ 99, low: 678 ^ 1 });

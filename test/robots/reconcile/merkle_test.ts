@@ -55,14 +55,14 @@ function appendFakeHashes(writer: ByteWriter): ByteWriter {
   return writer.raw(new Uint8Array(16 * 8).fill(7));
 }
 
-test("sends one message per level of the Merkle tree, even when many subtrees differ", () => {
+test("sends one message per tree level, even when many subtrees differ", () => {
   const [a, b] = pairOf({ both: 3000, a: 30, b: 30 });
   const limits = { messageBytesMax: 128 * 1024, burstMessagesMax: 16 };
   const stats = runExchange(merkle.createSession(a, limits), merkle.createSession(b, limits));
   expect(stats.messages).toBeLessThanOrEqual(stats.hops + 1);
 });
 
-test("requests all entries of a locally empty subtree by sending an empty ID list", () => {
+test("sends an empty ID list to request an entire missing subtree", () => {
   const names = findNames(2000, () => true);
   const some = names.filter((name) => idOf(name).high >>> 28 !== 0xf);
   const [a, b] = [stateOf(some), stateOf(names)];
@@ -80,8 +80,8 @@ test("requests all entries of a locally empty subtree by sending an empty ID lis
   expect(a.index.digest).toEqual(b.index.digest);
 });
 
-test("keeps splitting beyond the trie's leaf level when many IDs share a long prefix", () => {
-  // Simulate a malicious writer that crafts more IDs for one bucket than fit in a message.
+test("subdivides a leaf bucket that holds more IDs than fit in one message", () => {
+  // Simulate a malicious writer that fills one bucket with more IDs than a message can hold.
   const names = findNames(150, ({ high }) => high >>> 24 === 0xab);
   const [a, b] = [stateOf(names.slice(0, 100)), stateOf(names.slice(50))];
   const stats = runExchange(merkle.createSession(a, NARROW), merkle.createSession(b, NARROW));

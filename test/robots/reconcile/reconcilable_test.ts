@@ -1,7 +1,4 @@
-/**
- * Tests how Reconcilable.merge handles entries that are new, malformed, conflicting or timestamped
- * in the future.
- */
+/** Tests Reconcilable.merge with new, malformed, conflicting and future-dated entries. */
 import { expect, test } from "vitest";
 import { encodeState, type Entries } from "../../../robots/crdt/entries.ts";
 import { EventLog } from "../../../robots/crdt/event_log.ts";

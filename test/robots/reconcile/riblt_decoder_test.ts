@@ -51,7 +51,7 @@ function subtract(from: readonly number[], excluded: readonly number[]): string[
 
 const anySet = fc.uniqueArray(fc.nat(80), { maxLength: 60 });
 
-test("decodes the exact difference from reordered, duplicated and partly missing symbols", () => {
+test("decodes the exact difference despite lost, duplicated and reordered symbols", () => {
   const anyPieces = fc.infiniteStream(fc.nat(399));
   fc.assert(
     fc.property(anySet, anySet, anyPieces, (a, b, pieces) => {
@@ -110,7 +110,7 @@ test("rejects symbols that do not match the digest", () => {
   expect(decoderOf(remote).read(readerOf(other, 0, 5), { from: 0, to: 5 })).toBe(false);
 });
 
-test("decodes two IDs even if their XOR passes the checksum and looks like a third ID", () => {
+test("decodes two IDs whose XOR happens to pass the checksum", () => {
   const all = stateOf(Array.from({ length: 600 }, (_, i) => i));
   const { high, low, slotsEnd } = all.index;
   const collisions: [string, string][] = [];
@@ -135,7 +135,7 @@ test("decodes two IDs even if their XOR passes the checksum and looks like a thi
   }
 });
 
-test("terminates on symbols crafted to cause an infinite loop", () => {
+test("decode() returns even if the symbols are crafted to cause an infinite loop", () => {
   const local = stateOf([]);
   const remote = stateOf(["x"]);
   // XORing an ID out of a symbol that does not contain it adds the ID instead, so the decoder keeps

@@ -136,7 +136,7 @@ test.each<[string, SymbolsFields]>([
   expect(peer.session.receive(bytes, 0)).toEqual({ kind: "refused", reason: "contradictory" });
 });
 
-test("rejects a symbols message that repeats an earlier digest but reports a different entry count", () => {
+test("rejects a message that repeats the previous digest with a different entry count", () => {
   const peer = new RibltPeer(["x"]);
   peer.session.begin(0);
   expect(peer.session.receive(symbolsMessage({ following: 1 }), 0).kind).toBe("accepted");
@@ -144,7 +144,7 @@ test("rejects a symbols message that repeats an earlier digest but reports a dif
   expect(peer.session.receive(bytes, 0)).toEqual({ kind: "refused", reason: "contradictory" });
 });
 
-test("stops requesting more symbols when decoding still fails at the symbol limit", () => {
+test("stops requesting symbols once the symbol limit is reached", () => {
   const peer = new RibltPeer(numberedStrings("x", 100));
   const digest = peer.state.index.digest;
   let [request] = peer.session.begin(0);
@@ -185,7 +185,7 @@ test("enforces the symbol limit when a peer never stops sending symbols", () => 
   expect([deliver(0, limit), deliver(limit, 1)]).toEqual(["accepted", "refused"]);
 });
 
-test("limits the size of its response, however many symbols are requested", () => {
+test("caps the response size regardless of how many symbols are requested", () => {
   const peer = new RibltPeer(numberedStrings("x", 100), SMALL_LIMITS);
   const respond = (bytes: Uint8Array) => peer.session.receive(bytes, 0);
   const far = 2 * (100 + 5) + 1024;
@@ -210,15 +210,14 @@ test("limits the size of its response, however many symbols are requested", () =
     expect(respond(bytes)).toEqual({ kind: "refused", reason: "malformed" });
   }
   expect(peer.state.symbols.end).toBeLessThanOrEqual(far);
-  // If the request's digest does not match the state, the response starts at symbol 0 and has the
-  // same size limit.
+  // On a digest mismatch, the response restarts from symbol 0. The symbol limit still applies.
   const other = new RibltPeer(["y"]);
   const restarted = other.session.receive(moreMessage(peer, 5, 2 ** 53 - 1, 0, 1), 0);
   expect(restarted.kind === "accepted" && restarted.replies.length).toBe(1);
   expect(other.state.symbols.end).toBe(2 * (1 + 5) + 1024);
 });
 
-test("restarts the exchange when local deletions leave the decoder over its symbol limit", () => {
+test("restarts the exchange if deletions lower the symbol limit below the current symbol index", () => {
   const peer = new RibltPeer(numberedStrings("x", 100));
   peer.session.begin(0);
   const bytes = symbolsMessage({ from: 1200, symbols: 2, following: 1 });

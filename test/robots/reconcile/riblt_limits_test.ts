@@ -1,7 +1,6 @@
 /**
- * Tests that RIBLT exchanges terminate and respect the limit on replies per message. The cases
- * include replicas that each lack some of the other's entries, and a peer whose state keeps
- * changing.
+ * Tests that RIBLT exchanges terminate and respect the per-message reply limit, even when both
+ * replicas are missing entries or the peer's state keeps changing.
  */
 import { expect, test } from "vitest";
 import { GSet } from "../../../robots/crdt/g_set.ts";
@@ -16,7 +15,7 @@ function setOf(from: number, to: number): GSet {
   return set;
 }
 
-/** Wraps a session to record the largest number of replies that it sends to a single message. */
+/** Wraps a session to track the maximum number of replies per incoming message. */
 function trackBursts(session: SyncSession): SyncSession & { burstMax: number } {
   const watched = {
     burstMax: 0,
@@ -31,24 +30,21 @@ function trackBursts(session: SyncSession): SyncSession & { burstMax: number } {
   return watched;
 }
 
-test.each([1, 2, 3])(
-  "converges without sending more than %i replies to any message",
-  (burstMax) => {
-    const limits: Limits = { messageBytesMax: 512, burstMessagesMax: burstMax };
-    const states = [setOf(0, 400), setOf(100, 500)].map((set) => new Reconcilable(set)) as [
-      Reconcilable,
-      Reconcilable,
-    ];
-    const [a, b] = [
-      trackBursts(riblt.createSession(states[0], limits)),
-      trackBursts(riblt.createSession(states[1], limits)),
-    ];
-    for (let i = 0; i < 60; i++) runExchange(a, b);
-    expect(states[0].index.count).toBe(500);
-    expect(states[0].index.digest).toEqual(states[1].index.digest);
-    expect(Math.max(a.burstMax, b.burstMax)).toBe(burstMax);
-  },
-);
+test.each([1, 2, 3])("converges when burstMessagesMax is %i", (burstMax) => {
+  const limits: Limits = { messageBytesMax: 512, burstMessagesMax: burstMax };
+  const states = [setOf(0, 400), setOf(100, 500)].map((set) => new Reconcilable(set)) as [
+    Reconcilable,
+    Reconcilable,
+  ];
+  const [a, b] = [
+    trackBursts(riblt.createSession(states[0], limits)),
+    trackBursts(riblt.createSession(states[1], limits)),
+  ];
+  for (let i = 0; i < 60; i++) runExchange(a, b);
+  expect(states[0].index.count).toBe(500);
+  expect(states[0].index.digest).toEqual(states[1].index.digest);
+  expect(Math.max(a.burstMax, b.burstMax)).toBe(burstMax);
+});
 
 test("terminates even if the peer's state changes on every message", () => {
   const limits: Limits = { messageBytesMax: 512, burstMessagesMax: 4 };

@@ -73,7 +73,7 @@ function syncUntilEqual(a: RibltPeer, b: RibltPeer, begin: () => void, roundsMax
 }
 
 describe("riblt overhead", () => {
-  test("detects equal states with one message", () => {
+  test("needs only one message to confirm that two replicas are in sync", () => {
     const [a, b] = createPeerPair(1000, 0, 0);
     const { messages, bytes } = runExchange(a.session, b.session);
     expect(messages).toBe(1);
@@ -85,14 +85,14 @@ describe("riblt overhead", () => {
     { differences: 100, times: 2.5 },
     { differences: 1000, times: 2.3 },
   ])(
-    "finds $differences differences using at most $times times the theoretical minimum number of bytes",
+    "finds $differences differences using at most $times times the optimal number of bytes",
     ({ differences, times }) => {
       const costs: number[] = [];
       let firstTime = 0;
       const rounds = 25;
       for (let seed = 0; seed < rounds; seed++) {
-        // With an even seed, both replicas are missing entries. With an odd seed, only one replica
-        // is missing entries.
+        // Even seeds split the differences between both replicas; odd seeds put them all on one
+        // side.
         const half = seed % 2 === 0 ? differences / 2 : 0;
         const [a, b] = createPeerPair(2000, half, differences - half, LIMITS, `${seed}`);
         const [sessionA, sessionB] = [
@@ -127,7 +127,7 @@ describe("riblt overhead", () => {
     );
   });
 
-  test("symbolsFor returns more symbols than differences, approaching 1.35 symbols per difference", () => {
+  test("symbolsFor(n) approaches 1.35 * n for large n", () => {
     for (const differences of [0, 1, 10, 1e3, 1e6]) {
       expect(symbolsFor(differences)).toBeGreaterThan(differences);
     }
@@ -175,7 +175,7 @@ describe("riblt limits", () => {
   );
 });
 
-/** Passes `message` to the session, but drops it if it is a request for entries. */
+/** Forwards `message` to the session unless it is a request for entries. */
 function dropRequests(session: SyncSession, message: Uint8Array, nowMs: number) {
   if (message[1] === REQUEST) return { kind: "accepted", replies: [], items: 0 } as const;
   return session.receive(message, nowMs);
@@ -204,7 +204,7 @@ describe("riblt over a faulty link", () => {
     );
   });
 
-  test("requests only the missing symbols after a message is lost", () => {
+  test("after a message is lost, requests only the missing symbols", () => {
     const [a, b] = createPeerPair(0, 0, 150, { ...SMALL_LIMITS, burstMessagesMax: 16 });
     const result = b.session.receive(a.session.begin(0)[0]!, 0);
     const symbols = result.kind === "accepted" ? result.replies : [];

@@ -40,7 +40,7 @@ describe("SyncSessions with mixed strategies", () => {
   const forSets = STRATEGY_NAMES.filter((name) => name !== "delta");
 
   test.each(forSets.flatMap((a) => forSets.map((b) => [a, b] as const)))(
-    "%s and %s converge regardless of which side initiates",
+    "peers using the %s and %s strategies converge regardless of which one initiates",
     (localStrategy, remoteStrategy) => {
       const [a, b] = [setOf(0, 300), setOf(200, 500)];
       const local = sessionOf(createSessions(a, { strategy: localStrategy }), "b");
@@ -90,7 +90,7 @@ describe("auto strategy", () => {
 describe("SyncSessions after tombstone collection", () => {
   const all = STRATEGY_NAMES.filter((name) => name !== "delta");
   test.each([1, 120].flatMap((count) => all.map((strategy) => [count, strategy] as const)))(
-    "propagates %i deletions to a rejoining replica after their tombstones were removed, using %s",
+    "propagates %i deletions to a rejoining replica after the tombstones are garbage-collected (%s)",
     (count, strategy) => {
       const [offline, online] = [new KvMap("a"), new KvMap("b")];
       for (let i = 0; i < 500; i++) offline.set(`k${i}`, Uint8Array.of(i), 1000);
@@ -112,7 +112,7 @@ describe("SyncSessions after tombstone collection", () => {
 });
 
 test.each(["few", "many"])(
-  "full_state does not send a peer's entries back to it (the initiator has %s entries)",
+  "full_state does not echo received entries (initiator has %s entries)",
   (initiator) => {
     const [few, many] = [setOf(5000, 5001), setOf(0, 2000)];
     const options = { strategy: "full_state" } as const;
@@ -127,7 +127,7 @@ test.each(["few", "many"])(
 );
 
 describe("SyncSessions limits", () => {
-  test("refuses messages from a peer that exceeds the rate limit until the one-second window ends", () => {
+  test("rejects a rate-limited peer's messages until the one-second window ends", () => {
     const local = createSessions(setOf(0, 3));
     const handshake = createSessions(setOf(0, 3)).begin("a", 0)[0]!;
     const deliver = (nowMs: number): string => {
@@ -169,7 +169,7 @@ describe("SyncSessions limits", () => {
   test("rejects invalid options with a descriptive error", () => {
     const set = setOf(0, 3);
     expect(() => createSessions(set, { strategy: "delta" })).toThrow(
-      /^cannot reconcile with delta/,
+      /^cannot use the delta strategy/,
     );
     expect(() => createSessions(set, { messageBytesMax: 511 })).toThrow(
       "messageBytesMax must be an integer >= 512, got 511",

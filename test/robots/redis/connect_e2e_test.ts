@@ -90,7 +90,7 @@ describe("connect (commands role)", () => {
     expect(await redis.ping()).toBe("PONG");
   });
 
-  it("times out while the server hangs and recovers when it resumes", async () => {
+  it("commands time out while the server is paused and succeed after it resumes", async () => {
     const { url, pid } = await startRedis();
     const redis = await open(url, { commandTimeoutMs: 200 });
     process.kill(pid, "SIGSTOP");
@@ -130,7 +130,7 @@ describe("connect (blocking role)", () => {
     expect(await redis.xread("BLOCK", 100, "STREAMS", freshRun(), "$")).toBeNull();
   });
 
-  it("rejects a blocking read when the connection is lost", async () => {
+  it("a pending blocking read fails when the connection is lost", async () => {
     const proxy = await startLossyProxy(redisUrl);
     const redis = await open(proxy.url, { role: "blocking" });
     const read = captureFailure(redis.xread("BLOCK", 1_000, "STREAMS", freshRun(), "$"));
@@ -166,7 +166,7 @@ describe("connect (bullmq role)", () => {
 });
 
 describe("whenReady", () => {
-  it("rejects with the last connection error on timeout", async () => {
+  it("on timeout, rejects with the most recent connection error", async () => {
     const redis = connect("redis://127.0.0.1:1");
     onTestFinished(() => redis.disconnect());
     const { error, ms } = await captureFailure(whenReady(redis, 200));

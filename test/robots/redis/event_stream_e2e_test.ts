@@ -94,7 +94,7 @@ test("resynchronize() keeps the read position when no data was lost", async () =
   expect(countsOf(await reader.read(1))).toEqual([3]);
 });
 
-test("resynchronize() resets the read position when stream IDs go backward after Redis loses its data", async () => {
+test("resynchronize() resets the cursor after Redis loses its data", async () => {
   const { redis, keys, reader } = await fixture();
   await redis.xadd(keys.events, "99999999999999-5", "garbage", "from a clock that was ahead");
   await reader.read(1);
@@ -105,7 +105,7 @@ test("resynchronize() resets the read position when stream IDs go backward after
   expect(countsOf(await reader.read(1))).toEqual([1, 2]);
 });
 
-test("resynchronize() resets the read position when the stream has been deleted and has no new events yet", async () => {
+test("resynchronize() resets the read position when the stream no longer exists", async () => {
   const { redis, keys, reader } = await fixture();
   await redis.xadd(keys.events, "99999999999999-5", "garbage", "from a clock that was ahead");
   await reader.read(1);

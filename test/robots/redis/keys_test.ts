@@ -4,12 +4,12 @@ import { isRunName, runKeys, type RunName } from "../../../robots/redis/keys.ts"
 import { robotId } from "../../../robots/engine/ids.ts";
 
 describe("isRunName", () => {
-  it.each(["a", "0", "run-1.b_C", "x".repeat(64)])("accepts %s", (name) => {
+  it.each(["a", "0", "run-1.b_C", "x".repeat(64)])("accepts the run name %s", (name) => {
     expect(isRunName(name)).toBe(true);
   });
 
   it.each(["", "-a", ".a", "_a", "a b", "a:b", "a{b}", "a*", "a\n", "ä", "x".repeat(65)])(
-    "rejects %j",
+    "rejects the run name %j",
     (name) => {
       expect(isRunName(name)).toBe(false);
     },
@@ -22,7 +22,7 @@ describe("runKeys", () => {
   const names = Object.values(keys).filter((name) => typeof name === "string");
   const robotKeys = [keys.inbox(robot), keys.lease(robot)];
 
-  it("starts every non-BullMQ key with the run prefix", () => {
+  it("all non-BullMQ keys start with the run prefix", () => {
     for (const key of [...names.filter((name) => name !== keys.bull), ...robotKeys]) {
       expect(key.startsWith("hearsay:demo:")).toBe(true);
     }
@@ -34,7 +34,7 @@ describe("runKeys", () => {
     expect(new Set(all).size).toBe(all.length);
   });
 
-  it("gives all keys of a robot the same cluster hash tag", () => {
+  it("uses the same Redis Cluster hash tag for all of a robot's keys", () => {
     for (const key of robotKeys) expect(/\{(.*?)\}/.exec(key)?.[1]).toBe("r1");
   });
 

@@ -56,7 +56,7 @@ test("exactly one of several concurrent create() calls succeeds", async () => {
   expect(state).toBe("dealing");
 });
 
-test("describe() returns undefined until the run is created, and then returns its description", async () => {
+test("describe() returns undefined until the run is created", async () => {
   const store = await freshStore();
   expect(await store.describe()).toBeUndefined();
   await store.create(RUN_CONFIG);
@@ -69,7 +69,7 @@ test("describe() returns undefined until the run is created, and then returns it
   });
 });
 
-test("a store reports its run as stopped once a later run reuses the name", async () => {
+test("reports a run as stopped once a newer run reuses its name", async () => {
   const first = await freshStore();
   await first.create(RUN_CONFIG);
   await first.open();
@@ -83,7 +83,7 @@ test("a store reports its run as stopped once a later run reuses the name", asyn
   expect((await later.poll()).state).toBe("running");
 });
 
-test("stores and loads binary shares of the secret unchanged", async () => {
+test("round-trips shares that contain binary data", async () => {
   const store = await freshStore();
   const bytes = Uint8Array.from({ length: 256 }, (_, i) => i);
   await store.storeShares(new Map([[R1, bytes]]));
@@ -121,7 +121,7 @@ test("restore() adds missing data without overwriting existing data", async () =
   expect((await store.share(R2))?.toString()).toBe("of r2");
 });
 
-test("restore() recreates a run that Redis has lost and gives it a new epoch ID", async () => {
+test("restore() recreates a run under a new epoch after Redis loses its data", async () => {
   const store = await freshStore();
   await store.create(RUN_CONFIG);
   await store.open();
@@ -164,7 +164,7 @@ test("concurrent nextGeneration() calls return distinct consecutive numbers", as
   expect(await store.nextGeneration(R2, 0)).toBe(1);
 });
 
-test("nextGeneration() continues from the caller's last known generation after Redis loses its data", async () => {
+test("nextGeneration() resumes from the last known generation after Redis data loss", async () => {
   const store = await freshStore();
   for (let i = 0; i < 5; i++) await store.nextGeneration(R1, 0);
   await loseData(store);
@@ -195,7 +195,7 @@ test("ignores invalid robot names stored in Redis", async () => {
   expect((await store.poll()).robots).toEqual([R1]);
 });
 
-test("assigns a new version on every setFaults(), even for a repeated plan", async () => {
+test("assigns a new version on every setFaults() call, even if the plan was used before", async () => {
   const store = await freshStore();
   expect(await store.faults()).toEqual({ version: undefined, plan: { rules: [] } });
   const versions = new Set<string | undefined>();

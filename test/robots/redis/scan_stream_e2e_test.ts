@@ -24,7 +24,7 @@ test("scanEntries() yields each entry of a multi-page stream once", async () => 
   expect(numbers).toEqual(Array.from({ length: 2500 }, (_, i) => i + 1));
 });
 
-test("newestEntries() returns the newest matching entries, oldest first", async () => {
+test("newestEntries() returns the last N matching entries in chronological order", async () => {
   const store = await openStore(freshRun());
   await fill(store, 2500);
   const predicate = (entry: StreamEntry): boolean => numberOf(entry) % 1000 === 0;

@@ -29,7 +29,7 @@ test("stores a registered robot's generation number in the `boot` field", async 
 });
 
 test.each(["create", "restore"])(
-  "%s() stores the results directory as `folder`",
+  "%s() stores the results directory name in the `folder` field",
   async (method) => {
     const store = await openStore(freshRun());
     const config = { ...RUN_CONFIG, directory: "demo-2" };

@@ -24,7 +24,7 @@ function claimOf(name: string, generation = 1): Claim {
   return { claimant: robotId(name), generation, digest: "ab".repeat(32) };
 }
 
-test("exactly one of 50 robots wins when they claim the winner key concurrently over 10 connections", async () => {
+test("exactly one of 50 concurrent claims wins", async () => {
   const keys = runKeys(freshRun());
   const clients = await Promise.all(Array.from({ length: 10 }, open));
   const claims = Array.from({ length: 50 }, (_, i) => claimOf(`r${i}`));
@@ -36,14 +36,14 @@ test("exactly one of 50 robots wins when they claim the winner key concurrently 
   expect(await readWinner(clients[0]!, keys)).toEqual(claims[outcomes.indexOf("won")]);
 });
 
-test("a robot that already holds the winner key still wins if it retries the request", async () => {
+test("returns 'won' again when the winner retries its claim", async () => {
   const keys = runKeys(freshRun());
   const redis = await open();
   expect(await claimWinner(redis, keys, claimOf("r1"))).toBe("won");
   expect(await claimWinner(redis, keys, claimOf("r1"))).toBe("won");
 });
 
-test("a restarted winner recognizes that it holds the winner key and does not overwrite it", async () => {
+test("a restarted winner recognizes and keeps its existing claim", async () => {
   const keys = runKeys(freshRun());
   const redis = await open();
   await claimWinner(redis, keys, claimOf("r1", 1));
@@ -71,7 +71,7 @@ test.each(["junk", "null", "7", "{}", '{"claimant":"r 1","boot":1,"digest":""}']
     const redis = await open();
     await redis.set(keys.winner, junk);
     await expect(claimWinner(redis, keys, claimOf("r1"))).rejects.toThrow(
-      `${keys.winner} must be JSON with the fields "claimant", "boot" and "digest", got ${JSON.stringify(junk)}`,
+      `Redis key ${keys.winner} must hold a JSON object with the fields "claimant", "boot" and "digest", got ${JSON.stringify(junk)}`,
     );
   },
 );

@@ -8,7 +8,7 @@ import { checksumOf } from "../../../robots/runtime/checksum.ts";
 /** Largest input to test, well above the size at which Node's native CRC-32 is used. */
 const BYTES_MAX = 600;
 
-test("returns the standard CRC-32 check value", () => {
+test("returns the standard CRC-32 check value for '123456789'", () => {
   expect(checksumOf(new TextEncoder().encode("123456789"), 9)).toBe(0xcbf4_3926);
   expect(checksumOf(new Uint8Array(0), 0)).toBe(0);
 });

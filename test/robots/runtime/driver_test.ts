@@ -124,7 +124,7 @@ function sum(numbers: readonly (number | null | undefined)[]): number {
   return numbers.reduce<number>((a, b) => a + (b ?? 0), 0);
 }
 
-/** Sums the events of one kind. */
+/** Returns the report, event and payload totals for one event kind. */
 function total(events: ReturnType<EventBuffer["drain"]>, kind: EventKind) {
   const reports = events.filter((event) => event.kind === kind);
   return {
@@ -155,7 +155,7 @@ const SECRET = updateOf(Array(WORD_COUNT).keys())
   .join("");
 
 for (const exchange of ["push-pull", "push", "pull"] as const) {
-  test(`three robots converge on the secret with ${exchange}, and each calls done once`, async () => {
+  test(`three robots converge on the secret in ${exchange} mode, and each calls done() once`, async () => {
     const world = new ManualNetwork();
     const robots = await Promise.all(
       NAMES.map((name, i) => {
@@ -189,7 +189,7 @@ test("does not call the done callback before the quiet period ends", async () =>
   expect(a.done).toBe(1);
 });
 
-test("reports equal totals of sent and received messages on a lossless network", async () => {
+test("sent and received counts match on a lossless network", async () => {
   const world = new ManualNetwork();
   const robots = await Promise.all(
     NAMES.map((name, i) => startRobot(world, name, { words: [i, 10 + i], peers: NAMES })),
@@ -278,7 +278,7 @@ test("stops permanently after an invariant violation", async () => {
   expect(a.done).toBe(0);
 });
 
-test("reports a dropped message as 'rejected' if the inbox was full and as 'lost' otherwise", async () => {
+test("reports inbox overflows as 'rejected' and other drops as 'lost'", async () => {
   const world = new ManualNetwork();
   const { transport, handlers } = createSpyTransport();
   const a = await startRobot(world, "a", { transport });
@@ -327,7 +327,7 @@ test("calls the 'failed' callback when the transport rejects a send", async () =
   expect(a.failures).toEqual([broken]);
 });
 
-test("ignores messages, ticks and send failures after stop", async () => {
+test("ignores messages, ticks and failed sends after stop()", async () => {
   const world = new ManualNetwork();
   const late = Promise.withResolvers<void>();
   const { transport, handlers, labels } = createSpyTransport(() => late.promise);
@@ -345,7 +345,7 @@ test("ignores messages, ticks and send failures after stop", async () => {
   expect(total(a.events.drain(), "ticked").count).toBe(1);
 });
 
-test("does not exceed the message size limit when a response has both a summary and an update", () => {
+test("a response that carries both a summary and an update fits the message size limit", () => {
   for (const [words, bytes] of [
     [1000, 4096],
     [200_000, 6],
@@ -356,7 +356,7 @@ test("does not exceed the message size limit when a response has both a summary 
   }
 });
 
-test("does not exceed the message size limit when the secret has the maximum number of words", () => {
+test("the largest response fits the message size limit when the secret has WORDS_MAX words", () => {
   expect(largestResponseSize(WORDS_MAX, 16)).toBeLessThanOrEqual(MESSAGE_BYTES_MAX);
 });
 

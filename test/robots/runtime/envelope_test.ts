@@ -130,7 +130,7 @@ test("rejects two concatenated messages", () => {
   expect(decodeMessage(Buffer.concat([bytes, bytes]), codec).ok).toBe(false);
 });
 
-test("encodes standard protobuf that ends with a CRC-32 of the preceding bytes", () => {
+test("produces a standard protobuf message that ends with a CRC-32 of the preceding bytes", () => {
   fc.assert(
     fc.property(messages, (message) => {
       const bytes = encode(message);
@@ -146,7 +146,7 @@ test("encodes standard protobuf that ends with a CRC-32 of the preceding bytes",
   );
 });
 
-test("produces the bytes expected from the protobuf specification and Python's zlib.crc32", () => {
+test("matches a reference protobuf encoding and CRC-32", () => {
   const message = { ...sample, summary: undefined, update: undefined };
   expect(encode(message).toString("hex")).toBe("0a02723110021803200428017d015518cc");
 });
@@ -230,7 +230,7 @@ test.each([
   expect(Math.min(...timesMs)).toBeLessThan(1000);
 });
 
-test("kindOf identifies summaries, updates and messages with both", () => {
+test("kindOf() reports whether a message carries a summary, an update or both", () => {
   expect(kindOf({ ...sample, update: undefined })).toBe("summary");
   expect(kindOf({ ...sample, summary: undefined })).toBe("update");
   expect(kindOf(sample)).toBe("summary+update");

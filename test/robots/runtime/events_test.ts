@@ -60,7 +60,7 @@ test("counts the messages that carried an update", () => {
   expect(events.drain()).toMatchObject([{ count: 5, payloads: 4 }]);
 });
 
-test("keeps only the first few distinct message IDs and peers but counts every occurrence", () => {
+test("counts every event but keeps only a sample of the message IDs and peers", () => {
   const events = buffer();
   for (let i = 0; i < 100; i++) {
     events.add("received", i, { messageId: `r2-1-${i >> 1}`, peer: robotId(`r${i % 3}`) });
@@ -70,7 +70,7 @@ test("keeps only the first few distinct message IDs and peers but counts every o
   expect(report!.messageIds).toEqual(Array.from({ length: SAMPLES_MAX }, (_, i) => `r2-1-${i}`));
 });
 
-test("records each sampled message's time and peer, and whether it carried an update", () => {
+test("records the time, peer and update flag of each sampled message", () => {
   const events = buffer();
   events.add("sent", 10, { messageId: "r1-1-1", peer: R2, payload: true });
   events.add("sent", 14, { messageId: "r1-1-2", peer: robotId("r3") });
@@ -166,7 +166,7 @@ test("never loses or double-counts events across any sequence of drains and requ
   );
 });
 
-test("holds only one aggregated event per kind even if the buffer is never drained", () => {
+test("merges buffered events of the same kind into one", () => {
   const events = buffer();
   for (let i = 0; i < 10_000; i++) {
     events.add(EVENT_KINDS[i % EVENT_KINDS.length]!, i, { messageId: `id-${i}` });

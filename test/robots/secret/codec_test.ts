@@ -46,7 +46,7 @@ test("round-trips a summary", () => {
   );
 });
 
-test("round-trips an update, including empty words and empty updates", () => {
+test("round-trips an update, even if it is empty or contains empty words", () => {
   fc.assert(
     fc.property(updates, (update) => {
       expect(toPlainValues(codec.decodeUpdate(codec.encodeUpdate(update)))).toEqual(
@@ -56,7 +56,7 @@ test("round-trips an update, including empty words and empty updates", () => {
   );
 });
 
-test("encodes equal summaries and updates to identical bytes", () => {
+test("uses a canonical encoding for both summaries and updates", () => {
   fc.assert(
     fc.property(indexes, updates, (list, update) => {
       const summary = codec.encodeSummary(bitsetOf(list));
@@ -78,7 +78,7 @@ test("produces bytes that the generated protobuf decoder can read", () => {
   expect(Buffer.from(words[0]!.value!).toString()).toBe("seven");
 });
 
-test("encodes a summary in one bit per word of the secret, plus at most 20 bytes of overhead", () => {
+test("a summary takes one bit per word plus at most 20 bytes", () => {
   for (const size of [1, 8, 100, 1000, 65_536, 512 * 1024]) {
     const full = bitsetOf(Array(size).keys(), size);
     const bytes = secretCodec(size).encodeSummary(full);
@@ -97,7 +97,7 @@ test("rejects a summary whose word count differs from the secret's", () => {
   );
 });
 
-/** Builds a summary message whose bitset consists of `bytes`, and decodes it. */
+/** Decodes a summary message with the given bitset bytes. */
 function decodeBitset(bytes: readonly number[]): Bitset | undefined {
   return codec.decodeSummary(
     Summary.encode({ wordCount: WORD_COUNT, known: Uint8Array.from(bytes) }).finish(),
@@ -130,7 +130,7 @@ test("rejects an update with duplicate or descending indexes", () => {
   );
 });
 
-test("never throws or returns an invalid value for truncated, corrupted or random bytes", () => {
+test("decoding truncated, corrupted or random bytes neither throws nor returns an invalid value", () => {
   const mutations = fc.oneof(
     fc.uint8Array({ maxLength: 200 }),
     fc.tuple(updates, fc.nat()).map(([update, cut]) => {

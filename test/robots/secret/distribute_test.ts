@@ -8,7 +8,7 @@ import { expect, test } from "vitest";
 import { seededRandom } from "../../../robots/engine/random.ts";
 import { distributeShares, assignWords } from "../../../robots/secret/distribute.ts";
 
-/** Generates inputs in which the number of copies does not exceed the number of robots. */
+/** Generates inputs with no more copies than robots. */
 const inputs = fc
   .tuple(fc.nat(200), fc.integer({ min: 1, max: 20 }), fc.string())
   .chain(([words, robots, seed]) =>
@@ -53,7 +53,7 @@ test("gives each robot at least floor(words / robots) words of the secret", () =
   );
 });
 
-test("gives every robot the whole secret when the number of copies equals the number of robots", () => {
+test("gives every robot the whole secret when there are as many copies as robots", () => {
   const all = [0, 1, 2, 3, 4, 5, 6];
   expect(distributeShares(7, 3, 3, seededRandom("x"))).toEqual([all, all, all]);
 });
@@ -81,7 +81,7 @@ test("produces the same shares for the same seed and different shares otherwise"
   expect(new Set(shares).size).toBe(3);
 });
 
-test("assignWords and distributeShares produce the same shares and consume the same random numbers", () => {
+test("assignWords() and distributeShares() produce the same shares and RNG state", () => {
   fc.assert(
     fc.property(inputs, ({ words, robots, copies, seed }) => {
       const [random, same] = [seededRandom(seed), seededRandom(seed)];
@@ -110,7 +110,7 @@ test("assignWords() uses the same number of random values regardless of the robo
   expect(drawn[0]).toBe(drawn[1]);
 });
 
-test("assignWords matches distributeShares and scales to 2^31 robots", () => {
+test("assignWords() gives the same result as distributeShares() and scales to 2^31 robots", () => {
   fc.assert(
     fc.property(inputs, ({ words, robots, copies, seed }) => {
       const shares: number[][] = Array.from({ length: robots }, () => []);
@@ -122,14 +122,14 @@ test("assignWords matches distributeShares and scales to 2^31 robots", () => {
     }),
   );
   const assigned: [number, number][] = [];
-  // An array with one element for each of 2^31 robots would not fit in memory.
+  // With 2^31 robots, allocating a per-robot array would run out of memory.
   assignWords(2, 2 ** 31, 2, seededRandom("x"), (robot, index) => assigned.push([robot, index]));
   expect(assigned.map(([, index]) => index)).toEqual(expect.arrayContaining([0, 1]));
   expect(assigned).toHaveLength(4);
   expect(new Set(assigned.map(([robot]) => robot)).size).toBe(4);
 });
 
-test("chooses the robot for a redundant copy uniformly, excluding the robot that holds the original", () => {
+test("assigns a word's second copy uniformly among the robots that lack the word", () => {
   const ROBOTS = 5;
   const TRIALS = 2000;
   const random = seededRandom("alike");

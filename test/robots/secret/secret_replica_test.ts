@@ -76,7 +76,7 @@ test("reaches the same state regardless of update order and duplication", () => 
   );
 });
 
-test("reaches the same state whether updates arrive directly or are relayed through other replicas", () => {
+test("reaches the same state from direct and relayed updates", () => {
   fc.assert(
     fc.property(fc.array(indexes, { minLength: 1, maxLength: 5 }), fc.nat(), (shares, rotation) => {
       const relays = shares.map((share) => replicaOf(share));
@@ -161,7 +161,7 @@ test("throws a detailed error on a conflicting update and leaves the state uncha
   );
 });
 
-test("applies no part of an update whose last item conflicts", () => {
+test("rejects the whole update if its last item conflicts with a known word", () => {
   const replica = replicaOf([WORD_COUNT - 1]);
   const before = stateOf(replica);
   const update = [
@@ -182,7 +182,7 @@ test("reports a conflict when a known word of the secret arrives truncated or ex
   }
 });
 
-test("copies received words of the secret out of the message buffer", () => {
+test("copies received words out of the message buffer", () => {
   const replica = new SecretReplica(ROBOT, 1);
   const message = Buffer.from("..hello..");
   replica.merge([{ index: 0, value: message.subarray(2, 7) }], SOURCE);
@@ -190,7 +190,7 @@ test("copies received words of the secret out of the message buffer", () => {
   expect(Buffer.from(replica.read()).toString()).toBe("hello");
 });
 
-test("passes the secret's words between replicas in one process without copying them", () => {
+test("shares words between in-process replicas without copying", () => {
   const words = updateOf([1, 2]).map((each) => ({ ...each, value: new Uint8Array(each.value) }));
   const [sender, receiver] = [replicaOf([]), replicaOf([])];
   sender.merge(words, SOURCE);
@@ -225,7 +225,7 @@ test("replicas that share storage behave like independent replicas", () => {
   );
 });
 
-test("replicas that share storage keep only one copy of each word of the secret", () => {
+test("replicas with shared storage store each word only once", () => {
   const common: (Word | undefined)[] = [];
   const [a, b] = [new SecretReplica(ROBOT, 1, common), new SecretReplica(ROBOT, 1, common)];
   for (const replica of [a, b]) {
@@ -237,7 +237,7 @@ test("replicas that share storage keep only one copy of each word of the secret"
   expect(Buffer.from(b.read()).toString()).toBe("hello");
 });
 
-test("summarize() returns a snapshot, whereas the `known` property is a live view", () => {
+test("summarize() returns a snapshot and `known` is a live view", () => {
   fc.assert(
     fc.property(updates, (list) => {
       const replica = replicaOf([]);
@@ -253,7 +253,7 @@ test("summarize() returns a snapshot, whereas the `known` property is a live vie
   );
 });
 
-test("word() returns a word of the secret, or undefined if it is not known", () => {
+test("word(i) returns the word at index i, or undefined if that word is missing", () => {
   fc.assert(
     fc.property(indexes, (some) => {
       const replica = replicaOf(some);
@@ -320,7 +320,7 @@ test("keeps an update of one-byte words within UPDATE_BYTES_MAX", () => {
   expect(encodeUpdate(update).length).toBeLessThanOrEqual(UPDATE_BYTES_MAX);
 });
 
-test("suspend() throws if one of the replica's words differs from the copy in shared storage", () => {
+test("suspend() throws if shared storage holds a different value for a word", () => {
   const common: Word[] = [];
   const [one, other] = [new SecretReplica(ROBOT, 2, common), new SecretReplica(ROBOT, 2, common)];
   one.merge([{ index: 0, value: Uint8Array.of(1) }], SOURCE);

@@ -89,7 +89,7 @@ test("keeps trailing whitespace with each word", () => {
   expect(texts(splitWords(Buffer.from("  x y ")))).toEqual(["  ", "x ", "y "]);
 });
 
-test("splits every WORD_BYTES_MAX bytes when the text has no whitespace", () => {
+test("splits text that has no whitespace into chunks of WORD_BYTES_MAX bytes", () => {
   const secret = Buffer.alloc(2 * WORD_BYTES_MAX + 1, "x");
   const lengths = splitWords(secret).map((word) => word.length);
   expect(lengths).toEqual([WORD_BYTES_MAX, WORD_BYTES_MAX, 1]);

@@ -134,7 +134,7 @@ describe("node.disk", () => {
     expect(lines.filter((line) => line.startsWith("    at "))).toEqual([]);
   });
 
-  it("keeps data across simulated crashes and does not share it between nodes or runs", async () => {
+  it("data survives simulated crashes and is not shared between nodes or runs", async () => {
     const plan = {
       ...DEFAULT_PLAN,
       workload: "echo" as const,

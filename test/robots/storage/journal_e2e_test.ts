@@ -117,7 +117,7 @@ describe.each(Object.entries(FILE_JOURNALS))("journal file recovery (%s)", (kind
     }
   });
 
-  it("does not report corruption if a partially written record contains the bytes of another journal", async () => {
+  it("recovers from a torn record whose payload looks like a journal", async () => {
     const directory = tempDirectory();
     const journal = await openJournal(directory);
     journal.append((await writeThreeFrames()).bytes);
@@ -143,7 +143,7 @@ describe.each(Object.entries(FILE_JOURNALS))("journal file recovery (%s)", (kind
   });
 
   it.each(["close", "snapshot", "reopen"])(
-    "never silently loses a record if a bit flips after %s",
+    "a bit flip never causes silent data loss (last journal operation: %s)",
     async (step) => {
       const source = tempDirectory();
       let journal = await open(source);
@@ -181,7 +181,7 @@ describe.each(Object.entries(FILE_JOURNALS))("journal file recovery (%s)", (kind
   });
 
   it.each(["", "hearsay", "unrelated user data"])(
-    "refuses to open a non-journal file containing %j and leaves it unchanged",
+    "rejects a non-journal file without modifying it: %j",
     async (text) => {
       const directory = createJournalDirectory(Buffer.from(text));
       await expect(recover(open, directory)).rejects.toThrow("not a journal file");
@@ -191,7 +191,7 @@ describe.each(Object.entries(FILE_JOURNALS))("journal file recovery (%s)", (kind
 });
 
 describe("openJournal()", () => {
-  it("uses owner-only permissions and rejects a locked or unusable directory", async () => {
+  it("sets owner-only permissions and throws if the directory is locked or unusable", async () => {
     const directory = join(tempDirectory(), "a");
     const journal = await openJournal(directory);
     expect(statSync(directory).mode & 0o777).toBe(0o700);

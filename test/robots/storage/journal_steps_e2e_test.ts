@@ -101,8 +101,9 @@ async function runWorkload(directory: string, flushed: (last: number) => void): 
 }
 
 /**
- * Runs the workload until the disk halts. The first `steps` disk operations complete, and the next
- * one stops halfway.
+ * Runs the workload until the disk halts midway through an operation.
+ *
+ * @param steps Number of disk operations that complete before the halt.
  */
 async function runUntilHalt(
   steps: number,
@@ -182,8 +183,10 @@ describe("a journal on a failing disk", () => {
 });
 
 /**
- * Makes one disk operation fail. The first `successes` operations succeed, and the next one fails
- * after completing `fraction` of its work.
+ * Makes one disk operation fail partway.
+ *
+ * @param successes Number of operations that succeed first.
+ * @param fraction Fraction of the failing operation that completes.
  */
 function failAfter(successes: number, fraction: number): void {
   let left = successes;

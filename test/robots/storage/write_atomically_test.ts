@@ -45,7 +45,7 @@ test("does not rewrite a file that already has the same content", async () => {
   expect(await stat(path)).toMatchObject({ ino, mtime: longAgo });
 });
 
-test("replaces a file that has different content", async () => {
+test("overwrites an existing file if the content differs", async () => {
   const path = join(tempDirectory(), "secret.txt");
   await writeFile(path, "secret and more");
   await writeAtomically(path, Buffer.from("secret"), "r1");
@@ -74,7 +74,7 @@ test("an interrupted write leaves only a temporary file, and retrying the write 
   expect(await readFile(path, "utf8")).toBe("secret!");
 });
 
-test("removes stale temporary files only if they belong to the same writer and target path", async () => {
+test("removes a stale temporary file only if it has the same writer and target path", async () => {
   const directory = tempDirectory();
   const unrelated = [
     ".secret.txt.r2.17.tmp",
@@ -89,14 +89,14 @@ test("removes stale temporary files only if they belong to the same writer and t
   expect((await readdir(directory)).sort()).toEqual([...unrelated, "secret.txt"].sort());
 });
 
-test("does not remove the temporary file of another writer whose name starts with the same prefix", async () => {
+test("does not delete another writer's temporary file when the writer names share a prefix", async () => {
   const directory = tempDirectory();
   await writeFile(join(directory, ".secret.txt.r1.b.17.tmp"), "half");
   await writeAtomically(join(directory, "secret.txt"), Buffer.from("secret"), "r1");
   expect(await readdir(directory)).toContain(".secret.txt.r1.b.17.tmp");
 });
 
-test("rejects with the file system error if the path is not writable", async () => {
+test("propagates the file system error if the path is not writable", async () => {
   const directory = tempDirectory();
   await writeFile(join(directory, "file"), "");
   await mkdir(join(directory, "secret.txt"));

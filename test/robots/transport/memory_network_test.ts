@@ -16,10 +16,7 @@ let network: MemoryNetwork;
 let a: Transport;
 let lost: number;
 
-/**
- * Runs the deliveries scheduled so far. Any deliveries that they schedule in turn are left for the
- * next call.
- */
+/** Runs the pending deliveries. Newly scheduled deliveries wait for the next call. */
 function runDeliveries(): void {
   for (const deliver of scheduledDeliveries.splice(0)) deliver();
 }
@@ -44,7 +41,7 @@ beforeEach(() => {
   a = open(A);
 });
 
-test("delivers all queued messages together and asynchronously, never inside send()", () => {
+test("delivers queued messages asynchronously in one batch", () => {
   const received: number[] = [];
   open(B, (bytes) => received.push(bytes[0]!));
   void a.send(B, Uint8Array.of(1));
@@ -84,7 +81,7 @@ test("delivers asynchronously even when a robot sends a message to itself", () =
   expect(received).toBe(2);
 });
 
-test("drops messages to a full inbox and notifies the sender", () => {
+test("drops a message and notifies the sender when the receiver's inbox is full", () => {
   open(B);
   for (let i = 0; i < 5; i++) void a.send(B, Uint8Array.of(i));
   expect(network.backlog(B)).toBe(3);
@@ -110,7 +107,7 @@ test("copies a pooled Buffer on send", () => {
   expect([...received[0]!]).toEqual([1, 2]);
 });
 
-test("when a transport closes during delivery, its replacement receives the remaining messages", () => {
+test("delivers the remaining messages after a transport is closed and reopened", () => {
   const first: number[] = [];
   const b = open(B, (bytes) => {
     first.push(bytes[0]!);

@@ -34,8 +34,8 @@ const WORLD = "coordinator/simulator/world/world.ts";
  */
 export const SETUPS = {
   /**
-   * Injects conflicting words, as memory corruption would, until 300 ms after faults end. The
-   * receiver must panic and restart.
+   * Simulates memory corruption by injecting conflicting words. The receiver must panic and
+   * restart. Injection stops 300 ms after the fault phase.
    */
   conflict: [
     {
@@ -54,8 +54,8 @@ export const SETUPS = {
     },
   ],
   /**
-   * Slows down writing the output file, so that another robot has time to claim the winner key if
-   * the store loses it during the write.
+   * Slows down the output file write. If the store loses the winner key during the write, another
+   * robot then has time to claim it.
    */
   slowDisk: [
     {

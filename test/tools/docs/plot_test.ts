@@ -62,7 +62,7 @@ test("labels axes, ticks, panels and legend entries", () => {
   expect(svg).toContain('aria-label="what &quot;it&quot; shows"');
 });
 
-test("defines light and dark colors and loads no external resources", () => {
+test("supports light and dark themes and loads no external resources", () => {
   const svg = plotSvg(CHART);
   const [light, dark] = svg.split("@media(prefers-color-scheme:dark)");
   for (const rule of [

@@ -29,20 +29,20 @@ function resultOf(strategy: StrategyName, differences: number): StrategyCost {
 }
 
 describe("measureStrategies", () => {
-  test("produces deterministic results for every strategy and every number of differing entries", () => {
+  test("produces deterministic results for every strategy and difference size", () => {
     expect(results).toHaveLength(4 * STRATEGY_NAMES.length);
     const again = [...measureStrategies({ ...QUICK_PLAN, differences: () => [10] })];
     expect(again).toEqual(results.filter(({ differences }) => differences === 10));
   });
 
-  test("reports one small message when the replicas are identical", () => {
+  test("every strategy sends only one small message if the replicas are identical", () => {
     for (const strategy of STRATEGY_NAMES) {
       expect(resultOf(strategy, 0)).toMatchObject({ messages: 1, trips: 0.5, missingBytes: 0 });
       expect(resultOf(strategy, 0).overheadBytes).toBeLessThan(100);
     }
   });
 
-  test("overhead is near the lower bound for the riblt strategy and under 10% for the delta strategy", () => {
+  test("overhead is under 2.5 times the lower bound for 'riblt' and under 10% for 'delta'", () => {
     const riblt = resultOf("riblt", 100);
     expect(riblt.discoveryBytes).toBeLessThan(2.5 * 100 * LOWER_BOUND_BYTES_PER_DIFFERENCE);
     expect(riblt.discoveryTrips).toBe(1);

@@ -39,7 +39,7 @@ test("escapes XML special characters", () => {
   expect(svg).toContain(">run &quot;a&quot; &lt;b&gt;<");
 });
 
-test("renders progress bars as colored rectangles of matching width and preserves bold text", () => {
+test("renders progress bars as colored rectangles and preserves bold text", () => {
   const svg = terminalSvg([frame("\u001b[36m██▌\u001b[39m░ \u001b[1mbold\u001b[22m")], OPTIONS);
   expect(svg).toContain('width="33.6" fill="#21262d"');
   expect(svg).toContain('width="21" fill="#39c5cf"');

@@ -52,7 +52,7 @@ describe("rumor-spreading trials", () => {
     expect(measured.payloads).toBeGreaterThan(0.9);
   });
 
-  test("trialKey distinguishes trial parameters but ignores the seed count", () => {
+  test("trialKey() depends on the trial's parameters but not on its seed count", () => {
     const keys = trialsOf(FULL_PLAN).map(trialKey);
     expect(new Set(keys).size).toBeGreaterThan(100);
     expect(trialKey({ ...trial, seeds: 7 })).toBe(trialKey(trial));
@@ -98,7 +98,7 @@ describe("theory page", () => {
     expect(chartFiles(SMALL_PLAN, results)).toEqual(files);
   });
 
-  test("measured round counts and message counts are close to the theoretical predictions", () => {
+  test("measured round and message counts are close to the predictions", () => {
     const rows = comparisons(SMALL_PLAN, results);
     expect(rows).toHaveLength(9);
     for (const { rounds, live, expected } of rows) {
@@ -122,7 +122,7 @@ describe("theory page", () => {
   });
 });
 
-test("docs/theory.md links to every chart, and its results are close to the predictions", () => {
+test("docs/theory.md links to every chart and shows measurements close to the predictions", () => {
   const page = readFileSync(join(ROOT, "docs/theory.md"), "utf8");
   const ratios = /ratio .*: ([\d.]+) synchronous, ([\d.]+) asynchronous/.exec(page);
   expect(Number(ratios?.[1])).toBeLessThanOrEqual(RATIO_MAX);

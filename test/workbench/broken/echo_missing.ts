@@ -1,6 +1,6 @@
 /**
- * Responds with an incorrect `in_reply_to` or `dest`, selected by the first argument, so that
- * clients time out.
+ * Responds with an incorrect `in_reply_to` or `dest`, so clients time out. The first argument
+ * selects which field is wrong.
  *
  * @module
  */

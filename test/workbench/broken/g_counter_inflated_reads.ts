@@ -9,7 +9,7 @@ import type { Node } from "../../../robots/node/node.ts";
 import { mapResponses } from "../parts/intercept.ts";
 import gCounter from "../correct/g_counter.ts";
 
-/** Reads return an inflated value for this long after each addition. */
+/** How long reads stay inflated after each addition. */
 const QUIET_MS = 5000;
 
 export default (node: Node): void => {

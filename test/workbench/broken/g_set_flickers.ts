@@ -8,7 +8,7 @@ import type { Node } from "../../../robots/node/node.ts";
 import { mapResponses } from "../parts/intercept.ts";
 import gSet from "../correct/g_set.ts";
 
-/** Reads become correct once no element has been added for this long. */
+/** How long reads stay incorrect after the last addition. */
 const QUIET_MS = 5000;
 
 export default (node: Node): void => {

@@ -1,6 +1,6 @@
 /**
- * A deliberately broken node that exposes writes that the same transaction later overwrites.
- * Expected anomaly: `G1b` (intermediate read).
+ * A deliberately broken node that exposes a transaction's intermediate writes. Expected anomaly:
+ * `G1b` (intermediate read).
  *
  * @module
  */

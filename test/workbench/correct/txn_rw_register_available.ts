@@ -26,7 +26,7 @@ const RETRY_MS = 250;
 
 export default (node: Node): void => {
   const registers = new Map<number, Register>();
-  /** For each peer, the write sets that it has not acknowledged yet, keyed by ID. */
+  /** Unacknowledged write sets, by peer and then by ID. */
   const unacked = new Map(node.peers.map((peer) => [peer, new Map<string, Writes>()]));
   let time = 0;
 

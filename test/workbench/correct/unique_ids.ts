@@ -1,6 +1,6 @@
 /**
- * Generates IDs without coordination by combining the node ID, a random number chosen at startup
- * and a counter.
+ * Generates IDs without coordination. Each ID combines the node ID, a counter and a random number
+ * chosen at startup.
  *
  * @module
  */

@@ -54,7 +54,7 @@ export function dropEveryTenth(node: Node, type: string): Node {
   );
 }
 
-/** Wraps a node so that every tenth request of a type takes effect but returns an error. */
+/** Wraps a node so that every tenth request of the given type takes effect but returns an error. */
 export function failEveryTenth(
   node: Node,
   type: string,
@@ -67,7 +67,7 @@ export function failEveryTenth(
   });
 }
 
-/** Wraps a node so that every tenth request of a type is handled twice. */
+/** Wraps a node so that it handles every tenth request of the given type twice. */
 export function repeatEveryTenth(node: Node, type: string): Node {
   let requests = 0;
   return interceptRequests(node, type, async (request, handle) => {

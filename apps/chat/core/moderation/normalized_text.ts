@@ -20,14 +20,16 @@ const LEETSPEAK: Readonly<Record<string, string>> = {
   "|": "i",
 };
 
-/** Matches words that may contain leetspeak, excluding plain numbers and trailing punctuation. */
+/**
+ * Matches words that may contain leetspeak. Plain numbers and trailing punctuation are not matched.
+ */
 const LEETSPEAK_WORD = /(?<![a-z0-9@$!|])(?=[0-9@$!|]*[a-z])[a-z0-9@$!|]*[a-z0-9@$]/g;
 
 /** Matches single letters with separators, such as "s h i t". */
 const SPACED_WORD =
   /(?<![\p{L}\p{N}@$])[\p{L}\p{N}@$](?:[^\p{L}\p{N}@$]{1,3}[\p{L}\p{N}@$]){2,}(?![\p{L}\p{N}@$])/gu;
 
-/** Maximum length of a run of the same character. Longer runs are shortened to this length. */
+/** Maximum number of consecutive identical characters. Longer runs are truncated. */
 export const REPEATS_MAX = 3;
 
 /** A normalized character and its range in the original text (`end` is exclusive). */
@@ -69,9 +71,7 @@ export class NormalizedText {
     return new NormalizedText(chars);
   }
 
-  /**
-   * Finds words written with separators between the letters and yields them without the separators.
-   */
+  /** Finds spaced-out words, such as "w o r d", and yields them without the separators. */
   *spacedWords(): Generator<NormalizedText, void> {
     for (const { 0: run, index } of this.text.matchAll(SPACED_WORD)) {
       const chars = this.#chars.slice(index, index + run.length);

@@ -34,10 +34,7 @@ const RETRY_US = 200_000;
  */
 const HEARTBEAT_US = 250_000;
 
-/**
- * Number of attempt IDs reserved for each start of a robot, so that IDs are not reused after a
- * restart.
- */
+/** Number of attempt IDs reserved per generation, so that a restarted robot never reuses an ID. */
 const ATTEMPTS_PER_GENERATION = 1 << 20;
 
 /**
@@ -54,8 +51,8 @@ interface Attempt {
   /** Faults injected into the current request for the winner key. */
   claimFaults: ClaimFaults;
   /**
-   * The store's reply on its way to the robot, or `undefined` if the reply was dropped or the store
-   * was unavailable.
+   * The store's in-flight reply, or `undefined` if the reply was dropped or the store was
+   * unavailable.
    */
   reply: ClaimOutcome | undefined;
 }
@@ -199,8 +196,8 @@ export class ResultPublishing {
   }
 
   /**
-   * Processes a request for the winner key as Redis would: runs SET NX, then reads the key if it
-   * already exists.
+   * Simulates Redis handling a claim on the winner key: SET NX, then a read if the key already
+   * exists.
    */
   #claim(robot: number, attempt: Attempt, nowUs: number): void {
     const { wheel, faults, crash } = this.#options;

@@ -42,8 +42,8 @@ export interface RobotConfig {
   readonly scenario: Scenario;
   readonly roster: Roster;
   /**
-   * The words of the secret, stored once for all replicas. Each replica then needs only one bit per
-   * word to record whether it knows that word.
+   * The words of the secret, shared by all replicas. Each replica stores only a bitset of the words
+   * it knows.
    */
   readonly common: (Word | undefined)[];
 }

@@ -27,9 +27,9 @@ const ROUNDS_MAX = 10_000;
 /** Fraction of free memory that the model may use. */
 const MEMORY_FRACTION = 0.9;
 
-/** Size of each robot's ID hash and progress markers, in bytes. */
+/** Bytes per robot for the ID hash and progress markers. */
 const ROBOT_BYTES = 6;
-/** Additional memory that each robot needs when message loss is simulated, in bytes. */
+/** Extra bytes per robot needed to simulate message loss. */
 const LOSS_BYTES = 12;
 
 export interface VectorOptions {
@@ -62,12 +62,9 @@ export interface VectorOutcome {
   readonly messages: number;
   /** Number of sent messages that contained words of the secret. */
   readonly payloads: number;
-  /** Number of robots that know every word, initially and after each round. */
+  /** Number of robots with the whole secret, sampled at the start and after each round. */
   readonly complete: readonly number[];
-  /**
-   * Number of words that each robot knows, summed over all robots. Recorded at the start and after
-   * each round.
-   */
+  /** Sum of all robots' word counts, initially and after each round. */
   readonly known: readonly number[];
   /** Hash of all state changes in order, as 16 hex digits. */
   readonly traceHash: string;

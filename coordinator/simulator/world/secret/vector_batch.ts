@@ -8,7 +8,7 @@
 /** Exchanges per batch, chosen so that the working set fits in the L1 cache. */
 export const BATCH = 256;
 
-/** Flag that is set if the initiator of an exchange receives new words from its peer. */
+/** Flag: the exchange's initiator receives new words from its peer. */
 export const GETS = 1;
 /** Flag that is set if the initiator of an exchange sends new words to its peer. */
 export const GIVES = 2;
@@ -27,7 +27,7 @@ export class VectorBatch {
   readonly needs = new Uint8Array(BATCH);
   size = 0;
 
-  /** Moves the exchange at index `from` to index `to`, to compact the batch. */
+  /** Moves an exchange to another index during batch compaction. */
   move(from: number, to: number): void {
     this.callers[to] = this.callers[from]!;
     this.callees[to] = this.callees[from]!;

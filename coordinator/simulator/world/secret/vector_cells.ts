@@ -14,9 +14,9 @@ import type { TraceHash } from "../trace_hash.ts";
 const ALIGNMENT = 4;
 
 /**
- * Returns the storage needed per robot, in 32-bit integers. `cell` is the size of the robot's main
- * record. If that record has extra fields, the current bitset no longer fits in the same cache
- * line. The bitset is then stored in a separate array, and `external` is its size.
+ * Returns the number of 32-bit integers needed per robot. `cell` is the size of the main record.
+ * Extra fields leave no room for the current bitset in the record's cache line, so the bitset moves
+ * to a separate array. `external` is its size there.
  */
 function sizesOf(words: number, fields: number): { cell: number; external: number } {
   const width = widthOf(words);
@@ -36,8 +36,8 @@ function widthOf(words: number): number {
 
 export class VectorCells {
   /**
-   * One record (cell) per robot, containing its bitset as of the start of the round, followed by
-   * any extra fields.
+   * One record (cell) per robot. Each holds the robot's bitset from the start of the round,
+   * followed by any extra fields.
    */
   readonly data: Int32Array;
   readonly size: number;
@@ -112,10 +112,7 @@ export class VectorCells {
     this.prefetchSink = sink;
   }
 
-  /**
-   * Returns whether, at the start of the round, `robot` knew any word of the secret that `other`
-   * did not.
-   */
+  /** Returns whether `robot` started the round with any word that `other` lacked. */
   hadExtraWords(robot: number, other: number): boolean {
     const { data, size } = this;
     const width = this.#width;
@@ -128,8 +125,8 @@ export class VectorCells {
   }
 
   /**
-   * Gives robot `to` all the words that robot `from` knew at the start of the round. Returns how
-   * many of them were new.
+   * Copies the words that robot `from` knew at the start of the round to robot `to`. Returns the
+   * number of new words.
    */
   learn(to: number, from: number, trace: TraceHash): number {
     const { data, size } = this;

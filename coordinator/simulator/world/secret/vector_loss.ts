@@ -134,8 +134,8 @@ export class VectorLoss {
   }
 
   /**
-   * Applies message loss to the next batch of deferred updates, in order, and fills `batch` with
-   * the updates that get through.
+   * Applies message loss to the next batch of deferred updates. The surviving updates are written
+   * to `batch` in order.
    *
    * @returns `false` if there were no updates left to process.
    */

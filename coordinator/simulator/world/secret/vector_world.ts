@@ -96,7 +96,7 @@ export class VectorWorld {
     return this.#complete;
   }
 
-  /** Number of words that each robot knows, summed over all robots. */
+  /** Sum of all robots' known-word counts. */
   get known(): number {
     return this.#known;
   }
@@ -156,10 +156,7 @@ export class VectorWorld {
     this.#batch.size = size;
   }
 
-  /**
-   * Removes exchanges between two robots that both have the whole secret or both have none of it.
-   * Such exchanges transfer nothing.
-   */
+  /** Removes no-op exchanges, in which both robots know every word or neither knows any. */
   #skipEqualPairs(): void {
     const { callers, callees, size } = this.#batch;
     const levels = this.#levelsBefore;

@@ -1,7 +1,6 @@
 /**
- * Checks that a mesh counter never counts an increment twice and, after convergence, includes every
- * acknowledged increment. Both rules must hold even while a node is compacting the increments that
- * it made before a restart.
+ * Checks that a mesh counter never double-counts and eventually includes every acknowledged
+ * increment. This must hold even while a restarted node compacts its old increments.
  *
  * @module
  */

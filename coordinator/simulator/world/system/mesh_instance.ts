@@ -13,8 +13,8 @@ import type { MessageCodec, SystemEnvironment } from "./system.ts";
 
 export interface MeshInstance {
   /**
-   * The node's current `MeshCore`. Setting the node's clock back can force it to take a new
-   * generation number, which replaces this object.
+   * The node's current `MeshCore`. It is replaced if a backward clock jump forces a new generation
+   * number.
    */
   readonly core: MeshCore;
   readonly store: MeshStore;

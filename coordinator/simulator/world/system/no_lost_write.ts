@@ -64,7 +64,7 @@ function findLostWrite(
     : undefined;
 }
 
-/** Returns whether the write with timestamp `stamp` causally precedes the given write. */
+/** Returns whether a write causally follows the write identified by `stamp`. */
 function causallyFollows({ before }: Write, stamp: HlcTimestamp, all: readonly Write[]): boolean {
   if (before === undefined) return false;
   if (compareStamps(before, stamp) === 0) return true;

@@ -107,7 +107,9 @@ export class NodeInstance<M, Operation, Node extends SystemNode<M, Operation>> i
     const { ids, index, generation } = this.#options;
     const position = ids.indexOf(to as RobotId);
     if (position < 0)
-      throw new InvalidValueError(`cannot send from ${ids[index]} to ${to}: unknown node`);
+      throw new InvalidValueError(
+        `cannot send from ${ids[index]} to ${to}: unknown destination node`,
+      );
     if (position === index) return;
     this.#sent += 1;
     const header = { from: ids[index]!, generation, seq: this.#sent };

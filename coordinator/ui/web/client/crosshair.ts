@@ -25,8 +25,7 @@ export function followPlayhead(view: View, playhead: Playhead): void {
   };
   playhead.onChange(() => {
     const { atS, isPlaying } = playhead;
-    // When playback leaves the visible time range, scroll so that the range starts at the playback
-    // position.
+    // When the playhead leaves the view, scroll it to the left edge.
     if (isPlaying && (atS < view.fromS || atS > view.toS)) view.show(atS, atS + view.widthS);
     positionAll();
   });

@@ -16,7 +16,7 @@ import { drawTimes, LEFT_MARGIN, type Sheet, TOP_MARGIN, xOf } from "./stage.ts"
  * than one frame.
  */
 const ARROWS_MAX = 1200;
-/** Maximum number of arrows labeled with their message type. */
+/** Maximum number of arrows that get a message type label. */
 const LABELS_MAX = 60;
 const NAME_MAX = 40;
 
@@ -34,8 +34,8 @@ const LANE_MAX = 28;
  */
 const HEIGHT = 560;
 /**
- * Maximum number of lanes (one row per participant) that can all be labeled. With more lanes, the
- * rows are made thinner and some labels are omitted.
+ * Maximum number of labeled lanes (one per participant). Beyond this, lanes get thinner and some
+ * labels are omitted.
  */
 const LABELED_LANES_MAX = 100;
 
@@ -45,10 +45,7 @@ const LABELED_LANES_MAX = 100;
  */
 export interface Lanes {
   readonly names: readonly string[];
-  /**
-   * Maps each participant's index to its lane in the diagram, or to -1 if the participant is
-   * hidden.
-   */
+  /** Diagram lane for each participant index, or -1 if the participant is hidden. */
   readonly of: readonly number[];
 }
 
@@ -97,8 +94,8 @@ export interface Diagram {
 }
 
 /**
- * Returns the deliveries that overlap the time range and whose sender and receiver are both
- * visible.
+ * Returns the deliveries between visible participants within the time range, including partial
+ * overlaps.
  */
 export function deliveriesWithin(
   { messages, lanes }: Pick<Diagram, "messages" | "lanes">,
@@ -182,7 +179,9 @@ function lanesPerName(height: number): number {
   return Math.ceil(LANE_HEIGHT_MIN / height);
 }
 
-/** Draws the lane labels on an opaque background that covers arrows entering from the left. */
+/**
+ * Draws the lane labels. Their opaque background hides any arrows that extend into the left margin.
+ */
 function drawLaneNames({ names }: Pick<Lanes, "names">, sheet: Sheet): void {
   const { context, color } = sheet;
   context.fillStyle = color("paper");

@@ -57,7 +57,7 @@ export function showNetwork(network: Network): void {
 }
 
 /**
- * Sends a command to the server at `address` whenever the user operates a control.
+ * Binds the fault controls so that each user action sends a command to the server.
  *
  * @param currentRun Returns the latest state of the run.
  */

@@ -143,8 +143,8 @@ function hasValue(body: string, value: string): boolean {
 }
 
 /**
- * Matches JSON keys (captured) and scalar values. If truncation cut a value short, its token
- * includes the trailing ellipsis. This prevents a search from matching the partial value.
+ * Matches JSON keys (captured) and scalar values. A truncated value's token includes the ellipsis,
+ * so searches do not mistake it for a complete value.
  */
 const JSON_TOKENS = /("(?:[^"\\]|\\.)*"):|"(?:[^"\\]|\\.)*(?:"|$)|[^\s"[\]{},:]+/g;
 

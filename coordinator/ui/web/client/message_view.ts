@@ -99,7 +99,7 @@ export function showMessages(
     click: (x, y, sheet) => select(deliveryAt(diagram, x, y, sheet)),
     step,
   });
-  // Rebuild the list at most once per frame, because it is slower than redrawing the canvas.
+  // Rebuilding the list is slow, so do it at most once per frame.
   let isListCurrent = true;
   view.onChange(() => {
     if (isListCurrent) requestAnimationFrame(() => ((isListCurrent = true), updateList()));

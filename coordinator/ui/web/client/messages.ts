@@ -28,8 +28,8 @@ export interface MessageBlock {
   /** Outcome of each event, as an index into `DELIVERY_OUTCOMES`. */
   readonly outcomes: readonly number[];
   /**
-   * For each event, the message that it refers to: 0 means a new message, 1 the most recent
-   * message, 2 the one before that, and so on.
+   * Each event's back-reference to its message: 0 for a new message, 1 for the most recent message,
+   * 2 for the second most recent, and so on.
    */
   readonly backRefs: readonly number[];
 }
@@ -44,7 +44,7 @@ export class Messages {
   readonly deliveries = new DeliveryTable();
   /** Whether the original copy of each message is still in flight. */
   readonly #isInFlight: boolean[] = [];
-  /** Maps a message's index to the send times of its duplicates that are still in flight. */
+  /** Send times of in-flight duplicates, keyed by message index. */
   readonly #copies = new Map<number, number[]>();
   #nowUs = 0;
 

@@ -13,7 +13,7 @@ import { createSurface } from "./surface.ts";
 import { axisTime, drawTimeAxis } from "./time_axis.ts";
 import { REAL_TIME, SPEEDS } from "./speeds.ts";
 
-/** How long a delivered or dropped message takes to fade out, in seconds of real time. */
+/** Fade-out duration for delivered and dropped messages, in wall-clock seconds. */
 const FADE_S = 0.6;
 const RING_SIZE_MAX = 640;
 /** Vertical space reserved for the controls below the ring of robots, in pixels. */
@@ -28,8 +28,8 @@ const AXIS_HEIGHT = 150;
  */
 const PLAYBACK_DURATION_S_MAX = 40;
 /**
- * Playback speed is measured in gossip rounds. If the run has no gossip interval, a round is
- * assumed to last this many seconds.
+ * Round duration in seconds for runs that have no gossip interval. Used to compute the playback
+ * speed.
  */
 const DEFAULT_ROUND_S = 1;
 
@@ -99,7 +99,7 @@ export class Player {
     this.playhead.play();
   }
 
-  /** Picks an initial speed at which a long run does not take minutes to play. */
+  /** Picks an initial playback speed so that long runs play back quickly. */
   #chooseSpeed(): void {
     const rounds = Math.max(...this.#panels.map(({ run }) => run.endS)) / this.#roundS;
     const speed = SPEEDS.find((each) => each >= 1 && rounds / each <= PLAYBACK_DURATION_S_MAX);
@@ -271,7 +271,7 @@ export class Player {
     });
   }
 
-  /** Returns the time of the next or previous event at which a message is sent or arrives. */
+  /** Returns the time of the next or previous message event (send or arrival). */
   #nextEventS(direction: 1 | -1): number {
     const { atS } = this.playhead;
     const [from, to] = direction === 1 ? [atS, atS + this.#roundS] : [atS - this.#roundS, atS];

@@ -22,7 +22,7 @@ export class Playhead {
   isPaused = false;
   readonly #listeners: (() => void)[] = [];
   #atS = 0;
-  /** Playback speed, in seconds of the recording per second of real time. */
+  /** Playback speed as a multiple of real time. */
   #speed = 1;
   #isPlaying = false;
   #frameMs: number | undefined;
@@ -53,10 +53,7 @@ export class Playhead {
     this.#notify();
   }
 
-  /**
-   * Starts playback. If playback has already reached the end of a finished run, it restarts from
-   * the beginning.
-   */
+  /** Starts playback, rewinding first if at the end of a finished run. */
   play(): void {
     this.isPaused = false;
     if (this.#atS >= this.endS && !this.isLive) this.#atS = this.startS;

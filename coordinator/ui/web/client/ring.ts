@@ -9,7 +9,7 @@ import { separateGroups, type RingLayout, layOutRing } from "./ring_layout.ts";
 import type { FaultMetadata, Run } from "./run.ts";
 import type { Surface } from "./surface.ts";
 
-/** A robot's name is drawn only if its circle has at least this radius, in pixels. */
+/** Minimum radius in pixels at which a robot's circle is labeled. */
 const LABELED_RADIUS_MIN = 12;
 
 /**
@@ -22,8 +22,8 @@ const SHADE_COUNT = 12;
 const PARTITION_GAP = 0.1;
 
 /**
- * Draws the ring of robots and their messages. If there are too many messages, only one in every n
- * is drawn. Returns n, which is 1 if all were drawn.
+ * Draws the ring of robots and their messages, sampling the messages if there are too many. Returns
+ * the sampling interval, or 1 if all were drawn.
  */
 export function drawRing(run: Run, moment: Moment, sheet: Surface): number {
   const layout = layoutAt(run, moment, sheet);

@@ -6,7 +6,7 @@
  */
 
 export interface RingLayout {
-  /** Horizontal position of each robot relative to the center of the ring, in pixels. */
+  /** X offset of each robot from the center of the ring, in pixels. */
   readonly x: Float64Array;
   /** Vertical position of each robot relative to the center of the ring, in pixels. */
   readonly y: Float64Array;
@@ -23,7 +23,10 @@ const RADIUS_RATIO = 0.4;
 const ROWS_DEPTH = 0.34;
 const MARGIN = 6;
 
-/** Lays out `count` robots in a square of `size` pixels, starting at the top. */
+/**
+ * Arranges the robots in a ring, starting at the top. `size` is the width of the bounding square in
+ * pixels.
+ */
 export function layOutRing(count: number, size: number): RingLayout {
   const outer = size / 2 - MARGIN;
   const { rows, pitch } = rowsOf(count, outer);
@@ -32,8 +35,7 @@ export function layOutRing(count: number, size: number): RingLayout {
   const y = new Float64Array(count);
   const positions = rows * Math.ceil(count / rows);
   for (let robot = 0; robot < count; robot++) {
-    // Assign robots to the concentric rows in turn, so that robots with consecutive indexes stay
-    // close together.
+    // Assign robots to rows round-robin, so that consecutive robots stay close together.
     const distance = outer - radius - (robot % rows) * pitch;
     const angle = ((robot + 0.5) / positions) * 2 * Math.PI - Math.PI / 2;
     x[robot] = distance * Math.cos(angle);
@@ -42,10 +44,7 @@ export function layOutRing(count: number, size: number): RingLayout {
   return { x, y, radius };
 }
 
-/**
- * Chooses how many concentric circles to arrange the robots in, so that they are as far apart as
- * possible.
- */
+/** Chooses the number of concentric circles that maximizes the spacing between robots. */
 function rowsOf(count: number, outer: number): { rows: number; pitch: number } {
   let best = { rows: 1, pitch: (2 * Math.PI * outer) / Math.max(1, count) };
   for (let rows = 2; rows <= count; rows++) {

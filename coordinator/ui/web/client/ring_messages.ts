@@ -17,7 +17,7 @@ import type { Delivery } from "./delivery_table.ts";
  */
 const MESSAGES_MAX = 250;
 
-/** Maximum distance in pixels at which a click still selects a message. */
+/** Hit radius for clicking a message, in pixels. */
 const HIT_RADIUS = 9;
 
 export interface Moment {
@@ -104,8 +104,7 @@ export function drawTraffic(
 }
 
 /**
- * Returns the delivery closest to the point (`x`, `y`), which is relative to the center of the
- * ring.
+ * Returns the delivery closest to (`x`, `y`). Coordinates are relative to the center of the ring.
  */
 export function deliveryNear({ trails }: Traffic, x: number, y: number): number | undefined {
   let nearest: number | undefined;
@@ -154,7 +153,7 @@ function drawLoss(
   context.stroke();
 }
 
-/** Returns the radius of a message dot, which is always smaller than a robot. */
+/** Returns the radius of a message dot. Dots are always smaller than the robots' circles. */
 function dotRadius(radius: number, payload: boolean): number {
   return payload ? Math.min(4.5, radius * 0.6) : Math.min(2.5, radius * 0.4);
 }

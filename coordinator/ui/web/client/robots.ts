@@ -18,7 +18,7 @@ export interface RobotBlock {
   /** Microseconds since the previous change. */
   readonly stepsUs: readonly number[];
   readonly robots: readonly number[];
-  /** New state of the robot in each change, as an index into {@linkcode CONDITIONS}. */
+  /** The robot's state after each change, as an index into {@linkcode CONDITIONS}. */
   readonly conditions: readonly number[];
   readonly known: readonly number[];
 }
@@ -43,10 +43,7 @@ export class Robots {
   readonly total: number;
   /** Time of each progress sample in `shares`, in seconds. */
   readonly sharesAtS: number[];
-  /**
-   * Progress samples. Each one is the fraction of the words that a robot knows, averaged over all
-   * robots.
-   */
+  /** Progress samples: the mean fraction of words known per robot. */
   readonly shares: number[] = [0];
   readonly #changes: readonly Changes[];
   #outages: Outage[] | undefined;
@@ -135,7 +132,7 @@ export interface Outage {
   readonly toS: number;
 }
 
-/** Counts the entries of a sorted array that are at most `atS`, using binary search. */
+/** Uses binary search to count the timestamps at or before `atS`. The array must be sorted. */
 function countUntil(times: readonly number[], atS: number): number {
   let low = 0;
   let high = times.length;

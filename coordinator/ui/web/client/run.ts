@@ -60,8 +60,8 @@ export class Run {
   readonly messages = new Messages();
   readonly robots: Robots;
   /**
-   * Maps each participant's index to its position on the ring, or to -1 for participants that are
-   * not drawn there, such as clients.
+   * Ring position of each participant, by index. Participants that are not on the ring, such as
+   * clients, have -1.
    */
   readonly #slots: number[] = [];
 

@@ -32,7 +32,7 @@ export interface Scene {
   readonly draw: (sheet: Sheet) => void;
   readonly click: (x: number, y: number, sheet: Sheet) => void;
   readonly hover?: (x: number, y: number, sheet: Sheet) => void;
-  /** Selects the next item if the argument is 1, or the previous item if it is -1. */
+  /** Selects the next (1) or previous (-1) item. */
   readonly step: (direction: 1 | -1) => void;
 }
 

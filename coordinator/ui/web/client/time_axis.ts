@@ -29,7 +29,7 @@ export interface AxisMoment {
   readonly endS: number;
 }
 
-/** A run and the label used when comparing several runs. */
+/** A run and its label in comparison views. */
 export interface NamedRun {
   readonly name: string;
   readonly run: Run;

@@ -41,8 +41,8 @@ export function checkCommits(operations: readonly LogOperation[], findings: LogF
       const keyCommits = commits.get(key);
       const before = keyCommits?.before(invokedAt);
       if (before !== undefined && offset < before.greatest.offset) {
-        // The lower offset is still valid if it could be the latest commit. That is ruled out if
-        // another commit started after it and completed before the offsets were requested.
+        // A lower offset is valid if its commit could be the most recent. That is impossible if
+        // another commit ran entirely between that commit and this request.
         const explained = keyCommits!
           .of(offset)
           .some(
@@ -70,10 +70,7 @@ const NOTHING_COMMITTED = -1;
 class Commits {
   readonly #acknowledged: Commit[] = [];
   readonly #byOffset = new Map<JsonNumber, Commit[]>();
-  /**
-   * Running maximums. Entry i summarizes `#acknowledged` up to index i: it holds the commit with
-   * the highest offset and the history index of the latest invocation.
-   */
+  /** Prefix maximums of `#acknowledged`: the highest commit and the latest invocation so far. */
   readonly #runningMax: { greatest: Commit; lastInvokedAt: number }[] = [];
   highestAttempted: JsonNumber = 0;
 
@@ -96,8 +93,8 @@ class Commits {
   }
 
   /**
-   * Considers the commits acknowledged before history index `at`. Returns the commit with the
-   * highest offset, and the latest history index at which any of them was invoked.
+   * Summarizes the commits acknowledged before the given history index. Returns the commit with the
+   * highest offset and the index of the latest invocation.
    */
   before(at: number): { greatest: Commit; lastInvokedAt: number } | undefined {
     let [low, high] = [0, this.#acknowledged.length];

@@ -15,7 +15,8 @@ export const LOG_FINDINGS_SHOWN_MAX = 32;
 export interface LogFinding {
   readonly key?: string;
   /**
-   * History indexes at which the operations involved in the anomaly completed, in display order.
+   * The operations involved in the anomaly, in display order. Each is identified by the history
+   * index of its completion.
    */
   readonly operations: readonly number[];
   /** The messages involved in the anomaly, such as two messages that were read out of order. */

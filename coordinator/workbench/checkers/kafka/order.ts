@@ -16,7 +16,7 @@ interface Observation {
   readonly at: number;
 }
 
-/** Maps each key to the last message that a process sent to it or read from it. */
+/** A process's last sent or polled message for each key. */
 type Positions = Map<string, Observation>;
 
 /**

@@ -9,10 +9,7 @@ import { listAt } from "./feasibility.ts";
 import type { Machine } from "./model.ts";
 import type { IndeterminateOperations } from "./indeterminate.ts";
 
-/**
- * Given a pending operation that requires a particular state, finds the operations with unknown
- * outcomes that could produce that state.
- */
+/** Finds indeterminate operations that could produce the state required by a pending operation. */
 export class Candidates {
   readonly #machine: Machine;
   readonly #indeterminate: IndeterminateOperations;

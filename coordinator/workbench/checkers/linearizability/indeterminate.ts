@@ -57,16 +57,13 @@ export class IndeterminateOperations {
     return this.#operations[kind]![this.#times(usage, kind) - 1]!.index;
   }
 
-  /**
-   * Returns whether there is an unused operation of the given kind that was invoked before
-   * `beforeAt`.
-   */
+  /** Returns whether an unused operation of this kind was invoked earlier than `beforeAt`. */
   isAvailable(usage: number, kind: number, beforeAt: number): boolean {
     const next = this.#operations[kind]![this.#times(usage, kind)];
     return next !== undefined && next.invokedAt < beforeAt;
   }
 
-  /** Returns a copy of `usage` in which one more operation of the given kind is marked as used. */
+  /** Returns a copy of `usage` with the count for `kind` incremented. */
   use(usage: number, kind: number): number {
     const above: number[] = [];
     let rest = usage;

@@ -30,11 +30,7 @@ export interface LinearizabilityOptions {
    * @default false
    */
   readonly keyed?: boolean;
-  /**
-   * Limits on the search for each key.
-   *
-   * @default {@linkcode CONFIGURATIONS_MAX} and {@linkcode STEPS_MAX}
-   */
+  /** Per-key search limits. @default {@linkcode CONFIGURATIONS_MAX} and {@linkcode STEPS_MAX} */
   readonly limits?: Partial<SearchLimits>;
 }
 
@@ -55,7 +51,7 @@ export interface KeyResult {
 export interface LinearizabilityResult {
   readonly valid: Verdict;
   readonly failures: readonly Json[];
-  /** The result for each key, in the order in which the keys first appear in the history. */
+  /** Per-key results, in order of first appearance in the history. */
   readonly results: readonly KeyResult[];
 }
 
@@ -121,7 +117,7 @@ function partitionByKey(operations: Operation[], keyed: boolean): Iterable<Parti
 function keyAndValue({ invokedAt }: Operation, pair: Json): readonly [Json, Json] {
   if (!isList(pair) || pair.length !== 2) {
     throw new RangeError(
-      `invalid history at event ${invokedAt}: values must be [key, value], got ${stringifyJson(pair)}`,
+      `invalid history at event ${invokedAt}: the operation's value must be a [key, value] pair, got ${stringifyJson(pair)}`,
     );
   }
   return [pair[0]!, pair[1]!];

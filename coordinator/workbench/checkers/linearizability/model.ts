@@ -46,14 +46,14 @@ export interface SequentialModel {
 export const IMPOSSIBLE = -1;
 
 /**
- * Wildcard state. As a precondition, it matches any state. As a result, it means that the action
- * leaves the state unchanged.
+ * Wildcard state. Matches any state when used as a precondition. Leaves the state unchanged when
+ * used as an action's result.
  */
 const ANY = -2;
 
 /**
- * Wraps a model so that its states and calls are represented by integers. The integer for a call is
- * its "action", and equal calls have the same action. State 0 is the initial state.
+ * Wraps a model and interns its states and calls as integers. An interned call is an "action".
+ * State 0 is the initial state.
  */
 export class Machine {
   readonly #model: SequentialModel;

@@ -24,10 +24,7 @@ export interface ReportedOperation {
 
 export interface PossibleState {
   readonly state: Json;
-  /**
-   * The operation that produced this state in one partial linearization; null for the initial
-   * state.
-   */
+  /** An operation that led to this state during the search, or null for the initial state. */
   readonly leftBy: ReportedOperation | null;
 }
 
@@ -35,14 +32,11 @@ export interface Nonlinearizable {
   /** The operation that cannot be linearized. */
   readonly operation: ReportedOperation;
   /**
-   * Number of events in the shortest prefix of the history that is not linearizable. Operations
-   * still pending at the end of the prefix are assigned their eventual outcomes.
+   * Number of events in the history's shortest non-linearizable prefix. Operations still pending at
+   * the end of the prefix use their eventual outcomes.
    */
   readonly prefixEvents: number;
-  /**
-   * Up to 8 states that the model could have been in when the non-linearizable operation had to
-   * take effect.
-   */
+  /** Possible model states at the point where linearization failed (at most 8). */
   readonly states: readonly PossibleState[];
   /**
    * The most recent operation that could produce the state that `operation` requires. Only

@@ -33,8 +33,7 @@ export class Rows {
   }
 
   /**
-   * Looks up the row formed by the first `width` elements of `values` and returns its index. The
-   * row is added if it is not yet in the set.
+   * Returns a row's index, inserting the row if needed. Values beyond the row width are ignored.
    */
   indexOf(values: ArrayLike<number>): number {
     const words = this.#words;

@@ -58,8 +58,8 @@ export interface SearchResult {
    */
   readonly isExhausted: boolean;
   /**
-   * Up to `ENDS_MAX` partial linearizations that got furthest through the history. Each ends in a
-   * different state.
+   * The partial linearizations that progressed furthest, one per final state. Limited to
+   * `ENDS_MAX`.
    */
   readonly ends: readonly Linearization[];
   readonly configurations: number;
@@ -70,8 +70,8 @@ export interface SearchResult {
 const ENDS_MAX = 8;
 
 /**
- * Number of steps (about 1 ms) for which the search continues after the history is proved invalid.
- * The extra steps collect details for the failure report.
+ * Extra search steps (about 1 ms) to run after the history is proved invalid. They collect details
+ * for the failure report.
  */
 const INFEASIBLE_STEPS = 50_000;
 
@@ -108,10 +108,7 @@ class Search {
    * The `Machine` action number of each operation. Operations are indexed in order of completion.
    */
   readonly #actionOf: Int32Array;
-  /**
-   * A flag for each operation that is set if it is read-only. Operations are indexed in order of
-   * completion.
-   */
+  /** Read-only flag for each operation, in completion order. */
   readonly #isReadOnly: Uint8Array;
   readonly #candidates: Candidates;
 
@@ -125,16 +122,11 @@ class Search {
 
   /** The search positions visited so far, each encoded in the same way as `#row`. */
   readonly #rows: Rows;
-  /**
-   * For each visited position in `#rows`, the most recently stored configuration at that position.
-   */
+  /** Most recently stored configuration for each entry in `#rows`. */
   readonly #lastOfRow: number[] = [];
   /** Index in `#rows` of each stored configuration. */
   readonly #rowOf: number[] = [];
-  /**
-   * For each stored configuration, the operations with unknown outcomes that it has already
-   * linearized.
-   */
+  /** Indeterminate operations already linearized in each stored configuration. */
   readonly #usageOf: number[] = [];
   /** The partial linearization that led to each stored configuration. */
   readonly #prefixOf: number[] = [];
@@ -151,7 +143,7 @@ class Search {
   readonly #listHeads: Int32Array;
   /** Tail of each linked list of configurations. */
   readonly #listTails: Int32Array;
-  /** The last configuration in each list that `#tryPending` has expanded. */
+  /** For each list, the last configuration expanded by `#tryPending`. */
   readonly #tried: Int32Array;
   /** The last configuration in each list that `#tryIndeterminate` has expanded. */
   readonly #triedIndeterminate: Int32Array;
@@ -234,8 +226,8 @@ class Search {
   }
 
   /**
-   * Returns the configuration that follows `tried` in the linked list of operation `front`, or the
-   * head of that list if `tried` is `NONE`.
+   * Steps through the linked list of configurations for an operation. Returns the successor of
+   * `tried`, or the list head if `tried` is `NONE`.
    */
   #nextInList(tried: number, front: number): number {
     return tried === NONE ? this.#listHeads[front]! : this.#nextAtFront[tried]!;
@@ -259,8 +251,8 @@ class Search {
   }
 
   /**
-   * Tries operations with unknown outcomes as the next step from configuration `from`. If several
-   * have the same effect, only one is tried.
+   * Tries each indeterminate operation as the next step from the given configuration. Equivalent
+   * operations are tried only once.
    */
   #tryIndeterminate(from: number): void {
     this.#load(from);
@@ -280,10 +272,7 @@ class Search {
     }
   }
 
-  /**
-   * Returns the pending actions that have not been linearized yet and are legal only in a
-   * particular state.
-   */
+  /** Returns the pending, not yet linearized actions whose validity depends on the state. */
   #pendingActions(): number[] {
     const waiting: number[] = [];
     for (let slot = 0; slot < this.#window.slots; slot++) {
@@ -305,8 +294,8 @@ class Search {
   }
 
   /**
-   * Stores the current search state, then linearizes operations in the order in which they
-   * completed. Stops at the first operation that the model does not allow.
+   * Saves the search state, then linearizes operations in completion order until the model rejects
+   * one.
    */
   #enter(from: number): void {
     let prefix = from;

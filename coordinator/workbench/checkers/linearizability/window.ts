@@ -77,7 +77,7 @@ export class OperationWindow {
   }
 
   /**
-   * Moves the window to just before operation `rank` completes. The cost is proportional to the
+   * Moves the window to just before the given operation completes. The cost is proportional to the
    * distance moved.
    */
   moveTo(rank: number): void {

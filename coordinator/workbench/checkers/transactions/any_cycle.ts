@@ -98,7 +98,7 @@ function smallestOf(groups: readonly (readonly number[])[]): readonly number[] |
   return smallest;
 }
 
-/** Finds a shortest cycle through a component's first vertex by breadth-first search. */
+/** Uses breadth-first search to find a shortest cycle through a component's first vertex. */
 function shortestCycle(
   graph: Graph,
   free: number,

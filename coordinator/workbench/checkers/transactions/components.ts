@@ -15,7 +15,7 @@ export class Workspace {
   pending = new Int32Array(0);
   path = new Int32Array(0);
 
-  /** Ensures capacity for `vertices`. Existing contents may be discarded. */
+  /** Ensures capacity for the given number of vertices. Existing contents may be discarded. */
   reserve(vertices: number): void {
     if (vertices <= this.found.length) return;
     for (const name of ["found", "low", "next", "pending", "path"] as const) {

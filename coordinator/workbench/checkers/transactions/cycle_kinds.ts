@@ -19,7 +19,7 @@ export interface CycleKind {
    * limited separately by `antiDependencies`.
    */
   readonly free: number;
-  /** Relations that the cycle must contain. Each bitmask must match at least one edge. */
+  /** Relations that the cycle must contain, as bitmasks. Each mask must match at least one edge. */
   readonly required: readonly number[];
   readonly antiDependencies: AntiDependencies;
 }

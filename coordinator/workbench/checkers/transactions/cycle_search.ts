@@ -107,8 +107,7 @@ function firstPath(vertex: number, kind: CycleKind): Path {
 }
 
 /**
- * If the last vertex also occurs earlier in `path`, returns the prefix that ends at that
- * occurrence.
+ * Detects a loop in `path`. Returns the path up to the previous visit to its last vertex, if any.
  */
 function firstVisit(path: Path): Path | undefined {
   for (let at = path.before; at !== undefined; at = at.before) {

@@ -20,8 +20,8 @@ import { StateSearch } from "./state_search.ts";
 import { indexHash } from "./visiting_order.ts";
 
 /**
- * Maximum component size for the search that enumerates paths. Larger components, and those with
- * synthetic hub vertices, have too many paths.
+ * Maximum component size for path enumeration. There are too many paths if a component is larger or
+ * contains synthetic hub vertices.
  */
 const PATH_SEARCH_VERTICES_MAX = 256;
 /**
@@ -83,8 +83,8 @@ class Searches {
   readonly #impossible = new Map<string, ReadonlySet<string>>();
 
   /**
-   * Returns the vertices of a cycle of `kind`. If `hashes` is given, tries Elle's path search
-   * first, which ignores anti-dependencies inferred from real time.
+   * Finds a cycle of the given kind and returns its vertices. If `hashes` is provided, Elle's path
+   * search runs first. That search ignores anti-dependencies inferred from real-time order.
    */
   find(
     graph: Graph,
@@ -101,10 +101,7 @@ class Searches {
     return this.#states.find(graph, kind, states);
   }
 
-  /**
-   * Returns the cycle kinds that cannot occur, because the history satisfies a consistency model
-   * that forbids them.
-   */
+  /** Returns the cycle kinds ruled out by the consistency models that the history satisfies. */
   impossibleGiven(violated: ReadonlySet<ConsistencyModel>): ReadonlySet<string> {
     const satisfied = ACYCLIC.map(({ model }) => model).filter((model) => !violated.has(model));
     const name = satisfied.join(" ");

@@ -32,8 +32,8 @@ export function findAborted(
 }
 
 /**
- * Reports `G1b` (intermediate read) if a transaction read a value that another transaction wrote
- * and then overwrote.
+ * Reports an intermediate read (`G1b`): a read of a value that its writer later overwrote in the
+ * same transaction.
  */
 export function findIntermediate(
   { writer, overwritten, versions, keys }: Transactions,

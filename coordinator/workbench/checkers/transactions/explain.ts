@@ -17,21 +17,17 @@ import type { Transactions } from "./transactions.ts";
 export interface Reason {
   readonly key: Json;
   /**
-   * The value that the first transaction of the dependency read or wrote, or null for the key's
-   * initial state.
+   * The value read or written by the edge's source transaction. Null means the key's initial state.
    */
   readonly value: Json;
   readonly next?: Json;
-  /**
-   * True if the transaction at the start of the dependency edge wrote `value`; otherwise, it read
-   * `value`.
-   */
+  /** True if the edge's source transaction wrote `value` rather than read it. */
   readonly wrote?: boolean;
-  /** Explains how `value` is known to precede `next`. Omitted if the order is obvious. */
+  /** Evidence that `value` precedes `next`. Omitted if the order is obvious. */
   readonly shownBy?: string;
 }
 
-/** Finds the evidence for a dependency edge from transaction `from` to transaction `to`. */
+/** Finds the evidence for a dependency edge between two transactions. */
 export type FindReason = (from: number, to: number, relation: number) => Reason | undefined;
 
 /**

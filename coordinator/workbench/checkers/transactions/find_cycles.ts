@@ -22,8 +22,8 @@ export function requiredOrder(models: readonly ConsistencyModel[]): number {
 }
 
 /**
- * Adds the process or real-time edges that `models` require, then reports cycles. Reports
- * `empty-transaction-graph` if there are no edges.
+ * Adds the process or real-time edges required by the consistency models, then reports cycles.
+ * Reports `empty-transaction-graph` if there are no edges.
  */
 export function findCycles(
   transactions: Transactions,

@@ -68,10 +68,7 @@ export interface TransactionsResult {
   readonly counts: Readonly<Record<string, number>>;
   /** The weakest models that the anomalies rule out. */
   readonly not: readonly ConsistencyModel[];
-  /**
-   * Consistency models that are also violated because they are stronger than a model in the `not`
-   * field.
-   */
+  /** Stronger consistency models that are ruled out by the violations in `not`. */
   readonly alsoNot: readonly ConsistencyModel[];
 }
 
@@ -137,8 +134,8 @@ export class AnomalyFindings {
 }
 
 /**
- * Removes each generic `*-cycle-exists` anomaly if a more specific anomaly already shows that the
- * same consistency model is violated.
+ * Removes a generic `*-cycle-exists` anomaly when a more specific anomaly already rules out the
+ * same consistency model.
  */
 function dropRedundant(names: readonly string[]): string[] {
   const existence = new Map(ACYCLIC.map(({ anomaly, model }) => [anomaly, model]));

@@ -74,8 +74,8 @@ export function checkListAppend(
 const PRECEDENCE = [WW, WR, RW, REALTIME, PROCESS] as const;
 
 /**
- * Functions that look up which state of a list an operation saw. A state is identified by its
- * version number, or by `initial + key` if the list is still empty.
+ * Maps operations to the list states they observed. A state ID is a version number, or
+ * `initial + key` for an empty list.
  */
 interface StateLookup {
   /** Returns the state of the list before an append. */

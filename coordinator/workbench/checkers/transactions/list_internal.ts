@@ -11,7 +11,7 @@ import { formatValues, formatValue } from "./format.ts";
 import { OK } from "./transactions.ts";
 import type { Transactions } from "./transactions.ts";
 
-/** The expected result of a read: exactly these elements, or any list that ends with them. */
+/** Expected result of a read: either the exact list or a required suffix. */
 interface Expected {
   readonly isExact: boolean;
   readonly elements: readonly Json[];

@@ -11,20 +11,20 @@ import { setOrder } from "./visiting_order.ts";
 
 /** Marks a read that returned null. */
 export const NULL_READ = -1;
-/** Marks a read whose result is not a prefix of the longest list read from the same key. */
+/** Marks a read that is not a prefix of its key's longest observed list. */
 export const INCOMPATIBLE_READ = -2;
 
 export interface ListOrders {
   /**
-   * For each key, the longest list that a successful transaction read, or an empty list if there is
-   * none.
+   * The longest list read from each key by a successful transaction. Empty if there was no such
+   * read.
    */
   readonly longest: readonly (readonly Json[])[];
   /** For each key, the version numbers of the elements in `longest`, with duplicates removed. */
   readonly read: readonly (readonly number[])[];
   /**
-   * The order of each key's versions. This is the same as `read`, except that if a key has only one
-   * append, that version is included even if it was never read.
+   * Version order of each key. Same as `read`, but a key's only append is included even if it was
+   * never read.
    */
   readonly order: readonly (readonly number[])[];
   /** The index of each version in `order`, or {@linkcode NO_INDEX} if it is absent. */

@@ -14,9 +14,9 @@ import { FAIL, INFO, NO_INDEX, OK, identity } from "./transactions.ts";
 import type { Transactions } from "./transactions.ts";
 
 /**
- * Checks list reads for the anomalies `G1a`, `G1b`, `duplicate-elements`, `incompatible-order` and
- * `unwritten-value`. Compatibility mode looks for unwritten values only in the longest list read
- * from each key, because Elle detects them only there (by throwing an exception).
+ * Checks list reads for `G1a`, `G1b`, `duplicate-elements`, `incompatible-order` and
+ * `unwritten-value` anomalies. To match Elle, compatibility mode checks only each key's longest
+ * read for unwritten values.
  */
 export function findListReads(
   transactions: Transactions,
@@ -135,8 +135,8 @@ function findIncompatibleOrders(
 }
 
 /**
- * Reports `dirty-update`: a committed transaction appended after an element from a failed
- * transaction.
+ * Reports `dirty-update`: a committed transaction appended to a list that contained an aborted
+ * write.
  */
 export function findDirtyUpdates(
   { keys, writer, outcome, versions }: Transactions,

@@ -10,10 +10,10 @@ import { NO_INDEX, OK } from "./transactions.ts";
 import type { Transactions } from "./transactions.ts";
 
 /**
- * Reports a `lost-update` anomaly when several successful transactions read the same value of a key
- * and then all write to that key.
+ * Reports `lost-update` when several committed transactions read the same value of a key and then
+ * overwrite it.
  *
- * @param stateOf Maps a read to a number below `states` that identifies its key and value.
+ * @param stateOf Maps a read to an ID for its key-value pair, in the range [0, `states`).
  */
 export function findLostUpdates(
   { count, outcome, start, writes, key, keys }: Transactions,
@@ -24,8 +24,8 @@ export function findLostUpdates(
   const firstUpdate = new Int32Array(states).fill(NO_INDEX);
   const updates = new Map<number, number[]>();
   const keyOf = new Map<number, number>();
-  // For each key, track which transaction read it last and which state that transaction saw first.
-  // The state is reset to NO_INDEX once the transaction's write has been counted.
+  // For each key, track the most recent reader and the first state it read. The state is reset to
+  // NO_INDEX once that transaction's write has been counted.
   const readBy = new Int32Array(keys.length).fill(NO_INDEX);
   const readState = new Int32Array(keys.length);
   for (let t = 0; t < count; t++) {

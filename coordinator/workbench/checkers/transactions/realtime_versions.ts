@@ -16,9 +16,9 @@ import { NO_INDEX, OK } from "./transactions.ts";
 import type { Transactions } from "./transactions.ts";
 
 /**
- * Number of writes to examine on each side of a write when searching for the writes that replaced
- * it. A key rarely has more concurrent writers than this. Stale reads of a single key are detected
- * regardless of this limit.
+ * Number of neighboring writes to scan in each direction when looking for overwrites. A key rarely
+ * has more concurrent writers than this. The limit does not affect detection of single-key stale
+ * reads.
  */
 const NEARBY_WRITES = 16;
 
@@ -33,7 +33,7 @@ interface Span {
    */
   readonly firstDone: number;
   readonly completedFirst: number;
-  /** Of the transactions that accessed the value, the one that was invoked last. */
+  /** The most recently invoked transaction that accessed the value. */
   readonly lastStarted: number;
   readonly invokedLast: number;
 }
@@ -116,8 +116,8 @@ function spanOf(
 }
 
 /**
- * Yields pairs of values in which the second may have directly replaced the first. For each value,
- * the pairs always include the successor returned by `firstDoneAfter`.
+ * Yields pairs `[a, b]` where value `b` may have directly overwritten value `a`. The successor
+ * found by `firstDoneAfter` is always included.
  */
 function* successors(spans: Span[]): Generator<readonly [Span, Span]> {
   if (spans.length < 2) return;
@@ -141,8 +141,8 @@ function* successors(spans: Span[]): Generator<readonly [Span, Span]> {
  */
 function firstDoneAfter(spans: readonly Span[]): (span: Span) => Span | undefined {
   const byLast = spans.toSorted((a, b) => a.invokedLast - b.invokedLast);
-  // For each suffix of `byLast`, find the two spans that completed earliest. The second is a
-  // fallback for when the first is the span being looked up, which cannot be its own successor.
+  // For each suffix of `byLast`, find the two spans that completed earliest. The runner-up is
+  // needed because a span cannot be its own successor.
   const first: Span[] = [];
   const second: (Span | undefined)[] = [];
   for (let at = byLast.length - 1; at >= 0; at--) {

@@ -21,7 +21,7 @@ export function checkRegisterInternal(
   findings: AnomalyFindings,
 ): void {
   const { count, outcome, start, writes, key, version, versions, keys } = transactions;
-  // For each key, track the last transaction that accessed it and the version that it saw.
+  // Track the last access to each key: the transaction and the version it saw.
   const accessedBy = new Int32Array(keys.length).fill(-1);
   const lastSeen = new Int32Array(keys.length);
   // For each key, track the last transaction that wrote it and the version that it wrote.

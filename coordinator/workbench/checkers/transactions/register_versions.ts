@@ -14,14 +14,16 @@ import { NO_INDEX, OK } from "./transactions.ts";
 import type { Transactions } from "./transactions.ts";
 
 /**
- * Summarizes how a transaction used a key: the value it read before any write of its own, and the
- * last value it wrote.
+ * A transaction's external read of a key (made before writing it) and its final write to that key.
  */
 export interface KeyAccess {
   readonly key: number;
   /** The version that was read, or {@linkcode NO_INDEX} if there is none. */
   readonly read: number;
-  /** The version that was written last, or {@linkcode NO_INDEX} if there is none. */
+  /**
+   * The transaction's final write to the key, as a version index, or {@linkcode NO_INDEX} if it did
+   * not write the key.
+   */
   readonly written: number;
 }
 

@@ -20,9 +20,8 @@ const UNSEEN = -1;
 const START = -2;
 
 /**
- * Maximum number of edges to follow from each start vertex in the first pass. Most cycles are
- * short, so in a large component, many shallow searches are more effective than a few exhaustive
- * ones.
+ * Edge budget per start vertex in the first pass. Most cycles are short, so many shallow searches
+ * beat a few exhaustive ones in a large component.
  */
 const SHALLOW_STEPS = 1000;
 
@@ -135,8 +134,8 @@ function statesAfter(
 }
 
 /**
- * Updates the bitmask `met`, which records the required edge types that a path contains, after the
- * path follows one more edge.
+ * Returns the bitmask `met` after following one more edge. The mask records which required edge
+ * types the path contains.
  */
 function metAfter(met: number, relations: number, { required }: CycleKind): number {
   return required.reduce(

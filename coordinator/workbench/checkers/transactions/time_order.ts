@@ -21,9 +21,8 @@ export function addProcessOrder({ count, outcome, operations }: Transactions, ed
 }
 
 /**
- * Adds real-time edges from each successful transaction to those invoked after it completed. As in Elle,
- * transitively implied edges are omitted, so no transaction has more incoming edges than there are
- * processes.
+ * Adds a real-time edge from A to B if transaction A committed before B started. As in Elle,
+ * transitive edges are omitted, so a transaction has at most one incoming edge per process.
  */
 export function addRealtimeOrder(transactions: Transactions, edges: Edges): void {
   const { count, outcome, operations, completions } = transactions;

@@ -32,7 +32,7 @@ export interface Transactions {
   /** Whether each micro-operation is a write (1) or a read (0). */
   readonly writes: Uint8Array;
   readonly key: Int32Array;
-  /** The version that each micro-operation wrote, or the version that it read from a register. */
+  /** The version written by each micro-operation. For a register read, this is the version read. */
   readonly version: Int32Array;
   /** The list that each micro-operation read, if any. */
   readonly lists: readonly (readonly Json[] | null)[];

@@ -1,6 +1,6 @@
 /**
- * Draws the operation timeline. Each operation is a bar that spans from its invocation to its
- * completion, in the row of its client process.
+ * Draws the operation timeline with one row per client process. Each operation is a bar from
+ * invocation to completion.
  *
  * @module
  */

@@ -118,7 +118,7 @@ describe("Conversation with a malicious author", () => {
     expect(sent).toMatchObject([{ orderMs: 1000, seen: {} }]);
   });
 
-  it("ignores implausibly high sequence numbers when computing missing events and dependencies", () => {
+  it("ignores implausibly high sequence numbers when computing gaps and dependencies", () => {
     const sent: ChatEvent[] = [];
     const [ann, bob] = [createParticipant("ann", sent), createParticipant("bob", sent)];
     ann.execute({ kind: "join", name: "ann" });
@@ -142,14 +142,14 @@ describe("Conversation with a malicious author", () => {
 describe("Conversation", () => {
   const all = generateEvents("x", 20);
 
-  it("detects missing events from the event summaries that peers send", () => {
+  it("uses a peer's summary to detect events that are missing locally", () => {
     const conversation = conversationOf(all.slice(0, 3));
     expect(conversation.gaps).toEqual([]);
     conversation.recordHoldings("ann", new Map([[authorHash("ann.1"), { upTo: 2, last: 3 }]]));
     expect(conversation.gaps).toEqual([{ author: "ann.1", from: 2, to: 3 }]);
   });
 
-  it("determines which events a peer is missing from the latest summary that the peer sent", () => {
+  it("uses a peer's latest summary to determine which events the peer lacks", () => {
     const conversation = conversationOf(all);
     expect(conversation.missingAt("ann", false)).toBeUndefined();
     const here = conversation.now.authors;
@@ -169,7 +169,7 @@ describe("Conversation", () => {
     expect(conversation.stableCount(2 * QUIET_MS)).toBe(20);
   });
 
-  it("adds a suffix to a name that another participant used first", () => {
+  it("adds a suffix to a name that is already taken", () => {
     const events: ChatEvent[] = [];
     for (const id of ["k1", "k2", "k3"])
       createParticipant(id, events).execute({ kind: "join", name: "alice" });

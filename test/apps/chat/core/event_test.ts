@@ -1,4 +1,4 @@
-/** Tests the conversion of commands to events, and event validation. */
+/** Tests event validation and the conversion of commands to events. */
 import { describe, expect, it } from "vitest";
 
 import { type Command, decide, type AuthorState } from "../../../../apps/chat/core/decide.ts";
@@ -26,7 +26,7 @@ function reasonOf(command: Command, name?: string): string {
 }
 
 describe("decide", () => {
-  it("gives an event a later timestamp than any event its author has seen", () => {
+  it("gives a new event a later timestamp than any event its author has seen", () => {
     const event = eventOf({ kind: "say", text: "hello" });
     expect(event).toMatchObject({ kind: "message", seq: 4, orderMs: 101, wallMs: 50 });
     expect(eventOf({ kind: "say", text: "hello" }, { nowMs: 200 }).orderMs).toBe(200);
@@ -40,7 +40,7 @@ describe("decide", () => {
 });
 
 describe("ChatEvent", () => {
-  it("round-trips through JSON and includes every field in the signed text", () => {
+  it("an event round-trips through JSON, and its signed text covers every field", () => {
     const event = eventOf({ kind: "say", text: "hello" });
     expect(readEvent(JSON.parse(JSON.stringify(event)))).toEqual(event);
     const changed = { seq: 5, orderMs: 7, wallMs: 7, text: "bye", author: "x", seen: {} };

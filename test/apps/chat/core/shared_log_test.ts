@@ -16,7 +16,7 @@ function signedMessage(text: string, by: Identity, signer = by): ChatEvent {
   return signer.sign(decision.events[0]!);
 }
 
-it("delivers each event once, and ignores forgeries and attempts to overwrite an event", async () => {
+it("delivers each event once and ignores attempts to forge or overwrite events", async () => {
   const mesh = await Mesh.open({ id: "a" });
   onTestFinished(() => mesh.close());
   const [alice, mallory] = [Identity.create(), Identity.create()];

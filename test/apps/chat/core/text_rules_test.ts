@@ -67,7 +67,7 @@ describe("validateName", () => {
     "🦊 fox_7",
     "🏴󠁧󠁢󠁳󠁣󠁴󠁿 Ann",
     "x".repeat(NAME_BYTES_MAX),
-  ])("accepts %j", (name) => {
+  ])("accepts the name %j", (name) => {
     expect(validateName(name)).toBeUndefined();
   });
 
@@ -90,7 +90,7 @@ describe("validateName", () => {
     ["...", "contain a letter, number or emoji"],
     ["alice\u202e", "not override text direction, got U+202E at character 6"],
     ["x".repeat(NAME_BYTES_MAX + 1), "be at most 64 bytes, got 65"],
-  ])("rejects %.20j", (name, rule) => {
+  ])("rejects the name %.20j", (name, rule) => {
     expect(validateName(name)).toBe(`name must ${rule}`);
   });
 });

@@ -116,7 +116,7 @@ describe("broadcast without a disk", () => {
   });
 
   it.each(KILL_SCENARIOS)(
-    "converges after %s, and loses an element only if the node that accepted it was killed",
+    "converges after %s; a write is lost only if the node that accepted it was killed",
     async (_, plan) => {
       for (let seed = 1; seed <= runs(5, 20); seed++) {
         const tested = await runTrial(disklessProgram, { ...FIVE, ...plan, seed: String(seed) });

@@ -17,7 +17,10 @@ export type Plan = Partial<TestPlan>;
 /** Test settings that drop 10% of messages and duplicate 10%. */
 export const BAD_LINKS: Plan = { faults: badLinks(0.1, 0.1) };
 
-/** Returns test settings that inject the given faults at an interval suited to short runs. */
+/**
+ * Returns a test plan that injects `faults`. The fault interval is shortened because the tests are
+ * brief.
+ */
 export function withFaults(...faults: TestPlan["nemesis"]["faults"]): Plan {
   return { nemesis: { faults, intervalMs: 1500 } };
 }

@@ -1,6 +1,4 @@
-/**
- * Tests hub-based broadcast: correctness under faults, message and latency targets, and quiescence.
- */
+/** Tests hub-based broadcast for fault tolerance, message count, latency and quiescence. */
 import { describe, expect, it } from "vitest";
 import { parseExpectations } from "../../../../coordinator/workbench/expectation.ts";
 import { badLinks } from "../../../../coordinator/workbench/plan.ts";
@@ -78,7 +76,7 @@ describe("hub broadcast", () => {
   });
 
   it.each(KILL_SCENARIOS)(
-    "a node without a disk loses only the writes it accepted shortly before being killed (%s)",
+    "a diskless node loses only its most recent writes when killed (%s)",
     async (_, plan) => {
       for (let seed = 1; seed <= runs(3, 20); seed++) {
         const tested = await runTrial(withoutDisk(program), {
@@ -138,7 +136,7 @@ describe("hub broadcast", () => {
     },
   );
 
-  it("meets the performance targets of challenge 3e even if batches reach the hub late during warm-up", async () => {
+  it("meets the challenge 3e targets despite late batches during warm-up", async () => {
     const expectations = parseExpectations("servers.msgs-per-op<=0.32,p50<1000,max<2000");
     const args = ["--epoch-ms=1700", "--slack-ms=20"];
     const plan = { args, expectations, delivery: "maelstrom" as const };
@@ -146,7 +144,7 @@ describe("hub broadcast", () => {
     expect(outcome.problems).toEqual([]);
   });
 
-  it("broadcasts the first two late batches right away but holds the third until the next epoch", async () => {
+  it("relays the first two late batches promptly but holds the third until the next epoch", async () => {
     const node = startInitializedNode(program, { args: ["--epoch-ms=2000"] });
     const waits: number[] = [];
     for (let epoch = 1; epoch <= 3; epoch++) {
@@ -160,7 +158,7 @@ describe("hub broadcast", () => {
   });
 
   it.each([0, 40])(
-    "sends a batch %i ms before the deadline, as set by --slack-ms",
+    "with --slack-ms=%i, sends a batch that many milliseconds before the deadline",
     async (slackMs) => {
       const args = [`--slack-ms=${slackMs}`, "--epoch-ms=400"];
       const node = createNonHubNode(args);
@@ -193,7 +191,7 @@ describe("hub broadcast", () => {
     }
   });
 
-  it("accepts null as an element and rejects a request without one", () => {
+  it("accepts a broadcast whose `message` field is null but rejects one that omits the field", () => {
     const node = createNonHubNode([]);
     node.receive({ type: "broadcast", msg_id: 1 });
     expect(node.bodies()).toMatchObject([{ type: "error", code: 12 }]);

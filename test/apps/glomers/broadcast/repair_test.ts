@@ -51,7 +51,7 @@ describe("Elements", () => {
     expect(elements.list).toEqual([1, "1", { a: 1 }, 2]);
   });
 
-  it("computes a digest that depends on the elements but not on their insertion order", () => {
+  it("computes an order-independent digest of the elements", () => {
     const [a, b] = [side("a", [1, 2, 3]), side("b", [3, 1, 2])];
     expect(a.elements.digest).toBe(b.elements.digest);
     b.elements.add([4]);
@@ -111,7 +111,7 @@ describe("Repairs", () => {
     expect(attemptsAtMs).toEqual([0, 500, 1250]);
   });
 
-  it("keeps backing off and does not attempt a full transfer while the peer is unresponsive", () => {
+  it("backs off from an unresponsive peer without attempting a full transfer", () => {
     const a = side("a", [1, 2]);
     a.repairs.begin("b", 0, Infinity);
     for (const nowMs of [0, 500]) a.repairs.sweep(nowMs);

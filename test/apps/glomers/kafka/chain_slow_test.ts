@@ -72,7 +72,7 @@ function createReplica(store: KeyValue, name: string): ChainReplica {
 }
 
 describe("ChainReplica", () => {
-  it("writes each record exactly once and converges when store responses are lost", async () => {
+  it("writes each record exactly once and converges even if responses from the store are lost", async () => {
     for (let seed = 0; seed < runs(5, 20); seed++) {
       const store = createUnreliableStore(seededRandom(String(seed)));
       const replicas = ["n0", "n1", "n2"].map((name) => createReplica(store, name));
@@ -90,7 +90,7 @@ describe("ChainReplica", () => {
     }
   });
 
-  it("a replica that is far behind catches up by reading several blocks in parallel", async () => {
+  it("a lagging replica catches up by reading blocks in parallel", async () => {
     let [reads, inFlight, inFlightMax] = [0, 0, 0];
     const store = createUnreliableStore(() => 1);
     const writer = createReplica(store, "n0");
@@ -134,7 +134,7 @@ describe("Kafka on lin-kv", () => {
       }
   });
 
-  it("writes all requests from one batching interval to the store as a single block", async () => {
+  it("stores each batch of requests as a single block", async () => {
     expect(await messagesPerOperation("0")).toBeGreaterThan(3);
     expect(await messagesPerOperation("10")).toBeLessThan(1.5);
   });

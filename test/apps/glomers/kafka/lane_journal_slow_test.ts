@@ -55,7 +55,7 @@ describe("LaneJournal", () => {
     expect(lanes.send("a", 5)).toBeGreaterThan(lanes.logs.committed("a"));
   });
 
-  it("does not write already saved entries again after a restart", () => {
+  it("does not rewrite persisted entries after a restart", () => {
     const { disk } = createPartlySavedJournal();
     for (let n = 0; n < 3; n++) {
       const { lanes, journal } = openLanes(disk);
@@ -110,7 +110,7 @@ describe("kafka-lanes with --ack all", () => {
     expect(types()).toEqual(["saved", "lanes"]);
   });
 
-  it("restores acknowledged records and commits on a single node", async () => {
+  it("a single node recovers its acknowledged records and committed offsets after a restart", async () => {
     const driven = new NodeHarness(kafkaLanes, { args: ["--ack", "all"] });
     driven.init(["n1"]);
     driven.receive({ type: "send", msg_id: 4, key: "k", msg: "m" });

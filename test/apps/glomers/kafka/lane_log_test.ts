@@ -128,7 +128,7 @@ describe("LaneLog", () => {
     expect(lanes.isCommitted("a", offset)).toBe(true);
   });
 
-  it("rejects a batch if earlier entries are missing, and ignores duplicate entries", () => {
+  it("ignores duplicate entries and rejects a batch that would leave a gap in the log", () => {
     const [from, to] = [new LaneLog(2, 0, false), new LaneLog(2, 1, false)];
     from.complete(false);
     for (let n = 0; n < 5; n++) from.send("a", n);
@@ -201,7 +201,7 @@ describe("LaneLink", () => {
     expect([0, 1].map((node) => cluster.visible(node, "a").length)).toEqual([1, 1]);
   });
 
-  it("backs off while the peer is unreachable and catches up quickly afterward", () => {
+  it("backs off while a peer is unreachable and sends the backlog quickly on recovery", () => {
     const cluster = new LaneCluster({ size: 2 });
     const times: number[] = [];
     const count = 3 * BATCH_ENTRIES_MAX;
@@ -223,7 +223,7 @@ describe("LaneLink", () => {
     expect(cluster.nowMs - nowMs).toBeLessThan(2 * RETRY_MS_MAX);
   });
 
-  it("responds to a sync request immediately with all pending entries", () => {
+  it("a sync request flushes all pending entries immediately", () => {
     const cluster = new LaneCluster({ size: 2, periodMs: 1000 });
     cluster.lanes[1]!.send("a", 1);
     cluster.lanes[1]!.commit("a", 3);
@@ -266,7 +266,7 @@ describe("LaneLink", () => {
     expect(link.dueMs(0)).toBe(Infinity);
   });
 
-  it("considers a peer unresponsive only while waiting for a response from it", () => {
+  it("never considers a peer unresponsive unless a response is pending", () => {
     const lanes = new LaneLog(2, 0, false);
     lanes.complete(false);
     const link = new LaneLink({ lanes, local: 0, remote: 1, periodMs: 0 });

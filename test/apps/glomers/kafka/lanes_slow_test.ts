@@ -105,7 +105,7 @@ describe("kafka-lanes workload", () => {
   it.each([
     ["local", 0.1],
     ["all", 0.3],
-  ])("with --ack %s uses at most %f messages per operation", async (ack, limit) => {
+  ])("--ack %s uses at most %f messages per operation", async (ack, limit) => {
     for (const judgement of ["compat", "strict"] as const) {
       const args = ["--ack", ack];
       const { outcome } = await trial(LANES, { ...REFERENCE, judgement, args });
@@ -114,7 +114,7 @@ describe("kafka-lanes workload", () => {
     }
   });
 
-  it("keeps serving all operations during a partition, except for listing committed offsets", async () => {
+  it("only list_committed_offsets requests fail during a partition", async () => {
     const nemesis = { faults: ["partition" as const], intervalMs: 3000 };
     const { outcome } = await trial(LANES, { ...REFERENCE, nemesis, timeLimitMs: 9000 });
     const { byF } = outcome.stats;
@@ -243,7 +243,7 @@ describe("kafka-lanes node", () => {
     expect(driven.bodies()).toMatchObject([{ type: "send_ok", offset: 2 }]);
   });
 
-  it("rejects messages with an unknown session ID, and restarts recovery if a peer rejects this node's session ID", async () => {
+  it("rejects unknown sessions, and restarts recovery if a peer rejects this node's session", async () => {
     const { driven, join } = createNodeWithPeer();
     await join({});
     driven.bodies();
@@ -272,7 +272,7 @@ describe("kafka-lanes node", () => {
     expect([pull(8), pull(8), pull(7), pull(9), pull(8)]).toEqual([1, 1, 0, 1, 0]);
   });
 
-  it("rejects invalid options, and rejects a commit past the end of the log", async () => {
+  it("rejects invalid options and refuses to commit an out-of-range offset", async () => {
     const { driven, join } = createNodeWithPeer();
     await join({});
     driven.bodies();

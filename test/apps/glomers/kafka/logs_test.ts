@@ -7,7 +7,7 @@ import { nodes, trial } from "../../../workbench/parts/trial.ts";
 import { startInitializedNode } from "../../../robots/node/fixture.ts";
 
 describe("KeyLogs", () => {
-  it("starts a poll at the requested offset, or at the next message if that offset is unused", () => {
+  it("polls from the first message at or after the requested offset", () => {
     const logs = new KeyLogs();
     for (const offset of [2, 5, 9]) logs.put("k", offset, `m${offset}`);
     const from = (offset: number) => logs.poll(new Map([["k", offset]]))["k"]?.[0];
@@ -31,7 +31,7 @@ describe("KeyLogs", () => {
     expect(logs.append("other", "c")).toBe(0);
   });
 
-  it("returns every message across successive size-limited polls", () => {
+  it("repeated polls return every message without exceeding the poll size limits", () => {
     const logs = new KeyLogs();
     const keys = Array.from({ length: 30 }, (_, n) => `k${n}`);
     for (const key of keys) for (let n = 0; n < 250; n++) logs.append(key, `${key} ${n}`);

@@ -35,7 +35,7 @@ describe("Registers", () => {
     expect(registers.read(1)).toEqual({ type: "read_ok", value: null });
   });
 
-  it("changes nothing when a compare-and-set fails because the value differs or the key is missing", () => {
+  it("a failed compare-and-set leaves the state unchanged", () => {
     const registers = new Registers();
     expect(registers.apply(["cas", "x", 0, 1, false])).toMatchObject(code(20));
     expect(registers.read("x")).toMatchObject(code(20));
@@ -44,7 +44,7 @@ describe("Registers", () => {
     expect(registers.read("x")).toEqual({ type: "read_ok", value: 1 });
   });
 
-  it("restore() returns to the state at the time of the snapshot", () => {
+  it("restore() rolls the state back to the snapshot", () => {
     const registers = new Registers();
     registers.apply(["write", "x", 1]);
     const state = registers.snapshot();
@@ -65,7 +65,7 @@ async function isolatedNode(ms: number): Promise<NodeHarness> {
 }
 
 describe("request timeouts", () => {
-  it("responds with temporarily-unavailable when a request times out before any leader is known", async () => {
+  it("responds with temporarily-unavailable if no leader is found in time", async () => {
     const node = await isolatedNode(2000);
     for (const [i, type] of ["read", "write", "cas"].entries())
       node.receive({ type, msg_id: 7 + i, key: 1, value: 1, from: 1, to: 2 });
@@ -76,7 +76,7 @@ describe("request timeouts", () => {
     expect(responses).toMatchObject([7, 8, 9].map((id) => ({ ...code(11), in_reply_to: id })));
   });
 
-  it("reports an unknown outcome for a write that timed out after being forwarded to the leader", async () => {
+  it("reports an unknown outcome when a forwarded write times out", async () => {
     const node = await isolatedNode(0);
     const heartbeat = { term: 1, round: 1, prevIndex: 0, prevTerm: 0, entries: [], commit: 0 };
     node.receive({ type: "raft_append", ...heartbeat }, "n2");
@@ -92,7 +92,7 @@ describe("request timeouts", () => {
 });
 
 describe("lin-kv leader", () => {
-  it("appends a request to the log only once, even if it takes a long time to commit", async () => {
+  it("appends a request to the log only once, even if the commit is slow", async () => {
     const node = await isolatedNode(0);
     await node.advance(310);
     for (const type of ["raft_pre_vote_answer", "raft_vote_answer"])
@@ -136,7 +136,7 @@ describe("lin-kv node", () => {
     expect(node.bodies()).toMatchObject([OK, { type: "read_ok", value: 5 }]);
   });
 
-  it("ignores a read index that it requested before restarting", async () => {
+  it("ignores a ReadIndex response if the request was sent before a restart", async () => {
     const node = await isolatedNode(0);
     const append = { type: "raft_append", term: 1, prevIndex: 0, prevTerm: 0, entries: [] };
     node.receive({ ...append, round: 1, commit: 0 }, "n2");
@@ -156,7 +156,7 @@ describe("lin-kv node", () => {
 describe("lin-kv on Raft", () => {
   const seeds = Array.from({ length: 12 }, (_, i) => `${i + 1}`);
 
-  it.each([3, 5])("is linearizable under all faults on %d nodes", async (count) => {
+  it.each([3, 5])("a %d-node cluster stays linearizable with all faults enabled", async (count) => {
     for (const seed of seeds) {
       const tested = await runTrial(linKvRaft, { ...ALL_FAULTS, nodes: nodes(count), seed });
       const { problems, valid } = tested.outcome;
@@ -191,7 +191,7 @@ describe("lin-kv on Raft", () => {
     expect(tested.outcome.valid).toBe(true);
   });
 
-  it("serves requests while a majority is reachable, and recovers all data after a full cluster restart", async () => {
+  it("stays available while a majority is reachable and survives a full cluster restart", async () => {
     const ids = nodes(5);
     const plan = { nodes: ids, timeLimitMs: 12_000, concurrency: 20 };
     const { script } = await runTrial(linKvRaft, plan);

@@ -53,7 +53,7 @@ describe("Raft voting", () => {
     },
   );
 
-  it("refuses to vote for another candidate once it has voted for itself, even after a restart", () => {
+  it("a member that voted for itself casts no second vote in that term, even after a restart", () => {
     const cluster = new Cluster(["a", "b", "c"]);
     cluster.elect("a");
     expect(cluster.leaders).toEqual(["a"]);
@@ -96,14 +96,14 @@ describe("Raft voting", () => {
 });
 
 describe("Raft pre-vote", () => {
-  it("is granted without changing the voter's term or writing to storage", () => {
+  it("granting a pre-vote does not change the term or write to storage", () => {
     const member = new Member("a");
     expect(member.receive("b", preVote(7))).toMatchObject({ term: 7, granted: true });
     expect(member.receive("c", preVote(7))).toMatchObject({ term: 7, granted: true });
     expect([member.raft.term, member.actions.includes("save")]).toEqual([0, false]);
   });
 
-  it("the leader and followers with a recent heartbeat both deny a pre-vote request", () => {
+  it("members deny a pre-vote while the leader is active", () => {
     const cluster = new Cluster(["a", "b", "c"]);
     cluster.elect("a");
     const { nowMs } = cluster;

@@ -45,10 +45,7 @@ export class Member {
   readonly disk: MemoryDisk;
   applied: Json[] = [];
   readonly readable: (readonly [ticket: string, index: number])[] = [];
-  /**
-   * Side effects in the order in which they occurred. Each is either `save` or the type of a sent
-   * message.
-   */
+  /** Side effects in chronological order. Each is either `save` or the type of a sent message. */
   readonly actions: string[] = [];
   readonly #sent: Sent[] = [];
 

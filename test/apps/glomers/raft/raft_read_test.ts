@@ -4,7 +4,7 @@ import { describe, expect, it } from "vitest";
 import { appendResponse, Cluster, HEARTBEAT_MS, ELECTION_MS_MAX } from "./raft_fixture.ts";
 
 describe("a Raft read", () => {
-  it("serves a read only after a majority acknowledges a heartbeat sent after the request", () => {
+  it("serves a read only after a majority acknowledges a fresh heartbeat", () => {
     const cluster = new Cluster(["a", "b", "c"]);
     cluster.elect("a");
     const a = cluster.of("a");

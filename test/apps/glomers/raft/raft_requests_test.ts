@@ -13,7 +13,7 @@ describe("RaftSessions", () => {
     expect(sessions.admit(["n2", 1, 1, 1])).toBe(true);
   });
 
-  it("rejects a delayed request that its sender is no longer waiting for, even if it is not a duplicate", () => {
+  it("rejects a delayed request that the sender has abandoned", () => {
     const sessions = new RaftSessions();
     sessions.admit(["n1", 1, 3, 3]);
     expect(sessions.admit(["n1", 1, 2, 1])).toBe(false);
@@ -21,7 +21,7 @@ describe("RaftSessions", () => {
     expect(sessions.admit(["n1", 1, 2, 1])).toBe(false);
   });
 
-  it("rejects requests that a node sent before it restarted", () => {
+  it("rejects requests from a node's previous generation", () => {
     const sessions = new RaftSessions();
     sessions.admit(["n1", 1, 7, 7]);
     expect(sessions.admit(["n1", 2, 1, 1])).toBe(true);
@@ -29,7 +29,7 @@ describe("RaftSessions", () => {
     expect(sessions.admit(["n1", 2, 1, 1])).toBe(false);
   });
 
-  it("forgets finished requests and can be restored from a snapshot", () => {
+  it("prunes finished requests and restores the remaining ones from a snapshot", () => {
     const sessions = new RaftSessions();
     for (let number = 1; number <= 1000; number++)
       sessions.admit(["n1", 1, number, Math.max(1, number - 2)]);
@@ -48,7 +48,7 @@ describe("RaftSessions", () => {
 describe("RaftOutbox", () => {
   const leader = { id: "a", term: 1 };
 
-  it("sends each request once and retransmits it after the timeout", () => {
+  it("retransmits a request only after the timeout expires", () => {
     const outbox = new RaftOutbox<string>();
     outbox.add("x");
     expect(outbox.due(leader, 100, 0)).toEqual([[1, "x"]]);
@@ -91,7 +91,7 @@ describe("reachedByMajority", () => {
     [[7, 3, 5], 5],
     [[1, 2, 3, 4], 2],
     [[9, 0, 0, 4, 4], 4],
-  ])("the highest value reached by a majority of %j is %d", (values, reached) => {
+  ])("given match indexes %j, the quorum index is %d", (values, reached) => {
     expect(reachedByMajority(values)).toBe(reached);
   });
 });

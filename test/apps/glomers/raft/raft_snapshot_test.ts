@@ -6,7 +6,7 @@ import { append, Cluster, entries, ELECTION_MS_MAX, Member, vote } from "./raft_
 describe("a Raft snapshot", () => {
   const logMax = 10;
 
-  it("snapshots keep the log and journal bounded and are restored on restart", () => {
+  it("a member compacts its log and journal into a snapshot and loads the snapshot on restart", () => {
     const cluster = new Cluster(["a", "b", "c"], { logMax });
     cluster.elect("a");
     const commands = Array.from({ length: 200 }, (_, i) => i);
@@ -30,7 +30,7 @@ describe("a Raft snapshot", () => {
     expect(next.receive("c", vote(1, [201, 1]))).toMatchObject({ granted: false });
   });
 
-  it("brings a follower up to date when the entries it needs have been compacted", () => {
+  it("brings a lagging follower up to date after log compaction", () => {
     const cluster = new Cluster(["a", "b", "c"], { logMax });
     cluster.elect("a");
     cluster.isolated.add("c");
@@ -48,7 +48,7 @@ describe("a Raft snapshot", () => {
     expect(c.restart({ logMax }).applied.length).toBeGreaterThan(40);
   });
 
-  it("is ignored if the follower has already committed entries beyond the snapshot", () => {
+  it("a follower ignores a snapshot that ends before its commit index", () => {
     const member = new Member("a");
     member.receive("b", append(1, { entries: entries(1, 1, 1), commit: 2 }));
     const snapshot = { index: 1, term: 1, state: ["1.0"] };
@@ -58,7 +58,7 @@ describe("a Raft snapshot", () => {
     expect(member.terms).toEqual([1, 1, 1]);
   });
 
-  it("replaces a follower's whole log if they conflict, and otherwise leaves later entries in place", () => {
+  it("keeps entries beyond an installed snapshot only if the log matches the snapshot's last term", () => {
     for (const [term, left] of [
       [1, [1]],
       [2, []],
@@ -71,7 +71,7 @@ describe("a Raft snapshot", () => {
     }
   });
 
-  it("lets a follower accept delayed appends that overlap compacted entries", () => {
+  it("a follower accepts delayed appends that overlap compacted entries", () => {
     const member = new Member("a");
     const snapshot = { index: 3, term: 1, state: ["s"] };
     member.receive("b", { type: "raft_install", term: 1, round: 1, snapshot });

@@ -17,7 +17,7 @@ import {
 const FIVE = ["a", "b", "c", "d", "e"];
 
 describe("a leader", () => {
-  it("commits entries stored by a majority and sends the commit index in the next message", () => {
+  it("commits an entry once a majority has it, then propagates the commit index to followers", () => {
     const cluster = new Cluster(["a", "b", "c"]);
     cluster.elect("a");
     cluster.propose("a", "x", "y");
@@ -32,7 +32,7 @@ describe("a leader", () => {
     expect(cluster.of("c").applied).toEqual(["x", "y"]);
   });
 
-  it("steps down and loses its uncommitted entries when it cannot reach a majority", () => {
+  it("steps down without a quorum, and the next leader overwrites the uncommitted entries", () => {
     const cluster = new Cluster(["a", "b", "c"]);
     cluster.elect("a");
     cluster.isolated.add("a");
@@ -128,7 +128,7 @@ describe("a leader", () => {
 });
 
 describe("a follower", () => {
-  it("rejects an append and suggests a retry index when the preceding entry does not match", () => {
+  it("rejects an append on a log mismatch and suggests a retry index", () => {
     const member = new Member("a");
     const far = append(1, { prevIndex: 3, prevTerm: 1, entries: entries(1) });
     expect(member.receive("b", far)).toMatchObject({ agreed: false, index: 0 });
@@ -139,7 +139,7 @@ describe("a follower", () => {
     expect(member.terms).toEqual([1, 1, 1, 1]);
   });
 
-  it("truncates its log at the first conflicting entry and keeps the entries that match", () => {
+  it("truncates the log at the first conflicting entry", () => {
     const member = new Member("a");
     member.receive("b", append(1, { entries: entries(1, 1, 1) }));
     // A delayed, shorter append must not truncate the log.

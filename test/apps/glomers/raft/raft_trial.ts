@@ -57,7 +57,7 @@ export function faultEvent(
   return { atNs: atMs * NS_PER_MS, f, what: `${f} ${targets.join(", ")}`, nodes: targets };
 }
 
-/** Returns a fault event that isolates the nodes in `away` from all others, in both directions. */
+/** Returns a two-way partition event that isolates the nodes in `away`. */
 export function partitionEvent(
   atMs: number,
   all: readonly string[],
@@ -72,10 +72,7 @@ export function partitionEvent(
 /** Errors that do not count against availability, because the service did process the request. */
 const APPLICATION_ERRORS: readonly unknown[] = ["key-does-not-exist", "precondition-failed"];
 
-/**
- * Returns the number of operations invoked in a time window and the fraction of them that were
- * served.
- */
+/** Returns the operation count and the fraction served within a time window. */
 export function availabilityIn(
   { outcome }: TestResult,
   fromMs: number,

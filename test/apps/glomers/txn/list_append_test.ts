@@ -31,7 +31,7 @@ describe("Lists", () => {
     expect(first.txn).toMatchObject([{}, {}, {}, ["r", 1, [5, 6]], {}]);
   });
 
-  it("restores the state at the time of the snapshot, without later appends", () => {
+  it("a snapshot is unaffected by later appends", () => {
     const [lists, others] = [new Lists(), new Lists()];
     lists.apply([["append", 1, 5]]);
     const state = lists.snapshot();

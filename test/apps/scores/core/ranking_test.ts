@@ -47,6 +47,6 @@ test.each([
   ["5000000", 6, "6000000"],
   ["5000000", 5, "5000001"],
   ["5999999", 2, "6000000"],
-])("timeAfter(%s ns) at %d ms returns %s ns", (before, nowMs, after) => {
+])("timeAfter(%s ns, nowMs = %d) returns %s ns", (before, nowMs, after) => {
   expect(digitsOf(timeAfter(timeOf(before), nowMs))).toBe(after);
 });

@@ -43,7 +43,7 @@ function fixture(url = redisUrl) {
   };
 }
 
-test("does not enqueue a second job for a robot that already has one queued", async () => {
+test("does not enqueue duplicate jobs for a robot", async () => {
   const { queue, host } = fixture();
   for (let i = 0; i < 5; i++) await queue.ensure([R1, R2, R1]);
   await queue.ensure([LAST]);
@@ -64,7 +64,7 @@ test("accepts a new job for a robot once the previous job has completed", async 
   expect(new Set(requested)).toEqual(new Set([R1]));
 });
 
-test("passes a job from a host at capacity to a host with spare capacity", async () => {
+test("hands a job to another host when the first is full", async () => {
   const { queue, host } = fixture();
   const full = host(() => "full");
   await queue.ensure([R1]);
@@ -74,7 +74,7 @@ test("passes a job from a host at capacity to a host with spare capacity", async
   expect(available.requested).toEqual([R1]);
 });
 
-test("passes a declined job to a second host even if the first host's clock is ahead", async () => {
+test("hands a declined job to another host despite clock skew", async () => {
   const { queue, host } = fixture();
   const { now } = Date;
   const clock = vi.spyOn(Date, "now").mockImplementation(() => now() + 600_000);
@@ -101,7 +101,7 @@ test("retries a job until the host has spare capacity", async () => {
   expect(new Set(requested)).toEqual(new Set([R1]));
 });
 
-test("delivers each of many jobs to exactly one host", async () => {
+test("delivers each job exactly once when three hosts share the queue", async () => {
   const { queue, host } = fixture();
   const robots = Array.from({ length: 50 }, (_, i) => robotId(`r${i}`));
   const hosts = [host(), host(), host()];
@@ -126,7 +126,7 @@ test("accepts a new job for a robot after its previous job failed", async () => 
   expect(requested.length).toBeGreaterThanOrEqual(3);
 });
 
-test("hands a job to another host when its worker dies", async () => {
+test("reassigns a job to another host if the original worker dies", async () => {
   const { queue, host } = fixture();
   const dying = host(() => new Promise(() => {}));
   await queue.ensure([R1]);
@@ -137,7 +137,7 @@ test("hands a job to another host when its worker dies", async () => {
   expect(next.requested).toEqual([R1]);
 });
 
-test("processes jobs enqueued during an outage once Redis is back", async () => {
+test("once Redis recovers, processes the jobs that were enqueued during the outage", async () => {
   const first = await startRedis();
   const { queue, host } = fixture(first.url);
   const { requested } = host();

@@ -42,7 +42,7 @@ async function msUntilResumed(dueTimes: readonly number[], beforeMs: number): Pr
   return performance.now() - beforeMs;
 }
 
-test("ticks at the configured interval with increasing scheduled times", async () => {
+test("emits ticks at the configured interval, ordered by scheduled time", async () => {
   const { dueTimes } = await fixture(50);
   await eventually(() => dueTimes.length > 0);
   const beforeMs = performance.now();
@@ -109,7 +109,7 @@ test("close() removes the scheduler, closes all connections and stops ticking", 
   expect(dueTimes).toHaveLength(after);
 });
 
-test("two tick queues in the same run each tick at their own interval", async () => {
+test("tick queues in the same run have independent intervals", async () => {
   const run = runKeys(freshRun());
   const counts = [0, 0];
   const both = [100, 1000].map(

@@ -1,7 +1,4 @@
-/**
- * Tests that a standalone robot takes only a name that is not in use, and that no two robots take
- * the same name.
- */
+/** Tests that each standalone robot claims a unique, unused name. */
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { describe, expect, test } from "vitest";
@@ -61,7 +58,7 @@ describe("claimAnySlot()", () => {
     expect([...robots].every((robot) => /^r[1-8]$/.test(robot))).toBe(true);
   });
 
-  test("immediately takes over a robot whose process on this machine has died", async () => {
+  test("immediately claims a robot whose lease is held by a dead local process", async () => {
     const testRun = await makeRun({ robots: 2 });
     await testRun.leases.acquire(r1, "there/1");
     await testRun.leases.acquire(r2, `here/${await deadPid()}`);
@@ -70,13 +67,13 @@ describe("claimAnySlot()", () => {
     expect((await claimAnySlot(claimant(testRun))).robot).toBe(r2);
   });
 
-  test("prefers a robot leased by a dead local process to a robot with no lease", async () => {
+  test("prefers a robot leased by a dead local process to an unleased robot", async () => {
     const testRun = await makeRun({ robots: 2 });
     await testRun.leases.acquire(r2, `here/${await deadPid()}`);
     expect((await claimAnySlot(claimant(testRun))).robot).toBe(r2);
   });
 
-  test("takes over and renews a lease left by an earlier process with the same PID", async () => {
+  test("takes over a lease left by an earlier process with the same host and PID", async () => {
     const testRun = await makeRun({ robots: 2 });
     const { store } = testRun;
     await store.redis.set(store.keys.lease(r2), `here/${process.pid}`, "PX", 1000);
@@ -87,8 +84,8 @@ describe("claimAnySlot()", () => {
   test("waits for the lease of a dead remote process to expire", async () => {
     const testRun = await makeRun({ robots: 2 });
     const dead = await deadPid();
-    await testRun.store.redis.set(testRun.store.keys.lease(r2), `there/${dead}`, "PX", 600);
     const startedMs = performance.now();
+    await testRun.store.redis.set(testRun.store.keys.lease(r2), `there/${dead}`, "PX", 600);
     const slot = await withLiveHolders(testRun, new Map([[r1, "there/1"]]), () =>
       claimAnySlot(claimant(testRun)),
     );
@@ -106,7 +103,7 @@ describe("claimAnySlot()", () => {
     expect(slot).toEqual({ robot: r3, lastGeneration: 0 });
   });
 
-  test("gives different robot names to two processes that join at the same time", async () => {
+  test("assigns distinct robot names to processes that join concurrently", async () => {
     const testRun = await makeRun({ robots: 1 });
     const join = (host: string): Promise<unknown> =>
       claimAnySlot(claimant(testRun, process.pid, host));

@@ -50,7 +50,7 @@ test("every reader gets every command", async () => {
     expect(await each.read()).toEqual([{ command: "kill", robot: "r1" }]);
 });
 
-test("ignores malformed entries", async () => {
+test("ignores malformed entries in the control stream", async () => {
   const { redis, keys, kill, reader } = await fixture();
   await reader.read();
   await redis.xadd(keys.control, "*", "command", "dance", "robot", "r1");

@@ -42,7 +42,7 @@ test("keeps a killed robot's lease and restarts the robot on a resume command", 
   expect([...(await leases.holders([r1, r2])).values()]).toEqual([undefined, undefined]);
 });
 
-test("stops robots without restarting them when another host takes their leases", async () => {
+test("a host that loses a robot's lease stops the robot and does not restart it", async () => {
   const { host, store, leases } = await fixture();
   host.execute({ command: "kill", robot: r1, forMs: LONG_MS });
   await eventually(() => host.robots.length === 1);

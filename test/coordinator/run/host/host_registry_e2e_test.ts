@@ -24,12 +24,12 @@ async function fixture(...hosts: string[]) {
   };
 }
 
-/** Sends a heartbeat and returns the IDs of the live hosts. */
+/** Sends a heartbeat and returns the IDs of all live hosts. */
 async function liveHosts(registry: HostRegistry, nowMs: number): Promise<string[]> {
   return (await registry.announce(nowMs)).map(({ id }) => id).sort();
 }
 
-test("announce() returns this host and previously registered hosts with their capacities", async () => {
+test("announce() returns all registered hosts and their capacities", async () => {
   const { registries } = await fixture("a/1", "b/2");
   expect(await registries[0]!.announce(0)).toEqual([{ id: "a/1", capacity: 10 }]);
   const both = await registries[1]!.announce(0);
@@ -37,7 +37,7 @@ test("announce() returns this host and previously registered hosts with their ca
   expect(both).toContainEqual({ id: "b/2", capacity: 20 });
 });
 
-test("removes a host when its heartbeats time out and adds it back when they resume", async () => {
+test("evicts a host on heartbeat timeout and readmits it on recovery", async () => {
   const { registries } = await fixture("a/1", "b/2");
   const [a, b] = registries as [HostRegistry, HostRegistry];
   await b.announce(0);
@@ -48,7 +48,7 @@ test("removes a host when its heartbeats time out and adds it back when they res
   expect(await liveHosts(a, 1000 + LEASE_MS)).toEqual(["a/1", "b/2"]);
 });
 
-test("considers a host alive regardless of its clock skew", async () => {
+test("considers a host alive as long as it sends heartbeats, regardless of clock skew", async () => {
   const { registries } = await fixture("a/1", "b/2");
   const [a, b] = registries as [HostRegistry, HostRegistry];
   for (let beat = 0; beat < 5; beat++) {
@@ -75,7 +75,7 @@ test("re-registers after Redis loses its data", async () => {
   expect(await redis.hkeys(keys.hosts)).toEqual(["a/1"]);
 });
 
-test("announce() throws instead of returning an empty host list when the Redis connection is closed", async () => {
+test("announce() throws if the Redis connection is closed", async () => {
   const { redis, registries } = await fixture("a/1");
   await close(redis);
   await expect(registries[0]!.announce(0)).rejects.toThrow(Error);

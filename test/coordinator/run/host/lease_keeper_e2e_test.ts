@@ -55,7 +55,7 @@ test("ignores commands sent before the first refresh and dispatches later ones e
   expect(commands).toEqual([`pause ${r1}`, `resume ${r2}`]);
 });
 
-test("reports that the run has exceeded its timeout even while Redis is unavailable", async () => {
+test("reports a run timeout even while Redis is unavailable", async () => {
   const { store, keeper, isOverdue } = await fixture(-60_000);
   store.redis.disconnect();
   keeper.start();

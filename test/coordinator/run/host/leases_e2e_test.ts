@@ -35,7 +35,7 @@ test("grants a lease to exactly one of many callers, even when they retry", asyn
   expect(again).toEqual(got);
 });
 
-test("lets another holder acquire a lease after it expires", async () => {
+test("lets another process acquire an expired lease", async () => {
   const { leases, redis, keys } = await fixture();
   await leases.acquire(R1, "a");
   const restMs = await redis.pttl(keys.lease(R1));
@@ -46,7 +46,7 @@ test("lets another holder acquire a lease after it expires", async () => {
   await eventually(() => leases.acquire(R1, "b"));
 });
 
-test("renew() extends an existing lease and acquires a lease that has no holder", async () => {
+test("renew() extends a held lease and acquires a free one", async () => {
   const { leases, redis, keys } = await fixture();
   await leases.acquire(R1, "a");
   await redis.pexpire(keys.lease(R1), 500);
@@ -57,7 +57,7 @@ test("renew() extends an existing lease and acquires a lease that has no holder"
   }
 });
 
-test("renew() reports leases that another process holds and does not take them over", async () => {
+test("renew() reports leases held by another process and does not take them over", async () => {
   const { leases } = await fixture();
   await leases.acquire(R1, "a");
   await leases.acquire(R2, "b");
@@ -71,7 +71,7 @@ test("renew() reports leases that another process holds and does not take them o
   );
 });
 
-test("release() only removes the caller's own lease", async () => {
+test("release() removes a lease only if the caller holds it", async () => {
   const { leases } = await fixture();
   await leases.acquire(R1, "a");
   await leases.release(R1, "b");
@@ -87,7 +87,7 @@ test("returns empty results for an empty list of robots", async () => {
   expect(await leases.holders([])).toEqual(new Map());
 });
 
-test("throws when the connection is closed instead of reporting leases as lost or free", async () => {
+test("throws on a closed connection rather than reporting leases as lost or free", async () => {
   const { leases, redis } = await fixture();
   await leases.acquire(R1, "a");
   await close(redis);

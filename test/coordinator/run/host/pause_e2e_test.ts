@@ -52,7 +52,7 @@ test.runIf(linux)(
   },
 );
 
-test.runIf(linux)("resumes a process when the process that paused it is killed", async () => {
+test.runIf(linux)("resumes a process if the process that paused it is killed", async () => {
   const victim = start("setInterval(() => {}, 1000);");
   const pausingProcess = start(
     `import { pauseUntilClosed } from ${JSON.stringify(PAUSE)};

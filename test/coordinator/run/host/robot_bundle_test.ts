@@ -47,7 +47,7 @@ describe("RobotBundle", () => {
     expect(await readdir(join(root, ".cache/robot"))).toHaveLength(1);
   });
 
-  test("builds a new bundle and deletes the old one when a source changes", async () => {
+  test("replaces the old bundle with a new one when a source file changes", async () => {
     const old = new RobotBundle(root);
     await old.build();
     await source("robots/word.ts", `export const word: string = "second";`);
@@ -83,7 +83,7 @@ describe("RobotBundle", () => {
 });
 
 describe("RobotBundle build failures", () => {
-  test("fails to build a source file with a syntax error and succeeds once the error is fixed", async () => {
+  test("the build fails on a syntax error and succeeds once the error is fixed", async () => {
     await source("robots/word.ts", "export const word: string = ;");
     await expect(new RobotBundle(root).build()).rejects.toThrow(/word\.ts/);
     expect(new RobotBundle(root).exists).toBe(false);
@@ -116,7 +116,7 @@ describe("RobotBundle build failures", () => {
 
 describe("robotProgram", () => {
   test("bundles the real robot sources and uses the bundle once it exists", async () => {
-    // Use a separate root, so that other tests cannot interfere through the project's `.cache`.
+    // Use a separate root to avoid sharing `.cache` with other tests.
     for (const directory of ["robots", "proto/gen"]) {
       await rm(join(root, directory), { recursive: true });
       await symlink(join(ROOT, directory), join(root, directory));

@@ -1,5 +1,5 @@
 /**
- * Tests that TickRelay delivers each tick to every robot once, spread over the interval.
+ * Tests that TickRelay ticks each robot once per interval, at staggered times.
  *
  * @module
  */
@@ -12,7 +12,7 @@ afterEach(() => void vi.useRealTimers());
 const PERIOD_MS = 100;
 const ROBOTS = ["a", "b", "c", "d", "e"];
 
-/** Relays a tick that was due `lateMs` ago and returns the delay until each robot received it. */
+/** Relays an overdue tick and returns the delivery delay for each robot. */
 async function spread(
   lateMs: number,
   robots: readonly string[] = ROBOTS,
@@ -28,7 +28,7 @@ async function spread(
   return ticked;
 }
 
-test("sends one tick to each robot, spread evenly over the interval", async () => {
+test("staggers the robots' ticks evenly across the interval", async () => {
   expect(await spread(0)).toEqual(ROBOTS.map((robot, i) => [robot, SLACK_MS + i * 20]));
 });
 
@@ -42,7 +42,7 @@ test("relays a very late tick to all robots immediately", async () => {
   expect(await spread(10 * PERIOD_MS)).toEqual(ROBOTS.map((robot) => [robot, 0]));
 });
 
-test("relays a tick within two intervals even if its scheduled time is in the future", async () => {
+test("delays a future-dated tick by at most two intervals", async () => {
   const ticked = await spread(-3_600_000);
   expect(ticked.map(([robot]) => robot)).toEqual(ROBOTS);
   for (const [, atMs] of ticked) expect(atMs).toBe(2 * PERIOD_MS);

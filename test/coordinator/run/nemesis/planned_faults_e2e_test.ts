@@ -64,7 +64,7 @@ test("a power-cut rule kills all running robots and skips those that are already
   expect(commands.slice(0, 2).map(({ robot }) => robot)).toEqual([R1, "zoe"]);
 });
 
-test("does not pause an already paused robot, and resumes all robots when the fault plan changes", async () => {
+test("never pauses an already paused robot, and resumes robots when the fault plan changes", async () => {
   const pause: Rule = { kind: "pause", everyMs: 60_000, forMs: 60_000, robots: [R1] };
   const crash: Rule = { kind: "crash", everyMs: 300, downMs: 60_000, robots: [R2] };
   // Each rule fires about once a minute, so use 200 rules to get several pauses within a few
@@ -79,7 +79,7 @@ test("does not pause an already paused robot, and resumes all robots when the fa
   expect(commands.slice(-2).map(({ robot }) => robot)).toEqual([R1, R2]);
 });
 
-test("tells all hosts to delete a robot's share of the secret only if the share is redundant", async () => {
+test("deletes a robot's share of the secret only if other copies exist", async () => {
   const rule: Rule = { kind: "crash-amnesia", everyMs: 100, downMs: 5, robots: [R1] };
   const { commands, store, deletedShares, control } = await fixture(rule);
   // Wait for the rule to fire at least twice. The robot's share of the secret must not be deleted,
@@ -112,7 +112,7 @@ test("a store-amnesia rule simulates Redis data loss only after a robot has won"
   expect(await store.redis.xlen(store.keys.events)).toBe(2);
 });
 
-test("a crash-loop rule kills a robot shortly after each start, up to the configured number of times", async () => {
+test("a crash-loop rule kills a robot after each restart, up to the configured number of times", async () => {
   const rule: Rule = { kind: "crash-loop", times: 2, downMs: 40, robots: [R1] };
   const { commands, nemesis, store } = await fixture(rule);
   await eventually(() => commands.length === 1);

@@ -32,7 +32,7 @@ test("kills one robot at the end of each interval", async () => {
   expect(await collectKills("x", 7)).toHaveLength(7);
 });
 
-test("picks robots to kill uniformly at random, in an order determined by the seed", async () => {
+test("picks victims uniformly and is deterministic for a given seed", async () => {
   const victims = await collectKills("x", 300);
   expect(await collectKills("x", 300)).toEqual(victims);
   expect(await collectKills("y", 300)).not.toEqual(victims);

@@ -56,7 +56,7 @@ describe("frame", () => {
     ]);
   });
 
-  test("outputs only ASCII characters when the ASCII glyph set is selected", () => {
+  test("outputs only ASCII in ASCII mode", () => {
     const text = draw(BUSY, { glyphs: ASCII }).join("\n");
     expect(text).toMatch(/^[\x20-\x7e\n]*$/);
     expect(text).toContain(" r2    ################-----------------  50%");
@@ -71,7 +71,7 @@ describe("frame", () => {
     expect(two[5]).toMatch(/ {2}日本 {2}✓$/);
   });
 
-  test("shows that Redis is unavailable and how long the robots took to converge", () => {
+  test("still shows the convergence time while Redis is unavailable", () => {
     const lines = draw(viewOf({ known: [20, 20], state: undefined }));
     expect(lines[0]).toMatch(/Redis unavailable {2}2\.3 s$/);
     expect(lines.join("\n")).toContain("2 of 2 robots know every word, all after 0.0 s");
@@ -99,7 +99,7 @@ describe("frame with many robots", () => {
   const events = [{ kind: "winner", robot: "r5" }] as const;
   const view = viewOf({ known, events });
 
-  test("lists the winner and the slowest robots by robot number, and summarizes the others in one line", () => {
+  test("lists the winner and the slowest robots and summarizes the rest", () => {
     const lines = draw(view);
     expect(lines).toHaveLength(23);
     const table = lines.filter((line) => /^ r\d/.test(line));
@@ -117,7 +117,7 @@ describe("frame with many robots", () => {
   });
 });
 
-test("hides details to keep the robots' progress visible when the terminal has few rows", () => {
+test("hides details on a short terminal to keep progress visible", () => {
   expect(draw(BUSY, { lines: 5 })).toEqual([
     expect.stringContaining("demo"),
     expect.stringContaining("knows"),

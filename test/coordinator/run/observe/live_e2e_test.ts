@@ -52,7 +52,7 @@ const LINES = [
 ];
 
 describe.skipIf(noPseudoTerminal())("hearsay run on a terminal", () => {
-  test("redraws the live view without garbled lines, logs to a file and prints the result last", async () => {
+  test("redraws cleanly, logs to a file and prints the result last", async () => {
     const run = freshRun();
     const dir = tempDirectory();
     const args = ["--robots", "5", "--quiet-ms", "500", "--kill-every-ms", "400", "--seed", "s"];
@@ -98,7 +98,7 @@ describe.skipIf(noPseudoTerminal())("hearsay run on a terminal", () => {
     expect(seen).not.toContain("^C");
   });
 
-  test("disables the live view and the log file with --no-live", async () => {
+  test("--no-live disables the live view and the log file", async () => {
     const run = freshRun();
     const dir = tempDirectory();
     const args = ["--robots", "2", "--quiet-ms", "100", "--no-live"];

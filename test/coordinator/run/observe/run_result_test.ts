@@ -43,7 +43,7 @@ test("reports no problems when there is one winner and its file is correct", () 
   expect(problemsOf(ending([claim, written], { fileSha256: SHA }))).toEqual([]);
 });
 
-test("reports the winner, its file and the timings", () => {
+test("reports the winner, the output file and the timings", () => {
   const robots = ["r1", "r2"].map((robot, i): HearsayEvent => {
     return {
       kind: "converged",
@@ -69,7 +69,7 @@ test("reports the winner, its file and the timings", () => {
   });
 });
 
-test("allows one additional winner each time fault injection deletes the winner key", () => {
+test("allows one extra winner each time a fault deletes the winner key", () => {
   const other: HearsayEvent = { ...claim, robot: "r1" };
   const events = [other, claim, written];
   expect(problemsOf(ending(events))).toEqual(["2 robots claimed to be the winner"]);
@@ -98,7 +98,7 @@ test("returns exactly the documented fields", () => {
   );
 });
 
-test("prefers the local file's digest to the digest that the winner reported", () => {
+test("prefers the local file's digest over the winner's reported digest", () => {
   const wrong = ending([claim, written], { fileSha256: OTHER_SHA });
   expect(resultOf(wrong).sha256).toBe(OTHER_SHA);
   expect(problemsOf(wrong)).toEqual([`${FILE.path} has sha256 ${OTHER_SHA}, expected ${SHA}`]);
@@ -150,7 +150,7 @@ test.each<[string, readonly HearsayEvent[], RegExp]>([
   expect(late).toContain("4000 ms");
 });
 
-test("reports an interruption as the first problem, in place of the missing-file error", () => {
+test("an interrupted run lists the interruption first and does not report the missing output file", () => {
   const interruption = "no winner within 60000 ms: 1 of 2 robots knew every word";
   expect(problemsOf(ending([], { interruption }))).toEqual([interruption]);
   const violated: HearsayEvent = { kind: "invariant-violated", robot: "r1", count: 1, reason: "x" };

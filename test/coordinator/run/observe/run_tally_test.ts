@@ -50,7 +50,7 @@ describe("RunTally", () => {
     ]);
   });
 
-  test("resets a robot's progress on restart and ignores events from before the restart", () => {
+  test("resets a restarted robot's progress and ignores its stale events", () => {
     const tally = tallyOf(
       merged("r1", 20, 20),
       { kind: "restarted", robot: "r1", generation: 2, host: "other" },
@@ -65,7 +65,7 @@ describe("RunTally", () => {
     expect(tally.complete).toBe(0);
   });
 
-  test("records when all of the initial robots first knew the whole secret", () => {
+  test("records when the initial robots first converged", () => {
     const tally = tallyOf(merged("r1", 20, 20, { atMs: 5 }));
     expect(tally.convergedAtMs).toBeUndefined();
     tally.apply(merged("r2", 20, 20, { atMs: 7 }));
@@ -73,7 +73,7 @@ describe("RunTally", () => {
     expect(tally.convergedAtMs).toBe(7);
   });
 
-  test("remembers why a robot is blocked until it makes progress or restarts", () => {
+  test("clears blockedReason only when the robot makes progress or restarts", () => {
     const hindered = { kind: "hindered", robot: "r1", reason: "cannot claim" } as const;
     const blockedReason = (...events: HearsayEvent[]): string | undefined =>
       tallyOf({ ...hindered, generation: 1 }, ...events).robots.get("r1")?.blockedReason;
@@ -89,7 +89,7 @@ describe("RunTally", () => {
     expect(blockedReason({ kind: "restarted", robot: "r1", generation: 2 }, late)).toBe("");
   });
 
-  test("records which robot won and the result file that it wrote", () => {
+  test("records the winner and its result file", () => {
     const file = { path: "/f", bytes: 3, sha256: "abc" };
     const tally = tallyOf(
       { kind: "winner", robot: "r1", count: 1 },

@@ -1,4 +1,4 @@
-/** Tests how the view is chosen from the flags and the terminal. */
+/** Tests view selection based on flags and terminal capabilities. */
 import { PassThrough } from "node:stream";
 import { expect, test } from "vitest";
 import { PlainView } from "../../../../coordinator/run/observe/plain_view.ts";
@@ -31,7 +31,7 @@ test.each<[string, boolean, boolean, NodeJS.ProcessEnv]>([
   expect(watcher.ownsTerminal).toBeUndefined();
 });
 
-test("prints notes to stderr when --json is set, even if stdout is a terminal", () => {
+test("prints status messages to stderr when --json is set, even if stdout is a terminal", () => {
   const io = environment(true);
   makeWatcher({ json: true, live: true }, io).note("a line");
   expect(io.stdout.read()).toBeNull();

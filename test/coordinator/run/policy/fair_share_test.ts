@@ -19,7 +19,7 @@ function sum(numbers: Iterable<number>): number {
   return total;
 }
 
-test("assigns every robot, up to the total capacity", () => {
+test("assigns as many robots as the hosts have capacity for", () => {
   fc.assert(
     fc.property(hosts, robots, (list, count) => {
       const shares = fairShares(list, count);
@@ -33,7 +33,7 @@ test("assigns every robot, up to the total capacity", () => {
   );
 });
 
-test("keeps robot counts within one of each other on hosts that have spare capacity", () => {
+test("distributes robots evenly when no host is at capacity", () => {
   fc.assert(
     fc.property(hosts, robots, (list, count) => {
       fc.pre(list.length > 0);
@@ -44,7 +44,7 @@ test("keeps robot counts within one of each other on hosts that have spare capac
   );
 });
 
-test("gives a host less than an even share of the robots only if it is at capacity", () => {
+test("divides robots evenly among hosts, except for hosts that are at capacity", () => {
   fc.assert(
     fc.property(hosts, robots, (list, count) => {
       const shares = fairShares(list, count);

@@ -17,7 +17,10 @@ import {
 const MIN_RANDOM = (): number => 0;
 const MAX_RANDOM = (): number => 1 - Number.EPSILON;
 
-/** Returns the restart delays for consecutive crashes, each after `uptimeMs`. */
+/**
+ * Simulates consecutive crashes and returns the restart delays. The robot stays up for `uptimeMs`
+ * before each crash.
+ */
 function delays(policy: RestartPolicy, crashes: number, uptimeMs: number, random = MAX_RANDOM) {
   return Array.from({ length: crashes }, () => policy.recordCrash(uptimeMs, random));
 }
@@ -34,14 +37,14 @@ test("jitter reduces the delay by up to half", () => {
   expect(most).toEqual([100, 200, 400, 800]);
 });
 
-test("resets the backoff once a robot has stayed up long enough to count as healthy", () => {
+test("resets the backoff after a period of healthy uptime", () => {
   const policy = new RestartPolicy();
   delays(policy, 5, 0);
   expect(policy.recordCrash(HEALTHY_MS, MAX_RANDOM)).toBe(BACKOFF_MS_MIN);
   expect(delays(policy, 2, HEALTHY_MS - 1)).toEqual([100, 200]);
 });
 
-test("keeps the delay within bounds for any uptime and jitter", () => {
+test("keeps the restart delay within bounds for any uptime and jitter", () => {
   const crashes = fc.array(
     fc.record({
       uptimeMs: fc.integer({ min: 0, max: 10_000 }),
@@ -62,13 +65,13 @@ test("keeps the delay within bounds for any uptime and jitter", () => {
   );
 });
 
-test("stops restarting a robot that keeps crashing shortly after it starts", () => {
+test("stops restarting a robot that is in a crash loop", () => {
   const policy = new RestartPolicy();
   expect(delays(policy, EARLY_CRASHES_MAX, 0)).not.toContain(undefined);
   expect(policy.recordCrash(0, MAX_RANDOM)).toBeUndefined();
 });
 
-test("keeps restarting a robot that occasionally stays up long enough to count as healthy", () => {
+test("resets the crash count after a period of healthy uptime", () => {
   const policy = new RestartPolicy();
   for (let round = 1; round <= 100; round++) {
     expect(delays(policy, EARLY_CRASHES_MAX, 0)).not.toContain(undefined);
@@ -77,7 +80,7 @@ test("keeps restarting a robot that occasionally stays up long enough to count a
 });
 
 test.each([1, 3, 10, 1000])(
-  "computes the shortest kill interval at which %d robots stay up for HEALTHY_MS on average",
+  "with %d robots, returns the shortest kill interval that allows a mean uptime of HEALTHY_MS",
   (robots) => {
     expect(killEveryMsMin(robots) * robots).toBeGreaterThanOrEqual(HEALTHY_MS);
     expect((killEveryMsMin(robots) - 1) * robots).toBeLessThan(HEALTHY_MS);

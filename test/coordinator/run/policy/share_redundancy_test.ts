@@ -17,11 +17,11 @@ function shares(assignments: Record<string, number[]>): Map<string, Uint8Array> 
   return new Map(Object.entries(assignments).map(([robot, indexes]) => [robot, share(indexes)]));
 }
 
-test("a robot's share of the secret is redundant when other robots have all of its words", () => {
+test("a robot's share is redundant when other robots hold every word in that share", () => {
   expect(isShareRedundant(shares({ r1: [0, 1], r2: [0, 2], r3: [1, 3] }), "r1", WORDS)).toBe(true);
 });
 
-test("a robot's share of the secret is not redundant when it contains the only copy of a word", () => {
+test("a share with the only copy of a word is not redundant", () => {
   expect(isShareRedundant(shares({ r1: [0, 1], r2: [0, 2], r3: [2, 3] }), "r1", WORDS)).toBe(false);
   expect(isShareRedundant(shares({ r1: [3] }), "r1", WORDS)).toBe(false);
 });

@@ -61,7 +61,7 @@ describe("findRedis with a configured URL", () => {
     await expect(find({ env, url: NOWHERE })).rejects.toThrow("connection refused");
   });
 
-  it("fails instead of starting a local server when the given Redis URL is unreachable", async () => {
+  it("does not fall back to a local server when the Redis URL is unreachable", async () => {
     const env = { PATH: await directoryWithServer("redis-server") };
     const error: unknown = await find({ env, url: NOWHERE }).catch((caught: unknown) => caught);
     expect(error).toBeInstanceOf(UserError);
@@ -100,7 +100,7 @@ describe("findRedis with a running local server", () => {
     expect(await find({ localUrl: url })).toMatchObject({ url, private: false });
   });
 
-  it("starts a private Redis server instead of using the local one when HEARSAY_REDIS_PRIVATE=1", async () => {
+  it("HEARSAY_REDIS_PRIVATE=1 forces a private Redis server", async () => {
     const { url } = await startRedis();
     const env = { PATH: await directoryWithServer("redis-server"), HEARSAY_REDIS_PRIVATE: "1" };
     const found = await find({ localUrl: url, env });
@@ -145,7 +145,7 @@ describe("findRedis without a running server", () => {
     },
   );
 
-  it("fails with a one-line error that lists every attempt to find Redis and explains how to install it", async () => {
+  it("throws a one-line error with an install hint and the reason each Redis lookup failed", async () => {
     const directory = await temporaryDirectory();
     await mkdir(join(directory, "redis/usr/bin"), { recursive: true });
     const broken = join(directory, "redis/usr/bin/redis-server");
@@ -187,7 +187,7 @@ describe("findRedis without a running server", () => {
 });
 
 describe("unpackRedis", () => {
-  it("replaces a broken cached redis-server binary with a working one, even when called concurrently", async (context) => {
+  it("concurrent calls safely replace a broken cached redis-server binary", async (context) => {
     if (!hasApt()) context.skip("requires apt-get");
     if (!(await isReachable("deb.debian.org", 80)))
       context.skip("requires access to deb.debian.org");
@@ -209,7 +209,7 @@ describe("unpackRedis", () => {
     expect(await readdir(directory)).toEqual(["redis"]);
   });
 
-  it("leaves no partial download when the repository is unreachable", async (context) => {
+  it("leaves no partial download when the apt repository is unreachable", async (context) => {
     if (!hasApt()) context.skip("requires apt-get");
     const directory = await temporaryDirectory();
     const proxy = "http://127.0.0.1:1";

@@ -72,7 +72,7 @@ describe("startPrivateServer", () => {
     expect(setting("appendonly")).toBe("no");
   });
 
-  it("gives concurrent servers separate ports and data", async () => {
+  it("servers started concurrently use different ports and share no data", async () => {
     const [one, two] = await Promise.all([startRedis(), startRedis()]);
     expect(one.port).not.toBe(two.port);
     await (await client(one.url)).set("key", "one");
@@ -92,7 +92,7 @@ describe("startPrivateServer", () => {
     );
   });
 
-  it("does not mistake another Redis server on the same port for the one it started", async () => {
+  it("does not mistake another Redis on the same port for its own server", async () => {
     const { port } = await startRedis();
     const start = startPrivateServer(redisBinary(), { port });
     await expect(start).rejects.toThrow(`port ${port} is in use`);
@@ -137,7 +137,7 @@ exec "${binary.path}" "$@"
 });
 
 describe("stop", () => {
-  it("stops the server, removes its directory, and is safe to call twice", async () => {
+  it("stops the server and removes its directory, even if called more than once", async () => {
     const server = await startRedis();
     const directory = await directoryOf(await client(server.url));
     expect(processesMatching(directory)).not.toEqual([]);
@@ -208,7 +208,7 @@ describe("guard process", () => {
   }
 
   it.each(["SIGKILL", "SIGTERM"] as const)(
-    "stops the server when the process that started it receives %s",
+    "stops the server when its owner process receives %s",
     async (name) => {
       const { owner, pid, url } = await startOwner("wait");
       const directory = await directoryOf(await client(url));
@@ -220,7 +220,7 @@ describe("guard process", () => {
     },
   );
 
-  it("kills a paused server when the process that started it receives SIGKILL", async () => {
+  it("kills a paused server when its owner process receives SIGKILL", async () => {
     const { owner, pid } = await startOwner("wait");
     process.kill(pid, "SIGSTOP");
     owner.kill("SIGKILL");
@@ -228,14 +228,14 @@ describe("guard process", () => {
     expect(owner.killed).toBe(true);
   });
 
-  it("lets the process that started the server exit without calling stop()", async () => {
+  it("does not keep the parent process alive if stop() is never called", async () => {
     const { owner, pid } = await startOwner("end");
     if (owner.exitCode === null) await once(owner, "exit");
     expect(owner.exitCode).toBe(0);
     await eventually(() => !isAlive(pid));
   });
 
-  it("runs the server in a separate process group so that Ctrl-C does not stop it", async () => {
+  it("starts the server in a separate process group so that Ctrl-C does not kill it", async () => {
     const { pid } = await startRedis();
     const [own, servers] = [process.pid, pid].map((id) =>
       execFileSync("ps", ["-o", "pgid=", "-p", String(id)], { encoding: "utf8" }).trim(),

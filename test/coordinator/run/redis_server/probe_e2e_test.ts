@@ -74,7 +74,7 @@ describe("probe", () => {
     );
   });
 
-  it("reports an unknown host", async () => {
+  it("reports a hostname that cannot be resolved", async () => {
     expect(await probeError("redis://:hunter2@no-such-host.invalid:6379")).toMatch(
       /^cannot reach Redis at redis:\/\/no-such-host.invalid:6379: (no such host|temporary failure)/,
     );
@@ -99,7 +99,7 @@ describe("probe", () => {
     expect(await probe(url, TIMEOUT_MS)).toMatchObject({ hz: 100, maxmemoryPolicy: "noeviction" });
   });
 
-  it("gets the server version with HELLO if the user is not allowed to run INFO", async () => {
+  it("falls back to HELLO for the server version if INFO is denied", async () => {
     const { port } = await startRedis({
       extraArgs: ["--user", "eve", "on", ">hunter2", "+@all", "-@dangerous"],
     });
@@ -135,7 +135,7 @@ describe("probe", () => {
     expect(await probe(`redis://127.0.0.1:${port}`, TIMEOUT_MS)).toEqual({ version });
   });
 
-  it("reports that a web server does not speak the Redis protocol", async () => {
+  it("reports a protocol mismatch when the URL points to an HTTP server", async () => {
     const port = await listen((socket) => {
       socket.once("data", () => socket.end("HTTP/1.1 400 Bad Request\r\n\r\n"));
     });
@@ -157,7 +157,7 @@ describe("probe", () => {
   });
 
   it.each(["localhost:6379", "http://:hunter2@x", "", ":hunter2@host"])(
-    "rejects the invalid URL %j without including it in the error message",
+    "rejects the invalid URL %j without leaking it in the error",
     async (url) => {
       expect(await probeError(url)).toMatch(/^invalid Redis URL: expected redis:\/\//);
     },

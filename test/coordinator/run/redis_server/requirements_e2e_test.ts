@@ -1,4 +1,4 @@
-/** Tests that unmet Redis requirements are reported in one line without modifying any data. */
+/** Tests that the Redis requirements check reports one-line errors and never modifies data. */
 import { connect as connectTcp } from "node:net";
 import { expect, onTestFinished, test } from "vitest";
 
@@ -45,7 +45,7 @@ test("passes without writing any keys when all requirements are met", async () =
   expect(await redis.dbsize()).toBe(0);
 });
 
-test("fails the check if the required connections would exceed the server's maxclients limit", async () => {
+test("fails if the server's maxclients limit is too low", async () => {
   const { url, port } = await startRedis({ extraArgs: ["--maxclients", "20"] });
   const other = connectTcp(port, "127.0.0.1");
   onTestFinished(() => void other.destroy());
@@ -68,7 +68,7 @@ test("reports a server that has reached maxclients", async () => {
   expect(await failureReason(url)).toBe("the connection limit (maxclients) has been reached");
 });
 
-test("lists missing command and key permissions in ACL syntax", async () => {
+test("uses ACL syntax to list the missing permissions for commands and keys", async () => {
   const { port } = await startRedis({
     extraArgs: [
       ...user("mute", ...KEYS, "+@all", "-@scripting", "-xadd"),
@@ -88,7 +88,7 @@ test("lists missing command and key permissions in ACL syntax", async () => {
   );
 });
 
-test("rejects data that does not fit in maxmemory", async () => {
+test("fails if the run needs more memory than maxmemory allows", async () => {
   const { url } = await startRedis({ extraArgs: ["--maxmemory", "50mb"] });
   await checkRequirements(url, { run, bytes: 1e6 });
   expect(await failureReason(url, { bytes: 1e8 })).toMatch(

@@ -34,7 +34,11 @@ it("shows the waiting, live, stale and disconnected states", async () => {
     await page.click("#rings canvas");
     await waitForText("#status", "Waiting for the first robot…");
     live.onEvent({ kind: "started", robot: "a", atMs: monotonicNowMs() });
-    await waitForText("#status", "Live");
+    // Keep reporting, so that the status cannot become stale before the test reads it.
+    await eventually(async () => {
+      live.onEvent({ kind: "ticked", robot: "a", atMs: monotonicNowMs() });
+      return (await page.textContent("#status")) === "Live";
+    });
     await waitForText("#rings", "1 of 1 are up");
     await waitForText("#status", "No recent reports. This view may be stale.");
     expect(errors).toEqual([]);
@@ -85,7 +89,7 @@ it("keeps showing the latest events when the server trims its history or restart
     first.live.onEvent({ ...sent, count: MESSAGE_COUNT });
     const rings = (): Promise<string | null> => page.textContent("#rings");
     await eventually(async () => /before 2\d\d s was discarded$/.test((await rings())!));
-    expect(await rings()).toContain("1 of 1 are up");
+    await eventually(async () => (await rings())!.includes("1 of 1 are up"));
     await page.keyboard.press("Home");
     expect(await now()).toBeGreaterThan(249);
     await page.keyboard.press("End");
@@ -94,11 +98,11 @@ it("keeps showing the latest events when the server trims its history or restart
     await eventually(async () => (await page.textContent("#status"))!.startsWith("Disconnected"));
     const { server, live } = await start(Number(new URL(first.server.url).port));
     await eventually(async () => !(await page.textContent("#status"))!.startsWith("Disconnected"));
+    await eventually(async () => !(await rings())!.includes("discarded"));
     await eventually(async () => {
       const behind = "axis.getAttribute('aria-valuemax') - axis.getAttribute('aria-valuenow')";
       return (await page.evaluate<number>(behind)) < 1;
     });
-    expect(await rings()).not.toContain("discarded");
     expect(await page.evaluate("lowest")).toBeGreaterThan(249);
     live.end("over");
     await server.close();
@@ -108,7 +112,7 @@ it("keeps showing the latest events when the server trims its history or restart
   }
 });
 
-it("disconnects while the browser tab is hidden and shows an error if the server rejects the connection", async () => {
+it("disconnects while the tab is hidden, and shows an error if the server rejects a reconnect", async () => {
   const feed = new LiveFeed();
   const startedAtMs = monotonicNowMs();
   const live = new LiveRun({

@@ -6,7 +6,7 @@ import { watchMesh } from "../../../../coordinator/run/watch/watch_mesh.ts";
 import { Mesh } from "../../../../robots/mesh/mod.ts";
 import { eventually } from "../../../support/eventually.ts";
 
-it("receives events from every mesh member without being counted as a member itself", async () => {
+it("receives events from every mesh member without becoming a member", async () => {
   const a = await Mesh.open({ id: "a" });
   onTestFinished(() => a.close());
   const b = await Mesh.open({ id: "b", peers: [a.status().address] });

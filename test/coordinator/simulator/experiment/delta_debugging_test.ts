@@ -38,7 +38,7 @@ describe("minimize", () => {
     );
   });
 
-  test("returns a minimal failing subset: removing any one item makes it pass", () => {
+  test("returns a failing subset that stops failing if any one item is removed", () => {
     fc.assert(
       fc.property(fc.array(fc.nat(9), { maxLength: 20 }), (items) => {
         fc.pre(sum(items) > 0);
@@ -50,7 +50,7 @@ describe("minimize", () => {
     );
   });
 
-  test("finds the one failing item among 1,000 by testing fewer than 50 subsets", () => {
+  test("isolates one failing item out of 1,000 in under 50 tries", () => {
     let attempts = 0;
     const items = Array.from({ length: 1000 }, (_, i) => i);
     const left = minimizeSync(items, (some) => {

@@ -87,7 +87,7 @@ test.for(CASES)("formats the step %j", ([step, expected]) => {
   );
 });
 
-test("shows which robot received a message and which words it knows afterward", () => {
+test("shows which robot received a message and which words that robot now knows", () => {
   const step: SimulationStep = { kind: "received", ...MESSAGE, robot: 2, peer: 0, atMs: 1 };
   expect(narrate(step, PLAN)).toBe("     1.000 ms  r3 receives r1-1-7 from r1");
   const then: SimulationStep = { kind: "learned", robot: 2, knows: [0, 1], atMs: 1 };

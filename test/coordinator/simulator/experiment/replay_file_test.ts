@@ -47,7 +47,7 @@ function withField(path: string, value: unknown): string {
   return JSON.stringify(content);
 }
 
-test("reads back the same failing scenario that was written to a replay file", () => {
+test("round-trips a failing scenario through a replay file", () => {
   for (const scenario of SCENARIOS) {
     expect(parseReplay(textOf(scenario))).toMatchObject({
       ok: true,
@@ -70,7 +70,7 @@ test("writeReplay creates at most one missing parent directory", async () => {
   );
 });
 
-test("rejects version 1 replay files from both the sim and test commands", () => {
+test("rejects version 1 replay files written by 'hearsay sim' or 'hearsay test'", () => {
   const scenarioFields = { scenario: DEFAULT_SCENARIO, violation: VIOLATION, traceHash: TRACE };
   for (const fields of [scenarioFields, { plan: {}, script: {} }]) {
     expect(parseReplay(JSON.stringify({ version: 1, hearsay: "0.1.0", ...fields }))).toEqual({
@@ -98,7 +98,7 @@ test.for([
     [{ kind: "boom" }],
     /^scenario.plan.rules\[0\].kind must be one of loss, /,
   ],
-] as const)("rejects an invalid %s field with a one-line error", ([path, value, problem]) => {
+] as const)("returns a one-line error if the %s field is invalid", ([path, value, problem]) => {
   const parsed = parseReplay(withField(path, value));
   expect(parsed).toEqual({
     ok: false,

@@ -1,7 +1,4 @@
-/**
- * Tests that a scenario still fails for the same reason after it has been reduced to a minimal
- * case.
- */
+/** Tests that shrinking a scenario preserves the original failure. */
 import { describe, expect, test } from "vitest";
 
 import { shrink } from "../../../../coordinator/simulator/experiment/shrink.ts";
@@ -44,7 +41,7 @@ function outcomeOf(scenario: Scenario, overrides: Partial<SimulationOutcome>): S
 }
 
 describe("shrinking a safety violation", () => {
-  test("keeps the original violation even if shrinking triggers an additional one", () => {
+  test("reports the original violation even if the shrunk scenario also fails another checker", () => {
     const run = simulator((scenario) => {
       const checkers = scenario.robots > 3 ? ["a"] : scenario.robots > 2 ? ["b", "a"] : ["b"];
       return outcomeOf(scenario, { violations: violations(...checkers) });

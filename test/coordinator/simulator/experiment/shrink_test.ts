@@ -84,7 +84,7 @@ function shrinkBig(fails: Fails, options: Options = {}, from = BIG): ShrunkScena
 }
 
 describe("shrink", () => {
-  test("shrinks to the smallest possible scenario if every candidate reproduces the failure", () => {
+  test("shrinks to the minimal scenario if every candidate reproduces the failure", () => {
     const { scenario, attempts } = shrinkBig(failsWhen(() => true));
     expect(scenario).toEqual({
       ...DEFAULT_SCENARIO,
@@ -98,13 +98,13 @@ describe("shrink", () => {
     expect(attempts).toBeLessThan(30);
   });
 
-  test("returns the original scenario if no smaller candidate fails", () => {
+  test("returns the original scenario if no smaller one reproduces the failure", () => {
     const text = JSON.stringify(BIG);
     const { scenario } = shrinkBig(failsWhen((each) => JSON.stringify(each) === text));
     expect(scenario).toEqual(BIG);
   });
 
-  test("reduces robots, words, copies and fanout to the smallest failing values", () => {
+  test("reduces `robots`, `words`, `copies` and `fanout` to the smallest values that still fail", () => {
     const { scenario } = shrinkBig(
       failsWhen(
         ({ robots, words, copies, fanout }) => robots > 3 && words > 10 && copies > 1 && fanout > 1,
@@ -130,7 +130,7 @@ describe("shrink", () => {
     ]);
   });
 
-  test("narrows a fault rule's time window to the interval that triggers the failure", () => {
+  test("shrinks a fault rule's time window", () => {
     const { scenario } = shrinkBig(
       failsWhen(({ plan: { rules }, faultsMs }) =>
         rules.some(
@@ -179,13 +179,13 @@ describe("shrink", () => {
 });
 
 describe("run truncation", () => {
-  test("shortens the scenario so that it ends just after the invariant is violated", () => {
+  test("truncates the scenario just after the invariant violation", () => {
     const fails = failsWhen(({ faultsMs }) => faultsMs >= 445);
     const { scenario } = shrinkBig(fails, { mayEndEarly: true });
     expect(scenario).toMatchObject({ faultsMs: 446, convergenceRoundsMax: 0 });
   });
 
-  test("keeps the run long enough to reach a violation that occurs after the fault phase", () => {
+  test("preserves a violation that occurs after the fault phase", () => {
     const { scenario } = shrinkBig(failsLate, { mayEndEarly: true });
     expect(scenario).toMatchObject({ faultsMs: 1000, convergenceRoundsMax: 5 });
   });
@@ -209,7 +209,7 @@ test("returns only scenarios that still reproduce the failure", () => {
   expect(shrink(BIG, () => undefined)).toBeUndefined();
 });
 
-test("tries a deterministic, bounded sequence of distinct scenarios", () => {
+test("shrinks deterministically and never tries the same scenario twice", () => {
   const seen: string[] = [];
   const fails: Fails = (scenario) => {
     seen.push(JSON.stringify(scenario));
@@ -224,7 +224,7 @@ test("tries a deterministic, bounded sequence of distinct scenarios", () => {
   expect(shrinkBig(fails, { attemptsMax: 10 }).attempts).toBe(10);
 });
 
-test("calls onSmaller after each shrink step and returns the smallest scenario so far if stopped early", () => {
+test("reports each reduction and, if stopped early, returns the smallest scenario found", () => {
   const reductions: ShrunkScenario[] = [];
   const result = shrinkBig(
     failsWhen(() => true),

@@ -24,7 +24,7 @@ function fakeSweep(
   return sweep({ simulator: FAKE_SIMULATOR, ...options });
 }
 
-test("gives the same results as a sequential loop, with either one or four threads", async () => {
+test("a sweep on one or four threads gives the same results as a sequential loop", async () => {
   const seeds = { first: 3, last: 903 };
   const failing = [700, 5, 904];
   const one = await fakeSweep({ series: series({ failing }), seeds, jobs: 1 });
@@ -42,7 +42,7 @@ test("gives the same results as a sequential loop, with either one or four threa
   expect(four).not.toHaveProperty("died");
 });
 
-test("swarm mode picks random faults for each seed and leaves the settings listed in `fixed` unchanged", async () => {
+test("swarm mode randomizes faults per seed but preserves fixed settings", async () => {
   const seeds = { first: 1, last: 30 };
   const fixed = ["exchange"] as const;
   const { base } = series();
@@ -94,7 +94,7 @@ test("reports monotonically increasing progress", async () => {
   expect(progress.at(-1)).toBe(40);
 });
 
-test("returns partial results and the next seed to run when aborted", async () => {
+test("an aborted sweep returns partial results and the seed to resume from", async () => {
   const abort = new AbortController();
   const seeds = { first: 10, last: 100_000 };
   const result = await fakeSweep({

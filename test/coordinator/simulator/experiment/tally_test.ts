@@ -41,7 +41,7 @@ test("a tally of a single run has the same trace hash as that run", () => {
 });
 
 describe("Tally.merge", () => {
-  test("merging partial tallies gives the same totals as counting all runs in one tally", () => {
+  test("merged partial tallies match a single tally of all runs", () => {
     const combined = tallyOf(SEEDS, PLAN);
     const parts = new Tally();
     for (const [from, to] of [
@@ -57,7 +57,7 @@ describe("Tally.merge", () => {
     expect(parts.rounds).toEqual(combined.rounds);
   });
 
-  test("produces a hash that covers every run's seed and trace, regardless of the order of the runs", () => {
+  test("computes an order-independent hash of all seeds and traces", () => {
     const hash = tallyOf([1, 2, 3]).traceHash;
     expect(hash).toMatch(/^[0-9a-f]{16}$/);
     expect(tallyOf([3, 1, 2]).traceHash).toBe(hash);

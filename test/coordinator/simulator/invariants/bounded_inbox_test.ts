@@ -7,7 +7,7 @@ import { expect, test } from "vitest";
 import { BoundedInbox } from "../../../../coordinator/simulator/invariants/bounded_inbox.ts";
 import { violationMessages, truth } from "./fixtures.ts";
 
-test("accepts a full inbox and reports one that exceeds its capacity", () => {
+test("passes when an inbox is exactly at capacity and fails when it is over capacity", () => {
   const checker = new BoundedInbox(truth({ inboxMax: 4 }));
   checker.queued(1, 1, 5);
   checker.queued(1, 4, 6);

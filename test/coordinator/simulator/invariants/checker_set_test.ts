@@ -98,7 +98,7 @@ test("returns at most VIOLATIONS_MAX violations", () => {
 });
 
 test.each([0, 1, 2])(
-  "sets the failed property when the checker at index %i reports a violation",
+  "sets `failed` to true when the checker at index %i reports a violation",
   (index) => {
     const stubs = [stubChecker(), stubChecker(), stubChecker()];
     const checkers = new CheckerSet(stubs);

@@ -34,9 +34,8 @@ function createLayout(count: number, of: number[][]) {
 }
 
 /**
- * Initial distributions of the secret's words among the robots. Known words are tracked in bitsets,
- * so the cases cover one 32-bit block, several blocks, and robots that differ only in the last
- * block.
+ * Initial word assignments to test. Words are tracked in bitsets, so the cases cover one 32-bit
+ * block, several blocks, and a difference in the last block only.
  */
 const LAYOUTS = [
   createLayout(12, shares(12)),

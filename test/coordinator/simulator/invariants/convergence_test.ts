@@ -19,7 +19,7 @@ function setup() {
   return { checker, robots };
 }
 
-test("passes if every robot is running, knows every word and is done, even if the robots are listed out of order", () => {
+test("passes when all robots have converged, regardless of their order", () => {
   const { checker, robots } = setup();
   checker.ended(robots.toReversed(), 9);
   expect(violationMessages(checker)).toEqual([]);
@@ -41,7 +41,7 @@ test("lists each robot that failed to converge, with the reason", () => {
   ]);
 });
 
-test("attributes the violation to a specific robot if all other robots have converged", () => {
+test("names the lagging robot if all others have converged", () => {
   const { checker, robots } = setup();
   robots[1]!.resetTo(1);
   checker.ended(robots, 9);

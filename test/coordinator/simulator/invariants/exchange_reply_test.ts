@@ -201,7 +201,7 @@ describe("ExchangeModel replies", () => {
     [59, 2],
     [60, 3],
   ])(
-    "when updates are limited to %i bytes, expects an update to contain %i word(s)",
+    "with a limit of %i bytes, an update must contain exactly %i word(s)",
     (updateBytesMax, words) => {
       for (const count of [1, 2, 3]) {
         const { checker, first } = setup({ updateBytesMax }, [1, 2, 3]);
@@ -219,7 +219,7 @@ describe("ExchangeModel replies", () => {
     },
   );
 
-  test("accepts a reply that includes a word the robot learned from the request", () => {
+  test("accepts a reply containing a word learned from the request", () => {
     const { checker, first } = setup();
     const request = messageFrom(1, { ...pushPull, summary: setOf([1]), update: entriesOf(4) });
     checker.receiving(first, request, 5);
@@ -230,7 +230,7 @@ describe("ExchangeModel replies", () => {
   });
 });
 
-test("reports a violation instead of looping forever if a buggy bitset keeps returning the same index", () => {
+test("reports a violation instead of hanging when bitset iteration gets stuck", () => {
   const { checker, first } = setup();
   first.known = new (class extends Bitset {
     override nextBeyond(): number {

@@ -53,7 +53,7 @@ describe("ExchangeModel ticks", () => {
     },
   );
 
-  test("expects the number of messages per tick to equal the fanout, capped at the number of peers", () => {
+  test("expects min(fanout, peer count) messages per tick", () => {
     expect(violationMessages(ticks({ fanout: 2 }, [1, OPENING], [2, OPENING]))).toEqual([]);
     expect(violationMessages(ticks({ fanout: 9 }, [1, OPENING], [2, OPENING]))).toEqual([]);
     expect(violationMessages(ticks({ fanout: 1, robots: 1 }))).toEqual([]);
@@ -136,7 +136,7 @@ describe("ExchangeModel ticks", () => {
   });
 });
 
-describe("ExchangeModel when a robot sends a message outside a tick or message handler", () => {
+describe("ExchangeModel: messages sent outside a tick or message handler", () => {
   const line = "r1 sent a message outside a tick or message handler";
 
   test.each<[string, (checker: ExchangeModel, robot: FakeRobot) => void]>([
@@ -171,7 +171,7 @@ describe("ExchangeModel when a robot sends a message outside a tick or message h
     expect(violationMessages(checker)).toEqual([line]);
   });
 
-  test("reports a message sent during another robot's tick", () => {
+  test("reports a violation if one robot sends a message during another robot's tick", () => {
     const { checker, robots, first } = setup();
     checker.ticking(robots[1]!);
     checker.sent(first, 2, messageFrom(0, OPENING), 5);

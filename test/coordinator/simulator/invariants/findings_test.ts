@@ -20,7 +20,7 @@ function bytes(...of: number[]): Uint8Array {
   return new Uint8Array(of);
 }
 
-test("Findings adds the first violation to its existing array and ignores later ones", () => {
+test("Findings records only the first violation", () => {
   const findings = new Findings("mine");
   const list = findings.violations;
   findings.report(3, 1, "first");
@@ -39,7 +39,7 @@ test("indexesOf returns all set bits, including the first and last", () => {
   expect(indexesOf(setOf([]))).toEqual([]);
 });
 
-test("sameBytes is true only for equal length and content", () => {
+test("sameBytes() returns true only if both arrays have the same length and contents", () => {
   expect(sameBytes(bytes(1, 2), bytes(1, 2))).toBe(true);
   expect(sameBytes(bytes(), bytes())).toBe(true);
   for (const other of [bytes(1), bytes(1, 2, 3), bytes(9, 2), bytes(1, 9), bytes(), undefined]) {

@@ -96,7 +96,7 @@ test("reports a robot that stores a forged word", () => {
   ]);
 });
 
-test("reports a robot that fails to panic when it receives a conflicting value for a word", () => {
+test("reports a robot that receives a conflicting word but does not panic", () => {
   const { checker, robot } = setup(1);
   deliverUpdate(checker, robot, [{ index: 1, value: FORGED }], () => {});
   expect(violationMessages(checker)).toEqual([
@@ -115,7 +115,7 @@ test.each([
   expect(violationMessages(checker)).toEqual(["r2 panicked without receiving a conflicting word"]);
 });
 
-test("reports a panic as a violation if the only conflicting update arrived before the robot restarted", () => {
+test("reports a panic as a violation if the only conflict occurred before a restart", () => {
   const { checker, robot } = setup(1);
   checker.receiving(robot, messageFrom(0, { update: [{ index: 1, value: FORGED }] }));
   checker.generationEnded(robot, true, 3);
@@ -138,13 +138,13 @@ test("reports a violation if a robot receives a word but does not store it", () 
   expect(violationMessages(checker)).toEqual(["r2 has an invalid word 3: received but not stored"]);
 });
 
-test("reports a word count mismatch if a robot gains a word that was not in the update", () => {
+test("reports a count mismatch when a robot gains an unexpected word", () => {
   const { checker, robot } = setup(1);
   deliverUpdate(checker, robot, entriesOf(3), () => robot.learn(3, 4));
   expect(violationMessages(checker)).toEqual(["r2 reports a word count of 3, but knows 2"]);
 });
 
-test("detects at the end of the run that a stored word was modified", () => {
+test("detects a modified word in the end-of-run check", () => {
   const { checker, robot } = setup(1, 2);
   robot.setBytes(2, FORGED);
   checker.ended([robot], 9);
@@ -153,7 +153,7 @@ test("detects at the end of the run that a stored word was modified", () => {
   ]);
 });
 
-test("detects at the end of the run that a stored word is not marked as known", () => {
+test("the final check reports a word that is stored but not marked as known", () => {
   const { checker, robot } = setup(1, 2);
   robot.setBytes(6, wordAt(6));
   checker.ended([robot], 9);
@@ -170,7 +170,7 @@ test("skips crashed robots in the final check", () => {
   expect(violationMessages(checker)).toEqual([]);
 });
 
-test("detects a robot that miscounts its known words at startup", () => {
+test("detects a robot that starts with an incorrect word count", () => {
   const checker = new Immutable(truth());
   const robot = new FakeRobot(1);
   robot.known = new (class extends Bitset {
@@ -183,7 +183,7 @@ test("detects a robot that miscounts its known words at startup", () => {
   expect(violationMessages(checker)).toEqual(["r2 reports a word count of 5, but knows 2"]);
 });
 
-test("reports an incorrect word count at the end of the run", () => {
+test("detects an incorrect word count at the end of the run", () => {
   const { checker, robot } = setup(1, 2);
   robot.known = new (class extends Bitset {
     override get count(): number {

@@ -19,7 +19,7 @@ function setup() {
   return { checker, a, b, sends, receives };
 }
 
-test("accepts increasing Lamport timestamps and allows them to reset when a robot restarts", () => {
+test("accepts increasing Lamport timestamps and allows a reset when a robot restarts", () => {
   const { checker, a, b, sends, receives } = setup();
   sends(a, 1);
   sends(a, 3);

@@ -63,20 +63,17 @@ test.each<[string, Partial<SecretMessage>, number, string]>([
   expect(checker.violations).toEqual([{ checker: "message_ids", atMs: 4, robot: 1, what }]);
 });
 
-test("reports a first message whose sequence number is not 1", () => {
+test("reports a violation if a robot's first sequence number is not 1", () => {
   const { checker, sends } = setup();
   sends({ seq: 2 });
   expect(violationMessages(checker)).toHaveLength(1);
 });
 
-test.each([3, 2])(
-  "reports a generation number that goes from 3 to %i on restart instead of increasing",
-  (generation) => {
-    const { checker, robot } = setup();
-    robot.generation = generation;
-    checker.generationStarted(robot, 9);
-    expect(violationMessages(checker)).toEqual([
-      `r2 must increase its generation on restart, but it went from 3 to ${generation}`,
-    ]);
-  },
-);
+test.each([3, 2])("reports a restart from generation 3 to generation %i", (generation) => {
+  const { checker, robot } = setup();
+  robot.generation = generation;
+  checker.generationStarted(robot, 9);
+  expect(violationMessages(checker)).toEqual([
+    `r2 must increase its generation on restart, but it went from 3 to ${generation}`,
+  ]);
+});

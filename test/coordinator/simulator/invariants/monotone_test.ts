@@ -38,7 +38,7 @@ const HOOKS: Record<string, (checker: Monotone, robot: FakeRobot) => void> = {
   ended: (checker, robot) => checker.ended([robot], 7),
 };
 
-test("reports no violation when a robot knows only its initial words and the words it has received", () => {
+test("accepts a robot that knows only its initial and received words", () => {
   const { checker, robot } = setup(1, 2);
   deliverWords(checker, robot, [0, 2, 7]);
   deliverWords(checker, robot, [0, 2]);
@@ -88,7 +88,7 @@ describe.each(Object.entries(HOOKS))("%s hook", (_name, callHook) => {
   });
 });
 
-test("reports a robot that gains a word that was not in the update it received", () => {
+test("reports a robot that learns a word it never received", () => {
   const { checker, robot } = setup(1);
   const message = messageFrom(1, { update: entriesOf(2, 4) });
   checker.receiving(robot, message, 0);
@@ -97,7 +97,7 @@ test("reports a robot that gains a word that was not in the update it received",
   expect(violationMessages(checker)).toEqual(["r1 gained word 3 without receiving it"]);
 });
 
-test("reports a partially merged update", () => {
+test("reports a violation if a robot merges only part of an update", () => {
   const { checker, robot } = setup(1);
   const message = messageFrom(1, { update: entriesOf(2, 4) });
   checker.receiving(robot, message, 0);
@@ -125,7 +125,7 @@ test("reports a robot that gains a word after its message handler has returned",
   expect(violationMessages(checker)).toHaveLength(1);
 });
 
-test("reports a robot that learns a word from a message that makes it panic", () => {
+test("reports a violation if a robot panics on a message but still merges a word from it", () => {
   const { checker, robot } = setup(1);
   checker.receiving(robot, messageFrom(1, { update: entriesOf(2, 3) }), 0);
   robot.learn(2);
@@ -147,7 +147,7 @@ test.each([[[1, 2, 3]], [[1]], [[1, 3]], [[]]])(
   },
 );
 
-test("reports a violation if a robot whose share was wiped still knows part of it after restarting", () => {
+test("reports a robot that restarts with words from its deleted share", () => {
   const { checker, robot } = setup(1, 2);
   checker.generationEnded(robot, false, 5);
   checker.forgot(0);
@@ -158,14 +158,14 @@ test("reports a violation if a robot whose share was wiped still knows part of i
   ]);
 });
 
-test("reports a robot that starts with words even though its share of the secret was deleted", () => {
+test("reports a robot that starts with words from its share after the share was deleted", () => {
   const checker = new Monotone(truth());
   checker.forgot(0);
   checker.generationStarted(new FakeRobot(0, [1]), 9);
   expect(violationMessages(checker)).toHaveLength(1);
 });
 
-test("reports an incorrect word count", () => {
+test("reports a violation if a robot's word count is wrong", () => {
   const { checker, robot } = setup(1, 2);
   robot.known = new (class extends Bitset {
     override get count(): number {
@@ -203,7 +203,7 @@ test("reports violations that involve the word at index 0", () => {
   }
 });
 
-test("reports a violation if a restarted robot applies an update that was delivered before its crash", () => {
+test("fails if a restarted robot applies an update that it received before crashing", () => {
   const { checker, robot } = setup(1);
   checker.receiving(robot, messageFrom(1, { update: entriesOf(5) }), 0);
   checker.generationEnded(robot, false, 1);

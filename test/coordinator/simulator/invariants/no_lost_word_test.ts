@@ -25,7 +25,7 @@ test("passes as long as every word is persisted or known to a running robot", ()
   const { checker, robots } = setup([0, 1, 2], [3, 4, 5], [6, 7, 0]);
   for (const robot of robots) checker.generationEnded(robot, false, 1);
   for (const robot of robots) checker.generationStarted(robot, 2);
-  // The words that are about to be deleted survive in another robot's memory.
+  // Give another robot an in-memory copy of the words before deleting them.
   deliverWords(checker, robots[1]!, [1, 2]);
   checker.forgot(0, 3);
   checker.generationEnded(robots[0]!, false, 4);
@@ -86,7 +86,7 @@ test("counts a word received twice as one copy", () => {
   ]);
 });
 
-test("does not count a word as a surviving copy if it was received but not merged", () => {
+test("a robot does not count as holding a received word until the word is merged", () => {
   const { checker, robots } = setup([0, 1, 2], [3, 4, 5], [6, 7, 0]);
   checker.received(robots[1]!, messageFrom(0, { update: entriesOf(0, 1, 2) }));
   checker.forgot(0, 3);
@@ -94,12 +94,12 @@ test("does not count a word as a surviving copy if it was received but not merge
   expect(violationMessages(checker)).toHaveLength(1);
 });
 
-test("reports a word of the secret that no robot has after startup", () => {
+test("fails if a word is held by no robot once all robots have started", () => {
   const { checker } = setup([0, 1, 2], [3, 4, 5], [7]);
   expect(violationMessages(checker)).toEqual(["no robot has word 6 after all robots have started"]);
 });
 
-test("delays reporting a lost word until every robot has started or had its share of the secret deleted", () => {
+test("does not report a word as lost until all robots have started", () => {
   const { checker, robots } = setup([0, 1, 2], [3, 4, 5]);
   checker.forgot(1, 1);
   checker.generationEnded(robots[1]!, false, 2);

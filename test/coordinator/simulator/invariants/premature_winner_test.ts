@@ -28,7 +28,7 @@ function setup(...knows: number[]) {
   return { checker, robot, tick };
 }
 
-test("accepts a robot that waits for the quiet period, reports done once and then claims the winner key", () => {
+test("accepts a robot that claims the winner key after the quiet period", () => {
   const { checker, robot, tick } = setup(1, 2);
   tick(1090);
   robot.clockMs = 1095;
@@ -49,7 +49,7 @@ test("accepts a robot that waits for the quiet period, reports done once and the
   expect(violationMessages(checker)).toEqual([]);
 });
 
-test("restarts the quiet period if the clock jumps back to before the period began", () => {
+test("restarts the quiet period after a large backward clock jump", () => {
   const { checker, tick } = setup(...ALL);
   tick(1050);
   tick(400);
@@ -58,7 +58,7 @@ test("restarts the quiet period if the clock jumps back to before the period beg
   expect(violationMessages(checker)).toEqual([]);
 });
 
-test("fails if a robot reports done too soon after a backward clock jump", () => {
+test("after a backward clock jump, fails if a robot reports completion before a full quiet period has passed", () => {
   const { checker, tick } = setup(...ALL);
   tick(400);
   tick(499, true);
@@ -67,7 +67,7 @@ test("fails if a robot reports done too soon after a backward clock jump", () =>
   ]);
 });
 
-test("fails if a robot reports done while missing words", () => {
+test("fails if a robot reports completion before it has all the words", () => {
   const { checker, tick } = setup(1, 2, 3);
   tick(5000, true);
   expect(checker.violations).toEqual([
@@ -81,7 +81,7 @@ test("fails if a robot reports done while missing words", () => {
 });
 
 test.each([
-  ["its last new word", [1, 2], 1149],
+  ["learning a new word", [1, 2], 1149],
   ["startup", ALL, 1099],
 ])("fails if a robot reports done too soon after %s", (_name, knows, clockMs) => {
   const { checker, robot, tick } = setup(...knows);
@@ -93,7 +93,7 @@ test.each([
   ]);
 });
 
-test("fails if a robot with the whole secret does not report done after the quiet period", () => {
+test("fails if a converged robot does not report done after the quiet period", () => {
   const { checker, tick } = setup(...ALL);
   tick(1099);
   tick(1100);
@@ -109,7 +109,7 @@ test("fails if a robot reports done twice without restarting", () => {
   expect(violationMessages(checker)).toEqual(["r1 reported done twice without restarting"]);
 });
 
-test("fails if a robot claims the winner key without having reported 'done' since its last restart", () => {
+test("fails if a restarted robot claims the winner key before reporting 'done'", () => {
   const { checker, robot, tick } = setup(...ALL);
   tick(1100, true);
   checker.generationStarted(robot);

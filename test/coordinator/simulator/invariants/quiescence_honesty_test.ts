@@ -29,7 +29,7 @@ test("counts a 'done' report as early if another robot is still missing a word",
   expect(checker).toMatchObject({ doneCount: 3, earlyCount: 2, violations: [] });
 });
 
-test("a 'done' report is not premature if every robot already knows the whole secret", () => {
+test("a 'done' report is not premature once all robots have converged", () => {
   const { checker, robots } = setup([0, 1], [2, 3, 4], [5, 6, 7]);
   for (const robot of robots) deliverWords(checker, robot, ALL);
   checker.done(robots[1]!, 1);
@@ -52,8 +52,7 @@ test("counts a 'done' report as early if a crashed or unstarted robot lacks part
   checker.generationEnded(b);
   checker.done(a, 3);
   expect(checker.earlyCount).toBe(2);
-  // Robot c starts with the entire secret, so it is not considered to be missing words even while
-  // it is down.
+  // Robot c starts with the entire secret, so it counts as complete even while it is down.
   checker.generationEnded(c);
   checker.generationStarted(b);
   checker.done(a, 4);

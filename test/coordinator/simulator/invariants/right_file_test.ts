@@ -18,7 +18,7 @@ function checkFile(text: string) {
   return checker;
 }
 
-test("accepts a file that equals the secret", () => {
+test("accepts a file whose contents match the secret", () => {
   expect(violationMessages(checkFile(SECRET))).toEqual([]);
 });
 
@@ -28,18 +28,21 @@ test.each([
   [`${SECRET}!`, "the file has 49 bytes instead of 48"],
   [SECRET.replace("word3", "woRd3"), "byte 20 of the file, in word 3, is wrong"],
   [SECRET.replace("word5 word6", "word6 word5"), "byte 34 of the file, in word 5, is wrong"],
-])("reports how an output file containing %j differs from the secret", (text, difference) => {
-  expect(checkFile(text).violations).toEqual([
-    {
-      checker: "right_file",
-      atMs: 6,
-      robot: 2,
-      what: `r3 wrote a file that differs from the secret: ${difference}`,
-    },
-  ]);
-});
+])(
+  "describes the mismatch with the secret when the output file contains %j",
+  (text, difference) => {
+    expect(checkFile(text).violations).toEqual([
+      {
+        checker: "right_file",
+        atMs: 6,
+        robot: 2,
+        what: `r3 wrote a file that differs from the secret: ${difference}`,
+      },
+    ]);
+  },
+);
 
-test("fails if a robot writes the output file without having reported 'done' since its last restart", () => {
+test("fails if a robot writes the output file before reporting 'done' in its current generation", () => {
   const checker = checkFile(SECRET);
   checker.generationStarted(new FakeRobot(2));
   checker.wrote(new FakeRobot(2), new TextEncoder().encode(SECRET), 8);

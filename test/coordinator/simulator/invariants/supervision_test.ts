@@ -41,7 +41,7 @@ test("passes if a robot's state is unchanged after it rejects a message", () => 
   expect(violationMessages(checker)).toEqual([]);
 });
 
-test("reports a robot whose state changes when it rejects a message", () => {
+test("reports a violation if a rejected message changes the robot's state", () => {
   const { checker, first } = setup();
   first.learn(6);
   checker.refused(first, 7);
@@ -65,7 +65,7 @@ test("reports a robot that restarts too late", () => {
   ]);
 });
 
-test("measures downtime from the time of the crash if a robot crashes after the fault phase", () => {
+test("gives a robot the full restart timeout if it crashes after faults end", () => {
   const { checker, first } = setup();
   checker.healed(500);
   checker.generationEnded(first, true, 700);

@@ -1,12 +1,12 @@
 /**
- * Tests that docs/playground.html works from disk in a real browser and shows the same run as the
- * `hearsay sim` command it displays.
+ * Tests docs/playground.html by opening the file in a real browser. The page's run must match the
+ * run from the `hearsay sim` command that it displays.
  */
 import { execFile } from "node:child_process";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { promisify } from "node:util";
-import type { Browser } from "playwright-core";
+import type { Browser, Page } from "playwright-core";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 
 import { openWatched, startChromium, type WatchedPage } from "../../../../tools/chromium.ts";
@@ -34,7 +34,14 @@ async function open(settings: string): Promise<WatchedPage> {
   return watched;
 }
 
-/** Runs a command copied from the page in a shell. */
+/** Pauses and rewinds playback, regardless of how far it has advanced. */
+async function pauseAtStart(page: Page): Promise<void> {
+  // If playback has already ended, the first click restarts it.
+  await page.evaluate('play.click(); if (play.dataset.playing === "true") play.click()');
+  await page.keyboard.press("Home");
+}
+
+/** Uses a shell to run a command copied from the page. */
 async function runInShell(command: string): Promise<SimReport> {
   const line = command.replace(/^npx hearsay/, '"$NODE" bin/hearsay.mjs');
   const env = { ...process.env, NODE: process.execPath };
@@ -63,19 +70,17 @@ describe("playground", () => {
 
   it("shows the word spreading from one robot to all ten", async () => {
     const { page, errors } = await open("robots=10&lesson=1");
-    await page.click("#play");
-    await page.keyboard.press("Home");
+    await pauseAtStart(page);
     await eventually(async () => (await page.textContent("#rings")) === "1 of 10 know the word");
     await page.keyboard.press("End");
     await eventually(async () => (await page.textContent("#rings")) === "10 of 10 know the word");
     expect(errors).toEqual([]);
   });
 
-  it("shows a message's content when it is clicked", async () => {
+  it("clicking a message shows its content", async () => {
     // Robots are drawn in a circle, so with two robots every message passes through the center.
     const { page, errors } = await open("robots=2&delayMs=100");
-    await page.click("#play");
-    await page.keyboard.press("Home");
+    await pauseAtStart(page);
     await page.keyboard.press("PageDown");
     await eventually(async () => {
       await page.keyboard.press("ArrowRight");
@@ -89,7 +94,7 @@ describe("playground", () => {
 
   it("lets the user start, heal and undo a partition at the current playback position", async () => {
     const { page } = await open("robots=20&delayMs=20");
-    await page.click("#play");
+    await pauseAtStart(page);
     await page.keyboard.press("PageDown");
     const before = await page.textContent("#trace");
     await page.click("#cut");
@@ -105,7 +110,8 @@ describe("playground", () => {
 
   it("leaves a paused run unchanged if a partition is started and immediately healed", async () => {
     const { page } = await open("robots=20");
-    await page.click("#play");
+    await pauseAtStart(page);
+    await page.keyboard.press("PageDown");
     const pausedAt = await page.textContent("#seconds");
     const before = await page.textContent("#trace");
     await page.click("#cut");
@@ -131,10 +137,9 @@ describe("playground", () => {
     expect(errors).toEqual([]);
   });
 
-  it("shows robot details from the focused panel in a side-by-side comparison", async () => {
+  it("in a side-by-side comparison, the robot details describe the focused panel", async () => {
     const { page, errors } = await open("seed=2&exchange=all");
-    await page.click("#play");
-    await page.keyboard.press("Home");
+    await pauseAtStart(page);
     for (let round = 0; round < 3; round++) await page.keyboard.press("PageDown");
     const descriptions: (string | null)[] = [];
     for (const ring of [1, 3]) {
@@ -150,7 +155,7 @@ describe("playground", () => {
     expect(errors).toEqual([]);
   });
 
-  it("shows a busy status for a large run and cancels the run when the URL changes", async () => {
+  it("shows 'Simulating…' during a large run and cancels the run when the URL changes", async () => {
     const { page, errors } = await openWatched(browser);
     await page.goto(`${PAGE}#robots=1000&words=100&finding=all&loss=50`);
     await eventually(async () => (await page.textContent("#status")) === "Simulating…");

@@ -19,7 +19,7 @@ import { parsePlan } from "../../../../robots/faults/plan_schema.ts";
 
 describe("URL fragment", () => {
   it.each(LESSON.map(({ title, settings }) => [title, settings] as const))(
-    "preserves the settings of lesson step %s when they are encoded and parsed again",
+    "round-trips the settings of lesson step %s",
     (_, step) => {
       const settings = { ...DEFAULT_SETTINGS, ...step };
       expect(parseFragment(toFragment(settings))).toEqual(settings);
@@ -69,7 +69,7 @@ describe("manual fault", () => {
     expect(activeFault(settings, "kill", 2, 60)).toBe(faults[1]);
   });
 
-  it("the scenario's fault phase lasts until every manually injected fault has ended", () => {
+  it("extends the fault phase to cover manually injected faults", () => {
     for (const variant of variantsOf({ ...settings, exchange: "all" })) {
       expect(scenarioOf(settings, variant).faultsMs).toBeGreaterThan(2050);
     }

@@ -30,7 +30,7 @@ const FORBIDDEN: readonly (readonly [name: string, use: () => unknown])[] = [
   ["randomInt", () => randomInt(5)],
 ];
 
-/** Returns the message of the error that `use` throws, if any. */
+/** Calls `use` and returns the error message if it throws. */
 async function errorOf(use: () => unknown): Promise<string | undefined> {
   try {
     await use();
@@ -56,14 +56,14 @@ describe("inside a deterministic run", () => {
     },
   );
 
-  it("Math.random() inside runDeterministically() throws an error that names the caller's suggested replacement", () => {
+  it("Math.random() throws inside runDeterministically() and suggests a replacement", () => {
     expect(() => runDeterministically("the seeded generator", () => Math.random())).toThrow(
       /^Math\.random .*: use the seeded generator$/,
     );
     expect(Math.random()).toBeLessThan(1);
   });
 
-  it("constructing a Date from a timestamp still works", async () => {
+  it("new Date(timestamp) is allowed during a deterministic run", async () => {
     const made = await runDeterministicallyAsync(
       async () => new Date(Date.parse("2020-01-01") + 1),
     );
@@ -89,7 +89,7 @@ describe("outside a deterministic run", () => {
     expect(await collectErrors()).toEqual([]);
   });
 
-  it("other code can use nondeterministic APIs during and after overlapping deterministic runs", async () => {
+  it("other code can use nondeterministic APIs when deterministic runs overlap", async () => {
     const first = Promise.withResolvers<void>();
     const second = Promise.withResolvers<void>();
     const runs = [
@@ -104,7 +104,7 @@ describe("outside a deterministic run", () => {
     expect(await collectErrors()).toEqual([]);
   });
 
-  it("allows nondeterministic APIs in callbacks that fire after the simulated run has ended", async () => {
+  it("allows nondeterministic APIs in callbacks after the simulation ends", async () => {
     const over = Promise.withResolvers<void>();
     const { late } = await runDeterministicallyAsync(async () => ({
       late: over.promise.then(collectErrors),

@@ -10,7 +10,7 @@ function latenciesMs(run: Recording): number[] {
 }
 
 describe("Medium", () => {
-  test("delays each message by the base latency plus no more than the configured jitter", () => {
+  test("delays each message by the base latency plus bounded jitter", () => {
     const times = latenciesMs(runScenario([], { robots: 8, latencyMs: 3, latencyJitterMs: 20 }));
     expect(times.length).toBeGreaterThan(30);
     expect(Math.min(...times)).toBeGreaterThanOrEqual(3);
@@ -96,7 +96,7 @@ describe("inbox", () => {
     expect(run.outcome.violations).toEqual([]);
   });
 
-  test("delivers messages sent to a crashed robot after it restarts", () => {
+  test("messages sent while a robot is down are delivered once it restarts", () => {
     const run = runScenario([{ kind: "crash", everyMs: 500, downMs: 300, robots: ["r1"] }], {
       robots: 6,
     });

@@ -13,7 +13,7 @@ function runChecked(rules: readonly Rule[], overrides: Partial<Scenario> = {}): 
 }
 
 describe("crash faults", () => {
-  test("a crashed robot restarts after downMs with only its initial words", () => {
+  test("a crashed robot restarts after downMs and keeps only its initial share", () => {
     const run = runChecked([{ kind: "crash", everyMs: 400, downMs: 150, robots: ["r2"] }]);
     const crashes = stepsOf(run, "generation-ended");
     expect(crashes.length).toBeGreaterThan(0);
@@ -42,7 +42,7 @@ describe("crash faults", () => {
     expect(stepsOf(run, "generation-ended").length).toBeGreaterThan(1);
   });
 
-  test("the crash-amnesia fault deletes a robot's share of the secret only if other copies exist", () => {
+  test("'crash-amnesia' deletes a robot's share only if other copies exist", () => {
     const rule: Rule = { kind: "crash-amnesia", everyMs: 400, downMs: 50, robots: ["r1"] };
     const run = runChecked([rule]);
     const [forgot] = stepsOf(run, "forgot-share");
@@ -63,7 +63,7 @@ describe("crash faults", () => {
     expect(new Set(crashes.map(({ atMs }) => atMs)).size).toBe(crashes.length / 3);
   });
 
-  test("the crash-loop fault crashes a robot again after each restart, for the configured number of times", () => {
+  test("the crash-loop fault crashes a robot the configured number of times", () => {
     const run = runChecked([{ kind: "crash-loop", times: 3, downMs: 50, robots: ["r3"] }]);
     const crashes = stepsOf(run, "generation-ended");
     expect(crashes.map(({ robot }) => robot)).toEqual([2, 2, 2, 2]);
@@ -108,7 +108,7 @@ test("the late-start fault delays a robot's first start", () => {
   expect(starts[2]!.atMs).toBeLessThanOrEqual(300);
 });
 
-test("crashed robots restart immediately when faults end", () => {
+test("crashed robots restart as soon as the fault phase ends", () => {
   const run = runChecked([{ kind: "crash", everyMs: 400, downMs: 60_000 }]);
   const crashes = stepsOf(run, "generation-ended").length;
   expect(crashes).toBeGreaterThan(0);

@@ -49,7 +49,7 @@ describe("reconciliation strategies", () => {
 });
 
 describe("swarm scenarios", () => {
-  test("the outcome is the same whether robots share one state object or each have their own", () => {
+  test("shared and per-robot state objects produce the same outcome", () => {
     for (let seed = 1; seed <= SEEDS; seed++) {
       const base = { ...DEFAULT_SCENARIO, robots: 2 + (seed % 11), words: 1 + ((seed * 7) % 100) };
       const scenario = swarmScenario(base, String(seed));
@@ -94,7 +94,7 @@ describe("swarm scenarios", () => {
 });
 
 describe("run termination", () => {
-  test("stops as soon as all robots are done and the file is written", () => {
+  test("stops as soon as all robots are done and the secret file is written", () => {
     const { steps, outcome } = runScenario([]);
     expect(outcome.violations).toEqual([]);
     expect(stepsOf({ steps }, "wrote")).toHaveLength(1);

@@ -1,7 +1,4 @@
-/**
- * Tests that the randomly generated scenarios of swarm testing are valid and deterministic, and
- * that they cover every kind of fault.
- */
+/** Tests that swarm scenarios are valid, deterministic and cover every kind of fault. */
 import { describe, expect, test } from "vitest";
 
 import {
@@ -43,14 +40,14 @@ function histogram<T>(value: (scenario: Scenario) => T): Map<T, number> {
 }
 
 describe("swarmScenario", () => {
-  test("returns the same scenario for the same seed and different scenarios for different seeds", () => {
+  test("generates a distinct, reproducible scenario for each seed", () => {
     expect(scenarios(50)).toEqual(SCENARIOS.slice(0, 50));
     expect(
       new Set(SCENARIOS.map((scenario) => JSON.stringify({ ...scenario, seed: "" }))).size,
     ).toBe(500);
   });
 
-  test("keeps generating the same scenarios for 500 fixed seeds", () => {
+  test("the scenarios for 500 fixed seeds match the golden hash", () => {
     expect(hash32(JSON.stringify(SCENARIOS))).toBe(-389_958_880);
   });
 
@@ -99,7 +96,7 @@ describe("swarmScenario", () => {
     expect(histogram(({ latencyJitterMs }) => latencyJitterMs).size).toBe(4);
   });
 
-  test("does not randomize settings that the caller asks to keep", () => {
+  test("does not randomize pinned settings", () => {
     const base: Scenario = {
       ...DEFAULT_SCENARIO,
       exchange: "push",
@@ -133,19 +130,22 @@ test.for([1, 2, 3, 4, 1000, ROBOTS_MAX])("generates valid scenarios for %d robot
   }
 });
 
-test.for([2, 3, 10])("generated rules never list all %d robots or list a robot twice", (robots) => {
-  const rules = scenarios(300, { ...DEFAULT_SCENARIO, robots }).flatMap(({ plan }) => plan.rules);
-  const lists = rules.flatMap((rule) =>
-    Object.values(rule).filter((value): value is string[] => Array.isArray(value)),
-  );
-  expect(lists.length).toBeGreaterThan(50);
-  for (const list of lists) {
-    expect(new Set(list).size).toBe(list.length);
-    expect(list.flat().length).toBeLessThan(robots);
-  }
-});
+test.for([2, 3, 10])(
+  "given %d robots, no list in a generated rule names them all or contains duplicates",
+  (robots) => {
+    const rules = scenarios(300, { ...DEFAULT_SCENARIO, robots }).flatMap(({ plan }) => plan.rules);
+    const lists = rules.flatMap((rule) =>
+      Object.values(rule).filter((value): value is string[] => Array.isArray(value)),
+    );
+    expect(lists.length).toBeGreaterThan(50);
+    for (const list of lists) {
+      expect(new Set(list).size).toBe(list.length);
+      expect(list.flat().length).toBeLessThan(robots);
+    }
+  },
+);
 
-test("roundsAllowed extends the convergence deadline to allow for the quiet period and the fault phase", () => {
+test("roundsAllowed includes the quiet period and the fault phase", () => {
   const allowed = roundsAllowed({ ...DEFAULT_SCENARIO, quietMs: 500, faultsMs: 1000 });
   expect(allowed).toBeGreaterThanOrEqual(convergenceRounds(10) + 20);
   expect(

@@ -102,7 +102,7 @@ test("returns events in order even when handlers schedule new events", () => {
 });
 
 describe("TimingWheel.take", () => {
-  test("leaves an event out of the batch if it is due exactly spanUs after the batch's first event", () => {
+  test("treats the end of a batch's time span as exclusive", () => {
     const wheel = new TimingWheel();
     const batch = new EventBatch();
     for (const [number, atUs] of [1000, 1099, 1100].entries()) put(wheel, { atUs, number });

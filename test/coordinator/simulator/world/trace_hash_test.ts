@@ -15,7 +15,7 @@ function hashOf(steps: readonly Triple[]): string {
   return hash.text;
 }
 
-test("returns the same 16 hex digits for the same steps", () => {
+test("identical traces produce the same 16-digit hex hash", () => {
   fc.assert(
     fc.property(STEPS, (steps) => {
       expect(hashOf(steps)).toBe(hashOf(steps));
@@ -37,7 +37,7 @@ test("changes if any single input bit is flipped", () => {
   );
 });
 
-test("depends on the order and number of steps", () => {
+test("the hash depends on the order and number of steps", () => {
   const [a, b]: Triple[] = [
     [1, 2, 3],
     [3, 2, 1],
@@ -46,7 +46,7 @@ test("depends on the order and number of steps", () => {
   expect(new Set(hashes).size).toBe(hashes.length);
 });
 
-test("has no collisions over 100,000 similar steps", () => {
+test("produces a distinct hash after each of 100,000 similar steps", () => {
   const seen = new Set<string>();
   const hash = new TraceHash();
   for (let i = 0; i < 100_000; i++) {

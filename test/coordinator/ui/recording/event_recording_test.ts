@@ -43,7 +43,7 @@ describe("EventRecording: messages", () => {
   const sent = sender.drain();
   const received = receiver.drain();
 
-  it("records the same times and outcomes whether the sender or the receiver reports first", () => {
+  it("records the same result whether the sender or receiver reports first", () => {
     for (const events of [
       [...sent, ...received],
       [...received, ...sent],

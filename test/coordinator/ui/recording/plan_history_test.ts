@@ -23,7 +23,7 @@ function historyOf(
   return history;
 }
 
-it("records when each partition starts and ends, even if it spans several fault plans", () => {
+it("records partition start and end times across fault plan changes", () => {
   const history = historyOf([
     [900, [LOSS, SHORT, LATE]],
     [2000, [HALF]],

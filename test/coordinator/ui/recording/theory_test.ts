@@ -61,19 +61,16 @@ function monteCarloMean(
 }
 
 describe.each(EXCHANGES)("%s", (exchange) => {
-  test.each([0, 0.3])(
-    "predicts the number of rounds and payload messages of a Monte Carlo simulation at loss rate %f",
-    (loss) => {
-      for (const robots of [100, 1000]) {
-        const probabilities = classicProbabilities(exchange, loss);
-        const simulated = monteCarloMean(robots, probabilities);
-        const prediction = spread(robots, probabilities);
-        // Allow one round of error, because `spread` ignores variance in the first rounds.
-        expect(Math.abs(simulated.rounds - prediction.rounds), `${robots}`).toBeLessThan(1);
-        expect(prediction.payloads / simulated.useful).toBeCloseTo(1, 1);
-      }
-    },
-  );
+  test.each([0, 0.3])("predictions match a Monte Carlo simulation at loss rate %f", (loss) => {
+    for (const robots of [100, 1000]) {
+      const probabilities = classicProbabilities(exchange, loss);
+      const simulated = monteCarloMean(robots, probabilities);
+      const prediction = spread(robots, probabilities);
+      // Allow one round of error, because `spread` ignores variance in the first rounds.
+      expect(Math.abs(simulated.rounds - prediction.rounds), `${robots}`).toBeLessThan(1);
+      expect(prediction.payloads / simulated.useful).toBeCloseTo(1, 1);
+    }
+  });
 
   test("matches the vector simulator when any message of an exchange can be dropped", () => {
     for (const loss of [0.1, 0.3]) {
@@ -88,7 +85,7 @@ describe.each(EXCHANGES)("%s", (exchange) => {
     }
   });
 
-  test("predicts a round count that differs from the asymptotic formula only by a constant", () => {
+  test("the predicted round count differs from the asymptotic formula by at most a constant", () => {
     for (const probabilities of [
       classicProbabilities(exchange, 0),
       lossyProbabilities(exchange, 0.3),
@@ -117,7 +114,7 @@ function millionRounds(exchange: Exchange, loss: number): number {
   return spread(1e6, classicProbabilities(exchange, loss)).rounds;
 }
 
-test("predicts round counts that agree with independent simulations of a million robots", () => {
+test("predicted round counts match independent million-robot simulations", () => {
   // Independent simulations of push, pull and push-pull took a median of 34, 24 and 16 rounds
   // without loss, and 47, 39 and 25 rounds with 30% loss.
   expect(millionRounds("push", 0)).toBeCloseTo(34.9, 1);

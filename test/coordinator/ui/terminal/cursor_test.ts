@@ -38,7 +38,7 @@ test("hide() and show() are idempotent and leak no listeners", () => {
   expect(signals.eventNames()).toEqual([]);
 });
 
-test("shows the cursor when the process exits", () => {
+test("restores the cursor when the process exits", () => {
   const { writes, signals, cursor } = setUp();
   cursor.hide();
   signals.emit("exit");

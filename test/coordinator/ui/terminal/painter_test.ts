@@ -43,7 +43,7 @@ describe("Painter", () => {
     expect(writes).toHaveLength(1);
   });
 
-  test("wraps each redraw in the escape codes that begin and end a synchronized terminal update", () => {
+  test("wraps each redraw in synchronized-output escape codes", () => {
     const { writes, paint } = setUp();
     paint("one");
     expect(writes[0]!.startsWith("\u001b[?2026h")).toBe(true);
@@ -85,7 +85,7 @@ describe("Painter", () => {
     expect(screen.cursor).toEqual({ row: 2, column: 0 });
   });
 
-  test("printAbove() inserts a permanent line above the area that is redrawn", () => {
+  test("printAbove() prints a permanent line above the live area", () => {
     const { painter, paint, shown: visibleLines } = setUp();
     painter.printAbove("note 1");
     paint("one", "two");

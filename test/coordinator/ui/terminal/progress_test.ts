@@ -49,7 +49,7 @@ describe("progressLine", () => {
     );
   });
 
-  test("omits the rate and remaining time at the start, and omits the remaining time once finished", () => {
+  test("omits the ETA at the start and on completion", () => {
     expect(textOf({ ...PROGRESS, elapsedMs: 100 })).toMatch(/ 1,500 of 60,000 seeds$/);
     expect(textOf({ ...PROGRESS, done: 0 })).toMatch(/ 0 of 60,000 seeds$/);
     expect(textOf({ ...PROGRESS, done: 3, total: 3 })).toMatch(/█ 3 of 3 seeds · 3.0 seeds\/s$/);

@@ -36,7 +36,7 @@ test("table() ignores color codes when computing widths", () => {
   expect(lines[2]).toBe("r10       1024  b");
 });
 
-test("styled() applies color only on a terminal without NO_COLOR", () => {
+test("styled() applies color only if the stream is a terminal and NO_COLOR is unset", () => {
   expect(styled("red", "x", terminal)).toBe("\u001b[31mx\u001b[39m");
   expect(styled("red", "x", new PassThrough())).toBe("x");
   vi.stubEnv("NO_COLOR", "1");

@@ -115,7 +115,7 @@ describe("live server", () => {
     expect(await statusFor(url, "evil.example")).toBe(403);
   });
 
-  it("accepts commands if they are enabled, but rejects cross-site form submissions", async () => {
+  it("with controls enabled, accepts JSON commands but rejects cross-site form submissions", async () => {
     const commands: unknown[] = [];
     const execute = async (command: unknown): Promise<void> => {
       if (command === "nonsense") throw new UserError("invalid command");

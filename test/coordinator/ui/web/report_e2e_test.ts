@@ -36,6 +36,8 @@ describe("hearsay sim --report", () => {
     expect(text).toContain(traceHash);
     expect(text).toMatch(new RegExp(`messages\\s+${messages}\\b`));
     await eventually(async () => /7 of 7 know/.test((await page.textContent("#rings"))!));
+    // Messages are loaded after the ring is first drawn.
+    await eventually(async () => (await page.textContent("#window")) !== "");
     const inView = await page.textContent("#window");
     expect(inView).toMatch(/, [1-9]\d* lost$/);
     expect(inView).toContain(`; ${pluralize(messages, "message")}, `);
@@ -50,7 +52,7 @@ describe("hearsay sim --report", () => {
     expect(errors).toEqual([]);
   });
 
-  it("shows the number of running nodes when the simulated system has no secret to reconstruct", async () => {
+  it("shows how many nodes are up when the simulated system has no secret", async () => {
     const file = join(tempDirectory(), "run.html");
     const { code } = await hearsay(["sim", "--system", "mesh", "--robots", "3", "--report", file]);
     expect(code).toBe(0);

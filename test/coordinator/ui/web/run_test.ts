@@ -49,7 +49,7 @@ describe("Run", () => {
     );
   });
 
-  it("finds in-flight messages whose send and arrival are recorded in different blocks", () => {
+  it("finds in-flight messages whose send and receive events are in different blocks", () => {
     const run = new Run(METADATA);
     const writer = new BlockWriter();
     const count = 3000;
@@ -70,13 +70,10 @@ describe("Run", () => {
 });
 
 describe("diagramHeight", () => {
-  it.each([1, 10, 101, 1000])(
-    "keeps the diagram less than 700 pixels tall with %i robots",
-    (count) => {
-      const names = Array.from({ length: count }, (_, i) => `r${i + 1}`);
-      expect(diagramHeight({ names, of: [] })).toBeLessThan(700);
-    },
-  );
+  it.each([1, 10, 101, 1000])("keeps the diagram for %i robots under 700 pixels tall", (count) => {
+    const names = Array.from({ length: count }, (_, i) => `r${i + 1}`);
+    expect(diagramHeight({ names, of: [] })).toBeLessThan(700);
+  });
 });
 
 describe("ring layout", () => {
@@ -95,7 +92,7 @@ describe("ring layout", () => {
     },
   );
 
-  it("draws the two sides of a partition apart, unless their robots are interleaved in the circular layout", () => {
+  it("visually separates partition groups unless they are interleaved on the ring", () => {
     const layout = layOutRing(100, 600);
     const halves = separateGroups(
       layout,

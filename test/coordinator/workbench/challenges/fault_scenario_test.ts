@@ -1,6 +1,6 @@
 /**
- * Tests adding extra faults to a challenge and disabling the targets that cannot be met under those
- * faults.
+ * Tests adding faults to a challenge. Performance targets that become unachievable must be
+ * disabled.
  */
 import { describe, expect, it } from "vitest";
 
@@ -49,7 +49,7 @@ describe("addFaults()", () => {
     expect(addFaults(PLAN, { survives: [] }, all)).toBe(PLAN);
   });
 
-  it("addFaults() removes the performance targets if it adds a fault and keeps them otherwise", () => {
+  it("addFaults() drops the performance targets only when it adds a fault", () => {
     expect(
       addFaults(PLAN, { survives: ALL_FAULT_KINDS }, { ...NONE, loss: 0.1 }).expectations,
     ).toEqual([]);

@@ -122,7 +122,7 @@ describe("official challenges", () => {
 });
 
 describe("every challenge", () => {
-  it.each(ROWS)("$id uses only known faults and Maelstrom flags", (row) => {
+  it.each(ROWS)("$id uses no unknown fault kinds or non-Maelstrom flags", (row) => {
     expect((row.survives ?? []).filter((each) => !ALL_FAULT_KINDS.includes(each))).toEqual([]);
     const flags = row.flags.split(" ").filter((word) => word.startsWith("-"));
     expect(flags.filter((flag) => !MAELSTROM_FLAGS.has(flag))).toEqual([]);
@@ -169,7 +169,7 @@ const MAELSTROM_FLAGS = new Set([
 ]);
 
 describe("program arguments", () => {
-  it("uses a challenge's args for Maelstrom-style delivery and its exactArgs for exact delivery", () => {
+  it("selects args or exactArgs according to the delivery mode", () => {
     const [row] = rowsNamed(["3d"]);
     const argsOf = (delivery: Delivery): readonly string[] =>
       planForChallenge(row!, "1", { ...NO_FAULTS, delivery }).args;
@@ -191,7 +191,7 @@ describe("program arguments", () => {
 const ids = (...patterns: string[]): string[] => rowsNamed(patterns).map(({ id }) => id);
 
 describe("rowsNamed()", () => {
-  it("matches IDs and wildcards, and returns challenges in definition order", () => {
+  it("selects challenges by ID or wildcard and returns them in definition order", () => {
     expect(ids("3e", "3d")).toEqual(["3d", "3e"]);
     expect(ids("3*")).toEqual(["3a", "3b", "3c", "3d", "3e"]);
     expect(ids("6b")).toEqual(["6b"]);

@@ -25,7 +25,7 @@ const { jobs } = parse(readFileSync(join(ROOT, ".github/workflows/glomers.yml"),
   readonly jobs: { readonly workbench: Job; readonly maelstrom: Job };
 };
 
-/** Returns the shell commands of all of a job's steps. */
+/** Returns the shell commands from every step of a job. */
 const commandsOf = ({ steps }: Job): string => steps.map(({ run = "" }) => run).join("\n");
 
 describe.each(Object.entries(jobs))("workflow job %s", (_name, job) => {

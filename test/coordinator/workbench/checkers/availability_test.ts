@@ -12,7 +12,7 @@ const historyOf = (ok: number, notOk: number) => [
   ...Array.from({ length: notOk }, () => done(0, "read", null, null, "info")).flat(),
 ];
 
-test("counts operations and passes when no availability goal is set", () => {
+test("passes and still reports operation counts when no availability target is set", () => {
   expect(availability(historyOf(3, 1), "compat")).toEqual({
     valid: true,
     okCount: 3,
@@ -22,7 +22,7 @@ test("counts operations and passes when no availability goal is set", () => {
   });
 });
 
-test("fails a 100% availability goal if an operation has an unknown outcome or never completes", () => {
+test("fails a 100% availability goal if any operation is indeterminate or incomplete", () => {
   expect(availability(historyOf(3, 0), "compat", "total").valid).toBe(true);
   expect(availability(historyOf(3, 1), "compat", "total").valid).toBe(false);
   expect(availability(historyOf(3, 0).slice(0, -1), "compat", "total").valid).toBe(false);
@@ -33,7 +33,7 @@ test("passes when the success rate is at least the availability goal", () => {
   expect(availability(historyOf(3, 1), "compat", 0.8).valid).toBe(false);
 });
 
-test("compat mode rounds the success rate to float32, whereas strict mode keeps full precision", () => {
+test("rounds the success rate to float32 in compat mode only", () => {
   const history = historyOf(9, 1);
   expect(availability(history, "compat", 0.9)).toMatchObject({
     valid: false,
@@ -54,7 +54,7 @@ test("computes the same availability as recorded Maelstrom runs", () => {
     expect(availability(historyOf(ok, all - ok), "compat").okFraction).toBe(Math.fround(fraction));
 });
 
-test("an empty history meets an availability goal in compat mode but is inconclusive in strict mode", () => {
+test("an empty history passes in compat mode but is inconclusive in strict mode", () => {
   expect(availability([], "compat", "total")).toMatchObject({ valid: true, okFraction: 1 });
   expect(availability([], "strict", "total").valid).toBe("unknown");
   expect(availability([], "strict").valid).toBe(true);

@@ -39,7 +39,7 @@ test("matches Maelstrom's results on all recorded histories", () => {
   }
 });
 
-test("strict mode disagrees with Maelstrom only when one of its additional checks fails", () => {
+test("strict mode matches Maelstrom unless a strict-only check fails", () => {
   const rules: string[] = [];
   const changed: string[] = [];
   for (const { results, history } of loadCases<ReferenceResult>("counter")) {
@@ -53,7 +53,7 @@ test("strict mode disagrees with Maelstrom only when one of its additional check
   expect(tally(changed)).toEqual({ "true to false": 62 });
 });
 
-test("a final read must include successful increments, must exclude failed ones and may include indeterminate ones", () => {
+test("a final read must include successful adds, must omit failed adds and may include indeterminate adds", () => {
   const history = [add(10), add(100, "fail"), add(3, "info"), add(1, "info")].flat();
   const { acceptable } = counter([...history, ...finalRead(13)], "compat");
   expect(acceptable).toEqual([
@@ -69,7 +69,7 @@ test("a final read must include successful increments, must exclude failed ones 
     expect(counter([...history, ...finalRead(value)], "compat").valid).toBe(valid);
 });
 
-test("treats the outcome of an increment that never completed as unknown", () => {
+test("treats an unfinished increment as indeterminate", () => {
   const history = [...finalRead(5), ...add(5).slice(0, 1)];
   expect(counter(history, "compat").acceptable).toEqual([
     [0, 0],
@@ -94,7 +94,7 @@ test("compat mode checks only final reads", () => {
   expect(counter([...add(2), ...read(99)], "compat").valid).toBe(true);
 });
 
-test("strict mode rejects a value that the increments invoked so far cannot produce", () => {
+test("strict mode fails if no subset of the adds invoked so far sums to the value read", () => {
   expect(checkStrict(add(2), read(3), add(1), finalRead(3))).toEqual([
     false,
     ["impossible-read 3"],
@@ -109,13 +109,13 @@ test("strict mode rejects a value that the increments invoked so far cannot prod
   ]);
 });
 
-test("strict mode accepts stale reads and reads that include pending increments", () => {
+test("strict mode accepts a read that is stale or includes a pending increment", () => {
   expect(checkStrict(add(2), add(3), read(0), read(3), finalRead(5))).toEqual([true, []]);
   const [begin, end] = add(2);
   expect(checkStrict([begin!], read(2), [end!], finalRead(2))).toEqual([true, []]);
 });
 
-test("strict mode rejects final reads that differ after all adds have completed", () => {
+test("strict mode requires final reads to agree once all adds have completed", () => {
   const indeterminate = add(3, "info");
   expect(checkStrict(indeterminate, finalRead(3), finalRead(0, 2))).toEqual([
     false,
@@ -137,18 +137,18 @@ test("strict mode requires a successful final read", () => {
 
 test("throws on a non-integer delta", () => {
   expect(() => counter(add(0.5), "compat")).toThrow(
-    "counter deltas must be integers below 2^53, got 0.5",
+    "counter deltas must be safe integers, got 0.5",
   );
 });
 
-test("tracks the possible counter values exactly for 20,000 small increments with unknown outcomes", () => {
+test("computes the exact range of possible totals for 20,000 indeterminate increments", () => {
   const history = Array.from({ length: 20_000 }, (_, at) => add((at % 10) - 5, "info")).flat();
   const { acceptable, exact } = counter([...history, ...finalRead(-3)], "strict");
   expect(acceptable).toEqual([[-30_000, 20_000]]);
   expect(exact).toBe(true);
 });
 
-test("returns an unknown verdict when there are too many possible counter values to verify a read", () => {
+test("returns 'unknown' when a read has too many possible values", () => {
   const apart = Array.from({ length: 40 }, (_, at) => add(3 * 2 ** at, "info")).flat();
   const check = (value: number) => counter([...apart, ...finalRead(value)], "compat");
   expect(check(4)).toMatchObject({ valid: "unknown", exact: false });
@@ -156,7 +156,7 @@ test("returns an unknown verdict when there are too many possible counter values
   expect(check(2 ** 42).valid).toBe(false);
 });
 
-test("accepts exactly the acknowledged total plus any subset of the additions with unknown outcomes", () => {
+test("a valid final value is the sum of all acknowledged adds and any subset of indeterminate adds", () => {
   const deltas = fc.array(fc.integer({ min: -9, max: 9 }), { maxLength: 9 });
   fc.assert(
     fc.property(deltas, fc.integer({ min: -5, max: 5 }), (indeterminate, acknowledged) => {

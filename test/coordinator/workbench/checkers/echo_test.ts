@@ -34,7 +34,7 @@ test("reports a response without an echo field", () => {
   expect(echo(done(0, "echo", "a", "a"), "compat").errorCount).toBe(1);
 });
 
-test("reports a request without a response, as Maelstrom does", () => {
+test("reports an unanswered request, as Maelstrom does", () => {
   for (const type of ["info", "fail"] as const)
     expect(echo(done(0, "echo", "a", "a", type), "compat").errors).toMatchObject([{ type }]);
   const late = done(0, "echo", "a", { type: "echo_ok", echo: "a" }, "info");
@@ -42,7 +42,7 @@ test("reports a request without a response, as Maelstrom does", () => {
   expect(echo(done(0, "echo", "a").slice(0, 1), "compat").valid).toBe(false);
 });
 
-test("an empty history is valid in compat mode and unknown in strict mode", () => {
+test("an empty history passes in compat mode and is inconclusive in strict mode", () => {
   expect(echo([], "compat").valid).toBe(true);
   expect(echo([], "strict").valid).toBe("unknown");
 });

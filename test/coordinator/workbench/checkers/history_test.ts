@@ -51,7 +51,7 @@ describe("operationsOf", () => {
     expect(read).toMatchObject({ invokedNs: 5, completedNs: 9, final: true });
   });
 
-  test("returns one operation per invocation for any interleaving", () => {
+  test("returns one operation per invoke event regardless of how events interleave", () => {
     const any = fc.array(fc.record({ process: fc.nat(4), ends: fc.boolean() }));
     fc.assert(
       fc.property(any, (steps) => {
@@ -89,7 +89,7 @@ describe("operationsOf", () => {
   });
 });
 
-test("combines verdicts by taking the worst: false, then unknown, then true", () => {
+test("worst() ranks false as worse than 'unknown', and 'unknown' as worse than true", () => {
   expect(worst([])).toBe(true);
   expect(worst([true, true])).toBe(true);
   expect(worst([true, "unknown"])).toBe("unknown");

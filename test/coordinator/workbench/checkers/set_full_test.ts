@@ -60,7 +60,7 @@ test("matches Jepsen's results on all recorded histories", () => {
   }
 });
 
-test("strict mode disagrees with Jepsen only when one of its additional checks fails", () => {
+test("strict mode disagrees with Jepsen only when a strict-only check fails", () => {
   const rules: string[] = [];
   const changed: string[] = [];
   for (const { results, history, source } of loadCases<ReferenceResult>("set_full")) {
@@ -74,7 +74,7 @@ test("strict mode disagrees with Jepsen only when one of its additional checks f
   expect(tally(changed)).toEqual(CHANGED_VERDICTS);
 });
 
-test("reports an element missing from the last read as lost, and measures how long it took to disappear", () => {
+test("reports an element as lost if the last read omits it", () => {
   const times = [0, 1, 2, 3, 8, 9].map((ms) => ms * 1e6);
   const history = [added("a"), read(["a"]), read([])]
     .flat()
@@ -87,7 +87,7 @@ test("reports an element missing from the last read as lost, and measures how lo
   expect(lostLatencies?.["0.5"]).toBe(1);
 });
 
-test("reports an element that appears late as stale rather than lost", () => {
+test("reports an element as stale, not lost, if it eventually appears in a read", () => {
   const times = [0, 1, 5, 6, 7, 8].map((ms) => ms * 1e6);
   const history = [added(7), read([]), read([7])]
     .flat()
@@ -97,7 +97,7 @@ test("reports an element that appears late as stale rather than lost", () => {
   expect(worstStale[0]).toMatchObject({ knownAt: 1, lastAbsentAt: 2, lastPresentAt: 4 });
 });
 
-test("lists stale elements by descending latency and puts later elements first on a tie", () => {
+test("sorts stale elements by descending latency, then newest first", () => {
   const values = Array.from({ length: 10 }, (_, value) => value);
   const history = [
     ...values.map((value) => added(value)),
@@ -112,7 +112,7 @@ test("lists stale elements by descending latency and puts later elements first o
   expect(worstStale.map(({ element }) => element)).toEqual([9, 8, 7, 6, 5, 4, 3, 2]);
 });
 
-test("allows a read to omit an element that had not yet been acknowledged or seen", () => {
+test("allows reads to omit an element until it is acknowledged or observed", () => {
   const [begin, end] = read([]);
   const concurrent = setFull([begin!, ...added(1, 1), end!], "compat");
   expect(concurrent).toMatchObject({ valid: "unknown", neverRead: [1], lostCount: 0 });
@@ -122,12 +122,12 @@ test("allows a read to omit an element that had not yet been acknowledged or see
   expect(seen).toMatchObject({ valid: false, lost: [1] });
 });
 
-test("allows an element to be absent if the outcome of adding it is unknown", () => {
+test("allows an element to be missing after an indeterminate add", () => {
   const history = [done(1, "broadcast", 1, 1, "info"), added(2), read([2])].flat();
   expect(setFull(history, "strict")).toMatchObject({ valid: true, neverRead: [1], stableCount: 1 });
 });
 
-test("returns the verdict 'unknown' when no read confirms that an added element is in the set", () => {
+test("returns 'unknown' if there is no successful read", () => {
   expect(setFull([], "compat").valid).toBe("unknown");
   expect(setFull(added(1), "strict").valid).toBe("unknown");
   expect(setFull([...added(1), ...done(0, "read", null, null, "fail")], "strict").valid).toBe(
@@ -142,7 +142,7 @@ test("disregards earlier reads of an element once it is added again", () => {
   expect(setFull(unread, "compat")).toMatchObject({ valid: "unknown", neverRead: [1] });
 });
 
-test("strict mode rejects duplicate elements in a read, whereas compat mode only counts them", () => {
+test("a read with duplicate elements is invalid in strict mode but valid in compat mode", () => {
   const history = [added(1), added(2), read([1, 2, 1, 1])].flat();
   const compat = setFull(history, "compat");
   expect(compat).toMatchObject({ valid: true, duplicatedCount: 1 });
@@ -150,14 +150,14 @@ test("strict mode rejects duplicate elements in a read, whereas compat mode only
   expect(violations(history)).toEqual(["duplicated [1]"]);
 });
 
-test("strict mode rejects a read that returns an element before any client tries to add it", () => {
+test("strict mode fails if a read returns an element that has not been added yet", () => {
   expect(violations(added(1), read([1, 9]))).toEqual(["phantom [9]"]);
   expect(violations(added(1), read([1, 2]), added(2), read([1, 2]))).toEqual(["phantom [2]"]);
   const [begin, end] = added(2, 1);
   expect(violations(added(1), [begin!], read([1, 2]), [end!])).toEqual([]);
 });
 
-test("strict mode rejects a read of an element if every attempt to add it failed", () => {
+test("strict mode fails if a read returns an element after every attempt to add it failed", () => {
   const failed = done(0, "broadcast", 2, 2, "fail");
   expect(violations(added(1), failed, read([1, 2]))).toEqual(["failed-yet-read [2]"]);
   const indeterminate = done(1, "broadcast", 2, 2, "info");
@@ -229,7 +229,7 @@ test("finds the same stable and lost elements as a naive reference implementatio
   );
 });
 
-/** Builds a concurrent history in which each process alternates between invoking and completing. */
+/** Builds a concurrent history in which each process runs one operation at a time. */
 function concurrentHistory(
   events: readonly { add: boolean; process: number; kept: number }[],
 ): HistoryEvent[] {

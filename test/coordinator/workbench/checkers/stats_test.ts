@@ -27,7 +27,7 @@ test("counts the outcomes of each operation type and sorts the types by name", (
   });
 });
 
-test("fails if an operation type never succeeds, unless that type is excluded from the check", () => {
+test("fails if an operation type never succeeds, unless that type is excluded", () => {
   const history = [...done(0, "read", null), ...done(0, "crash", null, null, "info")];
   expect(stats(history).valid).toBe(false);
   const { valid, byF } = stats(history, ["crash"]);

@@ -21,7 +21,7 @@ interface ReferenceResult {
 
 const generated = (id: Json) => done(0, "generate", null, id);
 
-test("matches Jepsen's results on all recorded histories in both compat and strict mode", () => {
+test("matches Jepsen on all recorded histories in both modes", () => {
   const cases = loadCases<ReferenceResult>("unique_ids");
   expect(cases).toHaveLength(50);
   for (const { results, history } of cases) {
@@ -40,7 +40,7 @@ test("matches Jepsen's results on all recorded histories in both compat and stri
   }
 });
 
-test("detects duplicate IDs that are objects with their keys in a different order", () => {
+test("treats IDs that are JSON objects as duplicates if they differ only in key order", () => {
   const history = [{ a: 1, b: [2] }, "7", 7, { b: [2], a: 1 }].flatMap(generated);
   const { valid, duplicated } = uniqueIds(history, "compat");
   expect(valid).toBe(false);
@@ -79,7 +79,7 @@ test("accepts any distinct JSON values as IDs", () => {
   );
 });
 
-test("compareJson defines a total order and returns 0 exactly when identityOf gives equal results", () => {
+test("compareJson is a total order consistent with identityOf", () => {
   const json = fc.jsonValue() as fc.Arbitrary<Json>;
   fc.assert(
     fc.property(json, json, json, (a, b, c) => {

@@ -6,7 +6,7 @@ import { sleep } from "../../../../coordinator/workbench/clock/clock.ts";
 import { VirtualClock } from "../../../../coordinator/workbench/clock/virtual_clock.ts";
 
 describe("VirtualClock", () => {
-  it("fires timers in deadline order, and in insertion order when deadlines are equal", async () => {
+  it("fires timers in deadline order, breaking ties by insertion order", async () => {
     await fc.assert(
       fc.asyncProperty(fc.array(fc.integer({ min: 0, max: 20 })), async (times) => {
         const clock = new VirtualClock();

@@ -43,7 +43,7 @@ describe("WallClock", () => {
     expect(done).toBe("yes");
   });
 
-  it("fires timers in deadline order, and in insertion order when deadlines are equal", async () => {
+  it("fires timers in deadline order, breaking ties by insertion order", async () => {
     const done: number[] = [];
     const dueNs = clock.nowNs() + 5 * NS_PER_MS;
     for (const i of [3, 4, 5]) clock.at(dueNs + 1, () => void done.push(i));
@@ -53,7 +53,7 @@ describe("WallClock", () => {
     expect(done).toEqual([0, 1, 2, 3, 4, 5]);
   });
 
-  it("never fires timers early and keeps the median delay under 1 ms", async () => {
+  it("never fires timers early, and the median timer fires less than 1 ms late", async () => {
     // Retry, since a busy machine can delay a single measurement.
     await eventually(async () => {
       const lateNs = await measureLatenessNs();
@@ -69,7 +69,7 @@ describe("WallClock", () => {
     expect(user + system).toBeLessThan(150_000);
   });
 
-  it("wakes up earlier when a timer with an earlier deadline is added", async () => {
+  it("reschedules its wakeup when an earlier timer is added", async () => {
     const done: string[] = [];
     const cancel = clock.at(clock.nowNs() + 1e6 * NS_PER_MS, () => void done.push("late"));
     clock.at(clock.nowNs() + 5 * NS_PER_MS, () => void done.push("early"));
@@ -116,7 +116,7 @@ describe("WallClock", () => {
 });
 
 describe("TimerQueue", () => {
-  it("returns timers in deadline order, and in insertion order when deadlines are equal", () => {
+  it("orders timers by deadline, then by insertion", () => {
     const entry = fc.record({ dueNs: fc.nat({ max: LATEST_NS }), isCancelled: fc.boolean() });
     fc.assert(fc.property(fc.array(entry), assertStableOrder));
   });

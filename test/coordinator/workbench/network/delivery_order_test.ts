@@ -42,7 +42,7 @@ const SLOW: Sent = { label: "slow", sentMs: 0, dueMs: 100 };
 const CLIENT: Sent = { label: "client", sentMs: 10, dueMs: 10 };
 
 describe("exact delivery", () => {
-  it("delivers every message when it is due", async () => {
+  it("delivers every message at its scheduled time", async () => {
     expect(await arrivalsOf("exact", SLOW, CLIENT)).toEqual(["client 10", "slow 100"]);
   });
 });
@@ -52,12 +52,12 @@ describe("maelstrom delivery", () => {
     expect(await arrivalsOf("maelstrom", SLOW, CLIENT)).toEqual(["slow 100", "client 100"]);
   });
 
-  it("delivers a message as soon as it is due if no earlier message is still in flight", async () => {
+  it("delivers a message on time if no earlier message is in flight", async () => {
     const later = { ...CLIENT, label: "later", sentMs: 110, dueMs: 110 };
     expect(await arrivalsOf("maelstrom", SLOW, later)).toEqual(["slow 100", "later 110"]);
   });
 
-  it("delivers queued messages in order of due time, breaking ties by the order in which they were sent", async () => {
+  it("delivers queued messages by due time, then by send order", async () => {
     const waiting = [
       { label: "third", sentMs: 1, dueMs: 300 },
       { label: "second", sentMs: 2, dueMs: 200 },

@@ -73,7 +73,7 @@ describe("nemesisSchedule", () => {
     }
   });
 
-  it("kills the only node in a single-node cluster", () => {
+  it("schedules a kill even if the cluster has only one node", () => {
     const nemesis = { faults: ["kill" as const], intervalMs: 1000 };
     const [first] = nemesisSchedule({ ...DEFAULT_PLAN, nodes: ["n0"], nemesis });
     expect(first?.nodes).toEqual(["n0"]);
@@ -124,8 +124,8 @@ describe("randomPartition", () => {
     );
   });
 
-  // Each node normally reaches the smallest possible majority. With 7 or 11 nodes, this cannot be
-  // arranged with two-way links, so each node reaches one more.
+  // Each node normally sees a bare majority. With 7 or 11 nodes, symmetric links make that
+  // impossible, so each sees one extra node.
   it.each([
     [3, 2],
     [4, 3],
@@ -136,7 +136,7 @@ describe("randomPartition", () => {
     [10, 6],
     [25, 13],
   ])(
-    "a ring partition of %i nodes lets each node receive messages from a different majority (%i nodes)",
+    "in a %i-node ring partition, each node sees a different majority of %i nodes",
     (count, majoritySize) => {
       const nodes = Array.from({ length: count }, (_, i) => `n${i}`);
       const rings = Array.from({ length: 50 }, (_, seed) =>

@@ -61,7 +61,7 @@ describe("latency", () => {
     expect(at).toEqual({ 0: 100, 1: 100, 2: 100, 3: 0, 4: 0 });
   });
 
-  it("applies network latency to a node's message even if its src field names a client", async () => {
+  it("applies latency even if a node sets src to a client ID", async () => {
     const { send, settle, arrivals } = createNetwork({
       latency: { meanMs: 100, distribution: "constant" },
     });
@@ -88,7 +88,7 @@ describe("latency", () => {
 describe("maelstrom delivery", () => {
   const latency = { meanMs: 100, distribution: "constant" } as const;
 
-  it("queues a client request behind a message in flight to the same node", async () => {
+  it("queues a client request behind an in-flight message to the same node", async () => {
     const { send, settle, arrivals } = createNetwork({ latency, delivery: "maelstrom" });
     send("n0", "n1");
     send("c0", "n1");
@@ -180,7 +180,7 @@ describe("partitions", () => {
     ]);
   });
 
-  it("drops a message from a partitioned node even if its src field contains a client's name", async () => {
+  it("a node cannot bypass a partition by spoofing a client's name", async () => {
     const { send, settle, network, events } = createNetwork();
     network.partition([["n0", "n1"]]);
     send("c0", "n1", "n0");

@@ -87,7 +87,7 @@ describe("fault rule support", () => {
   });
 });
 
-it("produces the same trace for the same plan and seed, and a different trace for another seed", async () => {
+it("produces the same trace for the same plan and seed", async () => {
   const rules = EXAMPLES.filter((rule) => !findUnsupportedRule({ rules: [rule] }, true));
   const [once, again, other] = [
     await run(rules),
@@ -99,8 +99,8 @@ it("produces the same trace for the same plan and seed, and a different trace fo
 });
 
 /**
- * Creates a node program that counts its starts on disk. On each start, it reports the time and the
- * previous count.
+ * Creates a node program with a persistent start counter. Each start logs the time and the
+ * counter's previous value.
  */
 function startRecorder(): { program: NodeProgram; generations: string[] } {
   const generations: string[] = [];

@@ -37,7 +37,7 @@ test.each([
     expect(graph[node]!.join(" ")).toBe(others);
 });
 
-test("for a one-node cluster, the line topology is empty and the others list the node without neighbors", () => {
+test("a single-node cluster has no neighbor links in any topology", () => {
   for (const name of TOPOLOGIES)
     expect(topologyOf(name, ["n7"])).toEqual(name === "line" ? {} : { n7: [] });
 });

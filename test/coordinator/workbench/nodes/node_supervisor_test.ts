@@ -107,7 +107,7 @@ describe("message buffering before init", () => {
       expect(await started).toBe(undefined);
     }));
 
-  it("stops buffering messages for a starting node once that node sends a message", () =>
+  it("stops buffering input for a node once that node has sent a message", () =>
     run(async (pair) => {
       const started = pair.supervisor.start();
       await pair.arrive();
@@ -165,7 +165,7 @@ describe("message buffering before init", () => {
 describe("init", () => {
   const prefix = "n1 must respond to init within 10 s: the node";
 
-  it("ignores mismatched responses and accepts the one with the correct in_reply_to", () =>
+  it("matches responses to requests by in_reply_to", () =>
     run(async (pair) => {
       const started = pair.supervisor.start();
       await pair.arrive();
@@ -183,19 +183,21 @@ describe("init", () => {
     [undefined, '{"type":"init_ok"}', "none"],
     [7, '{"type":"init_ok","in_reply_to":7}', "7"],
     ["1", '{"type":"init_ok","in_reply_to":"1"}', '"1"'],
-  ])("explains that init timed out because the response had in_reply_to %j", (id, wrote, got) =>
-    run(async (pair) => {
-      const started = pair.supervisor.start();
-      await pair.arrive();
-      pair.respondToInit("n0");
-      pair.respondToInit("n1", { in_reply_to: id });
-      expect(await started).toBe(
-        `${prefix} wrote ${wrote}, but in_reply_to must be 1 (the request's msg_id), got ${got}`,
-      );
-    }),
+  ])(
+    "the init timeout error explains the mismatch when the response's in_reply_to is %j",
+    (id, wrote, got) =>
+      run(async (pair) => {
+        const started = pair.supervisor.start();
+        await pair.arrive();
+        pair.respondToInit("n0");
+        pair.respondToInit("n1", { in_reply_to: id });
+        expect(await started).toBe(
+          `${prefix} wrote ${wrote}, but in_reply_to must be 1 (the request's msg_id), got ${got}`,
+        );
+      }),
   );
 
-  it("explains that init timed out because the node did not swap src and dest", () =>
+  it("diagnoses an init timeout caused by incorrect src and dest fields", () =>
     run(async (pair) => {
       const started = pair.supervisor.start();
       await pair.arrive();
@@ -206,7 +208,7 @@ describe("init", () => {
       );
     }));
 
-  it("explains that init timed out because the response did not end with a newline", () =>
+  it("the init timeout error points out output that lacks a trailing newline", () =>
     run(async (pair) => {
       const started = pair.supervisor.start();
       await pair.arrive();

@@ -51,7 +51,7 @@ describe("processHost", () => {
     expect([node.bad, node.crashes]).toEqual([[], []]);
   });
 
-  it("delivers a message's original JSON line if available, and otherwise serializes the message", async () => {
+  it("forwards a message's original JSON line when available", async () => {
     const node = start("any", { bin: "cat", args: [] });
     const body = { type: "x" };
     node.host.deliver("n0", { id: 7, src: "n0", dest: "n1", body, line: '{ "not": "this" }' });
@@ -62,7 +62,7 @@ describe("processHost", () => {
     expect(node.bad[0]!.text).toBe('{ "not": "this" }');
   });
 
-  it("starts the program with the given directory and arguments", async () => {
+  it("starts the program with the given arguments and working directory", async () => {
     const script = join(directory, "where.sh");
     writeFileSync(script, '#!/bin/sh\necho "$PWD $*" >&2\nexit 4\n');
     chmodSync(script, 0o755);
@@ -74,7 +74,7 @@ describe("processHost", () => {
     });
   });
 
-  it("ignores a killed node's remaining output and allows the node to be restarted", async () => {
+  it("discards a killed node's remaining output and can restart the node", async () => {
     const node = start("floods");
     await eventually(() => node.has("noise"));
     await node.host.kill("n0");
@@ -114,7 +114,7 @@ describe("processHost", () => {
     expect(existsSync(dirname(first!))).toBe(false);
   });
 
-  it("delivers messages sent during a pause after the node resumes", async () => {
+  it("buffers messages while a node is paused and delivers them on resume", async () => {
     const node = start("good");
     await eventually(() => node.has("init_ok"));
     node.host.pause("n0");
@@ -152,7 +152,7 @@ describe("process exit", () => {
     ["exits", "exit code 3", ["starting up", "fatal error"]],
     ["dies_by_signal", "signal SIGSEGV", []],
     ["leaves_children", "exit code 0", []],
-  ])("reports a crash with the last log lines (%s)", async (mode, how, lastLines) => {
+  ])("includes the last log lines in the crash report (%s)", async (mode, how, lastLines) => {
     const node = start(mode);
     await eventually(() => node.crashes.length === 1);
     expect(node.crashes).toEqual([{ node: "n0", atNs: 1, how, lastLines }]);
@@ -169,7 +169,7 @@ describe("process exit", () => {
 });
 
 describe("startup failures", () => {
-  it("rejects a missing or non-executable file before the run", () => {
+  it("rejects a missing or non-executable file before the run starts", () => {
     const file = join(directory, "plain.txt");
     writeFileSync(file, "hello");
     expect(() => resolveExecutable(file)).toThrow(`file is not executable (try chmod +x ${file})`);
@@ -192,7 +192,7 @@ describe("startup failures", () => {
 });
 
 describe("invalid output", () => {
-  it("reports each invalid output line with its line number, an excerpt and the reason", async () => {
+  it("reports invalid output with the line number, excerpt and reason", async () => {
     const node = start("garbage");
     await eventually(() => node.bad.length === 5);
     expect(node.bad.map(({ line, text }) => [line, text.slice(0, 30)])).toEqual([
@@ -222,7 +222,7 @@ describe("invalid output", () => {
     expect(node.bad.length).toBe(1);
   });
 
-  it("accepts a response without a type", async () => {
+  it("accepts a response that has no `type` field", async () => {
     const node = start("untyped");
     await eventually(() => node.messages.some(({ body }) => body.in_reply_to === 3));
     expect(node.bad).toEqual([]);
@@ -236,7 +236,7 @@ describe("invalid output", () => {
     expect(node.bad).toEqual([]);
   });
 
-  it("names the missing or invalid field of a message", async () => {
+  it("reports which message field is missing or invalid", async () => {
     const node = start("wrong_shapes");
     await eventually(() => node.bad.length === 11);
     expect(node.reasons).toEqual([
@@ -271,14 +271,14 @@ describe("invalid output", () => {
 });
 
 describe("unresponsive programs", () => {
-  it("reports no messages, errors or crashes for a node that produces no output", async () => {
+  it("reports no messages, errors or crashes if a node writes no output", async () => {
     const node = start("silent");
     node.send("echo");
     await node.host.stop();
     expect([node.messages, node.bad, node.crashes]).toEqual([[], [], []]);
   });
 
-  it("drops excess messages and reports a single error when a node does not read stdin", async () => {
+  it("drops excess messages and reports one error if a node does not read stdin", async () => {
     const node = start("deaf");
     const text = "x".repeat(1 << 20);
     for (let i = 0; i < 3 * (BACKLOG_CHARACTERS_MAX / text.length); i++)

@@ -7,9 +7,10 @@ import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import { renderPage } from "../../../../coordinator/workbench/page/page.ts";
 import type { MessageEvent } from "../../../../coordinator/workbench/record/record.ts";
 import { openWatched, startChromium } from "../../../../tools/chromium.ts";
+import { BOUNDED_MS } from "../../../support/eventually.ts";
 import { event, HISTORY, outcomeOf } from "./outcome.ts";
 
-const POLL = { timeout: 10_000 };
+const POLL = { timeout: BOUNDED_MS };
 
 let browser: Browser;
 beforeAll(async () => {
@@ -35,8 +36,8 @@ async function open(
 }
 
 /**
- * Redraws the diagram. Returns its labels and the number of pixel columns that contain the color
- * used for dropped messages.
+ * Redraws the diagram. Returns its labels and the number of pixel columns showing a dropped
+ * message.
  */
 function inspectDiagram(page: Page): Promise<{ labels: string[]; dropColumns: number }> {
   return page.locator("#diagram").evaluate(async (canvas: HTMLCanvasElement) => {
@@ -84,7 +85,7 @@ test("navigates from an anomaly to its operations and messages", async () => {
   ]);
   await page.click("button[data-events]");
   expect(await page.textContent("#operation")).toContain("ok  broadcast");
-  expect(await page.textContent("#window")).toMatch(/^0\.9\d+ s to 1\.5\d+ s/);
+  await expect.poll(() => page.textContent("#window"), POLL).toMatch(/^0\.9\d+ s to 1\.5\d+ s/);
   expect(await page.inputValue("#query")).toBe("=17");
   await page.click("#next");
   expect(await page.textContent("#message")).toMatch(/"message": 17,\s+"note": "Straße"/);

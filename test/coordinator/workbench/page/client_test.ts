@@ -54,7 +54,7 @@ describe("Messages", () => {
     ]);
   });
 
-  test("matches a delivery to its send event when they are stored in different data blocks", async () => {
+  test("pairs send and receive events across data blocks", async () => {
     const count = 30_000;
     const events = [
       ...Array.from({ length: count }, (_, i) => event(i, i / 1000, "sent")),
@@ -72,7 +72,7 @@ describe("Messages", () => {
     expect(messages.bodies[29_999]).toBe('{"type":"gossip","value":29999}');
   });
 
-  test("searches by node, type and body, ignoring case", async () => {
+  test("searches messages by node, type and body, ignoring case", async () => {
     const messages = await read([
       event(0, 1, "sent", { type: "read_ok", value: "Straße" }),
       event(1, 1, "sent", { type: "gossip" }),
@@ -108,8 +108,8 @@ describe("Messages", () => {
     expect(found("=null")).toEqual([4]);
     expect(found('=[1,10,{"deep":"ten"}]')).toEqual([3]);
     expect([found(`=${2n ** 60n + 1n}`), found(`=${2n ** 60n}`)]).toEqual([[8], []]);
-    // A truncated message body ends with its original length. The search must match neither that
-    // length nor a number that was cut short (1234 from 1234567).
+    // Truncation appends the original length to a message body and may cut a number short (1234567
+    // becomes 1234). The search must not match either artifact.
     expect(found("=1234")).toEqual([]);
     expect(found(`=${JSON.stringify(bodies[6]).length}`)).toEqual([]);
   });
@@ -134,7 +134,7 @@ describe("lanesOf", () => {
   const metadata = { endS: 1, nodes: ["n0", "n1"], services: ["lin-kv"], faults: [] };
   const names = ["c10", "n1", "lin-kv", "c9", "n0"];
 
-  test("lists nodes before services, and gives clients separate lanes, one shared lane or no lane", () => {
+  test("orders the lanes for each client mode: separate, shared and hidden", () => {
     expect(lanesOf(names, metadata, "separate").names).toEqual(["n0", "n1", "lin-kv", "c9", "c10"]);
     expect(lanesOf(names, metadata, "shared")).toEqual({
       names: ["n0", "n1", "lin-kv", "clients"],
@@ -145,7 +145,7 @@ describe("lanesOf", () => {
 });
 
 describe("timelineOf", () => {
-  test("reuses a timeline row after its client process finishes", () => {
+  test("reuses a timeline row once the client process occupying it has finished", () => {
     const { rows, bars } = timelineOf([row(0, 0, 10), row(1, 5, 10), row(2, 20, 30)], 1);
     expect(rows).toEqual([[0, 2], [1]]);
     expect(bars.map((bar) => bar.row)).toEqual([0, 1, 0]);
@@ -153,7 +153,7 @@ describe("timelineOf", () => {
 });
 
 describe("View", () => {
-  test("keeps the visible time range within the run and zooms around a fixed point", () => {
+  test("zooms around an anchor point and clamps the visible range to the run's duration", () => {
     const view = new View(10);
     view.zoom(0.5, 1);
     expect([view.fromS, view.toS]).toEqual([5, 10]);

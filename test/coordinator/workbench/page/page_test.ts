@@ -26,7 +26,7 @@ function lost(value: number): Anomaly {
 }
 
 describe("renderPage", () => {
-  test("shows the verdict, anomalies and report before the charts", async () => {
+  test("shows the verdict, the anomalies and the report above the charts", async () => {
     const page = await render(outcomeOf(HISTORY), "n0 sent no messages.");
     const positions = ["Invalid", "17 was never read", "n0 sent no messages.", "Over time"].map(
       (text) => page.indexOf(text, page.indexOf("<main>")),

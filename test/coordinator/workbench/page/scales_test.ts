@@ -12,7 +12,7 @@ const valuesOf = (scale: ReturnType<typeof logScale>): number[] =>
   scale.ticks.map(({ value }) => value);
 
 describe("logScale", () => {
-  test("plots zero at its own tick, below all positive values", () => {
+  test("gives zero its own axis tick, below all positive values", () => {
     const { toY, ticks } = logScale([0, 2000, 5000]);
     const zero = ticks.find(({ value }) => value === 0)!;
     expect(toY(0)).toBe(zero.at);
@@ -27,7 +27,7 @@ describe("logScale", () => {
     expect(toY(10_000)).toBeCloseTo(TOP);
   });
 
-  test("extends the axis only to the nearest powers of ten below and above the values", () => {
+  test("rounds the axis bounds outward to powers of ten", () => {
     expect(valuesOf(logScale([0, 2000, 5000]))).toEqual([0, 1000, 2000, 5000, 10_000]);
     expect(valuesOf(logScale([0.000_2, 0.5]))[0]).toBe(10 ** -4);
     expect(valuesOf(logScale([10]))).toEqual([10, 20, 50, 100]);
@@ -37,7 +37,7 @@ describe("logScale", () => {
     expect(valuesOf(logScale([0, 0]))).toEqual([0]);
   });
 
-  test("places each axis tick at the y coordinate that toY() returns for its value", () => {
+  test("axis tick positions match toY()", () => {
     for (const scale of [logScale([0, 3, 70]), logScale([1e-3, 1e4]), linearScale([0, 17])]) {
       for (const { value, at } of scale.ticks) expect(scale.toY(value)).toBe(at);
     }

@@ -69,7 +69,7 @@ test("logs a node's output line verbatim", () => {
   ]);
 });
 
-test("filters messages when searching for an integer, but returns all messages for other value types", () => {
+test("a lookup returns matching messages for an integer and all messages for any other value", () => {
   const chunks = writeLog((log) => {
     for (const [id, value] of [71, "é", 32].entries()) {
       log.sent(gossip(id, value), 0);
@@ -81,7 +81,7 @@ test("filters messages when searching for an integer, but returns all messages f
   expect([...lookUp("é")]).toHaveLength(6);
 });
 
-test("writes the log in bounded chunks and ignores a truncated last line when reading it back", () => {
+test("writes the log in bounded chunks and skips a truncated last line when reading", () => {
   const directory = mkdtempSync(join(tmpdir(), "message-log-"));
   try {
     const path = join(directory, "messages.jsonl");

@@ -20,7 +20,7 @@ const envelope = (id: number, src: string, dest: string): Envelope => ({
 
 const NODE: Endpoint = { kind: "node", deliver: () => {} };
 
-test("counts client and server traffic separately, with messages to lin-kv as server traffic", () => {
+test("counts client and server traffic separately, treating lin-kv as a server", () => {
   const tally = new NetTally();
   for (const each of [
     envelope(0, "c1", "n0"),
@@ -37,13 +37,13 @@ test("counts client and server traffic separately, with messages to lin-kv as se
   });
 });
 
-test("counts a node's message as server traffic even if the node uses a client's name as src", () => {
+test("counts a node's message as server traffic even if src is set to a client ID", () => {
   const tally = new NetTally();
   tally.sent({ ...envelope(0, "c1", "n1"), writer: "n0" });
   expect(tally.stats().servers.sendCount).toBe(1);
 });
 
-test("counts dropped messages as sent, and duplicates as sent once but received twice", () => {
+test("counts one send per message, even if the message is dropped or duplicated", () => {
   const tally = new NetTally();
   const [lost, duplicated] = [envelope(0, "n0", "n1"), envelope(1, "n0", "n1")];
   tally.sent(lost);
@@ -55,7 +55,7 @@ test("counts dropped messages as sent, and duplicates as sent once but received 
   expect(tally.stats().servers).toEqual({ sendCount: 2, recvCount: 2, msgCount: 2 });
 });
 
-test("counts a message only if its receiver existed when it was sent", async () => {
+test("counts a message only if the receiver existed at send time", async () => {
   const clock = new VirtualClock();
   const tally = new NetTally();
   const plan = { ...DEFAULT_PLAN, latency: { meanMs: 5, distribution: "constant" as const } };

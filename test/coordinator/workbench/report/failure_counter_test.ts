@@ -12,8 +12,8 @@ import { pnCounter } from "../../../../coordinator/workbench/workloads/counters.
 import { operation, NO_TRAFFIC, recordOf, messageEvents } from "../fixtures.ts";
 
 /**
- * Returns the report lines that explain an incorrect counter value, without the heading and the
- * read itself.
+ * Returns the report's explanation of an incorrect counter value. Omits the heading and the line
+ * showing the read.
  */
 function explain(
   history: readonly HistoryEvent[],
@@ -44,7 +44,7 @@ const summary = [
   "other final reads: n0 4, n2 4",
 ];
 
-test("reports the lost addition and the dropped message when the final counter value is too low", () => {
+test("identifies the dropped message that explains why the final count is too low", () => {
   const history = [...adds, ...good, ...final(1, 20_020, 2)];
   const loss = messageEvents(3, "n0", "n1", 1010, gossip(2), "loss");
   const toOtherNode = messageEvents(4, "n0", "n2", 1010, gossip(2), "loss");
@@ -57,7 +57,7 @@ test("reports the lost addition and the dropped message when the final counter v
   expect(explain(history)).toHaveLength(3);
 });
 
-test("reports the addition that was counted twice and the duplicated message that caused it", () => {
+test("traces a double-counted addition to the duplicated message", () => {
   const history = [...adds, ...good, ...final(1, 20_020, 1)];
   const [sent, received] = messageEvents(3, "n2", "n1", 3010, gossip(-3));
   const again = { ...received!, atNs: 3200e6 };
@@ -71,7 +71,7 @@ test("reports the addition that was counted twice and the duplicated message tha
   expect(explain(history, duplicated.slice(0, 3))).toEqual(lines.slice(0, 3));
 });
 
-test("lists at most three additions that may have been lost and counts the rest", () => {
+test("lists at most three additions that may have been lost", () => {
   const many = Array.from({ length: 9 }, (_, at) => add(0, 1000 + 10 * at, 1)).flat();
   expect(explain([...many, ...final(1, 20_000, 8)])).toEqual([
     "acknowledged: n0 9 (9 additions); total 9",
@@ -79,7 +79,7 @@ test("lists at most three additions that may have been lost and counts the rest"
   ]);
 });
 
-test("does not guess why a counter value is wrong if some additions have an unknown outcome", () => {
+test("lists indeterminate additions instead of guessing why the total is wrong", () => {
   expect(explain([...add(0, 1000, 2), ...add(2, 3000, 9, "info"), ...final(1, 20_000, 0)])).toEqual(
     [
       "acknowledged: n0 2 (1 addition); total 2",

@@ -25,7 +25,7 @@ const trace = (events: readonly (readonly MessageEvent[])[], value: Json = 7) =>
   };
 };
 
-test("traces a value from the client to every node that receives it", () => {
+test("traces a value's propagation from the client through the nodes", () => {
   const events = [
     messageEvents(0, "c1", "n0", 10, broadcast(7)),
     messageEvents(1, "n0", "n1", 20, gossip([5, 7])),
@@ -67,7 +67,7 @@ test("counts dropped messages by cause, including dropped duplicates", () => {
   expect(toTwo).toMatchObject({ sent: 2, received: 2, lost: [] });
 });
 
-test("finds values of any type in nested fields and object keys", () => {
+test("traces a value of any type, even if it is nested in a message or used as an object key", () => {
   const payloads: Json[] = [{ deep: [{ deeper: 7 }] }, { set: { "7": true } }, { pairs: [[0, 7]] }];
   for (const payload of payloads)
     expect(
@@ -106,12 +106,12 @@ test("ignores counters and message IDs that happen to equal the value being trac
   expect(trace(events)).toEqual({ learned: ["c1 n0", "n0 n1"], legs: ["n0 n1 1 1"] });
 });
 
-test("does not trace a value that appears only in a nested field of a client request", () => {
+test("ignores nested fields of client requests when tracing a value", () => {
   const poll = { type: "poll", offsets: { "3": 7 } };
   expect(trace([messageEvents(0, "c1", "n0", 10, poll)])).toEqual({ learned: [], legs: [] });
 });
 
-test("does not overflow the stack on a deeply nested body", () => {
+test("does not overflow the stack on a deeply nested message body", () => {
   let deep: Json = 7;
   for (let depth = 0; depth < 20_000; depth++) deep = [deep];
   for (const value of [7, "7", null])

@@ -62,7 +62,7 @@ test("truncates labels to fit and draws at most 12 operations", () => {
   expect(drawDiagram(long.slice(0, 2), new Map())[0]).toContain("x".repeat(40));
 });
 
-test("overlaps two bars if and only if the operations were concurrent", () => {
+test("two bars overlap if and only if their operations were concurrent", () => {
   const step = fc.record({
     process: fc.integer({ min: 0, max: 2 }),
     end: fc.constantFrom("ok" as const, "info" as const),

@@ -38,7 +38,7 @@ const lost = workloadOf({
   problems: [{ anomaly: "lost", what: "7 is gone", events: [0, 1, 4], value: 7 }],
 });
 
-/** Returns the report lines that describe the propagation of the value 7. */
+/** Returns the report lines that trace how value 7 propagated. */
 const path = (
   { faultEvents }: Pick<RunRecord, "faultEvents">,
   ...events: ReturnType<typeof messageEvents>[]
@@ -103,7 +103,7 @@ describe("failure report for a lost broadcast value", () => {
     ]);
   });
 
-  test("lists the nodes to which a lost element was never sent", () => {
+  test("for a lost element, lists the nodes it was never sent to", () => {
     expect(path(partition, origin, toOne)).toEqual([
       "n0 received it from client c1 at 0.011 s",
       "n0 forwarded it to n1 (0.012 s)",
@@ -112,7 +112,7 @@ describe("failure report for a lost broadcast value", () => {
     ]);
   });
 
-  test("distinguishes between messages dropped by a partition, dropped at random and still in flight", () => {
+  test("reports whether a message was dropped by a partition, dropped at random or still in flight", () => {
     const cut = messageEvents(2, "n0", "n2", 20, gossip, "cut");
     const dropped = [3, 4].map((id) => messageEvents(id, "n1", "n2", 20 + id, gossip, "loss"));
     const inFlight = messageEvents(5, "n1", "n2", 30, gossip).slice(0, 1);
@@ -137,7 +137,7 @@ describe("failure report for a lost broadcast value", () => {
     ]);
   });
 
-  test("reports that a node lost the element because it was killed after receiving it", () => {
+  test("explains that an element was lost because its node was killed", () => {
     const kills = [
       { atNs: 2980e6, f: "kill" as const, what: "kill n2", nodes: ["n2"] },
       { atNs: 4100e6, f: "restart" as const, what: "restart n2", nodes: ["n2"] },
@@ -155,7 +155,7 @@ describe("failure report for a lost broadcast value", () => {
     ]);
   });
 
-  test("says so in the report if the lost value cannot be found in any message between nodes", () => {
+  test("adds a note if no inter-node message contains the lost value", () => {
     expect(
       path(
         partition,
@@ -166,7 +166,7 @@ describe("failure report for a lost broadcast value", () => {
   });
 });
 
-test("uses the same transaction labels in the diagram as in the description of the anomaly", () => {
+test("labels transactions consistently in the diagram and the description", () => {
   const cycle =
     "T0 appended 1 (key 9), T1 appended 2 after it; T1 appended 3 (key 8), T0 appended 4 after it. So T0 precedes itself, a contradiction. [T0: process 0, events 0 to 2; T1: process 1, events 1 to 3]";
   const [a, b] = [
@@ -209,7 +209,7 @@ test("shows a crashed node's last log lines without terminal control codes", () 
   ]);
 });
 
-test("shows the first problem of each anomaly type and counts the rest", () => {
+test("shows one problem each for the first three anomaly types and counts the rest", () => {
   const problems = ["lost", "lost", "lost", "stale", "phantom", "forgotten"].map((anomaly) => ({
     anomaly,
     what: "x",
@@ -253,7 +253,7 @@ const fault = (atMs: number, f: "kill" | "restart" | "pause" | "resume", node: s
   nodes: [node],
 });
 
-test("lists the faults that affected the nodes between the first and last operation of an anomaly", () => {
+test("lists the faults that affected the nodes during an anomaly", () => {
   const workload = workloadOf({
     valid: false,
     problems: [{ anomaly: "nonlinearizable", what: "key 0: lost", events: [0, 2] }],

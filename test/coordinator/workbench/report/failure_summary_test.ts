@@ -19,15 +19,15 @@ test("omits availability when there were no operations", () => {
   expect(row("operations", recordOf())).toBe("none");
 });
 
-test("lists faults that were scheduled too late to occur and suggests --nemesis-interval", () => {
+test("suggests --nemesis-interval when faults are scheduled past the time limit", () => {
   const nemesis = { faults: ["pause", "kill"] as const, intervalMs: 1e9 };
   const short = recordOf({ plan: { nemesis, timeLimitMs: 1000 } });
   const after = "was scheduled after the time limit (see --nemesis-interval)";
   expect(row("faults", short)).toBe(`none: the first pause, kill ${after}`);
   const cut = { atNs: 1, f: "pause" as const, what: "x" };
   expect(row("faults", { ...short, faultEvents: [cut] })).toBe(`1 pause, the first kill ${after}`);
-  // Minimizing a failing run can remove faults that were scheduled before the time limit. The
-  // report must not claim that those faults were scheduled too late.
+  // A fault may be missing because shrinking removed it. The report must not blame the time limit
+  // in that case.
   const long = recordOf({ plan: { nemesis: { ...nemesis, intervalMs: 10 }, timeLimitMs: 1000 } });
   expect(row("faults", long)).toBeUndefined();
 });

@@ -1,5 +1,5 @@
 /**
- * Tests the metrics on which performance targets (expectations) can be set.
+ * Tests the metrics available to `--expect` thresholds.
  *
  * @module
  */
@@ -44,12 +44,12 @@ test.for([
   ["workload.lost-count", 3],
   ["workload.valid?", undefined],
   ["workload.toString", undefined],
-] as const)("computes %s as %d", ([metric, value]) => expect(metrics(metric)).toBe(value));
+] as const)("the %s metric is %d", ([metric, value]) => expect(metrics(metric)).toBe(value));
 
 test("computes availability as the fraction of successful operations", () =>
   expect(metrics("availability")).toBeCloseTo(4 / 6));
 
-test("an empty run has zero counts and no rates or latencies", () => {
+test("for an empty run, counts are 0, and rates and latencies are undefined", () => {
   const none = metricsOf({
     history: [],
     net: NO_TRAFFIC,

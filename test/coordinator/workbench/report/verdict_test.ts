@@ -41,7 +41,7 @@ test("a run without problems is valid", () => {
   expect(results).toMatchObject({ "valid?": true, seed: "7", hearsay: "1.2.3", complaints: [] });
 });
 
-test("propagates an 'invalid' or 'unknown' verdict from the workload's checker to the run", () => {
+test("the run inherits an 'invalid' or 'unknown' verdict from the checker", () => {
   const lost = { anomaly: "lost", what: "7 is lost", events: [0], value: 7 };
   const failed = workloadOf({ valid: false, problems: [lost], results: { "lost-count": 1 } });
   expect(check(recordOf({ history: validHistory }), failed)).toMatchObject({
@@ -52,7 +52,7 @@ test("propagates an 'invalid' or 'unknown' verdict from the workload's checker t
   expect(check(recordOf(), workloadOf({ valid: "unknown" })).valid).toBe("unknown");
 });
 
-test("a crash fails the run, and the results include the crashed node's last log lines", () => {
+test("fails the run if a node crashes and reports that node's last log lines", () => {
   const { valid, problems, results } = check(recordOf({ history: validHistory, crashes: [crash] }));
   expect(valid).toBe(false);
   expect(problems[0]!.what).toBe("n1 exited unexpectedly at 2.500 s: exit code 1");
@@ -62,7 +62,7 @@ test("a crash fails the run, and the results include the crashed node's last log
   });
 });
 
-test("invalid output fails the run and is reported with its line number and reason", () => {
+test("fails the run with a line number and reason if a node prints invalid output", () => {
   const { valid, problems } = check(recordOf({ history: validHistory, badOutput: [badOutput] }));
   expect(valid).toBe(false);
   expect(problems[0]!.what).toBe("line 3 of n0's output: invalid JSON: hello");
@@ -81,7 +81,7 @@ test("a malformed response invalidates the run only in strict mode", () => {
 describe("success requirements", () => {
   const history = [...validHistory, ...operation(0, "cas", [4, 5], 1, 1, { type: "fail" })];
 
-  test("fails a run in which an operation type never succeeds, unless the workload exempts that type", () => {
+  test("fails the run if an operation type never succeeds, unless it is listed in `unchecked`", () => {
     const { valid, problems } = check(recordOf({ history }));
     expect(valid).toBe(false);
     expect(problems).toEqual([
@@ -94,7 +94,7 @@ describe("success requirements", () => {
     expect(check(recordOf({ history }), workloadOf({ unchecked: ["cas"] })).valid).toBe(true);
   });
 
-  test("lists operation types that never succeeded before other reasons for an inconclusive result", () => {
+  test("if the verdict is unknown, first lists the operation types that never succeeded", () => {
     const refused = history.map((event) =>
       event.type === "fail" ? { ...event, error: ["not-supported", "not now"] } : event,
     );
@@ -109,7 +109,7 @@ describe("success requirements", () => {
     ]);
   });
 
-  test("enforces the availability target, and ignores exempt operation types in strict mode", () => {
+  test("unchecked operation types count toward the availability target in compat mode but not in strict mode", () => {
     const workload = workloadOf({ unchecked: ["cas"] });
     const plan = { availability: "total" as const };
     const compat = check(recordOf({ plan, history }), workload);
@@ -135,7 +135,7 @@ describe("success requirements", () => {
   });
 });
 
-test("fails the run if an --expect threshold is not met or refers to a missing metric", () => {
+test("fails the run if an --expect metric is out of bounds or missing", () => {
   const expectations = parseExpectations("p50<400,workload.lost-count=0,latency.max<100");
   const workload = workloadOf({ results: { "stable-latencies": { "0.5": 512 } } });
   const { valid, problems, results } = check(

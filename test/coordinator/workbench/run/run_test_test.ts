@@ -86,7 +86,7 @@ describe("clients", () => {
     expect(historyOf(tested)).toHaveLength(8);
   });
 
-  it("gives a client a new process ID after each operation with an unknown outcome", async () => {
+  it("assigns a new client process ID after each indeterminate operation", async () => {
     const tested = await run({ timeLimitMs: 20_000 }, (node) => node.on("echo", () => {}));
     const processes = historyOf(tested)
       .filter(({ type }) => type === "invoke")
@@ -101,7 +101,7 @@ describe("clients", () => {
   });
 
   it.each(["exact", "maelstrom"] as const)(
-    "reports a node that responds to a client that has already closed (--delivery %s)",
+    "reports a response that arrives after the client has closed (--delivery %s)",
     async (delivery) => {
       // Delay only the first response, so that it arrives after the client has timed out and
       // closed.
@@ -130,7 +130,7 @@ describe("clients", () => {
     },
   );
 
-  it("does not mistake a duplicate response for the response to the next request", async () => {
+  it("does not mistake a duplicate response for the response to a later request", async () => {
     const tested = await run({ nodes: ["n0"], concurrency: 1, rate: 100 }, (node) => {
       node.on("echo", async (request) => {
         const response = { type: "echo_ok", echo: request.body["echo"] };
@@ -143,7 +143,7 @@ describe("clients", () => {
     expect(tested.outcome.valid).toBe(true);
   });
 
-  it("records 'fail' for errors that guarantee the operation had no effect, and 'info' for other errors", async () => {
+  it("records 'fail' for definite errors and 'info' for indeterminate errors", async () => {
     const codes = [11, 13, 14, 1000, "eleven"];
     let requests = 0;
     const tested = await run({ nodes: ["n0"], concurrency: 1 }, (node) => {
@@ -236,7 +236,7 @@ describe("early termination", () => {
 describe("nemesis", () => {
   const nemesis = { faults: ["kill" as const], intervalMs: 1000 };
 
-  it("restarts killed nodes with empty state in time for the final reads", async () => {
+  it("restarts killed nodes before the final reads", async () => {
     const generations = new Map<string, number>();
     const tested = await run({ workload: "g-set", nemesis, timeLimitMs: 20_000 }, (node) => {
       generations.set(node.id, (generations.get(node.id) ?? 0) + 1);
@@ -275,7 +275,7 @@ describe("nemesis", () => {
     expect(tested.outcome.workload.valid).toBe(true);
   });
 
-  it("announces the start of checking so that the CLI can disable its hang detection", async () => {
+  it("notifies the watcher when the checking phase starts", async () => {
     const phases: string[] = [];
     await testInVirtualTime({
       plan: ECHO,
@@ -327,7 +327,7 @@ describe("determinism", () => {
     nemesis: { faults: ["partition", "kill", "pause"], intervalMs: 500 },
   } as const satisfies Partial<TestPlan>;
 
-  it("produces the same trace for the same seed and a different trace for a different seed", async () => {
+  it("produces the same trace for the same seed and a different one otherwise", async () => {
     const [once, again, other] = [
       await run(noisy, gossip),
       await run(noisy, gossip),
@@ -338,7 +338,7 @@ describe("determinism", () => {
     expect(other.trace).not.toBe(once.trace);
   });
 
-  it("produces the same history and trace when the recorded operations and faults are replayed", async () => {
+  it("replaying a recorded run reproduces its history and trace", async () => {
     const original = await run(noisy, gossip);
     const replayed = await run(noisy, gossip, original.script);
     expect(historyOf(replayed)).toEqual(historyOf(original));

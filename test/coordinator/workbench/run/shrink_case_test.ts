@@ -54,7 +54,7 @@ describe("shrink", () => {
     expect(again.trace).toBe(tested.trace);
   });
 
-  it("raises message loss to 100 percent so that a single operation reproduces the failure", async () => {
+  it("shrinks a failing case to one operation by raising the loss rate to 1", async () => {
     const plan: TestPlan = { ...PLAN, nemesis: { faults: [], intervalMs: 1000 } };
     const failed = await testInVirtualTime({ plan, program: sendOnce });
     const { case: small } = await shrink(failed, { program: sendOnce });
@@ -97,7 +97,7 @@ describe("replay files", () => {
     [`{"version":1,"plan":{},"script":{}}`, /^version 1 replay files are no longer supported/],
     [`{"version":2,"kind":"scenario"}`, /^this file must be opened with hearsay sim --replay$/],
     [`{"version":2,"kind":"test","hearsay":"1"}`, /^trace must be .*, got undefined$/],
-  ])("rejects an invalid file with a one-line error: %s", (text, expected) => {
+  ])("throws a one-line error for an invalid file: %s", (text, expected) => {
     expect(() => read(text)).toThrow(expected);
   });
 });

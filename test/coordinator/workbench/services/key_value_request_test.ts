@@ -45,7 +45,7 @@ describe("cas", () => {
     expect(step(cas(1, 2), 1)).toEqual({ response: { type: "cas_ok" }, next: 2 });
   });
 
-  test("compares values by JSON structure", () => {
+  test("compares values by deep equality", () => {
     const from = { a: [1, { b: null, c: "" }], d: 0 };
     const equal = { d: 0, a: [1, { c: "", b: null }] };
     expect(step(cas(from, 2), equal).response).toEqual({ type: "cas_ok" });
@@ -61,7 +61,7 @@ describe("cas", () => {
       expect(step(cas(a, 2), b).response["code"]).toBe(22);
   });
 
-  test("fails with error 22 and reports both values when the current value is not the expected one", () => {
+  test("on a mismatch, returns error code 22 with the current and expected values", () => {
     const text = 'current value {"a":1} is not "1"';
     expect(step(cas("1", 2), { a: 1 })).toEqual({ response: { type: "error", code: 22, text } });
   });
@@ -77,7 +77,7 @@ describe("cas", () => {
     expect(step(cas(1, 2, create), 3).response["code"]).toBe(22);
   });
 
-  test("cas fails with key-does-not-exist if the key is missing and create_if_not_exists is not set", () => {
+  test("cas on a missing key fails unless create_if_not_exists is set", () => {
     for (const create of [{}, { create_if_not_exists: false }, { create_if_not_exists: null }]) {
       const response = { type: "error", code: 20, text: "key does not exist" };
       expect(step(cas(null, 2, create), undefined)).toEqual({ response });
@@ -85,7 +85,7 @@ describe("cas", () => {
   });
 });
 
-test("compares keys by JSON structure", () => {
+test("compares keys by deep JSON equality", () => {
   const keys: Json[] = [1, "1", null, "null", true, "true", [1], "[1]", { a: 1 }, '{"a":1}', ""];
   expect(new Set(keys.map(keyOf)).size).toBe(keys.length);
   expect(keyOf({ a: 1, b: 2 })).toBe(keyOf({ b: 2, a: 1 }));
@@ -104,7 +104,7 @@ test("treats an omitted value as null", () => {
 
 describe("invalid requests", () => {
   test.each(["read", "write", "cas"])(
-    "responds with error 12 to a %s request that has no key",
+    "returns error code 12 for a %s request that has no key",
     (type) => {
       const text = `cannot ${type}: request has no key`;
       const response = { type: "error", code: 12, text };

@@ -8,7 +8,7 @@ test("issues consecutive timestamps from 0 across all clients", () => {
     expect(oracle.handle(request(`n${ts % 3}`, { type: "ts" }))).toEqual({ type: "ts_ok", ts });
 });
 
-test("rejects an unsupported request type with error 10 and does not advance the timestamp", () => {
+test("returns error code 10 for an unsupported request and does not advance the timestamp", () => {
   const oracle = new LinTso();
   expect(oracle.handle(request("n0", { type: "read", key: 1 }))).toMatchObject({
     type: "error",

@@ -37,25 +37,18 @@ function referenceStore(count: number): (message: Message, random: Random) => Co
   };
 }
 
-test.each([1, 2, 5])(
-  "behaves like a reference model that merges entire replicas (%i replicas)",
-  (count) => {
-    fc.assert(
-      fc.property(
-        fc.array(anyStoreRequest(), { maxLength: 120 }),
-        fc.string(),
-        (messages, seed) => {
-          const store = new LwwKv(count);
-          const reference = referenceStore(count);
-          const random = seededRandom(seed);
-          const sameRandom = seededRandom(seed);
-          for (const message of messages)
-            expect(store.handle(message, random)).toEqual(reference(message, sameRandom));
-        },
-      ),
-    );
-  },
-);
+test.each([1, 2, 5])("matches a reference model that merges full states (%i replicas)", (count) => {
+  fc.assert(
+    fc.property(fc.array(anyStoreRequest(), { maxLength: 120 }), fc.string(), (messages, seed) => {
+      const store = new LwwKv(count);
+      const reference = referenceStore(count);
+      const random = seededRandom(seed);
+      const sameRandom = seededRandom(seed);
+      for (const message of messages)
+        expect(store.handle(message, random)).toEqual(reference(message, sameRandom));
+    }),
+  );
+});
 
 function write(value: Json): Message {
   return request("n0", { type: "write", key: "x", value });
@@ -73,7 +66,7 @@ function choices(...replicas: readonly number[]): Random {
 describe("two replicas", () => {
   const read = request("n0", { type: "read", key: "x" });
 
-  test("a write is invisible on the other replica until a merge", () => {
+  test("a write to one replica is not visible on the other until the replicas merge", () => {
     const store = new LwwKv();
     store.handle(write(1), choices(0, 0, 0));
     expect(store.handle(read, choices(0, 0, 1))).toMatchObject({ code: 20 });
@@ -91,7 +84,7 @@ describe("two replicas", () => {
     expect(store.handle(read, choices(0, 1, 1))).toMatchObject({ value: 2 });
   });
 
-  test("keeps the source replica's value when merging writes with equal timestamps", () => {
+  test("breaks timestamp ties in favor of the source replica", () => {
     const store = new LwwKv();
     store.handle(write(1), choices(0, 0, 0));
     store.handle(write(2), choices(0, 0, 1));

@@ -54,7 +54,7 @@ describe("stale reads by a new client", () => {
     expect(storeWithWrites(1).read("n1", "x", NEWEST)).toBe(1);
   });
 
-  test("reads all keys from a consistent past state", () => {
+  test("stale reads of different keys come from a consistent snapshot", () => {
     const clients = new Clients();
     for (let value = 1; value <= 20; value++) {
       clients.write("n0", "x", value, OLDEST);
@@ -68,7 +68,7 @@ describe("stale reads by a new client", () => {
 });
 
 describe("per-client ordering", () => {
-  test("never returns an older state than the client has seen", () => {
+  test("never returns a state older than one the client has already seen", () => {
     const clients = storeWithWrites(10);
     expect(clients.read("n1", "x", () => 0.5)).toBe(5);
     expect(clients.read("n1", "x", OLDEST)).toBe(5);
@@ -76,7 +76,7 @@ describe("per-client ordering", () => {
     expect(clients.read("n1", "x", OLDEST)).toBe(5);
   });
 
-  test("a client's reads reflect its own write and all writes that preceded it", () => {
+  test("a client reads its own write and all earlier writes", () => {
     const clients = storeWithWrites(10);
     clients.write("n1", "y", 1, OLDEST);
     expect(clients.read("n1", "y", OLDEST)).toBe(1);
@@ -90,7 +90,7 @@ describe("per-client ordering", () => {
     expect(reads.at(-1)).toBe(10);
   });
 
-  test("moves a client forward to a recent state if it is more than 32 changes behind", () => {
+  test("fast-forwards a client that is more than 32 changes behind", () => {
     const clients = storeWithWrites(10);
     expect(clients.read("n1", "x", OLDEST)).toBeUndefined();
     for (let value = 11; value <= 100; value++) clients.write("n0", "x", value, OLDEST);
@@ -105,7 +105,7 @@ describe("per-client ordering", () => {
 });
 
 describe("operations that change nothing", () => {
-  test("may treat a write as a no-op if an older state already has that value, as Maelstrom documents", () => {
+  test("may ignore a write whose value matches a stale state, as Maelstrom does", () => {
     const clients = new Clients();
     clients.write("n1", "x", 1, NEWEST);
     expect(clients.cas("n2", "x", 1, 2, NEWEST)).toEqual({ type: "cas_ok" });
@@ -128,14 +128,14 @@ describe("operations that change nothing", () => {
 });
 
 describe("operations that change the state", () => {
-  test("rejects a compare-and-set whose expected value matches only an older state", () => {
+  test("rejects a compare-and-set with a stale expected value", () => {
     const clients = storeWithWrites(10);
     expect(clients.cas("n1", "x", 5, 50, () => 0.5)).toMatchObject({ code: 22 });
     // The failed compare-and-set advanced the client to the newest state.
     expect(clients.read("n1", "x", OLDEST)).toBe(10);
   });
 
-  test("a write that sets a key back to an earlier value is visible to an up-to-date read", () => {
+  test("an up-to-date read sees the latest write even if the key held the same value before", () => {
     const clients = storeWithWrites(10);
     clients.write("n1", "x", 5, NEWEST);
     expect(clients.read("n0", "x", NEWEST)).toBe(5);
@@ -147,10 +147,7 @@ interface PlannedOperation {
   readonly client: string;
   readonly key: string;
   readonly f: "read" | "write" | "cas";
-  /**
-   * Selects the value that a compare-and-set expects: the value generated this many operations
-   * earlier.
-   */
+  /** A compare-and-set expects the value from this many operations ago. */
   readonly ago: number;
 }
 
@@ -202,7 +199,7 @@ test("produces sequentially consistent histories for random operations", () => {
   );
 });
 
-test("keeps reads monotonic when there are more clients than the store can track", () => {
+test("keeps reads monotonic when the client tracking limit is exceeded", () => {
   const clients = storeWithWrites(10);
   expect(clients.read("n1", "x", NEWEST)).toBe(10);
   for (let n = 0; n <= CLIENTS_MAX; n++) clients.read(`made-up-${n}`, "x", OLDEST);

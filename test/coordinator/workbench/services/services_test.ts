@@ -80,13 +80,13 @@ test("attaches every built-in service to the network and keeps their data separa
 });
 
 describe("service responses", () => {
-  test("sets in_reply_to and responds after exactly one round trip", async () => {
+  test("responses set in_reply_to and arrive after exactly one round trip", async () => {
     const { responses } = await exchange([{ body: { ...WRITE, msg_id: 7 } }], { latencyMs: 50 });
     const body = { type: "write_ok", in_reply_to: 7 };
     expect(responses).toEqual([{ atNs: 100 * NS_PER_MS, src: "lin-kv", body }]);
   });
 
-  test("responds with the value stored at the time the request arrives", async () => {
+  test("executes requests in arrival order", async () => {
     const read = { type: "read", msg_id: 2, key: "x" };
     const { responses } = await exchange(
       [
@@ -137,13 +137,13 @@ describe("determinism of stale reads", () => {
     return responses.filter(({ body }) => body.type === "read_ok").map(({ body }) => body["value"]);
   };
 
-  test("returns the same stale reads for the same seed and different ones for a different seed", async () => {
+  test("stale reads are determined by the seed", async () => {
     const messages = [...writes, ...reads("n1")];
     expect(await readBy(messages, "1")).toEqual(await readBy(messages, "1"));
     expect(await readBy(messages, "1")).not.toEqual(await readBy(messages, "2"));
   });
 
-  test("serves each read from a random recent state, so repeated reads eventually return the newest value", async () => {
+  test("repeated reads eventually return the newest value", async () => {
     const repeatedReads = Array.from({ length: 40 }, (_, n) => reads("n1", 100 + 10 * n)).flat();
     for (const seed of ["1", "2", "3", "4", "5"])
       expect((await readBy([...writes, ...repeatedReads], seed)).at(-1)).toBe(19);

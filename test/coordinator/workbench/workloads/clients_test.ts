@@ -135,7 +135,7 @@ describe.each(ROWS.map((row) => ({ ...row, name: row.factory(DEFAULT_PLAN).name 
       expect(done).toEqual({ type: "ok", value });
     });
 
-    test("rejects a malformed response or an extra field", () => {
+    test("rejects a response that is malformed or has an extra field", () => {
       expect(() => perform(client, invocation, () => malformed)).toThrow(MalformedResponseError);
       const extra = { ...response, extra: 1 };
       expect(() => perform(client, invocation, () => extra)).toThrow(

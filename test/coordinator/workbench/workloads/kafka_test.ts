@@ -29,7 +29,7 @@ describe.each(runsOf("kf-"))("$name", ({ run, expected }) => {
   const { valid, results, problems } = kafka(PLAN).check(run.history);
   const actual = results as Results;
 
-  test("matches Maelstrom's verdict, and still returns a verdict if Maelstrom's checker crashed", () => {
+  test("matches Maelstrom's verdict, or still reaches a verdict if Maelstrom's checker crashed", () => {
     if (expected["error"] !== undefined) {
       expect(valid).not.toBe("unknown");
       expect(actual["remarks"]).not.toEqual([]);
@@ -52,7 +52,7 @@ describe.each(runsOf("kf-"))("$name", ({ run, expected }) => {
     expect(own["lag"]).toBeCloseTo(lag["lag"] as number, 9);
   });
 
-  test("reports a limited number of problems per anomaly, each referring to valid history events", () => {
+  test("caps the problems reported per anomaly and cites only events that exist in the history", () => {
     expect(new Set(problems.map(({ anomaly }) => anomaly))).toEqual(
       new Set(actual["bad-error-types"] as string[]),
     );
@@ -118,7 +118,7 @@ describe("committed offsets", () => {
     expect(problem.events).toHaveLength(2);
   });
 
-  test("strict mode rejects committed offsets beyond the last message sent", () => {
+  test("strict mode fails if a committed offset is higher than that of any sent message", () => {
     const { valid, problems } = runAndCheck(
       misreportingNode((key, offset) => [[key, offset + 100]]),
       "strict",
@@ -127,7 +127,7 @@ describe("committed offsets", () => {
     expect(problems.map(({ anomaly }) => anomaly)).toContain("committed-unsent");
   });
 
-  test("compat mode ignores committed offsets, like Maelstrom", () => {
+  test("like Maelstrom, compat mode does not check committed offsets", () => {
     expect(
       runAndCheck(
         misreportingNode(() => []),
@@ -148,7 +148,7 @@ describe("LogClient", () => {
   const poll = { f: "poll", value: [["poll"]] };
   const send = { f: "send", value: [["send", "a", 1]] };
 
-  test("in compat mode, starts at offset 0 regardless of committed offsets and sends a commit after each poll", () => {
+  test("compat mode always starts at offset 0 and commits after each poll", () => {
     expect(requestsFor("compat", assign, poll, poll)).toEqual([
       { type: "list_committed_offsets", keys: ["a", "b"] },
       { type: "poll", offsets: { a: 0, b: 0 } },
@@ -158,7 +158,7 @@ describe("LogClient", () => {
     ]);
   });
 
-  test("resumes polling after the committed offset in strict mode", () => {
+  test("polls from one past the committed offset in strict mode", () => {
     const listed = { f: "list_committed_offsets", value: ["a", "b"] };
     expect(requestsFor("strict", listed, assign, poll)).toEqual([
       { type: "list_committed_offsets", keys: ["a", "b"] },
@@ -166,7 +166,7 @@ describe("LogClient", () => {
     ]);
   });
 
-  test("keeps its read position for keys that remain assigned after a reassignment", () => {
+  test("preserves a key's poll offset if the new assignment still includes that key", () => {
     const other = { f: "assign", value: ["a", "c"] };
     expect(requestsFor("strict", assign, poll, other, poll).at(-1)).toEqual({
       type: "poll",
@@ -182,7 +182,7 @@ describe("LogClient", () => {
     });
   });
 
-  test("treats null as an empty message list, like Maelstrom", () => {
+  test("treats null in a poll response as an empty message list, as Maelstrom does", () => {
     const response = { type: "poll_ok", msgs: { a: null } };
     expect(perform(clientOf("compat"), poll, () => response)).toMatchObject({
       requests: [{ type: "poll" }],
@@ -190,7 +190,7 @@ describe("LogClient", () => {
     });
   });
 
-  test("completes a crash operation without sending a request", () => {
+  test("the client sends no request for a 'crash' operation", () => {
     expect(perform(clientOf("compat"), { f: "crash" }, stubNode)).toEqual({
       requests: [],
       done: { type: "info", value: null },

@@ -43,7 +43,7 @@ describe.each(runsOf("lk-"))("$name", ({ run, expected }) => {
 });
 
 describe("generator", () => {
-  test("assigns one reader thread and one writer thread per node to each key", () => {
+  test("splits each key's threads evenly into readers and writers", () => {
     const invocations = generate(PLAN, 50);
     expect(invocations.map(keysOf)).toEqual([[0], [0], [0], [0], [1], [1], [1], [1]]);
     const [reader, writer] = [["read"], ["cas", "write"]];
@@ -53,7 +53,7 @@ describe("generator", () => {
     expect(writes / 200).toBeCloseTo(1 / 3, 1);
   });
 
-  test("lets every thread both read and write when there are fewer than two threads per node", () => {
+  test("uses no dedicated reader threads at low concurrency", () => {
     for (const concurrency of [1, 3, 5]) {
       const invocations = generate({ ...PLAN, concurrency }, 50);
       expect(kindsOf(invocations.at(-1)!)).toEqual(["cas", "read", "write"]);
@@ -61,7 +61,7 @@ describe("generator", () => {
     }
   });
 
-  test("switches to a new key after 20 client processes have used the current one", () => {
+  test("switches to a new key once 20 client processes have used the current one", () => {
     const plan = { ...PLAN, concurrency: 4 };
     const source = linKv(plan).source();
     const random = seededRandom("1");
@@ -79,7 +79,7 @@ describe("generator", () => {
     ]);
   });
 
-  test("uses only one key when all client threads form a single group of more than 20", () => {
+  test("does not move to the next key early when a group has more than 20 threads", () => {
     const nodes = Array.from({ length: 25 }, (_, at) => `n${at}`);
     expect(keysOf(generate({ ...PLAN, nodes, concurrency: 50 }, 5).flat())).toEqual([0]);
   });
@@ -121,7 +121,7 @@ describe("client", () => {
     expect(() => performWith(f, [3, [1, 2]], response)).toThrow(MalformedResponseError);
   });
 
-  test("sets the request timeout to ten times the mean latency, with a minimum of one second", () => {
+  test("uses a timeout of 10 times the mean latency (minimum 1 s)", () => {
     expect([0, 100, 500].map(waitMs)).toEqual([1000, 1000, 5000]);
   });
 });
@@ -139,7 +139,7 @@ describe("key-does-not-exist errors", () => {
     expect(checkMissingKey("compat", "read", [3, null]).valid).toBe(true);
   });
 
-  test("strict mode accepts a key-does-not-exist error for a key that was never written", () => {
+  test("strict mode allows a key-does-not-exist error for a key that was never written", () => {
     expect(checkMissingKey("strict", "read", [4, null]).valid).toBe(true);
   });
 });
@@ -147,7 +147,7 @@ describe("key-does-not-exist errors", () => {
 test("returns an unknown verdict with a reason when the history is malformed", () => {
   const { valid, problems } = linKv(PLAN).check(done(0, "read", 5));
   expect(valid).toBe("unknown");
-  expect(problems[0]!.what).toContain("values must be [key, value]");
+  expect(problems[0]!.what).toContain("value must be a [key, value] pair");
 });
 
 function verdicts(all: Json | undefined) {

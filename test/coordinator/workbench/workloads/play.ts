@@ -36,7 +36,8 @@ export interface PlayResult {
 const STEP_NS = 10 * NS_PER_MS;
 
 /**
- * Maximum number of steps in the final phase. This allows ten threads 10 s of simulated time each.
+ * Maximum number of steps in the final phase. This is enough for ten threads to run for 10
+ * simulated seconds each.
  */
 const FINAL_STEPS_MAX = 10_000;
 
@@ -55,7 +56,7 @@ export function play(
     isDone: false,
   }));
 
-  /** Advances time and runs the next operation of a random thread, if it has one. */
+  /** Advances time, picks a random thread and runs its next operation, if any. */
   const step = (source: OperationGenerator): void => {
     nowNs += STEP_NS;
     const at = randomBelow(random, concurrency);

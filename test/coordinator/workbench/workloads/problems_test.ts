@@ -27,7 +27,7 @@ const withTimestamps = (history: readonly HistoryEvent[]) =>
 const final = { final: true };
 const finalRead = (value: number) => done(1, "read", null, value, "ok", final);
 
-test("reports when a lost element was acknowledged, when it was last read and which reads missed it", () => {
+test("reports when a lost element was acknowledged, last read and found missing", () => {
   const history = withTimestamps([
     ...done(0, "broadcast", 7),
     ...done(1, "read", null, [7]),
@@ -49,7 +49,7 @@ test("reports when a lost element was acknowledged, when it was last read and wh
   ]);
 });
 
-test("explains the loss of an element that was acknowledged but never read, or read but never acknowledged", () => {
+test("explains a lost element that was acknowledged but never read, or vice versa", () => {
   const never = [...done(0, "add", 7), ...done(0, "read", null, [], "ok", final)];
   expect(checkCompat(gSet, never).problems).toMatchObject([
     {
@@ -94,7 +94,7 @@ test("limits the number of lost elements listed and reports the total", () => {
   expect(new Set(problems.map(({ anomaly }) => anomaly))).toEqual(new Set(["lost"]));
 });
 
-test("returns 'unknown' and reports operation counts if no added element is ever read consistently", () => {
+test("returns 'unknown' with operation counts if no element becomes stable", () => {
   const { valid, problems } = checkCompat(broadcast, done(0, "broadcast", 1, 1, "info"));
   expect(valid).toBe("unknown");
   const what = "no stable elements: 1 adds invoked, 0 acknowledged, 0 successful reads";
@@ -145,7 +145,7 @@ test("reports incorrect and missing echo responses", () => {
   ]);
 });
 
-/** Returns the text that the report uses to describe an echo operation's error. */
+/** Returns the report text for a failed echo operation. */
 const describeError = (error: Json, type: "info" | "fail" = "info") => {
   const [invoked, ended] = done(0, "echo", "a", "a", type);
   const { problems } = checkCompat(echo, [invoked!, { ...ended!, error }]);
@@ -158,7 +158,7 @@ test("describes the error or timeout that ended an echo operation", () => {
   expect(describeError(["not-supported", "echo?"], "fail")).toBe('error 10 not-supported: "echo?"');
 });
 
-test("truncates the report for a long ID that is duplicated many times", () => {
+test("truncates long IDs and event lists when reporting duplicate IDs", () => {
   const id = "x".repeat(10_000);
   const history = Array.from({ length: 500 }, (_, at) => done(at, "generate", null, id)).flat();
   const { valid, problems } = checkCompat(uniqueIds, history);
@@ -178,7 +178,7 @@ test("reports how many duplicate IDs were omitted from the list", () => {
   expect(problems.at(-1)!.what).toBe("90 more (100 total)");
 });
 
-test("reports how far an incorrect final counter value is from the valid totals", () => {
+test("reports the difference between the final counter value and the expected sum", () => {
   const adds = [...done(0, "add", 4), ...done(0, "add", -1)];
   expect(checkCompat(pnCounter, [...adds, ...finalRead(3)]).problems).toEqual([]);
   expect(checkCompat(pnCounter, [...adds, ...finalRead(1)]).problems).toEqual([
@@ -220,7 +220,7 @@ test("strict mode reports counter anomalies that compat mode ignores", () => {
   expect(checkCompat(gCounter, unanswered).valid).toBe(true);
 });
 
-test("limits the number of incorrect reads listed and reports the total", () => {
+test("truncates the list of incorrect reads and reports the total", () => {
   const reads = Array.from({ length: 60 }, () => done(0, "read", null, 5)).flat();
   const history = [...reads, ...done(1, "read", null, 2, "ok", final)];
   const { problems } = strict(gCounter, history);
@@ -232,7 +232,7 @@ test("limits the number of incorrect reads listed and reports the total", () => 
   });
 });
 
-test("strict mode returns an unknown verdict with a reason when the history is empty", () => {
+test("strict mode reports 'unknown' for an empty history and explains why", () => {
   for (const factory of [echo, uniqueIds, broadcast, gSet, gCounter]) {
     const { valid, problems } = strict(factory, []);
     expect(valid).toBe("unknown");

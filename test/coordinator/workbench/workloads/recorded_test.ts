@@ -46,7 +46,7 @@ describe.each(runs)("$name", ({ factory, history, recorded }) => {
     expect(normalizeResults(results)).toEqual(normalizeResults(recorded));
   });
 
-  test("reports problems only for runs that did not pass, and cites only events that are in the history", () => {
+  test("problems are well-formed and are reported if and only if the run did not pass", () => {
     expect(valid).toBe(recorded["valid?"]);
     expect(problems.length > 0).toBe(valid !== true);
     for (const { what, events } of problems) {

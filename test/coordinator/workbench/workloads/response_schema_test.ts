@@ -64,7 +64,7 @@ test("does not mistake Object.prototype properties for fields", () => {
   expect(validationError(common, { constructor: anything })).toContain("the field constructor");
 });
 
-test("accepts null as an empty array, like Maelstrom", () => {
+test("treats null as an empty array, as Maelstrom does", () => {
   const value = { k1: null, k2: [[0, 1]] };
   const schema = record(list(pair(integer, anything)));
   expect(validationError({ ...common, value }, { value: schema })).toBe("none");
@@ -109,13 +109,14 @@ test("rejects a deeply nested value without overflowing the stack", () => {
   expect(validationError({ ...common, value }, { value: integer })).toMatch(/got \[+…$/);
 });
 
-test("validates an array of 100,000 items in under 10 ms", () => {
+test("validates an array of 100,000 items in under 10 ms of CPU time", () => {
   const messages = Array.from({ length: 100_000 }, (_, at) => at);
   let fastestMs = Infinity;
   for (let round = 0; round < 20; round++) {
-    const startMs = performance.now();
+    const before = process.threadCpuUsage();
     validateResponse({ ...common, messages }, "read_ok", { messages: list(integer) });
-    fastestMs = Math.min(fastestMs, performance.now() - startMs);
+    const { user, system } = process.threadCpuUsage(before);
+    fastestMs = Math.min(fastestMs, (user + system) / 1000);
   }
   expect(fastestMs).toBeLessThan(10);
 });

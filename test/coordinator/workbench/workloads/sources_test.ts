@@ -33,7 +33,7 @@ test.each([
   [broadcast, "broadcast"],
   [gSet, "add"],
 ] as const)(
-  "set workloads generate an even mix of reads and adds, and the added values are consecutive integers",
+  "set workloads generate reads and adds equally often, adding consecutive integers",
   (factory, add) => {
     const invocations = generate(factory(DEFAULT_PLAN));
     const added = invocations.filter(({ f }) => f === add).map(({ value }) => value);
@@ -62,7 +62,7 @@ test.each([
   },
 );
 
-test("echo generates 128 distinct payloads", () => {
+test("the echo workload generates 128 distinct payloads", () => {
   const payloads = new Set(generate(echo(DEFAULT_PLAN)).map(({ value }) => value));
   expect(payloads.size).toBe(128);
   expect(payloads).toContain("Please echo 0");

@@ -39,14 +39,13 @@ export function testRecorded(
       for (const field of ["anomaly-types", "not", "also-not"])
         expect({ [field]: actual[field] }).toEqual({ [field]: expected[field] ?? [] });
       const counts = Object.entries((expected["anomalies"] ?? {}) as Record<string, Json[]>)
-        // Do not compare the counts of cycle anomalies, since each checker reports only a sample of
-        // the cycles.
+        // Skip cycle anomaly counts, because each checker reports only a sample of the cycles.
         .filter(([anomaly]) => !/^G(-|0|1c|2)/.test(anomaly))
         .map(([anomaly, cases]) => [anomaly, cases.length]);
       expect(actual["anomaly-counts"]).toMatchObject(Object.fromEntries(counts));
     });
 
-    test("reports a limited number of problems per anomaly, each referring to valid history events", () => {
+    test("reports well-formed problems for every anomaly type", () => {
       const named = new Set(problems.map(({ anomaly }) => anomaly));
       expect([...named].toSorted()).toEqual(actual["anomaly-types"]);
       expectWellFormed(problems, run.history);
@@ -103,8 +102,7 @@ export function testOperations(factory: WorkloadFactory, write: string): void {
 }
 
 /**
- * Returns a function that runs the `requested` transaction on a new client. The caller supplies the
- * node's response.
+ * Returns a function that runs the given transaction on a new client with a stubbed node response.
  */
 export function responderFor(factory: WorkloadFactory, requested: Json) {
   return (txn: Json, judgement: CheckMode = "compat"): PerformResult => {

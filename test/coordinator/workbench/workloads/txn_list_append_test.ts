@@ -86,7 +86,7 @@ describe("client", () => {
     expect(() => respondWith(txn, "strict")).toThrow(reason);
   });
 
-  test("compat mode accepts well-formed transaction steps that differ from the request", () => {
+  test("compat mode accepts a well-formed response even if its transaction differs from the one requested", () => {
     const txn = [
       ["append", 2, 8],
       ["r", 1, null],
@@ -99,7 +99,7 @@ describe("client", () => {
   });
 });
 
-test("describes a dependency cycle and where its transactions appear in the history", () => {
+test("reports a dependency cycle and the indexes of the history events involved", () => {
   const history = [
     ...done(0, "txn", [["append", 1, 7]]),
     ...done(1, "txn", [["r", 1, null]], [["r", 1, []]]),
@@ -116,7 +116,7 @@ test("describes a dependency cycle and where its transactions appear in the hist
   ]);
 });
 
-test("returns an unknown verdict with an explanation when a response's steps differ from the request's", () => {
+test("returns 'unknown' when a response does not match the requested operations", () => {
   const requested = [["r", 1, null]];
   const history = [
     { process: 0, type: "invoke" as const, f: "txn", value: requested },

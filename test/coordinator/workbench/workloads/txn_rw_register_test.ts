@@ -74,7 +74,7 @@ describe("client", () => {
     ["an unknown step type", [["append", 1, 7]], false],
     ["a step without a value", [["r", 1]], false],
     ["an object", {}, false],
-  ])("checks only the format of the response in compat mode: %s", (_, txn, isAccepted) => {
+  ])("compat mode checks only the response format: %s", (_, txn, isAccepted) => {
     if (isAccepted) expect(respondWith(txn).done).toEqual({ type: "ok", value: txn });
     else expect(() => respondWith(txn)).toThrow(MalformedResponseError);
   });

@@ -152,7 +152,7 @@ describe("Link", () => {
     expect(world.datagrams - before).toBe(6);
   });
 
-  test("limits retransmissions to a peer that never responds and reports the messages as lost", () => {
+  test("gives up on an unresponsive peer and reports the messages as lost", () => {
     const world = new UdpWorld("7");
     const a = world.join("a");
     a.endpoint.setAddress("b" as RobotId, "b");
@@ -163,7 +163,7 @@ describe("Link", () => {
     expect(world.timers.pending).toBe(0);
   });
 
-  test("gives up on an unresponsive peer and resumes delivery when the peer comes back", () => {
+  test("gives up on an unresponsive peer, then resumes sending when the peer recovers", () => {
     const world = new UdpWorld("7");
     const [a, b] = createPair(world);
     void a.endpoint.send(b.id, payload(0, 10));
@@ -185,7 +185,7 @@ describe("Link", () => {
 describe.each([
   ["with encryption", [KEY]],
   ["without encryption", []],
-])("peer restarts %s", (_label, keys) => {
+])("peer restart (%s)", (_label, keys) => {
   test("reconnects to a restarted peer without delivering messages sent before the restart", () => {
     const world = new UdpWorld("7");
     const [a, b] = createPair(world, { keys });
@@ -278,7 +278,7 @@ describe("encryption keys", () => {
   });
 });
 
-test("quickly connects to a peer that starts late, without flooding its address with retries", () => {
+test("connects promptly to a late-starting peer without excessive retries", () => {
   const world = new UdpWorld("1");
   const a = world.join("a");
   const perMinute = [1, 2].map(() => {

@@ -39,10 +39,7 @@ const NOISE = randomize(new Uint8Array(1100), seededRandom("noise"));
 /** A random payload that is larger than the maximum fragment size. */
 const LONG_NOISE = randomize(new Uint8Array(30_000), seededRandom("noise"));
 
-/**
- * Number of node IDs that the attacker uses. It is small enough that the victim does not evict any
- * peers.
- */
+/** Number of attacker node IDs. Kept small so that the victim does not evict any peers. */
 const ATTACKER_ID_COUNT = 10;
 
 /** Exchanges messages between two nodes and records the datagrams in both directions. */
@@ -61,7 +58,7 @@ function recordTraffic(world: UdpWorld): [UdpNode, UdpNode, Uint8Array[]] {
   return [a, b, recorded];
 }
 
-test("rejects all forged, corrupted and replayed datagrams when a key is set", () => {
+test("rejects all forged, corrupted and replayed datagrams when encryption is enabled", () => {
   const world = new UdpWorld("7");
   const [a, b, recorded] = recordTraffic(world);
   const [received, met] = [b.received.length, b.peers.length];
@@ -134,7 +131,7 @@ describe("without encryption", () => {
     }
   }
 
-  test("handles malformed segments from many peers without crashing or exceeding the memory limit", () => {
+  test("keeps working and bounds memory use when many peers send malformed segments", () => {
     const world = new UdpWorld("7");
     const victim = world.join("v");
     const honestPeer = world.join("f");

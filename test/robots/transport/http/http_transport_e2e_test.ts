@@ -75,7 +75,7 @@ function request(options: RequestInit, headers: Record<string, string> = {}): Re
   return new Request("http://127.0.0.1/gossip", { method: "POST", ...options, headers: all });
 }
 
-test("batches many messages into a small number of requests over keep-alive connections", async () => {
+test("batches messages and reuses connections", async () => {
   const { a, b, servers } = await startPair();
   let [requests, connections] = [0, 0];
   servers[1]!.on("request", () => (requests += 1)).on("connection", () => (connections += 1));
@@ -101,7 +101,7 @@ test("delivers a message that was sent before the receiving server started", asy
   expect(b.texts).toEqual(["a: hello"]);
 });
 
-test("backs off from a server that returns HTTP 400 and resumes after a request from that address", async () => {
+test("backs off after HTTP 400 and resumes sending once a request arrives from the peer", async () => {
   let requests = 0;
   const server = createServer((_, response) => {
     requests += 1;
@@ -157,7 +157,7 @@ test("delivers over HTTPS with a custom CA", async (context) => {
   expect(b.texts).toEqual(["a: hello"]);
 });
 
-test("delivers messages through handle() on a server that uses the Fetch API", async () => {
+test("handle() works as a Fetch API request handler", async () => {
   const server = createServer();
   const address = `127.0.0.1:${await listen(server)}`;
   const [a, b] = [await open("a", `${address}/a`), await open("b", `${address}/b`)];
@@ -196,7 +196,7 @@ test("rejects invalid requests with the appropriate HTTP status code", async () 
   expect((await transport.handle(request({ body }))).status).toBe(503);
 });
 
-test("rejects a malformed address, or a non-loopback address without a key", () => {
+test("rejects malformed addresses and requires a cluster key for non-loopback addresses", () => {
   expect(() => new HttpTransport({ self: "a", address: "10.0.0.1:8081" })).toThrow(
     'cannot listen on non-loopback address http://10.0.0.1:8081/gossip without encryption: set a cluster key or pass "insecure: true"',
   );

@@ -80,7 +80,7 @@ function textsOf(batches: readonly OutboxBatch[]): string[] {
   return entries.flatMap(({ messages }) => messages.map((bytes) => Buffer.from(bytes).toString()));
 }
 
-test("combines messages added in the same event loop turn into one batch with one stream entry", async () => {
+test("batches messages from one event loop turn into one stream entry", async () => {
   const { add, batches } = fixture();
   for (const text of ["a", "b", "c"]) void add(text);
   expect(batches).toEqual([]);
@@ -93,7 +93,7 @@ test("combines messages added in the same event loop turn into one batch with on
   expect(textsOf(batches)).toEqual(["a", "b", "c"]);
 });
 
-test("records the kinds of an entry's messages, skipping consecutive repeats and messages with no kind", async () => {
+test("records message kinds, collapsing consecutive duplicates", async () => {
   const { outbox, batches } = fixture();
   for (const kind of ["summary", "summary", "update", "summary"]) {
     void outbox.add(Buffer.from("x"), { id: kind, kind });
@@ -106,7 +106,7 @@ test("records the kinds of an entry's messages, skipping consecutive repeats and
   expect(entry!.messages).toHaveLength(5);
 });
 
-test("queues further messages until one of the two in-flight batches completes", async () => {
+test("queues messages while two batches are in flight", async () => {
   const { add, batches, deliveries, inFlightPeak } = fixture();
   for (const text of ["a", "b", "c", "d"]) {
     void add(text);
@@ -119,7 +119,7 @@ test("queues further messages until one of the two in-flight batches completes",
   expect(inFlightPeak()).toBe(IN_FLIGHT_MAX);
 });
 
-test("starts a new stream entry when the current one has the maximum number of messages", async () => {
+test("starts a new stream entry when the per-entry message limit is reached", async () => {
   const { add, batches } = fixture({ entryMessagesMax: 3 });
   for (let i = 0; i < 8; i++) void add(`${i}`);
   await nextTurn();
@@ -127,14 +127,14 @@ test("starts a new stream entry when the current one has the maximum number of m
   expect(batches[0]!.entries.map(({ messages }) => messages.length)).toEqual([3, 3, 2]);
 });
 
-test("starts a new stream entry at the byte limit and gives an oversized message its own entry", async () => {
+test("splits stream entries at the byte limit and gives an oversized message its own entry", async () => {
   const { add, batches } = fixture({ entryBytesMax: 10 });
   for (const size of [4, 6, 1, 25, 9, 1, 1]) void add("x".repeat(size));
   await nextTurn();
   expect(batches[0]!.entries.map(({ bytes }) => bytes)).toEqual([10, 1, 25, 10, 1]);
 });
 
-test("sends arbitrary messages once and in order, without exceeding the limits of a stream entry", () => {
+test("sends each message once and in order, without exceeding the size limits of a stream entry", () => {
   const bursts = fc.array(fc.array(fc.integer({ min: 0, max: 30 }), { maxLength: 20 }), {
     maxLength: 10,
   });
@@ -204,7 +204,7 @@ test("add() resolves only after its message has been sent", async () => {
   expect([...settled]).toEqual(["b", "a"]);
 });
 
-test("add() stays pending for a message that overflowed into a second batch", async () => {
+test("add() does not resolve until the batch containing the message is delivered", async () => {
   const { add, deliveries, settled } = fixture();
   for (let i = 0; i < BATCH_MESSAGES; i++) void add(`${i}`);
   void add("left over");
@@ -218,7 +218,7 @@ test("add() stays pending for a message that overflowed into a second batch", as
   expect(settled.has("left over")).toBe(false);
 });
 
-test("reports new messages as lost while the queue is full and accepts more once it drains", async () => {
+test("drops new messages and reports them as lost while the queue is full", async () => {
   const { outbox, losses, deliveries } = fixture();
   const bytes = Buffer.from("x");
   for (let i = 0; i < WAITING_MESSAGES_MAX; i++) void outbox.add(bytes, undefined);
@@ -232,7 +232,7 @@ test("reports new messages as lost while the queue is full and accepts more once
   expect(losses).toHaveLength(1);
 });
 
-test("reports a message that exceeds the byte limit as lost but accepts a smaller one", async () => {
+test("reports a message as lost only if it would overflow the queue", async () => {
   const { outbox, losses } = fixture();
   void outbox.add(new Uint8Array(WAITING_BYTES_MAX - 10), undefined);
   const dropped = outbox.add(new Uint8Array(11), undefined);

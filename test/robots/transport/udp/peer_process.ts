@@ -13,7 +13,7 @@ export interface PeerSettings {
   readonly name: string;
   readonly generation: string;
   readonly port: number;
-  /** Byte that is repeated to form the cluster key. */
+  /** Fill byte for the cluster key. */
   readonly key: number;
 }
 

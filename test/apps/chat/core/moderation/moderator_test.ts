@@ -157,7 +157,7 @@ describe("Moderator with a custom word list", () => {
     ["buy bitcoin now", 'message must not contain "bitcoin"'],
     ["the penis of a shithead", "the penis of a ********"],
     ["shit happens", "shit happens"],
-  ])("turns %j into %j", (text, outcome) => {
+  ])("moderating %j with custom rules yields %j", (text, outcome) => {
     expect(outcomeOf(text, custom)).toBe(outcome);
   });
 
@@ -187,7 +187,7 @@ const PIECES = [
   "\u200b",
 ];
 
-it("produces censored text that passes moderation when checked again", () => {
+it("censored text passes a second moderation check", () => {
   fc.assert(
     fc.property(fc.array(fc.constantFrom(...PIECES), { maxLength: 30 }), (pieces) => {
       const verdict = moderator.check(pieces.join(""));

@@ -30,14 +30,14 @@ const HOST_TIMEOUT_MS = 1000;
 const CHECK_INTERVAL_MS = 100;
 
 /**
- * Maximum failover time. It covers the lease expiring, another host noticing that the robot is not
- * running, and one Redis command timing out.
+ * Maximum failover time: the sum of the lease duration, the failure detection delay and one Redis
+ * command timeout.
  */
 const TAKEOVER_MS_MAX = LEASE_MS + ABANDONED_MS + COMMAND_TIMEOUT_MS;
 
 /** Maximum number of times that a robot in a crash loop may start within {@linkcode LOOP_MS}. */
 const LOOP_STARTS_MAX = 10;
-/** Length of the time window in which a crash-looping robot's starts are counted. */
+/** Time window for counting the starts of a crash-looping robot. */
 const LOOP_MS = 5000;
 
 /** Tracks the most recent state of each node. */
@@ -77,7 +77,7 @@ class NodeTracker {
   }
 }
 
-/** Checks that two connected hosts never run the same robot for longer than one lease period. */
+/** Checks that a robot never runs on two connected hosts at once for more than one lease period. */
 export function noDuplicateRobots(): HostInvariant {
   const tracker = new NodeTracker();
   const sinceMs = new Map<RobotId, number>();

@@ -78,8 +78,7 @@ function isSettled(hosts: readonly SimulatedHost[], healthy: readonly RobotId[])
     (host, index) =>
       host.stableMs >= STABLE_MS &&
       host.robots.held.length === host.running.length &&
-      // Failed robots are still counted when robots are divided among hosts, so allow one extra
-      // robot per host.
+      // Failed robots still count toward each host's share, so allow one extra robot per host.
       host.running.length <= shares.get(String(index))! + 1,
   );
 }

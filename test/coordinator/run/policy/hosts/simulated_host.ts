@@ -59,13 +59,11 @@ interface SimulatedProcess extends RobotProcess {
 export class SimulatedHost implements SystemNode<HostMessage, Operation> {
   readonly capacity: number;
   readonly robots: HostedRobots<SimulatedProcess>;
-  /**
-   * Start of the current period in which all of this host's lease renewals have succeeded on time.
-   */
+  /** Time since which this host has renewed every lease on schedule. */
   healthySinceMs = Infinity;
   /** Time of the last successful lease renewal and heartbeat. */
   lastPollMs = -Infinity;
-  /** Records each time this host started a robot. */
+  /** Log of robot starts on this host. */
   readonly starts: { readonly robot: RobotId; readonly atMs: number }[] = [];
   readonly #plan: HostPlan;
   readonly #world: SystemEnvironment<HostMessage>;

@@ -24,7 +24,7 @@ export class SimulatedRedis {
   readonly #leases = new Map<RobotId, { readonly holder: string; readonly untilMs: number }>();
   readonly #hosts = new Map<string, Announcement>();
   readonly #failed = new Set<RobotId>();
-  /** Maps each robot that has a queued start job to the time at which the job's lock expires. */
+  /** Lock expiration time of each queued start job, keyed by robot. */
   readonly #requests = new Map<RobotId, number>();
 
   constructor(nowMs: () => number) {
@@ -48,8 +48,7 @@ export class SimulatedRedis {
   }
 
   /**
-   * Pairs each robot with its lease holder, or with `null` if it has none. Robots that have
-   * permanently failed are omitted.
+   * Returns each robot's lease holder, or `null` if there is none. Omits permanently failed robots.
    */
   holders(_host: string, robots: readonly RobotId[]): [RobotId, string | null][] {
     return robots

@@ -44,7 +44,7 @@ test("derives the initial word assignment from the seed", () => {
   expect(shares("5")).not.toEqual(shares("6"));
 });
 
-test("resets a restarted robot to its initial share of the secret and increments its generation number", () => {
+test("restarts a robot with its initial share and a new generation number", () => {
   const robots = population();
   expect(robots.robot(1)).toBeUndefined();
   robots.begin(1, 2_000, 2);
@@ -79,7 +79,7 @@ test("refuses to delete a robot's words if they are the only copies", () => {
   for (let robot = 0; robot < 4; robot++) expect(robots.mayForget(robot)).toBe(false);
 });
 
-test("provides a view of a robot that stays up to date across restarts", () => {
+test("view() reflects a robot's current state, even after a restart", () => {
   const robots = population();
   let clockMs = 5;
   const view = robots.view(2, () => clockMs);
@@ -94,7 +94,7 @@ test("provides a view of a robot that stays up to date across restarts", () => {
   expect([view.generation, view.clockMs]).toEqual([2, 8]);
 });
 
-test("keeps each robot's state separate when one object is reused for all robots", () => {
+test("keeps each robot's state separate even though all robots share one object", () => {
   const scenario = { ...DEFAULT_SCENARIO, robots: 3, words: 70 };
   const robots = new SecretPopulation(scenario, true);
   for (let i = 0; i < 3; i++) robots.begin(i, 0, i);

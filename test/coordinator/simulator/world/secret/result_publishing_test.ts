@@ -36,7 +36,7 @@ test("when there are no faults, exactly one robot wins and writes the file", () 
   expect(stepsOf(run, "wrote")).toMatchObject([{ robot: winner, bytes: 36 }]);
 });
 
-test("a robot that crashes before learning that it won resumes as the winner after restarting", () => {
+test("a robot that crashes before learning that it won writes the result file after restarting", () => {
   const run = runChecked([{ kind: "crash-at-claim", times: 1 }]);
   const [crash] = stepsOf(run, "generation-ended");
   expect(stepsOf(run, "generation-ended")).toHaveLength(1);
@@ -45,7 +45,7 @@ test("a robot that crashes before learning that it won resumes as the winner aft
   expect(stepsOf(run, "wrote")).toMatchObject([{ robot: crash!.robot }]);
 });
 
-test("a winner that crashes in the middle of writing the file rewrites it after restarting", () => {
+test("a winner that crashes mid-write rewrites the file after restarting", () => {
   const run = runChecked([{ kind: "crash-at-write", times: 2 }]);
   const crashes = stepsOf(run, "generation-ended");
   expect(crashes).toHaveLength(2);
@@ -55,7 +55,7 @@ test("a winner that crashes in the middle of writing the file rewrites it after 
   expect(stepsOf(run, "wrote")).toHaveLength(1);
 });
 
-test("a robot requests the winner key again if the reply is lost, and still wins", () => {
+test("a robot retries and still wins if the reply to its claim is lost", () => {
   const run = runChecked([{ kind: "claim-reply-loss", rate: 1 }]);
   const claims = stepsOf(run, "claimed");
   expect(claims.every(({ atMs }) => atMs >= 3000)).toBe(true);
@@ -63,13 +63,13 @@ test("a robot requests the winner key again if the reply is lost, and still wins
   expect(run.outcome.fired[0]).toBeGreaterThan(3);
 });
 
-test("the claim-delay fault delays the reply to a request for the winner key", () => {
+test("a 'claim-delay' rule delays the response when a robot claims the winner key", () => {
   const [soon] = stepsOf(runChecked([]), "claimed");
   const [late] = stepsOf(runChecked([{ kind: "claim-delay", delayMs: 700 }]), "claimed");
   expect(late!.atMs).toBeGreaterThan(soon!.atMs + 100);
 });
 
-test("a store outage delays the reply to a request for the winner key", () => {
+test("a store outage delays the response to a winner claim", () => {
   const rule: Rule = { kind: "store-outage", everyMs: 6000, forMs: 6000, afterMs: 0 };
   const run = runChecked([rule]);
   const [withOutage] = stepsOf(run, "claimed");
@@ -84,7 +84,7 @@ test("a failed file write is retried", () => {
   expect(stepsOf(run, "wrote").map(({ atMs }) => atMs >= 3000)).toEqual([true]);
 });
 
-test("the winning robot sets the winner key again after the store loses it", () => {
+test("the winner claims the winner key again after the store loses its data", () => {
   const run = runChecked([{ kind: "store-amnesia", everyMs: 1000 }]);
   expect(stepsOf(run, "store-forgot").length).toBeGreaterThan(0);
   expect(stepsOf(run, "claimed").length).toBeGreaterThan(3);

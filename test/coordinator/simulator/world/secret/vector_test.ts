@@ -91,7 +91,7 @@ describe.each(EXCHANGES)("vector model with %s", (exchange) => {
     [0.3, "updates"],
     [0.6, "messages"],
   ] as const)(
-    "matches the full simulator after every round with a loss rate of %f for %s",
+    "matches the full simulator round by round (loss rate %f, applied to %s)",
     (loss, lossOf) => {
       for (const [i, robots] of [2, 3, 7, 31].entries()) {
         for (const words of [1, 32, 65]) {
@@ -116,7 +116,7 @@ describe.each(EXCHANGES)("vector model with %s", (exchange) => {
 describe("simulateVector", () => {
   const options: VectorOptions = { robots: 1000, words: 64, loss: 0.2, seed: "x" };
 
-  test("reports for each round how many words are known and how many robots have the whole secret", () => {
+  test("reports progress for each round", () => {
     const { rounds, known, complete, messages, payloads } = simulateVector(options);
     expect(known).toHaveLength(rounds! + 1);
     expect(complete).toHaveLength(rounds! + 1);
@@ -134,7 +134,7 @@ describe("simulateVector", () => {
     );
   });
 
-  test("leaves the round count undefined if the robots do not converge within roundsMax", () => {
+  test("returns no round count if roundsMax is reached before convergence", () => {
     const gaveUp = simulateVector({ ...options, roundsMax: 3 });
     expect(gaveUp.rounds).toBeUndefined();
     expect(gaveUp.complete).toHaveLength(4);
@@ -163,7 +163,7 @@ describe("simulateVector validation", () => {
     expect(call).toThrow(problem);
   });
 
-  test("rejects a cluster that does not fit in memory and reports how much memory it needs", () => {
+  test("rejects an oversized cluster and reports the memory required", () => {
     const options = { ...good, robots: 100_000_000, loss: 0.1 };
     expect(() => simulateVector(options, 2 ** 30)).toThrow(
       "100000000 robots with 64 words need 3.9 GB, but only 1.0 GB is free: use fewer robots or words",
@@ -175,7 +175,7 @@ describe("simulateVector validation", () => {
 const LOSSES: readonly LossOf[] = ["messages", "updates"];
 
 test.each(LOSSES)(
-  "lossPlan returns one rule that drops %s, or no rules if the loss rate is 0",
+  "lossPlan() returns a loss rule for %s, or no rules if the rate is 0",
   (lossOf) => {
     expect(lossPlan(0, lossOf).rules).toEqual([]);
     expect(lossPlan(0.25, lossOf).rules).toMatchObject([{ kind: "loss", rate: 0.25 }]);

@@ -11,9 +11,8 @@ import meshSystem, {
 import { isEndedGenerations } from "../../../../../robots/crdt/generations.ts";
 
 /**
- * Maximum number of counter entries per node after garbage collection. One entry belongs to the
- * running process. One more may remain from before a restart, because a single old entry does not
- * need merging.
+ * Maximum number of counter entries per node after garbage collection: one for the running process
+ * and one from before a restart. A lone old entry does not need merging.
  */
 const CONTRIBUTIONS_MAX = 2;
 

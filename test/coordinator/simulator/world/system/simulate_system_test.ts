@@ -38,7 +38,7 @@ describe("persistent counter", () => {
     expect(restarts).toBeGreaterThan(SEEDS / 4);
   });
 
-  test("produces the same run for the same seed and different runs for different seeds", () => {
+  test("the same seed reproduces a run, and a different seed changes the trace", () => {
     expect(persistent(scenarioOf(3))).toEqual(persistent(scenarioOf(3)));
     expect(persistent({ ...scenarioOf(3), seed: "4" }).traceHash).not.toBe(
       persistent(scenarioOf(3)).traceHash,
@@ -46,7 +46,7 @@ describe("persistent counter", () => {
   });
 });
 
-test("finds, shrinks and replays a run in which a non-persistent counter loses data", () => {
+test("finds, shrinks and replays a scenario in which an in-memory counter loses data", () => {
   const failing = Array.from({ length: SEEDS }, (_, i) => scenarioOf(i + 1)).find(
     (scenario) => inMemory(scenario).violations.length > 0,
   )!;

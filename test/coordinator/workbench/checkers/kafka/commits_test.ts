@@ -28,7 +28,7 @@ function strictErrors(...history: readonly HistoryEvent[][]): readonly string[] 
   return kafka(all, "strict").badErrorTypes;
 }
 
-test("allows a node to list an offset from a successful, pending or indeterminate commit", () => {
+test("accepts a listed offset if its commit succeeded, is pending or has an unknown outcome", () => {
   expect(strictErrors(committed(3), listed(3))).toEqual([]);
   expect(strictErrors(listed(undefined), committed(3), listed(3))).toEqual([]);
   const [begin, end] = committed(5);
@@ -47,7 +47,7 @@ test("reports 'committed-backwards' when a node returns a lower offset than was 
   expect(strictErrors(committed(3), listed(undefined))).toEqual(["committed-backwards"]);
 });
 
-test("allows a node to report either the most recently committed offset or the highest one", () => {
+test("after a lower offset is committed, the listed offset may be either the latest or the highest", () => {
   expect(strictErrors(committed(5), committed(3), listed(3))).toEqual([]);
   expect(strictErrors(committed(5), committed(3), listed(5))).toEqual([]);
   expect(strictErrors(committed(5), committed(3), listed(4))).toEqual(["committed-backwards"]);
@@ -56,7 +56,7 @@ test("allows a node to report either the most recently committed offset or the h
   expect(strictErrors(committed(5), failed, listed(3))).toEqual(["committed-backwards"]);
 });
 
-test("reports 'committed-unsent' when a node returns a committed offset past the end of the log", () => {
+test("reports 'committed-unsent' for a committed offset past the end of the log", () => {
   const history = [...SENT, ...READ, ...committed(5), ...listed(9)];
   expect(kafka(history, "strict").anomalies["committed-unsent"]?.shown).toEqual([
     { key: "k", operations: [21], offsets: [9, 7] },
@@ -64,12 +64,12 @@ test("reports 'committed-unsent' when a node returns a committed offset past the
   expect(strictErrors(listed(8))).toEqual(["committed-unsent"]);
   // An offset past the end of the log is valid if a client explicitly committed it.
   expect(strictErrors(committed(12), listed(12))).toEqual([]);
-  // Offset 0 is valid without a commit, because clients start there anyway.
+  // Offset 0 needs no commit because it is every client's initial offset.
   const elsewhere = done(2, "list_committed_offsets", ["l"], { l: 0 });
   expect(strictErrors(elsewhere)).toEqual([]);
 });
 
-test("allows a committed offset past the last known record only if the history has both an indeterminate send and an indeterminate poll", () => {
+test("allows a never-observed committed offset only if both a send and a poll were indeterminate", () => {
   const send: Json = [["send", "k", "x"]];
   const infoSend = done(3, "send", send, send, "info");
   const infoPoll = done(4, "poll", [["poll"]], [["poll"]], "info");

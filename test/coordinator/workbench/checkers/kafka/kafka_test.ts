@@ -62,7 +62,7 @@ test("matches Jepsen's verdicts and anomaly counts on all recorded histories", (
   }
 });
 
-test("returns a verdict and an explanatory note for histories that crash Jepsen's checker", () => {
+test("handles histories that crash Jepsen's checker", () => {
   const verdicts: string[] = [];
   for (const { results, history } of loadCases<ReferenceResult>("kafka")) {
     if (results.valid !== "error") continue;
@@ -84,7 +84,7 @@ test("returns a verdict and an explanatory note for histories that crash Jepsen'
   });
 });
 
-test("strict mode finds additional skipped messages in the recorded histories but reaches the same verdicts", () => {
+test("strict mode finds more skipped messages than compat mode but reaches the same verdicts", () => {
   const more: string[] = [];
   for (const { source, history } of loadCases<ReferenceResult>("kafka")) {
     const compat = kafka(history, "compat");
@@ -96,7 +96,7 @@ test("strict mode finds additional skipped messages in the recorded histories bu
   expect(tally(more)).toEqual({ "dup poll-skip": 1, "lose poll-skip": 1, "rndmut poll-skip": 1 });
 });
 
-test("reports a lost write when a message is never polled but a later one is", () => {
+test("reports a lost write when polls skip a message", () => {
   const history = [allSent("abc"), polled(letters("a"), 8), polled(letters("c"))].flat();
   const { anomalies, badErrorTypes } = kafka(history, "compat");
   expect(badErrorTypes).toEqual(["lost-write", "unseen"]);
@@ -106,7 +106,7 @@ test("reports a lost write when a message is never polled but a later one is", (
   expect(anomalies["unseen"]?.shown).toEqual([{ key: "k", operations: [3], values: ["b"] }]);
 });
 
-test("reports a message that was never polled as 'unseen' only if its send was acknowledged", () => {
+test("reports 'unseen' only for acknowledged messages", () => {
   expect(errors("compat", allSent("ab"), polled(letters("a")))).toEqual(["unseen"]);
   expect(errors("compat", allSent("a"), unsent("b", "info"), polled(letters("a")))).toEqual([]);
 });
@@ -149,7 +149,7 @@ test("reports skipped and out-of-order messages within a poll", () => {
   expect(errors("compat", ...all, polled(letters("aa")))).toEqual(["int-nonmonotonic-poll"]);
 });
 
-test("reports skipped and out-of-order messages across polls unless the key was unassigned", () => {
+test("reports a poll that skips ahead or rewinds, unless the key was unassigned since the last poll", () => {
   const all = [allSent("abcd"), polled(letters("abcd"), 8)];
   const skip = [...all, polled(letters("a")), polled(letters("c"))];
   expect(errors("compat", ...skip)).toEqual(["poll-skip"]);
@@ -188,7 +188,7 @@ test("allows gaps between offsets", () => {
   expect(errors("strict", ...history)).toEqual([]);
 });
 
-test("requires a client's sends to have increasing, but not necessarily consecutive, offsets", () => {
+test("the offsets of a client's sends must increase but may have gaps", () => {
   expect(
     errors(
       "compat",
@@ -231,7 +231,7 @@ test("reports an aborted read (G1a) when a poll returns a message whose send fai
   expect(anomalies["G1a"]?.shown).toEqual([{ key: "k", operations: [1, 3], values: ["a"] }]);
 });
 
-test("reports 'precommitted-read' when a transaction polls a message that it sent itself", () => {
+test("reports 'precommitted-read' when a transaction polls its own message", () => {
   expect(errors("compat", txn(0, "a", letters("a")), polled(letters("a")))).toEqual([
     "precommitted-read",
   ]);
@@ -246,7 +246,7 @@ test("reports a dependency cycle (G1c) when two transactions read each other's m
   ]);
 });
 
-test("reports 'G1c-realtime' when a poll returns a message before it is sent", () => {
+test("reports 'G1c-realtime' when a poll returns a message that has not been sent yet", () => {
   const { badErrorTypes, anomalies } = kafka([...polled(letters("a")), ...allSent("a")], "compat");
   expect(badErrorTypes).toEqual(["G1c-realtime", "strong-PL-2-cycle-exists"]);
   expect(anomalies["G1c-realtime"]?.shown).toEqual([
@@ -276,7 +276,7 @@ test("accepts a key whose polls are all empty, a case that crashes Jepsen's chec
   ]);
 });
 
-test("allows a poll to return a message whose send had an unknown outcome or returned no offset", () => {
+test("a poll may return a message whose send was indeterminate or returned no offset", () => {
   expect(errors("compat", unsent("a", "info"), allSent("b"), polled(letters("ab")))).toEqual([]);
   expect(errors("compat", sent("a", null), polled([[5, "a"]]))).toEqual([]);
   // The outcome of the first send is unknown, but a poll returns its message, so it must be in the
@@ -295,7 +295,7 @@ test("failed sends do not add log entries and failed polls do not advance the co
   expect(errors("compat", ...retried)).toEqual(["G1a"]);
 });
 
-test("treats a send with an unknown outcome as committed only after a successful poll returns its message", () => {
+test("treats an indeterminate send as committed only if a successful poll observes it", () => {
   const two = done(0, "send", [], [...(sendTwo(0, 1)[1]!.value as Json[])], "info");
   expect(errors("compat", two, polled([[1, "c"]]))).toEqual(["lost-write"]);
   const failedPoll = done(8, "poll", [["poll"]], [["poll", { k: letters("a") }]], "fail");
@@ -316,7 +316,7 @@ test("ignores negative offsets", () => {
   expect(errors("compat", ...history)).toEqual([]);
 });
 
-test("a history with an empty dependency graph gets the verdict 'invalid' in compat mode and 'unknown' in strict mode", () => {
+test("an empty dependency graph is 'invalid' in compat mode and 'unknown' in strict mode", () => {
   const history = sent("a", 0).slice(0, 1);
   expect(errors("compat", history)).toEqual(["empty-transaction-graph"]);
   expect(kafka(history, "strict")).toMatchObject({

@@ -9,7 +9,7 @@ import type { HistoryEvent, Json } from "../../../../../coordinator/workbench/ch
 import { kafka } from "../../../../../coordinator/workbench/checkers/kafka/kafka.ts";
 import { done } from "../oracle.ts";
 
-test("accepts histories from a correct log in both compat and strict mode", () => {
+test("accepts histories from a correct log implementation in compat and strict mode", () => {
   const step = fc.record({
     kind: fc.constantFrom(
       "send",

@@ -63,7 +63,7 @@ interface PlannedCall {
   readonly argument: Json;
   /** Random number that selects the operation's outcome. */
   readonly end: number;
-  /** Random number that determines whether the result is replaced with a forged one. */
+  /** Random number that decides whether to falsify the result. */
   readonly forged: number;
 }
 

@@ -126,7 +126,7 @@ describe("comparison with brute force", () => {
     },
   );
 
-  test("reports the earliest point at which a history stops being linearizable, and the possible states there", () => {
+  test("reports the shortest non-linearizable prefix and the possible model states", () => {
     let failures = 0;
     fc.assert(
       fc.property(anyHistory(true), (history) => {
@@ -150,7 +150,7 @@ describe("comparison with brute force", () => {
 });
 
 describe("register histories", () => {
-  test("rejects and explains a stale read", () => {
+  test("rejects a history with a stale read and explains why", () => {
     const failure = failureOf([...write(0, 1), ...write(1, 2), ...read(2, 1)]);
     expect(failure).toEqual({
       operation: { process: 2, f: "read", value: 1, invokedAt: 4, completedAt: 5 },
@@ -176,7 +176,7 @@ describe("register histories", () => {
     });
   });
 
-  test("rejects two successful compare-and-set operations that expect the same old value", () => {
+  test("fails if two concurrent compare-and-sets both replace the same old value", () => {
     const history = [...write(0, 1), invoke(1, "cas", [1, 2]), invoke(2, "cas", [1, 3])];
     const both = [...history, complete(1, "cas", [1, 2]), complete(2, "cas", [1, 3])];
     expect(verdict(both)).toBe(false);
@@ -186,7 +186,7 @@ describe("register histories", () => {
     expect(failureOf(both).states.map(({ state }) => state)).toContain(2);
   });
 
-  test("rejects a read that returns a value before it is written", () => {
+  test("rejects a read of a value that has not been written yet", () => {
     const failure = failureOf([...read(0, 1), ...write(1, 1), ...write(1, 1)]);
     expect(failure.fitsAfterLater?.invokedAt).toBe(2);
     expect(failure.fitsAfter).toBe(null);
@@ -217,7 +217,7 @@ describe("register histories", () => {
     expect(verdict([...write(1, 2), ...infoWrite(0, 1), ...read(2, 2)])).toBe(true);
   });
 
-  test("rejects a read that sees an indeterminate write before that write is invoked", () => {
+  test("fails if a read returns the value of an indeterminate write that had not yet been invoked", () => {
     expect(verdict([...read(2, 1), ...infoWrite(0, 1)])).toBe(false);
   });
 
@@ -227,20 +227,20 @@ describe("register histories", () => {
     expect(verdict([...seen, ...infoWrite(3, 1), ...read(2, 1)])).toBe(true);
   });
 
-  test("accepts indeterminate operations that must take effect in the reverse of their invocation order", () => {
+  test("accepts indeterminate operations that take effect in reverse order", () => {
     const prefix = [invoke(3, "cas", [2, 3]), invoke(2, "cas", [1, 2]), ...infoWrite(1, 1)];
     expect(verdict([...prefix, ...read(9, 3)])).toBe(true);
     expect(verdict([...prefix, ...read(9, 3), ...read(9, 2)])).toBe(false);
   });
 
-  test("accepts a history in which a write with an unknown outcome must take effect late to explain a read", () => {
+  test("accepts an indeterminate write that takes effect late", () => {
     const prefix = [...infoWrite(1, 1), invoke(2, "cas", [0, 1]), ...write(0, 0), ...read(0, 1)];
     const later = [...prefix, ...write(0, 5), ...read(0, 1)];
     expect(verdict(later)).toBe(true);
     expect(verdict([...later, ...write(0, 5), ...read(0, 1)])).toBe(false);
   });
 
-  test("finds a valid order for concurrent writes when a later read depends on a write with an unknown outcome", () => {
+  test("an indeterminate write can be deferred to explain a later read, but takes effect only once", () => {
     const concurrent = [invoke(0, "write", 1), invoke(1, "write", 4), invoke(5, "write", 1)];
     const both = [...concurrent, complete(0, "write", 1), complete(1, "write", 4)];
     const history = [...both, ...read(2, 1), ...write(2, 0), ...read(2, 1)];
@@ -248,7 +248,7 @@ describe("register histories", () => {
     expect(verdict([...history, ...write(2, 0), ...read(2, 1)])).toBe(false);
   });
 
-  test("takes an indeterminate write's value from its invocation event, not its completion event", () => {
+  test("reads an indeterminate write's value from its invocation event", () => {
     const history = [invoke(0, "write", 1), complete(0, "write", null, "info"), ...read(1, 1)];
     expect(verdict(history)).toBe(true);
   });
@@ -278,7 +278,7 @@ describe("register histories", () => {
 
   test("throws on an unsupported operation or a malformed cas", () => {
     expect(() => verdict(write(0, 1).map((event) => ({ ...event, f: "push" })))).toThrow(
-      "register operation must be read, write or cas [from, to], got push",
+      "register operation must be a read, a write, or a cas with a [from, to] pair, got push",
     );
     expect(() => verdict(cas(0, 1, 2).map((event) => ({ ...event, value: 1 })))).toThrow(
       "[from, to]",
@@ -321,9 +321,9 @@ describe("keyed histories", () => {
     expect(checkLinearizability(history, { model, keyed: true }).valid).toBe(true);
   });
 
-  test("throws if a value is not a [key, value] pair", () => {
+  test("throws if an operation in a keyed history lacks a [key, value] pair", () => {
     expect(() => checkLinearizability(write(0, 1), { model, keyed: true })).toThrow(
-      "event 0: values must be [key, value], got 1",
+      "event 0: the operation's value must be a [key, value] pair, got 1",
     );
   });
 });
@@ -340,7 +340,7 @@ describe("search limits", () => {
     ["valid", 0, { stepsMax: 60 }, "steps: linearized"],
     ["invalid", 5, { stepsMax: 60 }, "steps: linearized"],
   ])(
-    "returns unknown when a limit is reached (%s history, last read %s, %o)",
+    "returns 'unknown' when a search limit is reached (%s history, last read returns %s, limits %o)",
     (_, last, limits, reason) => {
       const [result] = checkLinearizability(hardHistory(last), { model, limits }).results;
       expect(result!.valid).toBe("unknown");
@@ -349,7 +349,7 @@ describe("search limits", () => {
     },
   );
 
-  test("rejects the history if one key is not linearizable, even if the check of another key is inconclusive", () => {
+  test("fails if one key is not linearizable, even if another key's check is inconclusive", () => {
     const history = [
       ...withKey("hard", hardHistory(0), 0),
       ...withKey("bad", [...write(0, 1), ...read(0, 2)], 30),

@@ -29,7 +29,7 @@ import {
 import { casRegister } from "../../../../../coordinator/workbench/checkers/register_model.ts";
 import { anyHistory, prefixOf, isLinearizable, step } from "./brute_force.ts";
 
-test("Rows stores each distinct row only once, even after the hash table grows", () => {
+test("Rows.indexOf() returns the same index for equal rows, even after a resize", () => {
   const rows = new Rows(3);
   const model = new Map<string, number>();
   for (let i = 0; i < 5000; i++) {
@@ -62,7 +62,7 @@ const anySpans = fc.array(fc.nat(5), { maxLength: 60 }).map((clients) => {
   return spans;
 });
 
-test("OperationWindow contains exactly the pending operations at any position in the history", () => {
+test("OperationWindow tracks the pending operations at every history position", () => {
   fc.assert(
     fc.property(anySpans, fc.array(fc.nat(), { maxLength: 20 }), (spans, moves) => {
       const window = new OperationWindow(spans);
@@ -88,7 +88,7 @@ test("OperationWindow contains exactly the pending operations at any position in
 const countOf = (kinds: readonly number[], kind: number) =>
   kinds.filter((one) => one === kind).length;
 
-test("detects whether one linearization uses a subset of another's indeterminate operations", () => {
+test("isSubset() compares sets of indeterminate operations by their count per action", () => {
   const operations = Array.from({ length: 40 }, (_, i) => ({
     action: i % 4,
     invokedAt: i * 10,
@@ -130,7 +130,7 @@ test("search returns a legal linearization that respects real-time order", () =>
   expect(machine.stateAt(longest.state)).toBe(2);
 });
 
-test("enablingActions finds the actions that could have written the value returned by a read", () => {
+test("enablingActions() finds the writes that could explain a read", () => {
   const machine = new Machine(casRegister());
   const actionOf = (f: string, value: number | [number, number]) =>
     machine.actionOf({ f, value, known: true });
@@ -170,7 +170,7 @@ test("Machine makes the same state transitions as the model that it wraps", () =
   }
 });
 
-test("isInfeasible never rejects an operation that brute force can linearize", () => {
+test("if isInfeasible() flags an operation, brute-force search confirms that the history is not linearizable", () => {
   const model = casRegister();
   let infeasible = 0;
   fc.assert(
@@ -208,7 +208,7 @@ test("isInfeasible rejects a read only if its value was definitely overwritten",
   expect(isStale(Infinity, 3)).toBe(false);
 });
 
-test("Candidates.of() returns only indeterminate operations that could help explain a pending read", () => {
+test("Candidates.of() returns only the indeterminate operations relevant to a pending read", () => {
   const machine = new Machine(casRegister());
   const actionOf = (f: string, value: number | [number, number]) =>
     machine.actionOf({ f, value, known: f !== "cas" });

@@ -37,7 +37,7 @@ function transitiveClosure(graph: Graph): boolean[][] {
   return reached;
 }
 
-test("merges the relations of duplicate edges and sorts edges by target", () => {
+test("combines the dependency types of parallel edges and sorts edges by target", () => {
   const edge = fc.tuple(fc.nat(3), fc.nat(60), fc.constantFrom(WW, WR, RW));
   fc.assert(
     fc.property(fc.array(edge, { maxLength: 2000, size: "max" }), (added) => {
@@ -93,7 +93,7 @@ test("components() returns the sets of mutually reachable vertices", () => {
   );
 });
 
-test("finds at least one cycle in a cyclic graph and never reports a cycle that does not exist", () => {
+test("detects cyclic graphs and reports only real cycles", () => {
   fc.assert(
     fc.property(EDGES, (edges) => {
       const graph = graphOf(edges);
@@ -126,9 +126,9 @@ test("anyNonadjacentCycle finds a cycle that passes through a synthetic hub vert
 });
 
 /**
- * Builds a ladder-shaped graph of 4,000 transactions, which is expensive to search, and returns the
- * names of the cycles found in it. Each vertex links to both vertices of the next rung, and two
- * anti-dependencies lead from the top to the bottom.
+ * Returns the names of the cycles found in a ladder graph of 4,000 transactions. This shape is
+ * expensive to search. Each vertex links to both vertices of the next rung, and two
+ * anti-dependencies lead from top to bottom.
  */
 function cyclesOfLadder(extraEdges: readonly (readonly [from: number, to: number])[]): string[] {
   const top = 4000;
@@ -144,7 +144,7 @@ function cyclesOfLadder(extraEdges: readonly (readonly [from: number, to: number
   return namedCycles(edges.graph(), completions, [WW, WR, RW]).map(({ name }) => name);
 }
 
-test("still finds other kinds of cycle after the search budget for one kind runs out", () => {
+test("still finds other kinds of cycle when the search for one kind exceeds its budget", () => {
   expect(cyclesOfLadder([])).toEqual(["PL-2.99-cycle-exists", "G2-item"]);
 });
 

@@ -40,7 +40,7 @@ describe.each(WORKLOADS)("%s", (name, check) => {
     expect(compared).toBe(name === "txn_list_append" ? 1768 : 1800);
   });
 
-  test("reports 'unwritten-value' for the histories on which Jepsen's Elle checker throws", () => {
+  test("reports 'unwritten-value' for histories that crash Jepsen's Elle checker", () => {
     const threw = cases.filter(({ results }) =>
       Object.values(results).some(({ valid }) => valid === "error"),
     );
@@ -103,8 +103,7 @@ const DIFFERENCES = {
     "+G-single-item-realtime": 48,
     "+G2-item-realtime": 29,
     "-G-single-item-realtime": 1,
-    // If the inferred order of one key's values is cyclic, strict mode still uses the orders of the
-    // other keys.
+    // If one key has a cyclic version order, strict mode still checks the other keys.
     "+G2-item": 2,
     // Strict mode rejects a transaction that reads null and then a different value from the same
     // key.

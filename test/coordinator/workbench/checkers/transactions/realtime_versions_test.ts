@@ -13,7 +13,7 @@ import { hasSerialOrder } from "./serial_order.ts";
 import { seededRandom } from "../../../../../robots/engine/random.ts";
 import type { Random } from "../../../../../robots/engine/random.ts";
 
-/** Generates a concurrent history of one register whose reads are sometimes stale. */
+/** Generates a concurrent single-register history with occasional stale reads. */
 function register(random: Random, stale: number): HistoryEvent[] {
   const history: HistoryEvent[] = [];
   const states: (number | null)[] = [null];
@@ -77,7 +77,7 @@ describe("single-operation transactions on one register", () => {
   });
 });
 
-it("strict mode agrees with a brute-force search on all recorded histories, except two that cycle detection cannot decide", () => {
+it("strict mode agrees with a brute-force search on all but two recorded histories", () => {
   const wrong: number[] = [];
   for (const { id, history } of loadCases("txn_rw_register")) {
     const { valid } = checkRwRegister(history, { mode: "strict" });

@@ -58,7 +58,7 @@ const SMALLEST: readonly AnomalyCase[] = [
 describe("rw-register", () => {
   testAnomalies(checkRwRegister, SMALLEST);
 
-  test("a history with an empty dependency graph fails in compat mode and is inconclusive in strict mode", () => {
+  test("an empty dependency graph is invalid in compat mode and inconclusive in strict mode", () => {
     const history = serially([["w", "x", 1]]);
     const models: ConsistencyModel[] = ["read-uncommitted"];
     expect(checkRwRegister(history, { models }).valid).toBe(false);
@@ -85,7 +85,7 @@ describe("rw-register", () => {
     }
   });
 
-  test("strict mode treats a write with an unknown outcome as committed once its value has been read", () => {
+  test("strict mode treats an indeterminate write as committed once it is read", () => {
     const history = concurrently([[["w", "x", 1]], [["r", "x", 1]]])
       .slice(0, 2)
       .concat([
