@@ -165,6 +165,6 @@ function nextTime({ era, wallMs, counter }: HlcTime, nowMs: number): HlcTime {
   }
   if (era < WALL_MS_MAX) return { era: era + 1, wallMs: nowMs, counter: 0 };
   throw new InvalidValueError(
-    `cannot issue timestamp: the clock has reached its limit of ${WALL_MS_MAX} resets`,
+    "cannot issue timestamp: the era counter has overflowed",
   );
 }

@@ -54,7 +54,7 @@ export interface DottedVersionVector {
  * only some writers.
  */
 export interface DeltaQuery extends DottedVersionVector {
-  /** Query ID, which the responder echoes if its entire response fits in one message. */
+  /** Query ID. The responder echoes it to signal that a single message holds the whole response. */
   readonly queryId: number;
   /** Returns whether `origin` is in the query's scope. */
   readonly covers: (origin: string) => boolean;

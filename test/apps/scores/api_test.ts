@@ -205,7 +205,7 @@ test("keeps the highest score with --merge max and the total with --merge sum", 
   await eventually(async () => (await send(other!, "GET /players/eve")).status === 200);
   await eventually(async () => (await scoreOfEve(other!)) === 18);
   const overflow = await send(sums!, "POST /update?playerId=eve&score=9007199254740991");
-  expect(overflow).toMatchObject({ status: 400, text: expect.stringContaining("2^53") as string });
+  expect(overflow).toMatchObject({ status: 400, text: expect.stringContaining("safe integer range") as string });
   await send(other!, "PUT /players/eve", { body: '{"score":20}' });
   await eventually(async () => (await scoreOfEve(sums!)) === 20);
 });

@@ -67,7 +67,7 @@ describe("HybridLogicalClock", () => {
     const clock = new HybridLogicalClock("a");
     clock.observe({ era: WALL_MS_MAX, wallMs: WALL_MS_MAX, counter: COUNTER_MAX });
     expect(() => clock.next(WALL_MS_MAX)).toThrow(
-      /^cannot issue timestamp: the clock has reached its limit of \d+ resets/,
+      /^cannot issue timestamp: the era counter has overflowed/,
     );
     expect(() => clock.next(0)).toThrow(RangeError);
   });

@@ -35,7 +35,7 @@ test("handles inputs synchronously when the delay is zero", () => {
   expect(vi.getTimerCount()).toBe(0);
 });
 
-test("delays inputs sequentially and computes each delay once", () => {
+test("starts each input's delay after the previous one ends", () => {
   const { state, take: enqueue } = fixture(10);
   enqueue(1, 2, 3);
   vi.advanceTimersByTime(9);
