@@ -7,7 +7,7 @@
 import { createWriteStream, type WriteStream } from "node:fs";
 import { access, constants, mkdir, readdir, readFile, rm, stat, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
-import { makeDirectories } from "../../robots/storage/make_directories.ts";
+import { makeDirectories } from "../../robots/platform/make_directories.ts";
 import { removeTemporaryFiles } from "../../robots/storage/write_atomically.ts";
 import type { HearsayEvent } from "../../robots/runtime/events.ts";
 import { isRunName, type RunName } from "../../robots/redis/keys.ts";

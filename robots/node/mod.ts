@@ -71,6 +71,10 @@ export type {
   NodeProgram,
 } from "./node.ts";
 export type { Disk, DiskRecord } from "../storage/disk_contract.ts";
-export { StorageCorruptError, StorageUnavailableError } from "../storage/errors.ts";
+export {
+  StorageCorruptError,
+  StorageUnavailableError,
+  StorageVersionError,
+} from "../storage/errors.ts";
 export { InvalidTypeError, InvalidValueError } from "../errors.ts";
 export { runOnStdio, type StdioOptions } from "./stdio.ts";

@@ -21,4 +21,4 @@ export function after(delayMs: number, action: () => void): Cancel {
 }
 
 /** An environment backed by the system clock, `Math.random` and real timers. */
-export const REAL_TIME: Environment = { nowMs: monotonicNowMs, random: Math.random, after };
+export const REAL_TIME: Environment = { nowMs: monotonicNowMs, random: () => Math.random(), after };

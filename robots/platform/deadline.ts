@@ -4,6 +4,7 @@
  *
  * @module
  */
+import type { Environment } from "../engine/environment.ts";
 
 /** Thrown when an operation times out. The operation is not canceled and may still complete. */
 export class DeadlineExceededError extends Error {
@@ -29,6 +30,13 @@ export function withDeadline<T>(work: Promise<T>, limitMs: number, operation: st
 export function sleep(delayMs: number): Promise<void> {
   return new Promise((resolve) => {
     setTimeout(resolve, delayMs);
+  });
+}
+
+/** Resolves after `delayMs` on an injected timer, which may run in virtual time. */
+export function delay(after: Environment["after"], delayMs: number): Promise<void> {
+  return new Promise((resolve) => {
+    after(delayMs, resolve);
   });
 }
 

@@ -7,8 +7,8 @@
 import { UserError } from "../platform/user_error.ts";
 
 /**
- * Thrown when a journal file is corrupt or has an unexpected format. The stored records are not
- * modified.
+ * Thrown when synced data is corrupt or truncated. The file is not modified. To recover, move it
+ * aside and restart, so that the node resyncs from its peers.
  */
 export class StorageCorruptError extends UserError {
   override readonly name = "StorageCorruptError";
@@ -31,4 +31,11 @@ export class StorageUnavailableError extends UserError {
   override readonly name = "StorageUnavailableError";
   /** Stable identifier of this error. */
   readonly code = "ERR_STORAGE_UNAVAILABLE";
+}
+
+/** Thrown when a file has a format version that this release cannot read. It is not modified. */
+export class StorageVersionError extends UserError {
+  override readonly name = "StorageVersionError";
+  /** Stable identifier of this error. */
+  readonly code = "ERR_STORAGE_VERSION";
 }

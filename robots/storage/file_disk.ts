@@ -5,7 +5,6 @@
  * @module
  */
 import {
-  appendFileSync,
   closeSync,
   existsSync,
   fdatasyncSync,
@@ -13,20 +12,19 @@ import {
   ftruncateSync,
   openSync,
   renameSync,
+  rmSync,
+  writeSync,
 } from "node:fs";
 import { join } from "node:path";
+import { readableFile } from "../platform/file_system.ts";
+import { makeDirectories } from "../platform/make_directories.ts";
 import { UserError } from "../platform/user_error.ts";
+import { ancestorsOf, ignoreUnsyncable } from "./ancestors.ts";
 import { asTexts, checkName } from "./disk.ts";
 import type { Disk, DiskRecord } from "./disk_contract.ts";
 import { StorageUnavailableError } from "./errors.ts";
-import { makeDirectories } from "./make_directories.ts";
-import {
-  encodeFrameBody,
-  encodeFile,
-  encodeFrame,
-  RecordFile,
-  encodeTrailer,
-} from "./record_file.ts";
+import { RecordFile } from "./record_file.ts";
+import { frameBodies, RecordWriter, type WriteStep } from "./record_writer.ts";
 
 /**
  * Environment variable that holds a node's data directory. `hearsay test` sets it for each node and
@@ -40,10 +38,10 @@ export const DISK_VARIABLE = "HEARSAY_DISK";
  */
 const DIRECTORY_MODE = 0o700;
 
-/** A file open for appending, and the offset at which its last frame ends. */
+/** A file open for appending. */
 interface OpenFile {
   readonly file: number;
-  end: number;
+  readonly writer: RecordWriter;
 }
 
 export class FileDisk implements Disk {
@@ -58,29 +56,29 @@ export class FileDisk implements Disk {
   append(name: string, ...records: readonly DiskRecord[]): void {
     this.#change(name, (path) => {
       if (records.length === 0) return;
-      const opened = this.#open.get(name) ?? this.#openAtEnd(name, path);
-      const frame = encodeFrame(encodeFrameBody(records), opened.end);
-      appendFileSync(opened.file, frame);
-      fdatasyncSync(opened.file);
-      opened.end += frame.length;
+      const { file, writer } = this.#open.get(name) ?? this.#openAtEnd(name, path);
+      // A single frame makes the append atomic.
+      for (const body of frameBodies(records, Infinity)) execute(file, writer.append(body));
     });
   }
 
   /** Writes a temporary file and atomically renames it over the old one. */
   write(name: string, records: Iterable<DiskRecord>): void {
     this.#change(name, (path) => {
-      makeDirectories(this.#directory, DIRECTORY_MODE);
+      if (!existsSync(path)) makeDurableDirectory(this.#directory);
       this.#close(name);
       const temporary = `${path}.new`;
       const file = openSync(temporary, "w");
       try {
-        for (const chunk of encodeFile(records)) appendFileSync(file, chunk);
-        fsyncSync(file);
+        execute(file, new RecordWriter().initialize(records));
+      } catch (error) {
+        rmSync(temporary, { force: true });
+        throw error;
       } finally {
         closeSync(file);
       }
       renameSync(temporary, path);
-      this.#syncDirectory();
+      syncDirectory(this.#directory);
     });
   }
 
@@ -89,7 +87,7 @@ export class FileDisk implements Disk {
     let file: number | undefined;
     try {
       file = openSync(path, "r");
-      yield* new RecordFile(path, file).records();
+      yield* new RecordFile(path, readableFile({ fd: file })).records();
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code !== "ENOENT")
         throw toStorageError(error, "read", path);
@@ -104,16 +102,7 @@ export class FileDisk implements Disk {
 
   /** Closes all open files. They are reopened if the disk is used again. */
   close(): void {
-    for (const [name, { file, end }] of this.#open) {
-      try {
-        appendFileSync(file, encodeTrailer(end));
-        fdatasyncSync(file);
-      } catch {
-        // Ignore the error. All records are already durable, so a full disk should not make close()
-        // fail.
-      }
-      this.#close(name);
-    }
+    for (const name of this.#open.keys()) this.#close(name);
   }
 
   #change(name: string, action: (path: string) => void): void {
@@ -130,11 +119,17 @@ export class FileDisk implements Disk {
 
   #openAtEnd(name: string, path: string): OpenFile {
     if (!existsSync(path)) this.write(name, []);
-    const opened = { file: openSync(path, "a+"), end: 0 };
-    this.#open.set(name, opened);
-    opened.end = new RecordFile(path, opened.file).end();
-    ftruncateSync(opened.file, opened.end);
-    return opened;
+    const file = openSync(path, "r+");
+    try {
+      const writer = new RecordWriter(new RecordFile(path, readableFile({ fd: file })).verify());
+      // An earlier write may have been interrupted between its rename and the directory sync.
+      syncDirectory(this.#directory);
+      this.#open.set(name, { file, writer });
+      return { file, writer };
+    } catch (error) {
+      closeSync(file);
+      throw error;
+    }
   }
 
   #close(name: string): void {
@@ -144,19 +139,43 @@ export class FileDisk implements Disk {
     closeSync(opened.file);
   }
 
-  /** Syncs the directory to make a rename durable. Windows neither supports nor needs this. */
-  #syncDirectory(): void {
-    if (process.platform === "win32") return;
-    const directory = openSync(this.#directory, "r");
-    try {
-      fsyncSync(directory);
-    } finally {
-      closeSync(directory);
-    }
-  }
-
   #pathOf(name: string): string {
     return join(this.#directory, checkName(name));
+  }
+}
+
+function execute(file: number, steps: Iterable<WriteStep>): void {
+  for (const step of steps) {
+    if (step.kind === "write") writeAll(file, step.offset, step.bytes);
+    else if (step.kind === "truncate") ftruncateSync(file, step.length);
+    else fdatasyncSync(file);
+  }
+}
+
+function writeAll(file: number, offset: number, bytes: Uint8Array): void {
+  for (let done = 0; done < bytes.length;)
+    done += writeSync(file, bytes, done, bytes.length - done, offset + done);
+}
+
+function makeDurableDirectory(path: string): void {
+  makeDirectories(path, DIRECTORY_MODE);
+  for (const ancestor of ancestorsOf(path)) {
+    try {
+      syncDirectory(ancestor);
+    } catch (error) {
+      ignoreUnsyncable(error);
+    }
+  }
+}
+
+/** Makes the names in a directory durable. Windows neither supports nor needs this. */
+function syncDirectory(path: string): void {
+  if (process.platform === "win32") return;
+  const directory = openSync(path, "r");
+  try {
+    fsyncSync(directory);
+  } finally {
+    closeSync(directory);
   }
 }
 

@@ -7,23 +7,12 @@
  *
  * @module
  */
-import { existsSync, fstatSync } from "node:fs";
-import { type FileHandle, open, rename, rm } from "node:fs/promises";
-import { dirname, join } from "node:path";
-import { ByteWriter } from "../crdt/bytes.ts";
+import { join } from "node:path";
+import { type FileSystem, NODE_FILE_SYSTEM } from "../platform/file_system.ts";
 import { UserError } from "../platform/user_error.ts";
-import { lockDirectory } from "./directory_lock.ts";
-import { StorageUnavailableError } from "./errors.ts";
-import { makeDirectories } from "./make_directories.ts";
-import {
-  encodeFile,
-  FRAME_BYTES,
-  encodeFrame,
-  RecordFile,
-  TRAILER_BYTES,
-  encodeTrailer,
-} from "./record_file.ts";
-import { syncDirectory } from "./write_atomically.ts";
+import { StorageLockedError, StorageUnavailableError } from "./errors.ts";
+import { FrameQueue } from "./frame_queue.ts";
+import { JournalFile } from "./journal_file.ts";
 
 export interface Journal {
   /**
@@ -34,9 +23,9 @@ export interface Journal {
   /** Queues a record for writing. The queue is unbounded, so a fast writer must flush regularly. */
   append(record: Uint8Array): void;
   /**
-   * Resolves once all previously appended records are durable. After a write failure, every flush
-   * rejects until a snapshot succeeds. Records appended since the last successful flush may then be
-   * lost.
+   * Resolves once all previously appended records are durable. Rejects with the system error if a
+   * write fails. A later flush retries the unwritten records in order. If more than 16 MiB of them
+   * accumulate, they are dropped and every flush rejects until a snapshot succeeds.
    */
   flush(): Promise<void>;
   /**
@@ -46,19 +35,28 @@ export interface Journal {
    * leaves the journal unchanged; a successful one repairs a failed journal.
    */
   snapshot(records: Iterable<Uint8Array>): Promise<void>;
-  /** Flushes and closes the journal. */
+  /** Flushes and closes the journal. Releases the file and the lock even if the flush fails. */
   close(): Promise<void>;
 }
 
-/** Permissions that make the directory accessible only to its owner. */
-const DIRECTORY_MODE = 0o700;
-/** Owner-only file permissions. */
-const FILE_MODE = 0o600;
+interface JournalOptions {
+  /**
+   * File name made of a-z, 0-9, _ and -.
+   *
+   * @default "journal"
+   */
+  readonly name?: string;
+  /** @default NODE_FILE_SYSTEM */
+  readonly fileSystem?: FileSystem;
+}
+
+/** Limit on the records held for a retry, so that a long disk outage cannot exhaust memory. */
+const RETRY_BYTES_MAX = 16 * 2 ** 20;
 
 /**
  * Opens the journal `name` in `directory`, creating both if necessary, and locks the directory.
  *
- * @param name File name made of a-z, 0-9, _ and -.
+ * @throws StorageVersionError if the journal has another format version.
  * @throws StorageLockedError if the directory is already in use.
  * @throws StorageCorruptError if the journal is corrupt.
  * @throws StorageUnavailableError if the directory is not writable.
@@ -77,13 +75,19 @@ const FILE_MODE = 0o600;
  * await second.close();
  * ```
  */
-export async function openJournal(directory: string, name = "journal"): Promise<Journal> {
+export async function openJournal(
+  directory: string,
+  { name = "journal", fileSystem = NODE_FILE_SYSTEM }: JournalOptions = {},
+): Promise<Journal> {
   let lock: Disposable | undefined;
   try {
-    makeDirectories(directory, DIRECTORY_MODE);
-    lock = lockDirectory(directory);
-    const path = join(directory, name);
-    return new FileJournal(path, await openFile(path), lock);
+    await fileSystem.makeDirectories(directory);
+    lock = await fileSystem.lockDirectory(directory);
+    if (lock === undefined)
+      throw new StorageLockedError(
+        `cannot lock ${directory}: already in use; each process needs its own directory`,
+      );
+    return new FileJournal(await JournalFile.open(fileSystem, join(directory, name)), lock);
   } catch (error) {
     lock?.[Symbol.dispose]();
     if (error instanceof UserError) throw error;
@@ -92,201 +96,134 @@ export async function openJournal(directory: string, name = "journal"): Promise<
   }
 }
 
-/** Returns a view of `journal` with empty `records`, for a caller that has already loaded them. */
-export function withoutRecords(journal: Journal): Journal {
-  return {
-    records: [],
-    append: (record) => journal.append(record),
-    flush: () => journal.flush(),
-    snapshot: (records) => journal.snapshot(records),
-    close: () => journal.close(),
-  };
-}
-
 class FileJournal implements Journal {
-  readonly #path: string;
   readonly #lock: Disposable;
-  #opened: OpenFile;
-  /** Records that are waiting for the current write to finish. */
-  #batch: ByteWriter | undefined;
-  /** The most recent write. After a failure, all writes reject until a snapshot succeeds. */
-  #lastWrite: Promise<void> = Promise.resolve();
-  #isClosed = false;
+  #file: JournalFile;
+  /** Records that are not yet durable, or `undefined` if they exceeded the retry limit. */
+  #unwritten: FrameQueue | undefined = new FrameQueue();
+  /** Records appended since the running snapshot started. */
+  #sinceSnapshot: FrameQueue | undefined;
+  /** The most recent write error. */
+  #error: unknown;
+  #isFailing = false;
+  /** The end of the chain that serializes access to the file. It never rejects. */
+  #lastTask: Promise<void> = Promise.resolve();
+  /** A write that has not started yet, so it will include any record appended now. */
+  #nextWrite: Promise<void> | undefined;
   #snapshot: Promise<void> | undefined;
-  /** Encoded batches of records that were appended since the current snapshot started. */
-  #sinceSnapshot: Uint8Array[] | undefined;
+  #closing: Promise<void> | undefined;
 
-  constructor(path: string, opened: OpenFile, lock: Disposable) {
-    this.#path = path;
-    this.#opened = opened;
+  constructor(file: JournalFile, lock: Disposable) {
+    this.#file = file;
     this.#lock = lock;
   }
 
   get records(): Iterable<Uint8Array> {
-    return new RecordFile(this.#path, this.#opened.file.fd).records();
+    return this.#file.records();
   }
 
   append(record: Uint8Array): void {
-    this.#batch ??= this.#startBatch();
-    this.#batch.bytes(record);
-    if (this.#batch.length >= FRAME_BYTES) this.#batch = undefined;
+    if (this.#closing !== undefined) return;
+    this.#sinceSnapshot?.push(record);
+    if (this.#unwritten === undefined) return;
+    this.#unwritten.push(record);
+    // While the disk is failing, only flush() retries, so the caller controls the retry rate.
+    if (!this.#isFailing) void this.#scheduleWrite();
+    else if (this.#unwritten.sizeBytes > RETRY_BYTES_MAX) this.#unwritten = undefined;
   }
 
   flush(): Promise<void> {
-    return this.#lastWrite;
+    return this.#closing === undefined ? this.#scheduleWrite() : this.#rejectClosed();
   }
 
   snapshot(records: Iterable<Uint8Array>): Promise<void> {
-    if (this.#isClosed) return this.#lastWrite;
+    if (this.#closing !== undefined) return this.#rejectClosed();
     this.#snapshot ??= markHandled(this.#replace(records));
     return this.#snapshot;
   }
 
-  async close(): Promise<void> {
+  close(): Promise<void> {
+    this.#closing ??= this.#flushAndRelease();
+    return this.#closing;
+  }
+
+  async #flushAndRelease(): Promise<void> {
     await this.#snapshot?.catch(() => {});
-    const last = this.#lastWrite;
-    this.#isClosed = true;
-    this.#lastWrite = markHandled(
-      Promise.reject(new Error(`cannot write ${this.#path}: the journal is closed`)),
-    );
     try {
-      await last;
-      // Ignore errors. All records are already durable, so a full disk should not make close()
-      // fail.
-      await writeTrailer(this.#opened).catch(() => {});
+      await this.#scheduleWrite();
     } finally {
-      await this.#opened.file.close();
+      await this.#file.close();
       this.#lock[Symbol.dispose]();
     }
   }
 
-  /** Starts a batch that is written after all previous writes. */
-  #startBatch(): ByteWriter {
-    const batch = new ByteWriter();
-    const sinceSnapshot = this.#sinceSnapshot;
-    const end = (): Uint8Array => {
-      if (this.#batch === batch) this.#batch = undefined;
-      const body = batch.finish();
-      sinceSnapshot?.push(body);
-      return body;
-    };
-    this.#lastWrite = markHandled(
-      this.#lastWrite.then(
-        () => writeFrame(this.#opened, end()),
-        (error: unknown) => {
-          // Close this batch even though the previous write failed, because a snapshot in progress
-          // may still persist its records.
-          end();
-          throw error;
-        },
-      ),
-    );
-    return batch;
+  #scheduleWrite(): Promise<void> {
+    this.#nextWrite ??= this.#enqueue(() => this.#write());
+    return this.#nextWrite;
+  }
+
+  async #write(): Promise<void> {
+    this.#nextWrite = undefined;
+    if (this.#unwritten === undefined) throw this.#error;
+    if (this.#unwritten.sizeBytes === 0 && !this.#isFailing) return;
+    try {
+      await this.#unwritten.drain((body) => this.#file.append(body));
+      await this.#file.syncName();
+      this.#isFailing = false;
+    } catch (error) {
+      this.#fail(error);
+    }
   }
 
   async #replace(records: Iterable<Uint8Array>): Promise<void> {
-    this.#batch = undefined;
-    const sinceSnapshot: Uint8Array[] = [];
+    const sinceSnapshot = new FrameQueue();
     this.#sinceSnapshot = sinceSnapshot;
     try {
-      const fresh = await writeTemporary(this.#path, records);
-      const swapFiles = async (): Promise<void> => {
-        if (sinceSnapshot.length > 0) await writeFrame(fresh, Buffer.concat(sinceSnapshot));
-        await this.#opened.file.close();
-        this.#opened = fresh;
-        await commitTemporary(this.#path);
-      };
-      // Install the snapshot even if earlier writes failed, because it includes the data from those
-      // writes.
-      const replaced = this.#lastWrite.then(swapFiles, swapFiles);
-      this.#lastWrite = markHandled(replaced);
-      await replaced.catch(async (error: unknown) => {
-        await fresh.file.close();
-        throw error;
-      });
+      const replacement = await this.#file.createReplacement(records);
+      await this.#enqueue(() => this.#switchTo(replacement, sinceSnapshot));
     } finally {
       this.#snapshot = undefined;
       this.#sinceSnapshot = undefined;
     }
   }
-}
 
-/** An open file and the end offset of its last frame. */
-interface OpenFile {
-  readonly file: FileHandle;
-  end: number;
-  hasTrailer: boolean;
-}
-
-async function openFile(path: string): Promise<OpenFile> {
-  if (!existsSync(path)) {
-    const fresh = await writeTemporary(path, []);
-    await commitTemporary(path);
-    return fresh;
-  }
-  // Remove the temporary file of an interrupted snapshot.
-  await rm(temporaryPath(path), { force: true });
-  const file = await open(path, "a+");
-  try {
-    const reader = new RecordFile(path, file.fd);
-    const end = reader.end();
-    const hasTrailer = reader.hasTrailerAt(end);
-    if (!hasTrailer) await file.truncate(end);
-    // The previous process may have written records without syncing them.
-    await file.datasync();
-    return { file, end, hasTrailer };
-  } catch (error) {
-    await file.close();
-    throw error;
-  }
-}
-
-async function writeFrame(opened: OpenFile, body: Uint8Array): Promise<void> {
-  const frame = encodeFrame(body, opened.end);
-  if (opened.hasTrailer) await opened.file.truncate(opened.end);
-  opened.hasTrailer = false;
-  await opened.file.appendFile(frame);
-  await opened.file.datasync();
-  // Check that the file still exists. Writes to a deleted file succeed, but the data is lost when
-  // the file is closed.
-  if (fstatSync(opened.file.fd).nlink === 0)
-    throw new StorageUnavailableError("cannot write journal: the file was removed");
-  opened.end += frame.length;
-}
-
-async function writeTrailer({ file, end, hasTrailer }: OpenFile): Promise<void> {
-  if (hasTrailer) return;
-  await file.appendFile(encodeTrailer(end));
-  await file.datasync();
-}
-
-/** Writes `records` to a temporary file, which the caller then renames over the journal. */
-async function writeTemporary(path: string, records: Iterable<Uint8Array>): Promise<OpenFile> {
-  await rm(temporaryPath(path), { force: true });
-  // Open in append mode, so that writes continue at the new end of the file after it is truncated.
-  const file = await open(temporaryPath(path), "a+", FILE_MODE);
-  try {
-    let end = 0;
-    for (const chunk of encodeFile(records)) {
-      await file.appendFile(chunk);
-      end += chunk.length;
+  async #switchTo(replacement: JournalFile, sinceSnapshot: FrameQueue): Promise<void> {
+    try {
+      // These records may have been acknowledged, so they must be durable before the rename.
+      await sinceSnapshot.drain((body) => replacement.append(body));
+      await replacement.install();
+    } catch (error) {
+      await replacement.discard();
+      throw error;
     }
-    await file.datasync();
-    return { file, end: end - TRAILER_BYTES, hasTrailer: true };
-  } catch (error) {
-    await file.close();
-    await rm(temporaryPath(path), { force: true });
+    const previous = this.#file;
+    this.#file = replacement;
+    this.#unwritten = sinceSnapshot;
+    this.#sinceSnapshot = undefined;
+    this.#isFailing = false;
+    if (sinceSnapshot.sizeBytes > 0) void this.#scheduleWrite();
+    await previous.close();
+    await replacement.syncName().catch((error: unknown) => this.#fail(error));
+  }
+
+  #enqueue(task: () => Promise<void>): Promise<void> {
+    const result = this.#lastTask.then(task);
+    this.#lastTask = result.catch(() => {});
+    return result;
+  }
+
+  #fail(error: unknown): never {
+    this.#error = error;
+    this.#isFailing = true;
     throw error;
   }
-}
 
-async function commitTemporary(path: string): Promise<void> {
-  await rename(temporaryPath(path), path);
-  await syncDirectory(dirname(path));
-}
-
-function temporaryPath(path: string): string {
-  return `${path}.new`;
+  #rejectClosed(): Promise<void> {
+    const error = new StorageUnavailableError(
+      `cannot write ${this.#file.path}: the journal is closed`,
+    );
+    return markHandled(Promise.reject(error));
+  }
 }
 
 /** Prevents an unhandled rejection when the caller does not wait for the promise. */

@@ -1,175 +1,187 @@
 /**
- * The journal file format, and a streaming reader for it.
+ * The journal file format, and a streaming reader for it. Integers are little-endian.
  *
  * ```text
- * file     "hearsay1", frames, optional trailer
- * frame    body length (4 bytes), checksum (4 bytes), body
- * body     length-prefixed records
- * trailer  4 zero bytes, then a checksum of its offset
+ * file    "hearsay", version ("2"), two slots, frames
+ * slot    committed file length (8 bytes), CRC-32 (4 bytes)
+ * frame   body length (4 bytes), CRC-32 (4 bytes), body
+ * body    length-prefixed records
  * ```
  *
- * Each frame is synced before the next is written, so a crash can tear only the last frame, which
- * recovery truncates. Corruption before a valid frame is an error, because the lost records were
- * durable. The checksum covers the frame's offset, so a record that contains a journal is not
- * mistaken for frames.
+ * An append syncs its frame and then commits it by syncing the new length to the older slot
+ * (record_writer.ts). Bytes after the committed length were never acknowledged and are ignored.
+ * Missing or invalid bytes before it are corruption. This takes two syncs: with one, a crash could
+ * leave exactly the same bytes as later damage to the last frame.
  *
- * A snapshot or a clean close ends the file with a trailer. It proves that the last frame was
- * complete, so corruption of that frame is also an error. The next append removes the trailer,
- * because earlier versions tolerate it only at the end, as a torn tail.
+ * A crash can tear a slot only while the file ends with a synced frame that the other slot does not
+ * cover. An invalid slot is therefore accepted only in that state, and the whole file then counts as
+ * committed. Like SQLite's "powersafe overwrite", this assumes that an interrupted write leaves
+ * neighboring bytes alone. A device that damages them causes an error, not a silent loss.
  *
  * @module
  */
-import { fstatSync, readSync } from "node:fs";
 import { crc32 } from "node:zlib";
 import { ByteReader, ByteWriter } from "../crdt/bytes.ts";
-import { StorageCorruptError } from "./errors.ts";
-import { asBytes } from "./disk.ts";
-import type { DiskRecord } from "./disk_contract.ts";
+import type { ReadableFile } from "../platform/file_system.ts";
+import { StorageCorruptError, StorageVersionError } from "./errors.ts";
 
-const MAGIC = new TextEncoder().encode("hearsay1");
+const MAGIC = "hearsay";
+const VERSION = "2";
+const SIGNATURE = Buffer.from(MAGIC + VERSION);
 
-const HEADER_BYTES = 8;
-
-export const TRAILER_BYTES = 8;
-
-/**
- * Size at which a new frame is started. Bounds memory use and the cost of scanning for corruption.
- */
-export const FRAME_BYTES = 2 ** 20;
+const LENGTH_BYTES = 8;
+const SLOT_BYTES = LENGTH_BYTES + 4;
+const FRAME_HEADER_BYTES = 8;
 
 /** Number of bytes to read at a time. A frame larger than this is still read in one call. */
 const CHUNK_BYTES = 2 ** 18;
 
+/** Offset of the first frame. */
+export const HEADER_BYTES = SIGNATURE.length + 2 * SLOT_BYTES;
+
+/** Size at which a new frame is started. Bounds the memory needed to read a file. */
+export const FRAME_BYTES = 2 ** 20;
+
+/** The state of a file, as far as a writer needs it. */
+export interface CommitState {
+  /** Committed length in bytes. */
+  readonly length: number;
+  /** Index of the slot that the next commit overwrites. */
+  readonly nextSlot: number;
+  /** The part that an interrupted append left incomplete, if any. */
+  readonly torn: "slot" | "tail" | undefined;
+}
+
+/** Encodes the header of a new file of `length` bytes. */
+export function encodeHeader(length: number): Uint8Array {
+  return Buffer.concat([SIGNATURE, encodeSlot(length), encodeSlot(length)]);
+}
+
+export function encodeSlot(length: number): Buffer {
+  const slot = Buffer.alloc(SLOT_BYTES);
+  slot.writeBigUInt64LE(BigInt(length));
+  slot.writeUInt32LE(crc32(slot.subarray(0, LENGTH_BYTES)), LENGTH_BYTES);
+  return slot;
+}
+
+export function slotOffset(index: number): number {
+  return SIGNATURE.length + index * SLOT_BYTES;
+}
+
 /** Encodes a frame that will be written at the given file offset. */
 export function encodeFrame(body: Uint8Array, offset: number): Uint8Array {
-  const header = new ByteWriter(HEADER_BYTES).fixed(body.length).fixed(checksumOf(body, offset));
+  const header = new ByteWriter(FRAME_HEADER_BYTES)
+    .fixed(body.length)
+    .fixed(checksumOf(body, offset));
   return Buffer.concat([header.finish(), body]);
 }
 
-/** Encodes the trailer for a file whose last frame ends at `offset`. */
-export function encodeTrailer(offset: number): Uint8Array {
-  return new ByteWriter(TRAILER_BYTES).fixed(0).fixed(checksumOf(MAGIC, offset)).finish();
-}
-
-/** Encodes the body of a frame. */
-export function encodeFrameBody(records: Iterable<DiskRecord>): Uint8Array {
-  const body = new ByteWriter();
-  for (const record of records) body.bytes(asBytes(record));
-  return body.finish();
-}
-
-/** Encodes a complete file, including the trailer, as a sequence of chunks. */
-export function* encodeFile(records: Iterable<DiskRecord>): Generator<Uint8Array, void> {
-  yield MAGIC;
-  let offset = MAGIC.length;
-  let body = new ByteWriter();
-  for (const record of records) {
-    body.bytes(asBytes(record));
-    if (body.length < FRAME_BYTES) continue;
-    yield encodeFrame(body.finish(), offset);
-    offset += HEADER_BYTES + body.length;
-    body = new ByteWriter();
-  }
-  if (body.length > 0) {
-    yield encodeFrame(body.finish(), offset);
-    offset += HEADER_BYTES + body.length;
-  }
-  yield encodeTrailer(offset);
-}
-
-/** Reads an open journal file, up to the size it had when the reader was created. */
+/** Reads the records that were committed when the reader was created. */
 export class RecordFile {
   readonly #path: string;
-  readonly #file: number;
-  readonly #size: number;
+  readonly #file: ReadableFile;
+  readonly #state: CommitState;
   /** The most recently read chunk of the file. */
-  #chunk = Buffer.alloc(0);
+  #chunk: Buffer = Buffer.alloc(0);
   #chunkOffset = 0;
 
-  constructor(path: string, file: number) {
+  /**
+   * @throws StorageVersionError if the file has another format version.
+   * @throws StorageCorruptError if the header is invalid or the file is truncated.
+   */
+  constructor(path: string, file: ReadableFile) {
     this.#path = path;
     this.#file = file;
-    this.#size = fstatSync(file).size;
+    // Read the size last, so that a concurrent append cannot make the file appear truncated.
+    const header = file.read(0, HEADER_BYTES);
+    this.#checkSignature(header);
+    this.#state = this.#decodeState(header, file.size());
   }
 
   /**
    * Yields all records as views into large buffers; copy any that you retain.
    *
-   * @throws StorageCorruptError if the file is corrupt or not a journal.
+   * @throws StorageCorruptError if a frame is corrupt.
    */
   *records(): Generator<Uint8Array, void> {
-    for (const { body } of this.#frames()) {
-      const reader = new ByteReader(body);
+    for (let offset = HEADER_BYTES; offset < this.#state.length;) {
+      const reader = new ByteReader(this.#bodyAt(offset));
+      offset += FRAME_HEADER_BYTES + reader.remaining;
       while (reader.remaining > 0) yield reader.bytes();
     }
   }
 
   /**
-   * Returns the offset at which the last valid frame ends.
+   * Checks every committed frame and returns the state from which writing continues.
    *
-   * @throws StorageCorruptError if the file is corrupt or not a journal.
+   * @throws StorageCorruptError if a frame is corrupt.
    */
-  end(): number {
-    let last = MAGIC.length;
-    for (const { end } of this.#frames()) last = end;
-    return last;
+  verify(): CommitState {
+    for (let offset = HEADER_BYTES; offset < this.#state.length;)
+      offset += FRAME_HEADER_BYTES + this.#bodyAt(offset).length;
+    return this.#state;
   }
 
-  /** Checks whether the file ends with a valid trailer that starts at `offset`. */
-  hasTrailerAt(offset: number): boolean {
-    return (
-      offset + TRAILER_BYTES === this.#size &&
-      this.#view(offset, TRAILER_BYTES).equals(encodeTrailer(offset))
+  #checkSignature(header: Buffer): void {
+    if (header.length < SIGNATURE.length || header.toString("latin1", 0, MAGIC.length) !== MAGIC)
+      throw this.#corrupt("not a journal file");
+    const version = header.toString("latin1", MAGIC.length, SIGNATURE.length);
+    if (version === VERSION) return;
+    throw new StorageVersionError(
+      `cannot read ${this.#path}: format version must be "${VERSION}", got ${JSON.stringify(version)}; ` +
+        "use the release that wrote it, or move the file aside and restart to resync from peers",
     );
   }
 
-  *#frames(): Generator<{ readonly body: Buffer; readonly end: number }, void> {
-    if (this.#size < MAGIC.length || !this.#view(0, MAGIC.length).equals(MAGIC))
-      throw new StorageCorruptError(`cannot read ${this.#path}: not a journal file`);
-    let offset = MAGIC.length;
-    for (let body = this.#bodyAt(offset); body !== undefined; body = this.#bodyAt(offset)) {
-      offset += HEADER_BYTES + body.length;
-      yield { body, end: offset };
+  #decodeState(header: Buffer, size: number): CommitState {
+    if (header.length < HEADER_BYTES) throw this.#corrupt("the header is truncated");
+    const slots = [decodeSlot(header, 0), decodeSlot(header, 1)];
+    const lengths = slots.filter((slot) => slot !== undefined);
+    const length = Math.max(...lengths);
+    if (size < length) throw this.#corrupt(`the file is truncated to ${size} of ${length} bytes`);
+    if (lengths.length === slots.length) {
+      const nextSlot = slots.indexOf(Math.min(...lengths));
+      return { length, nextSlot, torn: size > length ? "tail" : undefined };
     }
-    for (let next = offset + 1; next < this.#size; next++)
-      if (this.#bodyAt(next) !== undefined || this.hasTrailerAt(next))
-        throw new StorageCorruptError(
-          `cannot read ${this.#path}: the file is corrupt at byte ${offset}`,
-        );
+    if (lengths.length === 0 || size === length) throw this.#corrupt("the header is corrupt");
+    return { length: size, nextSlot: slots.indexOf(undefined), torn: "slot" };
   }
 
-  /** Returns the body of the frame at `offset`, or `undefined` if the frame is invalid. */
-  #bodyAt(offset: number): Buffer | undefined {
-    const start = offset + HEADER_BYTES;
-    if (start >= this.#size) return undefined;
-    const header = this.#view(offset, HEADER_BYTES);
-    const length = header.readUInt32LE(0);
-    const sum = header.readUInt32LE(4);
-    if (length === 0 || start + length > this.#size) return undefined;
-    const body = this.#view(start, length);
-    return checksumOf(body, offset) === sum ? body : undefined;
+  #bodyAt(offset: number): Buffer {
+    const header = this.#view(offset, FRAME_HEADER_BYTES);
+    const body = this.#view(offset + FRAME_HEADER_BYTES, header.readUInt32LE(0));
+    if (body.length === 0 || checksumOf(body, offset) !== header.readUInt32LE(4))
+      throw this.#corrupt(`the file is corrupt at byte ${offset}`);
+    return body;
   }
 
   #view(offset: number, length: number): Buffer {
+    const remaining = this.#state.length - offset;
+    if (length > remaining) throw this.#corrupt(`the file is corrupt at byte ${offset}`);
     if (offset < this.#chunkOffset || offset + length > this.#chunkOffset + this.#chunk.length) {
-      const chunk = Buffer.allocUnsafe(
-        Math.min(Math.max(length, CHUNK_BYTES), this.#size - offset),
-      );
-      for (let read = 0; read < chunk.length;) {
-        const bytesRead = readSync(this.#file, chunk, read, chunk.length - read, offset + read);
-        if (bytesRead === 0)
-          throw new StorageCorruptError(
-            `cannot read ${this.#path}: file was truncated while being read`,
-          );
-        read += bytesRead;
-      }
-      this.#chunk = chunk;
+      this.#chunk = this.#file.read(offset, Math.min(Math.max(length, CHUNK_BYTES), remaining));
       this.#chunkOffset = offset;
+      if (this.#chunk.length < length)
+        throw this.#corrupt("the file was truncated while being read");
     }
     return this.#chunk.subarray(offset - this.#chunkOffset, offset - this.#chunkOffset + length);
   }
+
+  #corrupt(reason: string): StorageCorruptError {
+    return new StorageCorruptError(
+      `cannot read ${this.#path}: ${reason}; move the file aside and restart to resync from peers`,
+    );
+  }
 }
 
+/** Returns the length stored in a slot, or `undefined` if the slot is invalid. */
+function decodeSlot(header: Buffer, index: number): number | undefined {
+  const slot = header.subarray(slotOffset(index));
+  const isValid = crc32(slot.subarray(0, LENGTH_BYTES)) === slot.readUInt32LE(LENGTH_BYTES);
+  return isValid ? Number(slot.readBigUInt64LE()) : undefined;
+}
+
+/** Computes a checksum that also covers the offset, which detects misdirected writes. */
 function checksumOf(body: Uint8Array, offset: number): number {
   return crc32(body, offset >>> 0);
 }

@@ -6,6 +6,8 @@
 import { createHash } from "node:crypto";
 import { mkdir, open, readdir, readFile, rename, rm, stat } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
+import { NODE_FILE_SYSTEM } from "../platform/file_system.ts";
+import { syncAncestors } from "./ancestors.ts";
 
 const OWNER_ONLY = 0o600;
 
@@ -31,7 +33,8 @@ export async function writeAtomically(
   halfway?: () => Promise<void>,
 ): Promise<boolean> {
   const directory = dirname(path);
-  await mkdir(directory, { recursive: true });
+  const created = await mkdir(directory, { recursive: true });
+  if (created !== undefined) await syncAncestors(NODE_FILE_SYSTEM, directory);
   if (await hasContent(path, bytes)) return true;
   const prefix = `.${basename(path)}.${writer}.`;
   for (const name of await readdir(directory)) {
@@ -56,19 +59,8 @@ export async function writeAtomically(
     return false;
   }
   await rename(temporary, path);
-  await syncDirectory(directory);
+  await NODE_FILE_SYSTEM.syncDirectory(directory);
   return true;
-}
-
-/** Syncs a directory to make a rename durable. Windows neither supports nor needs this. */
-export async function syncDirectory(directory: string): Promise<void> {
-  if (process.platform === "win32") return;
-  const dir = await open(directory, "r");
-  try {
-    await dir.sync();
-  } finally {
-    await dir.close();
-  }
 }
 
 /**

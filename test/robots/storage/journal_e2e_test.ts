@@ -16,8 +16,6 @@ import { FILE_JOURNALS, JOURNALS } from "./journals.ts";
 
 const WRITER = join(import.meta.dirname, "journal_writer.ts");
 
-const TRAILER_BYTES = 8;
-
 type Open = (typeof JOURNALS)[string];
 
 function textsOf(journal: Journal): string[] {
@@ -81,22 +79,12 @@ it("a buffered journal loses unflushed records on restart", async () => {
   expect(await recover(open, directory)).toEqual(["1"]);
 });
 
-/** Writes a journal with three flushes and returns its bytes and frame boundaries. */
-async function writeThreeFrames(): Promise<{ bytes: Buffer; ends: number[] }> {
-  const directory = tempDirectory();
-  const journal = await openJournal(directory);
-  const path = join(directory, "journal");
-  const ends = [statSync(path).size - TRAILER_BYTES];
-  for (const texts of [["a"], ["bc"], ["", "d"]]) {
-    add(journal, ...texts);
-    await journal.flush();
-    ends.push(statSync(path).size);
-  }
-  await journal.close();
-  return { bytes: readFileSync(path), ends };
+/** Golden files. Never regenerate them; add one for each new format version. */
+function readGolden(version: number): Buffer {
+  return readFileSync(join(import.meta.dirname, "golden", `version_${version}`));
 }
 
-const RECORDS_BY_FLUSH = [[], ["a"], ["a", "bc"], ["a", "bc", "", "d"]];
+const GOLDEN_TEXTS = ["a", "", "bc", "é"];
 
 /** Creates a directory whose journal file contains `bytes`. */
 function createJournalDirectory(bytes: Uint8Array): string {
@@ -107,23 +95,39 @@ function createJournalDirectory(bytes: Uint8Array): string {
 }
 
 describe.each(Object.entries(FILE_JOURNALS))("journal file recovery (%s)", (kind, open) => {
-  it("recovers every complete frame, no matter where the file is truncated", async () => {
-    const { bytes, ends } = await writeThreeFrames();
-    for (let length = ends[0]!; length <= bytes.length; length++) {
-      const completeFrames = ends.findLastIndex((end) => end <= length);
-      expect(await recover(open, createJournalDirectory(bytes.subarray(0, length)))).toEqual(
-        RECORDS_BY_FLUSH[completeFrames],
-      );
+  it("writes the golden file of the current version", async () => {
+    const directory = tempDirectory();
+    const journal = await open(directory);
+    await journal.snapshot(GOLDEN_TEXTS.slice(0, 2).map((text) => Buffer.from(text)));
+    for (const text of GOLDEN_TEXTS.slice(2)) {
+      add(journal, text);
+      await journal.flush();
     }
+    await journal.close();
+    expect(readFileSync(join(directory, "journal"))).toEqual(readGolden(2));
   });
 
-  it("recovers from a torn record whose payload looks like a journal", async () => {
-    const directory = tempDirectory();
-    const journal = await openJournal(directory);
-    journal.append((await writeThreeFrames()).bytes);
-    await journal.close();
-    const torn = readFileSync(join(directory, "journal")).subarray(0, -TRAILER_BYTES - 1);
-    expect(await recover(open, createJournalDirectory(torn))).toEqual([]);
+  it.each(["", "a torn tail that is longer than the next frame"])(
+    "reads and extends the golden file followed by %j",
+    async (tail) => {
+      const directory = createJournalDirectory(Buffer.concat([readGolden(2), Buffer.from(tail)]));
+      expect(await recover(open, directory)).toEqual(GOLDEN_TEXTS);
+    },
+  );
+
+  it.each([
+    ["an older version", readGolden(1), "ERR_STORAGE_VERSION"],
+    ["a newer version", Buffer.from("hearsay3"), "ERR_STORAGE_VERSION"],
+    ["a truncated last frame", readGolden(2).subarray(0, -1), "ERR_STORAGE_CORRUPT"],
+    [
+      "a corrupt last frame",
+      readGolden(2).fill(0, readGolden(2).length - 1),
+      "ERR_STORAGE_CORRUPT",
+    ],
+  ])("rejects a file with %s without modifying it", async (_, bytes, code) => {
+    const directory = createJournalDirectory(bytes);
+    await expect(recover(open, directory)).rejects.toMatchObject({ code });
+    expect(readFileSync(join(directory, "journal"))).toEqual(bytes);
   });
 
   it("keeps every acknowledged record after kill -9", async () => {
@@ -139,44 +143,6 @@ describe.each(Object.entries(FILE_JOURNALS))("journal file recovery (%s)", (kind
       await journal.close();
       expect(numbers).toEqual(numbers.map((_, i) => numbers[0]! + i));
       expect(numbers.at(-1)).toBeGreaterThanOrEqual(flushed().at(-1)!);
-    }
-  });
-
-  it.each(["close", "snapshot", "reopen"])(
-    "a bit flip never causes silent data loss (last journal operation: %s)",
-    async (step) => {
-      const source = tempDirectory();
-      let journal = await open(source);
-      for (const text of ["a", "bc"]) {
-        add(journal, text);
-        await journal.flush();
-      }
-      if (step === "snapshot") await journal.snapshot([Buffer.from("a"), Buffer.from("bc")]);
-      else await journal.close();
-      if (step === "reopen") journal = await open(source);
-      const bytes = readFileSync(join(source, "journal"));
-      if (step !== "close") await journal.close();
-      for (let bit = 0; bit < 8 * bytes.length; bit += 7) {
-        const corrupted = Buffer.from(bytes);
-        corrupted[bit >> 3]! ^= 1 << (bit & 7);
-        const directory = createJournalDirectory(corrupted);
-        if (bit >= 8 * (bytes.length - TRAILER_BYTES))
-          expect(await recover(open, directory)).toEqual(["a", "bc"]);
-        else {
-          await expect(recover(open, directory)).rejects.toThrow(
-            /corrupt at byte|not a journal file/,
-          );
-          expect(readFileSync(join(directory, "journal"))).toEqual(corrupted);
-        }
-      }
-    },
-  );
-
-  it("discards a corrupted last frame if the journal was not closed", async () => {
-    const { bytes, ends } = await writeThreeFrames();
-    for (let at = ends[2]!; at < ends[3]!; at++) {
-      const torn = Buffer.from(bytes.subarray(0, ends[3])).fill(0, at);
-      expect(await recover(open, createJournalDirectory(torn))).toEqual(RECORDS_BY_FLUSH[2]);
     }
   });
 

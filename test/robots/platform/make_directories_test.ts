@@ -3,7 +3,7 @@ import { statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
 
-import { makeDirectories } from "../../../robots/storage/make_directories.ts";
+import { makeDirectories } from "../../../robots/platform/make_directories.ts";
 import { tempDirectory } from "../../support/hearsay.ts";
 
 describe("makeDirectories()", () => {

@@ -5,14 +5,11 @@
  * @module
  */
 import { join } from "node:path";
-import { StorageLockedError } from "./errors.ts";
 
 /**
- * Locks `directory` until the result is disposed.
- *
- * @throws StorageLockedError if it is already locked. Other SQLite errors are rethrown.
+ * Locks `directory` until the result is disposed. Returns `undefined` if it is already locked.
  */
-export function lockDirectory(directory: string): Disposable {
+export function lockDirectory(directory: string): Disposable | undefined {
   const { DatabaseSync } = loadSqlite();
   const database = new DatabaseSync(join(directory, ".lock"));
   try {
@@ -21,9 +18,7 @@ export function lockDirectory(directory: string): Disposable {
   } catch (error) {
     database.close();
     if (!String(error).includes("locked")) throw error;
-    throw new StorageLockedError(
-      `cannot lock ${directory}: already in use; each process needs its own directory`,
-    );
+    return undefined;
   }
 }
 

@@ -1,0 +1,115 @@
+/**
+ * The file operations that a journal needs, so that it can run on a real or a simulated disk.
+ *
+ * @module
+ */
+import { fstatSync, readSync } from "node:fs";
+import { type FileHandle, open, readFile, rename, rm } from "node:fs/promises";
+import { lockDirectory } from "./directory_lock.ts";
+import { makeDirectories } from "./make_directories.ts";
+
+/**
+ * A file system with POSIX durability: a created, renamed or removed name is durable only after its
+ * directory is synced. Errors carry a system `code`, such as `ENOSPC`.
+ */
+export interface FileSystem {
+  /** Creates a directory and its missing parents, accessible only to their owner. */
+  makeDirectories(path: string): Promise<void>;
+  /**
+   * Locks a directory until the result is disposed or the process exits. Resolves to `undefined` if
+   * it is already locked.
+   */
+  lockDirectory(path: string): Promise<Disposable | undefined>;
+  /** Makes the names in a directory durable. */
+  syncDirectory(path: string): Promise<void>;
+  /** Reads a whole file, which may be read-only. Rejects with `ENOENT` if it does not exist. */
+  readFile(path: string): Promise<Buffer>;
+  /** Opens a file for reading and writing. Rejects with `ENOENT` if it does not exist. */
+  open(path: string): Promise<OpenFile>;
+  /** Creates and opens an owner-only file. Rejects with `EEXIST` if it exists. */
+  create(path: string): Promise<OpenFile>;
+  /** Renames a file within its directory, atomically replacing `to`. */
+  rename(from: string, to: string): Promise<void>;
+  /** Removes a file if it exists. */
+  remove(path: string): Promise<void>;
+}
+
+/** Synchronous read access to an open file. */
+export interface ReadableFile {
+  /** Returns the current size in bytes. */
+  size(): number;
+  /** Reads `length` bytes into a new buffer, or fewer if the file ends first. */
+  read(offset: number, length: number): Buffer;
+}
+
+/** A file that is open for reading and writing. */
+export interface OpenFile extends ReadableFile {
+  /** Writes all of `bytes`. A failed write may have written some of them. */
+  write(offset: number, bytes: Uint8Array): Promise<void>;
+  truncate(length: number): Promise<void>;
+  /** Makes the content and size durable. */
+  sync(): Promise<void>;
+  /** Checks whether the file has been removed or replaced since it was opened. */
+  isRemoved(): boolean;
+  close(): Promise<void>;
+}
+
+const DIRECTORY_MODE = 0o700;
+const FILE_MODE = 0o600;
+
+/** The operating system's file system. */
+export const NODE_FILE_SYSTEM: FileSystem = {
+  makeDirectories: async (path) => makeDirectories(path, DIRECTORY_MODE),
+  lockDirectory: async (path) => lockDirectory(path),
+  async syncDirectory(path) {
+    // Windows neither supports nor needs this.
+    if (process.platform === "win32") return;
+    const directory = await open(path, "r");
+    try {
+      await directory.sync();
+    } finally {
+      await directory.close();
+    }
+  },
+  readFile: (path) => readFile(path),
+  open: async (path) => wrapHandle(await open(path, "r+")),
+  create: async (path) => wrapHandle(await open(path, "wx+", FILE_MODE)),
+  rename: (from, to) => rename(from, to),
+  remove: (path) => rm(path, { force: true }),
+};
+
+/** Returns read access to the file descriptor of `file`. */
+export function readableFile(file: { readonly fd: number }): ReadableFile {
+  return {
+    size: () => fstatSync(file.fd).size,
+    read(offset, length) {
+      const bytes = Buffer.allocUnsafe(length);
+      let filled = 0;
+      while (filled < length) {
+        const count = readSync(file.fd, bytes, filled, length - filled, offset + filled);
+        if (count === 0) break;
+        filled += count;
+      }
+      return bytes.subarray(0, filled);
+    },
+  };
+}
+
+/** Checks whether `error` is a system error with one of the given codes. */
+export function hasErrorCode(error: unknown, ...codes: readonly string[]): boolean {
+  return error instanceof Error && "code" in error && codes.includes(String(error.code));
+}
+
+function wrapHandle(handle: FileHandle): OpenFile {
+  return {
+    ...readableFile(handle),
+    async write(offset, bytes) {
+      for (let done = 0; done < bytes.length;)
+        done += (await handle.write(bytes, done, bytes.length - done, offset + done)).bytesWritten;
+    },
+    truncate: (length) => handle.truncate(length),
+    sync: () => handle.datasync(),
+    isRemoved: () => fstatSync(handle.fd).nlink === 0,
+    close: () => handle.close(),
+  };
+}

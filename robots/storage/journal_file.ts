@@ -1,0 +1,125 @@
+/**
+ * One open journal file on a `FileSystem`: recovery, durable appends and atomic replacement.
+ *
+ * @module
+ */
+import { dirname } from "node:path";
+import { type FileSystem, hasErrorCode, type OpenFile } from "../platform/file_system.ts";
+import { syncAncestors } from "./ancestors.ts";
+import { StorageUnavailableError } from "./errors.ts";
+import { RecordFile } from "./record_file.ts";
+import { RecordWriter, type WriteStep } from "./record_writer.ts";
+
+export class JournalFile {
+  readonly path: string;
+  readonly #fileSystem: FileSystem;
+  readonly #file: OpenFile;
+  #writer = new RecordWriter();
+  #isNameDurable = false;
+
+  private constructor(fileSystem: FileSystem, path: string, file: OpenFile) {
+    this.#fileSystem = fileSystem;
+    this.path = path;
+    this.#file = file;
+  }
+
+  /** Opens and verifies the file without modifying it, or creates it if it is missing. */
+  static async open(fileSystem: FileSystem, path: string): Promise<JournalFile> {
+    const existing = await fileSystem.open(path).catch((error: unknown) => {
+      if (!hasErrorCode(error, "ENOENT")) throw error;
+      return undefined;
+    });
+    const file = existing
+      ? new JournalFile(fileSystem, path, existing)
+      : await JournalFile.#createTemporary(fileSystem, path, []);
+    try {
+      await (existing ? file.#recover() : file.#installFirst());
+      await file.syncName();
+      return file;
+    } catch (error) {
+      await file.close();
+      throw error;
+    }
+  }
+
+  static async #createTemporary(
+    fileSystem: FileSystem,
+    path: string,
+    records: Iterable<Uint8Array>,
+  ): Promise<JournalFile> {
+    await fileSystem.remove(temporaryPath(path));
+    const file = new JournalFile(fileSystem, path, await fileSystem.create(temporaryPath(path)));
+    try {
+      await file.#execute(file.#writer.initialize(records));
+      return file;
+    } catch (error) {
+      await file.discard();
+      throw error;
+    }
+  }
+
+  records(): Iterable<Uint8Array> {
+    return new RecordFile(this.path, this.#file).records();
+  }
+
+  /** Appends a frame durably. After a failure, the next call must pass the same body. */
+  append(body: Uint8Array): Promise<void> {
+    return this.#execute(this.#writer.append(body));
+  }
+
+  /** Writes `records` to a temporary file, which the caller must install or discard. */
+  createReplacement(records: Iterable<Uint8Array>): Promise<JournalFile> {
+    return JournalFile.#createTemporary(this.#fileSystem, this.path, records);
+  }
+
+  /** Renames this replacement over the journal. The rename is durable after `syncName`. */
+  install(): Promise<void> {
+    return this.#fileSystem.rename(temporaryPath(this.path), this.path);
+  }
+
+  /** Closes and removes this replacement. If removal fails, the next open or snapshot retries. */
+  async discard(): Promise<void> {
+    await this.close();
+    await this.#fileSystem.remove(temporaryPath(this.path)).catch(() => {});
+  }
+
+  /** Ensures that a restart will find this file under the journal's name. */
+  async syncName(): Promise<void> {
+    // Writes to a removed file succeed, but the data is lost when the file is closed.
+    if (this.#file.isRemoved())
+      throw new StorageUnavailableError("cannot write journal: the file was removed");
+    if (this.#isNameDurable) return;
+    await this.#fileSystem.syncDirectory(dirname(this.path));
+    this.#isNameDurable = true;
+  }
+
+  /** Closes the file. Ignores errors, since every acknowledged write has been synced. */
+  async close(): Promise<void> {
+    await this.#file.close().catch(() => {});
+  }
+
+  async #recover(): Promise<void> {
+    this.#writer = new RecordWriter(new RecordFile(this.path, this.#file).verify());
+    // The previous process may have been killed during a commit or a snapshot.
+    await this.#file.sync();
+    await this.#fileSystem.remove(temporaryPath(this.path));
+  }
+
+  /** Installs the first file of a journal, whose directory may be new. */
+  async #installFirst(): Promise<void> {
+    await syncAncestors(this.#fileSystem, dirname(this.path));
+    await this.install();
+  }
+
+  async #execute(steps: Iterable<WriteStep>): Promise<void> {
+    for (const step of steps) {
+      if (step.kind === "write") await this.#file.write(step.offset, step.bytes);
+      else if (step.kind === "truncate") await this.#file.truncate(step.length);
+      else await this.#file.sync();
+    }
+  }
+}
+
+function temporaryPath(path: string): string {
+  return `${path}.new`;
+}
