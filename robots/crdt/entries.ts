@@ -82,40 +82,6 @@ export interface Versions {
 }
 
 /**
- * Metadata that replicas exchange alongside entries: the updates they have seen and the tombstones
- * they have collected. The encoding is private to the CRDT.
- */
-export interface CausalContext {
-  /** Encodes this replica's causal context. Equal contexts produce the same bytes. */
-  encode(): Uint8Array;
-  /**
-   * Returns the keys of the local entries that a peer considers obsolete, so that state comparisons
-   * can exclude them. The peer has either garbage-collected these entries or would discard them on
-   * arrival.
-   *
-   * @param remote The peer's causal context. If it is malformed, no keys are returned.
-   */
-  outdatedFor(remote: Uint8Array): readonly string[];
-  /**
-   * Merges a peer's causal context. Never throws.
-   *
-   * @returns `false` if the context is malformed, in which case the state is unchanged.
-   */
-  merge(remote: Uint8Array, coverage: LocalCoverage, nowMs: number): boolean;
-}
-
-/**
- * How this replica's entries compare with a peer's at the time the peer sent its causal context.
- * Locally obsolete entries are ignored.
- */
-export type LocalCoverage =
-  /** This replica has exactly the peer's entries. */
-  | "all"
-  /** This replica has the peer's entries plus some that the peer considers obsolete. */
-  | "more"
-  | "unknown";
-
-/**
  * A state-based CRDT, viewed as a set of independently joinable entries (Enes, Almeida, Baquero and
  * Leitão 2019, "Efficient Synchronization of State-based CRDTs").
  */
@@ -126,8 +92,6 @@ export interface Entries {
    * Index of the entries by version. Present only if the CRDT assigns sequence numbers to updates.
    */
   readonly versions?: Versions;
-  /** Causal metadata, if the type exchanges any alongside its entries. */
-  readonly causalContext?: CausalContext;
   /** Returns all entry keys, sorted by UTF-16 code units. */
   keys(): Iterable<string>;
   /** Returns the encoded entry at `key`, or `undefined` if there is none. */

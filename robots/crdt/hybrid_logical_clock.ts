@@ -126,11 +126,6 @@ export class HybridLogicalClock {
     this.node = node.toWellFormed();
   }
 
-  /** The latest time issued or observed. */
-  get latest(): HlcTime {
-    return this.#latest;
-  }
-
   /**
    * Issues a timestamp later than any issued or observed before.
    *
@@ -164,7 +159,5 @@ function nextTime({ era, wallMs, counter }: HlcTime, nowMs: number): HlcTime {
     return { era, wallMs, counter: counter + 1 };
   }
   if (era < WALL_MS_MAX) return { era: era + 1, wallMs: nowMs, counter: 0 };
-  throw new InvalidValueError(
-    "cannot issue timestamp: the era counter has overflowed",
-  );
+  throw new InvalidValueError("cannot issue timestamp: the era counter has overflowed");
 }

@@ -66,10 +66,10 @@ export function isCoveredBy(earlier: KvWrite, later: KvWrite): boolean {
  * Returns the least upper bound of two writes, or the `local` object itself if `remote` adds
  * nothing.
  *
- * The later timestamp wins. Timestamps tie only for a resurrected write and its tombstone
- * (kv_map.ts), or if a node is faulty. On a tie, deletions beat strings, strings beat bytes, and
- * then the greater value wins. If the values are also equal, the clocks are merged. This is a valid
- * join because the lexicographic product of a chain and a lattice is a lattice.
+ * The later timestamp wins. Timestamps tie only if a node is faulty. On a tie, deletions beat
+ * strings, strings beat bytes, and then the greater value wins. If the values are also equal, the
+ * clocks are merged. This is a valid join because the lexicographic product of a chain and a lattice
+ * is a lattice.
  */
 export function joinWrites(local: KvWrite, remote: KvWrite): KvWrite {
   const order = compareWrites(local, remote);

@@ -7,7 +7,6 @@
  */
 import { InvalidValueError } from "../errors.ts";
 import type { VersionRun, Versioned, Versions } from "./entries.ts";
-import { pruneEnded, hasEnded, isEndedGenerations, lastGenerationIn } from "./generations.ts";
 import { type VersionVector, versionOf } from "./version_vector.ts";
 
 interface OriginIndex {
@@ -50,21 +49,6 @@ export class VersionIndex implements Versions {
     let to = version;
     while (to < last && keys!.has(to + 1)) to += 1;
     this.#seen.set(origin, to);
-  }
-
-  /**
-   * Marks all of a node's generations up to `generation` as ended, and all of their updates as
-   * seen. Generations without stored updates are removed from the index.
-   *
-   * @param ended The version vector key that stands for the node's ended generations.
-   */
-  forget(ended: string, generation: number): void {
-    if (generation <= versionOf(this.#seen, ended)) return;
-    this.#seen.set(ended, generation);
-    pruneEnded(this.#seen, this.#seen);
-    for (const [origin, { keys }] of this.#stored) {
-      if (keys.size === 0 && hasEnded(this.#seen, origin)) this.#stored.delete(origin);
-    }
   }
 
   /** Returns the highest contiguous version seen from `origin`. */
@@ -176,25 +160,10 @@ export class SupersedingVersionIndex extends VersionIndex {
   }
 
   /**
-   * Records that `version` is known to exist, because a merged entry refers to it or its writer
-   * reported it.
+   * Records that `version` is known to exist, because a merged entry refers to it.
    */
   markReferenced(origin: string, version: number): void {
     if (version > versionOf(this.#referenced, origin)) this.#referenced.set(origin, version);
-  }
-
-  /**
-   * Returns the latest known generation of node `id`, ignoring generations above `upTo`. Returns 0
-   * if there is none.
-   */
-  lastGenerationOf(id: string, upTo = Infinity): number {
-    return lastGenerationIn(this.#referenced, id, upTo);
-  }
-
-  override forget(ended: string, generation: number): void {
-    super.forget(ended, generation);
-    this.#referenced.set(ended, Math.max(generation, versionOf(this.#referenced, ended)));
-    pruneEnded(this.#referenced, this.#referenced);
   }
 
   override highestReferenced(origin: string): number {
@@ -208,12 +177,6 @@ export class SupersedingVersionIndex extends VersionIndex {
    */
   override adopt(remote: VersionVector): void {
     for (const [origin, version] of remote) {
-      if (isEndedGenerations(origin)) {
-        if (hasEnded(new Map([[origin, version]]), this.#localNode))
-          this.markReferenced(origin, version);
-        else this.forget(origin, version);
-        continue;
-      }
       // A peer cannot have seen writes that this node has not made yet.
       const limit =
         origin === this.#localNode ? this.lastOf(origin) : this.highestReferenced(origin);

@@ -5,13 +5,9 @@
  * duplication and reordering. A version vector describes a replica, whereas a vector clock
  * describes one value (vector_clock.ts).
  *
- * One pseudo-origin can replace all ended generations of a node (generations.ts). Every version of
- * those generations then counts as seen.
- *
  * @module
  */
 import type { ByteReader, ByteWriter } from "./bytes.ts";
-import { pruneEnded, hasEnded, isEndedGenerations } from "./generations.ts";
 
 /**
  * Maps each origin (writer) to the highest contiguous version seen from it. A missing origin has
@@ -21,42 +17,17 @@ export type VersionVector = ReadonlyMap<string, number>;
 
 export type VectorOrder = "equal" | "before" | "after" | "concurrent";
 
-/**
- * Sentinel version for a node generation that has ended. It makes all of that generation's updates
- * count as seen.
- */
-const EVERY_VERSION = Number.MAX_SAFE_INTEGER;
-
 export function versionOf(vector: VersionVector, origin: string): number {
-  return vector.get(origin) ?? (hasEnded(vector, origin) ? EVERY_VERSION : 0);
+  return vector.get(origin) ?? 0;
 }
 
 /** Returns the pointwise maximum of two vectors in O(|a| + |b|), without modifying either. */
 export function mergeVersions(a: VersionVector, b: VersionVector): VersionVector {
   const merged = new Map(a);
-  let needsPruning = false;
   for (const [origin, version] of b) {
-    if (version <= versionOf(merged, origin)) continue;
-    merged.set(origin, version);
-    needsPruning ||= isEndedGenerations(origin);
+    if (version > versionOf(merged, origin)) merged.set(origin, version);
   }
-  if (needsPruning) pruneEnded(merged, merged);
   return merged;
-}
-
-/** Returns the pointwise minimum of two vectors. */
-export function meetVersions(a: VersionVector, b: VersionVector): VersionVector {
-  const result = new Map<string, number>();
-  for (const [origin, version] of a) {
-    const minimum = Math.min(version, versionOf(b, origin));
-    if (minimum > 0) result.set(origin, minimum);
-  }
-  // If `a` marks a generation as ended, it implicitly covers all of that generation's versions. The
-  // minimum is then the version in `b`.
-  for (const [origin, version] of b) {
-    if (version > 0 && !a.has(origin) && hasEnded(a, origin)) result.set(origin, version);
-  }
-  return result;
 }
 
 /**

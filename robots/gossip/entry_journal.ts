@@ -67,18 +67,14 @@ export class EntryJournal {
     this.#journal.append(record);
     this.#unsavedSlots.clear();
     this.#addedBytes += record.length;
-    if (this.#addedBytes > COMPACTION_THRESHOLD_BYTES + 2 * this.#snapshotBytes)
-      void this.rewrite();
+    if (this.#addedBytes > COMPACTION_THRESHOLD_BYTES + 2 * this.#snapshotBytes) this.#compact();
   }
 
-  /**
-   * Replaces the journal with a snapshot of the state. This also makes the journal usable again
-   * after a write error.
-   */
-  rewrite(): Promise<void> {
+  /** Replaces the journal with a snapshot of the state. */
+  #compact(): void {
     this.#addedBytes = 0;
     this.#snapshotBytes = 0;
-    return this.#journal.snapshot(this.#snapshotRecords());
+    void this.#journal.snapshot(this.#snapshotRecords());
   }
 
   /** Yields the state as records. Changes made during iteration are saved after the snapshot. */

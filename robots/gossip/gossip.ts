@@ -154,7 +154,7 @@ export function gossipOver(
   const replica = new GossipReplica(state, {
     strategy,
     ...(journal && { journal }),
-    forwards: () => fanout < peers,
+    forwards: fanout < peers,
     // Defer the push, because this callback runs in the middle of a state change.
     onPending: () => {
       if (peers > 0) cancelPush ??= after(pushMs, push);

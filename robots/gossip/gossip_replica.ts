@@ -13,7 +13,6 @@ import type { Origin, RobotId } from "../engine/ids.ts";
 import type { MergeOutcome } from "../engine/replica.ts";
 import { StateReplica } from "../engine/state_replica.ts";
 import type { Journal } from "../storage/journal.ts";
-import type { StateDigest } from "../reconcile/state_digest.ts";
 import type { SyncOptions } from "../reconcile/sync_sessions.ts";
 import { BURST_MESSAGES_MAX, STRATEGY_CODES } from "../reconcile/strategy.ts";
 import { entryMessages, isOpening } from "../reconcile/entry_transfer.ts";
@@ -44,14 +43,12 @@ export interface GossipReplicaOptions {
    */
   readonly journal?: Journal;
   /**
-   * Returns whether to forward entries received from peers. Forwarding is needed if nodes push
+   * Whether to forward entries received from peers. Forwarding is needed if nodes push
    * their writes to only some of their peers.
    *
-   * @default never
+   * @default false
    */
-  readonly forwards?: () => boolean;
-  /** Called with the key of each added, updated or removed entry. Must not modify the state. */
-  readonly onChange?: (key: string) => void;
+  readonly forwards?: boolean;
   /** Called when the push queue becomes non-empty. Must not modify the state. */
   readonly onPending?: () => void;
   /** Called after remote entries are merged. Must not modify the state. */
@@ -65,7 +62,7 @@ type Round =
   | { readonly kind: "sync"; readonly peerIndex: number };
 
 export class GossipReplica extends StateReplica<Entries> {
-  readonly #forwards: () => boolean;
+  readonly #forwards: boolean;
   readonly #journal: EntryJournal | undefined;
   readonly #onMerged: (() => void) | undefined;
   /**
@@ -85,36 +82,19 @@ export class GossipReplica extends StateReplica<Entries> {
    * @throws InvalidValueError if the strategy does not support this data type.
    */
   constructor(state: Entries, options: GossipReplicaOptions = {}) {
-    const {
-      strategy = "auto",
-      journal,
-      forwards = () => false,
-      onPending = () => {},
-      onChange,
-    } = options;
+    const { strategy = "auto", journal, forwards = false, onPending = () => {} } = options;
     super(state, { strategy, ...LIMITS });
     this.#forwards = forwards;
     this.#onMerged = options.onMerged;
     this.#journal = journal && new EntryJournal(journal, this.reconcilable);
-    const { index } = this.reconcilable;
-    if (onChange !== undefined) {
-      const notify = (slot: number): void => onChange(index.keyAt(slot)!);
-      index.subscribe({ filled: notify, emptied: notify });
-    }
-    index.subscribe({
+    this.reconcilable.index.subscribe({
       filled: (slot) => {
-        if (this.#isMerging && !this.#forwards()) return;
+        if (this.#isMerging && !this.#forwards) return;
         this.#pending.add(slot);
         if (this.#pending.size === 1) onPending();
       },
       emptied: (slot) => void this.#pending.delete(slot),
     });
-  }
-
-  /** Digest of the state. Equal states have equal digests. */
-  get digest(): StateDigest {
-    const { count, digest } = this.reconcilable.index;
-    return { count, digest };
   }
 
   /** Number of entries waiting to be pushed. */
@@ -126,29 +106,15 @@ export class GossipReplica extends StateReplica<Entries> {
    * Saves new entries to the journal and schedules a push for the next tick. A push is limited to
    * one burst of messages. Entries that do not fit are delivered later by anti-entropy.
    *
-   * @param isAlone Whether the node has no peers. If true, the push queue is cleared instead.
    * @returns Whether there is anything to push.
    */
-  pushNext(isAlone = false): boolean {
+  pushNext(): boolean {
     this.#journal?.save();
     const { auto } = STRATEGY_CODES;
-    const messages = isAlone ? [] : entryMessages(this.reconcilable, auto, this.#pending, LIMITS);
+    const messages = entryMessages(this.reconcilable, auto, this.#pending, LIMITS);
     this.#pending.clear();
     this.#round = { kind: "push", messages };
     return messages.length > 0;
-  }
-
-  /**
-   * Appends unsaved entries to the journal. Call it before garbage-collecting tombstones. Otherwise
-   * a tombstone may never be saved, and the deleted value would reappear after a restart.
-   */
-  saveJournal(): void {
-    this.#journal?.save();
-  }
-
-  /** Compacts the journal, if there is one; see {@linkcode EntryJournal.rewrite}. */
-  rewriteJournal(): Promise<void> {
-    return this.#journal?.rewrite() ?? Promise.resolve();
   }
 
   /** Makes the next tick start a sync session with the selected peer at `peerIndex`. */
@@ -167,9 +133,6 @@ export class GossipReplica extends StateReplica<Entries> {
   override merge(update: Uint8Array, source: Origin, nowMs: number): MergeOutcome<Uint8Array> {
     const provider = this.#bulkSender(nowMs);
     if (provider !== undefined && isOpening(update)) return { kind: "known" };
-    // Write the journal before merging, because the merge could garbage-collect tombstones that
-    // have not been persisted yet.
-    this.saveJournal();
     this.#isMerging = true;
     try {
       const outcome = super.merge(update, source, nowMs);

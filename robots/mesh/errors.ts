@@ -31,3 +31,13 @@ export class NameConflictError extends Error {
     super(`cannot join the mesh: another node is named ${id}`);
   }
 }
+
+/**
+ * Thrown when a node opens one map with two different merge rules. Emitted with the `error` event
+ * when another node has written to the map with a different rule.
+ */
+export class MergeRuleConflictError extends Error {
+  override readonly name = "MergeRuleConflictError";
+  /** Stable identifier of this error. */
+  readonly code = "ERR_MERGE_RULE_CONFLICT";
+}

@@ -1,55 +1,101 @@
 /**
- * Typed event emitter.
+ * Ordered event delivery, and a typed event emitter built on it.
  *
  * @module
  */
 import { InvalidTypeError } from "../errors.ts";
+import { describeType } from "./values.ts";
 
-/** @typeParam Events Maps each event name to its payload type. */
-export class Listeners<Events extends object> {
-  readonly #byEvent: ReadonlyMap<keyof Events, Set<(payload: never) => void>>;
+/**
+ * Delivers the events of one mesh in order. If a listener writes, the resulting event waits until
+ * all listeners have received the current one.
+ */
+export class EventQueue {
+  readonly #deliveries: (() => void)[] = [];
+  #isHeld = false;
 
-  constructor(events: readonly (keyof Events & string)[]) {
-    this.#byEvent = new Map(events.map((event) => [event, new Set()]));
+  /** Calls `deliver` after all earlier events, which is immediately unless the queue is held. */
+  add(deliver: () => void): void {
+    this.hold(() => this.#deliveries.push(deliver));
+  }
+
+  /** Runs `action`, and delivers the events that it adds only afterward. */
+  hold(action: () => void): void {
+    if (this.#isHeld) return action();
+    this.#isHeld = true;
+    try {
+      action();
+    } finally {
+      for (const deliver of this.#deliveries) deliver();
+      this.#deliveries.length = 0;
+      this.#isHeld = false;
+    }
+  }
+}
+
+/** The listeners of a single event. */
+export class Emitter<Args extends unknown[]> {
+  readonly #queue: EventQueue;
+  readonly #listeners = new Set<(...args: Args) => void>();
+
+  constructor(queue: EventQueue) {
+    this.#queue = queue;
+  }
+
+  get hasListeners(): boolean {
+    return this.#listeners.size > 0;
   }
 
   /**
    * Adds a listener and returns an unsubscribe function.
    *
-   * @throws InvalidTypeError if the event is unknown or the listener is not a function.
+   * @throws InvalidTypeError if the listener is not a function.
    */
-  add<K extends keyof Events>(event: K, listener: (payload: Events[K]) => void): () => void {
-    const listeners = this.#byEvent.get(event);
-    if (listeners === undefined || typeof listener !== "function") {
-      const events = [...this.#byEvent.keys()].join(", ");
-      throw new InvalidTypeError(
-        `cannot add listener: the listener must be a function and the event must be one of ${events}`,
-      );
-    }
-    listeners.add(listener);
-    return () => void listeners.delete(listener);
+  add(listener: (...args: Args) => void): () => void {
+    if (typeof listener !== "function")
+      throw new InvalidTypeError(`listener must be a function, got ${describeType(listener)}`);
+    this.#listeners.add(listener);
+    return () => void this.#listeners.delete(listener);
   }
 
-  /** Emits an event. Returns true if the event had any listeners. */
-  emit<K extends keyof Events>(event: K, payload: Events[K]): boolean {
-    const listeners = this.#byEvent.get(event)! as Set<(payload: Events[K]) => void>;
-    emitAll(listeners, payload);
-    return listeners.size > 0;
+  /**
+   * Queues an event for the current listeners. As with `EventTarget`, an error thrown by a listener
+   * becomes an uncaught exception and does not interrupt the caller or the remaining listeners.
+   */
+  emit(...args: Args): void {
+    if (!this.hasListeners) return;
+    const listeners = [...this.#listeners];
+    this.#queue.add(() => {
+      for (const listener of listeners) {
+        try {
+          if (this.#listeners.has(listener)) listener(...args);
+        } catch (error) {
+          queueMicrotask(() => {
+            throw error;
+          });
+        }
+      }
+    });
   }
 }
 
-/**
- * Calls every listener. As with `EventTarget`, an error thrown by a listener becomes an uncaught
- * exception and does not interrupt the caller or the remaining listeners.
- */
-export function emitAll<T>(listeners: Iterable<(payload: T) => void>, payload: T): void {
-  for (const listener of listeners) {
-    try {
-      listener(payload);
-    } catch (error) {
-      queueMicrotask(() => {
-        throw error;
-      });
-    }
+/** @typeParam Events Maps each event name to its payload type. */
+export class Listeners<Events extends object> {
+  readonly #byEvent: ReadonlyMap<keyof Events, Emitter<[never]>>;
+
+  constructor(queue: EventQueue, events: readonly (keyof Events & string)[]) {
+    this.#byEvent = new Map(events.map((event) => [event, new Emitter(queue)]));
+  }
+
+  /**
+   * Returns the emitter for an event.
+   *
+   * @throws InvalidTypeError if the event is unknown.
+   */
+  of<K extends keyof Events>(event: K): Emitter<[Events[K]]> {
+    const emitter: unknown = this.#byEvent.get(event);
+    if (emitter !== undefined) return emitter as Emitter<[Events[K]]>;
+    const events = [...this.#byEvent.keys()].join(", ");
+    throw new InvalidTypeError(`event must be one of ${events}, got ${String(event)}`);
   }
 }

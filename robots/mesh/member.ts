@@ -9,25 +9,22 @@
  * @module
  */
 import type { ByteReader, ByteWriter } from "../crdt/bytes.ts";
-import { generationName } from "../crdt/generations.ts";
-import { hash32 } from "../engine/random.ts";
+import { samplePeers } from "../engine/peer_sampling.ts";
+import type { Random } from "../engine/random.ts";
 
 /**
  * Member statuses in ascending order of precedence. Only the member itself can refute its status,
- * by raising its incarnation number. An `away` member has left but has state on disk, so tombstones
- * are retained until it returns.
+ * by raising its incarnation number.
  */
-export const MEMBER_STATUSES = ["alive", "suspect", "dead", "away", "left"] as const;
+export const MEMBER_STATUSES = ["alive", "suspect", "dead", "left"] as const;
 
-/**
- * A member's state according to the failure detector. After a graceful shutdown, a member is `away`
- * if it has state on disk and `left` otherwise.
- */
+/** A member's state according to the failure detector, or `left` after a graceful shutdown. */
 export type MemberStatus = (typeof MEMBER_STATUSES)[number];
 
 /**
  * The kind of a membership change. `left` is a graceful departure and `failed` a detected failure.
- * `returned` means that the member restarted, or is alive again after failing or leaving.
+ * `returned` means that the member restarted, or is alive again after failing or leaving. A
+ * member that comes back after being reaped is reported as `joined`.
  */
 export type MemberEventKind = "joined" | "left" | "failed" | "returned";
 
@@ -87,11 +84,6 @@ export function readMember(reader: ByteReader): Member {
   return status === "suspect" ? { ...member, accuser: reader.text() } : member;
 }
 
-/** Hashes a member's ID and generation. Returns 0 if the member is unknown or has left. */
-export function hashMember(member: Member | undefined): number {
-  return member === undefined || member.status === "left" ? 0 : hash32(generationName(member));
-}
-
 /** Returns the event to emit, if any, when the record `next` replaces `previous`. */
 export function eventOf(previous: Member | undefined, next: Member): MemberEventKind | undefined {
   const isLiveNow = next.status === "alive" || next.status === "suspect";
@@ -102,34 +94,7 @@ export function eventOf(previous: Member | undefined, next: Member): MemberEvent
   return next.status === "dead" ? "failed" : "left";
 }
 
-/** Size limit of the member list, which must fit in one message. */
-const MEMBER_LIST_BYTES_MAX = 96 * 1024;
-
-/** Estimated size of a member record, excluding its ID and address. */
-const MEMBER_BYTES = 32;
-
-/**
- * Selects members to evict so that `newcomer` fits in the member list. Members that have left are
- * evicted before dead ones.
- *
- * @returns `undefined` if not enough space can be freed. In practice, this happens only if the list
- *   is flooded with forged members.
- */
-export function selectEvictions(newcomer: Member, members: Iterable<Member>): Member[] | undefined {
-  const all = [...members];
-  let excessBytes = bytesOf(newcomer) - MEMBER_LIST_BYTES_MAX;
-  for (const member of all) excessBytes += bytesOf(member);
-  if (excessBytes <= 0) return [];
-  const inactive = all.filter((member) => !isLive(member));
-  const evicted: Member[] = [];
-  for (const member of inactive.sort((a, b) => rankOf(b) - rankOf(a))) {
-    evicted.push(member);
-    excessBytes -= bytesOf(member);
-    if (excessBytes <= 0) return evicted;
-  }
-  return undefined;
-}
-
-function bytesOf({ id, address }: Member): number {
-  return id.length + address.length + MEMBER_BYTES;
+/** Returns up to `count` distinct members, chosen uniformly at random. */
+export function sampleMembers(members: readonly Member[], count: number, random: Random): Member[] {
+  return samplePeers(members.length, count, random).map((index) => members[index]!);
 }

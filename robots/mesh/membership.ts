@@ -4,22 +4,23 @@
  *
  * Each member probes one peer per interval. If no ack arrives, it requests indirect probes and then
  * marks the peer as suspect. A suspect must refute with a higher incarnation or is declared dead.
- * Dead members are still contacted periodically, because they may only be partitioned.
+ * Dead and departed members are reaped after a timeout.
  *
  * @module
  */
-import { samplePeers } from "../engine/peer_sampling.ts";
 import { randomBelow } from "../engine/random.ts";
 import type { Environment } from "../engine/environment.ts";
+import { DeathReports } from "./death_reports.ts";
+import { Disseminator } from "./disseminator.ts";
 import {
   compareMembers,
-  selectEvictions,
   eventOf,
   isLive,
-  hashMember,
   type Member,
   type MemberEventKind,
+  sampleMembers,
 } from "./member.ts";
+import { MemberTable } from "./member_table.ts";
 import {
   ACK,
   PING_REQ,
@@ -33,7 +34,8 @@ import {
   SYNC_REPLY,
 } from "./membership_message.ts";
 import { Probes } from "./probes.ts";
-import { Rumors } from "./rumors.ts";
+import { Reaper } from "./reaper.ts";
+import { Reconnector } from "./reconnector.ts";
 import { Suspicions } from "./suspicions.ts";
 
 /** Timing options for the failure detector. */
@@ -60,6 +62,13 @@ export interface MembershipOptions {
    * @default 200
    */
   readonly rumorIntervalMs?: number;
+  /**
+   * How long a member that has failed or left stays in the member list, in milliseconds. A reaped
+   * member can rejoin at any time.
+   *
+   * @default 600000 (10 minutes)
+   */
+  readonly reapTimeoutMs?: number;
 }
 
 export type { MemberEventKind } from "./member.ts";
@@ -70,7 +79,7 @@ export interface MembershipEffects {
    */
   send(to: string, message: Uint8Array, unreliable: boolean): void;
   changed(kind: MemberEventKind, member: Member): void;
-  /** Called with the payload of each received ping or ack. */
+  /** Called with the payload of each ping or ack from a live member. */
   onProbePayload(member: Member, payload: Uint8Array): void;
   /** Returns the time on the mesh's shared clock, in milliseconds. */
   nowMs(): number;
@@ -80,47 +89,33 @@ export interface MembershipEffects {
    * Called when a peer reports another process with this node's ID and a higher generation number.
    */
   superseded(newer: Member): void;
+  /** Called after a failed or departed member has been removed from the member list. */
+  reaped(member: Member): void;
+  /** Tries to reach a reaped member. Called at a low, constant rate. */
+  reconnect(member: Member): void;
 }
 
 /** Number of members asked to send an indirect probe. */
 const INDIRECT_PROBE_COUNT = 3;
-/** Number of members that receive membership updates in each gossip round. */
-const RUMOR_FANOUT = 3;
-/** Maximum bytes of membership updates per message, so that the message fits in one datagram. */
-const RUMOR_BYTES_MAX = 900;
-/**
- * Controls how often a membership update is repeated. The number of transmissions is this value
- * times log10 of the cluster size.
- */
-const RETRANSMIT_MULTIPLIER = 4;
 /** Base interval between exchanges of the full member list. */
 const SYNC_INTERVAL_MS = 30_000;
 /** Mesh size above which full member lists are exchanged less often. */
 const SYNC_SCALING_THRESHOLD = 32;
-/** Number of members that a node notifies directly when it leaves the mesh. */
-const LEAVE_FANOUT = 6;
-/**
- * How long to keep gossiping to a member after it is declared dead. This lets a live member refute
- * a false positive.
- */
-const GOSSIP_TO_DEAD_MS = 30_000;
+/** Number of members that a node notifies directly when it leaves or changes its generation. */
+const ANNOUNCE_FANOUT = 6;
 
 /** The member list and failure detector of one node. */
 export class Membership {
   readonly #environment: Environment;
   readonly #effects: MembershipEffects;
-  readonly #options: Required<Omit<MembershipOptions, "peerTimeoutMs">>;
-  readonly #members = new Map<string, Member>();
-  /** Time at which each dead member was declared dead. */
-  readonly #deadSinceMs = new Map<string, number>();
-  readonly #rumors = new Rumors();
+  readonly #probeIntervalMs: number;
+  readonly #table: MemberTable;
+  readonly #reaper: Reaper;
+  readonly #reconnector: Reconnector;
+  readonly #disseminator: Disseminator;
   readonly #suspicions: Suspicions;
+  readonly #deathReports: DeathReports;
   readonly #probes: Probes;
-  /** Seed peers that have not responded yet. */
-  readonly #pendingSeeds = new Set<string>();
-  #self: Member;
-  #roster: number;
-  #isGossipScheduled = false;
   #isStopped = false;
 
   constructor(
@@ -129,24 +124,33 @@ export class Membership {
     effects: MembershipEffects,
     options: MembershipOptions = {},
   ) {
-    this.#self = { ...self, incarnation: 0, status: "alive" };
-    this.#roster = hashMember(this.#self);
     this.#environment = environment;
     this.#effects = effects;
-    const { probeIntervalMs = 1000 } = options;
-    const { peerTimeoutMs = 4 * probeIntervalMs } = options;
-    this.#options = {
-      probeIntervalMs,
-      probeTimeoutMs: probeIntervalMs / 2,
-      rumorIntervalMs: 200,
-      ...options,
-    };
+    const { probeIntervalMs = 1000, rumorIntervalMs = 200, reapTimeoutMs = 600_000 } = options;
+    const { probeTimeoutMs = probeIntervalMs / 2, peerTimeoutMs = 4 * probeIntervalMs } = options;
+    this.#probeIntervalMs = probeIntervalMs;
+    this.#table = new MemberTable({ ...self, incarnation: 0, status: "alive" }, environment.nowMs);
+    this.#reaper = new Reaper(this.#table, reapTimeoutMs, (member) => this.#onReaped(member));
+    this.#reconnector = new Reconnector(this.#table, environment, {
+      ping: (id) => this.#send(id, PING, 0, "", this.memberOf(id)),
+      reconnect: (member) => effects.reconnect(member),
+    });
+    this.#disseminator = new Disseminator(this.#table, environment, {
+      scheduleRound: (round) => this.#schedule(rumorIntervalMs, round),
+      gossip: (to) => this.#send(to, RUMORS, 0),
+    });
     const minTimeoutMs = (): number => Math.max(1, Math.log10(this.size)) * peerTimeoutMs;
     const aliveCount = (): number => this.members.filter(({ status }) => status === "alive").length;
     this.#suspicions = new Suspicions(environment, minTimeoutMs, aliveCount, (id) =>
       this.#declareDead(id),
     );
-    this.#probes = new Probes(environment, this.#options, {
+    this.#deathReports = new DeathReports(this.#table, {
+      notify: (report) => this.#send(report.id, RUMORS, 0, "", report),
+      afterGracePeriod: (action) => this.#schedule(probeIntervalMs, action),
+      merge: (report) => this.#merge(report),
+    });
+    const timing = { probeIntervalMs, probeTimeoutMs };
+    this.#probes = new Probes(environment, timing, {
       ping: (to, seq) => this.#send(to, PING, seq, "", this.#pickSuspectFor(to)),
       pingRequest: (helper, target, seq) => this.#send(helper, PING_REQ, seq, target),
       helpers: (target) => this.sample(INDIRECT_PROBE_COUNT, (each) => each.id !== target),
@@ -157,48 +161,38 @@ export class Membership {
   }
 
   get self(): Member {
-    return this.#self;
+    return this.#table.self;
   }
 
   /** All known members, including the local node. */
   get members(): readonly Member[] {
-    return [this.#self, ...this.#members.values()];
+    return [this.self, ...this.#table.peers];
   }
 
   /** Number of alive or suspected members, including the local node. */
   get size(): number {
-    return 1 + this.#liveMembers().length;
+    return this.#table.liveCount;
   }
 
-  /**
-   * Hash used to compare member lists between nodes. It covers the ID and generation of every
-   * member except those that have left.
-   */
+  /** Hash of the ID and generation of every live member, for comparing member lists. */
   get roster(): number {
-    return this.#roster;
-  }
-
-  /** Whether this node is still waiting for a response from at least one seed peer. */
-  get hasPendingSeeds(): boolean {
-    return this.#pendingSeeds.size > 0;
+    return this.#table.liveHash;
   }
 
   memberOf(id: string): Member | undefined {
-    return id === this.#self.id ? this.#self : this.#members.get(id);
+    return this.#table.get(id);
   }
 
   /** Returns up to `count` random live members, excluding the local node. */
   sample(count: number, filter: (member: Member) => boolean = () => true): Member[] {
-    const candidates = this.#liveMembers().filter(filter);
-    const chosen = samplePeers(candidates.length, Math.min(count, candidates.length), this.#random);
-    return chosen.map((position) => candidates[position]!);
+    return sampleMembers(this.#table.livePeers.filter(filter), count, this.#environment.random);
   }
 
-  /** Joins through the given seed peers. Unresponsive seeds are retried, one per probe interval. */
+  /** Joins through those of the given peers that are not live. Retries them for a minute. */
   join(ids: readonly string[]): void {
     for (const id of ids) {
-      if (this.memberOf(id) !== undefined) continue;
-      this.#pendingSeeds.add(id);
+      if (this.#table.isLive(id)) continue;
+      this.#reconnector.addSeed(id);
       this.#send(id, SYNC, 0);
     }
   }
@@ -210,15 +204,35 @@ export class Membership {
 
   /** Stops retrying a seed that turned out not to be a member. */
   removeSeed(id: string): void {
-    this.#pendingSeeds.delete(id);
+    this.#reconnector.remove(id);
+  }
+
+  /**
+   * Reaps a member immediately. A suspect is declared dead first.
+   *
+   * @returns False if the member is unknown or its status is `alive`.
+   */
+  remove(id: string): boolean {
+    const member = this.memberOf(id);
+    if (member === undefined || member === this.self || member.status === "alive") return false;
+    this.#declareDead(id);
+    this.#reaper.reap(id);
+    return true;
+  }
+
+  /** Switches the local node to a higher generation number and announces it. */
+  restart(generation: number): void {
+    this.#table.self = { ...this.self, generation, incarnation: 0 };
+    this.#disseminator.broadcast(this.self);
+    for (const { id } of this.sample(ANNOUNCE_FANOUT)) this.syncWith(id);
   }
 
   /**
    * Notifies a few members that this node is leaving, then stops. Those members inform the rest.
    */
-  leave(status: "left" | "away"): void {
-    this.#self = { ...this.#self, status };
-    for (const { id } of this.sample(LEAVE_FANOUT)) this.#send(id, SYNC_REPLY, 0);
+  leave(): void {
+    this.#table.self = { ...this.self, status: "left" };
+    for (const { id } of this.sample(ANNOUNCE_FANOUT)) this.#send(id, SYNC_REPLY, 0);
     this.stop();
   }
 
@@ -230,29 +244,18 @@ export class Membership {
   /** Handles a membership message. Returns false if it is invalid and was ignored. */
   receive(bytes: Uint8Array): boolean {
     const message = decodeMembership(bytes);
-    if (message === undefined || message.sender.id === this.#self.id) return false;
+    if (message === undefined || message.sender.id === this.self.id) return false;
     const { kind, sender, seq, target, payload, updates } = message;
-    if (this.#isStopped || ![sender, ...updates].every((member) => this.#ensureCapacity(member)))
-      return true;
-    for (const member of [sender, ...updates]) this.#merge(member);
+    for (const member of [sender, ...updates]) {
+      if (!this.#deathReports.defer(member)) this.#merge(member);
+    }
+    if (this.#isStopped || this.memberOf(sender.id) === undefined) return true;
     this.#sendCorrections(sender, updates);
-    if (payload.length > 0) this.#effects.onProbePayload(sender, payload);
+    if (payload.length > 0 && this.#table.isLive(sender.id))
+      this.#effects.onProbePayload(sender, payload);
     this.#dispatch(kind, sender.id, seq, target);
     return true;
   }
-
-  #ensureCapacity(member: Member): boolean {
-    if (this.memberOf(member.id) !== undefined) return true;
-    const evictions = selectEvictions(member, this.#members.values());
-    for (const evicted of evictions ?? []) {
-      this.#members.delete(evicted.id);
-      this.#deadSinceMs.delete(evicted.id);
-      this.#roster = (this.#roster ^ hashMember(evicted)) >>> 0;
-    }
-    return evictions !== undefined;
-  }
-
-  readonly #random = (): number => this.#environment.random();
 
   #dispatch(kind: number, from: string, seq: number, target: string): void {
     if (kind === PING) this.#send(from, ACK, seq);
@@ -266,43 +269,56 @@ export class Membership {
 
   /** Merges a member record into the member list. */
   #merge(update: Member): void {
-    if (update.id === this.#self.id) {
+    if (this.#isStopped) return;
+    if (update.id === this.self.id) {
       this.#refute(update);
       return;
     }
-    const current = this.#members.get(update.id);
+    const current = this.#table.get(update.id);
+    if (current === undefined && !this.#admit(update)) return;
     const order = current === undefined ? 1 : compareMembers(update, current);
     if (order < 0) return;
     if (order > 0) this.#accept(current, update);
-    if (update.status === "suspect") {
+    if (update.status === "suspect" && this.#table.isLive(update.id)) {
       const { id, accuser = "" } = update;
       // Gossip the suspicion again whenever another member confirms it.
-      if (this.#suspicions.add(id, accuser) && order === 0) this.#broadcast(update);
+      if (this.#suspicions.add(id, accuser) && order === 0) this.#disseminator.broadcast(update);
     }
   }
 
+  /**
+   * Decides whether to add an unknown member. Only an `alive` record qualifies. Otherwise, nodes
+   * that reap at different times would pass dead members back and forth forever.
+   */
+  #admit(newcomer: Member): boolean {
+    return newcomer.status === "alive" && this.#reaper.freeCapacityFor(newcomer);
+  }
+
   #accept(current: Member | undefined, update: Member): void {
-    const { id, status } = update;
-    this.#members.set(id, update);
-    this.#roster = (this.#roster ^ hashMember(current) ^ hashMember(update)) >>> 0;
-    this.#pendingSeeds.delete(id);
-    this.#broadcast(update);
+    const { id } = update;
+    this.#table.set(update);
+    this.#reconnector.remove(id);
+    this.#disseminator.broadcast(update);
     // The newer record supersedes any pending suspicion.
     this.#suspicions.clear(id);
-    if (status === "dead") this.#deadSinceMs.set(id, this.#environment.nowMs());
-    else this.#deadSinceMs.delete(id);
     const kind = eventOf(current, update);
     if (kind !== undefined) this.#effects.changed(kind, update);
   }
 
+  #onReaped(member: Member): void {
+    this.#disseminator.cancel(member.id);
+    this.#reconnector.addReaped(member);
+    this.#effects.reaped(member);
+  }
+
   #refute(update: Member): void {
-    const { generation, incarnation, status } = this.#self;
+    const { generation, incarnation, status } = this.self;
     if (update.generation > generation) this.#effects.superseded(update);
     else if (update.generation === generation && update.status !== "alive" && status === "alive") {
       if (update.incarnation < incarnation) return;
-      this.#self = { ...this.#self, incarnation: update.incarnation + 1 };
+      this.#table.self = { ...this.self, incarnation: update.incarnation + 1 };
       this.#probes.health.worsen();
-      this.#broadcast(this.#self);
+      this.#disseminator.broadcast(this.self);
     }
   }
 
@@ -312,10 +328,10 @@ export class Membership {
    * expiry, because the recipient may have newer information.
    */
   #pickSuspectFor(id: string): Member | undefined {
-    const member = this.#members.get(id);
+    const member = this.#table.get(id);
     if (member?.status === "suspect") return member;
     const next = this.#suspicions.next;
-    return next === undefined ? undefined : this.#members.get(next);
+    return next === undefined ? undefined : this.#table.get(next);
   }
 
   /**
@@ -325,22 +341,19 @@ export class Membership {
   #sendCorrections(sender: Member, updates: readonly Member[]): void {
     const accused = updates.filter(({ status }) => status === "suspect" || status === "dead");
     for (const member of [sender, ...accused]) {
-      const known = this.memberOf(member.id)!;
-      if (compareMembers(member, known) >= 0) continue;
+      const known = this.memberOf(member.id);
+      if (known === undefined || compareMembers(member, known) >= 0) continue;
       this.#send(sender.id, RUMORS, 0, "", known);
       return;
     }
   }
 
   #probe(): void {
-    this.#schedule(this.#options.probeIntervalMs, () => this.#probe());
+    this.#schedule(this.#probeIntervalMs, () => this.#probe());
     const target = this.#nextTarget();
     if (target !== undefined) this.#probes.probe(target);
-    // Keep contacting dead members and unresponsive seeds so that the mesh reconnects after a
-    // partition.
-    const unreachable = [...this.#pendingSeeds, ...this.#deadSinceMs.keys()];
-    if (unreachable.length > 0)
-      this.#send(unreachable[randomBelow(this.#random, unreachable.length)]!, SYNC, 0);
+    this.#reaper.reapExpired(this.#environment.nowMs());
+    this.#reconnector.tick();
   }
 
   /**
@@ -348,49 +361,21 @@ export class Membership {
    * list at the same pace. As a result, every member is probed once per interval.
    */
   #nextTarget(): string | undefined {
-    const ids = [this.#self, ...this.#liveMembers()].map(({ id }) => id).sort();
+    const ids = [this.self, ...this.#table.livePeers].map(({ id }) => id).sort();
     if (ids.length === 1) return undefined;
-    const turn =
-      Math.floor(this.#effects.nowMs() / this.#options.probeIntervalMs) % (ids.length - 1);
-    return ids[(ids.indexOf(this.#self.id) + 1 + turn) % ids.length];
+    const turn = Math.floor(this.#effects.nowMs() / this.#probeIntervalMs) % (ids.length - 1);
+    return ids[(ids.indexOf(this.self.id) + 1 + turn) % ids.length];
   }
 
   #suspect(id: string): void {
-    const member = this.#members.get(id);
-    if (this.#isStopped || member === undefined || !isLive(member)) return;
-    this.#merge({ ...member, status: "suspect", accuser: this.#self.id });
+    const member = this.#table.get(id);
+    if (member === undefined || !isLive(member)) return;
+    this.#merge({ ...member, status: "suspect", accuser: this.self.id });
   }
 
   #declareDead(id: string): void {
-    const member = this.#members.get(id);
+    const member = this.#table.get(id);
     if (member?.status === "suspect") this.#merge({ ...member, status: "dead" });
-  }
-
-  #broadcast(member: Member): void {
-    this.#rumors.add(member);
-    if (this.#isGossipScheduled) return;
-    this.#isGossipScheduled = true;
-    this.#schedule(this.#options.rumorIntervalMs, () => this.#gossip());
-  }
-
-  #gossip(): void {
-    this.#isGossipScheduled = this.#rumors.size > 0;
-    if (!this.#isGossipScheduled) return;
-    for (const { id } of this.#gossipTargets()) this.#send(id, RUMORS, 0);
-    this.#schedule(this.#options.rumorIntervalMs, () => this.#gossip());
-  }
-
-  /** Picks random gossip targets among live and recently dead members. */
-  #gossipTargets(): Member[] {
-    const nowMs = this.#environment.nowMs();
-    const all = [...this.#members.values()].filter(
-      ({ id, status }) =>
-        status === "alive" ||
-        status === "suspect" ||
-        nowMs - (this.#deadSinceMs.get(id) ?? -Infinity) < GOSSIP_TO_DEAD_MS,
-    );
-    const chosen = samplePeers(all.length, Math.min(RUMOR_FANOUT, all.length), this.#random);
-    return chosen.map((position) => all[position]!);
   }
 
   #syncWithAny(): void {
@@ -400,22 +385,15 @@ export class Membership {
 
   #syncMs(): number {
     const scale = Math.max(1, Math.ceil(Math.log2(this.size / SYNC_SCALING_THRESHOLD)) + 1);
-    return SYNC_INTERVAL_MS * scale * (0.5 + this.#random());
-  }
-
-  #liveMembers(): Member[] {
-    return [...this.#members.values()].filter(isLive);
+    return SYNC_INTERVAL_MS * scale * (0.5 + this.#environment.random());
   }
 
   #send(to: string, kind: number, seq: number, target = "", first?: Member): void {
     const isSync = kind === SYNC || kind === SYNC_REPLY;
     const payload = kind === PING || kind === ACK ? this.#effects.probePayload() : new Uint8Array();
-    const transmitsMax = RETRANSMIT_MULTIPLIER * Math.ceil(Math.log10(this.size + 1));
-    const updates = isSync
-      ? Array.from(this.#members.values(), encodeMember)
-      : this.#rumors.take(RUMOR_BYTES_MAX, transmitsMax);
+    const updates = isSync ? this.#table.peers.map(encodeMember) : this.#disseminator.take();
     if (first !== undefined) updates.unshift(encodeMember(first));
-    const head = { kind, sender: this.#self, seq, target, payload };
+    const head = { kind, sender: this.self, seq, target, payload };
     this.#effects.send(to, encodeMembership(head, updates), !isSync);
   }
 

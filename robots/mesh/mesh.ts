@@ -3,49 +3,46 @@
  *
  * @module
  */
-import { InvalidTypeError, InvalidValueError } from "../errors.ts";
-import { generationName, nodeOf } from "../crdt/generations.ts";
+import { generationName } from "../crdt/generations.ts";
 import { quote } from "../engine/format.ts";
-import type { RobotId } from "../engine/ids.ts";
-import { REAL_TIME } from "../platform/clock.ts";
-import { type Journal, openJournal, withoutRecords } from "../storage/journal.ts";
-import { ChangeQueue } from "./changes.ts";
-import { type Change, MeshLog, MeshMap, MeshSet } from "./collections.ts";
-import { MeshClosedError, NameConflictError } from "./errors.ts";
-import { MergedMap, type MergeRule, MeshCounter } from "./merged_map.ts";
-import { Listeners } from "./listeners.ts";
-import { Flushes } from "./flushes.ts";
-import { drain } from "./drain.ts";
-import type { Member } from "./member.ts";
-import type { MemberEventKind } from "./membership.ts";
-import { senderOf } from "./message.ts";
 import { newGeneration } from "../engine/generation.ts";
-import { MeshCore, type MeshCoreOptions, type MeshEnvironment } from "./mesh_core.ts";
-import { checkOptions, type MeshOptions } from "./mesh_options.ts";
+import { InvalidTypeError, InvalidValueError } from "../errors.ts";
+import { NODE_PLATFORM } from "../platform/platform.ts";
+import { type Journal, openJournal } from "../storage/journal.ts";
+import { ChangeQueue } from "./changes.ts";
+import type { Merge, MergedMap, MergeRule, MeshCounter } from "./collections/merged_map.ts";
+import type { MeshLog } from "./collections/mesh_log.ts";
 import {
-  connectPeriodically,
-  type Keyring,
-  type MeshTransport,
-  openUdp,
-  tryAdvertisedAddress,
-} from "./mesh_transport.ts";
+  type Change,
+  type EntriesOptions,
+  type MeshMap,
+  type SetOptions,
+  visibleChange,
+} from "./collections/mesh_map.ts";
+import type { MeshSet } from "./collections/mesh_set.ts";
+import { CollectionRegistry } from "./collections/registry.ts";
+import { MeshClosedError, NameConflictError } from "./errors.ts";
+import { Emitter, Listeners } from "./listeners.ts";
+import { MeshCore, type MeshResources } from "./mesh_core.ts";
+import { checkOptions, type MeshOptions } from "./mesh_options.ts";
 import type { MeshEvents, MeshPeer, MeshStatus } from "./mesh_status.ts";
-import { MeshStore } from "./mesh_store.ts";
-import { TimerGroup } from "./timer_group.ts";
-import type { Merge } from "./contributions.ts";
-import { checkArray, type Json, type Value, type MeshInput } from "./values.ts";
+import type { StoredChange } from "./mesh_store.ts";
+import { type Keyring, openUdp } from "./mesh_transport.ts";
+import { PendingOperations, type WaitOptions } from "./pending_operations.ts";
+import { isEphemeral } from "./replication/mesh_replica.ts";
+import {
+  checkArray,
+  checkOptionTypes,
+  checkString,
+  type Json,
+  type JsonInput,
+  KIND,
+  type MeshInput,
+  prefixOf,
+  type Value,
+} from "./values.ts";
 
-/**
- * How long a node counts as newly joined. If two nodes share an ID, the newly joined one leaves.
- */
-const NEWCOMER_PERIOD_MS = 5000;
-
-/**
- * Number of times a new node can be superseded before it leaves the mesh. This happens when two
- * nodes share an ID and keep replacing each other in the member list. If the limit were too low,
- * both could leave.
- */
-const SUPERSEDED_MAX = 10;
+const EVENTS = ["change", "peer", "probePayload", "conflict", "nameConflict", "error"] as const;
 
 /**
  * A node in a peer-to-peer, eventually consistent key-value store. Reads and writes are local and
@@ -66,74 +63,39 @@ const SUPERSEDED_MAX = 10;
 export class Mesh implements AsyncDisposable {
   /** This node's ID. */
   readonly id: string;
-  readonly #transport: MeshTransport;
-  readonly #journal: Journal | undefined;
-  readonly #environment: MeshEnvironment;
-  readonly #options: MeshOptions;
-  readonly #store: MeshStore;
+  readonly #resources: MeshResources;
+  readonly #core: MeshCore;
+  readonly #collections: CollectionRegistry;
   readonly #map: MeshMap;
-  readonly #listeners = new Listeners<MeshEvents>([
-    "change",
-    "peer",
-    "probePayload",
-    "conflict",
-    "nameConflict",
-  ]);
-  /** Time of the first contact with another member. */
-  #firstContactMs: number | undefined;
-  /** Whether this node had only just joined when an ID conflict was first detected. */
-  #isNewcomer: boolean | undefined;
-  readonly #joined = Promise.withResolvers<void>();
-  readonly #timers = new TimerGroup();
-  readonly #queues = new Set<ChangeQueue<Change>>();
-  readonly #collections = new Map<string, unknown>();
-  #core: MeshCore;
-  #supersededCount = 0;
-  readonly #flushes = new Flushes();
+  readonly #listeners: Listeners<MeshEvents>;
+  readonly #joined: Emitter<[]>;
+  readonly #seedsChanged: Emitter<[]>;
+  readonly #pending = new PendingOperations();
+  readonly #changeQueues = new Set<ChangeQueue<Change>>();
   #closing: Promise<void> | undefined;
-  #partitionedFrom: ReadonlySet<string> | "all" = new Set();
-  #getProbePayload: (() => Uint8Array) | undefined;
 
-  private constructor(
-    options: MeshOptions,
-    transport: MeshTransport,
-    journal: Journal | undefined,
-    generation: number,
-    previous: MeshCore | undefined,
-  ) {
+  private constructor(options: MeshOptions, resources: MeshResources) {
     this.id = options.id;
-    this.#options = options;
-    this.#transport = transport;
-    this.#journal = journal;
-    this.#environment = {
-      ...REAL_TIME,
-      after: this.#timers.after,
-      wallMs: Date.now,
-      persist: (done, rewrite) => void this.#persist(done, rewrite),
-      send: (to, message, unreliable) => {
-        if (this.#isPartitionedFrom(to)) return;
-        // Ignore send errors, because the transport may already be closed.
-        this.#transport.send(to as RobotId, message, { unreliable }).catch(() => {});
+    this.#resources = resources;
+    const onError = (error: Error): void => this.#report("error", error);
+    this.#core = new MeshCore(options, resources, {
+      onMemberChange: (kind, id) => this.#listeners.of("peer").emit({ kind, id }),
+      onAttachment: (id, bytes) => this.#listeners.of("probePayload").emit({ id, bytes }),
+      onSeedsChange: () => this.#seedsChanged.emit(),
+      onJoined: () => this.#joined.emit(),
+      onDiskError: onError,
+      onNameConflict: () => {
+        this.close().catch(onError);
+        this.#report("nameConflict", new NameConflictError(this.id));
       },
-      changed: (kind, member) => this.#memberChanged(kind, member),
-      keysChanged: (keys) => this.#store.keysChanged(keys),
-      synced: this.#joined.resolve,
-      superseded: (newer, address) => this.#startNewGeneration(newer, address),
-      inherited: (isReplicated) => this.#store.inherit(isReplicated),
-      attachment: () => this.#getProbePayload?.(),
-      onAttachment: (id, bytes) => this.#listeners.emit("probePayload", { id, bytes }),
-    };
-    // Avoid an unhandled rejection if `joined()` is never awaited.
-    this.#joined.promise.catch(() => {});
-    this.#core = this.#createCore(generation, previous);
-    this.#store = new MeshStore(this.#core);
-    this.#map = new MeshMap(this.#store, "");
-    this.#store.listen("m\0", ({ key, value, origin, isContested }) => {
-      const change = { key, value, origin };
-      this.#listeners.emit("change", change);
-      for (const queue of this.#queues) queue.add(change);
-      if (isContested) this.#listeners.emit("conflict", change);
     });
+    const { store } = this.#core;
+    this.#listeners = new Listeners<MeshEvents>(store.events, EVENTS);
+    this.#seedsChanged = new Emitter(store.events);
+    this.#joined = new Emitter(store.events);
+    store.watch(prefixOf(KIND.last, ""), (changes) => this.#emitChanges(changes));
+    this.#collections = new CollectionRegistry(store, () => this.nowMs(), onError);
+    this.#map = this.map("");
   }
 
   /**
@@ -147,52 +109,50 @@ export class Mesh implements AsyncDisposable {
    *   is set.
    * @throws StorageLockedError if `dir` is already in use.
    * @throws StorageCorruptError if the journal in `dir` is corrupt.
+   * @throws StorageVersionError if the journal was written by an incompatible release.
    * @throws StorageUnavailableError if `dir` is not a writable directory.
    * @throws Error with a system code such as `EADDRINUSE` if the socket cannot be bound.
    */
   static async open(options: MeshOptions, previous?: Mesh): Promise<Mesh> {
     checkOptions(options);
-    const { id, dir, peers = [] } = options;
-    const journal = dir === undefined ? undefined : await openJournal(dir);
-    const generation = newGeneration(Date.now(), Math.random);
-    const transport =
-      options.transport ??
-      (await openUdp(options, generationName({ id, generation })).catch(async (error: unknown) => {
-        await journal?.close();
-        throw error;
-      }));
-    let mesh: Mesh;
+    const { id, dir, platform = NODE_PLATFORM } = options;
+    const generation = newGeneration(platform.wallMs(), platform.random);
+    let { transport } = options;
+    let journal: Journal | undefined;
+    let mesh: Mesh | undefined;
     try {
-      mesh = new Mesh(options, transport, journal, generation, previous && previous.#core);
+      if (dir !== undefined) journal = await openJournal(dir, { fileSystem: platform.fileSystem });
+      transport ??= await openUdp(options, generationName({ id, generation }));
+      mesh = new Mesh(options, { platform, transport, journal, generation });
+      if (previous) mesh.#core.replicator.restore(previous.#core.replicator.snapshot());
+      await mesh.#core.start();
+      return mesh;
     } catch (error) {
-      // Replaying the journal failed, so release the socket and the directory lock.
-      await Promise.all([transport.close(), journal?.close()]);
+      // Release the port and the directory lock without hiding the original error.
+      const acquired = mesh ? [mesh] : [transport, journal];
+      await Promise.allSettled(acquired.map(async (resource) => resource?.close()));
       throw error;
     }
-    transport.onPeer?.(({ id: peer, generation: peerGeneration }) => {
-      if (peer === id) mesh.#onNameConflict(peerGeneration);
-      else if (!mesh.#core.observers.ids.includes(peer)) mesh.#core.membership.join([peer]);
-    });
-    try {
-      await mesh.#start(peers);
-    } catch (error) {
-      await mesh.close();
-      throw error;
-    }
-    return mesh;
   }
 
   /**
-   * Resolves once the initial sync with a peer is complete. Reads before then may miss existing
-   * data. Stays pending while there are no peers.
+   * Resolves once this node has received the existing data. Reads before then may miss it.
+   *
+   * One sync with a peer that has itself joined and has data is enough. Otherwise the node syncs
+   * with every reachable seed, and waits `seedTimeoutMs` for the others. If it reaches no peer at
+   * all, it starts a new mesh only if `peers` is empty or includes this node, and otherwise waits.
    *
    * @throws MeshClosedError if the mesh is closed first.
    */
-  joined(): Promise<void> {
-    return this.#joined.promise;
+  joined(options: WaitOptions = {}): Promise<void> {
+    return this.#pending.run("join", options, (resolve) => {
+      if (this.#core.replicator.initialSync.phase === "joined") return resolve();
+      this.#checkOpen("join");
+      return this.#joined.add(resolve);
+    });
   }
 
-  /** All other known members, including those that have failed or left. */
+  /** All other known members. Those that have failed or left are listed until they are reaped. */
   get peers(): readonly MeshPeer[] {
     return this.#core.membership.members
       .filter(({ id }) => id !== this.id)
@@ -200,7 +160,7 @@ export class Mesh implements AsyncDisposable {
         id,
         address,
         status,
-        clockSkewMs: this.#core.skewMsOf(id),
+        clockSkewMs: this.#core.clock.skewMsOf(id) ?? 0,
       }));
   }
 
@@ -211,30 +171,44 @@ export class Mesh implements AsyncDisposable {
    * @throws InvalidTypeError if the transport does not support encryption.
    */
   get keyring(): Keyring {
-    const { keyring } = this.#transport;
+    const { keyring } = this.#resources.transport;
     if (keyring !== undefined) return keyring;
     throw new InvalidTypeError("cannot access keyring: the transport does not support encryption");
   }
 
   /** Returns a snapshot of this node's view of the mesh. */
   status(): MeshStatus {
+    const { membership, observers, clock, replica, blocked } = this.#core;
     return {
       id: this.id,
-      address: this.#transport.address ?? "",
+      address: membership.self.address,
       keyCount: this.#map.size,
-      alive: this.#core.membership.size - 1,
-      observers: this.#core.observers.ids,
-      skewedNodes: this.#core.skewedNodes,
-      partitionedFrom:
-        this.#partitionedFrom === "all"
-          ? this.peers.map(({ id }) => id)
-          : [...this.#partitionedFrom],
+      alive: membership.size - 1,
+      observers: observers.ids,
+      skewedNodes: clock.skewedNodes,
+      clockSkewMs: Math.round(clock.time.skewMs),
+      storage: replica.status,
+      partitionedFrom: blocked === "all" ? this.peers.map(({ id }) => id) : [...blocked],
     };
+  }
+
+  /**
+   * Removes a failed or departed member from this node's member list without waiting for
+   * `reapTimeoutMs`. Its durable writes are not affected, and it can rejoin at any time.
+   *
+   * @returns Whether the member was listed.
+   * @throws InvalidValueError if the member is alive.
+   */
+  removeMember(id: string): boolean {
+    const { membership } = this.#core;
+    if (membership.memberOf(checkString("id", id))?.status === "alive")
+      throw new InvalidValueError(`cannot remove member ${quote(id)}: it is alive`);
+    return membership.remove(id);
   }
 
   /** Returns the time on the clock shared by all members, in milliseconds since the Unix epoch. */
   nowMs(): number {
-    return this.#core.nowMs();
+    return this.#core.clock.nowMs();
   }
 
   /** Returns the value of `key` in the local replica, or `undefined` if it is absent. */
@@ -246,20 +220,19 @@ export class Mesh implements AsyncDisposable {
    * Sets `key` to a JSON value or bytes (at most 100 KiB). The write applies locally at once and
    * replicates in the background; the last write wins.
    *
-   * @param options With `ephemeral: true`, the key is visible only while this node is alive.
-   *   Defaults to false.
    * @throws InvalidTypeError if the key is not a string, or the value is neither JSON nor a
    *   Uint8Array.
    * @throws InvalidValueError if the value is too large, or the key is too long or not valid
    *   Unicode.
    * @throws MeshClosedError if the mesh is closed.
    */
-  set(key: string, value: MeshInput, options?: { readonly ephemeral?: boolean }): void {
+  set(key: string, value: MeshInput, options?: SetOptions): void {
     this.#map.set(key, value as Value, options);
   }
 
   /**
-   * Deletes `key` and returns whether it existed.
+   * Deletes `key` and returns whether a value was removed. A concurrent write on another node
+   * survives the delete, and so does another node's ephemeral value.
    *
    * @throws MeshClosedError if the key exists and the mesh is closed.
    */
@@ -271,7 +244,7 @@ export class Mesh implements AsyncDisposable {
    * Iterates over the entries in ascending key order. If `prefix` is given, only keys that start
    * with it are included.
    */
-  entries(options?: { readonly prefix?: string }): IterableIterator<[string, Value]> {
+  entries(options?: EntriesOptions): IterableIterator<[string, Value]> {
     return this.#map.entries(options);
   }
 
@@ -280,9 +253,9 @@ export class Mesh implements AsyncDisposable {
    * slow consumer receives only the latest change to each key.
    */
   changes(): AsyncIterableIterator<Change> {
-    const queue = new ChangeQueue<Change>(() => void this.#queues.delete(queue));
-    if (this.#core.isStopped) void queue.return();
-    else this.#queues.add(queue);
+    const queue = new ChangeQueue<Change>(() => void this.#changeQueues.delete(queue));
+    if (this.#core.isClosed) void queue.return();
+    else this.#changeQueues.add(queue);
     return queue;
   }
 
@@ -292,7 +265,7 @@ export class Mesh implements AsyncDisposable {
    * @throws InvalidTypeError if the event is unknown or the listener is not a function.
    */
   on<K extends keyof MeshEvents>(event: K, listener: (payload: MeshEvents[K]) => void): () => void {
-    return this.#listeners.add(event, listener);
+    return this.#listeners.of(event).add(listener);
   }
 
   /**
@@ -301,6 +274,7 @@ export class Mesh implements AsyncDisposable {
    * @param options `merge` selects how concurrent writes combine: `last` (the default) keeps the
    *   last write, `max` keeps the largest number, and `sum` adds them up. A custom function must be
    *   commutative, associative and idempotent.
+   * @throws MergeRuleConflictError if the map is already open with a different rule.
    * @throws InvalidValueError if `merge` is invalid or `name` contains a NUL character.
    */
   map<V extends MeshInput = Value>(name: string, options?: { readonly merge?: "last" }): MeshMap<V>;
@@ -310,22 +284,13 @@ export class Mesh implements AsyncDisposable {
    */
   map(name: string, options: { readonly merge: "max" | "sum" }): MergedMap<number>;
   /** Returns the map called `name`, which combines values with a custom merge function. */
-  map<V extends Json>(name: string, options: { readonly merge: Merge<V> }): MergedMap<V>;
-  map<V extends Json>(
+  map<V extends JsonInput>(name: string, options: { readonly merge: Merge<V> }): MergedMap<V>;
+  map<V extends JsonInput>(
     name: string,
-    { merge = "last" }: { readonly merge?: "last" | MergeRule<V> } = {},
+    options?: { readonly merge?: "last" | MergeRule<V> },
   ): MeshMap | MergedMap<V> {
-    if (merge === "last")
-      return this.#getOrCreateCollection(`last ${name}`, () => new MeshMap(this.#store, name));
-    if (typeof merge !== "function" && merge !== "max" && merge !== "sum")
-      throw new InvalidValueError(
-        `merge must be "last", "max", "sum" or a function, got ${quote(merge)}`,
-      );
-    const rule = typeof merge === "string" ? merge : "own";
-    return this.#getOrCreateCollection(
-      `${rule} ${name}`,
-      () => new MergedMap(this.#store, name, merge),
-    );
+    checkOptionTypes(options, { merge: "any" });
+    return this.#collections.map(name, options?.merge ?? "last");
   }
 
   /**
@@ -334,7 +299,7 @@ export class Mesh implements AsyncDisposable {
    * @throws InvalidValueError if `name` contains a NUL character.
    */
   counter(name: string): MeshCounter {
-    return this.#getOrCreateCollection(`counter ${name}`, () => new MeshCounter(this.#store, name));
+    return this.#collections.counter(name);
   }
 
   /**
@@ -342,8 +307,8 @@ export class Mesh implements AsyncDisposable {
    *
    * @throws InvalidValueError if `name` contains a NUL character.
    */
-  valueSet<V extends Json>(name: string): MeshSet<V> {
-    return this.#getOrCreateCollection(`set ${name}`, () => new MeshSet<V>(this.#store, name));
+  valueSet<V extends JsonInput = Json>(name: string): MeshSet<V> {
+    return this.#collections.valueSet(name);
   }
 
   /**
@@ -352,32 +317,50 @@ export class Mesh implements AsyncDisposable {
    * @throws InvalidValueError if `name` contains a NUL character.
    */
   log<V extends MeshInput = Value>(name: string): MeshLog<V> {
-    return this.#getOrCreateCollection(
-      `log ${name}`,
-      () => new MeshLog<V>(this.#store, name, () => this.#core.nowMs()),
-    );
+    return this.#collections.log(name);
   }
 
   /**
-   * Resolves once all previous local writes are on disk (if `dir` is set) or replicated to a peer
-   * (otherwise). See "Known limitations" in docs/mesh.md for how they can still be lost.
+   * Resolves once everything that this node has written or received so far would survive its crash.
+   * With `dir`, the data is on this node's disk. Without `dir`, at least one peer has the data, on
+   * disk if that peer has `dir`. The promise stays pending until such a peer is reachable.
    *
    * @throws MeshClosedError if the mesh is closed first.
    * @throws Error with a system code such as `ENOSPC` if the journal cannot be written.
    */
-  flush(): Promise<void> {
-    if (this.#core.isStopped) return Promise.reject(new MeshClosedError("flush"));
-    return this.#flushes.add((done) => this.#core.flush(done));
+  flush(options: WaitOptions = {}): Promise<void> {
+    const { replicator } = this.#core;
+    return this.#pending.run("flush", options, (resolve, reject) => {
+      this.#checkOpen("flush");
+      if (replicator.journal === undefined) return replicator.confirm(resolve);
+      replicator.commit();
+      return void replicator.journal.flush().then(resolve, reject);
+    });
   }
 
   /**
-   * Waits until a peer has this node's entire state, including writes from other nodes. Resolves
-   * immediately if `dir` is set or there are no live peers.
+   * Resolves once a peer has everything that this node has written or received so far, or once no
+   * live peer remains. Call it before shutting down a node that may hold the only copy. A node that
+   * has just started first waits up to `seedTimeoutMs` for its seeds.
    *
-   * @param timeoutMs Maximum wait in milliseconds. The promise also resolves on timeout.
+   * @throws MeshClosedError if the mesh is closed first.
    */
-  async drain(timeoutMs: number): Promise<void> {
-    if (this.#journal === undefined) await drain(this.#core, timeoutMs);
+  drain(options: WaitOptions = {}): Promise<void> {
+    return this.#pending.run("drain", options, (resolve) => {
+      this.#checkOpen("drain");
+      if (this.#core.isAlone) return resolve();
+      const resolveIfAlone = (): void => {
+        if (this.#core.isAlone) resolve();
+      };
+      const cancels = [
+        this.#core.replicator.confirm(resolve),
+        this.on("peer", resolveIfAlone),
+        this.#seedsChanged.add(resolveIfAlone),
+      ];
+      return () => {
+        for (const cancel of cancels) cancel();
+      };
+    });
   }
 
   /**
@@ -387,7 +370,7 @@ export class Mesh implements AsyncDisposable {
    * @param getPayload Returns at most 300 bytes, so that the probe still fits in one datagram.
    */
   setProbePayload(getPayload: () => Uint8Array): void {
-    this.#getProbePayload = getPayload;
+    this.#core.getAttachment = getPayload;
   }
 
   /**
@@ -400,22 +383,17 @@ export class Mesh implements AsyncDisposable {
   partition(ids: readonly string[] | "all"): void {
     if (ids !== "all")
       checkArray('ids must be an array of strings or "all"', ids, (id) => typeof id === "string");
-    this.#partitionedFrom = ids === "all" ? ids : new Set(ids);
+    this.#core.blocked = ids === "all" ? ids : new Set(ids);
   }
 
-  /** Leaves the mesh and closes the transport and journal. Safe to call more than once. */
+  /**
+   * Leaves the mesh and closes the transport and journal. Safe to call more than once.
+   *
+   * @throws Error with a system code such as `ENOSPC` if the journal cannot be written.
+   */
   close(): Promise<void> {
-    return (this.#closing ??= this.#close());
-  }
-
-  async #close(): Promise<void> {
-    this.#core.close();
-    this.#timers.cancelAll();
-    this.#joined.reject(new MeshClosedError("join"));
-    for (const queue of this.#queues) void queue.return();
-    await this.#transport.close();
-    await this.#journal?.close();
-    this.#flushes.rejectAll(new MeshClosedError("flush"));
+    for (const queue of this.#changeQueues) void queue.return();
+    return (this.#closing ??= this.#core.close().finally(() => this.#pending.rejectAll()));
   }
 
   /** Calls {@linkcode close} at the end of an `await using` block. */
@@ -423,98 +401,25 @@ export class Mesh implements AsyncDisposable {
     return this.close();
   }
 
-  #isPartitionedFrom(id: string): boolean {
-    return this.#partitionedFrom === "all" || this.#partitionedFrom.has(id);
+  #checkOpen(operation: string): void {
+    if (this.#core.isClosed) throw new MeshClosedError(operation);
   }
 
-  /** Caches collections by name, because each instance subscribes to the store. */
-  #getOrCreateCollection<C>(name: string, open: () => C): C {
-    const known = this.#collections.get(name) as C | undefined;
-    const collection = known ?? open();
-    this.#collections.set(name, collection);
-    return collection;
-  }
-
-  async #start(peers: readonly string[]): Promise<void> {
-    const transport = this.#transport;
-    await transport.start({
-      message: (bytes) => {
-        const acceptsAll = this.#partitionedFrom !== "all" && this.#partitionedFrom.size === 0;
-        if (acceptsAll || !this.#isPartitionedFrom(senderOf(bytes) ?? ""))
-          this.#core.receive(bytes);
-      },
-      malformed: () => {},
-      lost: () => {},
-    });
-    if (transport.connect === undefined) this.#core.membership.join(peers);
-    else {
-      const isAlone = (): boolean => this.#core.membership.size === 1;
-      connectPeriodically(transport, peers, isAlone, this.#timers.after);
+  #emitChanges(changes: readonly StoredChange[]): void {
+    const [onChange, onConflict] = [this.#listeners.of("change"), this.#listeners.of("conflict")];
+    if (!onChange.hasListeners && !onConflict.hasListeners && this.#changeQueues.size === 0) return;
+    for (const stored of changes) {
+      const change = visibleChange(stored);
+      if (change === undefined) continue;
+      onChange.emit(change);
+      for (const queue of this.#changeQueues) queue.add(change);
+      if (stored.after.filter((entry) => !isEphemeral(entry)).length > 1) onConflict.emit(change);
     }
   }
 
-  async #persist(done: () => void, rewrite: () => Promise<void>): Promise<void> {
-    try {
-      // After a failure such as a full disk, recover by rewriting the entire journal.
-      await this.#journal!.flush().catch(rewrite);
-      done();
-    } catch (error) {
-      this.#flushes.rejectAll(error as Error);
-    }
-  }
-
-  #createCore(generation: number, previous?: MeshCore): MeshCore {
-    const { address } = this.#transport;
-    const journal =
-      this.#supersededCount === 0 ? this.#journal : this.#journal && withoutRecords(this.#journal);
-    const options: MeshCoreOptions = {
-      ...this.#options,
-      peers: [],
-      generation,
-      previous,
-      ...(address !== undefined && { address }),
-      ...(journal !== undefined && { journal }),
-    };
-    return new MeshCore(options, this.#environment);
-  }
-
-  /**
-   * Restarts the protocol with a higher generation number after the current generation is
-   * superseded. This happens if the clock was set back or another node has the same ID. A restart
-   * fixes the first case. In the second, a handshake with `address` decides which node must leave.
-   */
-  #startNewGeneration(generation: number, address = ""): void {
-    if (address !== this.#transport.address)
-      tryAdvertisedAddress(address, (at) => this.#transport.connect?.(at));
-    this.#supersededCount += 1;
-    const nowMs = REAL_TIME.nowMs();
-    this.#isNewcomer ??= nowMs - (this.#firstContactMs ?? nowMs) < NEWCOMER_PERIOD_MS;
-    if (this.#isNewcomer && this.#supersededCount > SUPERSEDED_MAX)
-      return this.#leaveOnNameConflict();
-    const peers = this.#core.membership.members.map(({ id }) => id);
-    this.#core.stop();
-    this.#core = this.#createCore(newGeneration(Date.now(), Math.random, generation), this.#core);
-    this.#store.attach(this.#core);
-    this.#core.membership.join(peers);
-  }
-
-  /** Resolves a conflict with a node that has the same ID: the node that started later leaves. */
-  #onNameConflict(generation = ""): void {
-    const { generation: own = "" } = this.#transport;
-    if (nodeOf(generation) === this.id && generation < own) this.#leaveOnNameConflict();
-  }
-
-  #leaveOnNameConflict(): void {
-    if (this.#core.isStopped) return;
-    void this.close();
-    const reason = new NameConflictError(this.id);
-    if (!this.#listeners.emit("nameConflict", reason)) process.emitWarning(reason);
-  }
-
-  #memberChanged(kind: MemberEventKind, { id, address }: Member): void {
-    this.#firstContactMs ??= REAL_TIME.nowMs();
-    tryAdvertisedAddress(address, (at) => this.#transport.setAddress?.(id as RobotId, at));
-    this.#store.memberChanged(id);
-    this.#listeners.emit("peer", { kind, id });
+  #report<K extends "error" | "nameConflict">(event: K, error: MeshEvents[K]): void {
+    const emitter = this.#listeners.of(event);
+    if (emitter.hasListeners) emitter.emit(error);
+    else this.#resources.platform.warn(error);
   }
 }

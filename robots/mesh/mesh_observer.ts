@@ -3,11 +3,12 @@
  *
  * @module
  */
-import { randomBytes } from "node:crypto";
 import { ByteWriter } from "../crdt/bytes.ts";
 import type { RobotId } from "../engine/ids.ts";
+import { NODE_PLATFORM, type Platform } from "../platform/platform.ts";
 import type { HearsayEvent } from "../runtime/events.ts";
 import { compareMembers, type Member } from "./member.ts";
+import { checkOptions, CONNECTION_OPTIONS } from "./mesh_options.ts";
 import { OBSERVE, REPORT } from "./message.ts";
 import {
   connectPeriodically,
@@ -61,10 +62,15 @@ export class MeshObserver implements AsyncDisposable {
   readonly id: string;
   readonly #transport: MeshTransport;
   readonly #event: (event: HearsayEvent) => void;
-  readonly #timers = new TimerGroup();
+  readonly #timers: TimerGroup;
   readonly #members = new Map<string, Member>();
 
-  private constructor(transport: MeshTransport, event: (event: HearsayEvent) => void) {
+  private constructor(
+    transport: MeshTransport,
+    event: (event: HearsayEvent) => void,
+    platform: Platform,
+  ) {
+    this.#timers = new TimerGroup(platform);
     this.id = transport.self;
     this.#transport = transport;
     this.#event = event;
@@ -73,15 +79,17 @@ export class MeshObserver implements AsyncDisposable {
   /**
    * Starts an observer. It discovers members through `options.peers` and subscribes to all of them.
    *
-   * @throws InvalidValueError if the ID, an address or a key is invalid.
+   * @throws InvalidValueError if an option is unknown, or the ID, an address or a key is invalid.
    * @throws KeyRequiredError if `bind` is not a loopback address and neither `keys` nor `insecure`
    *   is set.
    */
   static async open(options: MeshObserverOptions): Promise<MeshObserver> {
-    const generation = randomBytes(4).toString("hex");
-    const { id = `observer-${generation}`, peers, event } = options;
+    const { platform = NODE_PLATFORM } = options;
+    const generation = Buffer.from(platform.randomBytes(4)).toString("hex");
+    const { id = options.transport?.self ?? `observer-${generation}`, peers, event } = options;
+    checkOptions({ ...options, id }, [...CONNECTION_OPTIONS, "event"]);
     const transport = options.transport ?? (await openUdp({ ...options, id }, generation));
-    const observer = new MeshObserver(transport, event);
+    const observer = new MeshObserver(transport, event, platform);
     transport.onPeer?.((peer) => observer.#subscribe(peer.id));
     await transport.start({
       message: (bytes) => observer.#receive(bytes),
@@ -90,7 +98,12 @@ export class MeshObserver implements AsyncDisposable {
     });
     const { after } = observer.#timers;
     if (transport.connect !== undefined)
-      connectPeriodically(transport, peers, () => observer.members.length === 0, after);
+      connectPeriodically(
+        (address) => transport.connect!(address),
+        peers,
+        () => observer.members.length === 0,
+        after,
+      );
     observer.#subscribeAll(transport.connect === undefined ? peers : []);
     return observer;
   }

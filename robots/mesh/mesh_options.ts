@@ -8,7 +8,7 @@ import { quote } from "../engine/format.ts";
 import { isRobotId } from "../engine/ids.ts";
 import type { MembershipOptions } from "./membership.ts";
 import type { MeshTransport, UdpOptions } from "./mesh_transport.ts";
-import { checkArray, checkString, describeType } from "./values.ts";
+import { checkArray, checkOptionTypes, checkString, describeType } from "./values.ts";
 
 /** Options for `Mesh.open()`. */
 export interface MeshOptions extends UdpOptions, MembershipOptions {
@@ -29,12 +29,17 @@ export interface MeshOptions extends UdpOptions, MembershipOptions {
    */
   readonly syncIntervalMs?: number;
   /**
-   * Number of members that each write is pushed to, from 1 to 1000. Recipients forward the write to
-   * others.
+   * Number of members that each node pushes or forwards a write to, from 1 to 1000.
    *
    * @default 4
    */
   readonly fanout?: number;
+  /**
+   * How long `joined()` waits for seeds that do not respond, in milliseconds.
+   *
+   * @default 5000
+   */
+  readonly seedTimeoutMs?: number;
 }
 
 /** Options that apply only to the built-in UDP transport. */
@@ -53,6 +58,8 @@ const OPTION_LIMITS: Readonly<Record<string, Limits>> = {
   probeIntervalMs: DURATION_LIMITS_MS,
   probeTimeoutMs: DURATION_LIMITS_MS,
   peerTimeoutMs: DURATION_LIMITS_MS,
+  seedTimeoutMs: DURATION_LIMITS_MS,
+  reapTimeoutMs: [1, 7 * 24 * 3_600_000],
   rumorIntervalMs: DURATION_LIMITS_MS,
 };
 
@@ -63,14 +70,10 @@ const RETRY_OPTION_LIMITS: Readonly<Record<string, Limits>> = {
   retriesMax: [0, 1000],
 };
 
-const OPTION_NAMES = [
-  "id",
-  "dir",
-  "transport",
-  "peers",
-  ...UDP_OPTIONS,
-  ...Object.keys(OPTION_LIMITS),
-];
+/** Names of the options that members and observers have in common. */
+export const CONNECTION_OPTIONS = ["id", "transport", "peers", "platform", ...UDP_OPTIONS];
+
+const OPTION_NAMES = [...CONNECTION_OPTIONS, "dir", ...Object.keys(OPTION_LIMITS)];
 
 /** Matches addresses such as `localhost:5001` and `[::1]:5001`. */
 const ADDRESS_PATTERN = /^[^\s/]+:\d{1,5}$/;
@@ -81,7 +84,7 @@ const ADDRESS_PATTERN = /^[^\s/]+:\d{1,5}$/;
  * @throws InvalidTypeError if an option has the wrong type.
  * @throws InvalidValueError if an option is unknown, malformed or out of range.
  */
-export function checkOptions(options: MeshOptions): void {
+export function checkOptions(options: MeshOptions, allowedNames = OPTION_NAMES): void {
   const { id, transport, peers = [], keys = [], retry = {} } = options ?? {};
   checkString("id", id);
   if (!isRobotId(id))
@@ -99,9 +102,13 @@ export function checkOptions(options: MeshOptions): void {
   if (options.dir !== undefined) checkString("dir", options.dir);
   checkNumbers(options, OPTION_LIMITS);
   checkNumbers(retry, RETRY_OPTION_LIMITS);
-  const unknownOption = Object.keys(options).find((name) => !OPTION_NAMES.includes(name));
-  if (unknownOption !== undefined)
-    throwInvalid(`option name must be one of ${OPTION_NAMES.join(", ")}`, unknownOption);
+  if (!Number.isInteger(options.fanout ?? 1))
+    throwInvalid("fanout must be an integer", options.fanout);
+  if (typeof options.bind === "object")
+    checkOptionTypes(options.bind, { host: "string", port: "number" });
+  checkOptionTypes({ insecure: options.insecure }, { insecure: "boolean" });
+  checkNames(options, allowedNames);
+  checkNames(retry, Object.keys(RETRY_OPTION_LIMITS));
   if (transport === undefined) return;
   const udpOption = UDP_OPTIONS.find((name) => options[name] !== undefined);
   if (udpOption !== undefined)
@@ -113,6 +120,10 @@ export function checkOptions(options: MeshOptions): void {
 
 function throwInvalid(requirement: string, value: unknown): never {
   throw new InvalidValueError(`${requirement}, got ${quote(value)}`);
+}
+
+function checkNames(options: object, names: readonly string[]): void {
+  checkOptionTypes(options, Object.fromEntries(names.map((name) => [name, "any"])));
 }
 
 function isKey(key: unknown): boolean {

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import type { Change } from "./collections.ts";
+import type { Change } from "./collections/mesh_map.ts";
 import type { NameConflictError } from "./errors.ts";
 import type { MemberStatus } from "./member.ts";
 import type { MemberEventKind } from "./membership.ts";
@@ -36,13 +36,26 @@ export interface MeshStatus {
   /** IDs of the observers subscribed to this node. */
   readonly observers: readonly string[];
   /**
-   * IDs of the live members whose wall clocks are off by a second or more, possibly including this
-   * node. Clocks are compared with those of the majority, or with the mesh's shared clock if no
-   * majority agrees.
+   * IDs of the live members whose wall clocks differ from the majority's by a second or more,
+   * possibly including this node. Empty if no majority agrees; compare `clockSkewMs` instead.
    */
   readonly skewedNodes: readonly string[];
+  /** Offset of this node's wall clock from the mesh time in milliseconds; positive if it is ahead. */
+  readonly clockSkewMs: number;
+  /** Size of the local replica. */
+  readonly storage: StorageStatus;
   /** IDs of the members blocked by `Mesh.partition()`. */
   readonly partitionedFrom: readonly string[];
+}
+
+/** The size of a node's replica. */
+export interface StorageStatus {
+  /** Number of values in all collections, including concurrent writes and counter contributions. */
+  readonly entries: number;
+  /** Number of records of recent removals. They are dropped after a minute without changes. */
+  readonly tombstones: number;
+  /** Number of process starts, on any node, that have made a durable write. */
+  readonly generations: number;
 }
 
 /** A membership change. */
@@ -81,4 +94,10 @@ export interface MeshEvents {
    * listener, a process warning is issued instead.
    */
   readonly nameConflict: NameConflictError;
+  /**
+   * Emitted when the journal cannot be written (with a system `code` such as `ENOSPC`), and with a
+   * `MergeRuleConflictError` when nodes disagree about a map's merge rule. The node keeps running.
+   * If there is no listener, a process warning is issued instead.
+   */
+  readonly error: Error;
 }

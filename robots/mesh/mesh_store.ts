@@ -1,239 +1,186 @@
 /**
- * The storage layer between collections and the replicated map. Encodes and decodes values, emits
- * per-key changes, and hides ephemeral keys whose writer is not alive.
+ * The layer between collections and the replica. It encodes values, keeps each collection's keys
+ * sorted, and notifies collections of changes.
  *
  * @module
  */
-import { nodeOf } from "../crdt/generations.ts";
+import type { Entry } from "../crdt/dots/delta.ts";
 import { Ranking } from "../engine/ranking.ts";
 import { MeshClosedError } from "./errors.ts";
-import { emitAll } from "./listeners.ts";
-import type { MeshCore } from "./mesh_core.ts";
-import { type Compactor, compactContributions } from "./contributions.ts";
+import { EventQueue } from "./listeners.ts";
+import type { MeshReplica } from "./replication/mesh_replica.ts";
 import {
   checkKey,
   collectionOf,
   decodeValue,
   encodeValue,
-  isEphemeral,
-  type Json,
-  type Value,
   type MeshInput,
+  type Value,
 } from "./values.ts";
 
-/** A change to a stored key. */
+/** A change to the siblings of a stored key. Siblings are ordered newest first. */
 export interface StoredChange {
+  /** The key, without the collection's prefix. */
   readonly key: string;
-  /** The new value, or `undefined` if the key was removed. */
-  readonly value: Value | undefined;
-  /** ID of the node that made the change. */
+  readonly before: readonly Entry[];
+  readonly after: readonly Entry[];
+  /** ID of the node that wrote the new sibling, or that the removal came from. */
   readonly origin: string;
-  /** Whether this node made the change. */
-  readonly isLocal: boolean;
-  /** Whether this write took precedence over a concurrent write to the same key. */
-  readonly isContested: boolean;
 }
 
-export type ChangeListener = (change: StoredChange) => void;
+/** Receives the changes to a collection. It may emit events but must not write. */
+export type Watcher = (changes: readonly StoredChange[]) => void;
+
+export interface MeshStoreEffects {
+  /** Called after every local write. */
+  onWrite(): void;
+  /** Called with the stored keys of every batch of changes. */
+  onChange(keys: Iterable<string>, origin: string): void;
+}
 
 export class MeshStore {
-  /** Sorted live keys of each collection, indexed by collection prefix. */
-  readonly #keys = new Map<string, Ranking<string>>();
-  /** Keys created or deleted since listeners were last notified. */
-  readonly #createdOrDeleted = new Set<string>();
+  readonly events = new EventQueue();
   readonly #id: string;
-  readonly #listeners = new Map<string, Set<ChangeListener>>();
-  /** Keys that are visible only while the node that wrote them is alive. */
-  readonly #ephemeralKeys = new Set<string>();
-  /** Compaction rules for counters and merged maps, indexed by the collection's key prefix. */
-  readonly #compactors = new Map<string, Compactor<never>>();
-  #hasInherited = false;
-  #core: MeshCore;
+  readonly #replica: MeshReplica;
+  readonly #effects: MeshStoreEffects;
+  /** Sorted keys of each collection, by collection prefix. */
+  readonly #keys = new Map<string, Ranking<string>>();
+  readonly #watchers = new Map<string, Watcher[]>();
+  /** The previous siblings of each key that has changed since the last `publish`. */
+  #unpublished = new Map<string, readonly Entry[]>();
+  #isClosed = false;
 
-  constructor(core: MeshCore) {
-    this.#core = core;
-    this.#id = nodeOf(core.state.node);
-    this.attach(core);
-  }
-
-  /**
-   * A name for this node that changes on every restart. Including it in a key ensures that no other
-   * process writes that key.
-   */
-  get writer(): string {
-    return this.#core.state.node;
-  }
-
-  /** Switches to a new `MeshCore`. The old and new cores must hold the same data. */
-  attach(core: MeshCore): void {
-    this.#core = core;
-    this.#hasInherited = false;
-    this.#keys.clear();
-    for (const key of core.state.liveKeys()) this.#updateIndex(key, true);
-    for (const key of core.state.keys()) this.#trackEphemeral(key);
-    core.state.onPresenceChange = (key, isPresent) => {
-      this.#updateIndex(key, isPresent);
-      this.#createdOrDeleted.add(key);
+  /** @param id ID of this node. */
+  constructor(id: string, replica: MeshReplica, effects: MeshStoreEffects) {
+    this.#id = id;
+    this.#replica = replica;
+    this.#effects = effects;
+    for (const key of [...replica.index.keys()].sort()) this.#keysOf(collectionOf(key)).add(key);
+    replica.index.beforeChange = (key, siblings) => {
+      if (!this.#unpublished.has(key)) this.#unpublished.set(key, siblings);
     };
   }
 
+  /** A name that is unique to this node and changes on every restart. */
+  get writer(): string {
+    return this.#replica.durable.writer;
+  }
+
+  /** Returns the concurrent writes to `key`, newest first. */
+  siblings(key: string): readonly Entry[] {
+    return this.#replica.index.get(key);
+  }
+
+  /** Returns the value of the newest write to `key`. */
   get(key: string): Value | undefined {
-    const value = this.#core.state.get(key);
-    if (value === undefined) return undefined;
-    const isVisible = !isEphemeral(value) || this.#core.isAlive(this.writerOf(key));
-    return isVisible ? decodeValue(value) : undefined;
+    const [newest] = this.siblings(key);
+    return newest && decodeValue(newest.value);
   }
 
   /**
-   * Returns the generation name of the process that last wrote `key`, or an empty string if the
-   * writer is unknown.
-   */
-  writerOf(key: string): string {
-    return this.#core.state.writerOf(key) ?? "";
-  }
-
-  /**
+   * Writes a value, replacing the siblings that this node has seen.
+   *
    * @throws InvalidTypeError or InvalidValueError if the key or value cannot be stored.
    * @throws MeshClosedError if the mesh is closed.
    */
   set(key: string, value: MeshInput, ephemeral = false): void {
     this.#checkOpen();
     checkKey(key);
-    this.#core.state.set(key, encodeValue(value, ephemeral), this.#core.nowMs());
-    this.#core.emitChanges();
+    this.#replica.set(key, encodeValue(value), ephemeral);
+    this.#afterWrite();
   }
 
-  /** Deletes `key` and returns whether it existed. */
+  /** Overwrites several existing keys, and reports them to watchers as one batch. */
+  replaceAll(entries: readonly (readonly [key: string, value: MeshInput])[]): void {
+    this.#checkOpen();
+    for (const [key, value] of entries) this.#replica.set(key, encodeValue(value), false);
+    this.#afterWrite();
+  }
+
+  /** Deletes `key` and returns whether anything was removed. */
   delete(key: string): boolean {
     this.#checkOpen();
-    const stamp = this.#core.state.delete(key, this.#core.nowMs());
-    this.#core.emitChanges();
-    return stamp !== undefined;
+    const wasRemoved = this.#replica.delete(key);
+    if (wasRemoved) this.#afterWrite();
+    return wasRemoved;
   }
 
   /**
-   * Yields a collection's entries in key order. Only keys that begin with `start` are included.
-   * Keys are returned without the collection's `prefix`.
+   * Returns the sorted keys of a collection that begin with `start`, without the collection's
+   * `prefix`. The result is a copy, so the caller may write while iterating.
    */
-  *entries(prefix: string, start = ""): Generator<[key: string, value: Value]> {
-    for (const key of this.#keysFrom(prefix, prefix + start)) {
-      const value = this.get(key);
-      if (value !== undefined) yield [key.slice(prefix.length), value];
-    }
-  }
-
-  /**
-   * Returns the number of keys in a collection, excluding ephemeral keys that `get` no longer
-   * returns.
-   */
-  count(prefix: string): number {
-    const hidden = [...this.#ephemeralKeys].filter(
-      (key) => key.startsWith(prefix) && this.get(key) === undefined,
-    );
-    return (this.#keys.get(prefix)?.size ?? 0) - hidden.length;
-  }
-
-  /** Adds a listener for changes to a collection and returns an unsubscribe function. */
-  listen(prefix: string, listener: ChangeListener): () => void {
-    const listeners = this.#listeners.get(prefix) ?? new Set();
-    this.#listeners.set(prefix, listeners.add(listener));
-    return () => void listeners.delete(listener);
-  }
-
-  keysChanged(keys: readonly string[]): void {
-    // Do not emit a change when a tombstone is garbage-collected.
-    const changed = keys.filter(
-      (key) => this.#trackEphemeral(key) || this.#createdOrDeleted.has(key),
-    );
-    if (this.#createdOrDeleted.size > 0) this.#createdOrDeleted.clear();
-    for (const key of changed) this.#emit(key);
-  }
-
-  /**
-   * Emits changes for a member's ephemeral keys, which are visible only while the member is alive.
-   */
-  memberChanged(id: string): void {
-    for (const key of this.#ephemeralKeys) if (nodeOf(this.writerOf(key)) === id) this.#emit(key);
-  }
-
-  /** Registers the rules for compacting a counter or merged map after this node restarts. */
-  registerCompactor<S extends Json>(prefix: string, compactor: Compactor<S>): void {
-    const isRegistered = this.#compactors.has(prefix);
-    this.#compactors.set(prefix, compactor as Compactor<never>);
-    if (!isRegistered && this.#hasInherited) this.#compact(prefix, compactor, false);
-  }
-
-  /**
-   * Takes over the keys that this node owned before it restarted; see {@linkcode InheritCallback}.
-   */
-  inherit(isReplicated: boolean): void {
-    this.#hasInherited = true;
-    for (const key of this.#ephemeralKeys) {
-      const writer = this.writerOf(key);
-      if (writer !== this.writer && nodeOf(writer) === nodeOf(this.writer)) this.delete(key);
-    }
-    for (const [prefix, compactor] of this.#compactors)
-      this.#compact(prefix, compactor, isReplicated);
-  }
-
-  #checkOpen(): void {
-    if (this.#core.isStopped) throw new MeshClosedError("write");
-  }
-
-  #compact<S extends Json>(prefix: string, compactor: Compactor<S>, isReplicated: boolean): void {
-    const entries = this.entries(prefix) as Iterable<[string, S]>;
-    for (const [key, value] of compactContributions(
-      entries,
-      this.writer,
-      compactor,
-      isReplicated,
-    )) {
-      if (value === undefined) this.delete(prefix + key);
-      else this.set(prefix + key, value);
-    }
-  }
-
-  /** Returns a copy of the matching keys, because the caller may write while iterating. */
-  #keysFrom(prefix: string, start: string): string[] {
+  keys(prefix: string, start = ""): string[] {
     const all = this.#keys.get(prefix);
     const keys: string[] = [];
-    for (const key of all?.from(all.rankOf(start)) ?? []) {
-      if (!key.startsWith(start)) break;
-      keys.push(key);
+    for (const key of all?.from(all.rankOf(prefix + start)) ?? []) {
+      if (!key.startsWith(start, prefix.length)) break;
+      keys.push(key.slice(prefix.length));
     }
     return keys;
   }
 
-  /** Updates the set of ephemeral keys and returns whether `key` has a value. */
-  #trackEphemeral(key: string): boolean {
-    const value = this.#core.state.get(key);
-    if (value !== undefined && isEphemeral(value)) this.#ephemeralKeys.add(key);
-    else this.#ephemeralKeys.delete(key);
-    return value !== undefined;
+  /** Like {@linkcode keys}, but also yields the values. */
+  *entries(prefix: string, start = ""): Generator<[key: string, value: Value]> {
+    for (const key of this.keys(prefix, start)) {
+      const value = this.get(prefix + key);
+      if (value !== undefined) yield [key, value];
+    }
   }
 
-  #updateIndex(key: string, isPresent: boolean): void {
-    const prefix = collectionOf(key);
-    const keys = this.#keys.get(prefix) ?? new Ranking(compareStrings);
-    this.#keys.set(prefix, keys);
-    if (isPresent) keys.add(key);
-    else keys.delete(key);
+  /** Returns the number of keys in a collection. */
+  count(prefix: string): number {
+    return this.#keys.get(prefix)?.size ?? 0;
   }
 
-  #emit(key: string): void {
-    const prefix = collectionOf(key);
-    const listeners = this.#listeners.get(prefix);
-    if (listeners === undefined || listeners.size === 0) return;
-    const writer = this.writerOf(key);
-    const isLocal = writer === this.writer;
-    const change: StoredChange = {
-      key: key.slice(prefix.length),
-      value: this.get(key),
-      origin: isLocal ? this.#id : nodeOf(writer),
-      isLocal,
-      isContested: this.#core.state.isContested(key),
-    };
-    emitAll(listeners, change);
+  /** Adds a watcher for the collection with the given prefix. */
+  watch(prefix: string, watcher: Watcher): void {
+    this.#watchers.set(prefix, [...(this.#watchers.get(prefix) ?? []), watcher]);
+  }
+
+  /**
+   * Reports the replica's changes since the last call. Listeners run only after all watchers, so
+   * they see every collection up to date.
+   *
+   * @param source ID of the node that the changes came from.
+   */
+  publish(source: string): void {
+    if (this.#unpublished.size === 0) return;
+    const unpublished = this.#unpublished;
+    this.#unpublished = new Map();
+    const byCollection = new Map<string, StoredChange[]>();
+    for (const [key, before] of unpublished) {
+      const [prefix, after] = [collectionOf(key), this.siblings(key)];
+      if (before.length === 0 && after.length > 0) this.#keysOf(prefix).add(key);
+      if (before.length > 0 && after.length === 0) this.#keysOf(prefix).delete(key);
+      if (!this.#watchers.has(prefix)) continue;
+      if (!byCollection.has(prefix)) byCollection.set(prefix, []);
+      const origin = after.find((entry) => !before.includes(entry))?.node ?? source;
+      byCollection.get(prefix)!.push({ key: key.slice(prefix.length), before, after, origin });
+    }
+    this.#effects.onChange(unpublished.keys(), source);
+    this.events.hold(() => {
+      for (const [prefix, changes] of byCollection)
+        for (const watcher of this.#watchers.get(prefix)!) watcher(changes);
+    });
+  }
+
+  /** Rejects all further writes. */
+  close(): void {
+    this.#isClosed = true;
+  }
+
+  #checkOpen(): void {
+    if (this.#isClosed) throw new MeshClosedError("write");
+  }
+
+  #afterWrite(): void {
+    this.#effects.onWrite();
+    this.publish(this.#id);
+  }
+
+  #keysOf(prefix: string): Ranking<string> {
+    if (!this.#keys.has(prefix)) this.#keys.set(prefix, new Ranking(compareStrings));
+    return this.#keys.get(prefix)!;
   }
 }
 

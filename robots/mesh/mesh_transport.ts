@@ -8,7 +8,7 @@ import { quote } from "../engine/format.ts";
 import { type RobotId, robotId } from "../engine/ids.ts";
 import { FaultyTransport } from "../faults/faulty_transport.ts";
 import type { FaultPlan } from "../faults/plan.ts";
-import { REAL_TIME } from "../platform/clock.ts";
+import { NODE_PLATFORM, type Platform } from "../platform/platform.ts";
 import type { ClusterSecret, Keyring } from "../transport/datagrams/keyring.ts";
 import type { RetryOptions } from "../transport/datagrams/congestion.ts";
 import type { Transport } from "../transport/transport.ts";
@@ -41,8 +41,21 @@ export interface MeshTransport extends Transport {
   readonly address?: string;
   /** Encryption keys, if the transport supports encryption. */
   readonly keyring?: Keyring;
-  /** Starts a handshake with `address`. The peer's identity is reported through `onPeer`. */
-  connect?(address: string): void;
+  /**
+   * Starts a handshake with `address`. The peer is reported through `onPeer`, even if it was
+   * already connected.
+   *
+   * @param onConnected Called with the ID of the node that responds, which may be this node.
+   * @param attemptsMax Limit on handshake attempts. Defaults to the transport's retry limit.
+   */
+  connect?(address: string, onConnected?: (id: string) => void, attemptsMax?: number): void;
+  /**
+   * Checks whether a process listens at `address`, and must not reject. The initial sync does not
+   * wait for a seed that is known to be down.
+   */
+  isListening?(address: string): Promise<boolean>;
+  /** Releases all resources held for a reaped member. The member may connect again later. */
+  removePeer?(id: RobotId): void;
   /** Records a member's address, as learned through gossip. */
   setAddress?(id: RobotId, address: string): void;
   /** Adds a listener that is called when a peer connects, restarts or changes address. */
@@ -73,6 +86,8 @@ export interface UdpOptions {
   readonly retry?: RetryOptions;
   /** Faults to inject into outgoing datagrams, for testing (see docs/faults.md). @default none */
   readonly faults?: FaultPlan;
+  /** Clocks, randomness, network and disk, for simulation. @default the real operating system */
+  readonly platform?: Platform;
 }
 
 const PORT_MAX = 65_535;
@@ -87,15 +102,15 @@ const REJOIN_INTERVAL_MS = 30_000;
  * finds seeds that start late. It also joins parts of a mesh that formed independently.
  */
 export function connectPeriodically(
-  transport: MeshTransport,
+  connect: (address: string) => void,
   addresses: readonly string[],
   isAlone: () => boolean,
   after: (delayMs: number, action: () => void) => void,
 ): void {
   if (addresses.length === 0) return;
-  for (const address of addresses) transport.connect!(address);
+  for (const address of addresses) connect(address);
   const delayMs = isAlone() ? JOIN_INTERVAL_MS : REJOIN_INTERVAL_MS;
-  after(delayMs, () => connectPeriodically(transport, addresses, isAlone, after));
+  after(delayMs, () => connectPeriodically(connect, addresses, isAlone, after));
 }
 
 /**
@@ -119,6 +134,7 @@ export function tryAdvertisedAddress(address: string, use: (address: string) => 
  */
 export function openUdp(options: UdpOptions, generation: string): Promise<MeshTransport> {
   const { id, bind = 0, keys = [], insecure = false, retry = {}, faults } = options;
+  const { platform = NODE_PLATFORM } = options;
   return openUdpTransport({
     ...parseBind(bind),
     self: robotId(id),
@@ -126,7 +142,8 @@ export function openUdp(options: UdpOptions, generation: string): Promise<MeshTr
     keys,
     insecure,
     retry,
-    ...(faults !== undefined && { through: withFaults(faults, generation) }),
+    platform,
+    ...(faults !== undefined && { through: withFaults(faults, generation, platform) }),
   });
 }
 
@@ -147,7 +164,11 @@ function parseHostPort(bind: string): { host?: string; port: number } {
 }
 
 /** Returns a wrapper that applies a fault plan to outgoing datagrams. */
-function withFaults(plan: FaultPlan, seed: string): (datagrams: Transport) => Transport {
-  const startedAtMs = REAL_TIME.nowMs();
-  return (inner) => new FaultyTransport({ inner, plan, seed, timers: REAL_TIME, startedAtMs });
+function withFaults(
+  plan: FaultPlan,
+  seed: string,
+  platform: Platform,
+): (datagrams: Transport) => Transport {
+  const startedAtMs = platform.nowMs();
+  return (inner) => new FaultyTransport({ inner, plan, seed, timers: platform, startedAtMs });
 }

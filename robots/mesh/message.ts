@@ -3,54 +3,28 @@
  *
  * @module
  */
-import { ByteReader, ByteWriter } from "../crdt/bytes.ts";
-import type { Message } from "../engine/message.ts";
-import { SYNC_CODEC } from "../engine/state_replica.ts";
-import { decodeMessage, encodeMessage } from "../runtime/envelope.ts";
-import { wireGenerationOf } from "../engine/generation.ts";
 import { decodeMembership } from "./membership_message.ts";
+import { decodeFrame } from "./replication/frame.ts";
 
 export const MEMBERSHIP = 1;
-export const GOSSIP = 2;
 /** Subscription request from an observer. */
 export const OBSERVE = 3;
-/** Message type for a report that a mesh member sends to a subscribed observer. */
+/** Report from a member to a subscribed observer. */
 export const REPORT = 4;
+/** Frame of the replication protocol. Type 2 was its incompatible predecessor. */
+export const REPLICATION = 5;
 
-type Gossip = Message<undefined, Uint8Array>;
-
-/**
- * Encodes a gossip message.
- *
- * @param generation The recipient's generation number. It lets the recipient ignore responses to
- *   requests that it made before a restart.
- */
-export function encodeGossip(message: Gossip, generation: number): Uint8Array {
-  return new ByteWriter()
-    .fixed(wireGenerationOf(generation))
-    .raw(encodeMessage(message, SYNC_CODEC))
-    .finish();
+/** Prepends the type byte to a message body. */
+export function withType(type: number, body: Uint8Array): Uint8Array {
+  const message = new Uint8Array(1 + body.length);
+  message[0] = type;
+  message.set(body, 1);
+  return message;
 }
 
-/**
- * Decodes a gossip message and its intended recipient's generation. Returns `undefined` if the
- * message is malformed.
- */
-export function decodeGossip(
-  body: Uint8Array,
-): [targetGeneration: number, message: Gossip] | undefined {
-  const reader = new ByteReader(body);
-  const targetGeneration = reader.fixed();
-  const decoded = decodeMessage(reader.raw(reader.remaining), SYNC_CODEC);
-  return decoded.ok ? [targetGeneration, decoded.message] : undefined;
-}
-
-/**
- * Returns the ID of the member that sent a message, or `undefined` if the message does not name its
- * sender.
- */
+/** Returns the ID of the member that sent a message, if the message names its sender. */
 export function senderOf(message: Uint8Array): string | undefined {
   const body = message.subarray(1);
-  if (message[0] === GOSSIP) return decodeGossip(body)?.[1].from;
+  if (message[0] === REPLICATION) return decodeFrame(body)?.from;
   return message[0] === MEMBERSHIP ? decodeMembership(body)?.sender.id : undefined;
 }

@@ -11,21 +11,32 @@ export type {
   MeshStatus,
   PeerEvent,
   ProbePayloadEvent,
+  StorageStatus,
 } from "./mesh_status.ts";
 export { type HearsayEvent, MeshObserver, type MeshObserverOptions } from "./mesh_observer.ts";
-export type { Change, LogEntry, MeshLog, MeshMap, MeshSet } from "./collections.ts";
+export type { LogEntriesOptions, LogEntry, MeshLog } from "./collections/mesh_log.ts";
+export type {
+  Change,
+  EntriesOptions,
+  MeshMap,
+  SetOptions,
+  Sibling,
+} from "./collections/mesh_map.ts";
+export type { MeshSet } from "./collections/mesh_set.ts";
+export type { WaitOptions } from "./pending_operations.ts";
 export type { ClusterSecret, Keyring, MeshTransport, RetryOptions } from "./mesh_transport.ts";
 export type { MemberEventKind } from "./membership.ts";
-export type { MergedMap, MergeRule, MeshCounter } from "./merged_map.ts";
+export type { Merge, MergedMap, MergeRule, MeshCounter } from "./collections/merged_map.ts";
 export type { MeshOptions } from "./mesh_options.ts";
 export type { MemberStatus } from "./member.ts";
-export type { Merge } from "./contributions.ts";
-export type { Json, Value, MeshInput } from "./values.ts";
-export { MeshClosedError, NameConflictError } from "./errors.ts";
+export type { Json, JsonInput, Value, MeshInput } from "./values.ts";
+export type { Platform } from "../platform/platform.ts";
+export { MergeRuleConflictError, MeshClosedError, NameConflictError } from "./errors.ts";
 export { InvalidTypeError, InvalidValueError } from "../errors.ts";
 export {
   StorageCorruptError,
   StorageLockedError,
   StorageUnavailableError,
+  StorageVersionError,
 } from "../storage/errors.ts";
 export { KeyRequiredError } from "../transport/datagrams/datagram_transport.ts";

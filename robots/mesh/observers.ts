@@ -6,7 +6,6 @@
  */
 import { ByteReader } from "../crdt/bytes.ts";
 import { isRobotId, messageId, type Origin, type RobotId } from "../engine/ids.ts";
-import type { StateDigest } from "../reconcile/state_digest.ts";
 import { EventBuffer, type EventKind, type Occurrence } from "../runtime/events.ts";
 import type { Member } from "./member.ts";
 import type { MemberEventKind } from "./membership.ts";
@@ -34,8 +33,8 @@ export interface ObservedMember {
   readonly nowMs: () => number;
   readonly after: (delayMs: number, action: () => void) => void;
   readonly members: () => readonly Member[];
-  /** Returns the digest of the member's state. */
-  readonly digest: () => StateDigest;
+  /** Returns the member's entry count and digest. */
+  readonly state: () => { readonly size: number; readonly digest: number };
   /**
    * Called when an observer subscribes or renews its subscription. Observers are never members,
    * even if listed as seed peers.
@@ -81,21 +80,22 @@ export class Observers {
     if (isNew) this.#add("started", { alone: true, fields: this.#state() }, this.#startedAtMs);
   }
 
-  sent(message: Origin & { readonly update: unknown }, to: RobotId): void {
-    if (this.#expiresAtMs.size > 0) this.#add("sent", { ...describeMessage(message), peer: to });
-  }
-
-  received(message: Origin & { readonly update: unknown }): void {
+  /** @param payload Whether the message carries data, rather than a request or a digest. */
+  sent(message: Origin, to: string, payload: boolean): void {
     if (this.#expiresAtMs.size > 0)
-      this.#add("received", { ...describeMessage(message), peer: message.from });
+      this.#add("sent", { messageId: messageId(message), payload, peer: to as RobotId });
   }
 
-  /**
-   * Records that keys have changed. `peer` is the node that sent the changes, or `undefined` for a
-   * local write.
-   */
-  changed(keys: readonly string[], peer?: RobotId): void {
+  received(message: Origin, payload: boolean): void {
+    if (this.#expiresAtMs.size > 0)
+      this.#add("received", { messageId: messageId(message), payload, peer: message.from });
+  }
+
+  /** Records that the node `origin`, which may be this one, has changed some keys. */
+  changed(changedKeys: Iterable<string>, origin: string): void {
     if (this.#expiresAtMs.size === 0) return;
+    const keys = [...changedKeys];
+    const peer = origin === this.#observed.self.id ? undefined : (origin as RobotId);
     const kind = peer === undefined ? "wrote" : "merged";
     const reported = keys.slice(0, REPORTED_KEYS_MAX);
     for (const key of reported) {
@@ -131,11 +131,7 @@ export class Observers {
   }
 
   #state(): { readonly known: number; readonly state: string } {
-    const { count, digest } = this.#observed.digest();
-    return { known: count, state: `${digest.high.toString(36)}${digest.low.toString(36)}` };
+    const { size, digest } = this.#observed.state();
+    return { known: size, state: digest.toString(36) };
   }
-}
-
-function describeMessage(message: Origin & { readonly update: unknown }): Occurrence {
-  return { messageId: messageId(message), payload: message.update !== undefined };
 }

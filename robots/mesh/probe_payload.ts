@@ -3,33 +3,28 @@
  * list. It lets peers detect divergence without an anti-entropy round.
  *
  * ```text
- * payload   mesh time, clock age, wall clock skew, state digest, member list hash, attachment
+ * payload   time, state digest, member list hash, attachment
+ * time      mesh time, clock epoch, clock age, wall clock skew
  * ```
  *
  * @module
  */
 import { ByteReader, ByteWriter } from "../crdt/bytes.ts";
-import { readDigest, type StateDigest, writeDigest } from "../reconcile/state_digest.ts";
 import type { MeshTime } from "./mesh_clock.ts";
 
 export interface ProbePayload {
   readonly time: MeshTime;
-  readonly digest: StateDigest;
+  /** A 52-bit hash of the sender's replicated state. */
+  readonly digest: number;
   /** Hash of the sender's member list; see {@linkcode Membership.roster}. */
   readonly roster: number;
   readonly attachment?: Uint8Array | undefined;
 }
 
-/** Hooks for sending and receiving application data on pings and acks. */
-export interface Attachments {
-  readonly attachment?: () => Uint8Array | undefined;
-  readonly onAttachment?: (from: string, attachment: Uint8Array) => void;
-}
-
 export function encodeProbePayload({ time, digest, roster, attachment }: ProbePayload): Uint8Array {
-  const [nowMs, ageMs, skewMs] = [time.nowMs, time.ageMs, time.skewMs].map(Math.trunc);
-  const writer = new ByteWriter().number(nowMs!).number(ageMs!).number(zigzag(skewMs!));
-  writeDigest(writer, digest).fixed(roster);
+  const writer = new ByteWriter();
+  writeTime(writer, time);
+  writer.number(digest).fixed(roster);
   if (attachment !== undefined) writer.raw(attachment);
   return writer.finish();
 }
@@ -37,15 +32,22 @@ export function encodeProbePayload({ time, digest, roster, attachment }: ProbePa
 /** Decodes a probe payload, or returns `undefined` if it is malformed. */
 export function decodeProbePayload(bytes: Uint8Array): ProbePayload | undefined {
   const reader = new ByteReader(bytes);
-  const time = {
-    nowMs: reader.number(),
-    ageMs: reader.number(),
-    skewMs: unzigzag(reader.number()),
-  };
-  const [digest, roster] = [readDigest(reader), reader.fixed()];
+  const [time, digest, roster] = [readTime(reader), reader.number(), reader.fixed()];
   const attachment = reader.remaining > 0 ? reader.raw(reader.remaining) : undefined;
   const payload = { time, digest, roster, attachment };
   return reader.end ? payload : undefined;
+}
+
+function writeTime(writer: ByteWriter, time: MeshTime): void {
+  const nowMs = Math.trunc(time.nowMs);
+  const fields = [nowMs, time.epoch, nowMs - time.originMs, zigzag(Math.trunc(time.skewMs))];
+  // A forged report can push the clock out of the range of a varint.
+  for (const field of fields) writer.number(Math.min(Math.max(0, field), Number.MAX_SAFE_INTEGER));
+}
+
+function readTime(reader: ByteReader): MeshTime {
+  const [nowMs, epoch, ageMs] = [reader.number(), reader.number(), reader.number()];
+  return { nowMs, epoch, originMs: nowMs - ageMs, skewMs: unzigzag(reader.number()) };
 }
 
 function zigzag(value: number): number {

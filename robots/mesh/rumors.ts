@@ -20,8 +20,13 @@ export class Rumors {
 
   /** Queues an update, replacing any queued update for the same member. */
   add(member: Member): void {
-    for (const rumors of this.#rumors) rumors.delete(member.id);
+    this.delete(member.id);
     this.#at(0).set(member.id, encodeMember(member));
+  }
+
+  /** Removes the queued update for a member, if there is one. */
+  delete(id: string): void {
+    for (const rumors of this.#rumors) rumors.delete(id);
   }
 
   /**

@@ -4,14 +4,20 @@
  *
  * @module
  */
-import type { Cancel } from "../engine/environment.ts";
-import { REAL_TIME } from "../platform/clock.ts";
+import type { Cancel, Environment } from "../engine/environment.ts";
 
 export class TimerGroup {
   readonly #running = new Set<Cancel>();
+  readonly #environment: Pick<Environment, "after">;
+  #isCanceled = false;
+
+  constructor(environment: Pick<Environment, "after">) {
+    this.#environment = environment;
+  }
 
   readonly after = (delayMs: number, action: () => void): Cancel => {
-    const cancel = REAL_TIME.after(delayMs, () => {
+    if (this.#isCanceled) return () => {};
+    const cancel = this.#environment.after(delayMs, () => {
       this.#running.delete(cancelOnce);
       action();
     });
@@ -23,7 +29,9 @@ export class TimerGroup {
     return cancelOnce;
   };
 
+  /** Cancels all pending timers and ignores any that are started later. */
   cancelAll(): void {
+    this.#isCanceled = true;
     for (const cancel of this.#running) cancel();
   }
 }

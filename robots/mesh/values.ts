@@ -2,8 +2,7 @@
  * Encoding of mesh keys and values in the replicated map.
  *
  * ```text
- * value   JSON text, prefixed with a space if ephemeral
- *         or bytes, prefixed with a flag byte: 1 if ephemeral, otherwise 0
+ * value   JSON text or bytes
  * key     collection kind, collection name, NUL, key within the collection
  * ```
  *
@@ -11,8 +10,9 @@
  */
 import { InvalidTypeError, InvalidValueError } from "../errors.ts";
 import { utf8 } from "../crdt/bytes.ts";
-import type { KvValue } from "../crdt/kv_write.ts";
-import { parseJson, stringifyJson } from "../engine/json.ts";
+import type { EntryValue } from "../crdt/dots/delta.ts";
+import { quote } from "../engine/format.ts";
+import { isObject, parseJson, stringifyJson } from "../engine/json.ts";
 
 /** A JSON value. Integers beyond 2^53 are represented as `bigint`. */
 export type Json =
@@ -27,11 +27,11 @@ export type Json =
 /** A stored value: JSON or bytes. */
 export type Value = Json | Uint8Array;
 
-/**
- * A value that can be written to the mesh. The type includes `object` because interface types are
- * not assignable to `Json`.
- */
-export type MeshInput = Value | object;
+/** A JSON value to write. The type includes `object`, because interfaces are not assignable to `Json`. */
+export type JsonInput = Json | object;
+
+/** A value to write: JSON or bytes. */
+export type MeshInput = JsonInput | Uint8Array;
 
 /** Maximum value size (100 KiB). A value must fit in one message. */
 export const VALUE_BYTES_MAX = 100 * 1024;
@@ -41,40 +41,54 @@ const KEY_LENGTH_MAX = 8000;
 
 const JSON_TYPES = new Set(["string", "boolean", "bigint"]);
 
-/** Prefix that marks a stored value as ephemeral. It is a space, which JSON parsers ignore. */
-const EPHEMERAL_PREFIX = " ";
-
 /**
  * Encodes a value for storage.
  *
  * @throws InvalidTypeError if it is neither JSON nor bytes.
  * @throws InvalidValueError if it is too large.
  */
-export function encodeValue(value: MeshInput, ephemeral = false): KvValue {
-  const isBytes = value instanceof Uint8Array;
-  const text = isBytes ? "" : serialize(value);
-  // `text` is undefined if the value's `toJSON()` returns undefined.
-  const nonJson = isBytes
-    ? undefined
-    : (findNonJson(value) ?? (text === undefined ? "undefined" : undefined));
-  if (nonJson !== undefined)
-    throw new InvalidTypeError(`value must be JSON-serializable or a Uint8Array, got ${nonJson}`);
-  const length = isBytes ? value.length : lengthOf(text);
-  if (length > VALUE_BYTES_MAX)
-    throw new InvalidValueError(`value must be at most ${VALUE_BYTES_MAX} bytes, got ${length}`);
-  if (!isBytes) return ephemeral ? EPHEMERAL_PREFIX + text : text;
-  const bytes = new Uint8Array(1 + length);
-  bytes[0] = Number(ephemeral);
-  bytes.set(value, 1);
-  return bytes;
+export function encodeValue(value: MeshInput): EntryValue {
+  const encoded =
+    value instanceof Uint8Array ? new Uint8Array(value) : encodeJson(value, "JSON or a Uint8Array");
+  const length = typeof encoded === "string" ? lengthOf(encoded) : encoded.length;
+  if (length <= VALUE_BYTES_MAX) return encoded;
+  throw new InvalidValueError(`value must be at most ${VALUE_BYTES_MAX} bytes, got ${length}`);
 }
 
 /**
- * Serializes a caller's value as JSON.
+ * Returns a deep copy of a value, as a peer would receive it.
  *
- * @throws InvalidTypeError if serialization fails, for example on a circular reference.
+ * @throws InvalidTypeError if it is not JSON.
  */
-export function serialize(value: unknown): string {
+export function copyJson<V extends JsonInput>(value: V): V {
+  return parseJson(encodeJson(value, "JSON")) as V;
+}
+
+/**
+ * Serializes a value so that the result does not depend on the order of object fields.
+ *
+ * @throws InvalidTypeError if it is not JSON.
+ */
+export function canonicalJson(value: JsonInput): string {
+  return stringifyJson(sortFields(copyJson(value)));
+}
+
+function sortFields(value: unknown): unknown {
+  if (Array.isArray(value)) return value.map(sortFields);
+  if (!isObject(value)) return value;
+  const names = Object.keys(value).sort();
+  return Object.fromEntries(names.map((name) => [name, sortFields(value[name])]));
+}
+
+function encodeJson(value: unknown, expected: string): string {
+  const text = serialize(value);
+  // `text` is undefined if the value's `toJSON()` returns undefined.
+  const nonJson = findNonJson(value) ?? (text === undefined ? "undefined" : undefined);
+  if (nonJson === undefined) return text;
+  throw new InvalidTypeError(`value must be ${expected}, got ${nonJson}`);
+}
+
+function serialize(value: unknown): string {
   try {
     return stringifyJson(value);
   } catch (cause) {
@@ -88,6 +102,7 @@ export function serialize(value: unknown): string {
 export function describeType(value: unknown): string {
   if (value === undefined || value === null) return String(value);
   if (Array.isArray(value)) return "an array";
+  if (value instanceof AbortSignal) return "an AbortSignal";
   return typeof value === "object" ? "an object" : `a ${typeof value}`;
 }
 
@@ -99,6 +114,44 @@ export function describeType(value: unknown): string {
 export function checkString(name: string, value: unknown): string {
   if (typeof value === "string") return value;
   throw new InvalidTypeError(`${name} must be a string, got ${describeType(value)}`);
+}
+
+/**
+ * Returns `value` after checking that it is a finite number.
+ *
+ * @throws InvalidTypeError if it is not a number.
+ * @throws InvalidValueError if it is infinite or NaN.
+ */
+export function checkFinite(name: string, value: unknown): number {
+  if (typeof value !== "number")
+    throw new InvalidTypeError(`${name} must be a number, got ${describeType(value)}`);
+  if (Number.isFinite(value)) return value;
+  throw new InvalidValueError(`${name} must be a finite number, got ${value}`);
+}
+
+/**
+ * Validates an optional options object against the allowed names and their types.
+ *
+ * @throws InvalidTypeError if `options` is not a plain object or an option has the wrong type.
+ * @throws InvalidValueError if an option is unknown.
+ */
+export function checkOptionTypes(
+  options: unknown,
+  types: Readonly<Record<string, "boolean" | "number" | "string" | "any">>,
+): void {
+  if (options === undefined) return;
+  if (!isObject(options) || options instanceof AbortSignal)
+    throw new InvalidTypeError(
+      `options must be an object such as { ${Object.keys(types)[0]} }, got ${describeType(options)}`,
+    );
+  for (const [name, value] of Object.entries(options)) {
+    if (!Object.hasOwn(types, name))
+      throw new InvalidValueError(
+        `option name must be one of ${Object.keys(types).join(", ")}, got ${quote(name)}`,
+      );
+    if (value !== undefined && types[name] !== "any" && typeof value !== types[name])
+      throw new InvalidTypeError(`${name} must be a ${types[name]}, got ${describeType(value)}`);
+  }
 }
 
 /**
@@ -165,8 +218,8 @@ export function checkKey(key: string): void {
 }
 
 /** Decodes a stored value, or returns `undefined` if it is malformed. */
-export function decodeValue(value: KvValue): Value | undefined {
-  if (typeof value !== "string") return new Uint8Array(value.subarray(1));
+export function decodeValue(value: EntryValue): Value | undefined {
+  if (typeof value !== "string") return new Uint8Array(value);
   try {
     return parseJson(value) as Json;
   } catch {
@@ -174,14 +227,19 @@ export function decodeValue(value: KvValue): Value | undefined {
   }
 }
 
-export function isEphemeral(value: KvValue): boolean {
-  return typeof value === "string" ? value.startsWith(EPHEMERAL_PREFIX) : value[0] === 1;
-}
-
 /** Key prefix for each kind of collection. */
-export const KIND = { map: "m", merged: "g", counter: "c", set: "s", log: "l" } as const;
+export const KIND = {
+  last: "m",
+  max: "x",
+  sum: "u",
+  custom: "g",
+  counter: "c",
+  set: "s",
+  log: "l",
+} as const;
 
-const SEPARATOR = "\0";
+/** Separates the parts of a stored key. */
+export const SEPARATOR = "\0";
 
 /**
  * Returns the key prefix of a collection.
@@ -203,7 +261,7 @@ export function collectionOf(key: string): string {
 export function labelOf(key: string): string {
   const [collection = "", ...rest] = key.split(SEPARATOR);
   const hasGenerationSuffix =
-    collection.startsWith(KIND.merged) || collection.startsWith(KIND.counter);
+    collection.startsWith(KIND.sum) || collection.startsWith(KIND.counter);
   const parts = [collection.slice(1), ...(hasGenerationSuffix ? rest.slice(0, -1) : rest)];
   return parts.filter((part) => part !== "").join("/");
 }

@@ -2,13 +2,11 @@
  * A session that responds to every strategy, so robots in one run can use different strategies. It
  * initiates with either a fixed strategy or, for `auto`, a handshake that lets the receiver choose.
  * If neither state has changed by the next handshake, the receiver tries another strategy, because
- * each has blind spots, such as a deletion that version vectors count as seen.
+ * each has blind spots, such as a missing entry that version vectors count as seen.
  *
  * ```text
  * handshake   strategy auto, 3, entry count, digest (8 bytes)
  * ```
- *
- * The causal context, if the type has one, follows the opening messages (context_exchange.ts).
  *
  * @module
  */
@@ -25,7 +23,6 @@ import {
   STRATEGY_CODES,
   type StrategyName,
 } from "./strategy.ts";
-import { CAUSAL_CONTEXT, ContextExchange } from "./context_exchange.ts";
 import { message, FIRST_STRATEGY_KIND, refused, accepted, NO_REPLY } from "./entry_transfer.ts";
 
 const HANDSHAKE = FIRST_STRATEGY_KIND;
@@ -37,7 +34,6 @@ export class AutoSession extends BaseSession {
   protected override readonly code = STRATEGY_CODES.auto;
   readonly #strategies: readonly Strategy[];
   readonly #opening: StrategyName;
-  readonly #context: ContextExchange;
   /** Lazily created sessions, by strategy code. */
   readonly #sessions = new Map<number, SyncSession>();
   /**
@@ -62,7 +58,6 @@ export class AutoSession extends BaseSession {
     super(state, limits);
     this.#strategies = strategies;
     this.#opening = opening;
-    this.#context = new ContextExchange(state, limits);
   }
 
   /** The strategy that `auto` last chose, or `undefined` before the first choice. */
@@ -71,10 +66,6 @@ export class AutoSession extends BaseSession {
   }
 
   override begin(nowMs: number): readonly Uint8Array[] {
-    return [...this.#begin(nowMs), ...this.#context.begin()];
-  }
-
-  #begin(nowMs: number): readonly Uint8Array[] {
     if (this.#opening !== "auto") return this.#sessionOf(this.#opening)!.begin(nowMs);
     const writer = message(STRATEGY_CODES.auto, HANDSHAKE).number(this.state.index.count);
     writeId(writer, this.state.index.digest);
@@ -88,7 +79,6 @@ export class AutoSession extends BaseSession {
   }
 
   protected override handle(kind: number, reader: ByteReader, nowMs: number): ReceiveResult {
-    if (kind === CAUSAL_CONTEXT) return this.#context.receive(reader, nowMs);
     return kind === HANDSHAKE ? this.#receiveHandshake(reader, nowMs) : refused("malformed");
   }
 

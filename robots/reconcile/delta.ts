@@ -38,8 +38,7 @@
  *
  * ## No digest
  *
- * If the vectors are equal, the exchange ends after one message, even if the entries differ. This
- * is harmless when the difference is a stable tombstone that only one side has collected. If a
+ * If the vectors are equal, the exchange ends after one message, even if the entries differ. If a
  * replica incorrectly marks updates as seen, only a strategy that compares entries can detect it.
  * If the states are equal but the vectors differ, claims bring the vectors into agreement.
  *
@@ -51,7 +50,6 @@
 import { InvalidTypeError } from "../errors.ts";
 import type { ByteReader } from "../crdt/bytes.ts";
 import type { Versions } from "../crdt/entries.ts";
-import { isEndedGenerations } from "../crdt/generations.ts";
 import {
   exceedsVersions,
   mergeVersions,
@@ -193,9 +191,6 @@ class DeltaSession extends BaseSession {
    * `staleOrigins`.
    */
   #reverseQuery(known: DottedVersionVector, staleOrigins: readonly string[]): Uint8Array {
-    // A node's previous runs cannot be queried by name, because the peer's version vector does not
-    // list them individually. Query all writers instead.
-    if (staleOrigins.some(isEndedGenerations)) return this.#query(QUERY, "");
     const writer = message(CODE, QUERY);
     writeQueryForOrigins(writer, known, staleOrigins, this.limits.messageBytesMax - HEADER_BYTES);
     this.#lastQueryCursor = "";
@@ -284,9 +279,7 @@ class DeltaSession extends BaseSession {
   #acceptClaims(claims: readonly VersionClaim[]): void {
     const seen = this.#versions.seen();
     for (const { origin, from, to: claimed } of claims) {
-      // Trust the peer's claim only up to the highest version that a merged entry refers to. No
-      // entry refers to the marker for a node's ended generations, so claims about that marker are
-      // ignored here. `#adopt` applies them when a complete response arrives.
+      // Trust the peer's claim only up to the highest version that a merged entry refers to.
       const to = Math.min(claimed, this.#versions.highestReferenced(origin));
       const previous = versionOf(this.#claimed, origin);
       const version = Math.max(versionOf(seen, origin), previous);

@@ -12,7 +12,6 @@
  */
 import { numberBytes } from "../crdt/bytes.ts";
 import type { Entries, VersionRun, Versions } from "../crdt/entries.ts";
-import { isEndedGenerations } from "../crdt/generations.ts";
 import { type VersionVector, versionOf } from "../crdt/version_vector.ts";
 import type { DeltaQuery, DottedVersionVector } from "./delta_query.ts";
 import { type DeltaPart, originFits, PartPacker, textBytes } from "./delta_part.ts";
@@ -32,7 +31,7 @@ const CLAIM_BYTES_MAX = 8 + 8;
  * query are considered.
  */
 function findMissingRemotely(query: DeltaQuery, versions: Versions): string[] {
-  const { vector, beyond, covers, after } = query;
+  const { vector, beyond, covers } = query;
   const staleOrigins = new Set<string>();
   for (const [origin, version] of versions.seen()) {
     if (version > versionOf(vector, origin)) staleOrigins.add(origin);
@@ -40,18 +39,6 @@ function findMissingRemotely(query: DeltaQuery, versions: Versions): string[] {
   for (const { origin, from, to } of versions.beyond()) {
     const lowest = Math.max(from, versionOf(vector, origin) + 1);
     if (to >= lowest && !containsRange(beyond.get(origin), lowest, to)) staleOrigins.add(origin);
-  }
-  // A node writes under a new name after each restart. The version vector replaces the old names
-  // with a single marker, so the names must be recovered from the stored entries. They sort after
-  // the marker and may fall on a later page of the query, so check those pages too.
-  if (
-    [...staleOrigins].some(
-      (origin) => isEndedGenerations(origin) && (covers(origin) || after !== ""),
-    )
-  ) {
-    for (const { origin, version } of versions.newer(vector)) {
-      if (!containsRange(beyond.get(origin), version, version)) staleOrigins.add(origin);
-    }
   }
   return [...staleOrigins].filter((origin) => covers(origin) && originFits(origin)).sort();
 }
@@ -112,9 +99,7 @@ function lowerBoundOf({ vector }: DeltaQuery, versions: Versions, staleOrigins: 
   const lowerBound = new Map<string, number>();
   for (const origin of versions.seen().keys()) lowerBound.set(origin, Number.MAX_SAFE_INTEGER);
   for (const { origin } of versions.beyond()) lowerBound.set(origin, Number.MAX_SAFE_INTEGER);
-  for (const origin of staleOrigins) {
-    if (!isEndedGenerations(origin)) lowerBound.set(origin, versionOf(vector, origin));
-  }
+  for (const origin of staleOrigins) lowerBound.set(origin, versionOf(vector, origin));
   return lowerBound;
 }
 

@@ -76,10 +76,7 @@ export type RefusalReason =
   | "ahead"
   /** The peer exceeded the message rate limit. */
   | "rate_limited"
-  /**
-   * The data type does not support the message's strategy, or the message carries a causal context
-   * that the data type does not use.
-   */
+  /** The data type does not support the message's strategy. */
   | "unsupported";
 
 /** Reconciliation state for one peer, reused across exchanges. */

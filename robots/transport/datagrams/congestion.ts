@@ -37,10 +37,17 @@ const WINDOW_MIN = 16;
 /** Multiplicative decrease factor applied to the congestion window after a loss. */
 const WINDOW_DECREASE_FACTOR = 0.7;
 
+/**
+ * Number of consecutive ambiguous acknowledgments that doubles the timeout. Karn's algorithm would
+ * double it after each one, which stalls a link with random packet loss.
+ */
+const AMBIGUOUS_ACKS_PER_BACKOFF = 16;
+
 export class CongestionControl {
   readonly #retry: Required<RetryOptions>;
   #smoothedMs = 0;
   #variationMs = 0;
+  #ambiguousAcks = 0;
   #window = WINDOW_INITIAL;
   #threshold = Infinity;
 
@@ -58,11 +65,21 @@ export class CongestionControl {
     const { firstTimeoutMs, timeoutMsMin, timeoutMsMax } = this.#retry;
     const measuredMs = this.#smoothedMs + Math.max(1, 4 * this.#variationMs);
     const baseMs = this.#smoothedMs === 0 ? firstTimeoutMs : Math.max(timeoutMsMin, measuredMs);
-    return Math.min(timeoutMsMax, baseMs * 2 ** tries);
+    const backoff = Math.floor(this.#ambiguousAcks / AMBIGUOUS_ACKS_PER_BACKOFF);
+    return Math.min(timeoutMsMax, baseMs * 2 ** Math.max(tries, backoff));
+  }
+
+  /**
+   * Records an acknowledgment of retransmitted segments only. If the round trip has outgrown the
+   * timeout, every segment is retransmitted, so no sample arrives until the timeout backs off.
+   */
+  recordAmbiguousAck(): void {
+    this.#ambiguousAcks += 1;
   }
 
   /** Records a round-trip time sample from a segment that was not retransmitted. */
   recordRoundTrip(roundTripMs: number): void {
+    this.#ambiguousAcks = 0;
     const tripMs = Math.max(roundTripMs, Number.MIN_VALUE);
     if (this.#smoothedMs === 0) {
       this.#smoothedMs = tripMs;

@@ -4,12 +4,10 @@
  *
  * @module
  */
-import { randomBytes } from "node:crypto";
 import { generationName } from "../../crdt/generations.ts";
 import { type RobotId, robotId } from "../../engine/ids.ts";
 import { newGeneration } from "../../engine/generation.ts";
-import { monotonicNowMs, REAL_TIME } from "../../platform/clock.ts";
-import { sleep } from "../../platform/deadline.ts";
+import { NODE_PLATFORM, type Platform } from "../../platform/platform.ts";
 import { UserError } from "../../platform/user_error.ts";
 import {
   MESSAGE_BYTES_MAX,
@@ -28,10 +26,14 @@ import { RETRY_DEFAULTS, type RetryOptions } from "./congestion.ts";
 export interface DatagramMedium extends Transport {
   /** Address advertised to peers. */
   readonly address: string;
+  /** Further source addresses that datagrams from this medium can have. */
+  readonly aliases?: readonly string[];
   /** Whether the address is reachable only from this machine. */
   readonly isLocal: boolean;
   /** Sets the address to which datagrams for `id` are sent. */
   route(id: RobotId, address: string): void;
+  /** Releases the route to `id` and any other resources held for it. */
+  removeRoute(id: RobotId): void;
   /**
    * Calls `use` with the canonical form of `address`, either immediately or after a successful DNS
    * lookup.
@@ -62,6 +64,8 @@ export interface DatagramTransportOptions {
   readonly retry?: RetryOptions;
   /** Wraps the underlying datagram medium, for example to inject faults. @default no wrapper */
   readonly through?: (datagrams: Transport) => Transport;
+  /** Clocks, randomness and UDP sockets, for simulation. @default the real operating system */
+  readonly platform?: Platform;
 }
 
 /** How long `close()` keeps retransmitting unacknowledged messages. */
@@ -84,6 +88,7 @@ export class DatagramTransport implements Transport {
   readonly address: string;
   /** Encryption keys, which can be rotated at any time. */
   readonly keyring: Keyring;
+  readonly #platform: Platform;
   readonly #carrier: DatagramMedium;
   readonly #medium: Transport;
   readonly #endpoint: Endpoint;
@@ -98,11 +103,15 @@ export class DatagramTransport implements Transport {
    *   set.
    */
   constructor(carrier: DatagramMedium, options: DatagramTransportOptions = {}) {
-    const { retry, insecure = false, through } = options;
+    const { retry, insecure = false, through, platform = NODE_PLATFORM } = options;
+    this.#platform = platform;
     this.self = carrier.self;
     this.generation =
       options.generation ??
-      generationName({ id: this.self, generation: newGeneration(Date.now(), Math.random) });
+      generationName({
+        id: this.self,
+        generation: newGeneration(platform.wallMs(), platform.random),
+      });
     this.address = carrier.address;
     this.keyring = new Keyring(options.keys);
     if (!carrier.isLocal && !this.keyring.first.isEncrypted && !insecure) {
@@ -115,10 +124,11 @@ export class DatagramTransport implements Transport {
     this.#endpoint = new Endpoint({
       self: this.self,
       generation: this.generation,
-      environment: REAL_TIME,
+      ownAddresses: [carrier.address, ...(carrier.aliases ?? [])],
+      environment: platform,
       keys: this.keyring,
       retry: { ...RETRY_DEFAULTS, ...retry },
-      randomBytes,
+      randomBytes: platform.randomBytes,
       transmit: (datagram, address, to) => {
         if (to !== undefined) carrier.route(to, address);
         void this.#medium.send(to ?? (address as RobotId), datagram);
@@ -167,12 +177,30 @@ export class DatagramTransport implements Transport {
   }
 
   /**
-   * Starts a handshake with `address`. The peer's identity is reported through {@linkcode onPeer}.
+   * Starts a handshake with `address`. The peer is reported through {@linkcode onPeer}, even if it
+   * was already connected.
    *
+   * @param onConnected Called with the ID of the node that responds, which may be this node. Not
+   *   called if the handshake times out.
+   * @param attemptsMax Limit on handshake attempts. Defaults to `retry.retriesMax + 1`.
    * @throws InvalidValueError if the address is malformed.
    */
-  connect(address: string): void {
-    this.#resolve(address, (resolved) => this.#endpoint.connect(resolved));
+  connect(address: string, onConnected?: (id: string) => void, attemptsMax?: number): void {
+    this.#resolve(address, (resolved) =>
+      this.#endpoint.connect(resolved, onConnected, attemptsMax),
+    );
+  }
+
+  /**
+   * Releases the link, sessions, handshakes and address of a peer, and reports its queued messages
+   * as lost. If the peer reconnects, a message that it was still retransmitting may arrive twice.
+   *
+   * @throws InvalidValueError if the ID is malformed.
+   */
+  removePeer(id: string): void {
+    const peer = robotId(id);
+    this.#endpoint.removePeer(peer);
+    this.#carrier.removeRoute(peer);
   }
 
   /**
@@ -209,8 +237,10 @@ export class DatagramTransport implements Transport {
   async #close(): Promise<void> {
     this.#handlers = undefined;
     this.#endpoint.stopReceiving();
-    const endMs = monotonicNowMs() + LINGER_MS;
-    while (this.#endpoint.isBusy && monotonicNowMs() < endMs) await sleep(POLL_INTERVAL_MS);
+    const { nowMs, after } = this.#platform;
+    const endMs = nowMs() + LINGER_MS;
+    while (this.#endpoint.isBusy && nowMs() < endMs)
+      await new Promise<void>((resolve) => void after(POLL_INTERVAL_MS, resolve));
     this.#endpoint.close();
     await this.#medium.close();
   }

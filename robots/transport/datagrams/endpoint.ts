@@ -61,7 +61,7 @@ export class Endpoint {
   readonly #handshakes: Handshakes;
   readonly #peers = new Map<RobotId, Peer>();
   /**
-   * Initial sequence number for new links. It is raised when a peer is evicted, so that a later
+   * Initial sequence number for new links. It is raised when a peer is removed, so that a later
    * link to that peer does not reuse sequence numbers.
    */
   #initialSeq = 0;
@@ -69,8 +69,8 @@ export class Endpoint {
 
   constructor(options: EndpointOptions) {
     this.#options = options;
-    this.#handshakes = new Handshakes(options, (session, address) =>
-      this.#onEstablished(session, address),
+    this.#handshakes = new Handshakes(options, (session, address, isDialed) =>
+      this.#onEstablished(session, address, isDialed),
     );
     options.keys.watch((first) => {
       for (const peer of this.#peers.values()) {
@@ -92,6 +92,9 @@ export class Endpoint {
       environment.after(0, () => handlers.message(copy, self));
     } else if (peer === undefined) {
       handlers.lost(to, 1, "unreachable");
+    } else if (unreliable && hasFailedToConnect(peer)) {
+      // Pinging a dead peer must cost one datagram, not a full series of handshake attempts.
+      this.#handshakes.dial(peer.hint, undefined, 1);
     } else if (!unreliable || !peer.link.sendUnreliable(message)) {
       if (!peer.link.send(message)) handlers.lost(to, 1, "outbox-full");
       if (peer.sessions.length === 0) this.#connect(peer);
@@ -100,11 +103,20 @@ export class Endpoint {
     return undefined;
   }
 
-  /** Starts a handshake with `address` unless one is in progress. */
-  connect(address: string): void {
-    const addresses = [address];
-    if (!this.#handshakes.isConnecting(address))
-      this.#handshakes.connect({ addresses: () => addresses });
+  /** Finds out which node is at `address`; see {@linkcode Handshakes.dial}. */
+  connect(address: string, onConnected?: (id: RobotId) => void, attemptsMax?: number): void {
+    this.#handshakes.dial(address, onConnected, attemptsMax);
+  }
+
+  /** Discards all state for a peer and reports its queued messages as lost. */
+  removePeer(id: RobotId): void {
+    this.#handshakes.removePeer(id);
+    const link = this.#peers.get(id)?.link;
+    if (link === undefined) return;
+    this.#peers.delete(id);
+    link.close();
+    this.#initialSeq = Math.max(this.#initialSeq, link.outgoing.next);
+    this.#lost(id, link.outgoing.drop("all"));
   }
 
   /**
@@ -147,7 +159,7 @@ export class Endpoint {
     for (const { link } of this.#peers.values()) link.close();
   }
 
-  #onEstablished(session: Session, address: string): void {
+  #onEstablished(session: Session, address: string, isDialed: boolean): void {
     const { id, generation } = session.peer;
     const peer = this.#peer(id, address);
     const isOtherGeneration = peer.generation !== generation;
@@ -157,7 +169,7 @@ export class Endpoint {
     for (const old of ended) this.#handshakes.end(old);
     peer.generation = generation;
     peer.isConnecting = false;
-    if (isOtherGeneration || address !== peer.address) this.#reportPeer(peer, address);
+    if (isDialed || isOtherGeneration || address !== peer.address) this.#reportPeer(peer, address);
     // The initiator must send a datagram to complete the handshake, even if it has no data.
     peer.link.open(session.isInitiator);
   }
@@ -214,10 +226,11 @@ export class Endpoint {
   #evictPeer(): void {
     const peers = [...this.#peers.values()];
     const oldest = peers.reduce((a, b) => (b.lastSeenMs < a.lastSeenMs ? b : a));
-    oldest.link.close();
-    for (const session of oldest.sessions) this.#handshakes.end(session);
-    this.#lost(oldest.id, oldest.link.outgoing.drop("all"));
-    this.#initialSeq = Math.max(this.#initialSeq, oldest.link.outgoing.next);
-    this.#peers.delete(oldest.id);
+    this.removePeer(oldest.id);
   }
+}
+
+/** Returns whether every handshake with the peer so far has timed out. */
+function hasFailedToConnect({ sessions, isConnecting, link }: Peer): boolean {
+  return sessions.length === 0 && !isConnecting && link.isUnreachable;
 }

@@ -41,10 +41,18 @@ const HELLO_COPIES = 3;
  */
 const SEED_RETRY_DELAY_MS_MAX = 1000;
 
+/**
+ * How long a reply is still accepted after the last attempt has timed out. Without this period, a
+ * single attempt could never succeed if the round trip exceeds the first timeout.
+ */
+const LATE_REPLY_MS = 3000;
+
 export interface HandshakesOptions {
   readonly self: RobotId;
   /** Identifier of this node instance. It changes on every restart. */
   readonly generation: string;
+  /** Source addresses that this node's datagrams can have. @default [] */
+  readonly ownAddresses?: readonly string[];
   readonly environment: Environment;
   readonly keys: Keyring;
   readonly retry: Required<RetryOptions>;
@@ -57,27 +65,35 @@ export interface HandshakesOptions {
 export interface ConnectOptions {
   /** Returns the addresses to try, which may change between attempts. */
   readonly addresses: () => readonly string[];
-  /** The peer's ID, if known. */
+  /** The peer's ID, if known. Replies from other nodes are then ignored. */
   readonly to?: RobotId;
   /** Maximum number of handshake attempts. @default retry.retriesMax + 1 */
   readonly triesMax?: number;
   /** Called after each attempt that times out, with the number of attempts so far. */
   readonly onTimeout?: (tries: number, isLast: boolean) => void;
+  /** Callbacks that receive the ID of the responder. Set only by {@linkcode Handshakes.dial}. */
+  readonly listeners?: ((id: RobotId) => void)[];
 }
 
 interface PendingHandshake extends ConnectOptions {
   readonly local: Hello;
+  hasTimedOut: boolean;
   cancel: Cancel;
 }
 
+/** @param isDialed Whether {@linkcode Handshakes.dial} started the handshake. */
+type EstablishedListener = (session: Session, address: string, isDialed: boolean) => void;
+
 export class Handshakes {
   readonly #options: HandshakesOptions;
-  readonly #onEstablished: (session: Session, address: string) => void;
+  readonly #onEstablished: EstablishedListener;
   /**
    * Sessions, keyed by their locally assigned tokens. A session never shares its token with a
    * pending handshake.
    */
   readonly #sessions = new Map<number, Session>();
+  /** Established sessions, keyed by the token in their outgoing datagrams. */
+  readonly #byPeerToken = new Map<number, Session>();
   /** Half-open sessions, oldest first. */
   readonly #halfOpen = new Set<Session>();
   readonly #pending = new Map<number, PendingHandshake>();
@@ -86,10 +102,7 @@ export class Handshakes {
    * @param onEstablished Called when a session is established. A replayed handshake never triggers
    *   this callback.
    */
-  constructor(
-    options: HandshakesOptions,
-    onEstablished: (session: Session, address: string) => void,
-  ) {
+  constructor(options: HandshakesOptions, onEstablished: EstablishedListener) {
     this.#options = options;
     this.#onEstablished = onEstablished;
   }
@@ -101,12 +114,13 @@ export class Handshakes {
     const handshake: PendingHandshake = {
       ...options,
       local: this.#createHello(),
+      hasTimedOut: false,
       cancel: () => {},
     };
     this.#pending.set(handshake.local.token, handshake);
     const attempt = (tries: number): void => {
       const isLast = tries >= triesMax;
-      if (isLast) this.#pending.delete(handshake.local.token);
+      if (isLast) this.#awaitLateReply(handshake);
       if (tries > 0) onTimeout?.(tries, isLast);
       if (isLast) return;
       for (const address of new Set(addresses())) {
@@ -121,9 +135,28 @@ export class Handshakes {
     attempt(0);
   }
 
-  /** Returns whether a handshake with `address` is in progress. */
-  isConnecting(address: string): boolean {
-    return [...this.#pending.values()].some((each) => each.addresses().includes(address));
+  /**
+   * Starts a handshake with whichever node is at `address`, or joins an identical one in progress.
+   *
+   * @param onConnected Called with the ID of the responder, which may be this node.
+   */
+  dial(
+    address: string,
+    onConnected?: (id: RobotId) => void,
+    triesMax = this.#options.retry.retriesMax + 1,
+  ): void {
+    const listeners = onConnected === undefined ? [] : [onConnected];
+    const current = this.#inProgress(address).find(
+      (each) => each.listeners && each.triesMax === triesMax,
+    );
+    if (current?.listeners) current.listeners.push(...listeners);
+    else this.connect({ addresses: () => [address], triesMax, listeners });
+  }
+
+  /** Ends all sessions and handshakes with a peer. */
+  removePeer(id: RobotId): void {
+    for (const [token, { to }] of this.#pending) if (to === id) this.#removePending(token);
+    for (const session of this.#sessions.values()) if (session.peer.id === id) this.end(session);
   }
 
   /**
@@ -137,6 +170,9 @@ export class Handshakes {
 
   end(session: Session): void {
     this.#sessions.delete(session.token);
+    this.#halfOpen.delete(session);
+    const { token } = session.peer;
+    if (this.#byPeerToken.get(token) === session) this.#byPeerToken.delete(token);
   }
 
   close(): void {
@@ -146,17 +182,20 @@ export class Handshakes {
   #open(datagram: Uint8Array, address: string): [Session, Uint8Array] | undefined {
     const session = this.#sessions.get(tokenOf(datagram));
     if (session === undefined || !this.#options.keys.all.includes(session.key)) {
+      // Ignore this node's own datagram if the network reflects it. A handshake would end with
+      // another datagram, whose reflection would start the next handshake.
+      if (this.#byPeerToken.has(tokenOf(datagram))) return undefined;
       // Start a new handshake, because the sender may be using a stale session. A session is lost
       // when its key is removed or this node restarts.
       const addresses = [address];
       const hasCapacity = this.#pending.size < PENDING_MAX;
-      if (hasCapacity && !this.isConnecting(address))
+      if (hasCapacity && this.#inProgress(address).length === 0)
         this.connect({ addresses: () => addresses, triesMax: 1 });
       return undefined;
     }
     const content = session.open(datagram);
     if (content === undefined) return undefined;
-    if (this.#halfOpen.delete(session)) this.#onEstablished(session, address);
+    if (this.#halfOpen.delete(session)) this.#establish(session, address, false);
     return [session, content];
   }
 
@@ -165,10 +204,7 @@ export class Handshakes {
     if (key === undefined || remote === undefined) return;
     const { self, generation, randomBytes, transmit } = this.#options;
     if (remote.id === self && remote.generation === generation) {
-      // This node received its own HELLO, either because it connected to itself or because the
-      // network echoed the datagram.
-      if (this.#pending.get(remote.token)?.addresses().includes(address))
-        this.#removePending(remote.token);
+      this.#onOwnHello(remote, address);
       return;
     }
     const local = this.#createHello();
@@ -176,18 +212,52 @@ export class Handshakes {
     this.#sessions.set(session.token, session);
     this.#halfOpen.add(session);
     const [oldest] = this.#halfOpen;
-    if (this.#halfOpen.size > HALF_OPEN_MAX && this.#halfOpen.delete(oldest!)) this.end(oldest!);
+    if (this.#halfOpen.size > HALF_OPEN_MAX) this.end(oldest!);
     transmit(sealHello(key, randomBytes(NONCE_BYTES), local, remote), address, remote.id);
   }
 
+  /** Completes a handshake in which this node dialed itself, possibly through an alias or NAT. */
+  #onOwnHello({ id, token }: Hello, source: string): void {
+    const handshake = this.#pending.get(token);
+    if (handshake?.listeners === undefined) return;
+    // A remote host that merely echoes the datagram must not be mistaken for this node.
+    const isEcho =
+      handshake.addresses().includes(source) && !this.#options.ownAddresses?.includes(source);
+    if (isEcho) return;
+    this.#removePending(token);
+    for (const listener of handshake.listeners) listener(id);
+  }
+
   #onReply(datagram: Uint8Array, address: string): void {
-    const local = this.#pending.get(tokenOf(datagram))?.local;
-    const [key, remote] = this.#openHello(datagram, local?.secret) ?? [];
-    if (local === undefined || key === undefined || remote === undefined) return;
+    const handshake = this.#pending.get(tokenOf(datagram));
+    if (handshake === undefined) return;
+    const { local, to, listeners } = handshake;
+    const [key, remote] = this.#openHello(datagram, local.secret) ?? [];
+    if (key === undefined || remote === undefined) return;
+    if (to !== undefined && to !== remote.id) return;
     this.#removePending(local.token);
     const session = new Session({ key, local, remote, isInitiator: true });
     this.#sessions.set(session.token, session);
-    this.#onEstablished(session, address);
+    this.#establish(session, address, listeners !== undefined);
+    for (const listener of listeners ?? []) listener(remote.id);
+  }
+
+  #establish(session: Session, address: string, isDialed: boolean): void {
+    this.#byPeerToken.set(session.peer.token, session);
+    this.#onEstablished(session, address, isDialed);
+  }
+
+  #inProgress(address: string): PendingHandshake[] {
+    return [...this.#pending.values()].filter(
+      ({ hasTimedOut, addresses }) => !hasTimedOut && addresses().includes(address),
+    );
+  }
+
+  #awaitLateReply(handshake: PendingHandshake): void {
+    handshake.hasTimedOut = true;
+    handshake.cancel = this.#options.environment.after(LATE_REPLY_MS, () => {
+      this.#pending.delete(handshake.local.token);
+    });
   }
 
   #removePending(token: number): void {

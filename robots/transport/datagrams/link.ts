@@ -150,6 +150,11 @@ export class Link {
     return !this.outgoing.isEmpty && !this.#isUnresponsive;
   }
 
+  /** Whether handshakes have failed since the link was last opened. */
+  get isUnreachable(): boolean {
+    return this.#isUnreachable;
+  }
+
   /**
    * Marks the peer as unreachable after its handshakes have failed, and unblocks any callers
    * waiting to send.

@@ -179,7 +179,10 @@ export class Outgoing {
     const arrived = inFlight - this.#inFlight.size;
     if (arrived > 0 && inFlight >= this.#congestion.window / 2) this.#congestion.grow(arrived);
     while (this.#first < this.#next && !this.#inFlight.has(this.#first)) this.#first += 1;
-    if (latest === undefined) return;
+    if (latest === undefined) {
+      if (arrived > 0) this.#congestion.recordAmbiguousAck();
+      return;
+    }
     this.#congestion.recordRoundTrip(nowMs - latest.sentAtMs);
     for (const segment of this.#inFlight.values()) {
       if (segment.seq >= end) break;

@@ -17,6 +17,10 @@ export class Routes {
     this.#addresses.set(id, address);
   }
 
+  delete(id: RobotId): void {
+    this.#addresses.delete(id);
+  }
+
   /**
    * Returns the address of the given node. If no address is known, the argument is assumed to be an
    * address and is returned unchanged.

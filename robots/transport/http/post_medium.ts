@@ -82,6 +82,13 @@ export class PostMedium implements DatagramMedium {
     this.#routes.set(id, address);
   }
 
+  removeRoute(id: RobotId): void {
+    const address = this.#routes.of(id);
+    this.#routes.delete(id);
+    this.#outboxes.delete(address);
+    this.#backoffs.delete(address);
+  }
+
   resolve(address: string, use: (known: string) => void): void {
     use(urlOf(address, this.address));
   }

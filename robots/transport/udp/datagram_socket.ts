@@ -4,19 +4,14 @@
  *
  * @module
  */
-import { createSocket, type Socket } from "node:dgram";
-import { lookup } from "node:dns";
-import { once } from "node:events";
 import { isIP, isIPv6 } from "node:net";
 import { InvalidValueError } from "../../errors.ts";
 import type { RobotId } from "../../engine/ids.ts";
 import type { DatagramMedium } from "../datagrams/datagram_transport.ts";
-import { reachableHost } from "../../platform/reachable_host.ts";
+import type { Platform } from "../../platform/platform.ts";
+import type { UdpSocket } from "../../platform/udp_socket.ts";
 import { Routes } from "../datagrams/routes.ts";
 import type { TransportHandlers } from "../transport.ts";
-
-/** Socket buffer size, to absorb bursts while the process is busy. The OS may cap it. */
-const BUFFER_BYTES = 4 * 1024 * 1024;
 
 const SENT = Promise.resolve();
 
@@ -24,49 +19,37 @@ export class DatagramSocket implements DatagramMedium {
   readonly self: RobotId;
   /** Advertised address as `host:port`. */
   readonly address: string;
+  readonly aliases: readonly string[];
   readonly isLocal: boolean;
-  readonly #socket: Socket;
+  readonly #socket: UdpSocket;
+  readonly #lookup: Platform["lookup"];
   readonly #routes = new Routes();
   #isClosed = false;
 
-  private constructor(self: RobotId, socket: Socket) {
+  constructor(self: RobotId, socket: UdpSocket, lookup: Platform["lookup"]) {
     this.self = self;
     this.#socket = socket;
-    const { address, port } = socket.address();
-    this.address = formatAddress(reachableHost(address), port);
-    this.isLocal = /^(127\.|::1$)/.test(address);
+    this.#lookup = lookup;
+    this.address = formatAddress(socket.host, socket.port);
+    this.aliases = (socket.aliases ?? []).map((host) => formatAddress(host, socket.port));
+    this.isLocal = socket.isLoopback;
     this.route(self, this.address);
-  }
-
-  /** Binds a socket. @throws Error if the address is in use or unavailable. */
-  static async open(self: RobotId, host: string, port: number): Promise<DatagramSocket> {
-    const socket = createSocket({
-      type: isIPv6(host) ? "udp6" : "udp4",
-      recvBufferSize: BUFFER_BYTES,
-      sendBufferSize: BUFFER_BYTES,
-    });
-    try {
-      socket.bind(port, host);
-      await once(socket, "listening");
-    } catch (error) {
-      socket.close();
-      throw error;
-    }
-    // Some systems report ICMP "port unreachable" as a socket error. Treat it as packet loss.
-    socket.on("error", () => {});
-    return new DatagramSocket(self, socket);
   }
 
   route(id: RobotId, address: string): void {
     this.#routes.set(id, address);
   }
 
+  removeRoute(id: RobotId): void {
+    this.#routes.delete(id);
+  }
+
   /** Starts receiving. The source of each datagram is the sender's address. */
   start(handlers: TransportHandlers): Promise<void> {
-    this.#socket.on("message", (datagram, { address, port }) => {
+    this.#socket.listen((datagram, host, port) => {
       // A datagram may have source port 0 (RFC 768). Ignore it, because no reply can be sent to
       // that port.
-      if (!this.#isClosed && port !== 0) handlers.message(datagram, formatAddress(address, port));
+      if (!this.#isClosed && port !== 0) handlers.message(datagram, formatAddress(host, port));
     });
     return SENT;
   }
@@ -74,7 +57,7 @@ export class DatagramSocket implements DatagramMedium {
   send(to: RobotId, datagram: Uint8Array): Promise<void> {
     try {
       const { host, port } = parseAddress(this.#routes.of(to));
-      if (!this.#isClosed) this.#socket.send(datagram, port, host, () => {});
+      if (!this.#isClosed) this.#socket.send(datagram, host, port);
     } catch {
       // Treat an unusable address as packet loss. Throwing from a receive handler or timer would
       // crash the process.
@@ -89,10 +72,11 @@ export class DatagramSocket implements DatagramMedium {
       use(formatAddress(host, port));
       return;
     }
-    const family = isIPv6(this.#socket.address().address) ? 6 : 4;
-    lookup(host, family, (error, found) => {
-      if (error === null) use(formatAddress(found, port));
-    });
+    this.#lookup(host, isIPv6(this.#socket.host) ? 6 : 4).then(
+      (found) => use(formatAddress(found, port)),
+      // Treat a failed lookup as packet loss. Seeds are resolved again on every attempt.
+      () => {},
+    );
   }
 
   /** Does nothing: a socket never redelivers datagrams. */
@@ -103,8 +87,7 @@ export class DatagramSocket implements DatagramMedium {
   async close(): Promise<void> {
     if (this.#isClosed) return;
     this.#isClosed = true;
-    this.#socket.close();
-    await once(this.#socket, "close");
+    await this.#socket.close();
   }
 }
 

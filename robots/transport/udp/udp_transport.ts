@@ -4,6 +4,7 @@
  * @module
  */
 import { robotId } from "../../engine/ids.ts";
+import { NODE_PLATFORM } from "../../platform/platform.ts";
 import {
   DatagramTransport,
   type DatagramTransportOptions,
@@ -52,8 +53,12 @@ export interface UdpTransportOptions extends DatagramTransportOptions {
  * ```
  */
 export async function openUdpTransport(options: UdpTransportOptions): Promise<DatagramTransport> {
-  const { self, host = "127.0.0.1", port = 0 } = options;
-  const socket = await DatagramSocket.open(robotId(self), host, port);
+  const { self, host = "127.0.0.1", port = 0, platform = NODE_PLATFORM } = options;
+  const socket = new DatagramSocket(
+    robotId(self),
+    await platform.bindUdp(host, port),
+    platform.lookup,
+  );
   try {
     return new DatagramTransport(socket, options);
   } catch (error) {

@@ -59,7 +59,7 @@ describe("HybridLogicalClock", () => {
       expect(() => clock.next(nowMs)).toThrow(`nowMs must be a finite number, got ${nowMs}`);
       expect(clock.next(5)).toEqual({ era: 0, wallMs: 5, counter: 0, node: "a" });
       const isInfinite = nowMs === Number.POSITIVE_INFINITY;
-      expect(isAhead(clock.latest, nowMs)).toBe(!isInfinite);
+      expect(isAhead(clock.next(5), nowMs)).toBe(!isInfinite);
     },
   );
 

@@ -1,6 +1,5 @@
 /**
- * Tests KvMap conflict resolution, deletion, clocks and encoding. See kv_map_collection_test.ts for
- * garbage collection.
+ * Tests KvMap conflict resolution, deletion, clocks and encoding.
  *
  * @module
  */
@@ -11,7 +10,7 @@ import { stateDigest } from "../../../robots/crdt/entry_id.ts";
 import { KvMap } from "../../../robots/crdt/kv_map.ts";
 import { hex } from "../../support/crdt_histories.ts";
 import { testCrdtLaws } from "../../support/crdt_laws.ts";
-import { forgedWrite as forged } from "../../support/kv_world.ts";
+import { forgedWrite as forged } from "../../support/forged_write.ts";
 
 const HOUR_MS = 3_600_000;
 const DAY_MS = 24 * HOUR_MS;
@@ -161,18 +160,12 @@ describe("KvMap with clock skew", () => {
     expect(a.set("x", Uint8Array.of(1), 30).wallMs, "the peer's clock does not jump").toBe(30);
   });
 
-  test("a new write wins over a deletion even if the writer never received the tombstone", () => {
-    const [a, b, c] = [new KvMap("a"), new KvMap("b"), new KvMap("c")];
-    a.set("x", Uint8Array.of(1), DAY_MS);
-    a.delete("x", DAY_MS);
-    push(a, b, 10);
-    b.causalContext.merge(a.causalContext.encode(), "all", 10);
-    a.collect(new Map([["b", b.versions.seen()]]));
-    expect([a.size, b.size], "b still has the tombstone").toEqual([0, 1]);
-    c.causalContext.merge(a.causalContext.encode(), "all", 10);
-    c.set("x", Uint8Array.of(2), 10);
-    push(c, b, 10);
-    expect(b.get("x")).toEqual(Uint8Array.of(2));
+  test("rejects both remote entries and local writes when nowMs is NaN", () => {
+    const [a, b] = createPair();
+    a.set("x", "old", 10);
+    expect(b.join(a.entry("x")!, Number.NaN)).toBe("ahead");
+    expect(() => a.set("x", "new", Number.NaN)).toThrow("nowMs must be a finite number, got NaN");
+    expect(a.get("x")).toBe("old");
   });
 
   test("lets later writes win after the wall clock moves backward", () => {

@@ -5,7 +5,7 @@
  */
 import { describe, expect, test } from "vitest";
 import { KvMap } from "../../../robots/crdt/kv_map.ts";
-import { forgedWrite as forged } from "../../support/kv_world.ts";
+import { forgedWrite as forged } from "../../support/forged_write.ts";
 
 describe("KvMap writes from a faulty node", () => {
   const value = forged(5, "a", [["a", 1]], 1);

@@ -56,32 +56,3 @@ test("never reuses a version number for local writes, and rejects an empty node 
   expect(versions.nextOwn()).toBe(2);
   expect(() => new SupersedingVersionIndex("")).toThrow("node name must not be empty");
 });
-
-test("removes an old generation once its last entry is gone", () => {
-  const versions = new SupersedingVersionIndex("a.9");
-  for (const [origin, key] of Object.entries({ "a.1": "x", "a.2": "y", "b.1": "z", "a.9": "w" })) {
-    versions.add(origin, 3, key);
-    versions.markReferenced(origin, 5);
-  }
-  versions.remove("a.1", 3, "x");
-  const last = [9, 8, 1, 0].map((upTo) => versions.lastGenerationOf("a", upTo));
-  expect([...last, versions.lastGenerationOf("c")]).toEqual([9, 2, 1, 0, 0]);
-  versions.forget("a.", 8);
-  expect(versions.seen()).toEqual(new Map([["a.", 8]]));
-  expect([...versions.newer(new Map())].map(({ origin }) => origin)).toEqual(["a.2", "a.9", "b.1"]);
-  expect([...versions.newer(versions.seen())].map(({ key }) => key)).toEqual(["w", "z"]);
-  expect(["a.1", "a.2", "b.1"].map((origin) => versions.highestReferenced(origin))).toEqual([
-    0, 3, 5,
-  ]);
-  // A late reference to an old generation must not affect the current generation.
-  versions.markReferenced("a.1", 7);
-  expect([versions.highestReferenced("a.1"), versions.nextOwn()]).toEqual([0, 4]);
-});
-
-test("ignores a version vector that marks the local node's current generation as ended", () => {
-  const versions = new SupersedingVersionIndex("a.9");
-  versions.adopt(new Map([["a.", 9]]));
-  expect([versions.seen().size, versions.lastGenerationOf("a")]).toEqual([0, 9]);
-  versions.adopt(new Map([["a.", 8]]));
-  expect(versions.seen()).toEqual(new Map([["a.", 8]]));
-});

@@ -1,5 +1,5 @@
 /**
- * Tests the lattice laws of version vectors, exhaustively for small vectors and randomly for larger
+ * Tests the semilattice laws of version vectors, exhaustively for small vectors and randomly for larger
  * ones.
  *
  * @module
@@ -10,7 +10,6 @@ import { ByteReader, ByteWriter } from "../../../robots/crdt/bytes.ts";
 import {
   compareVersions,
   exceedsVersions,
-  meetVersions,
   mergeVersions,
   readVersions,
   type VersionVector,
@@ -46,7 +45,7 @@ const smallVectors = [0, 1, 2].flatMap((a) =>
   [0, 1, 2].flatMap((b) => [0, 1, 2].map((c) => vectorOf(a, b, c))),
 );
 
-/** Merges the given versions into a version vector. Entries for ended generations are dropped. */
+/** Merges the given versions into a version vector. */
 function mergeAll(versions: Iterable<readonly [origin: string, version: number]>): VersionVector {
   return [...versions].reduce<VersionVector>(
     (vector, [origin, version]) => mergeVersions(vector, new Map([[origin, version]])),
@@ -54,23 +53,10 @@ function mergeAll(versions: Iterable<readonly [origin: string, version: number]>
   );
 }
 
-/**
- * Version vectors for a restarted node: all combinations of versions 0 to 2 in two generations,
- * with zero to three generations marked as ended.
- */
-const vectorsWithRestarts = [0, 1, 2].flatMap((first) =>
-  [0, 1, 2].flatMap((second) =>
-    [0, 1, 2, 3].map((ended) => {
-      const versions = Object.entries({ "a.1": first, "a.2": second, "a.": ended });
-      return mergeAll(versions.filter(([, version]) => version > 0));
-    }),
-  ),
-);
-
 const vectors = fc
   .array(
     fc.tuple(
-      fc.oneof(fc.string({ maxLength: 2 }), fc.constantFrom("a.", "a.1", "a.zz", "b.", "b.1")),
+      fc.oneof(fc.string({ maxLength: 2 }), fc.constantFrom(...ORIGINS)),
       fc.maxSafeNat().map((version) => version + 1),
     ),
     {
@@ -87,23 +73,12 @@ function same(a: VersionVector, b: VersionVector): boolean {
   return true;
 }
 
-/** Asserts the lattice laws for three vectors. */
+/** Asserts the semilattice laws for three vectors. */
 function assertLatticeLaws(a: VersionVector, b: VersionVector, c: VersionVector): void {
   const merge = mergeVersions;
-  const meet = meetVersions;
   assertTrue(same(merge(a, b), merge(b, a)), "merge is not commutative");
-  assertTrue(same(meet(a, b), meet(b, a)), "meet is not commutative");
   assertTrue(same(merge(a, merge(b, c)), merge(merge(a, b), c)), "merge is not associative");
-  assertTrue(same(meet(a, meet(b, c)), meet(meet(a, b), c)), "meet is not associative");
-  assertTrue(same(merge(a, a), a) && same(meet(a, a), a), "merge or meet is not idempotent");
-  assertTrue(
-    same(merge(a, meet(a, b)), a) && same(meet(a, merge(a, b)), a),
-    "the absorption law does not hold",
-  );
-  assertTrue(
-    same(meet(a, merge(b, c)), merge(meet(a, b), meet(a, c))),
-    "meet does not distribute over merge",
-  );
+  assertTrue(same(merge(a, a), a), "merge is not idempotent");
   const ahead = !same(merge(a, b), b);
   const behind = !same(merge(a, b), a);
   assertTrue(exceedsVersions(a, b) === ahead, "exceeds and merge disagree");
@@ -111,8 +86,8 @@ function assertLatticeLaws(a: VersionVector, b: VersionVector, c: VersionVector)
   assertTrue(compareVersions(a, b) === order, `expected order ${order}`);
 }
 
-describe("merge, meet and compare", () => {
-  test("small version vectors satisfy the distributive lattice laws", () => {
+describe("merge and compare", () => {
+  test("small version vectors satisfy the semilattice laws", () => {
     let tried = 0;
     for (const a of smallVectors) {
       for (const b of smallVectors) {
@@ -125,17 +100,7 @@ describe("merge, meet and compare", () => {
     expect(tried).toBe(27 ** 3);
   });
 
-  test("the lattice laws hold for version vectors that record node restarts", () => {
-    for (const a of vectorsWithRestarts)
-      for (const b of vectorsWithRestarts)
-        for (const c of vectorsWithRestarts) assertLatticeLaws(a, b, c);
-    const seen = new Map(Object.entries({ "a.1": 7, "a.2": 9 }));
-    expect(compareVersions(seen, new Map([["a.", 1]]))).toBe("concurrent");
-    // An end-of-generation marker dominates every version from that generation.
-    expect(compareVersions(seen, new Map([["a.", 2]]))).toBe("before");
-  });
-
-  test("satisfy the lattice laws for random vectors", () => {
+  test("satisfy the semilattice laws for random vectors", () => {
     fc.assert(
       fc.property(vectors, vectors, vectors, (a, b, c) => {
         expect(() => assertLatticeLaws(a, b, c)).not.toThrow();
@@ -143,14 +108,13 @@ describe("merge, meet and compare", () => {
     );
   });
 
-  test("mergeVersions() and meetVersions() return the pointwise maximum and minimum", () => {
+  test("mergeVersions() returns the pointwise maximum", () => {
     fc.assert(
       fc.property(vectors, vectors, (a, b) => {
         const before = [hex(encode(a)), hex(encode(b))];
-        for (const origin of [...a.keys(), ...b.keys(), "another", "a.1", "b.zzz"]) {
+        for (const origin of [...a.keys(), ...b.keys(), "another"]) {
           const pair = [versionOf(a, origin), versionOf(b, origin)];
           expect(versionOf(mergeVersions(a, b), origin)).toBe(Math.max(...pair));
-          expect(versionOf(meetVersions(a, b), origin)).toBe(Math.min(...pair));
         }
         expect([hex(encode(a)), hex(encode(b))]).toEqual(before);
       }),
@@ -161,7 +125,6 @@ describe("merge, meet and compare", () => {
     const zero = new Map([["a", 0]]);
     expect(compareVersions(zero, new Map())).toBe("equal");
     expect(exceedsVersions(zero, new Map())).toBe(false);
-    expect(meetVersions(zero, vectorOf(1))).toEqual(new Map());
     expect(hex(encode(zero))).toBe("00");
   });
 });

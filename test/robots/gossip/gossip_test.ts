@@ -103,10 +103,7 @@ describe("push gossip", () => {
     ["local and remote entries if forwarding is on", true],
   ])("the push queue holds %s", (_, forwards) => {
     const [a, b] = [new GSet(), new GSet()];
-    const [sender, receiver] = [
-      new GossipReplica(a),
-      new GossipReplica(b, { forwards: () => forwards }),
-    ];
+    const [sender, receiver] = [new GossipReplica(a), new GossipReplica(b, { forwards })];
     a.add("x");
     sender.pushNext();
     for (const message of sender.begin(PEER, 0)) receiver.merge(message, FROM_PEER, 0);
@@ -134,20 +131,11 @@ describe("push gossip", () => {
 
   it("does not forward an entry it already has", () => {
     const a = new GSet();
-    const replica = new GossipReplica(a, { forwards: () => true });
+    const replica = new GossipReplica(a, { forwards: true });
     a.add("x");
     replica.pushNext();
     for (const message of replica.begin(PEER, 0)) replica.merge(message, FROM_PEER, 0);
     expect(replica.pushNext()).toBe(false);
-  });
-
-  it("clears the push queue if the node has no peers", () => {
-    const set = new GSet();
-    const replica = new GossipReplica(set);
-    set.add("x");
-    expect(replica.pushNext(true)).toBe(false);
-    expect(replica.begin(PEER, 0)).toEqual([]);
-    expect(replica.pendingCount).toBe(0);
   });
 
   it("sends at most one burst of messages per push", () => {

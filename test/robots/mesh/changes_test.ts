@@ -12,3 +12,15 @@ test("resolves pending next() calls in order until return() is called", async ()
   const results = await Promise.all(waiting);
   expect(results.map(({ value }) => value?.key)).toEqual(["a", "b", undefined]);
 });
+
+test("reads a large backlog in order, including a key that changes again meanwhile", async () => {
+  const queue = new ChangeQueue<{ readonly key: string }>(() => {});
+  const count = 300_000;
+  for (let key = 0; key < count; key++) queue.add({ key: String(key) });
+  void queue.next();
+  queue.add({ key: "1" });
+  for (let key = 2; key < count; key++) void queue.next();
+  expect((await queue.next()).value).toEqual({ key: "1" });
+  queue.add({ key: "new" });
+  expect((await queue.next()).value).toEqual({ key: "new" });
+});

@@ -12,6 +12,7 @@ import {
   KeyRequiredError,
   Mesh,
   MeshClosedError,
+  MeshObserver,
   NameConflictError,
   StorageCorruptError,
   StorageLockedError,
@@ -108,6 +109,28 @@ test.each([{ id: "a b" }, { peers: ["x"] }, { fanout: Number.NaN }])(
   },
 );
 
+test.each<[string, (mesh: Mesh, options: object) => unknown]>([
+  ["Mesh.open()", (_, options) => Mesh.open({ id: "b", ...options })],
+  ["Mesh.open({ retry })", (_, retry) => Mesh.open({ id: "b", retry })],
+  ["Mesh.open({ bind })", (_, bind) => Mesh.open({ id: "b", bind })],
+  [
+    "MeshObserver.open()",
+    (_, options) => MeshObserver.open({ peers: [], event: () => {}, ...options }),
+  ],
+  ["Mesh.set()", (mesh, options) => mesh.set("x", 1, options)],
+  ["Mesh.entries()", (mesh, options) => mesh.entries(options)],
+  ["Mesh.map()", (mesh, options) => mesh.map("m", options)],
+  ["MeshMap.set()", (mesh, options) => mesh.map("m").set("x", 1, options)],
+  ["MeshMap.entries()", (mesh, options) => mesh.map("m").entries(options)],
+  ["MergedMap.entries()", (mesh, options) => mesh.map("m", { merge: "sum" }).entries(options)],
+  ["MeshLog.entries()", (mesh, options) => mesh.log("l").entries(options)],
+])("%s rejects an unknown option by name", async (_, action) => {
+  await using mesh = await Mesh.open({ id: "a" });
+  const result = Promise.resolve().then(() => action(mesh, { misspelled: true }));
+  await expect(result).rejects.toThrow(InvalidValueError);
+  await expect(result).rejects.toThrow("misspelled");
+});
+
 test("the nameConflict event carries a NameConflictError", async () => {
   await using first = await Mesh.open({ id: "a" });
   await using second = await Mesh.open({ id: "a", peers: [first.status().address] });
@@ -140,7 +163,11 @@ test("open() throws StorageUnavailableError if the dir option points to a file",
 
 test.each<[string, (dir: string) => void]>([
   ["header", (dir) => writeFileSync(join(dir, "journal"), "not a journal")],
-  ["record", (dir) => new FileDisk(dir).write("journal", ["not an entry"])],
+  [
+    "record",
+    (dir) =>
+      new FileDisk(dir).write("journal", ["\u0001 is the format version, but the rest is invalid"]),
+  ],
 ])(
   "open() throws StorageCorruptError and releases the directory lock if a journal %s is invalid",
   async (_, write) => {

@@ -2,72 +2,92 @@
  * Tests that malicious messages cannot crash or isolate a member of an unencrypted mesh, or exhaust
  * its memory.
  */
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 
-import { ByteWriter } from "../../../robots/crdt/bytes.ts";
-import { writeMember } from "../../../robots/mesh/member.ts";
-import { MEMBERSHIP } from "../../../robots/mesh/message.ts";
+import { robotId } from "../../../robots/engine/ids.ts";
 import { randomBelow, seededRandom } from "../../../robots/engine/random.ts";
+import { encodeMembership, PING } from "../../../robots/mesh/membership_message.ts";
+import { MEMBERSHIP, withType } from "../../../robots/mesh/message.ts";
+import type { Mesh } from "../../../robots/mesh/mod.ts";
 import { heapBytes, mutateDatagram } from "../../support/hostile.ts";
 import { runs } from "../../support/runs.ts";
-import { MeshWorld } from "./mesh_world.ts";
+import { type MeshSimulation, simulateMesh } from "../../support/simulated_mesh.ts";
+import { createMemoryNetwork, openWithTransport } from "./membership_helpers.ts";
 
 const MESSAGE_COUNT = runs(20_000, 1_000_000);
-
-/** Message kind of a membership ping. */
-const PING = 1;
+const IDS = ["a", "b", "c"];
 
 /** Maximum allowed heap growth, regardless of the number of messages. */
 const HEAP_GROWTH_BYTES_MAX = 64 * 1024 * 1024;
 
-test("keeps memory bounded and recovers after a flood of forged, corrupted and replayed messages", () => {
-  const world = new MeshWorld();
-  const nodes = ["a", "b", "c"].map((id) => world.start(id));
-  const [a, b] = nodes;
-  world.advance(2000);
-  world.shouldDrop = () => true;
-  for (let i = 0; i < 100; i++) {
-    a!.store.set(`m\0${i % 10}`, i);
-    world.advance(50);
-  }
-  world.shouldDrop = () => false;
-  world.advance(5000);
-  const recorded = world.dropped.map(({ bytes }) => bytes);
-  const random = seededRandom("hostile");
-  const before = heapBytes();
-  for (let i = 0; i < MESSAGE_COUNT; i++) {
-    b!.core.receive(mutateDatagram(recorded[randomBelow(random, recorded.length)]!, random));
-    if (i % 100 === 0) world.advance(10);
-  }
-  expect(heapBytes() - before).toBeLessThan(HEAP_GROWTH_BYTES_MAX);
-  world.until(() =>
-    nodes.every(({ core }) => nodes.every((each) => core.isAlive(each.core.state.node))),
+/**
+ * Starts a mesh, records its traffic, floods node `b` and checks the heap growth.
+ *
+ * @param forge Returns the next malicious message.
+ */
+async function flood(
+  sim: MeshSimulation,
+  forge: (index: number, recorded: readonly Uint8Array[]) => Uint8Array,
+): Promise<Mesh[]> {
+  const network = createMemoryNetwork(sim);
+  const transports = IDS.map((id) => network.transport(id));
+  const spies = transports.map((transport) => vi.spyOn(transport, "send"));
+  const nodes = await Promise.all(
+    transports.map((transport) =>
+      openWithTransport(sim, { id: transport.self, transport, peers: IDS }),
+    ),
   );
-  a!.store.set("m\0x", "still there");
-  world.until(() => nodes.every(({ store }) => store.get("m\0x") === "still there"));
-});
-
-test("a flood of forged members neither stops replication nor grows the member list without bound", () => {
-  const world = new MeshWorld();
-  const nodes = ["a", "b", "c"].map((id) => world.start(id));
-  const [a, b] = nodes;
-  world.advance(2000);
+  // Run long enough that no node is a newcomer, which would leave after a forged name conflict.
+  for (let i = 0; i < 100; i++) {
+    nodes[0]!.set(`${i % 10}`, i);
+    await sim.sleep(100);
+  }
+  const recorded = spies.flatMap(({ mock }) => mock.calls.map(([, bytes]) => bytes));
+  for (const spy of spies) spy.mockRestore();
+  const attacker = network.transport("attacker");
   const before = heapBytes();
   for (let i = 0; i < MESSAGE_COUNT; i++) {
-    const forged = {
-      id: `x${i}`,
-      generation: 1 + i,
-      incarnation: 0,
-      address: "",
-      status: "alive",
-    } as const;
-    const writer = new ByteWriter().fixed(MEMBERSHIP, 1).number(PING);
-    writeMember(writer, forged);
-    b!.core.receive(writer.number(i).bytes(new Uint8Array()).number(0).finish());
-    if (i % 1000 === 0) world.advance(100);
+    await attacker.send(robotId("b"), forge(i, recorded));
+    if (i % 100 === 99) await sim.sleep(10);
   }
   expect(heapBytes() - before).toBeLessThan(HEAP_GROWTH_BYTES_MAX);
-  expect(b!.core.membership.members.length).toBeLessThan(5000);
-  a!.store.set("m\0x", "still there");
-  world.until(() => nodes.every(({ store }) => store.get("m\0x") === "still there"));
-});
+  return nodes;
+}
+
+/** Writes a key and returns whether it reaches every node within a minute. */
+function replicates(sim: MeshSimulation, nodes: readonly Mesh[]): Promise<boolean> {
+  nodes[0]!.set("x", "still there");
+  return sim.cluster.until(() => nodes.every((mesh) => mesh.get("x") === "still there"), 60_000);
+}
+
+function livePeerCount({ peers }: Mesh): number {
+  return peers.filter(({ id, status }) => IDS.includes(id) && status === "alive").length;
+}
+
+test("keeps memory bounded and recovers after a flood of forged, corrupted and replayed messages", () =>
+  simulateMesh(async (sim) => {
+    const random = seededRandom("hostile");
+    const nodes = await flood(sim, (_, recorded) =>
+      mutateDatagram(recorded[randomBelow(random, recorded.length)]!, random),
+    );
+    await sim.until(() => nodes.every((mesh) => livePeerCount(mesh) === 2));
+    expect(await replicates(sim, nodes)).toBe(true);
+  }));
+
+test("a flood of forged members neither stops replication nor grows the member list without bound", () =>
+  simulateMesh(async (sim) => {
+    const nodes = await flood(sim, (seq) => {
+      const sender = {
+        id: `x${seq}`,
+        generation: 1 + seq,
+        incarnation: 0,
+        address: "",
+        status: "alive",
+      } as const;
+      const header = { kind: PING, sender, seq, target: "", payload: new Uint8Array() };
+      return withType(MEMBERSHIP, encodeMembership(header, []));
+    });
+    expect(nodes[1]!.peers.length).toBeGreaterThan(1000);
+    expect(nodes[1]!.peers.length).toBeLessThan(5000);
+    expect(await replicates(sim, nodes)).toBe(true);
+  }));

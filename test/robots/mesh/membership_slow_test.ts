@@ -4,128 +4,143 @@
  */
 import { expect, test } from "vitest";
 
+import { seededRandom } from "../../../robots/engine/random.ts";
+import type { Mesh } from "../../../robots/mesh/mod.ts";
 import { runs, seeds } from "../../support/runs.ts";
-import { MeshWorld, type WorldNode } from "./mesh_world.ts";
+import { type MeshSimulation, simulateMesh } from "../../support/simulated_mesh.ts";
+import { areConnected, recordEvents } from "./membership_helpers.ts";
 
-function startMesh(count: number, seed = "1"): [MeshWorld, WorldNode[]] {
-  const world = new MeshWorld(seed);
-  const nodes = Array.from({ length: count }, (_, i) => world.start(`n${i}`, { peers: ["n0"] }));
-  world.until(() => nodes.every(({ core }) => core.membership.size === count));
-  return [world, nodes];
-}
-
-function saw(nodes: readonly WorldNode[], event: string): boolean {
-  return nodes.every(({ events }) => events.includes(event));
-}
-
-function isInFirstHalf(id: string): boolean {
-  return id < "n3";
-}
-
-test("members discover each other through a single seed peer", () => {
-  const [, nodes] = startMesh(10);
-  expect(nodes[3]!.events.filter((event) => event.endsWith("joined"))).toHaveLength(9);
-});
-
-test.each([
-  [10, 10_000, seeds(10, 1000)],
-  [100, 15_000, seeds(1, 50)],
-])("a mesh of %i members detects a failure within %i ms", (count, maxMs, all) => {
-  for (const seed of all) {
-    const [world, nodes] = startMesh(count, seed);
-    world.advance(2000 + 2000 * world.random());
-    world.kill("n1");
-    const others = nodes.filter((_, i) => i !== 1);
-    expect(
-      world.until(() => saw(others, "n1 failed")),
-      `seed ${seed}`,
-    ).toBeLessThanOrEqual(maxMs);
-  }
-});
-
-test.each([
-  [2, 3, 10_000],
-  [3, 5, 13_000],
-  [9, 10, 25_000],
-])("detects the simultaneous failure of %i of %i members within %i ms", (deaths, count, maxMs) => {
-  for (const seed of seeds(10, 1000)) {
-    const [world, nodes] = startMesh(count, seed);
-    world.advance(2000 + 2000 * world.random());
-    const dead = nodes.splice(0, deaths);
-    for (let i = 0; i < deaths; i++) world.kill(`n${i}`);
-    const known = (): boolean => dead.every((_, i) => saw(nodes, `n${i} failed`));
-    expect(world.until(known), `seed ${seed}`).toBeLessThanOrEqual(maxMs);
-  }
-});
-
-const NODE_COUNT = runs(100, 1000);
-
-test(`${NODE_COUNT} nodes rediscover each other within 10 s of a simultaneous restart`, () => {
-  const [world, nodes] = startMesh(NODE_COUNT);
-  const restarted = nodes.map((_, i) => world.start(`n${i}`, { peers: ["n0"] }));
-  const all = restarted.map(({ core }) => core.state.node);
-  const allCurrent = (): boolean =>
-    restarted.every(({ core }) => all.every((name) => core.isAlive(name)));
-  expect(
-    world.until(
-      () => restarted.every(({ core }) => core.membership.size === NODE_COUNT) && allCurrent(),
-    ),
-  ).toBeLessThan(10_000);
-});
-
-test("all members are notified within a second when a node leaves gracefully", () => {
-  const [world, nodes] = startMesh(5);
-  nodes[1]!.core.close();
-  const others = nodes.filter((_, i) => i !== 1);
-  expect(world.until(() => saw(others, "n1 left"))).toBeLessThan(1000);
-});
-
-test("a 100-node mesh does not mark live nodes as failed under 50% message loss", () => {
-  for (const seed of seeds(1, 20)) {
-    const [world, nodes] = startMesh(100, seed);
-    world.shouldDrop = () => world.random() < 0.5;
-    world.advance(30_000);
-    const events = nodes.flatMap((node) => node.events);
-    expect(
-      events.filter((event) => event.endsWith("failed")),
-      `seed ${seed}`,
-    ).toEqual([]);
-  }
-});
-
-test("nodes on opposite sides of a partition reconnect after the partition heals", () => {
-  const [world, nodes] = startMesh(6);
-  world.shouldDrop = (from, to) => isInFirstHalf(from) !== isInFirstHalf(to);
-  world.until(() => nodes.every(({ core }) => core.membership.size === 3));
-  world.shouldDrop = () => false;
-  expect(world.until(() => nodes.every(({ core }) => core.membership.size === 6))).toBeLessThan(
-    5000,
+function openNodes(sim: MeshSimulation, count: number, first = 0): Promise<Mesh[]> {
+  return Promise.all(
+    Array.from({ length: count }, (_, i) => sim.open(`n${first + i}`, { seeds: ["n0"] })),
   );
+}
+
+/** Starts a seed with data first, so that each other node joins after one sync. */
+async function startMesh(sim: MeshSimulation, count: number): Promise<Mesh[]> {
+  const seed = await sim.open("n0");
+  seed.set("x", 1);
+  await seed.joined();
+  const nodes = [seed, ...(await openNodes(sim, count - 1, 1))];
+  await sim.until(() => areConnected(nodes), 10_000);
+  return nodes;
+}
+
+test("members discover each other through a single seed peer", () =>
+  simulateMesh(async (sim) => {
+    const nodes = await openNodes(sim, 10);
+    const events = recordEvents(nodes[3]!);
+    await sim.until(() => areConnected(nodes));
+    expect(events.filter((event) => event.endsWith("joined"))).toHaveLength(9);
+  }));
+
+test.each([
+  [1, 10, 10_000, seeds(10, 1000)],
+  [1, 100, 15_000, seeds(1, 50)],
+  [2, 3, 10_000, seeds(10, 1000)],
+  [3, 5, 13_000, seeds(10, 1000)],
+  [9, 10, 25_000, seeds(10, 1000)],
+])("detects the failure of %i of %i members within %i ms", async (deaths, count, maxMs, all) => {
+  for (const seed of all) {
+    const measureDetectionMs = async (sim: MeshSimulation): Promise<number> => {
+      const nodes = await startMesh(sim, count);
+      await sim.sleep(2000 + 2000 * seededRandom(seed)());
+      const dead = nodes.splice(0, deaths);
+      const [logs, startMs] = [nodes.map(recordEvents), sim.nowMs()];
+      for (const { id } of dead) sim.kill(id);
+      await sim.until(() =>
+        logs.every((log) => dead.every(({ id }) => log.includes(`${id} failed`))),
+      );
+      return sim.nowMs() - startMs;
+    };
+    expect(await simulateMesh(measureDetectionMs, { seed }), `seed ${seed}`).toBeLessThanOrEqual(
+      maxMs,
+    );
+  }
 });
 
-test("emits a 'returned' event rather than a 'joined' event for a restarted node", () => {
-  const [world, nodes] = startMesh(3);
-  world.start("n1", { peers: ["n0"] });
-  world.advance(3000);
-  expect(nodes[2]!.events).toContain("n1 returned");
-  expect(nodes[2]!.core.membership.size).toBe(3);
-});
+test.each([runs(50, 1000)])("%i nodes that join at once discover each other within 10 s", (count) =>
+  simulateMesh(async (sim) => {
+    expect(areConnected(await startMesh(sim, count))).toBe(true);
+  }),
+);
 
-test("a stopped node emits no further membership events", () => {
-  const [world, nodes] = startMesh(3);
-  // High latency ensures that a probe is outstanding when the node stops.
-  world.latencyMs = 400;
-  world.advance(5000);
-  const { core, events } = nodes[0]!;
-  core.stop();
-  events.length = 0;
-  world.advance(60_000);
-  expect(events).toEqual([]);
-});
+const NODE_COUNT = runs(30, 100);
 
-test("detects a stale generation number after restarting with the clock set back", () => {
-  const [world] = startMesh(3);
-  const restarted = world.start("n1", { peers: ["n0"] }, -3_600_000);
-  world.advance(3000);
-  expect(restarted.events.some((event) => event.startsWith("superseded by"))).toBe(true);
-});
+test(`${NODE_COUNT} nodes rediscover each other within 10 s of a simultaneous restart`, () =>
+  simulateMesh(async (sim) => {
+    for (const { id } of await startMesh(sim, NODE_COUNT)) sim.kill(id);
+    const startMs = sim.nowMs();
+    const restarted = await openNodes(sim, NODE_COUNT);
+    await sim.until(() => areConnected(restarted));
+    expect(sim.nowMs() - startMs).toBeLessThan(10_000);
+  }));
+
+test("all members are notified within a second when a node leaves gracefully", () =>
+  simulateMesh(async (sim) => {
+    const [leaving, ...others] = await startMesh(sim, 5);
+    const logs = others.map(recordEvents);
+    await Promise.all([leaving!.close(), sim.sleep(1000)]);
+    expect(logs).toEqual(others.map(() => ["n0 left"]));
+  }));
+
+test.each(seeds(1, 20))(
+  "100 nodes report no failures when half of all packets are lost (seed %s)",
+  (seed) =>
+    simulateMesh(
+      async (sim) => {
+        const logs = (await startMesh(sim, 100)).map(recordEvents);
+        const random = seededRandom(seed);
+        sim.drop(() => random() < 0.5);
+        await sim.sleep(30_000);
+        expect(logs.flat()).toEqual([]);
+      },
+      { seed },
+    ),
+);
+
+test.each([0, 120_000])(
+  "reconnects within 5 s if a partition heals %i ms after detection",
+  (delayMs) =>
+    simulateMesh(async (sim) => {
+      const nodes = await startMesh(sim, 6);
+      sim.partition(["n0", "n1", "n2"]);
+      await sim.until(() => nodes.every((mesh) => mesh.status().alive === 2));
+      await sim.sleep(delayMs);
+      const logs = nodes.map(recordEvents);
+      sim.heal();
+      await sim.sleep(5000);
+      expect(areConnected(nodes)).toBe(true);
+      expect(logs.flat().filter((event) => event.endsWith("failed"))).toEqual([]);
+    }),
+);
+
+test.each([0, -3_600_000])(
+  "reports a node as returned if it restarts with a clock offset of %i ms",
+  (skewMs) =>
+    simulateMesh(async (sim) => {
+      const witness = (await startMesh(sim, 3))[2]!;
+      const events = recordEvents(witness);
+      sim.kill("n1");
+      sim.host("n1").clockSkewMs = skewMs;
+      const restarted = await sim.open("n1", { seeds: ["n0"] });
+      restarted.set("online", true, { ephemeral: true });
+      await sim.sleep(3000);
+      expect(events).toEqual(["n1 returned"]);
+      expect([witness.status().alive, witness.get("online")]).toEqual([2, true]);
+    }),
+);
+
+test("a closed node emits no further membership events", () =>
+  simulateMesh(
+    async (sim) => {
+      const [mesh] = await startMesh(sim, 3);
+      await sim.sleep(5000);
+      const events = recordEvents(mesh!);
+      await mesh!.close();
+      await sim.sleep(60_000);
+      expect(events).toEqual([]);
+    },
+    // High latency ensures that a probe is outstanding when the node closes.
+    { latencyMs: 400 },
+  ));

@@ -220,6 +220,7 @@ test("a node with a duplicate ID emits 'nameConflict' even if it joins through a
 test("close() is idempotent and causes a pending joined() call to reject", async () => {
   const mesh = await Mesh.open({ id: "a", dir: tempDirectory() });
   const joined = mesh.joined();
+  joined.catch(() => {});
   await Promise.all([mesh.close(), mesh.close()]);
   await mesh.close();
   await expect(joined).rejects.toThrow("cannot join: the mesh is closed");
@@ -281,18 +282,4 @@ test("a closed mesh does not keep the process alive", async () => {
   const args = ["--input-type=module-typescript", "--eval", code];
   const { stdout } = await promisify(execFile)(process.execPath, args);
   expect(stdout).toBe("true\n");
-});
-
-test("makes defensive copies of byte arrays", async () => {
-  const [a, b] = await meshOf(["a", "b"]);
-  const changes = b!.changes();
-  const written = Buffer.of(1, 2, 3);
-  a!.set("blob", written);
-  written.fill(7);
-  const change = (await changes.next()).value as { value: Uint8Array };
-  change.value.fill(8);
-  for (const mesh of [a!, b!]) {
-    (mesh.get("blob") as Uint8Array).fill(9);
-    expect(mesh.get("blob")).toEqual(Uint8Array.of(1, 2, 3));
-  }
 });

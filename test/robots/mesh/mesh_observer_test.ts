@@ -1,7 +1,6 @@
 /** Tests that an observer receives every member's events without affecting the mesh. */
 import { expect, onTestFinished, test } from "vitest";
 
-import { ByteWriter } from "../../../robots/crdt/bytes.ts";
 import {
   type HearsayEvent,
   Mesh,
@@ -10,9 +9,8 @@ import {
   type MeshOptions,
 } from "../../../robots/mesh/mod.ts";
 import { OBSERVER_LEASE_MS } from "../../../robots/mesh/observers.ts";
-import { OBSERVE } from "../../../robots/mesh/message.ts";
 import { eventually } from "../../support/eventually.ts";
-import { MeshWorld } from "./mesh_world.ts";
+import { simulateMesh } from "../../support/simulated_mesh.ts";
 
 const FAST_PROBES = { probeIntervalMs: 100, probeTimeoutMs: 50 };
 
@@ -94,18 +92,20 @@ test("an observer is not a member and does not count as a replica for flush()", 
   await flushed;
 });
 
-test("an observer does not delay tombstone collection", () => {
-  const world = new MeshWorld();
-  const [a, b] = [world.start("a"), world.start("b")];
-  world.advance(2000);
-  for (const { core } of [a, b]) {
-    core.receive(new ByteWriter().fixed(OBSERVE, 1).text("page").finish());
-    expect(core.observers.ids).toEqual(["page"]);
-  }
-  a.store.set("m\0x", 1);
-  world.advance(100);
-  b.store.delete("m\0x");
-  world.until(() => [a, b].every(({ core }) => core.state.size === 0));
-  world.advance(OBSERVER_LEASE_MS);
-  expect(a.core.observers.ids, "the lease should have expired").toEqual([]);
-});
+test("the subscription of a killed observer expires", () =>
+  simulateMesh(async (sim) => {
+    const a = await sim.open("a");
+    const process = sim.host("page").spawn();
+    const observer = await MeshObserver.open({
+      bind: sim.address("page"),
+      peers: [sim.address("a")],
+      insecure: true,
+      platform: process.platform,
+      event: () => {},
+    });
+    await sim.sleep(2 * OBSERVER_LEASE_MS);
+    expect(a.status().observers).toEqual([observer.id]);
+    process.kill();
+    await sim.sleep(2 * OBSERVER_LEASE_MS);
+    expect([a.status().observers, a.peers]).toEqual([[], []]);
+  }));

@@ -19,7 +19,7 @@ import {
   createSessionPair,
   WIDE,
 } from "../../support/sync_helpers.ts";
-import { forgedWrite } from "../../support/kv_world.ts";
+import { forgedWrite } from "../../support/forged_write.ts";
 import { runExchange } from "../../support/sync_exchange.ts";
 import { CONTENT, mapWithGaps, mapOf } from "../../support/version_states.ts";
 
@@ -188,15 +188,9 @@ describe("delta strategy when a peer falsely claims to have sent updates", () =>
 });
 
 test("ends the exchange when the version vectors are equal, even if the entries differ", () => {
-  const [map, other] = [mapOf("a", 3, 1), new KvMap("b")];
-  map.delete("a 0", 2000);
-  const [a, b] = [new Reconcilable(map), new Reconcilable(other)];
-  runExchange(...createSessionPair(delta, b, a, WIDE), {}, 1e6);
-  const seenBy = new Map([["b", other.versions.seen()]]);
-  // It can take two calls to prove that a tombstone is safe to remove (see stable_cut.ts).
-  expect([map.collect(seenBy), map.collect(seenBy)]).toContain(1);
-  expect(map.size).toBe(2);
-  expect(other.size).toBe(3);
+  const other = new KvMap("b");
+  other.versions.markSeenUpTo("a", 3);
+  const [a, b] = [new Reconcilable(mapOf("a", 3, 1)), new Reconcilable(other)];
   expect(runExchange(...createSessionPair(delta, a, b, WIDE), {}, 1e6).messages).toBe(1);
   expect(runExchange(...createSessionPair(delta, b, a, WIDE), {}, 1e6).messages).toBe(1);
 });

@@ -87,18 +87,16 @@ describe("auto strategy", () => {
   });
 });
 
-describe("SyncSessions after tombstone collection", () => {
+describe("SyncSessions with an incorrect version vector", () => {
   const all = STRATEGY_NAMES.filter((name) => name !== "delta");
   test.each([1, 120].flatMap((count) => all.map((strategy) => [count, strategy] as const)))(
-    "propagates %i deletions to a rejoining replica after the tombstones are garbage-collected (%s)",
+    "propagates %i deletions that a replica has marked as seen without receiving them (%s)",
     (count, strategy) => {
       const [offline, online] = [new KvMap("a"), new KvMap("b")];
       for (let i = 0; i < 500; i++) offline.set(`k${i}`, Uint8Array.of(i), 1000);
       joinState(online, encodeState(offline), 1000);
       for (let i = 0; i < count; i++) online.delete(`k${i}`, 2000);
-      // The offline replica is considered dead and misses the deletions.
-      for (let i = 0; i < 2; i++) online.collect(new Map());
-      expect([online.size, offline.liveCount]).toEqual([500 - count, 500]);
+      offline.versions.markSeenUpTo("b", count);
       const options = { strategy };
       const [local, remote] = [createSessions(offline, options), createSessions(online, options)];
       for (let i = 0; i < 6; i++) {

@@ -13,6 +13,9 @@ import { type UdpNode, type JoinOptions, UdpWorld } from "../../../support/udp_w
 
 const NAMES = ["r1", "r2", "r3"];
 
+/** ID and address of a node that never starts. */
+const ABSENT = "absent" as RobotId;
+
 /** Approximate duration of the fault phase, during which messages are sent. */
 const FAULT_PHASE_MS = 3000;
 
@@ -313,4 +316,94 @@ test("piggybacks the acknowledgment on an immediate reply instead of sending it 
   world.timers.advance(RECOVERY_MS);
   expect(senders).toEqual(["a", "b"]);
   expect(a.endpoint.isBusy).toBe(false);
+});
+
+describe("removePeer", () => {
+  test.each(["a", "b"])(
+    "delivers both ways after only one side forgot (%s sends first)",
+    (first) => {
+      const world = new UdpWorld("1");
+      const [a, b] = createPair(world);
+      const texts = ["1", "2", "3", "4"];
+      for (const text of texts) {
+        for (const from of first === "a" ? [a, b] : [b, a]) {
+          void from.endpoint.send(from === a ? b.id : a.id, Buffer.from(text));
+          world.timers.advance(1000);
+        }
+        a.endpoint.removePeer(b.id);
+        if (first === "a") a.endpoint.setAddress(b.id, "b");
+      }
+      for (const { received } of [a, b])
+        expect(received.map(({ bytes }) => textOf(bytes))).toEqual(texts);
+    },
+  );
+
+  test("stops handshakes and reports queued messages as lost", () => {
+    const world = new UdpWorld("1");
+    const a = world.join("a");
+    a.endpoint.setAddress(ABSENT, ABSENT);
+    void a.endpoint.send(ABSENT, Buffer.from("hello"));
+    a.endpoint.removePeer(ABSENT);
+    world.timers.advance(RECOVERY_MS);
+    expect([world.datagrams, a.lost]).toEqual([1, 1]);
+  });
+});
+
+describe("connect", () => {
+  test.each(["a", "b"])("reports responder %s to concurrent and later callers", (address) => {
+    const world = new UdpWorld("1");
+    const [a, b] = createPair(world);
+    const ids: string[] = [];
+    void a.endpoint.send(b.id, Buffer.from("starts another handshake"));
+    for (const pauseMs of [0, 1000, 1000]) {
+      a.endpoint.connect(address, (id) => ids.push(id));
+      world.timers.advance(pauseMs);
+    }
+    expect(ids).toEqual([address, address, address]);
+  });
+
+  test("does not mistake a host that echoes datagrams for this node", () => {
+    const world = new UdpWorld("1");
+    const { endpoint } = world.join("a");
+    const ids: string[] = [];
+    world.sniff = (datagram) =>
+      void world.timers.after(1, () => endpoint.receive(datagram, ABSENT));
+    endpoint.connect(ABSENT, (id) => ids.push(id));
+    world.timers.advance(RECOVERY_MS);
+    expect(ids).toEqual([]);
+  });
+
+  test("completes a single attempt whose reply arrives after the timeout", () => {
+    const world = new UdpWorld("1");
+    const [a] = createPair(world, { retry: { firstTimeoutMs: 1 } });
+    a.endpoint.connect("b", undefined, 1);
+    world.timers.advance(1000);
+    expect(a.peers).toMatchObject([{ id: "b" }]);
+  });
+});
+
+test("a reflected data datagram does not start another handshake", () => {
+  const world = new UdpWorld("1");
+  const [a] = createPair(world);
+  const sent: Uint8Array[] = [];
+  world.sniff = (datagram) => void sent.push(datagram);
+  a.endpoint.connect("b");
+  world.timers.advance(1000);
+  // The third datagram is the one with which the initiator completes the handshake.
+  const [, , data] = sent.splice(0);
+  a.endpoint.receive(data!, "b");
+  world.timers.advance(1000);
+  expect(sent).toEqual([]);
+});
+
+test("an unreliable message to a peer that never responded costs one datagram", () => {
+  const world = new UdpWorld("1");
+  const a = world.join("a");
+  a.endpoint.setAddress(ABSENT, ABSENT);
+  for (const text of ["exhausts the handshake attempts", "ping"]) {
+    world.datagrams = 0;
+    void a.endpoint.send(ABSENT, Buffer.from(text), true);
+    world.timers.advance(2 * RECOVERY_MS);
+  }
+  expect(world.datagrams).toBe(1);
 });

@@ -227,3 +227,24 @@ test("never sends requests to an unverified address", async () => {
   expect(requests).toBe(0);
   expect(texts).toEqual([]);
 });
+
+test("connect() reports the responder at an address that differs from the advertised one", async () => {
+  const { a, b } = await startPair();
+  const ids = [a, b, b].map(
+    ({ transport }) =>
+      new Promise((resolve) => a.transport.connect(`${transport.address}/alias`, resolve)),
+  );
+  expect(await Promise.all(ids)).toEqual(["a", "b", "b"]);
+});
+
+test("exchanges messages with a removed peer that returns", async () => {
+  const { a, b } = await startPair();
+  await a.transport.send(b.transport.self, Buffer.from("before"));
+  await eventually(() => b.texts.includes("a: before"));
+  a.transport.removePeer("b");
+  await b.transport.send(a.transport.self, Buffer.from("back"));
+  await eventually(() => a.texts.includes("b: back"));
+  await a.transport.send(b.transport.self, Buffer.from("after"));
+  await eventually(() => b.texts.includes("a: after"));
+  expect(b.texts).toEqual(["a: before", "a: after"]);
+});

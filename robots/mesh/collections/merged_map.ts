@@ -1,0 +1,126 @@
+/**
+ * Counters, and maps that merge concurrent values instead of overwriting them.
+ *
+ * @module
+ */
+import type { Emitter } from "../listeners.ts";
+import { checkOptionTypes, checkString, type JsonInput } from "../values.ts";
+import type { Change, EntriesOptions } from "./mesh_map.ts";
+
+/** A function that merges two values. It must be commutative, associative and idempotent. */
+export type Merge<V extends JsonInput> = (a: V, b: V) => V;
+
+/**
+ * A rule for combining values: `max` keeps the largest number, `sum` counts each addition exactly
+ * once, and a function defines a custom merge.
+ */
+export type MergeRule<V extends JsonInput> = "max" | "sum" | Merge<V>;
+
+/** The storage behind a {@linkcode MergedMap}, which depends on the merge rule. */
+export interface MergedValues<V extends JsonInput> {
+  readonly changes: Emitter<[Change<V>]>;
+  get(key: string): V | undefined;
+  add(key: string, value: V): void;
+  /** Deletes a key, which must exist. */
+  delete(key: string): void;
+  /** Returns the sorted keys that start with `prefix`. */
+  keys(prefix: string): string[];
+}
+
+/** A replicated map that combines values with a {@linkcode MergeRule}. Create one with `Mesh.map()`. */
+export class MergedMap<V extends JsonInput> {
+  readonly #values: MergedValues<V>;
+
+  /** For internal use only. Applications create collections by calling the methods of `Mesh`. */
+  constructor(values: MergedValues<V>) {
+    this.#values = values;
+  }
+
+  /** Returns the merged value of `key`, or `undefined` if it is absent. */
+  get(key: string): V | undefined {
+    return this.#values.get(checkString("key", key));
+  }
+
+  /** Returns whether `key` exists in the local replica. */
+  has(key: string): boolean {
+    return this.get(key) !== undefined;
+  }
+
+  /**
+   * Merges `value` into the current value of `key`. With `max` or a custom rule, nothing is written
+   * if the merged value does not change.
+   *
+   * @throws InvalidTypeError if the key is not a string or the value has the wrong type.
+   * @throws InvalidValueError if a number is not finite, or the key or result is too large.
+   * @throws MeshClosedError if the mesh is closed.
+   */
+  add(key: string, value: V): void {
+    this.#values.add(checkString("key", key), value);
+  }
+
+  /**
+   * Deletes `key` and returns whether it existed. Concurrent additions survive. With `sum`, only
+   * the concurrent amounts remain. With other rules, the adding node's merged value remains.
+   *
+   * @throws MeshClosedError if the key exists and the mesh is closed.
+   */
+  delete(key: string): boolean {
+    const exists = this.has(key);
+    if (exists) this.#values.delete(key);
+    return exists;
+  }
+
+  /**
+   * Iterates over the entries in ascending key order.
+   *
+   * @throws InvalidValueError if an option is unknown.
+   */
+  entries(options?: EntriesOptions): Generator<[key: string, value: V]> {
+    checkOptionTypes(options, { prefix: "string" });
+    return this.#entries(options?.prefix ?? "");
+  }
+
+  /** Adds a listener for local and remote changes and returns an unsubscribe function. */
+  onChange(listener: (change: Change<V>) => void): () => void {
+    return this.#values.changes.add(listener);
+  }
+
+  *#entries(prefix: string): Generator<[key: string, value: V]> {
+    for (const key of this.#values.keys(prefix)) {
+      const value = this.#values.get(key);
+      if (value !== undefined) yield [key, value];
+    }
+  }
+}
+
+/** A replicated counter that any node can increment or decrement. Create one with `Mesh.counter()`. */
+export class MeshCounter {
+  readonly #sums: MergedValues<number>;
+
+  /** For internal use only. Applications create collections by calling the methods of `Mesh`. */
+  constructor(sums: MergedValues<number>) {
+    this.#sums = sums;
+  }
+
+  /** Sum of all additions known to this node, initially 0. */
+  get value(): number {
+    return this.#sums.get("") ?? 0;
+  }
+
+  /**
+   * Adds to the counter.
+   *
+   * @param delta Amount to add; may be negative. Defaults to 1.
+   * @throws InvalidTypeError if `delta` is not a number.
+   * @throws InvalidValueError if `delta` is not finite.
+   * @throws MeshClosedError if the mesh is closed.
+   */
+  add(delta = 1): void {
+    this.#sums.add("", delta);
+  }
+
+  /** Adds a listener for local and remote changes and returns an unsubscribe function. */
+  onChange(listener: (value: number, origin: string) => void): () => void {
+    return this.#sums.changes.add(({ value = 0, origin }) => listener(value, origin));
+  }
+}

@@ -1,0 +1,169 @@
+/**
+ * The last-write-wins map. Like every collection, it is a key range of the node's single replica,
+ * so it adds no idle traffic.
+ *
+ * @module
+ */
+import { Emitter } from "../listeners.ts";
+import type { MeshStore, StoredChange } from "../mesh_store.ts";
+import {
+  checkOptionTypes,
+  checkString,
+  decodeValue,
+  KIND,
+  type MeshInput,
+  prefixOf,
+  type Value,
+} from "../values.ts";
+
+/** A local or remote change to a key. */
+export interface Change<V extends MeshInput = Value> {
+  /** The key that changed. */
+  readonly key: string;
+  /** The new value, or `undefined` if the key was removed. */
+  readonly value: V | undefined;
+  /**
+   * ID of the node that made the change. If this node missed a deletion and learned of it through
+   * anti-entropy, this is the peer that reported it.
+   */
+  readonly origin: string;
+}
+
+/** One of several concurrent writes to a key. */
+export interface Sibling<V extends MeshInput = Value> {
+  /** The written value. */
+  readonly value: V;
+  /** ID of the node that wrote it. */
+  readonly origin: string;
+}
+
+/** Options for `set()`. */
+export interface SetOptions {
+  /**
+   * Keeps the value only while this node is alive, and never persists it. If several nodes set the
+   * same ephemeral key, it exists while any of them is alive.
+   *
+   * @default false
+   */
+  readonly ephemeral?: boolean | undefined;
+}
+
+/** Options for a map's `entries()`. */
+export interface EntriesOptions {
+  /** Includes only the keys that start with this string. @default "" */
+  readonly prefix?: string | undefined;
+}
+
+/** Returns the event for a stored change, or `undefined` if the newest write is still the same. */
+export function visibleChange({ key, before, after, origin }: StoredChange): Change | undefined {
+  const [newest] = after;
+  if (newest === before[0]) return undefined;
+  return { key, value: newest && decodeValue(newest.value), origin: newest?.node ?? origin };
+}
+
+/**
+ * A replicated map. Of two concurrent writes, the later one is read. A delete removes only the
+ * writes that its node has seen, so a concurrent write survives it. Create one with `Mesh.map()`.
+ */
+export class MeshMap<V extends MeshInput = Value> {
+  readonly #store: MeshStore;
+  readonly #prefix: string;
+  readonly #changes: Emitter<[Change<V>]>;
+  readonly #siblingChanges: Emitter<[key: string]>;
+
+  /** For internal use only. Applications create collections by calling the methods of `Mesh`. */
+  constructor(store: MeshStore, name: string) {
+    this.#store = store;
+    this.#prefix = prefixOf(KIND.last, name);
+    this.#changes = new Emitter(store.events);
+    this.#siblingChanges = new Emitter(store.events);
+    store.watch(this.#prefix, (changes) => {
+      for (const stored of changes) {
+        const change = this.#changes.hasListeners && visibleChange(stored);
+        if (change) this.#changes.emit(change as Change<V>);
+        this.#siblingChanges.emit(stored.key);
+      }
+    });
+  }
+
+  /** Number of keys in the map. */
+  get size(): number {
+    return this.#store.count(this.#prefix);
+  }
+
+  /** Returns the value of `key` in the local replica, or `undefined` if it is absent. */
+  get(key: string): V | undefined {
+    return this.#store.get(this.#storedKey(key)) as V | undefined;
+  }
+
+  /** Returns whether `key` exists in the local replica. */
+  has(key: string): boolean {
+    return this.#store.siblings(this.#storedKey(key)).length > 0;
+  }
+
+  /** Returns the ID of the node that wrote the value of `key`, or an empty string if it is absent. */
+  writerOf(key: string): string {
+    return this.#store.siblings(this.#storedKey(key))[0]?.node ?? "";
+  }
+
+  /**
+   * Returns all concurrent writes to `key`, newest first, so that the caller can resolve a conflict
+   * by its own rule. {@linkcode get} returns the first one.
+   */
+  siblings(key: string): Sibling<V>[] {
+    return this.#store
+      .siblings(this.#storedKey(key))
+      .map(({ value, node }) => ({ value: decodeValue(value) as V, origin: node }));
+  }
+
+  /**
+   * Sets `key` to a JSON value or bytes (at most 100 KiB).
+   *
+   * @throws InvalidTypeError if the key is not a string, or the value is neither JSON nor a
+   *   Uint8Array.
+   * @throws InvalidValueError if the value is too large, the key is too long or not valid Unicode,
+   *   or an option is unknown.
+   * @throws MeshClosedError if the mesh is closed.
+   */
+  set(key: string, value: V, options?: SetOptions): void {
+    checkOptionTypes(options, { ephemeral: "boolean" });
+    this.#store.set(this.#storedKey(key), value, options?.ephemeral);
+  }
+
+  /**
+   * Deletes `key` and returns whether a value was removed. An ephemeral value can be deleted only
+   * by the node that set it.
+   *
+   * @throws MeshClosedError if the key exists and the mesh is closed.
+   */
+  delete(key: string): boolean {
+    return this.has(key) && this.#store.delete(this.#prefix + key);
+  }
+
+  /**
+   * Iterates over the entries in ascending key order.
+   *
+   * @throws InvalidValueError if an option is unknown.
+   */
+  entries(options?: EntriesOptions): IterableIterator<[string, V]> {
+    checkOptionTypes(options, { prefix: "string" });
+    return this.#store.entries(this.#prefix, options?.prefix) as IterableIterator<[string, V]>;
+  }
+
+  /** Adds a listener for local and remote changes and returns an unsubscribe function. */
+  onChange(listener: (change: Change<V>) => void): () => void {
+    return this.#changes.add(listener);
+  }
+
+  /**
+   * Adds a listener that is called whenever the {@linkcode siblings} of a key change, even if the
+   * newest one does not. Returns an unsubscribe function.
+   */
+  onSiblingsChange(listener: (key: string) => void): () => void {
+    return this.#siblingChanges.add(listener);
+  }
+
+  #storedKey(key: string): string {
+    return this.#prefix + checkString("key", key);
+  }
+}

@@ -1,0 +1,78 @@
+/**
+ * The replicated set of JSON values.
+ *
+ * @module
+ */
+import { Emitter } from "../listeners.ts";
+import type { MeshStore } from "../mesh_store.ts";
+import {
+  canonicalJson,
+  decodeValue,
+  type Json,
+  type JsonInput,
+  KIND,
+  prefixOf,
+} from "../values.ts";
+
+/**
+ * An observed-remove set (Shapiro et al. 2011): if a value is added and deleted concurrently, the
+ * add wins. Values are compared as JSON, ignoring field order. Create one with `Mesh.valueSet()`.
+ */
+export class MeshSet<V extends JsonInput = Json> {
+  readonly #store: MeshStore;
+  readonly #prefix: string;
+  readonly #changes: Emitter<[value: V, isPresent: boolean, origin: string]>;
+
+  /** For internal use only. Applications create collections by calling the methods of `Mesh`. */
+  constructor(store: MeshStore, name: string) {
+    this.#store = store;
+    this.#prefix = prefixOf(KIND.set, name);
+    this.#changes = new Emitter(store.events);
+    store.watch(this.#prefix, (changes) => {
+      for (const { key, before, after, origin } of changes) {
+        const [wasPresent, isPresent] = [before.length > 0, after.length > 0];
+        if (wasPresent !== isPresent) this.#changes.emit(decodeValue(key) as V, isPresent, origin);
+      }
+    });
+  }
+
+  /**
+   * Adds `value`. Adding it again emits no event, but protects it from concurrent deletes.
+   *
+   * @throws InvalidTypeError if the value is not JSON.
+   * @throws InvalidValueError if its encoding exceeds the key limit of 8,000 characters.
+   * @throws MeshClosedError if the mesh is closed.
+   */
+  add(value: V): void {
+    this.#store.set(this.#prefix + canonicalJson(value), true);
+  }
+
+  /**
+   * Deletes `value` and returns whether it was present.
+   *
+   * @throws InvalidTypeError if the value is not JSON.
+   * @throws MeshClosedError if the mesh is closed.
+   */
+  delete(value: V): boolean {
+    return this.#store.delete(this.#prefix + canonicalJson(value));
+  }
+
+  /**
+   * Returns whether `value` is present in the local replica.
+   *
+   * @throws InvalidTypeError if the value is not JSON.
+   */
+  has(value: V): boolean {
+    return this.#store.siblings(this.#prefix + canonicalJson(value)).length > 0;
+  }
+
+  /** Iterates over the values, ordered by their JSON encoding. */
+  *values(): Generator<V> {
+    for (const [key] of this.#store.entries(this.#prefix)) yield decodeValue(key) as V;
+  }
+
+  /** Adds a listener for local and remote changes and returns an unsubscribe function. */
+  onChange(listener: (value: V, isPresent: boolean, origin: string) => void): () => void {
+    return this.#changes.add(listener);
+  }
+}

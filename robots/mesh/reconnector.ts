@@ -1,0 +1,115 @@
+/**
+ * Keeps contacting nodes that are not live members, because they may be partitioned or may have
+ * restarted without seeds. The rate is constant, however many such nodes there are.
+ *
+ * @module
+ */
+import type { Environment } from "../engine/environment.ts";
+import { type Random, randomBelow } from "../engine/random.ts";
+import type { Member } from "./member.ts";
+import type { MemberTable } from "./member_table.ts";
+
+/** How long to retry a silent seed. Configured seeds are added again before this time is up. */
+const SEED_RETRY_PERIOD_MS = 60_000;
+
+/** Maximum number of silent seeds. Every handshake adds one, so strangers could add many. */
+const SEEDS_MAX = 256;
+
+/** Maximum number of reaped members to retry. A larger sample would retry each one too rarely. */
+const REAPED_MAX = 256;
+
+/** Limit on reaped members that left gracefully, so that they cannot displace partitioned ones. */
+const DEPARTED_MAX = 32;
+
+/** Number of probe intervals between attempts to reach a reaped member. */
+const RECONNECT_INTERVAL_TICKS = 5;
+
+/** With this exponent, half of all attempts go to the most recent eighth of the candidates. */
+const RECENCY_BIAS = 3;
+
+export interface ReconnectorEffects {
+  /** Pings a silent seed, or a member that has failed or left but has not been reaped. */
+  ping(id: string): void;
+  /** Contacts a reaped member, which the transport no longer knows. */
+  reconnect(member: Member): void;
+}
+
+export class Reconnector {
+  readonly #table: MemberTable;
+  readonly #environment: Environment;
+  readonly #effects: ReconnectorEffects;
+  /** Time until which each silent seed is retried. */
+  readonly #seedDeadlinesMs = new Map<string, number>();
+  /** A sample of the reaped members, oldest first. */
+  #reaped: Member[] = [];
+  #ticks = 0;
+
+  constructor(table: MemberTable, environment: Environment, effects: ReconnectorEffects) {
+    this.#table = table;
+    this.#environment = environment;
+    this.#effects = effects;
+  }
+
+  addSeed(id: string): void {
+    if (this.#seedDeadlinesMs.size < SEEDS_MAX)
+      this.#seedDeadlinesMs.set(id, this.#environment.nowMs() + SEED_RETRY_PERIOD_MS);
+  }
+
+  addReaped(member: Member): void {
+    const others = this.#reaped.filter((each) => destinationOf(each) !== destinationOf(member));
+    const departed = others.filter(hasLeft);
+    if (hasLeft(member) && departed.length >= DEPARTED_MAX)
+      others.splice(others.indexOf(departed[0]!), 1);
+    // Evict at random, so that different nodes retain different members of an old partition.
+    if (others.length >= REAPED_MAX)
+      others.splice(randomBelow(this.#environment.random, others.length), 1);
+    this.#reaped = [...others, member];
+  }
+
+  /** Stops retrying a seed or a reaped member. */
+  remove(id: string): void {
+    this.#seedDeadlinesMs.delete(id);
+    this.#reaped = this.#reaped.filter((member) => member.id !== id);
+  }
+
+  /** Makes the next attempt. Must be called once per probe interval. */
+  tick(): void {
+    for (const [id, deadlineMs] of this.#seedDeadlinesMs) {
+      if (deadlineMs <= this.#environment.nowMs()) this.#seedDeadlinesMs.delete(id);
+    }
+    this.#pingUnreachable();
+    this.#ticks += 1;
+    if (this.#ticks % RECONNECT_INTERVAL_TICKS !== 0) return;
+    const member = pickFavoringLast(this.#withoutReplaced(this.#reaped), this.#environment.random);
+    if (member !== undefined) this.#effects.reconnect(member);
+  }
+
+  #pingUnreachable(): void {
+    const inactive = this.#withoutReplaced(this.#table.inactivePeers.map(({ member }) => member));
+    const departed = inactive.filter(hasLeft).map(({ id }) => id);
+    const failed = inactive.filter((member) => !hasLeft(member)).map(({ id }) => id);
+    const candidates = [...departed, ...this.#seedDeadlinesMs.keys(), ...failed];
+    const id = pickFavoringLast(candidates, this.#environment.random);
+    if (id !== undefined) this.#effects.ping(id);
+  }
+
+  /** Filters out the members whose address now belongs to a live member. */
+  #withoutReplaced(members: readonly Member[]): Member[] {
+    if (members.length === 0) return [];
+    const inUse = new Set([this.#table.self, ...this.#table.livePeers].map(destinationOf));
+    return members.filter((member) => !inUse.has(destinationOf(member)));
+  }
+}
+
+function hasLeft({ status }: Member): boolean {
+  return status === "left";
+}
+
+/** Returns the member's address, or its ID if the transport routes by ID. */
+function destinationOf({ id, address }: Member): string {
+  return address === "" ? id : address;
+}
+
+function pickFavoringLast<T>(candidates: readonly T[], random: Random): T | undefined {
+  return candidates.at(-1 - Math.floor(candidates.length * random() ** RECENCY_BIAS));
+}

@@ -1,0 +1,123 @@
+/**
+ * Decides when a node has joined the mesh. One pull from a peer that has joined and has data is
+ * enough. Other newcomers prove nothing, so without such a peer the node pulls from every peer that
+ * might have data, and waits for silent seeds to time out.
+ *
+ * @module
+ */
+import type { Membership } from "../membership.ts";
+import type { Seeds } from "../seeds.ts";
+import type { JoinStatus } from "./frame.ts";
+import type { Partners } from "./partners.ts";
+import type { SyncScheduler } from "./sync_scheduler.ts";
+
+/** Delay before pulling from the same peer again. */
+const RETRY_MS = 200;
+
+/** A live member that leaves this many pulls in a row unanswered is considered unreachable. */
+const UNANSWERED_MAX = 10;
+
+export interface InitialSyncOptions {
+  readonly membership: Membership;
+  readonly partners: Partners;
+  readonly seeds: Seeds;
+  readonly scheduler: SyncScheduler;
+  /** Returns whether a delta has been only partly downloaded or merged. */
+  readonly isReceiving: () => boolean;
+  readonly onJoined: () => void;
+}
+
+interface PeerProgress {
+  pulls: number;
+  unanswered: number;
+  /** The peer's phase at the time of its conclusive reply, if it has sent one. */
+  syncedPhase?: JoinStatus["phase"];
+}
+
+export class InitialSync {
+  readonly #options: InitialSyncOptions;
+  readonly #progress = new Map<string, PeerProgress>();
+  #hasJoined = false;
+
+  constructor(options: InitialSyncOptions) {
+    this.#options = options;
+  }
+
+  get phase(): JoinStatus["phase"] {
+    if (this.#hasJoined) return "joined";
+    return this.#options.seeds.isPending ? "discovering" : "syncing";
+  }
+
+  /** Takes the next step. Call it whenever the members or the seeds change. */
+  update(): void {
+    if (this.#hasJoined) return;
+    const [next] = this.#remainingPeers();
+    // Data that is already arriving counts even if its source is no longer a live member.
+    const isReceiving = this.#options.isReceiving();
+    if (!isReceiving && this.#isComplete()) this.#complete();
+    else if (isReceiving || next !== undefined)
+      this.#options.scheduler.schedule("join", {
+        delayMs: next !== undefined && this.#progressOf(next).pulls === 0 ? 0 : RETRY_MS,
+        choosePeer: () => this.#startPull(),
+        onEnd: () => this.update(),
+      });
+  }
+
+  /** Records that the reply to a pull has been merged. */
+  onReply(peer: string, { phase, hasData, roster }: JoinStatus): void {
+    if (this.#hasJoined) return;
+    if (phase === "joined" && hasData) return this.#complete();
+    const { membership, seeds } = this.#options;
+    // Another newcomer may know of a member with data that this node has not discovered yet.
+    const knowsSameMembers = roster === membership.roster || seeds.hasTimedOut;
+    const progress = this.#progressOf(peer);
+    progress.unanswered = 0;
+    if (phase === "joined" || (phase === "syncing" && knowsSameMembers))
+      progress.syncedPhase = phase;
+    this.update();
+  }
+
+  #startPull(): string | undefined {
+    const [peer] = this.#hasJoined ? [] : this.#remainingPeers();
+    if (peer === undefined) return undefined;
+    this.#progressOf(peer).pulls += 1;
+    this.#progressOf(peer).unanswered += 1;
+    return peer;
+  }
+
+  /** Returns the peers that this node still has to pull from, in order of preference. */
+  #remainingPeers(): string[] {
+    const { partners, seeds } = this.#options;
+    const liveSeeds = seeds.liveIds;
+    const haveSeedsJoined =
+      liveSeeds.length > 0 &&
+      liveSeeds.every((id) => this.#progressOf(id).syncedPhase === "joined");
+    if (haveSeedsJoined) return [];
+    return [...new Set([...liveSeeds, ...partners.livePeers])]
+      .filter((id) => this.#progressOf(id).syncedPhase === undefined)
+      .sort((a, b) => this.#progressOf(a).pulls - this.#progressOf(b).pulls);
+  }
+
+  #isComplete(): boolean {
+    const { seeds } = this.#options;
+    const isReachable = (id: string): boolean => this.#progressOf(id).unanswered <= UNANSWERED_MAX;
+    if (seeds.isPending || this.#remainingPeers().some(isReachable)) return false;
+    // A live peer whose replies do not arrive must not look like an empty mesh.
+    const isAlone = this.#options.membership.size === 1;
+    return (
+      (isAlone && seeds.canStartAlone) || this.#progress.values().some((each) => each.syncedPhase)
+    );
+  }
+
+  #progressOf(peer: string): PeerProgress {
+    const progress = this.#progress.get(peer) ?? { pulls: 0, unanswered: 0 };
+    this.#progress.set(peer, progress);
+    return progress;
+  }
+
+  #complete(): void {
+    this.#hasJoined = true;
+    this.#progress.clear();
+    this.#options.onJoined();
+  }
+}

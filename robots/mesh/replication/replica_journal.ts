@@ -1,0 +1,188 @@
+/**
+ * Persists a replica as the sequence of deltas that it committed or merged. A delta holds entries,
+ * removals and context together, and an incomplete delta is ignored on replay. The restored context
+ * therefore always matches the restored entries.
+ *
+ * ```text
+ * record   format version, flags (1: first page of a delta, 2: last page), page
+ * ```
+ *
+ * @module
+ */
+import { ByteWriter } from "../../crdt/bytes.ts";
+import { type Delta, DeltaDecoder, encodeDelta } from "../../crdt/dots/delta.ts";
+import type { Environment } from "../../engine/environment.ts";
+import { StorageCorruptError, StorageVersionError } from "../../storage/errors.ts";
+import type { Journal } from "../../storage/journal.ts";
+import type { MeshReplica } from "./mesh_replica.ts";
+
+const FORMAT_VERSION = 1;
+const FIRST_PAGE = 1;
+const LAST_PAGE = 2;
+
+/** The journal is compacted when it exceeds this size plus three times the size of a snapshot. */
+const COMPACTION_THRESHOLD_BYTES = 64 * 1024;
+
+/** Delay between attempts to resume writing after a disk error. */
+const RETRY_MS = 1000;
+
+export interface ReplicaJournalEffects {
+  /** Returns whether a merge is in progress, which postpones compaction. */
+  isMerging(): boolean;
+  /** Returns the current number of durable entries. */
+  entryCount(): number;
+  /** Completes any merge, commits local changes and returns the entire durable state. */
+  snapshot(): Delta;
+  /** Called when writing starts to fail, but not for the retries. */
+  onError(error: Error): void;
+}
+
+/** Encodes a delta as journal records, lazily. */
+export function* encodeRecords(delta: Delta): Generator<Uint8Array, void> {
+  let flags = FIRST_PAGE;
+  for (const { bytes, isLast } of encodeDelta(delta)) {
+    const record = new ByteWriter(bytes.length + 2).fixed(FORMAT_VERSION, 1);
+    yield record
+      .fixed(isLast ? flags | LAST_PAGE : flags, 1)
+      .raw(bytes)
+      .view(0);
+    flags = 0;
+  }
+}
+
+export class ReplicaJournal {
+  readonly #journal: Journal;
+  readonly #environment: Environment;
+  readonly #effects: ReplicaJournalEffects;
+  #appendedBytes = 0;
+  #snapshotBytes = 0;
+  #snapshotEntries = 0;
+  #rewriting: Promise<void> | undefined;
+  #isFailing = false;
+  #isClosed = false;
+
+  constructor(journal: Journal, environment: Environment, effects: ReplicaJournalEffects) {
+    this.#journal = journal;
+    this.#environment = environment;
+    this.#effects = effects;
+  }
+
+  /**
+   * Merges the stored deltas into `replica`.
+   *
+   * @param directory Location of the journal, for error messages.
+   * @throws StorageVersionError if a record has an unknown format version.
+   * @throws StorageCorruptError if a record is invalid or depends on a missing one.
+   */
+  replay(replica: MeshReplica, directory: string): void {
+    let decoder: DeltaDecoder | undefined;
+    let [totalBytes, totalEntries] = [0, 0];
+    for (const record of this.#journal.records) {
+      const [version, flags = 0] = record;
+      if (version !== FORMAT_VERSION) throw unknownVersionError(directory, version);
+      if (flags & FIRST_PAGE) decoder = new DeltaDecoder();
+      if (!decoder?.add(record.subarray(2))) throw invalidRecordError(directory);
+      totalBytes += record.length;
+      if (!(flags & LAST_PAGE)) continue;
+      const { delta } = decoder;
+      if (!replica.canMerge(delta)) throw invalidRecordError(directory);
+      Array.from(replica.mergeInSteps(delta));
+      for (const { entries } of delta) totalEntries += entries.length;
+      decoder = undefined;
+    }
+    // This estimate assumes that current and replaced entries have the same average size.
+    this.#snapshotBytes = (totalBytes * replica.size) / Math.max(1, totalEntries);
+    this.#snapshotEntries = replica.size;
+    this.#appendedBytes = totalBytes - this.#snapshotBytes;
+  }
+
+  /** Appends all records of one delta. They are synced to disk in the background. */
+  append(records: Iterable<Uint8Array>): void {
+    for (const record of records) {
+      this.#journal.append(record);
+      this.#appendedBytes += record.length;
+    }
+    if (this.#isFailing) return;
+    this.#journal.flush().then(
+      () => this.#compactIfLarge(),
+      (error: Error) => this.#onFailure(error),
+    );
+  }
+
+  /** Resolves once all appended records are on disk. Rejects if they cannot be written. */
+  async flush(): Promise<void> {
+    try {
+      await this.#journal.flush();
+    } catch {
+      // A snapshot replaces the records that could not be written.
+      await this.#rewrite();
+      await this.#journal.flush();
+    }
+  }
+
+  /** Flushes and closes the journal. */
+  async close(): Promise<void> {
+    this.#isClosed = true;
+    try {
+      await this.flush();
+    } finally {
+      await this.#journal.close();
+    }
+  }
+
+  #compactIfLarge(): void {
+    // Deletes append very little, but they shrink the next snapshot.
+    const liveShare = Math.min(1, (this.#effects.entryCount() + 1) / (this.#snapshotEntries + 1));
+    const limitBytes = COMPACTION_THRESHOLD_BYTES + 3 * liveShare * this.#snapshotBytes;
+    const isLarge = this.#snapshotBytes + this.#appendedBytes > limitBytes;
+    if (isLarge && !this.#effects.isMerging())
+      this.#rewrite().catch((error: Error) => this.#onFailure(error));
+  }
+
+  #rewrite(): Promise<void> {
+    if (this.#rewriting !== undefined) return this.#rewriting;
+    const records = encodeRecords(this.#effects.snapshot()).map((record) => {
+      this.#snapshotBytes += record.length;
+      return record;
+    });
+    this.#appendedBytes = this.#snapshotBytes = 0;
+    this.#snapshotEntries = this.#effects.entryCount();
+    this.#rewriting = this.#journal.snapshot(records).finally(() => (this.#rewriting = undefined));
+    return this.#rewriting;
+  }
+
+  #onFailure(error: Error): void {
+    // `close()` reports its own errors.
+    if (this.#isFailing || this.#isClosed) return;
+    this.#isFailing = true;
+    this.#effects.onError(error);
+    this.#retryLater();
+  }
+
+  #retryLater(): void {
+    this.#environment.after(RETRY_MS, () => {
+      this.flush().then(
+        () => this.#resume(),
+        () => this.#retryLater(),
+      );
+    });
+  }
+
+  #resume(): void {
+    this.#isFailing = false;
+    // Watch the records that were appended during the retry.
+    this.append([]);
+  }
+}
+
+function unknownVersionError(directory: string, version: number | undefined): Error {
+  return new StorageVersionError(
+    `cannot open ${directory}: record format version ${version} is not supported (expected ${FORMAT_VERSION}); use the release of hearsay that wrote it`,
+  );
+}
+
+function invalidRecordError(directory: string): Error {
+  return new StorageCorruptError(
+    `cannot open ${directory}: the journal contains an invalid record; move the directory aside and restart the node to resync from its peers`,
+  );
+}
