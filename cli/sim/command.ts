@@ -30,6 +30,9 @@ import { integerInRange } from "../shared/values.ts";
 
 const JOBS_MAX = 1024;
 
+/** One week. */
+const DURATION_S_MAX = 604_800;
+
 export function simCommand(environment: SimEnvironment = {}): Command {
   const { robots, words, seed, exchange, fanout, gossipMs, quietMs } = DEFAULT_SCENARIO;
   const count = integerInRange(1, ROBOTS_MAX);
@@ -43,7 +46,12 @@ export function simCommand(environment: SimEnvironment = {}): Command {
       "system to simulate: 'secret', 'mesh', 'scores', 'chat' or the path to your own module",
       "secret",
     )
-    .option("--robots <n>", "number of robots to simulate", count, robots)
+    .option(
+      "--robots <n>",
+      "number of robots to simulate; if omitted, mesh, scores and chat use 1 to 30, depending on the seed",
+      count,
+      robots,
+    )
     .option("--words <n>", "number of words in the secret", integerInRange(1, WORDS_MAX), words)
     .option(
       "--copies <n>",
@@ -59,6 +67,11 @@ export function simCommand(environment: SimEnvironment = {}): Command {
       "--seeds <range>",
       "run one simulation for each seed in a range, such as 1..60000",
       seedRange,
+    )
+    .option(
+      "--duration <s>",
+      "stop starting new seeds after this many seconds of real time",
+      integerInRange(1, DURATION_S_MAX),
     )
     .option(
       "--jobs <n>",
@@ -103,7 +116,7 @@ export function simCommand(environment: SimEnvironment = {}): Command {
   return command
     .option(
       "--fault-ms <n>",
-      "stop injecting faults after n milliseconds of simulated time (default: when the fault plan ends, but no earlier than 10 gossip rounds)",
+      "stop injecting faults after n milliseconds of simulated time (default: when the fault plan ends or after 10 gossip rounds, whichever is later)",
       time,
     )
     .addOption(
@@ -134,6 +147,7 @@ Examples:
   hearsay sim --robots 5 --words 8 --trace           print every step
   hearsay sim --replay runs/sim-7.json               replay a failure
   hearsay sim --loss 0.3 --report run.html           write an interactive report
+  hearsay sim --system mesh --swarm --seeds 1..100   the mesh on simulated hosts
   hearsay sim --system ./counter.ts --swarm          custom system (docs/systems.md)
   hearsay sim --robots 1000000 --model vector        simulate a million robots in synchronous rounds
 

@@ -23,9 +23,9 @@ import {
 } from "../../coordinator/simulator/experiment/sim_thread.ts";
 import { pluralize } from "../../robots/engine/format.ts";
 import type { ProgressView } from "../../coordinator/ui/terminal/progress.ts";
+import { nodesWithStep } from "../../coordinator/simulator/world/deployment.ts";
 import type { Scenario } from "../../coordinator/simulator/world/scenario.ts";
-import { SECRET } from "./request.ts";
-import { relativeSystemPath } from "./system.ts";
+import { relativeSystemPath, SECRET } from "./system.ts";
 
 const SHRINK_TIMEOUT_MS = 60_000;
 
@@ -89,7 +89,12 @@ export async function saveFailure(
   return { ...best, path };
 }
 
-export function describeSize({ system, robots, words, plan, skippedTicks = [] }: Scenario): string {
+export function describeSize(scenario: Scenario): string {
+  const { system, robots, words, plan, skippedTicks = [], deployment } = scenario;
+  if (deployment !== undefined) {
+    const nodes = pluralize(nodesWithStep(deployment, "start").length, "node");
+    return `${nodes}, ${pluralize(deployment.steps.length, "step")}, ${pluralize(plan.rules.length, "rule")}`;
+  }
   const parts = [
     pluralize(robots, "robot"),
     ...(system === SECRET ? [pluralize(words, "word")] : []),

@@ -7,14 +7,14 @@ import { formatThousands } from "../../robots/engine/format.ts";
 import { writeReplay } from "../../coordinator/simulator/experiment/replay_file.ts";
 import { buildRunMetadata } from "../../coordinator/ui/recording/run_metadata.ts";
 import { RunRecording } from "../../coordinator/simulator/experiment/run_recording.ts";
-import { type Simulate, trial } from "../../coordinator/simulator/experiment/trial.ts";
+import { type SimulateAsync, trialAsync } from "../../coordinator/simulator/experiment/trial.ts";
 import type { SimulationOutcome } from "../../coordinator/simulator/world/outcome.ts";
 import type { Scenario } from "../../coordinator/simulator/world/scenario.ts";
 import type { RunBlock } from "../../coordinator/ui/web/client/run.ts";
 import { type Report, reportPage } from "../../coordinator/ui/web/report_page.ts";
 import { describeSize } from "./failure.ts";
 import { violationText } from "./report.ts";
-import { SECRET } from "./request.ts";
+import { SECRET } from "./system.ts";
 
 /**
  * Simulates `scenario` and writes the report to `path`.
@@ -23,13 +23,13 @@ import { SECRET } from "./request.ts";
  */
 export async function writeSimulationPage(
   scenario: Scenario,
-  run: Simulate,
+  run: SimulateAsync,
   path: string,
   command: string,
 ): Promise<void> {
   const blocks: RunBlock[] = [];
   const recording = new RunRecording(scenario, (block) => blocks.push(block));
-  const outcome = trial(scenario, run, { recorder: recording.step });
+  const outcome = await trialAsync(scenario, run, { recorder: recording.step });
   recording.end();
   const metadata = buildRunMetadata(scenario, outcome.virtualMs);
   const page = await reportPage({ ...reportOf(scenario, outcome), command, metadata, blocks });
@@ -42,11 +42,13 @@ function reportOf(
 ): Omit<Report, "command" | "metadata" | "blocks"> {
   const { rounds, messages, payloads, generations, traceHash, violations } = outcome;
   const isSecret = scenario.system === SECRET;
+  const hasRounds = scenario.deployment === undefined;
+  const roundsText = rounds === undefined ? "never" : formatThousands(rounds);
   const agreed = isSecret ? "Every robot learned every word" : "All robots converged";
   const verdict =
     violations.length > 0
       ? "An invariant was violated"
-      : rounds === undefined
+      : hasRounds && rounds === undefined
         ? "The robots did not converge"
         : `${agreed}, with no invariant violations`;
   return {
@@ -55,7 +57,7 @@ function reportOf(
     verdict,
     remarks: violations.map(violationText),
     figures: [
-      ["rounds after faults ended", rounds === undefined ? "never" : formatThousands(rounds)],
+      ...(hasRounds ? [["rounds after faults ended", roundsText] as const] : []),
       ["messages", formatThousands(messages)],
       ...(isSecret ? [["payload messages", formatThousands(payloads)] as const] : []),
       ["process starts", formatThousands(generations)],

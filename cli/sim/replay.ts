@@ -12,7 +12,7 @@ import {
 } from "../../coordinator/simulator/experiment/scenario_replay.ts";
 import { loadSimulator } from "../../coordinator/simulator/experiment/load_simulator.ts";
 import { scenarioOf } from "../../coordinator/simulator/experiment/series.ts";
-import { type Simulate, trial } from "../../coordinator/simulator/experiment/trial.ts";
+import { type SimulateAsync, trialAsync } from "../../coordinator/simulator/experiment/trial.ts";
 import type { SimulationOutcome } from "../../coordinator/simulator/world/outcome.ts";
 import type { Scenario } from "../../coordinator/simulator/world/scenario.ts";
 import type { SimulationStep } from "../../coordinator/simulator/world/step.ts";
@@ -70,7 +70,7 @@ export async function replayFailure(
     const line = `hearsay sim --replay ${shellQuote(path)}`;
     await writeSimulationPage(replay.scenario, run, report, line);
   }
-  const outcome = printRun(replay.scenario, print, run);
+  const outcome = await printRun(replay.scenario, print, run);
   if (json) print.line(JSON.stringify(verdictJson(replay, outcome)));
   else for (const line of verdict(replay, outcome)) print.line(line);
   print.flush();
@@ -83,7 +83,11 @@ export async function traceRun(
   simulator: URL | undefined,
 ): Promise<number> {
   const print = new BufferedPrinter(json);
-  const outcome = printRun(scenarioOf(series, 0), print, await loadSimulator(simulator?.href));
+  const outcome = await printRun(
+    scenarioOf(series, 0),
+    print,
+    await loadSimulator(simulator?.href),
+  );
   const { traceHash, violations } = outcome;
   if (json) print.line(JSON.stringify({ kind: "end", traceHash, violations }));
   else {
@@ -94,9 +98,13 @@ export async function traceRun(
   return violations.length > 0 ? 1 : 0;
 }
 
-function printRun(scenario: Scenario, print: BufferedPrinter, run: Simulate): SimulationOutcome {
+function printRun(
+  scenario: Scenario,
+  print: BufferedPrinter,
+  run: SimulateAsync,
+): Promise<SimulationOutcome> {
   const recorder = (step: SimulationStep): void => print.step(step, scenario);
-  return trial(scenario, run, { recorder });
+  return trialAsync(scenario, run, { recorder });
 }
 
 /** Buffered line writer for stdout. */
@@ -109,7 +117,9 @@ class BufferedPrinter {
     exitOnClosedPipe();
   }
 
-  step(step: SimulationStep, { plan }: Scenario): void {
+  step(step: SimulationStep, { plan, deployment }: Scenario): void {
+    // Thousands of opaque datagrams would bury the steps that explain a failure.
+    if (deployment !== undefined && !this.#json && "messageId" in step) return;
     this.line(this.#json ? JSON.stringify(step) : narrate(step, plan));
   }
 

@@ -15,7 +15,8 @@ import type { RuleCount, Tally } from "../../coordinator/simulator/experiment/ta
 import { formatSeconds } from "../../coordinator/run/observe/footer.ts";
 import { pluralize, formatThousands } from "../../robots/engine/format.ts";
 import { type SavedFailure, describeSize } from "./failure.ts";
-import { SECRET, type Simulation } from "./request.ts";
+import type { Simulation } from "./request.ts";
+import { SECRET } from "./system.ts";
 import { styled, table } from "../../coordinator/ui/terminal/table.ts";
 
 const LABEL_COLUMNS = 12;
@@ -45,15 +46,16 @@ function reportJson(
   { tally, elapsedMs, died }: SweepResult,
   failure: SavedFailure | undefined,
 ): unknown {
-  const { base } = series;
+  const { base, deployment } = series;
   // Keep the fractional part of the rate. A large simulation takes minutes, so the number of seeds
   // per second would otherwise round to 0.
   const perSecond = (count: number): number =>
     Number(((count * 1000) / Math.max(1, elapsedMs)).toPrecision(6));
   return {
     system: base.system,
-    robots: base.robots,
-    words: base.words,
+    ...(deployment === undefined
+      ? gossipJson(base, tally)
+      : { robots: deployment.nodes ?? null, counters: Object.fromEntries(tally.counters) }),
     seeds: seedsText,
     seedsDone: tally.runs,
     complete: tally.runs === countSeeds(seeds),
@@ -62,19 +64,21 @@ function reportJson(
     seedsPerSec: perSecond(tally.runs),
     eventsPerSec: perSecond(tally.events),
     events: tally.events,
-    rounds: tally.rounds ?? null,
-    unconverged: tally.unconverged,
     messages: tally.messages,
-    payloads: tally.payloads,
     generations: tally.generations,
     faultsFired: Object.fromEntries(byKind(tally).map(([kind, { fired }]) => [kind, fired])),
     neverFired: neverFired(planOf(series), tally),
-    quiescence: { done: tally.done, early: tally.earlyDone },
     failures: tally.failures,
     violations: tally.found.map(({ seed, violation }) => ({ seed, ...violation })),
     ...(failure !== undefined && { replay: failure.path }),
     ...(died !== undefined && { died }),
   };
+}
+
+/** Returns the fields that apply only to systems with a fixed size and gossip rounds. */
+function gossipJson({ robots, words }: Simulation["series"]["base"], tally: Tally): object {
+  const { rounds = null, unconverged, payloads, done, earlyDone } = tally;
+  return { robots, words, rounds, unconverged, payloads, quiescence: { done, early: earlyDone } };
 }
 
 function reportLines(
@@ -96,7 +100,9 @@ function reportLines(
     ...field("simulated", [
       `${describeRuns(simulation, tally)} in ${formatSeconds(elapsedMs)}: ${speed.join(", ")}`,
     ]),
-    ...field("rounds", [roundsText(tally, goal)]),
+    ...(series.deployment === undefined
+      ? field("rounds", [roundsText(tally, goal)])
+      : field("counters", counterLines(tally, stream))),
     ...field("messages", [
       formatThousands(tally.messages) +
         (isSecret ? `, ${formatThousands(tally.payloads)} of which carried words` : ""),
@@ -128,14 +134,26 @@ function planOf(series: Simulation["series"]): FaultPlan | undefined {
 }
 
 function describeRuns({ series, seeds, seedsText }: Simulation, { runs }: Tally): string {
-  const { system, robots, words } = series.base;
+  const { system, words } = series.base;
   const total = countSeeds(seeds);
   const which =
     total === 1 && runs === 1
       ? `seed ${seedsText}`
       : `${formatThousands(runs)} of ${pluralize(total, "seed")} (${seedsText})`;
   const size = system === SECRET ? pluralize(words, "word") : `system ${system}`;
-  return `${which}, ${pluralize(robots, "robot")}, ${size}`;
+  return `${which}, ${describeNodes(series)}, ${size}`;
+}
+
+function describeNodes({ base, deployment }: Simulation["series"]): string {
+  if (deployment === undefined) return pluralize(base.robots, "robot");
+  return deployment.nodes === undefined
+    ? "random cluster size"
+    : pluralize(deployment.nodes, "node");
+}
+
+function counterLines({ counters }: Tally, stream: NodeJS.WritableStream): string[] {
+  const rows = counters.map(([name, total]) => [name, formatThousands(total)]);
+  return table([{ title: "name" }, { title: "total", right: true }], rows, stream);
 }
 
 function roundsText({ rounds, unconverged, runs }: Tally, goal: string): string {

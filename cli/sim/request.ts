@@ -23,6 +23,8 @@ import { UserError } from "../../robots/platform/user_error.ts";
 import { checkOutput } from "../../coordinator/run/run_directory.ts";
 import { robotsInPlan } from "../../coordinator/run/nemesis/change_faults.ts";
 import { type FaultFlags, givenFlags, plannedFaults, rulesOf } from "../shared/fault_flags.ts";
+import { checkNetworkRules, deploymentOptions } from "./deployment_flags.ts";
+import { isDeployedSystem, SECRET } from "./system.ts";
 
 export interface SimFlags
   extends
@@ -34,6 +36,7 @@ export interface SimFlags
   readonly strategy?: StrategyName;
   readonly copies?: number;
   readonly seeds?: SeedRange;
+  readonly duration?: number;
   readonly jobs?: number;
   readonly faults?: string;
   readonly swarm?: boolean;
@@ -60,11 +63,11 @@ export interface Simulation {
   readonly seeds: SeedRange;
   readonly seedsText: string;
   readonly jobs: number;
+  /** Real time after which no more seeds are started. */
+  readonly durationMs: number | undefined;
   /** Heap size needed per worker thread, in MiB. */
   readonly heapMb: number;
 }
-
-export const SECRET = DEFAULT_SCENARIO.system;
 
 /** Flags that apply only to `--system secret`, the default system. */
 const SECRET_ONLY_FLAGS = new Set([
@@ -76,6 +79,9 @@ const SECRET_ONLY_FLAGS = new Set([
   "quietMs",
   "model",
 ]);
+
+/** Flags that have no effect on a traced run. */
+const SWEEP_FLAGS = new Set(["jobs", "shrink", "out"]);
 
 const COPIES_DEFAULT = 2;
 
@@ -113,7 +119,7 @@ export async function checkSimulation(
   flags: SimFlags,
   { memoryBytes = usableMemoryBytes() }: SimEnvironment,
 ): Promise<Simulation> {
-  const { robots, copies, seeds, seed, swarm, out } = flags;
+  const { robots, copies, seeds, seed, swarm, out, duration } = flags;
   if (copies !== undefined && copies > robots) {
     throw usageError(
       `--copies must not exceed --robots, got ${copies} copies and ${robots} robots`,
@@ -125,6 +131,15 @@ export async function checkSimulation(
   }
   if (flags.report !== undefined && flags.model === "vector") {
     throw usageError("cannot use --report with --model vector: the model does not record messages");
+  }
+  const sweepOption = findExplicitOption(command, (name) => SWEEP_FLAGS.has(name));
+  if (flags.trace === true && sweepOption !== undefined) {
+    throw usageError(
+      `cannot use ${sweepOption} with --trace: a traced run uses no workers and is not saved`,
+    );
+  }
+  if (duration !== undefined && seeds === undefined) {
+    throw usageError("cannot use --duration without --seeds: add a range such as 1..1000000");
   }
   checkSystemFlags(command, flags);
   const base = scenarioOf(flags, await plannedFaults(flags));
@@ -140,12 +155,14 @@ export async function checkSimulation(
     base,
     ...(seeds === undefined && { seed }),
     ...(swarm === true && { swarm: { fixed: explicit.map(([, name]) => name) } }),
+    ...(isDeployedSystem(base.system) && { deployment: deploymentOptions(command, base) }),
   };
   return {
     series,
     seeds: seeds ?? { first: 1, last: 1 },
     seedsText: seeds === undefined ? seed : describeSeeds(seeds),
     jobs,
+    durationMs: duration === undefined ? undefined : duration * 1000,
     heapMb: Math.ceil((bytesNeeded(base) * HEAP_HEADROOM_FACTOR) / 2 ** 20),
   };
 }
@@ -196,6 +213,14 @@ export function checkScenario(
   source: string,
   { memoryBytes = usableMemoryBytes() }: SimEnvironment,
 ): void {
+  const isDeployed = isDeployedSystem(scenario.system);
+  if (scenario.deployment?.nodes.length !== (isDeployed ? scenario.robots : undefined)) {
+    const expected = isDeployed
+      ? "needs a deployment with one node per robot"
+      : "takes no deployment";
+    throw usageError(`cannot use ${source}: system ${scenario.system} ${expected}`);
+  }
+  if (isDeployed) checkNetworkRules(scenario);
   checkRobotNames(scenario, source);
   checkVirtualTimeLimit(scenario);
   checkMemory(scenario, memoryBytes);

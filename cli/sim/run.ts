@@ -34,7 +34,8 @@ export async function runSimulation(
     });
     progress.close();
     printReport(simulation, result, failure, flags.json === true);
-    if (result.next !== undefined) printIncomplete(command, simulation, result);
+    const reason = interruption.exitCode === undefined ? "reached --duration" : "interrupted";
+    if (result.next !== undefined) printIncomplete(command, simulation, result, reason);
     if (interruption.exitCode !== undefined && result.next !== undefined)
       return interruption.exitCode;
     return result.tally.failures > 0 || result.died !== undefined ? 1 : 0;
@@ -45,7 +46,7 @@ export async function runSimulation(
 }
 
 function runSeeds(
-  { series, seeds, jobs, heapMb }: Simulation,
+  { series, seeds, jobs, heapMb, durationMs }: Simulation,
   simulator: URL | undefined,
   signal: AbortSignal,
   progress: ProgressView,
@@ -55,6 +56,7 @@ function runSeeds(
     series,
     seeds,
     jobs,
+    durationMs,
     heapMb,
     simulator,
     signal,
@@ -82,12 +84,13 @@ function printIncomplete(
   command: Command,
   { series, seeds }: Simulation,
   { died, next }: SweepResult,
+  reason: string,
 ): void {
   if (died !== undefined) process.stderr.write(`hearsay: ${died}\n`);
   else if (series.seed !== undefined) process.stderr.write("hearsay: interrupted\n");
   else {
     const rest = describeSeeds({ first: next!, last: seeds.last });
     const line = commandLine(command, { seeds: rest });
-    process.stderr.write(`hearsay: interrupted before seed ${next}; resume with: ${line}\n`);
+    process.stderr.write(`hearsay: ${reason} before seed ${next}; resume with: ${line}\n`);
   }
 }

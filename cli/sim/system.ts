@@ -8,21 +8,28 @@ import { pathToFileURL } from "node:url";
 import { importDefault } from "../../robots/platform/import_default.ts";
 import { UserError } from "../../robots/platform/user_error.ts";
 import { validateSystem } from "../../coordinator/simulator/world/system/check_system.ts";
-import { SECRET } from "./request.ts";
+import { DEFAULT_SCENARIO } from "../../coordinator/simulator/world/scenario.ts";
 
-/** Module URLs of the built-in systems, keyed by their `--system` name. */
-const BUILT_IN_SYSTEMS: Readonly<Record<string, URL>> = {
-  mesh: new URL("../../coordinator/simulator/world/system/mesh_system.ts", import.meta.url),
+export const SECRET = DEFAULT_SCENARIO.system;
+
+/** Module URLs of the systems that run on simulated hosts, keyed by their `--system` name. */
+const DEPLOYED_SYSTEMS: Readonly<Record<string, URL>> = {
+  mesh: new URL("../../coordinator/simulator/mesh/mesh_system.ts", import.meta.url),
   chat: new URL("../../apps/chat/chat_system.ts", import.meta.url),
   scores: new URL("../../apps/scores/scores_system.ts", import.meta.url),
 };
+
+/** Returns whether `system` runs on simulated hosts, according to a deployment plan. */
+export function isDeployedSystem(system: string): boolean {
+  return Object.hasOwn(DEPLOYED_SYSTEMS, system);
+}
 
 /**
  * Makes a `--system` module path relative to `directory`. Built-in system names are returned
  * unchanged.
  */
 export function relativeSystemPath(directory: string, system: string): string {
-  if (system === SECRET || Object.hasOwn(BUILT_IN_SYSTEMS, system)) return system;
+  if (system === SECRET || isDeployedSystem(system)) return system;
   return relative(directory, resolve(system)).replaceAll(sep, "/");
 }
 
@@ -34,7 +41,7 @@ export function relativeSystemPath(directory: string, system: string): string {
  */
 export async function resolveSystem(system: string, directory = "."): Promise<URL | undefined> {
   if (system === SECRET) return undefined;
-  if (Object.hasOwn(BUILT_IN_SYSTEMS, system)) return BUILT_IN_SYSTEMS[system];
+  if (isDeployedSystem(system)) return DEPLOYED_SYSTEMS[system];
   const file = resolve(directory, system);
   const imported = await importDefault(file);
   const problem = imported.ok ? validateSystem(imported.value) : imported.problem;

@@ -8,7 +8,7 @@ import { ERROR_CODES } from "../../robots/node/message.ts";
 import type { Json } from "./checkers/history.ts";
 import { isList } from "./checkers/json_values.ts";
 import { clipText, plainText } from "../ui/terminal/text.ts";
-import { formatTimestamp } from "./clock/clock.ts";
+import { formatTimestamp } from "../clock/clock.ts";
 import type { LateResponse } from "./record/record.ts";
 
 /** Default maximum width of a quoted value or output line. */

@@ -9,7 +9,7 @@ import { createWriteStream, type WriteStream } from "node:fs";
 import { mkdir, readdir, readFile, rename, stat, symlink, writeFile } from "node:fs/promises";
 import { dirname, join, relative, resolve } from "node:path";
 import { parseJson } from "../../robots/engine/json.ts";
-import { makeDirectories } from "../../robots/storage/make_directories.ts";
+import { makeDirectories } from "../../robots/platform/make_directories.ts";
 import type { Verdict } from "./checkers/history.ts";
 import { UserError } from "../../robots/platform/user_error.ts";
 import type { TestPlan } from "./plan.ts";

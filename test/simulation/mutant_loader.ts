@@ -57,9 +57,14 @@ export class MutantLoader {
    * @param name Must be unique in this thread, because modules are cached by URL.
    */
   async load(name: string, edits: readonly Edit[]): Promise<Simulate> {
+    const file = "coordinator/simulator/world/simulate.ts";
+    return (await this.import<{ simulate: Simulate }>(file, name, edits)).simulate;
+  }
+
+  /** Like {@linkcode load}, but for any module. `file` is relative to the project root. */
+  async import<Module>(file: string, name: string, edits: readonly Edit[]): Promise<Module> {
     this.#edits.set(name, edits);
-    const url = `${ROOT}coordinator/simulator/world/simulate.ts${QUERY}${name}`;
-    return ((await import(url)) as { simulate: Simulate }).simulate;
+    return (await import(ROOT + file + QUERY + name)) as Module;
   }
 
   #editsOf(name: string, url: string, queryAt: number): readonly Edit[] {

@@ -42,8 +42,15 @@ export interface RunMutantsOptions {
   readonly seeds: number;
   readonly jobs: number;
   readonly shrinkMs?: number;
+  /** The simulation to run. Default: `secret`. Mesh failures are not shrunk. */
+  readonly system?: keyof typeof WORKERS;
   readonly onResult?: (result: MutantResult) => void;
 }
+
+const WORKERS = {
+  secret: new URL("./mutant_worker.ts", import.meta.url),
+  mesh: new URL("./mesh_mutant_worker.ts", import.meta.url),
+};
 
 /** A worker that does not respond within this time is assumed to be in an infinite loop. */
 const WORKER_TIMEOUT_MS = 600_000;
@@ -51,18 +58,18 @@ const WORKER_TIMEOUT_MS = 600_000;
 /** Runs `tasks` in parallel and returns the results in task order. */
 export async function runMutants(
   tasks: readonly Omit<MutantTask, "seeds" | "shrinkMs">[],
-  { seeds, jobs, shrinkMs = 0, onResult }: RunMutantsOptions,
+  { seeds, jobs, shrinkMs = 0, system = "secret", onResult }: RunMutantsOptions,
 ): Promise<MutantResult[]> {
   const results: MutantResult[] = [];
   let next = 0;
   const work = async (): Promise<void> => {
-    let worker = new MutantWorker();
+    let worker = new MutantWorker(WORKERS[system]);
     while (next < tasks.length) {
       const number = next++;
       const result = await worker.run({ ...tasks[number]!, seeds, shrinkMs });
       results[number] = result;
       onResult?.(result);
-      if (worker.hasFailed) worker = new MutantWorker();
+      if (worker.hasFailed) worker = new MutantWorker(WORKERS[system]);
     }
     await worker.end();
   };
@@ -71,12 +78,13 @@ export async function runMutants(
 }
 
 class MutantWorker {
-  readonly #worker = new Worker(new URL("./mutant_worker.ts", import.meta.url));
+  readonly #worker: Worker;
   #settle: (result: MutantResult) => void = () => {};
   #name = "";
   hasFailed = false;
 
-  constructor() {
+  constructor(entry: URL) {
+    this.#worker = new Worker(entry);
     this.#worker.on("message", (result: MutantResult) => this.#settle(result));
     this.#worker.on("error", (error) => this.#fail(String(error)));
   }

@@ -12,7 +12,7 @@ export class Highest extends EntryMap<number> {
     this.put(key, value);
   }
 
-  /** Removes a key, simulating tombstone collection. */
+  /** Removes a key, simulating garbage collection. */
   forget(key: string): void {
     this.drop(key);
   }

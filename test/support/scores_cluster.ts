@@ -5,6 +5,7 @@
  */
 import { onTestFinished } from "vitest";
 import { type ScoresOptions, ScoresServer } from "../../apps/scores/server.ts";
+import { eventually } from "./eventually.ts";
 
 /** Starts a node and stops it when the test ends. */
 export async function openScores(options: Partial<ScoresOptions> = {}): Promise<ScoresServer> {
@@ -31,6 +32,12 @@ export async function openCluster(
     nodes.push(await openScores({ id: `node${i}`, peers, ...options }));
   }
   return nodes;
+}
+
+/** Waits for the wall clock to advance, so that a node opened afterward counts as the newer one. */
+export function nextMillisecond(): Promise<void> {
+  const startMs = Date.now();
+  return eventually(() => Date.now() > startMs);
 }
 
 export interface HttpResult {

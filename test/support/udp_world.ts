@@ -75,6 +75,7 @@ export class UdpWorld {
     const endpoint = new Endpoint({
       self: id,
       generation,
+      ownAddresses: [name],
       environment: {
         nowMs: () => timers.nowMs(),
         after: (delayMs, action) => timers.after(delayMs, action),

@@ -7,11 +7,11 @@ import { runDeterministically } from "../world/forbid_nondeterminism.ts";
 import { simulate } from "../world/simulate.ts";
 import { simulateSystem } from "../world/system/simulate_system.ts";
 import type { System, SystemNode } from "../world/system/system.ts";
-import type { Simulate } from "./trial.ts";
+import type { SimulateAsync } from "./trial.ts";
 
 interface SimulatorModule {
-  /** A custom simulator, such as one with an injected bug. */
-  readonly simulate?: Simulate;
+  /** A custom simulator, such as a deployment runner or one with an injected bug. */
+  readonly simulate?: SimulateAsync;
   readonly default?: System<unknown, unknown, SystemNode<unknown, unknown>>;
 }
 
@@ -25,7 +25,7 @@ const REPLACEMENT_HINT =
  * @param url A module that exports `simulate` or has a system as its default export. `undefined`
  *   selects the built-in simulation of robots that gossip a secret.
  */
-export async function loadSimulator(url: string | undefined): Promise<Simulate> {
+export async function loadSimulator(url: string | undefined): Promise<SimulateAsync> {
   if (url === undefined) return simulate;
   const module = (await import(url)) as SimulatorModule;
   if (module.simulate !== undefined) return module.simulate;

@@ -49,6 +49,10 @@ function describeStep(step: SimulationStep, plan: FaultPlan): string {
       return `${robotName(step.robot)} rejects ${step.messageId} from ${robotName(step.peer)}: ${step.reason}`;
     case "operated":
       return `${robotName(step.robot)} executes ${quote(step.operation, VALUE_CHARS_MAX)}: ${quote(step.result, VALUE_CHARS_MAX)}`;
+    case "noted":
+      return step.robot < 0 ? step.text : `${robotName(step.robot)} ${step.text}`;
+    case "stopped":
+      return `${robotName(step.robot)} has shut down`;
     case "converged":
       return `${robotName(step.robot)} knows every word`;
     case "done":
@@ -62,7 +66,7 @@ function describeStep(step: SimulationStep, plan: FaultPlan): string {
     case "store-forgot":
       return "the store loses the winner key";
     case "paused":
-      return `${robotName(step.robot)} pauses: ${formatRule(step.rule, plan)}`;
+      return `${robotName(step.robot)} pauses${step.rule === undefined ? "" : `: ${formatRule(step.rule, plan)}`}`;
     case "resumed":
       return `${robotName(step.robot)} resumes`;
     case "healed":

@@ -44,6 +44,7 @@ export class RunRecording {
         this.#change(atUs, step.robot, "up", step.knows?.length ?? 0);
         break;
       case "generation-ended":
+      case "stopped":
         this.#change(atUs, step.robot, "down", 0);
         break;
       case "learned":

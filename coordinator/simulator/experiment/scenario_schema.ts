@@ -6,6 +6,7 @@
 import { z } from "zod";
 import { EXCHANGES } from "../../../robots/engine/robot.ts";
 import { planSchema } from "../../../robots/faults/plan_schema.ts";
+import { type Deployment, SIMPLE_STEP_KINDS } from "../world/deployment.ts";
 import { WORD_STRATEGIES } from "../world/scenario.ts";
 import { ROBOTS_MAX, VIRTUAL_MS_MAX, WORDS_MAX } from "./limits.ts";
 
@@ -33,6 +34,41 @@ const skippedTick = z
   .strictObject({ robot: integer(0, ROBOTS_MAX), tick: integer(0, COUNT_MAX) }, "an object")
   .readonly();
 
+const nodeIndex = integer(0, ROBOTS_MAX);
+
+const stepFields = { atMs: timeMs(0), node: nodeIndex };
+
+const deploymentStep = z.discriminatedUnion(
+  "kind",
+  [
+    z.strictObject({ ...stepFields, kind: z.enum(SIMPLE_STEP_KINDS) }),
+    z.strictObject({ ...stepFields, kind: z.literal("set-clock"), skewMs: z.number() }),
+    z.strictObject({ ...stepFields, kind: z.literal("restore"), from: nodeIndex }),
+  ],
+  "a kind of deployment step",
+);
+
+const nodePlan = z.strictObject({
+  hasDir: z.boolean(),
+  seeds: z.array(nodeIndex).readonly(),
+  usesDns: z.boolean(),
+});
+
+const deployment = z
+  .strictObject({
+    isEncrypted: z.boolean(),
+    nodes: z.array(nodePlan).readonly(),
+    steps: z.array(deploymentStep).readonly(),
+  })
+  .refine(refersToKnownNodes, "a plan that refers only to its own nodes");
+
+function refersToKnownNodes({ nodes, steps }: Deployment): boolean {
+  return [
+    ...nodes.flatMap(({ seeds }) => seeds),
+    ...steps.flatMap((step) => (step.kind === "restore" ? [step.node, step.from] : [step.node])),
+  ].every((index) => index < nodes.length);
+}
+
 export const scenarioSchema = z
   .strictObject(
     {
@@ -54,6 +90,7 @@ export const scenarioSchema = z
       faultsMs: timeMs(0),
       convergenceRoundsMax: integer(0, COUNT_MAX),
       skippedTicks: z.array(skippedTick, "an array").readonly().exactOptional(),
+      deployment: deployment.exactOptional(),
     },
     "an object",
   )

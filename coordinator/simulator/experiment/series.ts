@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { type DeploymentOptions, deploymentScenario } from "../deployment/deployment_scenario.ts";
 import type { Scenario } from "../world/scenario.ts";
 import { type Adjustable, swarmScenario } from "../world/swarm.ts";
 
@@ -16,11 +17,15 @@ export interface Series {
    * `fixed` keep their values from `base`.
    */
   readonly swarm?: { readonly fixed: readonly Adjustable[] };
+  /** Generates a deployment for each seed. `swarm` then adds only network faults. */
+  readonly deployment?: Pick<DeploymentOptions, "nodes" | "faultsMs">;
 }
 
 /** Returns the scenario for a seed number. */
-export function scenarioOf({ base, seed, swarm }: Series, number: number): Scenario {
+export function scenarioOf({ base, seed, swarm, deployment }: Series, number: number): Scenario {
   const runSeed = seed ?? String(number);
+  if (deployment !== undefined)
+    return deploymentScenario(runSeed, { ...deployment, base, networkFaults: swarm !== undefined });
   return swarm === undefined
     ? { ...base, seed: runSeed }
     : swarmScenario(base, runSeed, swarm.fixed);

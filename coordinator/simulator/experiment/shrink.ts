@@ -11,6 +11,7 @@ import type { SimulationOutcome } from "../world/outcome.ts";
 import { DEFAULT_SCENARIO, type Scenario, type SkippedTick } from "../world/scenario.ts";
 import { firstThatFails, minimize, smallerNumbers, type Trials } from "./delta_debugging.ts";
 import { type Shrunk, searchSmaller, type ShrinkOptions } from "./shrinking.ts";
+import { DeploymentTrials } from "./shrink_deployment.ts";
 import { simplerRules, withRobots, withSkippedTicks } from "./shrink_rules.ts";
 
 /** A failing scenario with its violation and trace hash. */
@@ -69,10 +70,14 @@ export function* shrink(
   const outcome = yield scenario;
   const [violation] = outcome.violations;
   if (violation === undefined) return undefined;
-  const mayEndEarly = endedEarly(scenario, outcome);
+  const isDeployment = scenario.deployment !== undefined;
+  const mayEndEarly = !isDeployment && endedEarly(scenario, outcome);
   const search = searchSmaller(
     { scenario, violation, trace: outcome.traceHash },
-    (best) => new ScenarioTrials(best, mayEndEarly).all(),
+    (best) =>
+      isDeployment
+        ? new DeploymentTrials(() => best().scenario).all()
+        : new ScenarioTrials(best, mayEndEarly).all(),
     { attemptsMax: SHRINK_ATTEMPTS_MAX, ...limits },
   );
   let next = search.next();

@@ -33,6 +33,8 @@ export interface SweepOptions extends SimThreadOptions {
   readonly seeds: SeedRange;
   /** Maximum number of worker threads. */
   readonly jobs: number;
+  /** Real time after which no more seeds are assigned to workers. @default no limit */
+  readonly durationMs?: number | undefined;
   /** Aborts the sweep. Results collected so far are returned. */
   readonly signal?: AbortSignal;
   /** Called every 100 ms with the current progress. */
@@ -71,6 +73,7 @@ export function sweep(options: SweepOptions): Promise<SweepResult> {
 class Sweep {
   readonly #options: SweepOptions;
   readonly #tally = new Tally();
+  readonly #startMs = performance.now();
   readonly #chunkSeeds: number;
   readonly #threads: SimThread[] = [];
   /** Chunks completed out of order, buffered until all earlier chunks finish. */
@@ -90,7 +93,8 @@ class Sweep {
     this.#chunkSeeds = Math.max(
       1,
       Math.min(
-        CHUNK_SEEDS_MAX,
+        // A single deployment takes about as long as a whole chunk of other scenarios.
+        series.deployment === undefined ? CHUNK_SEEDS_MAX : 1,
         Math.floor(CHUNK_ROBOTS_MAX / series.base.robots),
         Math.ceil(countSeeds(seeds) / (jobs * CHUNKS_PER_JOB)),
       ),
@@ -99,15 +103,13 @@ class Sweep {
 
   async run(): Promise<SweepResult> {
     const { jobs, seeds, signal, onProgress } = this.#options;
-    const startMs = performance.now();
-    const elapsedMs = (): number => performance.now() - startMs;
     const stop = (): void => this.#stop();
     signal?.addEventListener("abort", stop);
     const reportProgress = (): void =>
       onProgress?.({
         done: this.#done(),
         failures: this.#tally.failures,
-        elapsedMs: elapsedMs(),
+        elapsedMs: this.#elapsedMs(),
       });
     const timer = setInterval(reportProgress, PROGRESS_INTERVAL_MS);
     try {
@@ -123,7 +125,7 @@ class Sweep {
     reportProgress();
     return {
       tally: this.#tally,
-      elapsedMs: elapsedMs(),
+      elapsedMs: this.#elapsedMs(),
       ...(this.#next <= seeds.last && { next: this.#next }),
       ...(this.#crashMessage !== undefined && { died: this.#crashMessage }),
     };
@@ -147,7 +149,11 @@ class Sweep {
   }
 
   #nextChunk(): Chunk | undefined {
-    const { last } = this.#options.seeds;
+    const {
+      seeds: { last },
+      durationMs = Infinity,
+    } = this.#options;
+    if (this.#elapsedMs() >= durationMs) return undefined;
     if (this.#stopping || this.#crashMessage !== undefined || this.#unassigned > last)
       return undefined;
     const first = this.#unassigned;
@@ -182,6 +188,10 @@ class Sweep {
     setTimeout(() => {
       for (const thread of this.#threads) void thread.terminate();
     }, STOP_TIMEOUT_MS).unref();
+  }
+
+  #elapsedMs(): number {
+    return performance.now() - this.#startMs;
   }
 
   #done(): number {

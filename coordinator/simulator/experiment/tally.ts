@@ -50,6 +50,7 @@ export interface TallyData {
    * fault plan.
    */
   readonly firedByIndex: readonly number[];
+  readonly counters: ReadonlyMap<string, number>;
   readonly failures: number;
   readonly found: readonly SeedFailure[];
 }
@@ -84,6 +85,12 @@ export class Tally {
   readonly #rules = new Map<string, { runs: number; fired: number }>();
   readonly #firedByIndex: number[] = [];
   readonly #found: SeedFailure[] = [];
+  readonly #counters = new Map<string, number>();
+
+  /** Totals of the counters that the runs reported, sorted by name. */
+  get counters(): [name: string, total: number][] {
+    return [...this.#counters].sort(([a], [b]) => (a < b ? -1 : 1));
+  }
 
   /**
    * The first {@linkcode VIOLATIONS_KEPT_MAX} failing seeds and their violations, in insertion
@@ -144,6 +151,8 @@ export class Tally {
     if (outcome.rounds === undefined) this.unconverged += 1;
     else increase(this.#rounds, Math.round(outcome.rounds * BUCKETS_PER_ROUND), 1);
     this.#addRules(scenario, outcome.fired);
+    for (const [name, count] of Object.entries(outcome.counters ?? {}))
+      increase(this.#counters, name, count);
     const [violation] = outcome.violations;
     if (violation === undefined) return;
     this.failures += 1;
@@ -166,6 +175,7 @@ export class Tally {
     for (const [rounds, count] of other.rounds) increase(this.#rounds, rounds, count);
     for (const [kind, { runs, fired }] of other.rules) this.#addRule(kind, runs, fired);
     for (const [index, fired] of other.firedByIndex.entries()) this.#addFired(index, fired);
+    for (const [name, count] of other.counters) increase(this.#counters, name, count);
     for (const found of other.found) this.#recordFailure(found);
   }
 
@@ -196,6 +206,7 @@ export class Tally {
       rounds: this.#rounds,
       rules: this.#rules,
       firedByIndex: this.#firedByIndex,
+      counters: this.#counters,
       found: this.#found,
     };
   }
@@ -241,7 +252,7 @@ export class Tally {
   }
 }
 
-function increase(counts: Map<number, number>, key: number, delta: number): void {
+function increase<K>(counts: Map<K, number>, key: K, delta: number): void {
   counts.set(key, (counts.get(key) ?? 0) + delta);
 }
 

@@ -4,6 +4,7 @@
  *
  * @module
  */
+import { describeException, NO_EXCEPTION } from "../world/exceptions.ts";
 import type { SimulationOutcome } from "../world/outcome.ts";
 import type { Scenario } from "../world/scenario.ts";
 import { simulate, type SimulateOptions } from "../world/simulate.ts";
@@ -11,8 +12,10 @@ import { simulate, type SimulateOptions } from "../world/simulate.ts";
 /** A simulator: {@linkcode simulate}, or a variant such as one with an injected bug. */
 export type Simulate = (scenario: Scenario, options?: SimulateOptions) => SimulationOutcome;
 
-/** Checker name used when an exception is reported as an invariant violation. */
-export const NO_EXCEPTION = "no_exception";
+/** A simulator that may be asynchronous, because the code under test uses promises. */
+export type SimulateAsync = (
+  ...args: Parameters<Simulate>
+) => SimulationOutcome | Promise<SimulationOutcome>;
 
 /** Placeholder trace hash for a run that threw. */
 const NO_TRACE = "0".repeat(16);
@@ -26,29 +29,35 @@ export function trial(
   try {
     return run(scenario, options);
   } catch (error) {
-    const what = `uncaught exception: ${describe(error)}`;
-    return {
-      traceHash: NO_TRACE,
-      events: 0,
-      virtualMs: 0,
-      rounds: undefined,
-      messages: 0,
-      payloads: 0,
-      generations: 0,
-      fired: scenario.plan.rules.map(() => 0),
-      earlyDone: 0,
-      done: 0,
-      violations: [{ checker: NO_EXCEPTION, atMs: 0, robot: -1, what }],
-    };
+    return exceptionOutcome(scenario, error);
   }
 }
 
-/** Returns the first line of an error's message, followed by its source location. */
-function describe(error: unknown): string {
-  const [message] = String(error).split("\n", 1);
-  const frames = (error instanceof Error ? error.stack : undefined)?.split("\n") ?? [];
-  const location = frames
-    .map((frame) => /^ +at .*?([^/\\(]+:\d+):\d+\)?$/.exec(frame)?.[1])
-    .find(Boolean);
-  return location === undefined ? message! : `${message} (${location})`;
+/** Asynchronous version of {@linkcode trial}. */
+export async function trialAsync(
+  scenario: Scenario,
+  run: SimulateAsync,
+  options: SimulateOptions = {},
+): Promise<SimulationOutcome> {
+  try {
+    return await run(scenario, options);
+  } catch (error) {
+    return exceptionOutcome(scenario, error);
+  }
+}
+
+function exceptionOutcome(scenario: Scenario, error: unknown): SimulationOutcome {
+  return {
+    traceHash: NO_TRACE,
+    events: 0,
+    virtualMs: 0,
+    rounds: undefined,
+    messages: 0,
+    payloads: 0,
+    generations: 0,
+    fired: scenario.plan.rules.map(() => 0),
+    earlyDone: 0,
+    done: 0,
+    violations: [{ checker: NO_EXCEPTION, atMs: 0, robot: -1, what: describeException(error) }],
+  };
 }

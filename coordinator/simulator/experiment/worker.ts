@@ -10,7 +10,7 @@ import { loadSimulator } from "./load_simulator.ts";
 import { Tally } from "./tally.ts";
 import { scenarioOf, type Series } from "./series.ts";
 import { type Report, SIGNAL, type Task, type WorkerSettings } from "./task.ts";
-import { type Simulate, trial } from "./trial.ts";
+import { trialAsync } from "./trial.ts";
 
 const { simulator, signals } = workerData as WorkerSettings;
 const shared = new Int32Array(signals);
@@ -20,23 +20,24 @@ const program = await loadSimulator(simulator);
  * scenario.
  */
 const wheel = new TimingWheel();
-const run: Simulate = (scenario, options) => program(scenario, { wheel, ...options });
 
-parentPort!.on("message", (task: Task) => {
+parentPort!.on("message", (task: Task) => void perform(task));
+
+async function perform(task: Task): Promise<void> {
   const report: Report =
     task.kind === "one"
-      ? { kind: "one", outcome: trial(task.scenario, run) }
-      : runSeeds(task.series, task.first, task.count);
+      ? { kind: "one", outcome: await trialAsync(task.scenario, program, { wheel }) }
+      : await runSeeds(task.series, task.first, task.count);
   parentPort!.postMessage(report, []);
-});
+}
 
-function runSeeds(series: Series, first: number, count: number): Report {
+async function runSeeds(series: Series, first: number, count: number): Promise<Report> {
   const tally = new Tally();
   let done = 0;
   Atomics.store(shared, SIGNAL.done, 0);
   while (done < count && Atomics.load(shared, SIGNAL.stop) === 0) {
     const scenario = scenarioOf(series, first + done);
-    tally.add(scenario, trial(scenario, run));
+    tally.add(scenario, await trialAsync(scenario, program, { wheel }));
     done += 1;
     Atomics.store(shared, SIGNAL.done, done);
   }

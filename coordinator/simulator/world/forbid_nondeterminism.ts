@@ -35,7 +35,7 @@ const REPLACEMENTS = {
 interface Run {
   isOver: boolean;
   /** Replacement API to suggest in the error message. Overrides the default suggestion. */
-  readonly instead?: string;
+  readonly instead: string | undefined;
 }
 
 const RUNS = new AsyncLocalStorage<Run>();
@@ -46,10 +46,15 @@ const GUARDS = new WeakSet<object>();
 /**
  * Runs the async function `work` deterministically. Until it settles, its calls to built-in clocks,
  * random number generators and timers throw.
+ *
+ * @param instead Replacement to suggest in error messages. Defaults to the methods of `Node`.
  */
-export async function runDeterministicallyAsync<T>(work: () => Promise<T>): Promise<T> {
+export async function runDeterministicallyAsync<T>(
+  work: () => Promise<T>,
+  instead?: string,
+): Promise<T> {
   guardPlatform();
-  const run = { isOver: false };
+  const run = { isOver: false, instead };
   try {
     return await RUNS.run(run, work);
   } finally {
@@ -79,6 +84,14 @@ export function runDeterministically<T>(instead: string, work: () => T): T {
  */
 export function allowNondeterminism(work: () => void): void {
   RUNS.exit(work);
+}
+
+/**
+ * Lifts the guards for the rest of the current callback. A run that handles uncaught exceptions needs
+ * this, because Node.js calls `setImmediate` afterward and exits if that throws.
+ */
+export function liftGuards(): void {
+  RUNS.enterWith({ isOver: true, instead: undefined });
 }
 
 /**

@@ -43,6 +43,8 @@ export interface SimulationOutcome {
    * Always 0 for custom systems.
    */
   readonly done: number;
+  /** Statistics by name. Present only for the `mesh`, `scores` and `chat` systems. */
+  readonly counters?: Readonly<Record<string, number>>;
   /** Violations in chronological order; empty if the run passed. */
   readonly violations: readonly Violation[];
 }

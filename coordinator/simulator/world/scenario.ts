@@ -7,6 +7,7 @@
 import type { Exchange } from "../../../robots/engine/robot.ts";
 import { STRATEGY_NAMES, type StrategyName } from "../../../robots/reconcile/strategy.ts";
 import type { FaultPlan } from "../../../robots/faults/plan.ts";
+import type { Deployment } from "./deployment.ts";
 
 /** A gossip tick that is skipped because it is not needed to reproduce a failure. */
 export interface SkippedTick {
@@ -92,6 +93,8 @@ export interface Scenario {
    * @default []
    */
   readonly skippedTicks?: readonly SkippedTick[];
+  /** Nodes and their lifecycles. Applies only to the `mesh`, `scores` and `chat` systems. */
+  readonly deployment?: Deployment;
 }
 
 /** The default scenario of `hearsay sim`: ten robots and no faults. */

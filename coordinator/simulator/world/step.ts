@@ -41,13 +41,16 @@ export type SimulationStep = { readonly atMs: number } & (
       readonly operation: unknown;
       readonly result: unknown;
     }
+  /** A free-form description of something that `robot` did, or the cluster if it is -1. */
+  | { readonly kind: "noted"; readonly robot: number; readonly text: string }
+  | { readonly kind: "stopped"; readonly robot: number }
   | { readonly kind: "converged"; readonly robot: number }
   | { readonly kind: "done"; readonly robot: number }
   | { readonly kind: "claimed"; readonly robot: number; readonly result: string }
   | { readonly kind: "wrote"; readonly robot: number; readonly bytes: number }
   | { readonly kind: "forgot-share"; readonly robot: number }
   | { readonly kind: "store-forgot" }
-  | { readonly kind: "paused"; readonly robot: number; readonly rule: number }
+  | { readonly kind: "paused"; readonly robot: number; readonly rule?: number }
   | { readonly kind: "resumed"; readonly robot: number }
   | { readonly kind: "healed" }
   | {

@@ -10,7 +10,7 @@ import type { Exchange } from "../../../robots/engine/robot.ts";
 import { familyOf, type Rule, RULE_KINDS, type RuleKind } from "../../../robots/faults/plan.ts";
 import { SwarmRandom } from "./swarm_random.ts";
 import { convergenceRounds, DEFAULT_SCENARIO, type Scenario } from "./scenario.ts";
-import { drawRule } from "./swarm_rules.ts";
+import { drawRule, withRandomWindow } from "./swarm_rules.ts";
 
 /**
  * Scenario settings that {@linkcode swarmScenario} randomizes. To keep a setting unchanged, pass
@@ -126,11 +126,7 @@ function restoreSetting(drawn: SwarmSettings, base: Scenario, name: Adjustable):
 
 /** Restricts `rule` to a random time window with probability 0.5. */
 function maybeAddWindow(rule: Rule, random: SwarmRandom): Rule {
-  if (random.chance(0.5)) return rule;
-  const { phaseMs } = random;
-  const afterMs = random.chance(0.5) ? random.integer(0, Math.floor(phaseMs * 0.7)) : 0;
-  const untilMs = random.integer(Math.floor(afterMs + phaseMs * 0.1) + 1, phaseMs);
-  return { ...rule, afterMs, untilMs };
+  return random.chance(0.5) ? rule : withRandomWindow(rule, random);
 }
 
 /**

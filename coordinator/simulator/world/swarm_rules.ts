@@ -125,6 +125,14 @@ export function drawRule(kind: RuleKind, random: SwarmRandom): Rule {
   return { kind, ...drawTargets(kind, random), ...GENERATORS[kind](random) } as Rule;
 }
 
+/** Restricts `rule` to a random part of the fault phase. */
+export function withRandomWindow(rule: Rule, random: SwarmRandom): Rule {
+  const { phaseMs } = random;
+  const afterMs = random.chance(0.5) ? random.integer(0, Math.floor(phaseMs * 0.7)) : 0;
+  const untilMs = random.integer(Math.floor(afterMs + phaseMs * 0.1) + 1, phaseMs);
+  return { ...rule, afterMs, untilMs };
+}
+
 function drawTargets(kind: RuleKind, random: SwarmRandom): object {
   const family = familyOf(kind);
   if (family === "message") return scope(random);

@@ -9,7 +9,7 @@ import { stringifyJson } from "../../../robots/engine/json.ts";
 import { type Body, errorName, isDefinite } from "../../../robots/node/message.ts";
 import type { Content } from "../../../robots/node/node.ts";
 import type { HistoryEvent, Json } from "../checkers/history.ts";
-import { type Cancel, type Clock, NS_PER_MS } from "../clock/clock.ts";
+import { type Cancel, type Clock, NS_PER_MS } from "../../clock/clock.ts";
 import type { Envelope } from "../network/envelope.ts";
 import {
   type UnmatchedResponse,

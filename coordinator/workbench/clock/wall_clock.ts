@@ -4,9 +4,9 @@
  *
  * @module
  */
-import { TimerQueue } from "./timer_queue.ts";
+import { TimerQueue } from "../../clock/timer_queue.ts";
 import { Alarm } from "./alarm.ts";
-import type { Cancel, Clock } from "./clock.ts";
+import type { Cancel, Clock } from "../../clock/clock.ts";
 
 /**
  * Maximum number of timers to fire per event loop turn. This is a few milliseconds of work, so a

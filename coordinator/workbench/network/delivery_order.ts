@@ -8,8 +8,8 @@
  *
  * @module
  */
-import { TimerQueue } from "../clock/timer_queue.ts";
-import type { Clock } from "../clock/clock.ts";
+import { TimerQueue } from "../../clock/timer_queue.ts";
+import type { Clock } from "../../clock/clock.ts";
 import type { Delivery } from "../plan.ts";
 
 export class DeliveryScheduler {

@@ -15,7 +15,7 @@ import { isPartitionRule } from "../../../robots/faults/plan.ts";
 import type { Message } from "../../../robots/node/message.ts";
 import type { WorldFaults } from "../../simulator/world/world_faults.ts";
 import { DeliveryScheduler } from "./delivery_order.ts";
-import { type Clock, NS_PER_MS } from "../clock/clock.ts";
+import { type Clock, NS_PER_MS } from "../../clock/clock.ts";
 import type { Endpoint, Envelope, NetworkJournal, EnvelopeKind } from "./envelope.ts";
 import { faultsOf } from "./node_rules.ts";
 import type { TestPlan } from "../plan.ts";

@@ -8,7 +8,7 @@ import { describeRule } from "../../../robots/faults/describe.ts";
 import type { LifecycleFaults } from "../../../robots/faults/lifecycle_faults.ts";
 import { isPartitionRule } from "../../../robots/faults/plan.ts";
 import type { RuleFault, WorldFaults } from "../../simulator/world/world_faults.ts";
-import { NS_PER_MS } from "../clock/clock.ts";
+import { NS_PER_MS } from "../../clock/clock.ts";
 import type { TestPlan } from "../plan.ts";
 import { type FaultEvent, nodeStep } from "./fault_schedule.ts";
 

@@ -10,7 +10,7 @@ import { parseJson, stringifyJson } from "../../../robots/engine/json.ts";
 import { NodeRuntime } from "../../../robots/node/node_runtime.ts";
 import type { Message } from "../../../robots/node/message.ts";
 import type { NodeProgram } from "../../../robots/node/node.ts";
-import { type Clock, NS_PER_MS } from "../clock/clock.ts";
+import { type Clock, NS_PER_MS } from "../../clock/clock.ts";
 import type { Envelope } from "../network/envelope.ts";
 import { currentRun } from "../../simulator/world/forbid_nondeterminism.ts";
 import type { NodeHost, HostEvents, HostFactory } from "./node_host.ts";

@@ -6,7 +6,7 @@
  */
 import { stringifyJson } from "../../../robots/engine/json.ts";
 import type { Body } from "../../../robots/node/message.ts";
-import { type Clock, NS_PER_MS } from "../clock/clock.ts";
+import { type Clock, NS_PER_MS } from "../../clock/clock.ts";
 import type { Envelope } from "../network/envelope.ts";
 import { type FaultEvent, HEALED, nodeStep } from "../network/fault_schedule.ts";
 import type { BadOutput, Crash, NodeHost, HostFactory } from "./node_host.ts";

@@ -8,7 +8,7 @@ import { stringifyJson } from "../../../robots/engine/json.ts";
 import type { RunRecord } from "../record/record.ts";
 import type { Anomaly } from "../workload.ts";
 import { type Html, html } from "../../ui/web/html.ts";
-import { formatTimestamp } from "../clock/clock.ts";
+import { formatTimestamp } from "../../clock/clock.ts";
 
 /**
  * Limit on both the anomalies listed per type and the events listed per anomaly. results.json has

@@ -11,7 +11,7 @@ import type { MessageEvent, RunRecord } from "../record/record.ts";
 import { containsValue } from "./failure_path.ts";
 import { concurrentFaultLines } from "./failure_faults.ts";
 import { clipJson } from "../format.ts";
-import { formatTimestamp } from "../clock/clock.ts";
+import { formatTimestamp } from "../../clock/clock.ts";
 import { formatList } from "../../../robots/engine/format.ts";
 
 /**

@@ -6,7 +6,7 @@
 import type { FaultEvent } from "../network/fault_schedule.ts";
 import { type FaultSpan, faultSpans } from "../record/fault_spans.ts";
 import type { RunRecord } from "../record/record.ts";
-import { formatTimestamp } from "../clock/clock.ts";
+import { formatTimestamp } from "../../clock/clock.ts";
 
 /** Maximum number of faults to describe. Any others are only counted. */
 const FAULTS_SHOWN = 4;

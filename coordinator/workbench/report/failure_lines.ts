@@ -17,7 +17,7 @@ import { concurrentFaultLines } from "./failure_faults.ts";
 import { summaryLines } from "./failure_summary.ts";
 import { clip, formatOperationError, formatLatency, clipJson } from "../format.ts";
 import type { Anomaly } from "../workload.ts";
-import { NS_PER_MS, formatTimestamp } from "../clock/clock.ts";
+import { NS_PER_MS, formatTimestamp } from "../../clock/clock.ts";
 
 export type Tone = "good" | "bad" | "unsure" | "detail" | "plain";
 

@@ -10,7 +10,7 @@ import { isRecord } from "../checkers/json_values.ts";
 import { quantiles } from "../checkers/latency.ts";
 import type { Quantiles } from "../checkers/latency.ts";
 import type { Stats } from "../checkers/stats.ts";
-import { NS_PER_MS, NS_PER_S } from "../clock/clock.ts";
+import { NS_PER_MS, NS_PER_S } from "../../clock/clock.ts";
 import { QUANTILE_KEYS, SIDES, WORKLOAD_PREFIX } from "../expectation.ts";
 import type { Metrics, NET_METRICS } from "../expectation.ts";
 import { messagesPerOperation } from "../record/net_tally.ts";

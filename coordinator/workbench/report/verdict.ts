@@ -20,7 +20,7 @@ import { INTERRUPTED } from "../record/record.ts";
 import type { NetStats, RunRecord, TestOutcome } from "../record/record.ts";
 import { resultsOf } from "./results.ts";
 import { clip, formatOperationError, formatMetric, formatLateResponse } from "../format.ts";
-import { formatTimestamp } from "../clock/clock.ts";
+import { formatTimestamp } from "../../clock/clock.ts";
 import type { Anomaly, Workload } from "../workload.ts";
 
 /** Maximum number of problems of each type to report. The others remain in the run record. */

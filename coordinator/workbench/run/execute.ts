@@ -7,7 +7,7 @@
  */
 import { stringifyJson } from "../../../robots/engine/json.ts";
 import type { HistoryEvent } from "../checkers/history.ts";
-import { type Clock, NS_PER_MS, NS_PER_S, sleep } from "../clock/clock.ts";
+import { type Clock, NS_PER_MS, NS_PER_S, sleep } from "../../clock/clock.ts";
 import type { NetworkJournal } from "../network/envelope.ts";
 import { nemesisSchedule, type FaultEvent } from "../network/fault_schedule.ts";
 import { plannedEvents } from "../network/planned_events.ts";

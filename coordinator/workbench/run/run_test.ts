@@ -5,7 +5,7 @@
  */
 import type { NodeProgram } from "../../../robots/node/node.ts";
 import { VERSION } from "../../../robots/platform/version.ts";
-import type { Clock } from "../clock/clock.ts";
+import type { Clock } from "../../clock/clock.ts";
 import { executeTest, type Script, type Watcher } from "./execute.ts";
 import type { NetworkJournal } from "../network/envelope.ts";
 import {
@@ -20,7 +20,7 @@ import { NetTally } from "../record/net_tally.ts";
 import type { TestPlan } from "../plan.ts";
 import type { TestOutcome } from "../record/record.ts";
 import { TraceJournal } from "../record/trace.ts";
-import { VirtualClock } from "../clock/virtual_clock.ts";
+import { VirtualClock } from "../../clock/virtual_clock.ts";
 import { workloadOf } from "../workloads/registry.ts";
 
 /** Result of running a test. */

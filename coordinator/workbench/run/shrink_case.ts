@@ -19,7 +19,7 @@ import {
   type ShrinkOptions,
 } from "../../simulator/experiment/shrinking.ts";
 import { simplerRules } from "../../simulator/experiment/shrink_rules.ts";
-import { NS_PER_MS } from "../clock/clock.ts";
+import { NS_PER_MS } from "../../clock/clock.ts";
 import type { Script } from "./execute.ts";
 import type { TestPlan } from "../plan.ts";
 import { type TestResult, testInVirtualTime } from "./run_test.ts";

@@ -5,7 +5,7 @@
  */
 import { formatList } from "../../../robots/engine/format.ts";
 import type { HistoryEvent } from "../checkers/history.ts";
-import { formatTimestamp } from "../clock/clock.ts";
+import { formatTimestamp } from "../../clock/clock.ts";
 
 /** Maximum number of processes listed. The rest are only counted. */
 const NAMES_MAX = 5;

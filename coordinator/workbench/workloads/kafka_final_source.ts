@@ -8,7 +8,7 @@
 import type { Random } from "../../../robots/engine/random.ts";
 import type { JsonNumber } from "../../../robots/engine/json.ts";
 import type { HistoryEvent, CheckMode } from "../checkers/history.ts";
-import { NS_PER_MS } from "../clock/clock.ts";
+import { NS_PER_MS } from "../../clock/clock.ts";
 import type { Next, OperationGenerator, Worker } from "../workload.ts";
 import { FROM_THE_BEGINNING } from "./kafka_client.ts";
 import { mergeOffsets, observedOffsets } from "./kafka_offsets.ts";

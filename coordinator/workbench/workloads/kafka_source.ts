@@ -8,7 +8,7 @@ import { randomBelow } from "../../../robots/engine/random.ts";
 import type { Random } from "../../../robots/engine/random.ts";
 import type { JsonNumber } from "../../../robots/engine/json.ts";
 import type { HistoryEvent } from "../checkers/history.ts";
-import { NS_PER_S } from "../clock/clock.ts";
+import { NS_PER_S } from "../../clock/clock.ts";
 import type { TestPlan } from "../plan.ts";
 import type { Invocation, OperationGenerator, Worker } from "../workload.ts";
 import { mergeOffsets, observedOffsets } from "./kafka_offsets.ts";

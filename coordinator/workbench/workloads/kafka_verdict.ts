@@ -7,7 +7,7 @@ import type { HistoryEvent, Json, CheckMode } from "../checkers/history.ts";
 import { identityOf } from "../checkers/json_values.ts";
 import { kafka as checkKafka } from "../checkers/kafka/kafka.ts";
 import type { LogAnomaly, LogFinding } from "../checkers/kafka/findings.ts";
-import { NS_PER_S } from "../clock/clock.ts";
+import { NS_PER_S } from "../../clock/clock.ts";
 import type { Anomaly, WorkloadResult } from "../workload.ts";
 import { worstLag } from "./kafka_lag.ts";
 import { formatFinding } from "./kafka_format.ts";

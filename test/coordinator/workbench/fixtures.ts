@@ -4,7 +4,7 @@
  * @module
  */
 import type { HistoryEvent, Json } from "../../../coordinator/workbench/checkers/history.ts";
-import { NS_PER_MS } from "../../../coordinator/workbench/clock/clock.ts";
+import { NS_PER_MS } from "../../../coordinator/clock/clock.ts";
 import type { EnvelopeLossReason } from "../../../coordinator/workbench/network/envelope.ts";
 import { DEFAULT_PLAN, type TestPlan } from "../../../coordinator/workbench/plan.ts";
 import type {

@@ -13,6 +13,8 @@ export interface Mutant {
   /** Text to replace. Must occur exactly once in the file. */
   readonly find: string;
   readonly replace: string;
+  /** Further edits, for a bug that spans several places. */
+  readonly extraEdits?: readonly Edit[];
   /** One-line description of the bug. */
   readonly description: string;
   /** Whether to serialize every message, which is needed to expose serialization bugs. */
@@ -76,11 +78,11 @@ export function inFile(
 }
 
 /**
- * Returns the edit that injects a mutant's bug, preceded by any simulator edits needed to trigger
+ * Returns the edits that inject a mutant's bug, preceded by any simulator edits needed to trigger
  * the bug.
  */
-export function editsOf({ file, find, replace, setup }: Mutant): readonly Edit[] {
-  return [...(setup === undefined ? [] : SETUPS[setup]), { file, find, replace }];
+export function editsOf({ file, find, replace, extraEdits = [], setup }: Mutant): readonly Edit[] {
+  return [...(setup === undefined ? [] : SETUPS[setup]), { file, find, replace }, ...extraEdits];
 }
 
 /**

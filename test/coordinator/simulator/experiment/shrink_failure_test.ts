@@ -3,11 +3,8 @@ import { describe, expect, test } from "vitest";
 
 import { shrink } from "../../../../coordinator/simulator/experiment/shrink.ts";
 import { driveSync } from "../../../../coordinator/simulator/experiment/shrinking.ts";
-import {
-  NO_EXCEPTION,
-  type Simulate,
-  trial,
-} from "../../../../coordinator/simulator/experiment/trial.ts";
+import { type Simulate, trial } from "../../../../coordinator/simulator/experiment/trial.ts";
+import { NO_EXCEPTION } from "../../../../coordinator/simulator/world/exceptions.ts";
 import type { Violation } from "../../../../coordinator/simulator/invariants/checker.ts";
 import type { SimulationOutcome } from "../../../../coordinator/simulator/world/outcome.ts";
 import {

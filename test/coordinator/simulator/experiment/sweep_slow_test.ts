@@ -8,7 +8,7 @@ import { expect, test } from "vitest";
 import type { Series } from "../../../../coordinator/simulator/experiment/series.ts";
 import { sweep, type SweepOptions } from "../../../../coordinator/simulator/experiment/sweep.ts";
 import { Tally } from "../../../../coordinator/simulator/experiment/tally.ts";
-import { NO_EXCEPTION } from "../../../../coordinator/simulator/experiment/trial.ts";
+import { NO_EXCEPTION } from "../../../../coordinator/simulator/world/exceptions.ts";
 import { DEFAULT_SCENARIO } from "../../../../coordinator/simulator/world/scenario.ts";
 import { swarmScenario } from "../../../../coordinator/simulator/world/swarm.ts";
 import { FAKE_SIMULATOR, type Script, script, simulate } from "./fake_simulator.ts";

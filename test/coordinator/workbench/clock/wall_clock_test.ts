@@ -6,8 +6,8 @@ import { once } from "node:events";
 import { PassThrough } from "node:stream";
 import * as fc from "fast-check";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { TimerQueue } from "../../../../coordinator/workbench/clock/timer_queue.ts";
-import { NS_PER_MS, sleep } from "../../../../coordinator/workbench/clock/clock.ts";
+import { TimerQueue } from "../../../../coordinator/clock/timer_queue.ts";
+import { NS_PER_MS, sleep } from "../../../../coordinator/clock/clock.ts";
 import { WallClock } from "../../../../coordinator/workbench/clock/wall_clock.ts";
 import { eventually } from "../../../support/eventually.ts";
 

@@ -5,14 +5,14 @@
 import { describe, expect, it } from "vitest";
 
 import { DeliveryScheduler } from "../../../../coordinator/workbench/network/delivery_order.ts";
-import { NS_PER_MS, sleep } from "../../../../coordinator/workbench/clock/clock.ts";
+import { NS_PER_MS, sleep } from "../../../../coordinator/clock/clock.ts";
 import {
   DEFAULT_PLAN,
   type Delivery,
   type TestPlan,
 } from "../../../../coordinator/workbench/plan.ts";
 import { testInVirtualTime } from "../../../../coordinator/workbench/run/run_test.ts";
-import { VirtualClock } from "../../../../coordinator/workbench/clock/virtual_clock.ts";
+import { VirtualClock } from "../../../../coordinator/clock/virtual_clock.ts";
 import type { Node } from "../../../../robots/node/node.ts";
 
 interface Sent {

@@ -4,12 +4,12 @@
  */
 import { describe, expect, it } from "vitest";
 
-import { NS_PER_MS } from "../../../../coordinator/workbench/clock/clock.ts";
+import { NS_PER_MS } from "../../../../coordinator/clock/clock.ts";
 import type { EnvelopeKind } from "../../../../coordinator/workbench/network/envelope.ts";
 import { Network } from "../../../../coordinator/workbench/network/network.ts";
 import { badLinks, DEFAULT_PLAN, type TestPlan } from "../../../../coordinator/workbench/plan.ts";
-import { VirtualClock } from "../../../../coordinator/workbench/clock/virtual_clock.ts";
-import { sleep } from "../../../../coordinator/workbench/clock/clock.ts";
+import { VirtualClock } from "../../../../coordinator/clock/virtual_clock.ts";
+import { sleep } from "../../../../coordinator/clock/clock.ts";
 
 const KINDS: Record<string, EnvelopeKind> = {
   n0: "node",

@@ -13,7 +13,7 @@ import {
 import { Network } from "../../../../coordinator/workbench/network/network.ts";
 import { NetTally } from "../../../../coordinator/workbench/record/net_tally.ts";
 import { DEFAULT_PLAN } from "../../../../coordinator/workbench/plan.ts";
-import { VirtualClock } from "../../../../coordinator/workbench/clock/virtual_clock.ts";
+import { VirtualClock } from "../../../../coordinator/clock/virtual_clock.ts";
 
 const PLAN = {
   ...DEFAULT_PLAN,

@@ -4,11 +4,11 @@
  * @module
  */
 import { expect, test } from "vitest";
-import { NS_PER_MS, sleep } from "../../../../coordinator/workbench/clock/clock.ts";
+import { NS_PER_MS, sleep } from "../../../../coordinator/clock/clock.ts";
 import { DEFAULT_PLAN } from "../../../../coordinator/workbench/plan.ts";
 import { NetTally } from "../../../../coordinator/workbench/record/net_tally.ts";
 import { Network } from "../../../../coordinator/workbench/network/network.ts";
-import { VirtualClock } from "../../../../coordinator/workbench/clock/virtual_clock.ts";
+import { VirtualClock } from "../../../../coordinator/clock/virtual_clock.ts";
 import type { Endpoint, Envelope } from "../../../../coordinator/workbench/network/envelope.ts";
 
 const envelope = (id: number, src: string, dest: string): Envelope => ({

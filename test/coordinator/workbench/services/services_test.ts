@@ -1,10 +1,10 @@
 import { describe, expect, test } from "vitest";
-import type { Clock } from "../../../../coordinator/workbench/clock/clock.ts";
-import { NS_PER_MS } from "../../../../coordinator/workbench/clock/clock.ts";
+import type { Clock } from "../../../../coordinator/clock/clock.ts";
+import { NS_PER_MS } from "../../../../coordinator/clock/clock.ts";
 import { Network } from "../../../../coordinator/workbench/network/network.ts";
 import { DEFAULT_PLAN } from "../../../../coordinator/workbench/plan.ts";
 import { attachServices, SERVICES } from "../../../../coordinator/workbench/services/services.ts";
-import { VirtualClock } from "../../../../coordinator/workbench/clock/virtual_clock.ts";
+import { VirtualClock } from "../../../../coordinator/clock/virtual_clock.ts";
 import type { Body, Message } from "../../../../robots/node/message.ts";
 
 interface ReceivedMessage {

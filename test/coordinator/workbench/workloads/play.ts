@@ -7,7 +7,7 @@
 import { randomBelow, seededRandom } from "../../../../robots/engine/random.ts";
 import type { Content } from "../../../../robots/node/node.ts";
 import type { HistoryEvent } from "../../../../coordinator/workbench/checkers/history.ts";
-import { NS_PER_MS } from "../../../../coordinator/workbench/clock/clock.ts";
+import { NS_PER_MS } from "../../../../coordinator/clock/clock.ts";
 import type { TestPlan } from "../../../../coordinator/workbench/plan.ts";
 import type {
   Invocation,

@@ -2,8 +2,8 @@
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 
-import { sleep } from "../../../../coordinator/workbench/clock/clock.ts";
-import { VirtualClock } from "../../../../coordinator/workbench/clock/virtual_clock.ts";
+import { sleep } from "../../../coordinator/clock/clock.ts";
+import { VirtualClock } from "../../../coordinator/clock/virtual_clock.ts";
 
 describe("VirtualClock", () => {
   it("fires timers in deadline order, breaking ties by insertion order", async () => {
@@ -37,6 +37,14 @@ describe("VirtualClock", () => {
       await sleep(clock, 10);
     });
     expect(seen).toEqual(["later at 5", "at 6"]);
+  });
+
+  it("runs a microtask that involves no promise before the next timer", async () => {
+    const clock = new VirtualClock();
+    const seen: number[] = [];
+    clock.at(1, () => queueMicrotask(() => seen.push(clock.nowNs())));
+    await clock.run(() => sleep(clock, 2));
+    expect(seen).toEqual([1]);
   });
 
   it("skips canceled timers and never fires a timer synchronously", async () => {

@@ -1,0 +1,51 @@
+/**
+ * Options of `hearsay sim` for the systems that run on simulated hosts.
+ *
+ * @module
+ */
+import type { Command } from "commander";
+import { robotsInPlan } from "../../coordinator/run/nemesis/change_faults.ts";
+import {
+  type DeploymentOptions,
+  isDatagramRule,
+} from "../../coordinator/simulator/deployment/deployment_scenario.ts";
+import type { Scenario } from "../../coordinator/simulator/world/scenario.ts";
+import { describeRule } from "../../robots/faults/describe.ts";
+import { UserError } from "../../robots/platform/user_error.ts";
+
+/** Maximum cluster size. Every pair of nodes has a session, so memory grows quadratically. */
+const NODES_MAX = 200;
+
+/**
+ * Returns the settings that the user fixed. Each seed draws the others.
+ *
+ * @throws UserError (exit code 2) if an option would have no effect.
+ */
+export function deploymentOptions(command: Command, base: Scenario): DeploymentOptions {
+  const { system, robots, faultsMs, plan } = base;
+  const isGiven = (name: string): boolean => command.getOptionValueSource(name) === "cli";
+  if (isGiven("gossipMs"))
+    throw unsupported("--gossip-ms", system, "its nodes set their own timers");
+  if (robots > NODES_MAX)
+    throw unsupported(`--robots ${robots}`, system, `the limit is ${NODES_MAX}`);
+  checkNetworkRules(base);
+  if (!isGiven("robots") && robotsInPlan(plan).length > 0)
+    throw unsupported(
+      "a fault plan that names robots",
+      system,
+      "set the cluster size with --robots",
+    );
+  return { ...(isGiven("robots") && { nodes: robots }), ...(isGiven("faultMs") && { faultsMs }) };
+}
+
+/** @throws UserError (exit code 2) if a fault rule cannot be applied to datagrams. */
+export function checkNetworkRules({ system, plan }: Scenario): void {
+  const rule = plan.rules.find((each) => !isDatagramRule(each));
+  if (rule === undefined) return;
+  const reason = 'only partition rules and message rules without "carrying" apply';
+  throw unsupported(`the fault "${describeRule(rule)}"`, system, reason);
+}
+
+function unsupported(option: string, system: string, reason: string): UserError {
+  return new UserError(`cannot use ${option} with --system ${system}: ${reason}`, 2);
+}

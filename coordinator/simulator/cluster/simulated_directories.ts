@@ -1,0 +1,123 @@
+/**
+ * The directory tree of a simulated disk. A change to a name is durable once its directory is
+ * synced. Relative paths start at the root.
+ *
+ * @module
+ */
+import { posix } from "node:path";
+import type { Random } from "../../../robots/engine/random.ts";
+import { SimulatedFile } from "./simulated_file.ts";
+
+type Entry = SimulatedFile | "directory";
+
+/** An atomic change to the names in one directory. */
+interface Change {
+  readonly directory: string;
+  readonly apply: (entries: Map<string, Entry>) => void;
+}
+
+export class SimulatedDirectories {
+  readonly #durable: Map<string, Entry>;
+  #cached = new Map<string, Entry>([["/", "directory"]]);
+  #unsynced: Change[] = [];
+
+  /** @param files Initial content by path, which is durable. */
+  constructor(files: Iterable<readonly [string, Uint8Array]> = []) {
+    for (const [path, bytes] of files) {
+      this.makeDirectories(parentOf(path));
+      this.#link(path, new SimulatedFile(bytes));
+    }
+    this.#unsynced = [];
+    this.#durable = new Map(this.#cached);
+  }
+
+  /** Lists all files with their absolute paths. */
+  files(): [string, SimulatedFile][] {
+    return [...this.#cached].filter(
+      (pair): pair is [string, SimulatedFile] => pair[1] !== "directory",
+    );
+  }
+
+  file(path: string): SimulatedFile {
+    const entry = this.#entry(path);
+    if (entry === "directory") throw systemError("EISDIR", path);
+    return entry;
+  }
+
+  /** Returns the absolute path of a directory, which must exist. */
+  directory(path: string): string {
+    if (this.#entry(path) !== "directory") throw systemError("ENOTDIR", path);
+    return absolute(path);
+  }
+
+  makeDirectories(path: string): void {
+    if (this.#cached.has(absolute(path))) return;
+    this.makeDirectories(parentOf(path));
+    this.#link(path, "directory");
+  }
+
+  create(path: string): SimulatedFile {
+    if (this.#cached.has(absolute(path))) throw systemError("EEXIST", path);
+    const file = new SimulatedFile();
+    this.#link(path, file);
+    return file;
+  }
+
+  rename(from: string, to: string): void {
+    const file = this.file(from);
+    this.#change(to, (entries) => {
+      entries.delete(absolute(from));
+      entries.set(absolute(to), file);
+    });
+  }
+
+  remove(path: string): void {
+    if (this.#cached.has(absolute(path)))
+      this.#change(path, (entries) => entries.delete(absolute(path)));
+  }
+
+  sync(path: string): void {
+    const synced = this.directory(path);
+    for (const { directory, apply } of this.#unsynced)
+      if (directory === synced) apply(this.#durable);
+    this.#unsynced = this.#unsynced.filter(({ directory }) => directory !== synced);
+  }
+
+  /** Persists a random subset of the unsynced changes. A lost directory loses its content. */
+  losePower(random: Random): void {
+    for (const { apply } of this.#unsynced.splice(0)) if (random() < 1 / 2) apply(this.#durable);
+    // Sorting visits each directory before its content.
+    for (const path of [...this.#durable.keys()].sort())
+      if (!this.#durable.has(parentOf(path))) this.#durable.delete(path);
+    this.#cached = new Map(this.#durable);
+    for (const [, file] of this.files()) file.losePower(random);
+  }
+
+  #entry(path: string): Entry {
+    const entry = this.#cached.get(absolute(path));
+    if (entry === undefined) throw systemError("ENOENT", path);
+    return entry;
+  }
+
+  #link(path: string, entry: Entry): void {
+    this.#change(path, (entries) => entries.set(absolute(path), entry));
+  }
+
+  #change(path: string, apply: Change["apply"]): void {
+    this.#unsynced.push({ directory: this.directory(parentOf(path)), apply });
+    apply(this.#cached);
+  }
+}
+
+/** Creates an error with a `code`, like those of node:fs. */
+export function systemError(code: string, path: string): Error {
+  return Object.assign(new Error(`${code}: simulated disk error, '${path}'`), { code });
+}
+
+function absolute(path: string): string {
+  return posix.resolve("/", path);
+}
+
+function parentOf(path: string): string {
+  return posix.dirname(absolute(path));
+}

@@ -1,0 +1,103 @@
+/**
+ * The content of a file on a simulated disk: a page cache over durable bytes.
+ *
+ * @module
+ */
+import { type Random, randomBelow, shuffle } from "../../../robots/engine/random.ts";
+
+type Change =
+  | { readonly kind: "write"; readonly offset: number; readonly bytes: Uint8Array }
+  | { readonly kind: "truncate"; readonly length: number };
+
+export class SimulatedFile {
+  readonly #durable = new Content();
+  #cached = new Content();
+  #unsynced: Change[] = [];
+
+  /** @param bytes Initial content, which is durable. */
+  constructor(bytes: Uint8Array = new Uint8Array()) {
+    this.write(0, bytes);
+    this.sync();
+  }
+
+  /** A view of the content that a reader sees, valid until the next change. */
+  get bytes(): Uint8Array {
+    return this.#cached.bytes;
+  }
+
+  write(offset: number, bytes: Uint8Array): void {
+    if (bytes.length > 0) this.#change({ kind: "write", offset, bytes: new Uint8Array(bytes) });
+  }
+
+  truncate(length: number): void {
+    this.#change({ kind: "truncate", length });
+  }
+
+  sync(): void {
+    for (const change of this.#unsynced.splice(0)) this.#durable.apply(change);
+  }
+
+  /** Loses, tears or persists each unsynced change, in random order. */
+  losePower(random: Random): void {
+    this.#unsynced = shuffle(this.#unsynced, random)
+      .filter(() => random() < 2 / 3)
+      .map((change) => (random() < 1 / 2 ? tear(change, random) : change));
+    this.sync();
+    this.#cached = new Content();
+    this.#cached.apply({ kind: "write", offset: 0, bytes: this.#durable.bytes });
+  }
+
+  flipBit(bit: number): void {
+    const offset = Math.floor(bit / 8);
+    for (const { bytes } of [this.#cached, this.#durable])
+      if (offset < bytes.length) bytes[offset]! ^= 1 << (bit % 8);
+  }
+
+  #change(change: Change): void {
+    this.#cached.apply(change);
+    this.#unsynced.push(change);
+  }
+}
+
+/** A growable byte array. Gaps read as zeros. */
+class Content {
+  #buffer = new Uint8Array();
+  #length = 0;
+
+  get bytes(): Uint8Array {
+    return this.#buffer.subarray(0, this.#length);
+  }
+
+  apply(change: Change): void {
+    if (change.kind === "truncate") this.#resize(change.length);
+    else {
+      this.#resize(Math.max(this.#length, change.offset + change.bytes.length));
+      this.#buffer.set(change.bytes, change.offset);
+    }
+  }
+
+  #resize(length: number): void {
+    if (length > this.#buffer.length) {
+      const grown = new Uint8Array(2 * length);
+      grown.set(this.bytes);
+      this.#buffer = grown;
+    }
+    this.#buffer.fill(0, length, this.#length);
+    this.#length = length;
+  }
+}
+
+/** Keeps only the start or the end of a write, or replaces its end with garbage. */
+function tear(change: Change, random: Random): Change {
+  if (change.kind === "truncate") return change;
+  const { offset, bytes } = change;
+  const split = randomBelow(random, bytes.length);
+  switch (randomBelow(random, 3)) {
+    case 0:
+      return { ...change, bytes: bytes.subarray(0, split) };
+    case 1:
+      return { ...change, offset: offset + split, bytes: bytes.subarray(split) };
+    default:
+      return { ...change, bytes: bytes.slice().fill(randomBelow(random, 256), split) };
+  }
+}

@@ -1,0 +1,54 @@
+/**
+ * A simulated machine: an address, a disk and a wall clock that outlive its processes.
+ *
+ * @module
+ */
+import { seededRandom } from "../../../robots/engine/random.ts";
+import { NetworkInterface } from "./network_interface.ts";
+import { SimulatedDisk } from "./simulated_disk.ts";
+import { type HostResources, type Infrastructure, SimulatedProcess } from "./simulated_process.ts";
+
+export class SimulatedHost implements HostResources {
+  readonly name: string;
+  readonly ip: string;
+  /** The host's name in the simulated DNS. */
+  readonly hostname: string;
+  readonly networkInterface: NetworkInterface;
+  readonly disk: SimulatedDisk;
+  clockSkewMs = 0;
+  readonly #infrastructure: Infrastructure;
+  readonly #seed: string;
+  #process: SimulatedProcess | undefined;
+  #spawnCount = 0;
+
+  constructor(infrastructure: Infrastructure, name: string, ip: string, seed: string) {
+    this.name = name;
+    this.ip = ip;
+    this.hostname = `${name}.test`;
+    this.networkInterface = new NetworkInterface(name, ip);
+    this.disk = new SimulatedDisk({
+      random: seededRandom(`${seed}:disk`),
+      after: (delayMs, action) =>
+        this.#process?.hasExited === false
+          ? this.#process.afterIo(delayMs, action)
+          : infrastructure.after(delayMs, action),
+    });
+    this.#infrastructure = infrastructure;
+    this.#seed = seed;
+  }
+
+  /** Starts a process. A host runs one process at a time, so any previous one is killed. */
+  spawn(): SimulatedProcess {
+    this.#process?.kill();
+    this.#spawnCount += 1;
+    const random = seededRandom(`${this.#seed}:${this.#spawnCount}`);
+    this.#process = new SimulatedProcess(this.#infrastructure, this, random);
+    return this.#process;
+  }
+
+  /** Kills the process. Writes that were not synced may be lost or torn. */
+  powerCut(): void {
+    this.#process?.kill();
+    this.disk.crash();
+  }
+}

@@ -1,0 +1,158 @@
+/**
+ * A process on a simulated host. It provides the {@linkcode Platform} that production code runs on.
+ *
+ * @module
+ */
+import type { Cancel, Environment } from "../../../robots/engine/environment.ts";
+import { type Random, randomBelow } from "../../../robots/engine/random.ts";
+import type { Platform } from "../../../robots/platform/platform.ts";
+import type { UdpSocket } from "../../../robots/platform/udp_socket.ts";
+import { EventLoop } from "./event_loop.ts";
+import { networkError, type NetworkInterface, type Receiver } from "./network_interface.ts";
+import type { SimulatedDisk } from "./simulated_disk.ts";
+import type { SimulatedNetwork } from "./simulated_network.ts";
+
+/** Resources that all hosts share. */
+export interface Infrastructure extends Pick<Environment, "nowMs" | "after"> {
+  readonly network: SimulatedNetwork;
+  readonly dns: ReadonlyMap<string, string>;
+  readonly warnings: Error[];
+}
+
+/** Resources of a host, which outlive its processes. */
+export interface HostResources {
+  readonly networkInterface: NetworkInterface;
+  readonly disk: SimulatedDisk;
+  /** Offset of the wall clock from the true time. Assigning to it makes the clock jump. */
+  clockSkewMs: number;
+}
+
+/** The true wall-clock time at the start of every simulation. */
+const START_WALL_MS = Date.UTC(2030, 0, 1);
+
+/** Response time of a nearby DNS server. */
+const LOOKUP_MS = 2;
+
+export class SimulatedProcess {
+  readonly host: HostResources;
+  readonly platform: Platform;
+  /** Errors passed to `platform.warn`. */
+  readonly warnings: Error[] = [];
+  /** Pending timers, open sockets and total traffic. Updated in place. */
+  readonly usage = { timers: 0, sockets: 0, datagramsSent: 0, bytesSent: 0 };
+  readonly #infrastructure: Infrastructure;
+  readonly #loop: EventLoop;
+  readonly #sockets = new Set<UdpSocket>();
+
+  constructor(infrastructure: Infrastructure, host: HostResources, random: Random) {
+    const { nowMs, after, warnings } = infrastructure;
+    // Like the real monotonic clock, start at the wall-clock time and ignore later jumps.
+    const originMs = START_WALL_MS + host.clockSkewMs;
+    this.host = host;
+    this.#infrastructure = infrastructure;
+    this.#loop = new EventLoop(after);
+    this.platform = {
+      nowMs: () => originMs + nowMs(),
+      wallMs: () => Math.floor(START_WALL_MS + host.clockSkewMs + nowMs()),
+      after: (delayMs, action) => this.#startTimer(delayMs, action),
+      random,
+      randomBytes: (count) => new Uint8Array(count).map(() => randomBelow(random, 256)),
+      bindUdp: (ip, port) => this.#bindUdp(ip, port),
+      lookup: (hostname) => this.#lookup(hostname),
+      fileSystem: host.disk.fileSystem,
+      warn: (error) => {
+        this.warnings.push(error);
+        warnings.push(error);
+      },
+    };
+  }
+
+  get isRunning(): boolean {
+    return this.#loop.state === "running";
+  }
+
+  get isPaused(): boolean {
+    return this.#loop.state === "paused";
+  }
+
+  get hasExited(): boolean {
+    return this.#loop.state === "stopped";
+  }
+
+  /** Suspends the process, like SIGSTOP. Timers and datagrams queue up until it resumes. */
+  pause(): void {
+    this.#loop.pause();
+  }
+
+  resume(): void {
+    this.#loop.resume();
+  }
+
+  /** Ends the process, like SIGKILL. Releases its ports and locks; its pending I/O never settles. */
+  kill(): void {
+    if (this.hasExited) return;
+    this.#loop.stop();
+    for (const socket of this.#sockets) void socket.close();
+    this.host.disk.kill();
+  }
+
+  /** Schedules the completion of disk I/O. Unlike a timer, it does not count toward `usage`. */
+  afterIo(delayMs: number, complete: () => void): Cancel {
+    return this.#loop.after(delayMs, complete);
+  }
+
+  #startTimer(delayMs: number, action: () => void): Cancel {
+    let isPending = true;
+    const finish = (): boolean => {
+      if (!isPending) return false;
+      isPending = false;
+      this.usage.timers -= 1;
+      return true;
+    };
+    this.usage.timers += 1;
+    const cancel = this.#loop.after(delayMs, () => {
+      if (finish()) action();
+    });
+    return () => {
+      if (finish()) cancel();
+    };
+  }
+
+  async #bindUdp(ip: string, requestedPort: number): Promise<UdpSocket> {
+    await this.#loop.sleep(0);
+    const host = this.host.networkInterface;
+    let listener: Receiver | undefined;
+    const port = host.bind(ip, requestedPort, (datagram, fromIp, fromPort) =>
+      this.#loop.dispatch(() => listener?.(datagram, fromIp, fromPort)),
+    );
+    const socket: UdpSocket = {
+      host: host.ip,
+      port,
+      isLoopback: false,
+      listen: (receiver) => {
+        listener = receiver;
+      },
+      send: (datagram, toIp, toPort) => {
+        if (!this.#sockets.has(socket)) return;
+        this.usage.datagramsSent += 1;
+        this.usage.bytesSent += datagram.length;
+        this.#infrastructure.network.send({ host, port }, datagram, toIp, toPort);
+      },
+      close: () => {
+        listener = undefined;
+        if (this.#sockets.delete(socket)) host.release(port);
+        this.usage.sockets = this.#sockets.size;
+        return this.#loop.sleep(0);
+      },
+    };
+    this.usage.sockets = this.#sockets.add(socket).size;
+    return socket;
+  }
+
+  async #lookup(hostname: string): Promise<string> {
+    await this.#loop.sleep(LOOKUP_MS);
+    const ip = this.#infrastructure.dns.get(hostname);
+    if (ip === undefined) throw networkError("getaddrinfo", "ENOTFOUND", hostname);
+    return ip;
+  }
+}

@@ -1,0 +1,37 @@
+/**
+ * Translates a node's plan into the options that its application is opened with.
+ *
+ * @module
+ */
+import { robotName } from "../../../robots/engine/ids.ts";
+import { KEY_BYTES } from "../../../robots/transport/datagrams/seal.ts";
+import type { SimulatedCluster } from "../cluster/simulated_cluster.ts";
+import type { Deployment } from "../world/deployment.ts";
+import type { NodeOptions } from "./workload.ts";
+
+const PORT = 7946;
+
+/** A nested path, so that applications must create and sync its parent too. */
+const DATA_DIRECTORY = "/data/node";
+
+/** A raw key, because deriving one from a passphrase is deliberately slow. */
+const CLUSTER_KEY = new Uint8Array(KEY_BYTES).fill(1);
+
+export function nodeConfig(
+  cluster: SimulatedCluster,
+  { nodes, isEncrypted }: Deployment,
+  index: number,
+): Omit<NodeOptions, "platform"> {
+  const { hasDir, seeds, usesDns } = nodes[index]!;
+  const id = robotName(index);
+  return {
+    id,
+    bind: `${cluster.host(id).ip}:${PORT}`,
+    peers: seeds
+      .map((seed) => cluster.host(robotName(seed)))
+      .map(({ hostname, ip }) => `${usesDns ? hostname : ip}:${PORT}`),
+    keys: isEncrypted ? [CLUSTER_KEY] : [],
+    insecure: !isEncrypted,
+    ...(hasDir && { dir: DATA_DIRECTORY }),
+  };
+}

@@ -1,0 +1,247 @@
+/**
+ * Runs a workload on simulated hosts: executes the deployment's steps under network faults, heals
+ * the cluster, lets the workload check the result and shuts down.
+ *
+ * @module
+ */
+import { robotName } from "../../../robots/engine/ids.ts";
+import { seededRandom } from "../../../robots/engine/random.ts";
+import { InvalidValueError } from "../../../robots/errors.ts";
+import { FaultInjector } from "../../../robots/faults/fault_injector.ts";
+import { SimulatedCluster } from "../cluster/simulated_cluster.ts";
+import type { Violation } from "../invariants/checker.ts";
+import { type Deployment, type DeploymentStep, survivorsOf } from "../world/deployment.ts";
+import { describeException, NO_EXCEPTION } from "../world/exceptions.ts";
+import { liftGuards, runDeterministicallyAsync } from "../world/forbid_nondeterminism.ts";
+import type { SimulationOutcome } from "../world/outcome.ts";
+import type { Scenario } from "../world/scenario.ts";
+import type { SimulateOptions } from "../world/simulate.ts";
+import { DeployedNode } from "./deployed_node.ts";
+import { LARGE_CLUSTER_NODES } from "./deployment_scenario.ts";
+import { nodeConfig } from "./node_config.ts";
+import { RunTrace } from "./run_trace.ts";
+import { connectSurvivors } from "./seed_graph.ts";
+import type { LifecycleEvent, RunningNode, Workload, WorkloadFactory } from "./workload.ts";
+
+/** Time allowed for opening or closing once faults have ended, far beyond any protocol timeout. */
+const TRANSITION_MS_MAX = 120_000;
+
+/** Time allowed for the final check, which may wait for several reap timeouts. */
+const CHECK_MS_MAX = 3_600_000;
+
+/**
+ * Returns a simulator for a workload. It stops at the first violation, and rejects with
+ * `InvalidValueError` if the scenario has no deployment. Run one scenario at a time per thread.
+ */
+export function simulateDeployment<App>(
+  createWorkload: WorkloadFactory<App>,
+): (scenario: Scenario, options?: SimulateOptions) => Promise<SimulationOutcome> {
+  return (scenario, options = {}) =>
+    runDeterministicallyAsync(
+      () => new DeploymentRun(scenario, createWorkload, options).run(),
+      "the node's platform",
+    );
+}
+
+class DeploymentRun<App> {
+  readonly #scenario: Scenario;
+  readonly #deployment: Deployment;
+  readonly #cluster: SimulatedCluster;
+  readonly #injector: FaultInjector;
+  readonly #trace: RunTrace;
+  readonly #nodes: readonly DeployedNode<App>[];
+  readonly #workload: Workload<App>;
+  readonly #counters: Record<string, number> = {};
+  readonly #violations: Violation[] = [];
+  readonly #failed = Promise.withResolvers<void>();
+  /** Largest number of nodes that were open at the same time. */
+  #peakSize = 0;
+
+  constructor(
+    scenario: Scenario,
+    createWorkload: WorkloadFactory<App>,
+    { recorder }: SimulateOptions,
+  ) {
+    const { deployment, seed, plan, faultsMs, latencyMs, latencyJitterMs } = scenario;
+    if (deployment === undefined)
+      throw new InvalidValueError("cannot simulate: the scenario has no deployment");
+    const timeLimitMs = faultsMs + CHECK_MS_MAX + 2 * TRANSITION_MS_MAX;
+    const ids = deployment.nodes.map((_, index) => robotName(index));
+    this.#scenario = scenario;
+    this.#deployment = connectSurvivors(deployment);
+    this.#cluster = new SimulatedCluster({ seed, latencyMs, latencyJitterMs, timeLimitMs });
+    this.#injector = new FaultInjector(plan, seed, ids);
+    this.#trace = new RunTrace(this.#cluster.nowMs, recorder);
+    this.#nodes = ids.map((_, index) => this.#createNode(index));
+    this.#workload = createWorkload({
+      deployment: this.#deployment,
+      cluster: this.#cluster,
+      random: seededRandom(`${seed}:workload`),
+      running: () => this.#running(),
+      fail: (checker, message, node) => this.#fail(checker, message, node),
+      count: (name, amount) => this.#count(name, amount),
+      note: (robot, text) => this.#trace.add({ kind: "noted", robot, text }),
+    });
+  }
+
+  async run(): Promise<SimulationOutcome> {
+    process.on("uncaughtExceptionMonitor", liftGuards);
+    try {
+      await this.#cluster.run(() => Promise.race([this.#failed.promise, this.#runPhases()]));
+    } catch (error) {
+      this.#fail(NO_EXCEPTION, describeException(error));
+    } finally {
+      process.off("uncaughtExceptionMonitor", liftGuards);
+    }
+    const isLarge = this.#peakSize >= LARGE_CLUSTER_NODES;
+    this.#count(`seeds with ${LARGE_CLUSTER_NODES} or more nodes`, isLarge ? 1 : 0);
+    return {
+      ...this.#trace.traffic,
+      traceHash: this.#trace.hash,
+      events: this.#cluster.events,
+      virtualMs: this.#cluster.nowMs(),
+      rounds: undefined,
+      payloads: this.#trace.traffic.messages,
+      generations: this.#nodes.reduce((sum, { generation }) => sum + generation, 0),
+      fired: this.#injector.fired,
+      earlyDone: 0,
+      done: 0,
+      counters: this.#counters,
+      violations: this.#violations,
+    };
+  }
+
+  async #runPhases(): Promise<void> {
+    await this.#injectFaults();
+    this.#heal();
+    if (!(await this.#moveSurvivors("down", "open", (node) => node.start()))) return;
+    this.#updatePeakSize();
+    await this.#workload.check(this.#running());
+    if (this.#violations.length > 0) return;
+    await this.#moveSurvivors("open", "down", (node) => node.stop());
+  }
+
+  #injectFaults(): Promise<void> {
+    const { network, after } = this.#cluster;
+    network.observe(this.#trace);
+    network.inject(this.#injector);
+    for (const step of this.#deployment.steps) after(step.atMs, () => this.#execute(step));
+    return this.#cluster.sleep(this.#scenario.faultsMs);
+  }
+
+  #heal(): void {
+    this.#trace.add({ kind: "healed" });
+    this.#cluster.network.heal();
+    for (const node of this.#nodes) {
+      node.storage.free();
+      node.resume();
+    }
+  }
+
+  /** Applies `request` to survivors in state `from`, and returns whether all reach state `to`. */
+  async #moveSurvivors(
+    from: "open" | "down",
+    to: "open" | "down",
+    request: (node: DeployedNode<App>) => void,
+  ): Promise<boolean> {
+    const survivors = survivorsOf(this.#deployment).map((index) => this.#nodes[index]!);
+    await this.#cluster.until(() => {
+      for (const node of survivors) if (node.state === from) request(node);
+      return survivors.every(({ state }) => state === to);
+    }, TRANSITION_MS_MAX);
+    const stuck = survivors.find(({ state }) => state !== to);
+    if (stuck === undefined) return true;
+    const message = `the node is still ${stuck.state} after ${TRANSITION_MS_MAX} ms without faults`;
+    this.#fail("liveness", message, this.#nodes.indexOf(stuck));
+    return false;
+  }
+
+  #execute(step: DeploymentStep): void {
+    const node = this.#nodes[step.node]!;
+    if (node.state === "retired") return;
+    this.#updatePeakSize();
+    switch (step.kind) {
+      case "start":
+      case "stop":
+      case "kill":
+      case "retire":
+      case "pause":
+      case "resume":
+        return node[step.kind]();
+      case "power-cut":
+        return node.powerCut();
+      case "set-clock":
+        return node.setClock(step.skewMs);
+      case "fill-disk":
+        return node.storage.fill();
+      case "free-disk":
+        return node.storage.free();
+      case "flip-bit":
+        return node.storage.flipBit();
+      case "back-up":
+        return node.storage.backUp();
+      case "restore":
+        node.kill();
+        return node.storage.restore(this.#nodes[step.from]!.storage, step.from);
+      case "operate":
+        return this.#operate(node.running, step.atMs);
+      default:
+        return step satisfies never;
+    }
+  }
+
+  #operate(node: RunningNode<App> | undefined, atMs: number): void {
+    if (node?.process.isRunning !== true) return;
+    void this.#workload.operate(node, seededRandom(`${this.#scenario.seed}:${node.index}:${atMs}`));
+  }
+
+  #createNode(index: number): DeployedNode<App> {
+    return new DeployedNode({
+      index,
+      host: this.#cluster.host(robotName(index)),
+      config: nodeConfig(this.#cluster, this.#deployment, index),
+      application: {
+        open: (node) => {
+          this.#trace.add({
+            kind: "generation-started",
+            robot: index,
+            generation: node.generation,
+          });
+          return this.#workload.open(node);
+        },
+        close: (node) => {
+          this.#trace.add({ kind: "noted", robot: index, text: "begins to shut down" });
+          return this.#workload.close(node);
+        },
+      },
+      emit: (change) => this.#onEvent({ ...change, node: index }),
+      fail: (checker, message) => this.#fail(checker, message, index),
+    });
+  }
+
+  #onEvent(event: LifecycleEvent): void {
+    this.#trace.onEvent(event);
+    this.#count(`lifecycle: ${event.kind === "exited" ? event.cause : event.kind}`);
+    this.#workload.onEvent?.(event);
+  }
+
+  #running(): RunningNode<App>[] {
+    return this.#nodes.flatMap(({ running }) => running ?? []);
+  }
+
+  #updatePeakSize(): void {
+    this.#peakSize = Math.max(this.#peakSize, this.#running().length);
+  }
+
+  #count(name: string, amount = 1): void {
+    this.#counters[name] = (this.#counters[name] ?? 0) + amount;
+  }
+
+  #fail(checker: string, what: string, robot = -1): void {
+    // One lost record can break many keys, so keep only the first violation of each checker.
+    if (this.#violations.some((known) => known.checker === checker)) return;
+    this.#violations.push({ checker, atMs: this.#cluster.nowMs(), robot, what });
+    this.#trace.add({ kind: "violated", checker, robot, what });
+    this.#failed.resolve();
+  }
+}

@@ -1,0 +1,103 @@
+/**
+ * The contract between the deployment runner and the application under test. The runner decides
+ * when nodes start, stop and fail. A workload opens the application, uses it and checks the results.
+ *
+ * @module
+ */
+import type { Random } from "../../../robots/engine/random.ts";
+import type { Platform } from "../../../robots/platform/platform.ts";
+import type { SimulatedCluster } from "../cluster/simulated_cluster.ts";
+import type { SimulatedProcess } from "../cluster/simulated_process.ts";
+import type { Deployment } from "../world/deployment.ts";
+
+/** The configuration of a node, in the form that `Mesh.open` accepts. */
+export interface NodeOptions {
+  readonly id: string;
+  readonly bind: string;
+  readonly peers: readonly string[];
+  readonly keys: readonly Uint8Array[];
+  readonly insecure: boolean;
+  readonly dir?: string;
+  readonly platform: Platform;
+}
+
+/** One start of a node. */
+export interface NodeGeneration {
+  /** Zero-based index of the node. Node 0 has the ID `r1`. */
+  readonly index: number;
+  /** Number of times the node has been started, including this time. */
+  readonly generation: number;
+  readonly options: NodeOptions;
+  readonly process: SimulatedProcess;
+}
+
+/** A node whose application is open. */
+export interface RunningNode<App> extends NodeGeneration {
+  readonly app: App;
+}
+
+/**
+ * The reason that a process ended. Writes that were not synced to disk survive all but a power cut.
+ */
+export type ExitCause = "closed" | "killed" | "power-cut" | "open-failed";
+
+/** A change to one node, reported synchronously after it took effect. */
+export type NodeChange =
+  /** The process ended, and its memory is gone. Its pending promises never settle. */
+  | { readonly kind: "exited"; readonly cause: ExitCause }
+  /** The node is down and never returns. Only its backup can still be restored elsewhere. */
+  | { readonly kind: "retired" }
+  | { readonly kind: "paused" | "resumed" | "disk-filled" | "disk-freed" }
+  /** The wall clock now differs from the true time by `skewMs`. */
+  | { readonly kind: "clock-set"; readonly skewMs: number }
+  /** The disk was copied, replacing the node's previous backup. The node may be running. */
+  | { readonly kind: "backed-up" }
+  /** The disk of a stopped node was replaced with the latest backup of node `from`. */
+  | { readonly kind: "restored"; readonly from: number }
+  /** A stored bit was flipped. The data counts as lost only once `disk-discarded` follows. */
+  | { readonly kind: "bit-flipped" }
+  /** `open` reported corruption, so the node restarts with an empty directory. */
+  | { readonly kind: "disk-discarded" };
+
+/** A {@linkcode NodeChange} and the index of its node. */
+export type LifecycleEvent = NodeChange & { readonly node: number };
+
+/** Services that the runner provides to a workload. */
+export interface WorkloadContext<App> {
+  readonly deployment: Deployment;
+  /** Virtual time and the network. Timers set here do not belong to any process. */
+  readonly cluster: SimulatedCluster;
+  /** Randomness for choices that apply to the whole run. */
+  readonly random: Random;
+  /** Returns the nodes that are open and not closing, including paused ones. */
+  readonly running: () => readonly RunningNode<App>[];
+  /** Reports a violation and ends the run. The shrinker preserves `checker`. */
+  readonly fail: (checker: string, message: string, node?: number) => void;
+  /** Adds `amount` (default 1) to a counter that the summary totals over all seeds. */
+  readonly count: (name: string, amount?: number) => void;
+  /** Adds a line to the trace, such as "sets a to 1". It is printed after the node's ID. */
+  readonly note: (node: number, text: string) => void;
+}
+
+/** An application, its clients and its oracle, for one run. Any exception is a violation. */
+export interface Workload<App> {
+  /** Opens the application without waiting for peers. Must pass storage errors on unchanged. */
+  open(node: NodeGeneration): Promise<App>;
+  /** Shuts down in an orderly way, leaving no timers or sockets. A kill may interrupt it. */
+  close(node: RunningNode<App>): Promise<void>;
+  /**
+   * Performs a client operation on a node that is not paused. The runner does not wait for it.
+   *
+   * @param random Specific to this operation, so that the shrinker can remove other operations.
+   */
+  operate(node: RunningNode<App>, random: Random): void | Promise<void>;
+  onEvent?(event: LifecycleEvent): void;
+  /**
+   * Waits for convergence and checks the final state. Called once faults have ended and all nodes
+   * that were not retired are open. There is at least one, and their seed lists connect them.
+   */
+  check(nodes: readonly RunningNode<App>[]): Promise<void>;
+}
+
+/** Creates the workload for one run. */
+export type WorkloadFactory<App> = (context: WorkloadContext<App>) => Workload<App>;

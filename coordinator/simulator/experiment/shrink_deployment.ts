@@ -1,0 +1,75 @@
+/**
+ * Generates simpler versions of a deployment for the shrinker to try.
+ *
+ * @module
+ */
+import type { Rule } from "../../../robots/faults/plan.ts";
+import {
+  type Deployment,
+  type DeploymentStep,
+  nodesWithStep,
+  survivorsOf,
+} from "../world/deployment.ts";
+import type { Scenario } from "../world/scenario.ts";
+import { minimize, type Trials } from "./delta_debugging.ts";
+import { simplerRules } from "./shrink_rules.ts";
+
+export class DeploymentTrials {
+  readonly #best: () => Scenario;
+
+  /** @param best Returns the smallest failing scenario so far, which must have a deployment. */
+  constructor(best: () => Scenario) {
+    this.#best = best;
+  }
+
+  get #deployment(): Deployment {
+    return this.#best().deployment!;
+  }
+
+  /** Tries coarse reductions first, because they make all later attempts faster. */
+  *all(): Trials<Scenario> {
+    const rules = (): readonly Rule[] => this.#best().plan.rules;
+    let before: Scenario;
+    do {
+      before = this.#best();
+      yield* minimize(rules(), (kept) => [this.#withRules(kept)]);
+      if (this.#deployment.isEncrypted) yield this.#with({ isEncrypted: false });
+      yield* this.#dropSteps(({ node }) => node);
+      yield* this.#dropSteps(({ kind }) => kind);
+      yield* this.#dropSteps((step) => step);
+      yield this.#withoutUnusedSeeds();
+      yield* simplerRules(
+        rules,
+        () => this.#best().faultsMs,
+        (kept) => this.#withRules(kept),
+      );
+    } while (this.#best() !== before);
+  }
+
+  /** Removes whole groups of steps, as long as one node survives for the final check. */
+  *#dropSteps(groupOf: (step: DeploymentStep) => unknown): Trials<Scenario> {
+    const { steps } = this.#deployment;
+    yield* minimize([...new Set(steps.map(groupOf))], (groups) => {
+      const kept = new Set(groups);
+      const candidate = this.#with({ steps: steps.filter((step) => kept.has(groupOf(step))) });
+      return survivorsOf(candidate.deployment!).length > 0 ? [candidate] : [];
+    });
+  }
+
+  #withoutUnusedSeeds(): Scenario {
+    const started = nodesWithStep(this.#deployment, "start");
+    const nodes = this.#deployment.nodes.map((node) => ({
+      ...node,
+      seeds: node.seeds.filter((seed) => started.includes(seed)),
+    }));
+    return this.#with({ nodes });
+  }
+
+  #with(changes: Partial<Deployment>): Scenario {
+    return { ...this.#best(), deployment: { ...this.#deployment, ...changes } };
+  }
+
+  #withRules(rules: readonly Rule[]): Scenario {
+    return { ...this.#best(), plan: { ...this.#best().plan, rules } };
+  }
+}

@@ -1,0 +1,64 @@
+/**
+ * The invariants that the mesh oracle checks.
+ *
+ * @module
+ */
+
+/**
+ * A row of the Guarantees table in docs/mesh.md. The deployment runner adds `no_leak`: no timer or
+ * socket remains after `close()`.
+ */
+export type Guarantee =
+  /** Flushed writes and deletes survive unless a copy that `flush()` relied on was destroyed. */
+  | "flush_durability"
+  /** `drain()` resolves only once a peer has the node's state, or no live peer remains. */
+  | "drain_handoff"
+  /** A value stays intact until a write or delete that has observed it removes it. */
+  | "no_lost_write"
+  /** A deleted or overwritten value never reappears on a node that has seen its removal. */
+  | "no_resurrection"
+  /** An increment is counted at most once. */
+  | "at_most_once"
+  /** A node sees a write only together with its causal past, and never forgets it while running. */
+  | "causal_order"
+  /** After faults end, all nodes find each other and read the same values. */
+  | "convergence"
+  /** Among concurrent writes to a key, reads return the newest. */
+  | "last_write_wins"
+  /** Sets ignore field order, and an add survives a concurrent delete. */
+  | "add_wins"
+  /** Deleting a sum subtracts exactly the increments that the node has seen. */
+  | "observed_reset"
+  /** A `max` or custom map returns the merge of all values that were not deleted. */
+  | "merge_rule"
+  /** A second merge rule for a map throws locally, and is reported if a peer uses it. */
+  | "merge_rule_conflict"
+  /** `joined()` waits for the data of a peer that has joined, or of every reachable seed. */
+  | "joined_has_data"
+  /** `joined()`, `flush()` and `drain()` complete despite continuous writes or departed writers. */
+  | "prompt_completion"
+  /** An aborted wait rejects immediately with the signal's reason. */
+  | "abort_signal"
+  /** A log is ordered by entry ID, and an append goes after all entries that its node has seen. */
+  | "log_order"
+  /** A cursor follows arrival order and never skips. One from another generation replays the log. */
+  | "log_cursor"
+  /** Listeners receive every change in order, even if a listener writes. */
+  | "listener_order"
+  /** An ephemeral value is visible exactly while its owner is alive and has not removed it. */
+  | "ephemeral_keys"
+  /** Nodes report clock offsets. A correct majority sets the mesh time and names skewed nodes. */
+  | "clock_skew"
+  /** A full disk is reported, and writing resumes once there is space. */
+  | "disk_errors"
+  /** Methods reject unknown options. */
+  | "unknown_options"
+  /** `removeMember()` and the reap timeout remove failed members, but never healthy ones. */
+  | "member_reaping"
+  /** An idle node's traffic and timers are bounded, whatever its history. */
+  | "idle_cost"
+  /** An idle node stores only live values, counter contributions and one record per writer. */
+  | "bounded_storage";
+
+/** Reports a violated guarantee. */
+export type Fail = (guarantee: Guarantee, message: string) => void;

@@ -1,0 +1,219 @@
+/**
+ * Checks the promises that involve several nodes: those of `joined()`, `flush()`, `drain()` and
+ * `close()`. It sees only the public API and the fault plan.
+ *
+ * @module
+ */
+import {
+  mergeVersions,
+  type VersionVector,
+  versionOf,
+} from "../../../robots/crdt/version_vector.ts";
+import { MergeRuleConflictError, MeshClosedError } from "../../../robots/mesh/mod.ts";
+import type { LifecycleEvent, WorkloadContext } from "../deployment/workload.ts";
+import type { MeshClient } from "./client.ts";
+import { DiskErrorMonitor } from "./disk_errors.ts";
+import { DurabilityLedger } from "./durability.ts";
+import { findMissing, History } from "./history.ts";
+import { checkJoin } from "./join_rule.ts";
+
+export const WAIT_METHODS = ["flush", "drain", "joined"] as const;
+
+type WaitMethod = (typeof WAIT_METHODS)[number];
+
+/** The documented default of `seedTimeoutMs`. */
+export const SEED_TIMEOUT_MS = 5000;
+
+interface Wait {
+  readonly client: MeshClient;
+  readonly method: WaitMethod;
+}
+
+export class MeshOracle {
+  readonly history = new History();
+  readonly #context: WorkloadContext<MeshClient>;
+  readonly #ledger: DurabilityLedger;
+  /** The clients of all generations, including those that have exited. */
+  readonly #clients: MeshClient[] = [];
+  readonly #joined = new Set<MeshClient>();
+  readonly #waits = new Set<Wait>();
+  readonly #diskErrors = new Map<number, DiskErrorMonitor>();
+  /** The transactions that their own writer has flushed. */
+  readonly #flushed = new Map<string, number>();
+  #hasHealed = false;
+
+  constructor(context: WorkloadContext<MeshClient>) {
+    this.#context = context;
+    this.#ledger = new DurabilityLedger((node) => context.deployment.nodes[node]?.hasDir ?? false);
+  }
+
+  /** The unsettled calls of all processes that still exist. */
+  get pendingWaits(): Wait[] {
+    return [...this.#waits].filter(({ client }) => !hasExited(client));
+  }
+
+  onEvent(event: LifecycleEvent): void {
+    this.#ledger.onEvent(event);
+    this.#diskErrorsOf(event.node).onEvent(event);
+  }
+
+  /**
+   * Checks what a new generation has loaded from disk, and starts watching it.
+   *
+   * @param seeds Indexes of the node's seed peers.
+   */
+  onOpen(client: MeshClient, seeds: readonly number[]): void {
+    const { index } = client.node;
+    const missing = findMissing(client.observe(), this.#ledger.requiredOf([index]));
+    if (missing) client.fail("flush_durability", `restarted without the flushed ${missing}`);
+    client.checkReads();
+    client.mesh.on("error", (error) => {
+      if (!(this.#hasHealed && error instanceof MergeRuleConflictError))
+        this.#diskErrorsOf(index).check("event", error, client.fail);
+    });
+    this.#clients.push(client);
+    void this.#watchJoin(client, seeds);
+  }
+
+  /** Checks that the survivors have all flushed transactions between them, once faults have ended. */
+  onHealed(survivors: readonly MeshClient[]): void {
+    this.#hasHealed = true;
+    const promised = this.#ledger.requiredOf(survivors.map(({ node }) => node.index));
+    // From here on, `causal_order` and `convergence` protect everything that any survivor holds.
+    const held = survivors.map(({ markers }) => markers.read()).reduce(mergeVersions);
+    const missing = findMissing(held, promised);
+    if (missing) survivors[0]!.fail("flush_durability", `no node has the flushed ${missing}`);
+    const { count } = this.#context;
+    count("flushed", countCommon(this.#flushed, this.#flushed));
+    count("flushed with a promised copy intact", countCommon(this.#flushed, promised));
+    count("flushed with any copy intact", countCommon(this.#flushed, held));
+  }
+
+  /** Calls a waiting method and checks its outcome. Returns whether the call resolved. */
+  async wait(client: MeshClient, method: WaitMethod, abortAfterMs?: number): Promise<boolean> {
+    const [target, peers] = [client.observe(), this.#trackPeers(client)];
+    if (!(await this.#call({ client, method }, abortAfterMs))) return false;
+    if (method === "joined" || target.size === 0) return true;
+    const isLocal = method === "flush" && hasDir(client);
+    const holders = isLocal
+      ? [client]
+      : peers().filter(({ markers }) => !findMissing(markers.read(), target));
+    if (method === "flush") this.#onFlushed(client, target, holders);
+    else if (holders.length === 0 && client.livePeers.length > 0)
+      client.fail("drain_handoff", "drain() resolved, but no peer has the node's state");
+    return true;
+  }
+
+  /** Closes a node. With a directory, a successful close promises as much as a flush. */
+  async close(client: MeshClient): Promise<void> {
+    const [seen, { index }] = [client.observe(), client.node];
+    try {
+      await client.close();
+      if (hasDir(client)) this.#ledger.promise(seen, [index]);
+    } catch (error) {
+      this.#diskErrorsOf(index).check("close", error, client.fail);
+    }
+  }
+
+  async #call(wait: Wait, abortAfterMs: number | undefined): Promise<boolean> {
+    const { client, method } = wait;
+    const controller = new AbortController();
+    const { signal } = controller;
+    const abort = (): void => {
+      controller.abort("aborted by the client");
+      this.#context.cluster.after(1, () => {
+        if (this.#waits.has(wait)) client.fail("abort_signal", `${method}() ignored its signal`);
+      });
+    };
+    const cancel =
+      abortAfterMs === undefined
+        ? undefined
+        : client.node.process.platform.after(abortAfterMs, abort);
+    this.#waits.add(wait);
+    client.note(`calls ${method}()`);
+    try {
+      await client.mesh[method](cancel && { signal });
+      client.note(`completes ${method}()`);
+      if (signal.aborted) client.fail("abort_signal", `${method}() resolved after it was aborted`);
+      return true;
+    } catch (error) {
+      if (!signal.aborted) this.#checkRejection(wait, error);
+      else if (error !== signal.reason)
+        client.fail("abort_signal", `the aborted ${method}() rejected with ${String(error)}`);
+      return false;
+    } finally {
+      cancel?.();
+      this.#waits.delete(wait);
+    }
+  }
+
+  #checkRejection({ client, method }: Wait, error: unknown): void {
+    if (client.isClosing && error instanceof MeshClosedError) return;
+    if (method !== "flush") throw error;
+    this.#diskErrorsOf(client.node.index).check(
+      client.isClosing ? "close" : "flush",
+      error,
+      client.fail,
+    );
+  }
+
+  #onFlushed(
+    { writer, fail }: MeshClient,
+    target: VersionVector,
+    holders: readonly MeshClient[],
+  ): void {
+    if (holders.length === 0)
+      fail("flush_durability", "flush() resolved, but no peer has the node's state");
+    if (versionOf(target, writer) > versionOf(this.#flushed, writer))
+      this.#flushed.set(writer, versionOf(target, writer));
+    // A holder that has exited may have lost its copy while its confirmation was in flight.
+    if (!holders.some(hasExited))
+      this.#ledger.promise(
+        target,
+        holders.map(({ node }) => node.index),
+      );
+  }
+
+  async #watchJoin(client: MeshClient, seeds: readonly number[]): Promise<void> {
+    const { cluster } = this.#context;
+    const [startedAtMs, isNetworkHealthy] = [cluster.nowMs(), this.#hasHealed];
+    const peers = this.#trackPeers(client);
+    const initial = new Map(peers().map((peer) => [peer, peer.observe()]));
+    if (!(await this.wait(client, "joined"))) return;
+    this.#joined.add(client);
+    const mayGiveUp = !isNetworkHealthy && cluster.nowMs() - startedAtMs >= SEED_TIMEOUT_MS - 1;
+    const joinPeers = peers().map((peer) => ({
+      id: peer.id,
+      initial: initial.get(peer) ?? new Map<string, number>(),
+      hasJoinedWithData: this.#joined.has(peer) && peer.markers.size > 0,
+      isReachableSeed: seeds.includes(peer.node.index) && !mayGiveUp && !hasExited(peer),
+    }));
+    checkJoin(client.markers.read(), joinPeers, client.fail);
+  }
+
+  /** Returns a function that lists the other clients that have run at any time since this call. */
+  #trackPeers(client: MeshClient): () => MeshClient[] {
+    const excluded = new Set([client, ...this.#clients.filter(hasExited)]);
+    return () => this.#clients.filter((other) => !excluded.has(other));
+  }
+
+  #diskErrorsOf(node: number): DiskErrorMonitor {
+    const monitor =
+      this.#diskErrors.get(node) ?? new DiskErrorMonitor(() => this.#context.cluster.nowMs());
+    this.#diskErrors.set(node, monitor);
+    return monitor;
+  }
+}
+
+function hasExited({ node }: MeshClient): boolean {
+  return node.process.hasExited;
+}
+
+function hasDir({ node }: MeshClient): boolean {
+  return node.options.dir !== undefined;
+}
+
+/** Returns the number of transactions that both vectors include. */
+function countCommon(a: VersionVector, b: VersionVector): number {
+  return a.entries().reduce((sum, [writer, seq]) => sum + Math.min(seq, versionOf(b, writer)), 0);
+}

@@ -1,0 +1,65 @@
+/**
+ * Deployment plans: the nodes of a simulated cluster and everything that happens to them.
+ *
+ * @module
+ */
+
+/** The configuration of one node. It stays the same across restarts. */
+export interface NodePlan {
+  /** Whether the node persists its state in a directory. */
+  readonly hasDir: boolean;
+  /** Zero-based indexes of the node's seed peers. */
+  readonly seeds: readonly number[];
+  /** Whether the seeds are given as host names instead of IP addresses. */
+  readonly usesDns: boolean;
+}
+
+/** Kinds of steps that take no parameters. See docs/simulate.md for their effects. */
+export const SIMPLE_STEP_KINDS = [
+  "start",
+  "stop",
+  "kill",
+  "power-cut",
+  "retire",
+  "pause",
+  "resume",
+  "fill-disk",
+  "free-disk",
+  "flip-bit",
+  "back-up",
+  "operate",
+] as const;
+
+/** An action on one node. */
+export type DeploymentAction =
+  | { readonly kind: (typeof SIMPLE_STEP_KINDS)[number] }
+  | { readonly kind: "set-clock"; readonly skewMs: number }
+  | { readonly kind: "restore"; readonly from: number };
+
+/** An action, its virtual time and the zero-based index of its node. */
+export type DeploymentStep = DeploymentAction & { readonly atMs: number; readonly node: number };
+
+/** A serializable plan for running a built-in system on simulated hosts. */
+export interface Deployment {
+  /** Whether the nodes share an encryption key. */
+  readonly isEncrypted: boolean;
+  /** All nodes, including later replacements. A node without a `start` step never runs. */
+  readonly nodes: readonly NodePlan[];
+  /**
+   * Steps in chronological order. A step that does not apply to its node's state is skipped, so
+   * every subset is a valid plan.
+   */
+  readonly steps: readonly DeploymentStep[];
+}
+
+/** Returns the indexes of the nodes that have a step of the given kind, in ascending order. */
+export function nodesWithStep({ steps }: Deployment, kind: DeploymentStep["kind"]): number[] {
+  const nodes = new Set(steps.filter((step) => step.kind === kind).map(({ node }) => node));
+  return [...nodes].sort((a, b) => a - b);
+}
+
+/** Returns the indexes of the nodes that run after the faults have ended. */
+export function survivorsOf(deployment: Deployment): number[] {
+  const retired = nodesWithStep(deployment, "retire");
+  return nodesWithStep(deployment, "start").filter((node) => !retired.includes(node));
+}

@@ -1,0 +1,18 @@
+/**
+ * Reporting of exceptions as invariant violations.
+ *
+ * @module
+ */
+
+/** Checker name used when an exception is reported as an invariant violation. */
+export const NO_EXCEPTION = "no_exception";
+
+/** Returns the first line of an error's message, followed by its source location. */
+export function describeException(error: unknown): string {
+  const [message] = String(error).split("\n", 1);
+  const frames = (error instanceof Error ? error.stack : undefined)?.split("\n") ?? [];
+  const location = frames
+    .map((frame) => /^ +at .*?([^/\\(]+:\d+):\d+\)?$/.exec(frame)?.[1])
+    .find(Boolean);
+  return `uncaught exception: ${message}${location === undefined ? "" : ` (${location})`}`;
+}

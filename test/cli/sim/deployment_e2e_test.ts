@@ -1,0 +1,76 @@
+/** Tests `hearsay sim` with the systems that run on simulated hosts. */
+import { expect, test } from "vitest";
+
+import type { Rule } from "../../../robots/faults/plan.ts";
+import { hearsay } from "../../support/hearsay.ts";
+import { enterTempDirectory, planFile, sim } from "./fixture.ts";
+
+const VOLATILE_COUNTER = {
+  simulator: new URL("../../coordinator/simulator/deployment/volatile_counter.ts", import.meta.url),
+};
+
+function traceHashOf({ stdout }: { readonly stdout: string }): string {
+  return /"traceHash":"(\w{16})"/.exec(stdout)![1]!;
+}
+
+test.each(["mesh", "scores", "chat"])(
+  "%s has the same trace across processes, worker counts and recording",
+  async (system) => {
+    const out = `${enterTempDirectory()}/failure.json`;
+    const args = ["--system", system, "--swarm", "--robots", "3", "--fault-ms", "8000", "--json"];
+    const sweep = [...args, "--no-shrink", "--out", out, "--seeds"];
+    const all = traceHashOf(await sim([...sweep, "1..3", "--jobs", "1"]));
+    expect(traceHashOf(await hearsay(["sim", ...sweep, "1..3", "--jobs", "2"]))).toBe(all);
+    const second = traceHashOf(await sim([...sweep, "2"]));
+    expect(traceHashOf(await sim([...args, "--seed", "2", "--trace"]))).toBe(second);
+    expect(traceHashOf(await sim([...sweep, "3"]))).not.toBe(second);
+  },
+);
+
+test("shrinks a failing deployment to the steps that matter and replays it", async () => {
+  enterTempDirectory();
+  const found = await sim(
+    ["--system", "mesh", "--swarm", "--seeds", "1..9", "--out", "failure.json"],
+    VOLATILE_COUNTER,
+  );
+  expect(found.code).toBe(1);
+  expect(found.stdout).toContain("1 node, 3 steps, 0 rules: durable");
+  const replayed = await sim(["--replay", "failure.json"], VOLATILE_COUNTER);
+  expect(replayed.stdout).toMatch(/r\d+ increments/);
+  expect(replayed.stdout).toContain("trace matches the recording");
+});
+
+test("stops at --duration and totals the counters of the finished seeds", async () => {
+  enterTempDirectory();
+  const args = ["--system", "mesh", "--robots", "40", "--seeds", "1..1000000000", "--jobs", "1"];
+  const { stdout, stderr } = await sim(
+    [...args, "--duration", "1", "--no-shrink", "--json"],
+    VOLATILE_COUNTER,
+  );
+  const report = JSON.parse(stdout) as { readonly seedsDone: number };
+  expect(report).toMatchObject({
+    complete: false,
+    counters: { "seeds with 20 or more nodes": report.seedsDone },
+  });
+  expect(stderr).toContain(`reached --duration before seed ${report.seedsDone + 1}`);
+});
+
+test.each<[string[], Rule[], string]>([
+  [["--gossip-ms", "50"], [], "cannot use --gossip-ms with --system mesh"],
+  [["--robots", "201"], [], "the limit is 200"],
+  [["--duration", "5"], [], "cannot use --duration without --seeds"],
+  [["--trace", "--no-shrink"], [], "cannot use --no-shrink with --trace"],
+  [[], [{ kind: "tick-loss", rate: 1 }], "only partition rules and message rules"],
+  [[], [{ kind: "loss", rate: 1, carrying: "update" }], 'without "carrying"'],
+  [[], [{ kind: "mute", robots: ["r2"] }], "set the cluster size with --robots"],
+])("rejects the options %j with the rules %j", async (args, rules, message) => {
+  const { code, stderr } = await sim([
+    "--system",
+    "mesh",
+    "--faults",
+    planFile({ rules }),
+    ...args,
+  ]);
+  expect(stderr).toContain(message);
+  expect(code).toBe(2);
+});

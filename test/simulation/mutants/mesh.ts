@@ -1,0 +1,196 @@
+/**
+ * Deliberate bugs in the mesh, its storage and its transport, which the mesh simulation must catch.
+ *
+ * @module
+ */
+import type { Mutant } from "./mutant.ts";
+
+/** Equivalents of the three safety bugs of the replication protocol that the dot store replaced. */
+const REPLICATION_BUGS: readonly Mutant[] = [
+  {
+    name: "context-claims-unseen-dots",
+    file: "robots/crdt/dots/dot_store.ts",
+    find: "requires: committedSeq,",
+    replace: "requires: 0,",
+    description: "a peer that missed a commit marks it as seen when the next one arrives",
+  },
+  {
+    name: "counter-folds-generations",
+    file: "robots/mesh/collections/sums.ts",
+    find: "add(key: string, amount: number): void {",
+    replace: `add(key: string, amount: number): void {
+      if (key === "" && this.#amounts.get(key)?.has(this.#store.writer) === false) {
+        amount += this.get(key)!;
+        this.delete(key);
+      }`,
+    description: "a new generation takes over earlier contributions, which another one may also do",
+  },
+  {
+    name: "removals-not-persisted",
+    file: "robots/mesh/replication/replicator.ts",
+    find: "of encodeRecords(durable))",
+    replace: "of encodeRecords(durable.map((section) => ({ ...section, removed: [] }))))",
+    description: "journals a peer's delta without its removals",
+  },
+  {
+    name: "tombstones-needed-for-safety",
+    file: "robots/crdt/dots/tombstones.ts",
+    find: "exceedsVersions(this.#horizon, context)",
+    replace: "false",
+    extraEdits: [
+      {
+        file: "robots/mesh/replication/replicator.ts",
+        find: "> TOMBSTONE_IDLE_MS",
+        replace: "> 2000",
+      },
+    ],
+    description: "collects tombstones after 2 s, and an absent peer never learns of those deletes",
+  },
+];
+
+/** Other bugs that the mesh once had. */
+const REGRESSIONS: readonly Mutant[] = [
+  {
+    name: "idle-ack-storm",
+    file: "robots/transport/datagrams/link.ts",
+    find: "if (this.#unacknowledgedCount === 0) return;",
+    replace: "",
+    description: "leaves the acknowledgment deadline set after a reply carried the acknowledgment",
+  },
+  {
+    name: "udp-port-zero",
+    file: "robots/transport/udp/datagram_socket.ts",
+    find: " && port !== 0",
+    replace: "",
+    extraEdits: [
+      {
+        file: "robots/transport/udp/datagram_socket.ts",
+        find: "} catch {",
+        replace: "} catch (error) { throw error;",
+      },
+    ],
+    description: "throws when it replies to a datagram from port 0",
+  },
+  {
+    name: "delete-not-journaled",
+    file: "robots/mesh/replication/replicator.ts",
+    find: "this.journal?.append(encodeRecords(durable));",
+    replace: `this.journal?.append(encodeRecords(
+      durable.some(({ entries }) => entries.length > 0)
+        ? durable
+        : durable.map((section) => ({ ...section, removed: [] })),
+    ));`,
+    description: "journals a commit that only deletes without its removals",
+  },
+  {
+    name: "bit-flip-truncates-journal",
+    file: "robots/storage/record_file.ts",
+    find: "this.#state = this.#decodeState(header, file.size());",
+    replace: `this.#state = this.#decodeState(header, file.size());
+      let length = HEADER_BYTES;
+      try {
+        while (length < this.#state.length) length += FRAME_HEADER_BYTES + this.#bodyAt(length).length;
+      } catch {
+        this.#state = { ...this.#state, length, torn: "tail" };
+      }`,
+    description: "treats a corrupt frame as a torn tail and silently drops the rest of the file",
+  },
+  {
+    name: "written-bytes-shared",
+    file: "robots/mesh/values.ts",
+    find: "? new Uint8Array(value)",
+    replace: "? value.slice()",
+    description: "copies a value with `slice`, which shares the memory of a Buffer",
+  },
+  {
+    name: "returned-bytes-shared",
+    file: "robots/mesh/values.ts",
+    find: "return new Uint8Array(value);",
+    replace: "return value;",
+    description: "returns the stored bytes without copying them",
+  },
+];
+
+/** One bug for each major guarantee in docs/mesh.md. */
+const BROKEN_GUARANTEES: readonly Mutant[] = [
+  {
+    name: "no-fsync",
+    file: "robots/storage/journal_file.ts",
+    find: "this.#writer.append(body)",
+    replace: 'this.#writer.append(body).filter(({ kind }) => kind !== "sync")',
+    description: "appends to the journal without syncing",
+  },
+  {
+    name: "confirm-before-received",
+    file: "robots/mesh/replication/replicator.ts",
+    find: "delta, () => this.#onConfirm(",
+    replace: "[], () => this.#onConfirm(",
+    description: "confirms a flush without waiting for the data",
+  },
+  {
+    name: "confirm-before-stored",
+    file: "robots/mesh/replication/replicator.ts",
+    find: "if (this.journal === undefined) reply();",
+    replace: "if (true) reply();",
+    description: "confirms a flush before the data is on disk",
+  },
+  {
+    name: "joined-by-empty-newcomer",
+    file: "robots/mesh/replication/initial_sync.ts",
+    find: 'phase === "joined" && hasData',
+    replace: "true",
+    description: "completes the join after a reply from any peer",
+  },
+  {
+    name: "cursor-skips-late-entries",
+    file: "robots/mesh/collections/mesh_log.ts",
+    find: "this.#read(this.#arrivals[index]!,",
+    replace: "this.#read(this.#arrivals.toSorted()[index]!,",
+    description: "applies a cursor to the log order instead of the arrival order",
+  },
+  {
+    name: "listeners-reentered",
+    file: "robots/mesh/listeners.ts",
+    find: "this.hold(() => this.#deliveries.push(deliver));",
+    replace: "deliver();",
+    description: "delivers a listener's write before the change that caused it",
+  },
+  {
+    name: "ephemeral-never-dropped",
+    file: "robots/mesh/replication/mesh_replica.ts",
+    find: "if (this.#hasLiveOwner(writer)) continue;",
+    replace: "continue;",
+    description: "keeps the ephemeral values of a failed owner",
+  },
+  {
+    name: "merge-without-dependencies",
+    file: "robots/crdt/dots/dot_store.ts",
+    find: "requires: versionOf(this.#heads, writer),",
+    replace: "requires: 0,",
+    description: "merges a commit before the commits of other writers that it depends on",
+  },
+  {
+    name: "no-resume-after-full-disk",
+    file: "robots/mesh/replication/replica_journal.ts",
+    find: "async flush(): Promise<void> {",
+    replace:
+      'async flush(): Promise<void> { if (this.#isFailing) throw Object.assign(new Error("disk full"), { code: "ENOSPC" });',
+    description: "keeps failing after the disk has space again",
+  },
+  {
+    name: "no-reaping",
+    file: "robots/mesh/reaper.ts",
+    find: "nowMs - sinceMs >= this.#timeoutMs",
+    replace: "false",
+    description: "never removes failed members",
+  },
+  {
+    name: "clock-never-recovers",
+    file: "robots/mesh/mesh_clock.ts",
+    find: "if (!isSkewed(majorityMs)) return;",
+    replace: "return;",
+    description: "keeps a wrong mesh time although most clocks disagree with it",
+  },
+];
+
+export const MESH_MUTANTS = [...REPLICATION_BUGS, ...REGRESSIONS, ...BROKEN_GUARANTEES];
