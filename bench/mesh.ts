@@ -4,6 +4,7 @@
  * @module
  */
 import { atMost, type BenchContext, type Benchmark, type Row } from "./benchmark.ts";
+import { churnRows } from "./mesh_churn.ts";
 import type { ClusterOptions } from "./mesh_cluster.ts";
 import { loadRows } from "./mesh_load.ts";
 import {
@@ -31,6 +32,7 @@ export const mesh: Benchmark = {
       ...(await latencyRows(context)),
       ...(await trafficRows(context)),
       ...(await loadRows(context)),
+      ...(await churnRows(context)),
     ];
   },
 };

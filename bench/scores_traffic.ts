@@ -5,8 +5,9 @@
  */
 import { subscribe, unsubscribe } from "node:diagnostics_channel";
 import { ScoresServer } from "../apps/scores/server.ts";
-import { KvMap } from "../robots/crdt/kv_map.ts";
-import { generationName } from "../robots/crdt/generations.ts";
+import { encodeDelta } from "../robots/crdt/dots/delta.ts";
+import { DotStore } from "../robots/crdt/dots/dot_store.ts";
+import { HybridLogicalClock } from "../robots/crdt/hybrid_logical_clock.ts";
 import { encodeValue } from "../robots/mesh/values.ts";
 import { sleep } from "../robots/platform/deadline.ts";
 import type { Transport } from "../robots/transport/transport.ts";
@@ -90,20 +91,21 @@ export async function trafficRows({ quick, progress }: BenchContext): Promise<Ro
 
   progress("catch-up after a partition");
   pair.isPartitioned = true;
-  // Apply the same writes to a separate map in order to measure their encoded size.
-  const missing = new KvMap(generationName({ id: "node1", generation: Date.now() }));
+  // Apply the same writes to a separate store in order to measure their encoded size.
+  const missing = new DotStore("writer");
+  const clock = new HybridLogicalClock("node1");
   const count = WRITES_PER_SECOND * (quick ? 10 : 60);
   for (let i = 0; i < count; i++) {
     const key = `player${(i * 7919) % PLAYERS}`;
     first.mesh.set(key, [i, Date.now()]);
-    missing.set(`m\0${key}`, encodeValue([i, Date.now()]), Date.now());
+    missing.set(`m\0${key}`, encodeValue([i, Date.now()]), clock.next(Date.now()));
     await sleep(1000 / WRITES_PER_SECOND);
   }
   pair.isPartitioned = false;
   pair.bytes = 0;
   await pair.waitForConvergence();
-  const missingBytes = [...missing.keys()].reduce(
-    (sum, key) => sum + missing.entry(key)!.length,
+  const missingBytes = [...encodeDelta(missing.commit())].reduce(
+    (sum, { bytes }) => sum + bytes.length,
     0,
   );
   const catchUpBytes = pair.bytes;

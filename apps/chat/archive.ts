@@ -4,25 +4,22 @@
  *
  * @module
  */
-import { existsSync, readFileSync } from "node:fs";
-import { join } from "node:path";
 import { ChatJournal } from "./core/chat_journal.ts";
 import { type ChatEvent, eventKey } from "./core/event.ts";
-import { Identity } from "./core/identity.ts";
-import { UserError } from "../../robots/platform/user_error.ts";
-import { writeAtomically } from "../../robots/storage/write_atomically.ts";
-
-/** File name of the private key. */
-const KEY_FILE = "identity.pem";
+import type { Identity } from "./core/identity.ts";
+import { NODE_PLATFORM, type Platform } from "../../robots/platform/platform.ts";
+import { loadIdentity } from "./identity_file.ts";
 
 export class Archive {
   readonly #directory: string;
+  readonly #platform: Platform;
   /** Keys of the events already in the journal. */
   readonly #persisted = new Set<string>();
   #journal: ChatJournal | undefined;
 
-  constructor(directory: string) {
+  constructor(directory: string, platform = NODE_PLATFORM) {
     this.#directory = directory;
+    this.#platform = platform;
   }
 
   /**
@@ -31,26 +28,21 @@ export class Archive {
    * @throws UserError if the directory is unusable.
    */
   async open(): Promise<readonly ChatEvent[]> {
-    this.#journal = await ChatJournal.open(this.#directory);
+    this.#journal = await ChatJournal.open(this.#directory, this.#platform.fileSystem);
     this.#persisted.clear();
-    const events = [...this.#journal.events];
-    for (const event of events) this.#persisted.add(eventKey(event));
-    return events;
+    try {
+      const events = [...this.#journal.events];
+      for (const event of events) this.#persisted.add(eventKey(event));
+      return events;
+    } catch (error) {
+      await this.close();
+      throw error;
+    }
   }
 
   /** Loads the stored identity, or creates and stores a new one. */
-  async identity(): Promise<Identity> {
-    const path = join(this.#directory, KEY_FILE);
-    if (existsSync(path)) {
-      try {
-        return Identity.from(readFileSync(path, "utf8"));
-      } catch (error) {
-        throw new UserError(`cannot load private key ${path}: ${(error as Error).message}`);
-      }
-    }
-    const identity = Identity.create();
-    await writeAtomically(path, Buffer.from(identity.pem), "chat");
-    return identity;
+  identity(): Promise<Identity> {
+    return loadIdentity(this.#directory, this.#platform);
   }
 
   /**

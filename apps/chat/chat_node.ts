@@ -13,14 +13,14 @@ import { moderate } from "./core/moderate.ts";
 import type { Moderator } from "./core/moderation/moderator.ts";
 import { SharedLog } from "./core/shared_log.ts";
 import { type ChatView, viewOf, type ViewOptions } from "./core/view.ts";
-import { pluralize } from "../../robots/engine/format.ts";
 import { generationName } from "../../robots/crdt/generations.ts";
 import type { FaultPlan } from "../../robots/faults/plan.ts";
 import { newGeneration } from "../../robots/engine/generation.ts";
 import { Mesh } from "../../robots/mesh/mesh.ts";
-import { monotonicNowMs } from "../../robots/platform/clock.ts";
-import { sleep, withDeadline } from "../../robots/platform/deadline.ts";
+import { delay } from "../../robots/platform/deadline.ts";
+import { NODE_PLATFORM, type Platform } from "../../robots/platform/platform.ts";
 import { Archive } from "./archive.ts";
+import { Persistence } from "./persistence.ts";
 import type { ChatTransport, OpenTransport } from "./transports.ts";
 import { BoundedQueue, type Handler, Worker } from "./worker.ts";
 
@@ -37,6 +37,8 @@ export interface ChatNodeOptions {
   readonly onNotice: (line: string) => void;
   /** Called when the view may have changed. */
   readonly onChange: () => void;
+  /** Clocks, randomness and disk. @default NODE_PLATFORM */
+  readonly platform?: Platform;
 }
 
 /**
@@ -45,8 +47,11 @@ export interface ChatNodeOptions {
  */
 const COMMANDS_MAX = 1000;
 
-/** How long to wait before trying the disk again once retries are exhausted. */
-const DISK_RETRY_MS = 10_000;
+/**
+ * How long the initial sync waits for silent seeds once another peer has responded. Local discovery
+ * lists ports that are mostly unused, so a long timeout would delay joining.
+ */
+const SEED_TIMEOUT_MS = 100;
 
 /** Maximum time to wait for the initial sync before republishing stored events. */
 const REPUBLISH_WAIT_MS = 2000;
@@ -70,6 +75,7 @@ export class ChatNode implements AsyncDisposable {
   readonly mesh: Mesh;
   readonly #transport: ChatTransport;
   readonly #options: ChatNodeOptions;
+  readonly #platform: Platform;
   /** All events in arrival order. */
   readonly #events: ChatEvent[] = [];
   /** Number of events applied to the projections. */
@@ -79,11 +85,9 @@ export class ChatNode implements AsyncDisposable {
   readonly #moderation: Worker<PendingCommand>;
   readonly #intake: Worker<PendingCommand>;
   readonly #projections: Worker<ChatEvent>;
-  readonly #archive: Archive | undefined;
-  readonly #persistence: Worker<number> | undefined;
-  /** Number of events on disk. */
-  #persistedCount = 0;
-  #retryPersistAtMs = 0;
+  readonly #persistence: Persistence | undefined;
+  /** The reason that commands are refused, once the mesh has closed. */
+  #closedReason: string | undefined;
 
   private constructor(
     mesh: Mesh,
@@ -93,13 +97,15 @@ export class ChatNode implements AsyncDisposable {
     options: ChatNodeOptions,
   ) {
     this.mesh = mesh;
-    this.#archive = archive;
     this.chat = chat;
     this.#transport = transport;
     this.#options = options;
+    this.#platform = options.platform ?? NODE_PLATFORM;
+    const { after } = this.#platform;
     const { onNotice: onError } = options;
     this.#moderation = new Worker({
       name: "moderation",
+      after,
       take: () => this.#commands.take(),
       createHandler: () => this.#moderate(),
       onError,
@@ -107,14 +113,17 @@ export class ChatNode implements AsyncDisposable {
     });
     this.#intake = new Worker({
       name: "intake",
+      after,
       take: () => this.#moderated.take(),
       createHandler: () => (pending) => this.#execute(pending),
       onError,
       onGiveUp: refuse,
     });
-    this.#persistence = archive && this.#createPersistenceWorker(archive);
+    this.#persistence =
+      archive && new Persistence({ archive, events: this.#events, after, onNotice: onError });
     this.#projections = new Worker({
       name: "projections",
+      after,
       take: () => this.#events[this.#projectedCount],
       createHandler: () => this.#project(),
       onError,
@@ -125,35 +134,66 @@ export class ChatNode implements AsyncDisposable {
     });
   }
 
+  /**
+   * Starts a participant. It remains an observer until it executes a `join` command.
+   *
+   * @throws UserError if the data directory is unusable.
+   */
   static async open(options: ChatNodeOptions): Promise<ChatNode> {
-    const archive = options.dir === undefined ? undefined : new Archive(options.dir);
+    const { dir, platform = NODE_PLATFORM } = options;
+    const archive = dir === undefined ? undefined : new Archive(dir, platform);
+    try {
+      return await ChatNode.#start(options, platform, archive);
+    } catch (error) {
+      // Release the directory lock, and report the original error even if closing fails too.
+      await archive?.close().catch(() => {});
+      throw error;
+    }
+  }
+
+  static async #start(
+    options: ChatNodeOptions,
+    platform: Platform,
+    archive: Archive | undefined,
+  ): Promise<ChatNode> {
+    const { nowMs, wallMs, random, randomBytes } = platform;
     const stored = (await archive?.open()) ?? [];
-    const identity = (await archive?.identity()) ?? Identity.create();
+    const identity = (await archive?.identity()) ?? Identity.create(randomBytes);
     const { id } = identity;
-    const author = generationName({ id, generation: newGeneration(Date.now(), Math.random) });
+    const author = generationName({ id, generation: newGeneration(wallMs(), random) });
     const transport = await options.open(id, author);
-    const mesh = await Mesh.open({ id, transport: transport.transport, peers: transport.peers });
+    const mesh = await Mesh.open({
+      id,
+      platform,
+      transport: transport.transport,
+      peers: transport.peers,
+      seedTimeoutMs: SEED_TIMEOUT_MS,
+    });
     const log = new SharedLog(mesh.map<ChatEvent>("chat"), verifyEvent);
     const chat = new Chat({
       author,
       log,
       nowMs: () => mesh.nowMs(),
-      wallMs: Date.now,
-      monotonicMs: monotonicNowMs,
+      wallMs,
+      monotonicMs: nowMs,
       sign: (event) => identity.sign(event),
     });
     const node = new ChatNode(mesh, chat, transport, archive, options);
     log.subscribe((event) => node.#onEvent(event));
     for (const event of stored) log.deliver(event);
     // Ignore errors, which are expected if the node closes before republishing finishes.
-    republish(stored, log, mesh).catch(() => {});
+    node.#republish(stored, log).catch(() => {});
     mesh.setProbePayload(() => chat.probePayload);
     mesh.on("probePayload", ({ id: from, bytes }) => {
       chat.receiveProbePayload(from, bytes);
       options.onChange();
     });
     mesh.on("peer", options.onChange);
-    mesh.on("nameConflict", ({ message }) => options.onNotice(message));
+    mesh.on("nameConflict", ({ message }) => {
+      node.#closedReason = message;
+      options.onNotice(message);
+    });
+    mesh.on("error", ({ message }) => options.onNotice(message));
     return node;
   }
 
@@ -170,7 +210,12 @@ export class ChatNode implements AsyncDisposable {
     );
     const reachableIds = new Set([this.mesh.id, ...reachable.map(({ id }) => id)]);
     const isAlive = (id: string): boolean => reachableIds.has(id);
-    return viewOf(this.chat.conversation, { ...options, nowMs: monotonicNowMs(), isAlive });
+    return viewOf(this.chat.conversation, { ...options, nowMs: this.#platform.nowMs(), isAlive });
+  }
+
+  /** Whether accepted events are on disk. It is false without `dir` and during a disk failure. */
+  get isPersisting(): boolean {
+    return this.#persistence?.isFailing === false;
   }
 
   get faults(): FaultPlan {
@@ -182,10 +227,10 @@ export class ChatNode implements AsyncDisposable {
   }
 
   async close(): Promise<void> {
+    this.#closedReason = "the chat is closed";
     await this.mesh.close();
     await this.#transport.close?.();
-    await this.#persistence?.wake();
-    await this.#archive?.close();
+    await this.#persistence?.close();
   }
 
   [Symbol.asyncDispose](): Promise<void> {
@@ -204,6 +249,8 @@ export class ChatNode implements AsyncDisposable {
    */
   async #execute({ command, respond }: PendingCommand): Promise<void> {
     if (command.kind === "join") await this.#awaitInitialSync();
+    // Publishing would fail after the event is created, and each retry would duplicate the event.
+    if (this.#closedReason !== undefined) return refuse({ command, respond }, this.#closedReason);
     const decision = this.chat.execute(command);
     if (this.#persistence === undefined) respond(decision);
     else void this.#persistence.wake().then(() => respond(decision));
@@ -216,32 +263,26 @@ export class ChatNode implements AsyncDisposable {
    */
   async #awaitInitialSync(): Promise<void> {
     if (this.#transport.peers.length === 0) return;
-    await withDeadline(this.mesh.joined(), JOIN_WAIT_MS, "joining").catch(() => {});
+    await this.#waitUntilJoined(JOIN_WAIT_MS);
     await this.#projections.wake();
   }
 
-  #createPersistenceWorker(archive: Archive): Worker<number> {
-    const { onNotice } = this.#options;
-    return new Worker({
-      name: "persistence",
-      take: () => {
-        const { length } = this.#events;
-        return this.#persistedCount < length && monotonicNowMs() >= this.#retryPersistAtMs
-          ? length
-          : undefined;
-      },
-      createHandler: () => async (count) => {
-        await archive.persist(this.#events.slice(this.#persistedCount, count));
-        this.#persistedCount = count;
-      },
-      onError: onNotice,
-      onGiveUp: (count, reason) => {
-        this.#retryPersistAtMs = monotonicNowMs() + DISK_RETRY_MS;
-        onNotice(
-          `cannot persist ${pluralize(count - this.#persistedCount, "event")} yet: ${reason}`,
-        );
-      },
-    });
+  /** Publishes stored events to the mesh, since this node may hold the only copy. */
+  async #republish(stored: readonly ChatEvent[], log: SharedLog): Promise<void> {
+    if (stored.length === 0) return;
+    await this.#waitUntilJoined(REPUBLISH_WAIT_MS);
+    for (const [i, event] of stored.entries()) {
+      if (i % EVENTS_PER_YIELD === 0) await delay(this.#platform.after, 0);
+      log.append(event);
+    }
+  }
+
+  /** Resolves when the initial sync completes, the timeout expires or the mesh closes. */
+  async #waitUntilJoined(timeoutMs: number): Promise<void> {
+    const timeout = new AbortController();
+    const cancel = this.#platform.after(timeoutMs, () => timeout.abort());
+    await this.mesh.joined({ signal: timeout.signal }).catch(() => {});
+    cancel();
   }
 
   #moderate(): Handler<PendingCommand> {
@@ -277,14 +318,4 @@ function offer(
 ): void {
   if (queue.offer(pending)) void worker.wake();
   else refuse(pending, `queue is full (${COMMANDS_MAX} pending); retry later`);
-}
-
-/** Publishes stored events to the mesh, since this node may hold the only copy. */
-async function republish(stored: readonly ChatEvent[], log: SharedLog, mesh: Mesh): Promise<void> {
-  if (stored.length === 0) return;
-  await withDeadline(mesh.joined(), REPUBLISH_WAIT_MS, "joining").catch(() => {});
-  for (const [i, event] of stored.entries()) {
-    if (i % EVENTS_PER_YIELD === 0) await sleep(0);
-    log.append(event);
-  }
 }

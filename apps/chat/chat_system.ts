@@ -1,98 +1,191 @@
 /**
- * Simulates a chat under faults. All nodes must converge to the same conversation. Until they do,
- * each node must report which events it is missing.
+ * Runs chat participants, with their workers, signatures and archives, on simulated hosts. All
+ * nodes must converge to the same conversation. Until they do, each must report what it is missing.
  *
  * @module
  */
-import { Chat } from "./core/chat.ts";
+import { basename } from "node:path";
+import {
+  Acknowledgments,
+  type CopyLocation,
+} from "../../coordinator/simulator/deployment/acknowledgments.ts";
+import { simulateDeployment } from "../../coordinator/simulator/deployment/simulate_deployment.ts";
+import type {
+  LifecycleEvent,
+  NodeGeneration,
+  RunningNode,
+  Workload,
+  WorkloadContext,
+} from "../../coordinator/simulator/deployment/workload.ts";
+import { robotName } from "../../robots/engine/ids.ts";
+import { type Random, randomBelow } from "../../robots/engine/random.ts";
+import { KEY_BYTES } from "../../robots/transport/datagrams/seal.ts";
+import {
+  checkCausalOrder,
+  checkGaps,
+  checkOrigins,
+  checkProjections,
+  contentOf,
+} from "./chat_invariants.ts";
+import { ChatNode } from "./chat_node.ts";
 import type { Command } from "./core/decide.ts";
-import type { ChatEvent } from "./core/event.ts";
-import { moderate } from "./core/moderate.ts";
+import { eventKey } from "./core/event.ts";
 import { Moderator } from "./core/moderation/moderator.ts";
 import { readWords } from "./core/moderation/words.ts";
-import { SharedLog } from "./core/shared_log.ts";
-import { viewOf } from "./core/view.ts";
-import { generationName } from "../../robots/crdt/generations.ts";
-import { randomBelow } from "../../robots/engine/random.ts";
-import { MeshMap } from "../../robots/mesh/collections.ts";
-import {
-  type ChatSimNode,
-  gapsAreAccurate,
-  inCausalOrder,
-  noLostOrPhantomEvents,
-  projectionsAgree,
-  type SentEvent,
-} from "./chat_invariants.ts";
-import {
-  startMeshInstance,
-  BYTES,
-} from "../../coordinator/simulator/world/system/mesh_instance.ts";
-import type { System } from "../../coordinator/simulator/world/system/system.ts";
+import { KEY_FILE } from "./identity_file.ts";
+import { overUdp } from "./transports.ts";
+
+export const simulate = simulateDeployment<ChatNode>((context) => new ChatWorkload(context));
 
 /** One moderator is shared by all simulated nodes. */
 const MODERATOR = new Moderator(readWords("reject forbidden"));
 
-const chatSystem: System<Uint8Array, Command, ChatSimNode> = {
-  codec: BYTES,
-  create(environment) {
-    const { id, generation: number, nowMs, wallMs } = environment;
-    const generation = startMeshInstance(environment, {
-      attachment: () => chat?.probePayload,
-      onAttachment: (from, bytes) => chat?.receiveProbePayload(from, bytes),
-    });
-    const log = new SharedLog(new MeshMap<ChatEvent>(generation.store, "chat"), () => true);
-    const author = generationName({ id, generation: number });
-    const clocks = { nowMs: () => generation.core.nowMs(), wallMs, monotonicMs: nowMs };
-    // The probe callbacks above can run before `chat` is initialized.
-    const chat: Chat | undefined = new Chat({ author, log, ...clocks });
-    log.subscribe((event) => void chat.receive(event));
-    const sent: SentEvent[] = [];
-    const execute = (command: Command): string => {
-      const moderated = moderate(command, MODERATOR);
-      const decision = moderated.kind === "refused" ? moderated : chat.execute(moderated);
-      if (decision.kind === "refused") return decision.reason;
-      for (const event of decision.events) {
-        const record = { event, isAcknowledged: false };
-        sent.push(record);
-        generation.flush(() => (record.isAcknowledged = true));
-      }
-      return decision.kind;
-    };
-    execute({ kind: "join", name: id });
-    return {
-      chat,
-      sent,
-      receive: (message) => generation.core.receive(message),
-      operate: execute,
-    };
-  },
-  operation(random) {
-    const roll = random();
-    const number = randomBelow(random, 1000);
-    if (roll < 0.05) return { kind: "rename", name: `name ${number % 5}` };
-    if (roll < 0.1) return { kind: "say", text: `turned \u202e ${number}` };
-    if (roll < 0.15) return { kind: "say", text: `F0RB1DDEN ${number}` };
-    return { kind: "say", text: `message ${number}` };
-  },
-  invariants: () => [
-    gapsAreAccurate(),
-    inCausalOrder(),
-    noLostOrPhantomEvents(),
-    projectionsAgree(),
-  ],
-  converged(nodes) {
-    // Compare event counts first, because comparing full transcripts is slow.
-    const counts = new Set(nodes.map(({ chat }) => chat.conversation.events.length));
-    return counts.size === 1 && new Set(nodes.map(({ chat }) => transcriptOf(chat))).size === 1;
-  },
-};
+/** Messages that validation and moderation must refuse. */
+const INVALID_TEXTS = ["reversed \u202e text", "F0RB1DDEN"];
 
-export default chatSystem;
+/** The chat requires a key on any address other than loopback. */
+const CLUSTER_KEY = new Uint8Array(KEY_BYTES).fill(1);
+
+/** Time allowed for convergence. It includes rediscovering peers after a long partition. */
+const CONVERGENCE_TIMEOUT_MS = 600_000;
+const POLL_INTERVAL_MS = 1000;
+
+type Participant = RunningNode<ChatNode>;
+
+class ChatWorkload implements Workload<ChatNode> {
+  readonly #context: WorkloadContext<ChatNode>;
+  readonly #acknowledgments = new Acknowledgments();
+  /** All processes so far. One that has exited may still have a confirmation in flight. */
+  readonly #memories = new Map<ChatNode, CopyLocation>();
+  /** The content of each command that may have produced an event, by author. */
+  readonly #sent = new Map<string, string[]>();
+
+  constructor(context: WorkloadContext<ChatNode>) {
+    this.#context = context;
+  }
+
+  async open(node: NodeGeneration): Promise<ChatNode> {
+    const { id, bind, peers, dir, platform } = node.options;
+    const { hostname: host, port } = new URL(`udp://${bind}`);
+    const app = await ChatNode.open({
+      dir,
+      platform,
+      open: overUdp({ host, port: Number(port) }, peers, [CLUSTER_KEY], platform),
+      moderator: () => MODERATOR,
+      onNotice: (line) => this.#context.note(node.index, `reports: ${line}`),
+      onChange: () => {},
+    });
+    this.#memories.set(app, this.#acknowledgments.memoryOf(node));
+    this.#sent.set(app.chat.author, []);
+    void this.#execute({ ...node, app }, { kind: "join", name: id });
+    return app;
+  }
+
+  async close(node: Participant): Promise<void> {
+    await this.#execute(node, { kind: "leave" });
+    await node.app.close();
+  }
+
+  async operate(node: Participant, random: Random): Promise<void> {
+    await this.#execute(node, randomCommand(random));
+    this.#checkNode(node);
+  }
+
+  onEvent(event: LifecycleEvent): void {
+    this.#acknowledgments.onEvent(event);
+    if (event.kind !== "restored" || event.from === event.node) return;
+    // Copy another participant's history without its private key. Otherwise, one of the two would
+    // have to leave the chat because of the name conflict.
+    const { disk } = this.#context.cluster.host(robotName(event.node));
+    disk.restore(new Map([...disk.copy()].filter(([path]) => basename(path) !== KEY_FILE)));
+  }
+
+  async check(nodes: readonly Participant[]): Promise<void> {
+    const { cluster, fail } = this.#context;
+    if (
+      !(await cluster.until(() => haveConverged(nodes), CONVERGENCE_TIMEOUT_MS, POLL_INTERVAL_MS))
+    )
+      return fail("liveness", "participants still disagree after the faults ended");
+    for (const node of nodes) this.#checkNode(node);
+    const { app } = nodes[0]!;
+    this.#report("projections_agree", checkProjections(app.chat.conversation));
+    const lost = this.#acknowledgments.findLost(new Set(eventKeysOf(app)), this.#context);
+    this.#report("nothing_lost_nor_invented", lost && `acknowledged event ${lost} was lost`);
+  }
+
+  /** Executes a command and records the durability that its response promises. */
+  async #execute(node: Participant, command: Command): Promise<void> {
+    const { app, index } = node;
+    const [sent, content] = [this.#sent.get(app.chat.author)!, contentOf(command)];
+    const isValid = !INVALID_TEXTS.includes(content);
+    if (isValid) sent.push(content);
+    const earlier = eventKeysOf(app);
+    const decision = await app.execute(command);
+    if (decision.kind === "refused") {
+      if (isValid) sent.splice(sent.indexOf(content), 1);
+      return;
+    }
+    const key = eventKey(decision.events[0]!);
+    this.#context.note(index, `executes ${JSON.stringify(command)} as ${key}`);
+    const location = app.isPersisting
+      ? this.#acknowledgments.diskOf(node)
+      : this.#memories.get(app)!;
+    this.#acknowledgments.add([key, ...earlier], [location]);
+    void this.#flushToPeer(app, key);
+  }
+
+  /** Waits for a peer to confirm an event, as `hearsay chat say` does before it exits. */
+  async #flushToPeer(app: ChatNode, key: string): Promise<void> {
+    try {
+      await app.mesh.flush();
+    } catch {
+      // The node closed before a peer confirmed the event.
+      return;
+    }
+    const peers = [...this.#memories].filter(
+      ([peer]) => peer !== app && peer.mesh.map("chat").has(key),
+    );
+    this.#acknowledgments.add(
+      [key],
+      peers.map(([, memory]) => memory),
+    );
+  }
+
+  #checkNode({ app, index }: Participant): void {
+    const { conversation } = app.chat;
+    this.#report("gaps_are_true", checkGaps(conversation), index);
+    this.#report("causal_order", checkCausalOrder(conversation), index);
+    this.#report("nothing_lost_nor_invented", checkOrigins(conversation, this.#sent), index);
+  }
+
+  #report(checker: string, violation: string | undefined, node?: number): void {
+    if (violation !== undefined) this.#context.fail(checker, violation, node);
+  }
+}
+
+function randomCommand(random: Random): Command {
+  const [roll, number] = [random(), randomBelow(random, 1000)];
+  if (roll < 0.05) return { kind: "rename", name: `name ${number % 5}` };
+  if (roll < 0.15) return { kind: "say", text: INVALID_TEXTS[number % INVALID_TEXTS.length]! };
+  return { kind: "say", text: `message ${number}` };
+}
+
+function eventKeysOf({ chat }: ChatNode): string[] {
+  return chat.conversation.events.map(eventKey);
+}
+
+/** Returns whether every participant has joined and all of them show the same transcript. */
+function haveConverged(nodes: readonly Participant[]): boolean {
+  const apps = nodes.map(({ app }) => app);
+  if (!apps.every(({ chat }) => chat.conversation.now.authors.has(chat.author))) return false;
+  // Compare event counts first, because comparing full transcripts is slow.
+  const counts = new Set(apps.map(({ chat }) => chat.conversation.events.length));
+  return counts.size === 1 && new Set(apps.map(transcriptOf)).size === 1;
+}
 
 /** Serializes every event with its author's label. */
-function transcriptOf({ conversation }: Chat): string {
-  const { rows } = viewOf(conversation, { nowMs: Infinity, isAlive: () => true });
+function transcriptOf(app: ChatNode): string {
   return JSON.stringify(
-    rows.flatMap((row) => (row.kind === "event" ? [row.label, row.event] : [])),
+    app.view().rows.flatMap((row) => (row.kind === "event" ? [row.label, row.event] : [])),
   );
 }

@@ -5,6 +5,7 @@
  */
 import { FaultyTransport } from "../../robots/faults/faulty_transport.ts";
 import type { MeshTransport } from "../../robots/mesh/mesh_transport.ts";
+import { NODE_PLATFORM } from "../../robots/platform/platform.ts";
 import type { ClusterSecret } from "../../robots/transport/datagrams/keyring.ts";
 import type { Transport } from "../../robots/transport/transport.ts";
 import { openUdpTransport } from "../../robots/transport/udp/udp_transport.ts";
@@ -32,14 +33,22 @@ export function overUdp(
   bind: BindAddress,
   peers: readonly string[],
   keys: readonly ClusterSecret[] = [],
+  platform = NODE_PLATFORM,
 ): OpenTransport {
   return async (self, generation) => {
     let faults: FaultyTransport | undefined;
     const through = (inner: Transport): FaultyTransport => {
-      faults = new FaultyTransport({ inner, seed: generation });
+      faults = new FaultyTransport({ inner, seed: generation, timers: platform });
       return faults;
     };
-    const transport = await openUdpTransport({ self, generation, keys, ...bind, through });
+    const transport = await openUdpTransport({
+      self,
+      generation,
+      keys,
+      ...bind,
+      through,
+      platform,
+    });
     return { transport, faults: faults!, peers };
   };
 }

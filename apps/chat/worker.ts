@@ -4,10 +4,12 @@
  *
  * @module
  */
-import { sleep } from "../../robots/platform/deadline.ts";
+import type { Environment } from "../../robots/engine/environment.ts";
+import { delay } from "../../robots/platform/deadline.ts";
 
 export interface WorkerOptions<Item> {
   readonly name: string;
+  readonly after: Environment["after"];
   /** Returns the next item, or `undefined` if there is none. */
   readonly take: () => Item | undefined;
   /** Creates the item handler with fresh state. Called at startup and after each failure. */
@@ -51,20 +53,20 @@ export class Worker<Item> {
   }
 
   async #run(): Promise<void> {
-    const { take } = this.#options;
+    const { take, after } = this.#options;
     // Yield so that `wake` sets `#running` before this method can clear it.
     await Promise.resolve();
     let count = 0;
     for (let item = take(); item !== undefined; item = take()) {
       await this.#handle(item);
       count += 1;
-      if (count % ITEMS_PER_YIELD === 0) await sleep(0);
+      if (count % ITEMS_PER_YIELD === 0) await delay(after, 0);
     }
     this.#running = undefined;
   }
 
   async #handle(item: Item): Promise<void> {
-    const { name, createHandler, onError, onGiveUp } = this.#options;
+    const { name, after, createHandler, onError, onGiveUp } = this.#options;
     for (let attempt = 1; ; attempt++) {
       try {
         this.#handler ??= await createHandler();
@@ -78,7 +80,7 @@ export class Worker<Item> {
           onGiveUp(item, reason);
           return;
         }
-        await sleep(RETRY_DELAY_MS * attempt);
+        await delay(after, RETRY_DELAY_MS * attempt);
       }
     }
   }

@@ -10,7 +10,7 @@ import { RESPONSE_ALREADY_SENT } from "@hono/node-server/utils/response";
 import { type Context, Hono, type MiddlewareHandler } from "hono";
 import { bodyLimit } from "hono/body-limit";
 import { formatThousands } from "../../robots/engine/format.ts";
-import type { MeshMap } from "../../robots/mesh/collections.ts";
+import type { MeshMap } from "../../robots/mesh/collections/mesh_map.ts";
 import type { Json } from "../../robots/mesh/values.ts";
 import type { Conflicts } from "./core/conflicts.ts";
 import { playerText, parseState, stateOf, stateChunks } from "./core/json_state.ts";

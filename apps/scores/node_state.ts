@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { MergeRuleConflictError } from "../../robots/mesh/errors.ts";
 import type { Mesh } from "../../robots/mesh/mesh.ts";
 import type { Json } from "../../robots/mesh/values.ts";
 import type { Scoreboard } from "./core/scoreboard.ts";
@@ -16,7 +17,7 @@ export class NodeState {
   readonly unreached = new Set<string>();
   #hasJoined = false;
   #isLeaving = false;
-  /** Whether the last flush failed. */
+  /** Whether the disk has failed since the last successful flush. */
   #isFailing = false;
   readonly #mesh: Mesh;
   readonly #board: Scoreboard;
@@ -32,6 +33,10 @@ export class NodeState {
     this.#mesh = mesh;
     this.#board = board;
     this.#warn = warn;
+    mesh.on("error", (error) => {
+      if (error instanceof MergeRuleConflictError) warn(error.message);
+      else this.#onDiskError();
+    });
     mesh.on("peer", ({ id }) => this.#connectedAtMs.set(id, mesh.nowMs()));
     board.onChange((_, after, by) => {
       this.#changes.set(by, (this.#changes.get(by) ?? 0) + 1);
@@ -69,8 +74,7 @@ export class NodeState {
       await this.#mesh.flush();
       this.#isFailing = false;
     } catch {
-      if (!this.#isFailing && !this.#isLeaving) this.#warn(PERSIST_ERROR);
-      this.#isFailing = true;
+      this.#onDiskError();
       throw new HttpError(503, PERSIST_ERROR);
     }
   }
@@ -101,5 +105,10 @@ export class NodeState {
         values: lags,
       }),
     ].join("");
+  }
+
+  #onDiskError(): void {
+    if (!this.#isFailing && !this.#isLeaving) this.#warn(PERSIST_ERROR);
+    this.#isFailing = true;
   }
 }

@@ -8,6 +8,8 @@ import { once } from "node:events";
 import { connect } from "node:net";
 import { setImmediate, setTimeout as sleep } from "node:timers/promises";
 import type { Mesh } from "../../robots/mesh/mesh.ts";
+import { HttpTransport } from "../../robots/transport/http/http_transport.ts";
+import { urlOf } from "../../robots/transport/http/post_medium.ts";
 
 /**
  * TCP connect timeout. It can be short because the kernel accepts connections even when the peer is
@@ -37,6 +39,13 @@ export async function waitUntilReady(mesh: Mesh, unreached: Set<string>): Promis
   for (;;) {
     const hasJoined = await Promise.race([joining, sleep(JOIN_TIMEOUT_MS, false, { ref: false })]);
     if (hasJoined || mesh.status().alive === 0) return;
+  }
+}
+
+/** An HTTP transport that detects stopped seeds, so that the mesh does not wait for them. */
+export class ProbingHttpTransport extends HttpTransport {
+  isListening(address: string): Promise<boolean> {
+    return isListening(urlOf(address, this.address));
   }
 }
 

@@ -1,152 +1,223 @@
 /**
- * Simulates scoreboards with all three merge rules under faults. Every node must converge to the
- * same ranking without losing an acknowledged score.
+ * Runs the scores service, from its HTTP handlers down to the journal, on simulated hosts. Each
+ * seed draws one merge rule. Nodes replicate over UDP, because the simulator has no TCP.
+ *
+ * Every operation also writes a marker in the same mesh commit. A node's markers therefore show
+ * which operations it has seen, and the model computes the exact scores that it must report.
  *
  * @module
  */
-import { randomBelow } from "../../robots/engine/random.ts";
-import { MeshMap } from "../../robots/mesh/collections.ts";
-import { MergedMap } from "../../robots/mesh/merged_map.ts";
-import { compareRanks, type Player } from "./core/player.ts";
-import { Scoreboard } from "./core/scoreboard.ts";
 import {
-  SCORE_RULES,
-  type ScoreRule,
-  type ScoresMesh,
-  sharedScores,
-} from "./core/shared_scores.ts";
-import {
-  startMeshInstance,
-  BYTES,
-  type MeshInstance,
-} from "../../coordinator/simulator/world/system/mesh_instance.ts";
+  Acknowledgments,
+  type CopyLocation,
+} from "../../coordinator/simulator/deployment/acknowledgments.ts";
+import { simulateDeployment } from "../../coordinator/simulator/deployment/simulate_deployment.ts";
 import type {
-  Invariant,
-  System,
-  SystemNode,
-} from "../../coordinator/simulator/world/system/system.ts";
+  LifecycleEvent,
+  NodeGeneration,
+  RunningNode,
+  Workload,
+  WorkloadContext,
+} from "../../coordinator/simulator/deployment/workload.ts";
+import { stringifyJson } from "../../robots/engine/json.ts";
+import { type Random, randomBelow } from "../../robots/engine/random.ts";
+import type { MeshSet } from "../../robots/mesh/collections/mesh_set.ts";
+import { Mesh } from "../../robots/mesh/mesh.ts";
+import { SCORE_RULES, type ScoreRule } from "./core/shared_scores.ts";
+import { ScoresService } from "./service.ts";
+import { checkRanking, type Operation, ScoreModel } from "./simulation/score_model.ts";
+import {
+  type Leaderboard,
+  type LeaderboardEntry,
+  ScoresClient,
+} from "./simulation/scores_client.ts";
+
+export const simulate = simulateDeployment<ScoresApp>((context) => new ScoresWorkload(context));
 
 /** Number of players. It is small so that writes often conflict. */
 const PLAYER_COUNT = 4;
 
-const SCORE_MAX = 20;
+/** A score is a random multiple of this step plus the operation's number, which makes it unique. */
+const SCORE_STEP = 100_000;
+const SCORE_STEPS_MAX = 20;
 
-interface ScoresOperation {
-  readonly rule: ScoreRule;
-  readonly player: string;
-  readonly score: number;
+const DELETE_PROBABILITY = 0.15;
+const GOSSIP_PROBABILITY = 0.25;
+
+/** Offsets of a JSON peer's timestamp from the current one: stale, barely later, an hour later. */
+const GOSSIP_OFFSETS_NS = [-1n, 0n, 1n, 7n, 3_600_000_000_000n];
+
+/** Time allowed for convergence. It includes rediscovering peers after a long partition. */
+const CONVERGENCE_TIMEOUT_MS = 600_000;
+const POLL_INTERVAL_MS = 1000;
+
+interface ScoresApp {
+  readonly mesh: Mesh;
+  readonly service: ScoresService;
+  readonly client: ScoresClient;
+  /** IDs of the operations that this node has seen. */
+  readonly markers: MeshSet<string>;
+  /** IDs of the operations that this process executed. */
+  readonly executed: Set<string>;
+  /** The storage that this node's acknowledgments refer to. */
+  readonly location: CopyLocation;
 }
 
-interface Write extends ScoresOperation {
-  isAcknowledged: boolean;
-}
+type ScoresNode = RunningNode<ScoresApp>;
 
-interface ScoresNode extends SystemNode<Uint8Array, ScoresOperation> {
-  readonly boards: Readonly<Record<ScoreRule, Scoreboard>>;
-  /** Writes that the node has made since it last started. */
-  readonly writes: readonly Write[];
-}
+class ScoresWorkload implements Workload<ScoresApp> {
+  readonly #context: WorkloadContext<ScoresApp>;
+  readonly #rule: ScoreRule;
+  readonly #model: ScoreModel;
+  readonly #acknowledgments = new Acknowledgments();
+  /** All processes so far. One that has exited may still have a confirmation in flight. */
+  readonly #apps: ScoresApp[] = [];
+  #operationCount = 0;
 
-const scoresSystem: System<Uint8Array, ScoresOperation, ScoresNode> = {
-  codec: BYTES,
-  create(environment) {
-    const generation = startMeshInstance(environment);
-    const mesh = meshOf(generation);
-    const board = (rule: ScoreRule): Scoreboard =>
-      new Scoreboard(sharedScores(mesh, rule), () => mesh.nowMs());
-    const boards = { last: board("last"), max: board("max"), sum: board("sum") };
-    const writes: Write[] = [];
-    return {
-      boards,
-      writes,
-      receive: (message) => generation.core.receive(message),
-      operate(operation) {
-        const { rule, player, score } = operation;
-        const write = { ...operation, isAcknowledged: false };
-        writes.push(write);
-        boards[rule].write(player, score);
-        generation.flush(() => (write.isAcknowledged = true));
-        return boards[rule].get(player)?.score;
-      },
+  constructor(context: WorkloadContext<ScoresApp>) {
+    this.#context = context;
+    this.#rule = SCORE_RULES[randomBelow(context.random, SCORE_RULES.length)]!;
+    this.#model = new ScoreModel(this.#rule);
+  }
+
+  async open(node: NodeGeneration): Promise<ScoresApp> {
+    const { dir, bind } = node.options;
+    const mesh = await Mesh.open(node.options);
+    // The service would contact its `peers` over TCP. Only the mesh needs the seeds.
+    const service = new ScoresService(mesh, bind, {
+      peers: [],
+      merge: this.#rule,
+      ...(dir !== undefined && { dir }),
+    });
+    const app = {
+      mesh,
+      service,
+      client: new ScoresClient(service),
+      markers: mesh.valueSet<string>("operations"),
+      executed: new Set<string>(),
+      location:
+        dir === undefined
+          ? this.#acknowledgments.memoryOf(node)
+          : this.#acknowledgments.diskOf(node),
     };
-  },
-  operation: (random) => ({
-    rule: SCORE_RULES[randomBelow(random, SCORE_RULES.length)]!,
-    player: `p${randomBelow(random, PLAYER_COUNT)}`,
-    score: 1 + randomBelow(random, SCORE_MAX),
-  }),
-  invariants: () => [noScoreLost(), ranksInOrder()],
-  converged(nodes) {
-    const [first, ...others] = nodes.map(({ boards }) =>
-      JSON.stringify(SCORE_RULES.map((rule) => rankingOf(boards[rule]))),
+    this.#apps.push(app);
+    return app;
+  }
+
+  close({ app }: ScoresNode): Promise<void> {
+    app.service.close();
+    return app.mesh.close();
+  }
+
+  async operate(node: ScoresNode, random: Random): Promise<void> {
+    const { markers, executed, location } = node.app;
+    const { players } = await this.#checkNode(node);
+    const player = `p${randomBelow(random, PLAYER_COUNT)}`;
+    const id = String(++this.#operationCount);
+    const operation = { id, player, node: node.options.id, seen: new Set(markers.values()) };
+    markers.add(id);
+    executed.add(id);
+    const { status } = await this.#execute(
+      node,
+      operation,
+      players.find((each) => each.id === player),
+      random,
     );
-    return others.every((each) => each === first);
-  },
-};
+    if (status === 503) return;
+    if (status !== 200) throw new Error(`operation ${id} failed with status ${status}`);
+    this.#acknowledgments.add([id, ...operation.seen], [location]);
+    if (node.options.dir === undefined) await this.#flushToPeer(node, operation);
+  }
 
-export default scoresSystem;
+  onEvent(event: LifecycleEvent): void {
+    this.#acknowledgments.onEvent(event);
+  }
 
-/** Wraps a simulated mesh node in the subset of the `Mesh` API that score storage uses. */
-function meshOf(generation: MeshInstance): ScoresMesh {
-  const map = (name: string, options?: { readonly merge?: "sum" }): unknown =>
-    options?.merge === undefined
-      ? new MeshMap(generation.store, name)
-      : new MergedMap(generation.store, name, options.merge);
-  return { map: map as ScoresMesh["map"], nowMs: () => generation.core.nowMs() };
+  async check(nodes: readonly ScoresNode[]): Promise<void> {
+    const { cluster, fail, count } = this.#context;
+    const endMs = cluster.nowMs() + CONVERGENCE_TIMEOUT_MS;
+    while (!(await haveConverged(nodes))) {
+      if (cluster.nowMs() > endMs)
+        return fail("liveness", "nodes still disagree or are unhealthy after the faults ended");
+      await cluster.sleep(POLL_INTERVAL_MS);
+    }
+    for (const node of nodes) await this.#checkNode(node);
+    const { markers, client } = nodes[0]!.app;
+    count("conflicts listed", (await client.conflicts()).length);
+    const lost = this.#acknowledgments.findLost(new Set(markers.values()), this.#context);
+    if (lost !== undefined) fail("no_score_lost", `acknowledged operation ${lost} was lost`);
+  }
+
+  /** Sends a random request and records it in the model without waiting for the response. */
+  async #execute(
+    { index, app: { client } }: ScoresNode,
+    operation: Operation,
+    current: LeaderboardEntry | undefined,
+    random: Random,
+  ): Promise<Response> {
+    const { id, player } = operation;
+    const note = (text: string): void => this.#context.note(index, `${text} (operation ${id})`);
+    const score = randomBelow(random, SCORE_STEPS_MAX) * SCORE_STEP + Number(id);
+    if (current !== undefined && random() < DELETE_PROBABILITY) {
+      note(`deletes ${player}`);
+      this.#model.delete(operation);
+      return client.delete(player);
+    }
+    // Gossip about an absent player is not modeled, because a JSON peer may resurrect it.
+    if (current !== undefined && this.#rule !== "sum" && random() < GOSSIP_PROBABILITY) {
+      const timestamp =
+        current.timestamp + GOSSIP_OFFSETS_NS[randomBelow(random, GOSSIP_OFFSETS_NS.length)]!;
+      note(`receives ${score} for ${player} from a JSON peer`);
+      this.#model.gossip({ ...operation, score, timestamp });
+      return client.gossip(player, score, timestamp);
+    }
+    note(`submits ${score} for ${player}`);
+    const response = client.submit(player, score);
+    const { timestamp } = (await client.leaderboard()).players.find((each) => each.id === player)!;
+    this.#model.submit({ ...operation, score, timestamp });
+    return response;
+  }
+
+  async #flushToPeer({ app }: ScoresNode, { id, seen }: Operation): Promise<void> {
+    try {
+      await app.mesh.flush();
+    } catch {
+      // The node closed before a peer confirmed the write.
+      return;
+    }
+    const peers = this.#apps.filter((peer) => peer !== app && peer.markers.has(id));
+    this.#acknowledgments.add(
+      [id, ...seen],
+      peers.map(({ location }) => location),
+    );
+  }
+
+  /** Compares a node's leaderboard and conflicts with the model, and returns the leaderboard. */
+  async #checkNode({
+    index,
+    app: { client, markers, executed },
+  }: ScoresNode): Promise<Leaderboard> {
+    const seen = new Set(markers.values());
+    const [leaderboard, conflicts] = await Promise.all([client.leaderboard(), client.conflicts()]);
+    const violations = {
+      ranks_in_order: checkRanking(leaderboard),
+      scores_match_history: this.#model.checkScores(leaderboard, seen),
+      conflicts_are_true: this.#model.checkConflicts(conflicts, seen, executed),
+    };
+    for (const [checker, message] of Object.entries(violations))
+      if (message !== undefined) this.#context.fail(checker, message, index);
+    return leaderboard;
+  }
 }
 
-/** Returns the ranking without the writer field, which need not match across nodes. */
-function rankingOf(board: Scoreboard): Omit<Player, "by">[] {
-  return [...board.from(0)].map(({ id, score, atMs, nanos }) => ({ id, score, atMs, nanos }));
-}
-
-function noScoreLost(): Invariant<ScoresNode, ScoresOperation> {
-  const generations = new Set<readonly Write[]>();
-  return {
-    name: "no_score_lost",
-    afterOperation({ node }) {
-      generations.add(node.writes);
-      return undefined;
-    },
-    atEnd([first]) {
-      const writes = [...generations].flat();
-      for (let i = 0; i < PLAYER_COUNT; i++) {
-        for (const rule of ["max", "sum"] as const) {
-          const playerWrites = writes.filter(
-            (each) => each.rule === rule && each.player === `p${i}`,
-          );
-          const [min, max] = [playerWrites.filter((each) => each.isAcknowledged), playerWrites].map(
-            (each) => aggregate(rule, each),
-          ) as [number, number];
-          const score = first!.node.boards[rule].get(`p${i}`)?.score ?? 0;
-          if (score < min || score > max)
-            return `${rule} score of p${i} must be from ${min} to ${max}, got ${score}`;
-        }
-      }
-      return undefined;
-    },
-  };
-}
-
-function aggregate(rule: "max" | "sum", writes: readonly Write[]): number {
-  const scores = writes.map(({ score }) => score);
-  return rule === "max" ? Math.max(0, ...scores) : scores.reduce((sum, score) => sum + score, 0);
-}
-
-/** Checks that the incrementally maintained ranking is complete and sorted. */
-function ranksInOrder(): Invariant<ScoresNode, ScoresOperation> {
-  return {
-    name: "ranks_in_order",
-    afterStep({ node }) {
-      for (const rule of SCORE_RULES) {
-        const players = [...node.boards[rule].from(0)];
-        const isSorted = players.every(
-          (each, i) => i === 0 || compareRanks(players[i - 1]!, each) < 0,
-        );
-        if (!isSorted || players.length !== node.boards[rule].size)
-          return `ranking must be complete and sorted, got ${JSON.stringify(players)}`;
-      }
-      return undefined;
-    },
-  };
+/** Returns whether all nodes are healthy and report the same state. */
+async function haveConverged(nodes: readonly ScoresNode[]): Promise<boolean> {
+  const states = new Set<unknown>();
+  for (const { client, markers } of nodes.map(({ app }) => app)) {
+    if (!(await client.isHealthy())) return false;
+    states.add(
+      stringifyJson([[...markers.values()], await client.leaderboard(), await client.conflicts()]),
+    );
+  }
+  return states.size === 1;
 }

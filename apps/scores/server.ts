@@ -14,8 +14,9 @@ import { getRequestListener } from "@hono/node-server";
 import { Mesh } from "../../robots/mesh/mesh.ts";
 import { reachableHost } from "../../robots/platform/reachable_host.ts";
 import { UserError } from "../../robots/platform/user_error.ts";
-import { CONTENT_TYPE, HttpTransport } from "../../robots/transport/http/http_transport.ts";
+import { CONTENT_TYPE } from "../../robots/transport/http/http_transport.ts";
 import type { Transport } from "../../robots/transport/transport.ts";
+import { ProbingHttpTransport } from "./readiness.ts";
 import { ScoresService, type ScoresServiceOptions } from "./service.ts";
 import { warnOnConfigMismatch } from "./config_mismatch.ts";
 
@@ -99,7 +100,7 @@ export class ScoresServer {
    */
   async #start(id: string, previous?: Mesh): Promise<void> {
     const { peers, intervalMs, fanout, dir, keys = [], tls, through, warn } = this.#options;
-    const transport = new HttpTransport({
+    const transport = new ProbingHttpTransport({
       self: id,
       address: this.url,
       keys,
@@ -155,7 +156,8 @@ export class ScoresServer {
     await this.#started;
     const { mesh, service } = this.#parts;
     service.close();
-    await mesh.drain(DRAIN_TIMEOUT_MS);
+    // Continue the shutdown if no peer responds in time or a name conflict closes the mesh.
+    await mesh.drain({ signal: AbortSignal.timeout(DRAIN_TIMEOUT_MS) }).catch(() => {});
     await this.#started;
     // A name conflict restarted the node while it was shutting down, so close the new mesh too.
     if (mesh !== this.mesh) return this.close();

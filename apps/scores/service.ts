@@ -51,7 +51,7 @@ export class ScoresService {
       if (player === undefined) return JSON.stringify({ id, deleted: true });
       return playerText(player, board.rankOf(player) + 1, metadata.get(id));
     };
-    const feed = new ChangeFeed(`${mesh.id}.${Date.now().toString(36)}`, textOf);
+    const feed = new ChangeFeed(`${mesh.id}.${Math.trunc(mesh.nowMs()).toString(36)}`, textOf);
     board.onChange((id, player) => {
       feed.add(id);
       // Each node deletes the player's metadata when it learns of the deletion. This also removes
@@ -71,7 +71,7 @@ export class ScoresService {
     const dependencies = {
       board,
       metadata,
-      conflicts: new Conflicts(mesh, board),
+      conflicts: new Conflicts(mesh),
       feed,
       guard: this.#guard,
       flush: dir === undefined ? undefined : () => state.flush(),

@@ -114,8 +114,9 @@ export function printWarning(line: string): void {
 /** Leaves the chat, waits for a peer to acknowledge the pending events, and closes the nodes. */
 export async function leaveChat(nodes: readonly ChatNode[]): Promise<void> {
   await Promise.all(nodes.map((node) => node.execute({ kind: "leave" })));
+  const signal = AbortSignal.timeout(RESPONSE_TIMEOUT_MS);
   const confirmed = nodes.map(async ({ chat, mesh }) => {
-    if (mesh.status().alive > 0) await withDeadline(mesh.flush(), RESPONSE_TIMEOUT_MS, "flush");
+    if (mesh.status().alive > 0) await mesh.flush({ signal });
     else if (hasUndeliveredMessage(chat, mesh.id)) throw new Error("no peer is reachable");
   });
   const results = await Promise.allSettled(confirmed);

@@ -9,7 +9,6 @@ import { isRobotId } from "../../robots/engine/ids.ts";
 import { stringifyJson } from "../../robots/engine/json.ts";
 import { Mesh } from "../../robots/mesh/mesh.ts";
 import type { MeshOptions } from "../../robots/mesh/mesh_options.ts";
-import { DeadlineExceededError, withDeadline } from "../../robots/platform/deadline.ts";
 import { UserError } from "../../robots/platform/user_error.ts";
 import { readKeys } from "../shared/key_file.ts";
 import { listenProblem } from "../shared/listen_problem.ts";
@@ -96,6 +95,7 @@ async function runNode(
   const mesh = await Mesh.open(options).catch((error: unknown) => {
     throw listenProblem(error, `${flags.bind}:${port}`);
   });
+  mesh.on("error", ({ message }) => reportError(message));
   let hasWritten = false;
   mesh.on("change", ({ origin }) => (hasWritten ||= origin === id));
   let prompt: Prompt | undefined;
@@ -115,7 +115,9 @@ async function runNode(
   removeSignalHandlers();
   if (!hasNameConflict && hasWritten && (joined !== undefined || mesh.status().alive > 0))
     await flushWrites(mesh);
-  await mesh.close();
+  await mesh.close().catch(({ message }: Error) => {
+    throw new UserError(`cannot persist pending writes: ${message}`);
+  });
 }
 
 function isInteractive({ json = false }: Flags): boolean {
@@ -124,21 +126,22 @@ function isInteractive({ json = false }: Flags): boolean {
 
 /** Waits for the initial sync and reports an error if the seed peer does not respond. */
 async function join(mesh: Mesh, address: string): Promise<void> {
-  await withDeadline(mesh.joined(), PEER_TIMEOUT_MS, "joining").catch((error: unknown) => {
-    if (error instanceof DeadlineExceededError && mesh.status().alive === 0)
+  const signal = AbortSignal.timeout(PEER_TIMEOUT_MS);
+  await mesh.joined({ signal }).catch(() => {
+    if (signal.aborted && mesh.status().alive === 0)
       reportError(
         `no response from ${address}: check that a node is running there with the same encryption key`,
       );
   });
 }
 
-/**
- * Waits for a peer to acknowledge pending writes so that they are not lost when the process exits.
- */
+/** Waits until pending writes are on disk or on a peer, so that they outlive the process. */
 async function flushWrites(mesh: Mesh): Promise<void> {
-  await withDeadline(mesh.flush(), PEER_TIMEOUT_MS, "flush").catch(() =>
-    reportError("recent writes may be lost: no peer acknowledged them"),
-  );
+  const signal = AbortSignal.timeout(PEER_TIMEOUT_MS);
+  await mesh.flush({ signal }).catch(({ message }: Error) => {
+    const cause = signal.aborted ? "no peer acknowledged them" : message;
+    reportError(`recent writes may be lost: ${cause}`);
+  });
 }
 
 function reportError(problem: string): void {

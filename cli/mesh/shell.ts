@@ -117,7 +117,7 @@ const SHELL_COMMANDS: Readonly<Record<string, ShellCommand>> = {
             ? [`clock skew of 1 s or more detected on: ${formatList(skewedNodes)}`]
             : []),
         ],
-        data: { ...status },
+        data: { ...status, storage: { ...status.storage } },
       };
     },
   },

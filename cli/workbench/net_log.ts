@@ -4,7 +4,7 @@
  * @module
  */
 import { stringifyJson } from "../../robots/engine/json.ts";
-import { NS_PER_S } from "../../coordinator/workbench/clock/clock.ts";
+import { NS_PER_S } from "../../coordinator/clock/clock.ts";
 import type { Envelope, NetworkJournal } from "../../coordinator/workbench/network/envelope.ts";
 import { printable } from "../../coordinator/ui/terminal/printable.ts";
 

@@ -8,7 +8,7 @@
 import { join, relative } from "node:path";
 import { mkdir } from "node:fs/promises";
 import { stringifyJson } from "../../robots/engine/json.ts";
-import { NS_PER_S } from "../../coordinator/workbench/clock/clock.ts";
+import { NS_PER_S } from "../../coordinator/clock/clock.ts";
 import { replayText, writeReplay } from "../../coordinator/simulator/experiment/replay_file.ts";
 import { TEST_REPLAY } from "../../coordinator/workbench/run/case_file.ts";
 import type { Script, Watcher } from "../../coordinator/workbench/run/execute.ts";

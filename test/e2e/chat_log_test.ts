@@ -4,7 +4,7 @@ import { expect, it } from "vitest";
 
 import { hearsay } from "../support/hearsay.ts";
 
-const DIRECTORY = join(import.meta.dirname, "../apps/chat/core/golden/first");
+const DIRECTORY = join(import.meta.dirname, "../apps/chat/core/golden/second");
 
 async function log(...args: readonly string[]): Promise<string> {
   const { stdout, stderr } = await hearsay(["chat", "log", ...args], { env: { TZ: "UTC" } });

@@ -11,6 +11,9 @@ import { startScores } from "../support/scores_nodes.ts";
 
 const KILLS = runs(3, 100);
 
+/** Far more than a writer can submit before the kill, so that scores only ever increase. */
+const SCORES_PER_GENERATION = 1_000_000;
+
 test(`loses no acknowledged score across ${KILLS} kills`, async () => {
   const [port] = await freePorts(1);
   const args = ["--addr", `127.0.0.1:${port}`, "--dir", tempDirectory()];
@@ -21,18 +24,19 @@ test(`loses no acknowledged score across ${KILLS} kills`, async () => {
     const state = (await (await fetch(`${url}/state`)).json()) as Record<string, { score: number }>;
     for (const [id, score] of acknowledged) expect(state[id]!.score).toBeGreaterThanOrEqual(score);
     const writers = ["a", "b", "c"].map(async (id) => {
-      for (let score = 1000 * generation; ; score++) {
+      for (let score = SCORES_PER_GENERATION * generation; ; score++) {
         const response = await fetch(`${url}/update?playerId=${id}&score=${score}`, {
           method: "POST",
         });
         if (response.ok) acknowledged.set(id, score);
-        if (score === 1000 * generation + 20 && id === "a") node.process.kill("SIGKILL");
+        if (score === SCORES_PER_GENERATION * generation + 20 && id === "a")
+          node.process.kill("SIGKILL");
       }
     });
     await Promise.allSettled(writers);
     await node.finished;
   }
-  expect(acknowledged.get("a")).toBeGreaterThanOrEqual(1000 * KILLS);
+  expect(acknowledged.get("a")).toBeGreaterThanOrEqual(SCORES_PER_GENERATION * KILLS);
 });
 
 test("warns when listening on a public address without authentication", async () => {

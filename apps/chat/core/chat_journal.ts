@@ -6,6 +6,7 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { hearsay } from "../../../proto/gen/hearsay.js";
+import { NODE_FILE_SYSTEM } from "../../../robots/platform/file_system.ts";
 import { UserError } from "../../../robots/platform/user_error.ts";
 import { FileDisk } from "../../../robots/storage/file_disk.ts";
 import { type Journal, openJournal } from "../../../robots/storage/journal.ts";
@@ -44,8 +45,8 @@ export class ChatJournal {
    *
    * @throws UserError if the directory is unwritable or in use, or the journal is corrupt.
    */
-  static async open(directory: string): Promise<ChatJournal> {
-    return new ChatJournal(await openJournal(directory, JOURNAL_FILE));
+  static async open(directory: string, fileSystem = NODE_FILE_SYSTEM): Promise<ChatJournal> {
+    return new ChatJournal(await openJournal(directory, { name: JOURNAL_FILE, fileSystem }));
   }
 
   /**
@@ -62,7 +63,7 @@ export class ChatJournal {
   }
 
   /**
-   * Resolves when all appended events are durable. After a disk failure, every later call rejects.
+   * Resolves when all appended events are durable. After a disk failure, a later call retries.
    */
   flush(): Promise<void> {
     return this.#journal.flush();

@@ -4,17 +4,16 @@
  *
  * @module
  */
-import {
-  createPrivateKey,
-  createPublicKey,
-  generateKeyPairSync,
-  type KeyObject,
-  sign,
-  verify,
-} from "node:crypto";
+import { createPrivateKey, createPublicKey, type KeyObject, sign, verify } from "node:crypto";
 import { nodeOf } from "../../../robots/crdt/generations.ts";
 import { isRobotId } from "../../../robots/engine/ids.ts";
+import { NODE_PLATFORM } from "../../../robots/platform/platform.ts";
 import { type ChatEvent, signedText } from "./event.ts";
+
+/** The PKCS #8 encoding of an Ed25519 private key, up to its seed (RFC 8410, section 7). */
+const PKCS8_PREFIX = Buffer.from("302e020100300506032b657004220420", "hex");
+
+const SEED_BYTES = 32;
 
 export class Identity {
   /** The public key (Ed25519, base64url), which is also a valid mesh node id. */
@@ -26,16 +25,20 @@ export class Identity {
     this.id = createPublicKey(key).export({ format: "jwk" }).x!;
   }
 
-  static create(): Identity {
-    const identity = new Identity(generateKeyPairSync("ed25519").privateKey);
+  /** Generates a key pair from a source of secure random bytes. */
+  static create(randomBytes = NODE_PLATFORM.randomBytes): Identity {
+    const key = Buffer.concat([PKCS8_PREFIX, randomBytes(SEED_BYTES)]);
+    const identity = new Identity(createPrivateKey({ key, format: "der", type: "pkcs8" }));
     // One key in 64 starts with "-", which is not allowed in an id. Generate another key in that
     // case.
-    return isRobotId(identity.id) ? identity : Identity.create();
+    return isRobotId(identity.id) ? identity : Identity.create(randomBytes);
   }
 
   /** Restores an identity from its {@linkcode pem}. @throws Error if the key is invalid. */
   static from(pem: string): Identity {
-    return new Identity(createPrivateKey(pem));
+    const identity = new Identity(createPrivateKey(pem));
+    if (identity.#key.asymmetricKeyType === "ed25519" && isRobotId(identity.id)) return identity;
+    throw new Error("expected an Ed25519 key whose public key is a valid node ID");
   }
 
   /** The private key in PKCS #8 PEM format. Keep it secret. */

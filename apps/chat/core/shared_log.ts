@@ -3,7 +3,7 @@
  *
  * @module
  */
-import type { MeshMap } from "../../../robots/mesh/collections.ts";
+import type { MeshMap } from "../../../robots/mesh/collections/mesh_map.ts";
 import { type ChatEvent, eventKey, readEvent } from "./event.ts";
 import { validateText, validateName } from "./text_rules.ts";
 

@@ -4,15 +4,14 @@
  *
  * @module
  */
-import type { MeshMap } from "../../../robots/mesh/collections.ts";
+import type { MeshMap } from "../../../robots/mesh/collections/mesh_map.ts";
 import type { Mesh } from "../../../robots/mesh/mesh.ts";
-import type { Scoreboard } from "./scoreboard.ts";
-import { decodeScore } from "./shared_scores.ts";
+import { concurrentScores, lastScoresMap } from "./shared_scores.ts";
 
 export type Conflict = Readonly<{
   id: string;
-  /** The winning score; absent if the player was deleted. */
-  score?: number;
+  /** The winning score. */
+  score: number;
   by: string;
   lostScore: number;
   lostBy: string;
@@ -25,19 +24,18 @@ const LISTED_MAX = 1000;
 export class Conflicts {
   readonly #map: MeshMap<Conflict>;
 
-  constructor(mesh: Mesh, board: Scoreboard) {
+  constructor(mesh: Mesh) {
     this.#map = mesh.map("conflicts");
-    mesh.on("conflict", ({ key: id, value, origin }) => {
-      // The conflict event fires before the scoreboard is updated, so the scoreboard still holds
-      // the losing write.
-      const lost = board.get(id);
-      const winner = decodeScore(value);
+    const scores = lastScoresMap(mesh);
+    scores.onSiblingsChange((id) => {
+      const [winner, ...losers] = concurrentScores(scores, id);
       // Record the conflict only on the losing node to avoid duplicates.
-      if (lost?.by !== mesh.id || origin === mesh.id || winner?.score === lost.score) return;
+      const lost = losers.find(({ by }) => by === mesh.id);
+      if (winner === undefined || lost === undefined || winner.score === lost.score) return;
       this.#map.set(id, {
         id,
-        ...(winner && { score: winner.score }),
-        by: origin,
+        score: winner.score,
+        by: winner.by,
         lostScore: lost.score,
         lostBy: lost.by,
         lostAtMs: lost.atMs,

@@ -149,8 +149,8 @@ export class Scoreboard {
 }
 
 /**
- * Returns whether two scores are identical. Used to filter out the change events that the mesh
- * emits for redundant writes and garbage-collected tombstones.
+ * Returns whether two scores are identical. The store also reports changes that do not affect the
+ * score, such as the arrival of a losing concurrent write.
  */
 function isSame(a: TimedScore | undefined, b: TimedScore | undefined): boolean {
   return a?.score === b?.score && a?.atMs === b?.atMs && a?.nanos === b?.nanos;

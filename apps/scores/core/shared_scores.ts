@@ -3,10 +3,10 @@
  *
  * @module
  */
-import type { Change, MeshMap } from "../../../robots/mesh/collections.ts";
+import type { MeshMap } from "../../../robots/mesh/collections/mesh_map.ts";
 import type { Mesh } from "../../../robots/mesh/mesh.ts";
 import type { Json, Value } from "../../../robots/mesh/values.ts";
-import { compareTimes, type TimedScore, type Time } from "./player.ts";
+import { compareTimes, type Player, type TimedScore, type Time } from "./player.ts";
 
 /** Merge rule: `last` is last-writer-wins, `max` keeps the highest score, and `sum` adds scores. */
 export type ScoreRule = "last" | "max" | "sum";
@@ -32,11 +32,30 @@ export interface SharedScores {
   onChange(listener: (id: string, entry: TimedScore | undefined, by: string) => void): void;
 }
 
-/** The subset of `Mesh` that score storage uses. */
-export type ScoresMesh = Pick<Mesh, "map" | "nowMs">;
-
-export function sharedScores(mesh: ScoresMesh, rule: ScoreRule): SharedScores {
+export function sharedScores(mesh: Mesh, rule: ScoreRule): SharedScores {
   return rule === "last" ? lastScores(mesh) : rule === "max" ? bestScores(mesh) : sums(mesh);
+}
+
+/**
+ * Returns the map that stores scores under the `last` rule. It is the mesh's default map, which
+ * observers display.
+ */
+export function lastScoresMap(mesh: Mesh): MeshMap {
+  return mesh.map("");
+}
+
+/**
+ * Returns a player's concurrent scores, winner first. They are ordered by their own timestamps,
+ * because a score from a JSON peer can be much older than the mesh write that stored it.
+ */
+export function concurrentScores(map: MeshMap, id: string): Player[] {
+  const players: Player[] = [];
+  for (const { value, origin } of map.siblings(id)) {
+    const entry = decodeScore(value);
+    if (entry !== undefined) players.push({ id, by: origin, ...entry });
+  }
+  // The sort is stable, so ties keep the sibling order, which is the same on every node.
+  return players.sort((a, b) => compareTimes(b, a));
 }
 
 /** Stored as `[score, atMs, nanos]`, with `nanos` omitted when zero. */
@@ -46,13 +65,29 @@ type StoredScore = readonly number[];
  * Last-writer-wins: a write replaces every write it has observed, and the later of two concurrent
  * writes wins.
  */
-function lastScores(mesh: ScoresMesh): SharedScores {
-  // Use the mesh's default map (the one with an empty name), because it emits conflict events.
-  const map = mesh.map<StoredScore>("");
+function lastScores(mesh: Mesh): SharedScores {
+  const map = lastScoresMap(mesh);
   return {
-    ...commonMethods(map, (id) => map.writerOf(id)),
+    isAdditive: false,
     write: (id, score, at) => map.set(id, encodeScore(score, at)),
+    delete: (id) => map.delete(id),
     supersedes: (entry, known) => compareTimes(entry, known) > 0,
+    *entries() {
+      for (const [id] of map.entries()) {
+        const [winner] = concurrentScores(map, id);
+        if (winner !== undefined) yield [id, winner, winner.by];
+      }
+    },
+    onChange(listener) {
+      // Only the change event identifies the node that deleted a player.
+      map.onChange(({ key, value, origin }) => {
+        if (value === undefined) listener(key, undefined, origin);
+      });
+      map.onSiblingsChange((id) => {
+        const [winner] = concurrentScores(map, id);
+        listener(id, winner, winner?.by ?? "");
+      });
+    },
   };
 }
 
@@ -60,29 +95,37 @@ function lastScores(mesh: ScoresMesh): SharedScores {
  * Creates a store that keeps each player's highest score and the time it was first reached. Clock
  * skew cannot affect which score wins.
  */
-function bestScores(mesh: ScoresMesh): SharedScores {
-  const map = mesh.map<StoredScore>("best", {
-    merge: (a, b) => (isBetter(decodeScore(b) ?? NO_SCORE, decodeScore(a) ?? NO_SCORE) ? b : a),
-  });
+function bestScores(mesh: Mesh): SharedScores {
+  const map = mesh.map<StoredScore>("best", { merge: pickBetter });
   return {
-    ...commonMethods(map),
-    write(id, score, at) {
-      const known = decodeScore(map.get(id));
-      if (known === undefined || isBetter({ score, ...at }, known))
-        map.add(id, encodeScore(score, at));
-    },
+    isAdditive: false,
+    write: (id, score, at) => map.add(id, encodeScore(score, at)),
+    delete: (id) => map.delete(id),
     supersedes: isBetter,
+    *entries() {
+      for (const [id, value] of map.entries()) {
+        const entry = decodeScore(value);
+        if (entry !== undefined) yield [id, entry, ""];
+      }
+    },
+    onChange(listener) {
+      map.onChange(({ key, value, origin }) => listener(key, decodeScore(value), origin));
+    },
   };
 }
 
 const NO_SCORE: TimedScore = { score: -Infinity, atMs: 0, nanos: 0 };
+
+function pickBetter(a: StoredScore, b: StoredScore): StoredScore {
+  return isBetter(decodeScore(b) ?? NO_SCORE, decodeScore(a) ?? NO_SCORE) ? b : a;
+}
 
 function isBetter(a: TimedScore, b: TimedScore): boolean {
   return a.score > b.score || (a.score === b.score && compareTimes(a, b) < 0);
 }
 
 /** Creates a store that adds up each player's scores, counting every write exactly once. */
-function sums(mesh: ScoresMesh): SharedScores {
+function sums(mesh: Mesh): SharedScores {
   const map = mesh.map("sums", { merge: "sum" });
   const times = mesh.map<number>("times");
   const entry = (id: string): TimedScore | undefined => {
@@ -110,34 +153,12 @@ function sums(mesh: ScoresMesh): SharedScores {
   };
 }
 
-/** Returns the store methods shared by the `last` and `max` merge rules. */
-function commonMethods(
-  map: Pick<MeshMap<StoredScore>, "delete" | "entries" | "onChange">,
-  writerOf: (id: string) => string = () => "",
-): Pick<SharedScores, "isAdditive" | "delete" | "entries" | "onChange"> {
-  return {
-    isAdditive: false,
-    delete: (id) => map.delete(id),
-    *entries() {
-      for (const [id, value] of map.entries()) {
-        const entry = decodeScore(value);
-        if (entry !== undefined) yield [id, entry, writerOf(id)];
-      }
-    },
-    onChange(listener) {
-      map.onChange(({ key, value, origin }: Change<StoredScore>) =>
-        listener(key, decodeScore(value), origin),
-      );
-    },
-  };
-}
-
 function encodeScore(score: number, { atMs, nanos }: Time): StoredScore {
   return nanos === 0 ? [score, atMs] : [score, atMs, nanos];
 }
 
 /** Decodes a stored score. Returns `undefined` if the value is malformed. */
-export function decodeScore(value: Value | undefined): TimedScore | undefined {
+function decodeScore(value: Value | undefined): TimedScore | undefined {
   if (!Array.isArray(value)) return undefined;
   const [score, atMs, nanos = 0] = value as readonly Json[];
   const isTime = Number.isSafeInteger(atMs) && Number.isSafeInteger(nanos);

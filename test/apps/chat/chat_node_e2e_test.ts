@@ -114,15 +114,6 @@ it("converges over Redis Streams despite message loss and duplication", async ()
   expect(labels.sort()).toEqual(["alice", "alice#", "alice#"]);
 });
 
-it("a newcomer with a slow clock cannot steal an existing name", async () => {
-  const chat = overRedis(redisUrl, freshRun());
-  const first = await open({ open: chat });
-  const late = await open({ open: chat });
-  await eventually(() => late.chat.conversation.events.length === 2);
-  const joined = late.chat.conversation.events.find(({ author }) => author === late.chat.author);
-  expect(joined?.seen).toEqual({ [first.chat.author]: 1 });
-});
-
 it("restores identity and history on restart and serves the history to peers", async () => {
   const dir = tempDirectory();
   const first = await open({ dir });

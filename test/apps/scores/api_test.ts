@@ -205,7 +205,10 @@ test("keeps the highest score with --merge max and the total with --merge sum", 
   await eventually(async () => (await send(other!, "GET /players/eve")).status === 200);
   await eventually(async () => (await scoreOfEve(other!)) === 18);
   const overflow = await send(sums!, "POST /update?playerId=eve&score=9007199254740991");
-  expect(overflow).toMatchObject({ status: 400, text: expect.stringContaining("safe integer range") as string });
+  expect(overflow).toMatchObject({
+    status: 400,
+    text: expect.stringContaining("safe integer range") as string,
+  });
   await send(other!, "PUT /players/eve", { body: '{"score":20}' });
   await eventually(async () => (await scoreOfEve(sums!)) === 20);
 });
@@ -255,6 +258,9 @@ test("GET /conflicts reports concurrent writes even if both writers restarted be
     const node = await openScores({ id: `node${i + 1}`, dir });
     await send(node, `POST /update?playerId=eve&score=${i + 1}`);
     await node.close();
+    // Give the next write a later timestamp.
+    const closedAtMs = Math.max(Date.now(), node.mesh.nowMs());
+    await eventually(() => Date.now() > closedAtMs + 1);
   }
   const a = await openScores({ id: "node1", dir: dirs[0]! });
   const b = await openScores({ id: "node2", dir: dirs[1]!, peers: [new URL(a.url).host] });

@@ -8,7 +8,7 @@ import { createSelfSignedCertificate } from "../../support/certificate.ts";
 import { eventually } from "../../support/eventually.ts";
 import { freePorts } from "../../support/free_ports.ts";
 import { tempDirectory } from "../../support/hearsay.ts";
-import { send, openCluster, openScores } from "../../support/scores_cluster.ts";
+import { send, nextMillisecond, openCluster, openScores } from "../../support/scores_cluster.ts";
 
 test("replicates over HTTPS with a shared self-signed certificate", async (context) => {
   const files = createSelfSignedCertificate(context);
@@ -46,6 +46,7 @@ test.each(["memory", "a directory"])(
     const through = (inner: Transport): Transport =>
       (faults = new FaultyTransport({ inner, plan, seed: "" }));
     const first = await openScores({ id: "a", peers: [`127.0.0.1:${port}`], through });
+    await nextMillisecond();
     const lines: string[] = [];
     const storageOptions = storage === "memory" ? {} : { dir: tempDirectory() };
     const later = await openScores({

@@ -47,7 +47,7 @@ test("a deleted player stays deleted when a plain JSON peer resends the old scor
   expect((await send(node, "GET /state")).text).not.toContain("eve");
 
   // A score written after the deletion recreates the player.
-  jsonPeer.state["eve"] = { score: 4, timestamp: (Date.now() + 1000) * 1_000_000 };
+  jsonPeer.state["eve"] = { score: 4, timestamp: (Date.now() + 3_600_000) * 1_000_000 };
   await eventually(async () => (await send(other, "GET /players/eve")).status === 200);
 });
 
@@ -68,7 +68,7 @@ test("never sends scores in plaintext when HTTPS is enabled", async (context) =>
   await openScores({ tls, peers: [`127.0.0.1:${port}`] });
   // A node starts pushing JSON to non-mesh peers after two seconds, so wait longer than that.
   await sleep(2500);
-  expect(received).not.toHaveLength(0);
+  await eventually(() => received.length > 0);
   expect(received).not.toContain("POST");
 });
 

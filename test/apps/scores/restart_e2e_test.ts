@@ -1,15 +1,13 @@
 /** Tests startup, readiness and shutdown, including rolling restarts of in-memory nodes. */
-import { once } from "node:events";
-import { type AddressInfo, createServer } from "node:net";
 import { setImmediate } from "node:timers/promises";
-import { expect, onTestFinished, test } from "vitest";
+import { expect, test, vi } from "vitest";
 
 import type { ScoresServer } from "../../../apps/scores/server.ts";
 import { FaultyTransport } from "../../../robots/faults/faulty_transport.ts";
 import type { Transport } from "../../../robots/transport/transport.ts";
 import { eventually } from "../../support/eventually.ts";
 import { freePorts } from "../../support/free_ports.ts";
-import { send, openCluster, openScores } from "../../support/scores_cluster.ts";
+import { send, nextMillisecond, openCluster, openScores } from "../../support/scores_cluster.ts";
 
 const PLAYERS = 5000;
 
@@ -25,6 +23,7 @@ test("loses no players during a rolling restart", async () => {
   };
   const nodes = await Promise.all(ports.map(open));
   for (const node of nodes) await eventually(() => isOk(node));
+  await eventually(() => nodes.every(({ mesh }) => mesh.status().alive === 2));
   const players = Array.from({ length: PLAYERS }, (_, i) => [`p${i}`, { score: i, timestamp: 1 }]);
   const body = JSON.stringify(Object.fromEntries(players));
   await send(nodes[0]!, "POST /gossip", { body });
@@ -39,41 +38,38 @@ test("loses no players during a rolling restart", async () => {
 
 test("during shutdown, replicates pending writes and rejects new writes with HTTP 503", async () => {
   const [a, b] = (await openCluster(2)) as [ScoresServer, ScoresServer];
-  await b.mesh.joined();
+  await eventually(() => a.mesh.status().alive === 1 && b.mesh.status().alive === 1);
   // Partition the node so that the next write is not replicated.
   b.mesh.partition("all");
   b.mesh.set("x", 1);
   const closed = b.close();
-  expect(await send(b, "POST /update?playerId=eve&score=1")).toMatchObject({ status: 503 });
-  expect(await send(b, "GET /health")).toMatchObject({ status: 503 });
+  // In-process requests take no turn of the event loop, so they cannot race the drain timeout.
+  await setImmediate();
+  const write = new Request(new URL("update?playerId=eve&score=1", b.url), { method: "POST" });
+  expect(await b.handle(write)).toMatchObject({ status: 503 });
+  expect(await isOk(b)).toBe(false);
   b.mesh.partition([]);
   await closed;
   expect(a.mesh.get("x")).toBe(1);
 });
 
 test("completes a shutdown even if a name conflict is detected midway", async () => {
-  const silent = createServer();
-  onTestFinished(() => void silent.close());
-  await once(silent.listen(0, "127.0.0.1"), "listening");
-  const { port: silentPort } = silent.address() as AddressInfo;
   const [port] = await freePorts(1);
   let faults!: FaultyTransport;
   const plan = { rules: [{ kind: "loss", rate: 1 }] } as const;
   const through = (inner: Transport): Transport =>
     (faults = new FaultyTransport({ inner, plan, seed: "" }));
   await openScores({ id: "a", peers: [`127.0.0.1:${port}`], through });
-  const other = await openScores({ id: "b" });
-  // An unresponsive peer slows down the shutdown, which leaves time for the name conflict to occur.
-  const peers = [new URL(other.url).host, `127.0.0.1:${silentPort}`];
-  const node = await openScores({ id: "a", port: port!, peers });
-  await eventually(() => node.mesh.peers.length === 1);
-  other.mesh.partition("all");
-  await send(node, "POST /update?playerId=eve&score=1");
+  await nextMillisecond();
+  const node = await openScores({ id: "a", port: port! });
+  // Drain until the conflict occurs. A real drain could time out first on a slow machine.
+  vi.spyOn(node.mesh, "drain").mockImplementation(
+    () => new Promise((_, reject) => void node.mesh.on("nameConflict", reject)),
+  );
   const closed = node.close();
   faults.setPlan({ rules: [] });
-  await eventually(() => node.mesh.id !== "a");
-  other.mesh.partition([]);
   await closed;
+  expect(node.mesh.id).not.toBe("a");
   expect(() => node.mesh.set("eve", 2)).toThrow("the mesh is closed");
 });
 

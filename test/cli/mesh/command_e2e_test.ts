@@ -72,9 +72,7 @@ test("exits with code 1 when a command is invalid or the seed peer does not resp
   process.stdin!.end("foo\nset x 1e999\n");
   const { code, stdout, stderr } = await finished;
   expect(code).toBe(1);
-  expect(stdout).toMatch(
-    /^unknown command "foo".*\nvalue must be JSON-serializable .* got Infinity\n$/,
-  );
+  expect(stdout).toMatch(/^unknown command "foo".*\nvalue must be JSON .* got Infinity\n$/);
   expect(stderr).toMatch(/^hearsay: no response from 127.0.0.1:9: .*\n$/);
 });
 
@@ -116,5 +114,8 @@ test("prints a storage error as one line", async () => {
   const file = join(directory, "journal");
   writeFileSync(file, "not a journal");
   const { code, stderr } = await hearsay(["mesh", "a", "0", "--dir", directory]);
-  expect([code, stderr]).toEqual([1, `hearsay: cannot read ${file}: not a journal file\n`]);
+  expect([code, stderr]).toEqual([
+    1,
+    `hearsay: cannot read ${file}: not a journal file; move the file aside and restart to resync from peers\n`,
+  ]);
 });

@@ -8,10 +8,10 @@ import type { ChatEvent } from "../../../../apps/chat/core/event.ts";
 import { tempDirectory } from "../../../support/hearsay.ts";
 
 /**
- * Golden journal in the original file format. Never regenerate it; add a sibling directory for each
+ * Golden journal in the current file format. Never regenerate it; add a sibling directory for each
  * new format.
  */
-const ORIGINAL_FORMAT_DIR = join(import.meta.dirname, "golden/first");
+const CURRENT_FORMAT_DIR = join(import.meta.dirname, "golden/second");
 
 const ann = { author: "ann.1", orderMs: 1_700_000_000_001, wallMs: 1_700_000_000_000 };
 const bob = { author: "bob.1", orderMs: 1_700_000_000_005, wallMs: 1_600_000_000_000 };
@@ -48,22 +48,25 @@ it("returns all events in order after reopening", async () => {
   await journal.close();
 });
 
-it("can read and append to a journal written in the original file format", async () => {
+it("can read and append to a journal written in the current file format", async () => {
   const directory = tempDirectory();
-  cpSync(ORIGINAL_FORMAT_DIR, directory, { recursive: true });
+  cpSync(CURRENT_FORMAT_DIR, directory, { recursive: true });
   expect([...readJournal(directory)]).toEqual(EVENTS);
   await write(directory);
   expect([...readJournal(directory)]).toEqual([...EVENTS, ...EVENTS]);
 });
 
-it("writes journals that are compatible with the original file format", async () => {
+it("writes journals in the current file format", async () => {
   const directory = tempDirectory();
   await write(directory);
-  // Exclude the 8-byte trailer from the comparison. The original format has no trailer, and older
-  // readers safely discard it as an incomplete write.
-  expect(readFileSync(join(directory, "chat")).subarray(0, -8)).toEqual(
-    readFileSync(join(ORIGINAL_FORMAT_DIR, "chat")),
+  expect(readFileSync(join(directory, "chat"))).toEqual(
+    readFileSync(join(CURRENT_FORMAT_DIR, "chat")),
   );
+});
+
+it("rejects a journal in the first file format", () => {
+  const directory = join(import.meta.dirname, "golden/first");
+  expect(() => [...readJournal(directory)]).toThrow('format version must be "2", got "1"');
 });
 
 it("throws if the directory contains no journal", () => {

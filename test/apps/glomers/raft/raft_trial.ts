@@ -4,7 +4,7 @@
  * @module
  */
 import { isList } from "../../../../coordinator/workbench/checkers/json_values.ts";
-import { NS_PER_MS } from "../../../../coordinator/workbench/clock/clock.ts";
+import { NS_PER_MS } from "../../../../coordinator/clock/clock.ts";
 import type { Script } from "../../../../coordinator/workbench/run/execute.ts";
 import type { FaultEvent } from "../../../../coordinator/workbench/network/fault_schedule.ts";
 import { badLinks, DEFAULT_PLAN, type TestPlan } from "../../../../coordinator/workbench/plan.ts";

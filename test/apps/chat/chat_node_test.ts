@@ -1,0 +1,99 @@
+/** Tests the startup, disk failures and name conflicts of `ChatNode` in virtual time. */
+import { expect, it } from "vitest";
+
+import { ChatNode } from "../../../apps/chat/chat_node.ts";
+import { overUdp } from "../../../apps/chat/transports.ts";
+import { SimulatedCluster } from "../../../coordinator/simulator/cluster/simulated_cluster.ts";
+
+const PORT = 7400;
+const CLUSTER_KEY = new Uint8Array(32).fill(1);
+
+/** Starts participants on simulated hosts and collects their notices. */
+class SimulatedChat extends SimulatedCluster {
+  readonly notices: string[] = [];
+
+  async join(name: string, seeds: readonly string[] = []): Promise<ChatNode> {
+    const host = this.host(name);
+    const { platform } = host.spawn();
+    const peers = seeds.map((seed) => `${this.host(seed).ip}:${PORT}`);
+    const node = await ChatNode.open({
+      platform,
+      dir: "/data",
+      open: overUdp({ host: host.ip, port: PORT }, peers, [CLUSTER_KEY], platform),
+      moderator: () => ({ check: () => ({ kind: "pass" }) }),
+      onNotice: (line) => this.notices.push(line),
+      onChange: () => {},
+    });
+    await node.execute({ kind: "join", name });
+    return node;
+  }
+}
+
+function simulateChat(work: (chat: SimulatedChat) => Promise<void>): Promise<void> {
+  const chat = new SimulatedChat();
+  return chat.run(() => work(chat));
+}
+
+function messagesOf({ chat }: ChatNode): string[] {
+  return chat.conversation.events.flatMap((event) => ("text" in event ? [event.text] : []));
+}
+
+it("orders a newcomer with a slow clock after the history, without waiting for unused seeds", () =>
+  simulateChat(async (chat) => {
+    const alice = await chat.join("alice", ["bob", "unused"]);
+    chat.host("bob").clockSkewMs = -3_600_000;
+    const startMs = chat.nowMs();
+    const bob = await chat.join("bob", ["alice", "unused"]);
+    expect(chat.nowMs() - startMs).toBeLessThan(300);
+    expect(bob.chat.conversation.now.timeline).toMatchObject([
+      { name: "alice" },
+      { name: "bob", seen: { [alice.chat.author]: 1 } },
+    ]);
+  }));
+
+it("reports a disk failure once and persists the backlog when the disk recovers", () =>
+  simulateChat(async (chat) => {
+    const [alice, host] = [await chat.join("alice"), chat.host("alice")];
+    host.disk.capacityBytes = 0;
+    await alice.execute({ kind: "say", text: "hello" });
+    expect(alice.isPersisting).toBe(false);
+    expect(chat.notices.splice(0).at(-1)).toMatch(/^cannot persist 1 event yet: .*ENOSPC/);
+    await chat.sleep(60_000);
+    host.disk.capacityBytes = Infinity;
+    await chat.sleep(11_000);
+    expect(chat.notices).toEqual(["the disk has recovered and the history is persisted again"]);
+    host.powerCut();
+    const restarted = await chat.join("alice");
+    expect([restarted.mesh.id, messagesOf(restarted)]).toEqual([alice.mesh.id, ["hello"]]);
+  }));
+
+it("persists the backlog on close if the disk has just recovered", () =>
+  simulateChat(async (chat) => {
+    const [alice, host] = [await chat.join("alice"), chat.host("alice")];
+    host.disk.capacityBytes = 0;
+    await alice.execute({ kind: "say", text: "hello" });
+    host.disk.capacityBytes = Infinity;
+    await alice.close();
+    host.powerCut();
+    expect(messagesOf(await chat.join("alice"))).toEqual(["hello"]);
+  }));
+
+it("refuses a message without recording it after a name conflict", () =>
+  simulateChat(async (chat) => {
+    await chat.join("alice", ["copy"]);
+    const undo = chat.network.drop(() => true);
+    chat.host("copy").disk.restore(chat.host("alice").disk.copy());
+    const copy = await chat.join("copy", ["alice"]);
+    undo();
+    await chat.until(() => chat.notices.length > 0, 60_000);
+    expect(await copy.execute({ kind: "say", text: "hello" })).toMatchObject({ kind: "refused" });
+    expect(messagesOf(copy)).toEqual([]);
+  }));
+
+it("rejects a corrupt private key and releases the directory", () =>
+  simulateChat(async (chat) => {
+    const { disk } = chat.host("alice");
+    disk.restore(new Map([["/data/identity.pem", Buffer.from("garbage")]]));
+    await expect(chat.join("alice")).rejects.toMatchObject({ code: "ERR_STORAGE_CORRUPT" });
+    expect(disk.handleCount).toBe(0);
+  }));

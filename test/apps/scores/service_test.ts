@@ -1,0 +1,69 @@
+/** Tests concurrent operations and disk failures of the scores service in virtual time. */
+import { expect, test } from "vitest";
+
+import { SCORE_RULES } from "../../../apps/scores/core/shared_scores.ts";
+import { ScoresService, type ScoresServiceOptions } from "../../../apps/scores/service.ts";
+import { ScoresClient } from "../../../apps/scores/simulation/scores_client.ts";
+import type { Mesh } from "../../../robots/mesh/mesh.ts";
+import { simulateMesh } from "../../support/simulated_mesh.ts";
+
+/** Virtual time in which two nodes are certain to converge. */
+const SETTLE_MS = 30_000;
+
+function serve(mesh: Mesh, options: Partial<ScoresServiceOptions> = {}): ScoresClient {
+  return new ScoresClient(
+    new ScoresService(mesh, mesh.status().address, { peers: [], ...options }),
+  );
+}
+
+test("prefers the later nanosecond timestamp to the later write, and leaves the clock alone", () =>
+  simulateMesh(async (sim) => {
+    const mesh = await sim.open("a");
+    const [a, b] = [serve(mesh), serve(await sim.open("b", { seeds: ["a"] }))];
+    const [startMs, futureNs] = [mesh.nowMs(), 8n * 10n ** 18n];
+    sim.partition(["a"], ["b"]);
+    await a.gossip("eve", 1, futureNs + 1n);
+    await sim.sleep(1000);
+    await b.gossip("eve", 2, futureNs);
+    sim.heal();
+    await sim.sleep(SETTLE_MS);
+    for (const client of [a, b]) {
+      expect((await client.leaderboard()).players).toMatchObject([{ score: 1 }]);
+      expect(await client.conflicts()).toMatchObject([{ by: "a", lostScore: 2, lostBy: "b" }]);
+    }
+    expect(mesh.nowMs() - startMs).toBeLessThan(2 * SETTLE_MS);
+  }));
+
+test.each(SCORE_RULES)("with --merge %s, a deletion spares only the concurrent score", (merge) =>
+  simulateMesh(async (sim) => {
+    const a = serve(await sim.open("a"), { merge });
+    const b = serve(await sim.open("b", { seeds: ["a"] }), { merge });
+    await a.submit("eve", 5);
+    await sim.sleep(SETTLE_MS);
+    sim.partition(["a"], ["b"]);
+    await a.submit("eve", 7);
+    await sim.sleep(1000);
+    expect(await b.delete("eve")).toMatchObject({ status: 200 });
+    sim.heal();
+    await sim.sleep(SETTLE_MS);
+    for (const client of [a, b])
+      expect((await client.leaderboard()).players).toMatchObject([{ score: 7 }]);
+  }),
+);
+
+test("reports a disk failure caused by a replicated write, then becomes healthy again", () =>
+  simulateMesh(async (sim) => {
+    const lines: string[] = [];
+    const dir = "/data";
+    const a = serve(await sim.open("a", { dir }), { dir, warn: (line) => lines.push(line) });
+    const b = serve(await sim.open("b", { seeds: ["a"] }));
+    await sim.sleep(SETTLE_MS);
+    sim.host("a").disk.capacityBytes = 0;
+    await b.submit("eve", 1);
+    await sim.sleep(SETTLE_MS);
+    expect(lines).toEqual(["cannot persist writes: disk full or unavailable"]);
+    expect(await a.isHealthy()).toBe(false);
+    sim.host("a").disk.capacityBytes = Infinity;
+    await sim.sleep(SETTLE_MS);
+    expect(await a.isHealthy()).toBe(true);
+  }));

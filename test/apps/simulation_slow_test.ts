@@ -1,0 +1,32 @@
+/** Tests that scores and chat keep their invariants in random deployments. */
+import { describe, expect, test } from "vitest";
+
+import { simulate as simulateChat } from "../../apps/chat/chat_system.ts";
+import { simulate as simulateScores } from "../../apps/scores/scores_system.ts";
+import { deploymentScenario } from "../../coordinator/simulator/deployment/deployment_scenario.ts";
+import { runs } from "../support/runs.ts";
+
+const SEEDS = runs(8, 500);
+
+describe.each([
+  ["scores", simulateScores],
+  ["chat", simulateChat],
+])("%s", (_, simulate) => {
+  test("keeps its invariants under random faults", async () => {
+    let [acknowledged, required] = [0, 0];
+    for (let seed = 1; seed <= SEEDS; seed++) {
+      const { violations, counters } = await simulate(
+        deploymentScenario(String(seed), { nodes: 2 + (seed % 3) }),
+      );
+      expect(violations, `seed ${seed}`).toEqual([]);
+      acknowledged += counters?.["acknowledged writes"] ?? 0;
+      required += counters?.["writes required to survive"] ?? 0;
+    }
+    expect(required).toBeGreaterThan(acknowledged / 2);
+  });
+
+  test("produces the same trace when a seed is run twice", async () => {
+    const scenario = deploymentScenario("1", { nodes: 3 });
+    expect((await simulate(scenario)).traceHash).toBe((await simulate(scenario)).traceHash);
+  });
+});
