@@ -7,6 +7,7 @@ import type { Change } from "./collections/mesh_map.ts";
 import type { NameConflictError } from "./errors.ts";
 import type { MemberStatus } from "./member.ts";
 import type { MemberEventKind } from "./membership.ts";
+import type { StorageStatus } from "./replication/mesh_replica.ts";
 
 /** Another member of the mesh, as seen by this node. */
 export interface MeshPeer {
@@ -46,16 +47,6 @@ export interface MeshStatus {
   readonly storage: StorageStatus;
   /** IDs of the members blocked by `Mesh.partition()`. */
   readonly partitionedFrom: readonly string[];
-}
-
-/** The size of a node's replica. */
-export interface StorageStatus {
-  /** Number of values in all collections, including concurrent writes and counter contributions. */
-  readonly entries: number;
-  /** Number of records of recent removals. They are dropped after a minute without changes. */
-  readonly tombstones: number;
-  /** Number of process starts, on any node, that have made a durable write. */
-  readonly generations: number;
 }
 
 /** A membership change. */

@@ -11,7 +11,6 @@ export type {
   MeshStatus,
   PeerEvent,
   ProbePayloadEvent,
-  StorageStatus,
 } from "./mesh_status.ts";
 export { type HearsayEvent, MeshObserver, type MeshObserverOptions } from "./mesh_observer.ts";
 export type { LogEntriesOptions, LogEntry, MeshLog } from "./collections/mesh_log.ts";
@@ -23,6 +22,7 @@ export type {
   Sibling,
 } from "./collections/mesh_map.ts";
 export type { MeshSet } from "./collections/mesh_set.ts";
+export type { StorageStatus } from "./replication/mesh_replica.ts";
 export type { WaitOptions } from "./pending_operations.ts";
 export type { ClusterSecret, Keyring, MeshTransport, RetryOptions } from "./mesh_transport.ts";
 export type { MemberEventKind } from "./membership.ts";

@@ -34,7 +34,7 @@ export type JsonInput = Json | object;
 export type MeshInput = JsonInput | Uint8Array;
 
 /** Maximum value size (100 KiB). A value must fit in one message. */
-export const VALUE_BYTES_MAX = 100 * 1024;
+const VALUE_BYTES_MAX = 100 * 1024;
 
 /** Maximum key length, chosen so that the longest key and the largest value fit in one message. */
 const KEY_LENGTH_MAX = 8000;

@@ -11,10 +11,19 @@ import { DotStore } from "../../crdt/dots/dot_store.ts";
 import { KeyIndex } from "../../crdt/dots/key_index.ts";
 import { HybridLogicalClock, isAhead } from "../../crdt/hybrid_logical_clock.ts";
 import type { VersionVector } from "../../crdt/version_vector.ts";
-import type { StorageStatus } from "../mesh_status.ts";
 
 /** The writer of ephemeral entries is this prefix followed by the owner's generation name. */
 const EPHEMERAL_PREFIX = "~";
+
+/** The size of a node's replica. */
+export interface StorageStatus {
+  /** Number of values in all collections, including concurrent writes and counter contributions. */
+  readonly entries: number;
+  /** Number of records of recent removals. They are dropped after a minute without changes. */
+  readonly tombstones: number;
+  /** Number of process starts, on any node, that have made a durable write. */
+  readonly generations: number;
+}
 
 export interface MeshReplicaOptions {
   /** ID of this node. */
