@@ -72,7 +72,7 @@ describe.each(pages)("%s", (page) => {
 
   it("every npm script mentioned in the docs is defined in package.json", () => {
     const { scripts } = JSON.parse(read("package.json")) as { scripts: Record<string, string> };
-    const named = [...text.matchAll(/npm run ([a-z\d:]+)/g)].map(([, name]) => name!);
+    const named = [...text.matchAll(/npm run ([a-z\d:-]+)/g)].map(([, name]) => name!);
     expect(named.filter((name) => !(name in scripts))).toEqual([]);
   });
 

@@ -22,7 +22,7 @@ import type { StrategyName } from "../reconcile/strategy.ts";
 import { Driver } from "../runtime/driver.ts";
 import { EventBuffer } from "../runtime/events.ts";
 import { DiskJournal } from "../storage/disk_journal.ts";
-import type { Journal } from "../storage/journal.ts";
+import type { Journal } from "../storage/journal_contract.ts";
 import type { Transport } from "../transport/transport.ts";
 import { ClusterClock } from "./cluster_clock.ts";
 import { GossipReplica } from "./gossip_replica.ts";

@@ -12,7 +12,7 @@ import type { Entries } from "../crdt/entries.ts";
 import type { Origin, RobotId } from "../engine/ids.ts";
 import type { MergeOutcome } from "../engine/replica.ts";
 import { StateReplica } from "../engine/state_replica.ts";
-import type { Journal } from "../storage/journal.ts";
+import type { Journal } from "../storage/journal_contract.ts";
 import type { SyncOptions } from "../reconcile/sync_sessions.ts";
 import { BURST_MESSAGES_MAX, STRATEGY_CODES } from "../reconcile/strategy.ts";
 import { entryMessages, isOpening } from "../reconcile/entry_transfer.ts";

@@ -8,7 +8,8 @@ import { quote } from "../engine/format.ts";
 import { newGeneration } from "../engine/generation.ts";
 import { InvalidTypeError, InvalidValueError } from "../errors.ts";
 import { NODE_PLATFORM } from "../platform/platform.ts";
-import { type Journal, openJournal } from "../storage/journal.ts";
+import { openJournal } from "../storage/journal.ts";
+import type { Journal } from "../storage/journal_contract.ts";
 import { ChangeQueue } from "./changes.ts";
 import type { Merge, MergedMap, MergeRule, MeshCounter } from "./collections/merged_map.ts";
 import type { MeshLog } from "./collections/mesh_log.ts";
@@ -138,9 +139,9 @@ export class Mesh implements AsyncDisposable {
   /**
    * Resolves once this node has received the existing data. Reads before then may miss it.
    *
-   * One sync with a peer that has itself joined and has data is enough. Otherwise the node syncs
-   * with every reachable seed, and waits `seedTimeoutMs` for the others. If it reaches no peer at
-   * all, it starts a new mesh only if `peers` is empty or includes this node, and otherwise waits.
+   * The node syncs with every seed that responds within `seedTimeoutMs`, or within a tenth of that
+   * time if it has synced with a peer that has joined and has data. If it reaches no peer at all,
+   * it starts a new mesh only if `peers` is empty or includes this node, and otherwise waits.
    *
    * @throws MeshClosedError if the mesh is closed first.
    */
@@ -227,7 +228,7 @@ export class Mesh implements AsyncDisposable {
    * @throws MeshClosedError if the mesh is closed.
    */
   set(key: string, value: MeshInput, options?: SetOptions): void {
-    this.#map.set(key, value as Value, options);
+    this.#map.set(key, value, options);
   }
 
   /**

@@ -10,7 +10,7 @@ import type { Environment } from "../engine/environment.ts";
 import { newGeneration, wireGenerationOf } from "../engine/generation.ts";
 import { type RobotId, robotId } from "../engine/ids.ts";
 import type { Platform } from "../platform/platform.ts";
-import type { Journal } from "../storage/journal.ts";
+import type { Journal } from "../storage/journal_contract.ts";
 import { isLive, type Member } from "./member.ts";
 import { type MemberEventKind, Membership } from "./membership.ts";
 import { MeshClock } from "./mesh_clock.ts";

@@ -29,7 +29,7 @@ export type { MemberEventKind } from "./membership.ts";
 export type { Merge, MergedMap, MergeRule, MeshCounter } from "./collections/merged_map.ts";
 export type { MeshOptions } from "./mesh_options.ts";
 export type { MemberStatus } from "./member.ts";
-export type { Json, JsonInput, Value, MeshInput } from "./values.ts";
+export type { InputOf, Json, JsonInput, Value, MeshInput } from "./values.ts";
 export type { Platform } from "../platform/platform.ts";
 export { MergeRuleConflictError, MeshClosedError, NameConflictError } from "./errors.ts";
 export { InvalidTypeError, InvalidValueError } from "../errors.ts";

@@ -8,18 +8,27 @@ import { isLive } from "./member.ts";
 import type { Membership } from "./membership.ts";
 import { connectPeriodically, type MeshTransport } from "./mesh_transport.ts";
 
+/** Length of the grace period as a fraction of the seed timeout. */
+const GRACE_FRACTION = 0.1;
+
 export class Seeds {
   readonly #membership: Membership;
   /** ID of the node behind each seed, or `undefined` until it has responded. */
   readonly #ids: Map<string, string | undefined>;
   /** Seeds at which no process was listening when this node started. */
   readonly #down = new Set<string>();
+  #isInGracePeriod = true;
   #hasTimedOut = false;
 
   /** @param seeds Addresses, or node IDs if the transport routes by ID. */
   constructor(seeds: readonly string[], membership: Membership) {
     this.#ids = new Map(seeds.map((seed) => [seed, undefined]));
     this.#membership = membership;
+  }
+
+  /** Whether to wait for silent seeds even if another peer has already supplied data. */
+  get isInGracePeriod(): boolean {
+    return this.#isInGracePeriod;
   }
 
   get hasTimedOut(): boolean {
@@ -58,6 +67,10 @@ export class Seeds {
     onChange: () => void,
   ): void {
     const seeds = [...this.#ids.keys()];
+    after(timeoutMs * GRACE_FRACTION, () => {
+      this.#isInGracePeriod = false;
+      onChange();
+    });
     after(timeoutMs, () => {
       this.#hasTimedOut = true;
       onChange();

@@ -33,6 +33,9 @@ export type JsonInput = Json | object;
 /** A value to write: JSON or bytes. */
 export type MeshInput = JsonInput | Uint8Array;
 
+/** The type accepted by a collection of `V`. An untyped collection also accepts interfaces. */
+export type InputOf<V> = V | (Json extends V ? object : never);
+
 /** Maximum value size (100 KiB). A value must fit in one message. */
 const VALUE_BYTES_MAX = 100 * 1024;
 

@@ -5,7 +5,7 @@
  * @module
  */
 import type { Disk } from "./disk_contract.ts";
-import type { Journal } from "./journal.ts";
+import type { Journal } from "./journal_contract.ts";
 
 export class DiskJournal implements Journal {
   readonly #disk: Disk;

@@ -9,7 +9,8 @@ import { hearsay } from "../../../proto/gen/hearsay.js";
 import { NODE_FILE_SYSTEM } from "../../../robots/platform/file_system.ts";
 import { UserError } from "../../../robots/platform/user_error.ts";
 import { FileDisk } from "../../../robots/storage/file_disk.ts";
-import { type Journal, openJournal } from "../../../robots/storage/journal.ts";
+import { openJournal } from "../../../robots/storage/journal.ts";
+import type { Journal } from "../../../robots/storage/journal_contract.ts";
 import { type ChatEvent, readEvent } from "./event.ts";
 
 const { ChatRecord } = hearsay.v1;

@@ -16,6 +16,7 @@ import type { MeshStore } from "../mesh_store.ts";
 import {
   checkOptionTypes,
   decodeValue,
+  type InputOf,
   KIND,
   type MeshInput,
   prefixOf,
@@ -85,7 +86,7 @@ export class MeshLog<V extends MeshInput = Value> {
    * @throws InvalidValueError if the value exceeds 100 KiB.
    * @throws MeshClosedError if the mesh is closed.
    */
-  append(value: V): string {
+  append(value: InputOf<V>): string {
     const cursor = this.#cursorAt(this.#arrivals.length + 1);
     this.#store.set(this.#prefix + this.#nextId(), value);
     return cursor;

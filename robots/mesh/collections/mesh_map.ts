@@ -10,6 +10,7 @@ import {
   checkOptionTypes,
   checkString,
   decodeValue,
+  type InputOf,
   KIND,
   type MeshInput,
   prefixOf,
@@ -125,7 +126,7 @@ export class MeshMap<V extends MeshInput = Value> {
    *   or an option is unknown.
    * @throws MeshClosedError if the mesh is closed.
    */
-  set(key: string, value: V, options?: SetOptions): void {
+  set(key: string, value: InputOf<V>, options?: SetOptions): void {
     checkOptionTypes(options, { ephemeral: "boolean" });
     this.#store.set(this.#storedKey(key), value, options?.ephemeral);
   }

@@ -10,6 +10,7 @@ import {
   decodeValue,
   type Json,
   type JsonInput,
+  type InputOf,
   KIND,
   prefixOf,
 } from "../values.ts";
@@ -43,7 +44,7 @@ export class MeshSet<V extends JsonInput = Json> {
    * @throws InvalidValueError if its encoding exceeds the key limit of 8,000 characters.
    * @throws MeshClosedError if the mesh is closed.
    */
-  add(value: V): void {
+  add(value: InputOf<V>): void {
     this.#store.set(this.#prefix + canonicalJson(value), true);
   }
 
@@ -53,7 +54,7 @@ export class MeshSet<V extends JsonInput = Json> {
    * @throws InvalidTypeError if the value is not JSON.
    * @throws MeshClosedError if the mesh is closed.
    */
-  delete(value: V): boolean {
+  delete(value: InputOf<V>): boolean {
     return this.#store.delete(this.#prefix + canonicalJson(value));
   }
 
@@ -62,7 +63,7 @@ export class MeshSet<V extends JsonInput = Json> {
    *
    * @throws InvalidTypeError if the value is not JSON.
    */
-  has(value: V): boolean {
+  has(value: InputOf<V>): boolean {
     return this.#store.siblings(this.#prefix + canonicalJson(value)).length > 0;
   }
 

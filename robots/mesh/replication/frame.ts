@@ -18,7 +18,7 @@ const JOIN_PHASES = ["discovering", "syncing", "joined"] as const;
 export interface JoinStatus {
   /** A node is `discovering` until all of its seeds have responded or timed out. */
   readonly phase: (typeof JOIN_PHASES)[number];
-  /** Whether the node has seen any durable write. */
+  /** Whether the node has any durable entries. */
   readonly hasData: boolean;
   /** Hash of the node's list of live members. */
   readonly roster: number;

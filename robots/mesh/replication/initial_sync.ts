@@ -1,7 +1,7 @@
 /**
- * Decides when a node has joined the mesh. One pull from a peer that has joined and has data is
- * enough. Other newcomers prove nothing, so without such a peer the node pulls from every peer that
- * might have data, and waits for silent seeds to time out.
+ * Decides when a node has joined the mesh. The node pulls from every seed that responds. Other
+ * newcomers prove nothing, so unless some peer has joined and has data, the node also pulls from
+ * the other members and waits for silent seeds to time out.
  *
  * @module
  */
@@ -37,6 +37,8 @@ interface PeerProgress {
 export class InitialSync {
   readonly #options: InitialSyncOptions;
   readonly #progress = new Map<string, PeerProgress>();
+  /** Whether this node has synced with a peer that has joined and has data. */
+  #hasSource = false;
   #hasJoined = false;
 
   constructor(options: InitialSyncOptions) {
@@ -53,7 +55,7 @@ export class InitialSync {
     if (this.#hasJoined) return;
     const [next] = this.#remainingPeers();
     // Data that is already arriving counts even if its source is no longer a live member.
-    const isReceiving = this.#options.isReceiving();
+    const isReceiving = !this.#hasSource && this.#options.isReceiving();
     if (!isReceiving && this.#isComplete()) this.#complete();
     else if (isReceiving || next !== undefined)
       this.#options.scheduler.schedule("join", {
@@ -66,13 +68,13 @@ export class InitialSync {
   /** Records that the reply to a pull has been merged. */
   onReply(peer: string, { phase, hasData, roster }: JoinStatus): void {
     if (this.#hasJoined) return;
-    if (phase === "joined" && hasData) return this.#complete();
+    if (phase === "joined" && hasData) this.#hasSource = true;
     const { membership, seeds } = this.#options;
     // Another newcomer may know of a member with data that this node has not discovered yet.
     const knowsSameMembers = roster === membership.roster || seeds.hasTimedOut;
     const progress = this.#progressOf(peer);
     progress.unanswered = 0;
-    if (phase === "joined" || (phase === "syncing" && knowsSameMembers))
+    if (this.#hasSource || phase === "joined" || (phase === "syncing" && knowsSameMembers))
       progress.syncedPhase = phase;
     this.update();
   }
@@ -93,7 +95,7 @@ export class InitialSync {
       liveSeeds.length > 0 &&
       liveSeeds.every((id) => this.#progressOf(id).syncedPhase === "joined");
     if (haveSeedsJoined) return [];
-    return [...new Set([...liveSeeds, ...partners.livePeers])]
+    return [...new Set([...liveSeeds, ...(this.#hasSource ? [] : partners.livePeers)])]
       .filter((id) => this.#progressOf(id).syncedPhase === undefined)
       .sort((a, b) => this.#progressOf(a).pulls - this.#progressOf(b).pulls);
   }
@@ -101,7 +103,8 @@ export class InitialSync {
   #isComplete(): boolean {
     const { seeds } = this.#options;
     const isReachable = (id: string): boolean => this.#progressOf(id).unanswered <= UNANSWERED_MAX;
-    if (seeds.isPending || this.#remainingPeers().some(isReachable)) return false;
+    const awaitsSeeds = seeds.isPending && (!this.#hasSource || seeds.isInGracePeriod);
+    if (awaitsSeeds || this.#remainingPeers().some(isReachable)) return false;
     // A live peer whose replies do not arrive must not look like an empty mesh.
     const isAlone = this.#options.membership.size === 1;
     return (

@@ -13,7 +13,7 @@ import { ByteWriter } from "../../crdt/bytes.ts";
 import { type Delta, DeltaDecoder, encodeDelta } from "../../crdt/dots/delta.ts";
 import type { Environment } from "../../engine/environment.ts";
 import { StorageCorruptError, StorageVersionError } from "../../storage/errors.ts";
-import type { Journal } from "../../storage/journal.ts";
+import type { Journal } from "../../storage/journal_contract.ts";
 import type { MeshReplica } from "./mesh_replica.ts";
 
 const FORMAT_VERSION = 1;

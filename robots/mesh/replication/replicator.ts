@@ -7,7 +7,7 @@
  */
 import { type Delta, encodeDelta, requiredContext, requirement } from "../../crdt/dots/delta.ts";
 import type { Cancel, Environment } from "../../engine/environment.ts";
-import type { Journal } from "../../storage/journal.ts";
+import type { Journal } from "../../storage/journal_contract.ts";
 import type { Membership } from "../membership.ts";
 import type { Observers } from "../observers.ts";
 import type { Seeds } from "../seeds.ts";
@@ -235,7 +235,7 @@ export class Replicator {
 
   #onPull(from: string, requestId: number, request: Delta): void {
     this.commit();
-    const hasData = this.#replica.durable.context.versions.size > 0;
+    const hasData = this.#replica.durable.size > 0;
     // A node that started an empty mesh may have found a peer with data since then.
     const phase = !hasData && this.#channel.isDownloading ? "discovering" : this.initialSync.phase;
     const status = { phase, hasData, roster: this.#options.membership.roster };

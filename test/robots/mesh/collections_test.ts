@@ -287,6 +287,9 @@ test("every collection accepts an interface as its value type", () =>
     const [map, set, log] = [mesh.map<User>("m"), mesh.valueSet<User>("s"), mesh.log<User>("l")];
     const merged = mesh.map("first", { merge: (a: User, b: User) => (a.name < b.name ? a : b) });
     mesh.set("ann", ann);
+    mesh.map("untyped").set("ann", ann);
+    mesh.valueSet("untyped").add(ann);
+    mesh.log("untyped").append(ann);
     map.set("ann", ann);
     merged.add("ann", ann);
     set.add(ann);

@@ -89,7 +89,7 @@ test("an empty seed that has joined does not satisfy a newcomer whose other seed
     expect(await keysOnJoin(sim, "a", ["empty", "source"])).toBe(KEY_COUNT);
   }));
 
-test("a dead seed causes no delay if another seed has joined and has data", () =>
+test("a dead seed delays the join by less than a second if another seed has joined and has data", () =>
   simulateMesh(async (sim) => {
     await (await openSource(sim)).joined();
     const count = keysOnJoin(sim, "a", ["dead", "source"]);
@@ -165,3 +165,18 @@ test("a seed does not start an empty mesh while a live peer's replies are being 
     await mesh.joined();
     expect(mesh.status().keyCount).toBe(20);
   }));
+
+test.each([
+  ["has written a key", false, 200],
+  ["has deleted its only key", true, 3000],
+])("an isolated seed that %s does not hide a slower seed's data", (_, deletes, delayMs) =>
+  simulateMesh(async (sim) => {
+    await openSource(sim);
+    const isolated = await sim.open("isolated");
+    await isolated.joined();
+    isolated.map("other").set("key", 1);
+    if (deletes) isolated.map("other").delete("key");
+    sim.cluster.after(delayMs, sim.partition(["source"]));
+    expect(await keysOnJoin(sim, "a", ["isolated", "source"])).toBe(KEY_COUNT);
+  }),
+);

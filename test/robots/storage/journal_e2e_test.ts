@@ -8,7 +8,8 @@ import { mkdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it, onTestFinished } from "vitest";
 
-import { type Journal, openJournal } from "../../../robots/storage/journal.ts";
+import { openJournal } from "../../../robots/storage/journal.ts";
+import type { Journal } from "../../../robots/storage/journal_contract.ts";
 import { eventually } from "../../support/eventually.ts";
 import { tempDirectory } from "../../support/hearsay.ts";
 import { runs } from "../../support/runs.ts";

@@ -2,7 +2,8 @@
 import { expect, it } from "vitest";
 
 import type { SimulatedDisk } from "../../../coordinator/simulator/cluster/simulated_disk.ts";
-import { type Journal, openJournal } from "../../../robots/storage/journal.ts";
+import { openJournal } from "../../../robots/storage/journal.ts";
+import type { Journal } from "../../../robots/storage/journal_contract.ts";
 import { runs } from "../../support/runs.ts";
 import {
   createDisk,

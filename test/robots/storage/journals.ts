@@ -6,7 +6,8 @@
 import { MemoryDisk } from "../../../robots/storage/disk.ts";
 import { DiskJournal } from "../../../robots/storage/disk_journal.ts";
 import { FileDisk } from "../../../robots/storage/file_disk.ts";
-import { type Journal, openJournal } from "../../../robots/storage/journal.ts";
+import { openJournal } from "../../../robots/storage/journal.ts";
+import type { Journal } from "../../../robots/storage/journal_contract.ts";
 
 type Open = (directory: string) => Promise<Journal>;
 
