@@ -50,7 +50,7 @@ const BENCH_TIMEOUT_MS = 3_600_000;
 
 const HELP = `npm run bench [-- [--json] [--quick] [NAME …]]
 
-Measures hearsay against baselines in the same run. A full run takes description 20 minutes.
+Measures hearsay against baselines in the same run. A full run takes about 20 minutes.
 
 ${BENCHMARKS.map(({ name, description }) => `  ${name.padEnd(12)}${description}`).join("\n")}
 
