@@ -53,11 +53,7 @@ circular["self"] = circular;
 
 test.each<[string, (mesh: Mesh) => unknown, string]>([
   ["set() with a circular value", (mesh) => mesh.set("a", circular), "circular"],
-  [
-    "MeshSet.add() with a circular value",
-    (mesh) => mesh.valueSet("s").add(circular as never),
-    "circular",
-  ],
+  ["MeshSet.add() with a circular value", (mesh) => mesh.valueSet("s").add(circular), "circular"],
   [
     "MergedMap.add() with a circular value",
     (mesh) => mesh.map<number>("m", { merge: (a) => a }).add("a", circular as never),
