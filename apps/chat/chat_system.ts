@@ -55,7 +55,7 @@ type Participant = RunningNode<ChatNode>;
 class ChatWorkload implements Workload<ChatNode> {
   readonly #context: WorkloadContext<ChatNode>;
   readonly #acknowledgments = new Acknowledgments();
-  /** All processes so far. One that has exited may still have a confirmation in flight. */
+  /** Includes exited nodes, because their flush acknowledgments may still be in flight. */
   readonly #memories = new Map<ChatNode, CopyLocation>();
   /** The content of each command that may have produced an event, by author. */
   readonly #sent = new Map<string, string[]>();

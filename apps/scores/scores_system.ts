@@ -70,7 +70,7 @@ class ScoresWorkload implements Workload<ScoresApp> {
   readonly #rule: ScoreRule;
   readonly #model: ScoreModel;
   readonly #acknowledgments = new Acknowledgments();
-  /** All processes so far. One that has exited may still have a confirmation in flight. */
+  /** Includes exited nodes, because their flush acknowledgments may still be in flight. */
   readonly #apps: ScoresApp[] = [];
   #operationCount = 0;
 

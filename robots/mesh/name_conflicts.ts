@@ -36,7 +36,7 @@ export class NameConflictDetector {
   }
 }
 
-/** Compares the generation names from a handshake, and returns whether this node must leave. */
+/** Returns whether the peer has the same node ID and started earlier, so this node must leave. */
 export function losesNameConflict(local = "", remote = ""): boolean {
   return nodeOf(remote) === nodeOf(local) && remote < local;
 }

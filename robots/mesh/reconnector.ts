@@ -38,7 +38,7 @@ export class Reconnector {
   readonly #table: MemberTable;
   readonly #environment: Environment;
   readonly #effects: ReconnectorEffects;
-  /** Time until which each silent seed is retried. */
+  /** Retry deadline for each seed peer that has not responded yet. */
   readonly #seedDeadlinesMs = new Map<string, number>();
   /** A sample of the reaped members, oldest first. */
   #reaped: Member[] = [];

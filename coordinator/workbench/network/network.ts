@@ -228,5 +228,5 @@ interface Link {
   sent: number;
 }
 
-/** Base for the maximum delay of a duplicate. Twice the mean latency is added to this value. */
+/** A duplicate message is delayed by at most this value plus twice the mean latency. */
 const DUPLICATE_DELAY_MS = 10;
