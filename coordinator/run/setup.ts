@@ -129,8 +129,9 @@ export function createHost({ options, redisUrl, logger, logFile }: RunContext): 
 
 /** Creates the external fault injectors without starting them. */
 export function createNemeses(context: RunContext, host: Host | undefined): Nemeses {
-  const { options, store, config, startedAtMs, shares, logger } = context;
+  const { options, store, config, startedAtMs, slots, shares, logger } = context;
   return new Nemeses({
+    slots,
     store,
     config,
     startedAtMs,

@@ -12,14 +12,10 @@ import { pathToFileURL } from "node:url";
 import { onTestFinished } from "vitest";
 
 import type { RunResult } from "../../coordinator/run/observe/run_result.ts";
+import { LONG_TIMEOUT } from "./long_timeout.ts";
 import { redisUrl } from "./redis.ts";
 
 const SHIM = join(import.meta.dirname, "../../bin/hearsay.mjs");
-
-/**
- * Environment variable that extends the run timeout so that tests do not fail on a busy machine.
- */
-const LONG_TIMEOUT = { HEARSAY_TIMEOUT_MS: "500000" };
 
 /** The exit code and output of a finished command. */
 export interface Finished {

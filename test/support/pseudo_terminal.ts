@@ -4,6 +4,7 @@
  * @module
  */
 import { spawn, spawnSync } from "node:child_process";
+import { LONG_TIMEOUT } from "./long_timeout.ts";
 
 /** A chunk of output and its arrival time. */
 export interface Chunk {
@@ -44,7 +45,7 @@ export function startInTerminal(
   const line = `stty cols ${columns} rows ${rows}; exec ${command.map(shellQuote).join(" ")}`;
   const child = spawn("script", ["-qefc", line, "/dev/null"], {
     cwd,
-    env: { ...process.env, ...PLAIN_TERMINAL, SHELL: "/bin/sh", ...env },
+    env: { ...process.env, ...LONG_TIMEOUT, ...PLAIN_TERMINAL, SHELL: "/bin/sh", ...env },
     stdio: ["pipe", "pipe", "inherit"],
   });
   const chunks: Chunk[] = [];

@@ -8,22 +8,26 @@ import { seededRandom } from "../../../robots/engine/random.ts";
 import type { HearsayEvent } from "../../../robots/runtime/events.ts";
 import { FaultNemesis, type FaultNemesisOptions } from "./planned_faults.ts";
 import type { Host } from "../host/host.ts";
-import { startRandomKills } from "./random_kills.ts";
+import { DisruptionBudget, startRandomKills } from "./random_kills.ts";
 import { type ControlCommand, sendControl } from "../host/control.ts";
 
 export interface NemesesOptions extends Omit<FaultNemesisOptions, "executeLocally"> {
   /** The host in this process, if any. Commands for its robots bypass Redis. */
   readonly host: Host | undefined;
   readonly killEveryMs: number | undefined;
+  /** Names of the run's initial robot processes. */
+  readonly slots: readonly string[];
 }
 
 export class Nemeses {
   readonly #options: NemesesOptions;
   readonly #faults: FaultNemesis;
+  readonly #budget: DisruptionBudget;
   #stopKilling: (() => void) | undefined;
 
   constructor(options: NemesesOptions) {
     this.#options = options;
+    this.#budget = new DisruptionBudget(options.slots);
     this.#faults = new FaultNemesis({
       ...options,
       executeLocally: (command) => this.#executeLocally(command),
@@ -41,6 +45,7 @@ export class Nemeses {
     if (everyMs === undefined) return;
     this.#stopKilling = startRandomKills({
       everyMs,
+      budget: this.#budget,
       random: seededRandom(`${config.seed}:nemesis`),
       victims: async () => host?.robots ?? [...(await store.roster()).keys()],
       kill: async (robot) => {
@@ -52,6 +57,7 @@ export class Nemeses {
 
   /** Passes an event to the fault injector. Call this for every event of the run. */
   onEvent(event: HearsayEvent): void {
+    this.#budget.onEvent(event);
     this.#faults.onEvent(event);
   }
 

@@ -24,8 +24,7 @@ export const EARLY_CRASHES_MAX = 15;
  * Returns the shortest safe interval between random kills. At this interval, robots stay up for
  * `HEALTHY_MS` on average.
  *
- * With more frequent kills, the run may never finish. Most robots would be waiting to restart, so
- * the few running robots would receive all the kills.
+ * With more frequent kills, restarts back off and the run may never finish.
  */
 export function killEveryMsMin(robots: number): number {
   return Math.ceil(HEALTHY_MS / robots);

@@ -4,7 +4,10 @@
  * @module
  */
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
-import { startRandomKills } from "../../../../coordinator/run/nemesis/random_kills.ts";
+import {
+  DisruptionBudget,
+  startRandomKills,
+} from "../../../../coordinator/run/nemesis/random_kills.ts";
 import { type RobotId, robotId } from "../../../../robots/engine/ids.ts";
 import { seededRandom } from "../../../../robots/engine/random.ts";
 
@@ -62,6 +65,29 @@ test("skips a kill when the list of robots is empty or cannot be read", async ()
   await vi.advanceTimersByTimeAsync(40);
   stop();
   expect(kill.mock.calls).toEqual([["a"]]);
+});
+
+test("pauses while more than a third of the processes are down", async () => {
+  const kill = vi.fn<(robot: RobotId) => void>();
+  const budget = new DisruptionBudget(ROBOTS);
+  const stop = startRandomKills({
+    everyMs: 10,
+    random: Math.random,
+    budget,
+    victims: () => ROBOTS,
+    kill,
+  });
+  const killsAfter = async (kind: "died" | "ticked", robot: string): Promise<number> => {
+    kill.mockClear();
+    budget.onEvent({ kind, robot });
+    await vi.advanceTimersByTimeAsync(30);
+    return kill.mock.calls.length;
+  };
+  expect(await killsAfter("died", "a")).toBe(3);
+  expect(await killsAfter("died", "b")).toBe(0);
+  expect(await killsAfter("ticked", "c")).toBe(0);
+  expect(await killsAfter("ticked", "a")).toBe(3);
+  stop();
 });
 
 test("kills no robots after being stopped", async () => {

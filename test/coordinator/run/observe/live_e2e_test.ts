@@ -57,7 +57,7 @@ describe.skipIf(noPseudoTerminal())("hearsay run on a terminal", () => {
     const dir = tempDirectory();
     const args = ["--robots", "5", "--quiet-ms", "500", "--kill-every-ms", "400", "--seed", "s"];
     const terminal = start([...onSharedRedis(run, dir), ...args, "--log-level", "debug"]);
-    expect(await terminal.ended).toBe(0);
+    expect(await terminal.ended, printed(terminal).slice(-1000)).toBe(0);
     const { frames, screen } = replay(terminal);
 
     expect(frames.length).toBeGreaterThan(3);
