@@ -7,7 +7,7 @@ import { makeLogger } from "./platform/logger.ts";
 import { retryFor } from "./platform/deadline.ts";
 import { close, connect, whenReady } from "./redis/connect.ts";
 import { RunStore } from "./redis/run_store.ts";
-import { RobotInstance } from "./process/robot_instance.ts";
+import { RobotGroup } from "./process/robot_group.ts";
 import {
   type ChildCommand,
   type ChildSettings,
@@ -28,27 +28,35 @@ async function main(): Promise<number> {
   const logger = makeLogger(settings.logLevel, { run, robot, generation });
   const commands = connect(redisUrl, { role: "commands", name: `hearsay-${robot}` });
   const blocking = connect(redisUrl, { role: "blocking", name: `hearsay-${robot}-inbox` });
+  const backlog: ChildCommand[] = [];
+  const enqueue = (message: ChildCommand): void => {
+    if (message.command !== "tick") backlog.push(message);
+  };
+  process.on("message", enqueue);
   try {
     await Promise.all([
       whenReady(commands, READY_TIMEOUT_MS),
       whenReady(blocking, READY_TIMEOUT_MS),
     ]);
-    const { hasShare, out } = settings;
-    const options = { robot, generation, hasShare, host, dir, out, blocking, logger };
-    const instance = await retryFor(READY_TIMEOUT_MS, () =>
-      RobotInstance.load({ ...options, store: new RunStore(commands, run) }),
-    );
-    process.on("message", ({ command }: ChildCommand) =>
-      command === "tick" ? instance.tick() : instance.stop(),
-    );
+    const options = { group: robot, generation, host, dir, out: settings.out, blocking, logger };
+    const group = await retryFor(READY_TIMEOUT_MS, () => {
+      // Do not wait for shares that fault injection has deleted since this process was spawned.
+      const deleted = backlog.filter((message) => "forget" in message && message.forget);
+      const shareCount = settings.shareCount - deleted.length;
+      return RobotGroup.load({ ...options, shareCount, store: new RunStore(commands, run) });
+    });
     let terminated = false;
     process.on("SIGTERM", () => {
       terminated = true;
-      instance.stop();
+      group.stop();
     });
-    await instance.start();
-    const end = await instance.ended;
-    await instance.close();
+    await group.start();
+    process
+      .off("message", enqueue)
+      .on("message", (message: ChildCommand) => dispatch(group, message));
+    for (const message of backlog) dispatch(group, message);
+    const end = await group.ended;
+    await group.close();
     if (end.kind === "panic") return EXIT_PANIC;
     if (end.kind === "superseded") return EXIT_SUPERSEDED;
     if (end.kind === "stopped") return terminated ? EXIT_TERMINATED : EXIT_STOPPED;
@@ -59,6 +67,12 @@ async function main(): Promise<number> {
   } finally {
     await Promise.all([close(commands), close(blocking)]);
   }
+}
+
+function dispatch(group: RobotGroup, message: ChildCommand): void {
+  if (message.command === "tick") group.tick();
+  else if (message.command === "stop") group.stop();
+  else group.execute(message);
 }
 
 process.on("disconnect", () => process.exit(EXIT_FAILED));

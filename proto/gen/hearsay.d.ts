@@ -145,6 +145,8 @@ export namespace hearsay {
             keys: string[];
             state: string;
             passages: hearsay.v1.Passage.$Properties[];
+            robotsStarted: number;
+            robotsComplete: number;
             static encode(m: hearsay.v1.Event.$Properties, w?: $protobuf.Writer): $protobuf.Writer;
             static decode(r: ($protobuf.Reader|Uint8Array), l?: number): hearsay.v1.Event & hearsay.v1.Event.$Shape;
         }
@@ -170,6 +172,8 @@ export namespace hearsay {
                 keys?: (string[]|null);
                 state?: (string|null);
                 passages?: (hearsay.v1.Passage.$Properties[]|null);
+                robotsStarted?: (number|null);
+                robotsComplete?: (number|null);
                 $unknowns?: Uint8Array[];
             }
             type $Shape = hearsay.v1.Event.$Properties;

@@ -945,6 +945,8 @@ export const hearsay = $root.hearsay = (() => {
              * @property {Array.<string>|null} [keys] Event keys
              * @property {string|null} [state] Event state
              * @property {Array.<hearsay.v1.Passage.$Properties>|null} [passages] Event passages
+             * @property {number|null} [robotsStarted] Event robotsStarted
+             * @property {number|null} [robotsComplete] Event robotsComplete
              * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
              */
 
@@ -1133,6 +1135,22 @@ export const hearsay = $root.hearsay = (() => {
             Event.prototype.passages = $util.emptyArray;
 
             /**
+             * Event robotsStarted.
+             * @member {number} robotsStarted
+             * @memberof hearsay.v1.Event
+             * @instance
+             */
+            Event.prototype.robotsStarted = 0;
+
+            /**
+             * Event robotsComplete.
+             * @member {number} robotsComplete
+             * @memberof hearsay.v1.Event
+             * @instance
+             */
+            Event.prototype.robotsComplete = 0;
+
+            /**
              * Encodes the specified Event message. Does not implicitly {@link hearsay.v1.Event.verify|verify} messages.
              * @function encode
              * @memberof hearsay.v1.Event
@@ -1194,6 +1212,10 @@ export const hearsay = $root.hearsay = (() => {
                     for (var i = 0; i < m.passages.length; ++i)
                         $root.hearsay.v1.Passage.encode(m.passages[i], w.uint32(/* id 20, wireType 2 =*/162).fork(), q + 1).ldelim();
                 }
+                if (m.robotsStarted != null && $Object.hasOwnProperty.call(m, "robotsStarted") && m.robotsStarted !== 0)
+                    w.uint32(/* id 21, wireType 0 =*/168).uint32(m.robotsStarted);
+                if (m.robotsComplete != null && $Object.hasOwnProperty.call(m, "robotsComplete") && m.robotsComplete !== 0)
+                    w.uint32(/* id 22, wireType 0 =*/176).uint32(m.robotsComplete);
                 if (m.$unknowns != null && $Object.hasOwnProperty.call(m, "$unknowns"))
                     for (var i = 0; i < m.$unknowns.length; ++i)
                         w.raw(m.$unknowns[i]);
@@ -1397,6 +1419,24 @@ export const hearsay = $root.hearsay = (() => {
                             if (!(m.passages && m.passages.length))
                                 m.passages = [];
                             m.passages.push($root.hearsay.v1.Passage.decode(r, r.size(), $undefined, q + 1));
+                            continue;
+                        }
+                    case 21: {
+                            if (u !== 0)
+                                break;
+                            if (v = r.uint32())
+                                m.robotsStarted = v;
+                            else
+                                delete m.robotsStarted;
+                            continue;
+                        }
+                    case 22: {
+                            if (u !== 0)
+                                break;
+                            if (v = r.uint32())
+                                m.robotsComplete = v;
+                            else
+                                delete m.robotsComplete;
                             continue;
                         }
                     }

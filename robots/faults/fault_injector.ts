@@ -24,18 +24,25 @@ export class FaultInjector {
   readonly #rules: readonly CompiledRule[];
   readonly #roster: RunRoster;
   readonly #links = new Map<string, Map<string, LinkMessage>>();
+  #linksLeft: number;
+  /** The sequence number that all untracked links share. */
+  #untrackedSeq = 0;
 
   /**
    * @param seed Seed to use if the plan has none.
    * @param robots All robots in the run, in order. Random partitions are chosen among them.
    * @param sharedSeed Default seed for decisions that all robots must agree on, such as partitions.
+   * @param linksMax Number of links to keep state for, since n robots have n² links. On further
+   *   links, stateful rules such as `throttle` keep one state per sender.
    */
   constructor(
     plan: FaultPlan,
     seed: string,
     robots: readonly string[] = [],
     sharedSeed: string = seed,
+    linksMax = Infinity,
   ) {
+    this.#linksLeft = linksMax;
     this.plan = plan;
     this.#draws = new KeyedRandom(plan.seed ?? seed);
     this.#roster = new RunRoster(robots);
@@ -148,9 +155,17 @@ export class FaultInjector {
 
   #link(from: string, to: string): LinkMessage {
     let receivers = this.#links.get(from);
+    let link = receivers?.get(to);
+    if (link !== undefined) return link;
+    link = new LinkMessage(from, to);
+    if (this.#linksLeft === 0) {
+      link.isUntracked = true;
+      link.seq = this.#untrackedSeq = (this.#untrackedSeq + 1) | 0;
+      return link;
+    }
+    this.#linksLeft -= 1;
     if (receivers === undefined) this.#links.set(from, (receivers = new Map()));
-    let link = receivers.get(to);
-    if (link === undefined) receivers.set(to, (link = new LinkMessage(from, to)));
+    receivers.set(to, link);
     return link;
   }
 }
@@ -170,6 +185,7 @@ class LinkMessage implements MessageContext {
   readonly fromKey: number;
   readonly toKey: number;
   seq = 0;
+  isUntracked = false;
   sinceStartMs = 0;
   carriesUpdate = false;
   #bytes: Bytes = NO_BYTES;

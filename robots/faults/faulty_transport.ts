@@ -29,6 +29,9 @@ export const HELD_MESSAGES_MAX = 16_384;
 /** Maximum total size of delayed messages. */
 export const HELD_BYTES_MAX = 64 * 1024 * 1024;
 
+/** Maximum number of links with their own fault state: all links among 64 robots. */
+const LINKS_MAX = 4096;
+
 /** A clock and timer source. Timers with the same deadline must fire in creation order. */
 export type Timers = Pick<Environment, "nowMs" | "after">;
 
@@ -60,6 +63,8 @@ export interface FaultyTransportOptions {
    * @default now
    */
   readonly startedAtMs?: number;
+  /** Maximum number of delayed messages. Further ones are dropped. @default 16384 */
+  readonly heldMessagesMax?: number;
   /** Called synchronously from `send` for each fault. Must not throw or change the plan. */
   readonly onFault?: (fault: Fault) => void;
 }
@@ -75,6 +80,7 @@ export class FaultyTransport implements Transport {
   readonly #startedAtMs: number;
   readonly #onFault: ((fault: Fault) => void) | undefined;
   readonly #cancels = new Set<() => void>();
+  readonly #heldMessagesMax: number;
   #heldBytes = 0;
   #robots: readonly string[];
   #injector: FaultInjector;
@@ -90,6 +96,7 @@ export class FaultyTransport implements Transport {
     this.#robots = options.robots ?? [];
     this.#timers = options.timers ?? REAL_TIME;
     this.#startedAtMs = options.startedAtMs ?? this.#timers.nowMs();
+    this.#heldMessagesMax = options.heldMessagesMax ?? HELD_MESSAGES_MAX;
     this.#onFault = options.onFault;
     this.#injector = this.#createInjector(options.plan ?? NO_FAULTS);
   }
@@ -127,17 +134,23 @@ export class FaultyTransport implements Transport {
   /**
    * Sends `bytes` to robot `to`, subject to the plan. Does not wait for delayed copies.
    *
+   * @param from The sender, if several robots share this transport. Defaults to `self`.
    * @throws TransportClosedError (as a rejection) after {@linkcode close}.
    * @throws InvalidValueError (as a rejection) if the message exceeds `MESSAGE_BYTES_MAX`.
    */
-  send(to: RobotId, bytes: Uint8Array, options?: SendOptions): Promise<void> {
+  send(
+    to: RobotId,
+    bytes: Uint8Array,
+    options?: SendOptions,
+    from: RobotId = this.self,
+  ): Promise<void> {
     if (this.#injector.idle) return this.#inner.send(to, bytes, options);
     // Validate first, so that an invalid send fails even if the plan would drop the message.
     if (this.#closed) return Promise.reject(new TransportClosedError(this.self));
     if (bytes.length > MESSAGE_BYTES_MAX) return Promise.reject(messageTooLargeError(bytes.length));
     const label = options?.label;
     const sinceStartMs = this.#timers.nowMs() - this.#startedAtMs;
-    const outcome = this.#injector.decide(this.self, to, sinceStartMs, bytes, carriesUpdate(label));
+    const outcome = this.#injector.decide(from, to, sinceStartMs, bytes, carriesUpdate(label));
     switch (outcome.kind) {
       case "pass":
         return this.#inner.send(to, bytes, options);
@@ -147,7 +160,7 @@ export class FaultyTransport implements Transport {
         return Promise.resolve();
       case "deliver":
         for (const { rule, count } of outcome.firings) this.#report(to, count, rule, label);
-        return this.#deliver(to, outcome.copies, bytes, options);
+        return this.#deliver(from, to, outcome.copies, bytes, options);
       default:
         return outcome satisfies never;
     }
@@ -168,10 +181,11 @@ export class FaultyTransport implements Transport {
   }
 
   #createInjector(plan: FaultPlan): FaultInjector {
-    return new FaultInjector(plan, this.#seed, this.#robots, this.#sharedSeed);
+    return new FaultInjector(plan, this.#seed, this.#robots, this.#sharedSeed, LINKS_MAX);
   }
 
   #deliver(
+    from: RobotId,
     to: RobotId,
     copies: readonly Copy[],
     original: Uint8Array,
@@ -179,17 +193,17 @@ export class FaultyTransport implements Transport {
   ): Promise<void> {
     const sent: Promise<void>[] = [];
     for (const { delayMs, bytes, toSender } of copies) {
-      const receiver = toSender ? this.self : to;
+      const receiver = toSender ? from : to;
       if (delayMs <= 0) sent.push(this.#inner.send(receiver, bytes ?? original, options));
       // Copy the bytes, because the sender may reuse its array as soon as `send` returns.
       else this.#hold(receiver, bytes ?? new Uint8Array(original), delayMs, options);
     }
-    return Promise.all(sent).then(ignore);
+    return sent.length === 0 ? Promise.resolve() : Promise.all(sent).then(ignore);
   }
 
   #hold(to: RobotId, bytes: Uint8Array, delayMs: number, options: SendOptions | undefined): void {
     const full = this.#heldBytes + bytes.length > HELD_BYTES_MAX;
-    if (full || this.#cancels.size >= HELD_MESSAGES_MAX) {
+    if (full || this.#cancels.size >= this.#heldMessagesMax) {
       this.#handlers?.lost(to, 1, "outbox-full");
       return;
     }

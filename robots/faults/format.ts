@@ -6,6 +6,9 @@
 import type { Victims } from "./rule_fields.ts";
 import { percent } from "../engine/format.ts";
 
+/** Minimum number of consecutive robots that are abbreviated as a range. */
+const RANGE_LENGTH_MIN = 10;
+
 /** Formats a rate, such as "30% of messages" or "all messages". */
 export function fraction(rate: number, of: string): string {
   return rate === 1 ? `all ${of}` : `${percent(rate)} of ${of}`;
@@ -23,9 +26,18 @@ export function duration(timeMs: number, moreMs = 0): string {
     : `${from} ${unit.name}`;
 }
 
-/** Formats robot names as a comma-separated list. */
+/** Formats robot names as a comma-separated list. Long consecutive runs become `r1-r1000`. */
 export function list(robots: readonly string[]): string {
-  return robots.join(", ");
+  const runs: string[][] = [];
+  let successor: string | undefined;
+  for (const robot of robots) {
+    if (robot === successor) runs.at(-1)!.push(robot);
+    else runs.push([robot]);
+    successor = /^r[1-9]\d*$/.test(robot) ? `r${Number(robot.slice(1)) + 1}` : undefined;
+  }
+  return runs
+    .flatMap((run) => (run.length < RANGE_LENGTH_MIN ? run : `${run[0]}-${run.at(-1)}`))
+    .join(", ");
 }
 
 /** Formats a rule's targets, such as "r1, r2" or "all robots". */

@@ -11,7 +11,7 @@ import type { KeyedRandom } from "../engine/random.ts";
 import type { MessageContext } from "./outcome.ts";
 import { DELAY_MS_MAX, type RuleOf } from "./plan.ts";
 
-/** Per-link state, created on the link's first message. */
+/** Per-link state, created on the link's first message. A sender's untracked links share one. */
 class Links<T> {
   readonly #make: () => T;
   readonly #links = new Map<number, Map<number, T>>();
@@ -20,11 +20,12 @@ class Links<T> {
     this.#make = make;
   }
 
-  of({ fromKey, toKey }: MessageContext): T {
+  of({ fromKey, toKey, isUntracked }: MessageContext): T {
+    const key = isUntracked ? 0 : toKey;
     let receivers = this.#links.get(fromKey);
     if (receivers === undefined) this.#links.set(fromKey, (receivers = new Map()));
-    let state = receivers.get(toKey);
-    if (state === undefined) receivers.set(toKey, (state = this.#make()));
+    let state = receivers.get(key);
+    if (state === undefined) receivers.set(key, (state = this.#make()));
     return state;
   }
 }

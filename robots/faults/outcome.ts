@@ -14,6 +14,8 @@ export interface MessageContext {
   readonly toKey: number;
   /** A 32-bit sequence number, unique among the messages from this sender to this receiver. */
   readonly seq: number;
+  /** Whether rules must not allocate state for this link. @default false */
+  readonly isUntracked?: boolean;
   readonly sinceStartMs: number;
   readonly carriesUpdate: boolean;
   /** Returns the encoded message, which must not be modified. May be called any number of times. */

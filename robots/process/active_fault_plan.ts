@@ -1,39 +1,39 @@
 /**
- * Holds a robot's active fault plan and the injector for process and store faults.
+ * Holds a process's active fault plan and the injector for process and store faults.
  *
  * @module
  */
 import { describeRule } from "../faults/describe.ts";
 import { type FaultPlan, isProcessRule, isStoreRule, NO_FAULTS } from "../faults/plan.ts";
-import type { InstanceContext } from "./event_reporter.ts";
-import type { RobotFaults } from "./injected_faults.ts";
+import type { GroupContext } from "./context.ts";
+import type { GroupFaults } from "./injected_faults.ts";
+import { membersOf } from "../redis/robot_groups.ts";
+import { robotsInOrder, slotNames } from "../redis/robot_names.ts";
 
 export interface ActivePlan {
   readonly version: string | undefined;
   readonly plan: FaultPlan;
   /** The fault injector, or `undefined` if the plan has no rules for process or store faults. */
-  readonly faults: RobotFaults | undefined;
+  readonly faults: GroupFaults | undefined;
 }
 
 /** Prepares a fault plan for use, loading the fault injector only if the plan needs it. */
 export async function activatePlan(
   version: string | undefined,
   plan: FaultPlan = NO_FAULTS,
-  { robot, generation, run, slots, store, reporter }: InstanceContext,
+  { group, run, store, reporter }: GroupContext,
 ): Promise<ActivePlan> {
   if (!plan.rules.some((rule) => isProcessRule(rule) || isStoreRule(rule))) {
     return { version, plan, faults: undefined };
   }
   // Load the injector lazily to speed up startup: a hundred robots may start together, and few
   // plans need it.
-  const { RobotFaults } = await import("./injected_faults.ts");
-  const faults = new RobotFaults({
+  const { GroupFaults } = await import("./injected_faults.ts");
+  const faults = new GroupFaults({
     plan,
     version,
     seed: run.config.seed,
-    robot,
-    generation,
-    slots,
+    robots: robotsInOrder(slotNames(run.config.robots), membersOf(group)),
     startedAtMs: run.startedAtMs,
     redis: store.redis,
     keys: store.keys,

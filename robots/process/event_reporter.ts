@@ -1,59 +1,107 @@
 /**
- * Buffers a robot instance's events and sends them to Redis in batches.
+ * Buffers the events of a robot process and sends them to Redis in batches. The events of several
+ * robots are aggregated under the name of their group, so a batch does not grow with the group.
  *
  * @module
  */
 import type { RobotId } from "../engine/ids.ts";
 import { monotonicNowMs } from "../platform/clock.ts";
-import { EventBuffer, type EventKind, type Occurrence } from "../runtime/events.ts";
-import type { Logger } from "../platform/logger.ts";
+import {
+  EventBuffer,
+  type EventKind,
+  type HearsayEvent,
+  type Occurrence,
+} from "../runtime/events.ts";
 import { appendEvents } from "../redis/event_stream.ts";
-import type { RunDescription, RunStore } from "../redis/run_store.ts";
+import { groupSize } from "../redis/robot_groups.ts";
+import type { RunStore } from "../redis/run_store.ts";
 
 /** Maximum number of events buffered while Redis is unavailable. The oldest are dropped first. */
 const BUFFERED_EVENTS_MAX = 5000;
 
-/** State shared by the components of a robot instance. */
-export interface InstanceContext {
-  readonly store: RunStore;
-  readonly robot: RobotId;
-  readonly generation: number;
-  readonly run: RunDescription;
-  /**
-   * The robots that were assigned a share of the secret. Robots that joined later are not included.
-   */
-  readonly slots: readonly RobotId[];
-  readonly reporter: EventReporter;
-  readonly logger: Logger;
+/** Events that every robot emits. For a group, they carry its {@linkcode GroupProgress}. */
+const PROGRESS_KINDS = new Set<EventKind>([
+  "started",
+  "ticked",
+  "merged",
+  "converged",
+  "quiescent",
+  "stopped",
+]);
+
+/** Events that are rare, unless a forged word crashes many robots at once. */
+const CRASH_KINDS = new Set<EventKind>(["invariant-violated", "died", "restarted"]);
+
+/** Maximum number of crash events per batch that name their robot. The rest are only counted. */
+const CRASH_EVENTS_MAX = 100;
+
+export interface GroupProgress {
+  /** Mean number of words that the robots know, rounded down, out of `total`. */
+  readonly known: number;
+  readonly total: number;
+  readonly robotsStarted: number;
+  readonly robotsComplete: number;
 }
+
+/** The reporter of one robot. */
+export type RobotReporter = Pick<EventReporter, "record" | "send">;
 
 export class EventReporter extends EventBuffer {
   readonly #store: Pick<RunStore, "redis" | "keys">;
+  readonly #aggregates: boolean;
+  #progress: (() => GroupProgress) | undefined;
+  #crashEvents = 0;
   #sending: Promise<void> = Promise.resolve();
 
   constructor(
     store: Pick<RunStore, "redis" | "keys">,
-    robot: RobotId,
+    group: RobotId,
     generation: number,
     host: string,
   ) {
-    super(robot, generation, host);
+    super(group, generation, host);
     this.#store = store;
+    this.#aggregates = groupSize(group) > 1;
   }
 
-  /**
-   * Records an event at the current real time. The timestamp argument is ignored because it comes
-   * from the robot's clock, which fault injection may have skewed.
-   */
-  override add(kind: EventKind, _robotClockMs: number, occurrence?: Occurrence): void {
-    this.record(kind, occurrence);
+  /** Sets the source of the progress that aggregated events carry. */
+  trackProgress(progress: () => GroupProgress): void {
+    if (this.#aggregates) this.#progress = progress;
   }
 
-  record(kind: EventKind, occurrence?: Occurrence): void {
+  /** Returns a reporter whose rare events, such as `winner`, name the robot instead of the group. */
+  forRobot(robot: RobotId, generation: number): RobotReporter {
+    if (!this.#aggregates) return this;
+    return {
+      record: (kind, occurrence) => {
+        if (!occurrence?.alone || PROGRESS_KINDS.has(kind)) return this.record(kind, occurrence);
+        if (CRASH_KINDS.has(kind) && ++this.#crashEvents > CRASH_EVENTS_MAX)
+          return this.record(kind);
+        const fields = { ...occurrence.fields, robot, generation };
+        this.add(kind, monotonicNowMs(), { ...occurrence, fields });
+      },
+      send: () => this.send(),
+    };
+  }
+
+  /** Records an event at the current real time. */
+  record(kind: EventKind, occurrence: Occurrence = {}): void {
+    if (this.#aggregates) {
+      const { count = 1, payload = false, reason } = occurrence;
+      return this.add(kind, monotonicNowMs(), { count, payload, reason });
+    }
     // Report each merge as a separate event. This cannot flood the stream, because merges stop once
     // the robot has the whole secret.
-    const alone = kind === "merged" || occurrence?.alone === true;
-    super.add(kind, monotonicNowMs(), { ...occurrence, alone });
+    const alone = kind === "merged" || occurrence.alone === true;
+    this.add(kind, monotonicNowMs(), { ...occurrence, alone });
+  }
+
+  override drain(): HearsayEvent[] {
+    const events = super.drain();
+    const progress = this.#progress?.();
+    for (const event of events) if (PROGRESS_KINDS.has(event.kind)) Object.assign(event, progress);
+    this.#crashEvents = 0;
+    return events;
   }
 
   /**

@@ -16,13 +16,14 @@ export const SETTINGS_VARIABLE = "HEARSAY_ROBOT_SETTINGS";
 export interface ChildSettings {
   readonly redisUrl: string;
   readonly run: RunName;
+  /** The robot, or group of robots, to run. */
   readonly robot: RobotId;
   readonly generation: number;
   /**
-   * Whether the robot was assigned a share of the secret. If Redis has lost the share, the robot
-   * waits until it is restored.
+   * Number of shares of the secret that were assigned to the robots. If Redis has lost any, the
+   * process waits until they are restored.
    */
-  readonly hasShare: boolean;
+  readonly shareCount: number;
   readonly host: string;
   readonly dir: string;
   /** Absolute path of an additional output file, written if this robot wins. */
@@ -30,7 +31,41 @@ export interface ChildSettings {
   readonly logLevel: LogLevel;
 }
 
-export type ChildCommand = { readonly command: "tick" } | { readonly command: "stop" };
+/**
+ * A command for one robot or group.
+ *
+ * `kill` sends SIGKILL, and the supervisor later restarts the robot. `pause` sends SIGSTOP, and the
+ * robot stays paused until it is resumed or `forMs` elapses. `resume` sends SIGCONT to a paused
+ * robot, or restarts a killed robot immediately. A robot that shares its process gets the same
+ * effects without signals.
+ */
+export interface ControlCommand {
+  readonly command: "kill" | "pause" | "resume";
+  readonly robot: RobotId;
+  /**
+   * How long the robot stays paused (for `pause`) or the minimum time it stays down (for `kill`),
+   * in milliseconds. At most `DELAY_MS_MAX`.
+   *
+   * @default 0
+   */
+  readonly forMs?: number;
+  /**
+   * Whether hosts must permanently delete their copies of the robot's share of the secret.
+   *
+   * @default false
+   */
+  readonly forget?: boolean;
+  /**
+   * Description of the fault rule that triggered the command. It is included in the resulting
+   * event.
+   */
+  readonly reason?: string;
+}
+
+export type ChildCommand =
+  | ControlCommand
+  | { readonly command: "tick" }
+  | { readonly command: "stop" };
 
 /** Exit code when the robot stops normally. */
 export const EXIT_STOPPED = 0;

@@ -5,8 +5,9 @@
  *
  * @module
  */
-import type { Redis } from "ioredis";
+import type { RedisClient } from "../redis/client.ts";
 import type { RobotId } from "../engine/ids.ts";
+import { Roster } from "../engine/roster.ts";
 import { FaultyClocks } from "../faults/faulty_clocks.ts";
 import { LifecycleFaults } from "../faults/lifecycle_faults.ts";
 import type { FaultPlan } from "../faults/plan.ts";
@@ -30,70 +31,85 @@ const SEQUENCES_PER_GENERATION = 1 << 20;
  */
 const DELAYED_TICKS_MAX = 1000;
 
-export interface RobotFaultsOptions {
+export interface GroupFaultsOptions {
   readonly plan: FaultPlan;
   /** Version of the fault plan. Injected crashes are counted separately for each version. */
   readonly version: string | undefined;
   /** The run's seed, so that all robots make the same random choices. */
   readonly seed: string;
-  readonly robot: RobotId;
-  readonly generation: number;
-  readonly slots: readonly RobotId[];
+  /** The initial robots, followed by those of this process if it joined later. */
+  readonly robots: readonly RobotId[];
   /** Start time of the run; see `RunDescription`. */
   readonly startedAtMs: number;
-  readonly redis: Redis;
+  readonly redis: RedisClient;
   readonly keys: RunKeys;
   readonly fired: (rule: number, count: number) => void;
   /** Flushes buffered events. Rejects if Redis is unavailable. */
   readonly report: () => Promise<void>;
 }
 
+/** One fault plan, compiled once for all robots of a process. */
+export class GroupFaults {
+  readonly options: GroupFaultsOptions;
+  readonly clocks: FaultyClocks;
+  readonly ticks: TickFaults;
+  readonly lifecycle: LifecycleFaults;
+  readonly store: StoreFaults;
+  readonly #roster: Roster;
+
+  constructor(options: GroupFaultsOptions) {
+    const { plan, seed, robots, fired } = options;
+    const onFired = (rule: number, count = 1): void => fired(rule, count);
+    this.options = options;
+    this.clocks = new FaultyClocks(plan, seed, robots, onFired);
+    this.ticks = new TickFaults(plan, seed, robots, onFired);
+    this.lifecycle = new LifecycleFaults(plan, seed, robots, onFired);
+    this.store = new StoreFaults(plan, seed, robots, onFired);
+    this.#roster = new Roster(robots);
+  }
+
+  forRobot(robot: RobotId, generation: number): RobotFaults {
+    return new RobotFaults(this, this.#roster.positionOf(robot), generation);
+  }
+}
+
 /** Applies one fault plan to one robot instance. */
 export class RobotFaults implements PublishingFaults {
-  readonly #options: RobotFaultsOptions;
-  readonly #robots: readonly RobotId[];
+  readonly #group: GroupFaults;
   readonly #self: number;
-  readonly #clocks: FaultyClocks;
-  readonly #ticks: TickFaults;
-  readonly #lifecycle: LifecycleFaults;
-  readonly #store: StoreFaults;
   readonly #delayedTicks = new Set<NodeJS.Timeout>();
   #sequence: number;
 
-  constructor(options: RobotFaultsOptions) {
-    const { plan, seed, slots, robot, generation, fired } = options;
-    this.#options = options;
-    this.#robots = slots.includes(robot) ? slots : [...slots, robot];
-    this.#self = this.#robots.indexOf(robot);
-    const onFired = (rule: number, count = 1): void => fired(rule, count);
-    this.#clocks = new FaultyClocks(plan, seed, this.#robots, onFired);
-    this.#ticks = new TickFaults(plan, seed, this.#robots, onFired);
-    this.#lifecycle = new LifecycleFaults(plan, seed, this.#robots, onFired);
-    this.#store = new StoreFaults(plan, seed, this.#robots, onFired);
+  /** @param self The robot's index in the list of all robots. */
+  constructor(group: GroupFaults, self: number, generation: number) {
+    this.#group = group;
+    this.#self = self;
     this.#sequence = generation * SEQUENCES_PER_GENERATION;
   }
 
   /** Reads the robot's faulty clock, in milliseconds since the Unix epoch. It may go backward. */
   now(): number {
     const trueMs = monotonicNowMs();
-    if (this.#clocks.idle) return trueMs;
-    const { startedAtMs } = this.#options;
-    return startedAtMs + this.#clocks.read(this.#self, trueMs - startedAtMs);
+    if (this.#group.clocks.idle) return trueMs;
+    const { startedAtMs } = this.#group.options;
+    return startedAtMs + this.#group.clocks.read(this.#self, trueMs - startedAtMs);
   }
 
   /** Records the late-start fault and returns the startup delay in milliseconds. */
   lateStartMs(): number {
-    return this.#lifecycle.lateStartMs(this.#self);
+    return this.#group.lifecycle.lateStartMs(this.#self);
   }
 
   /** Returns the processing delay for the current input, in milliseconds, and records the fault. */
   slowMs(): number {
-    return this.#lifecycle.idle ? 0 : this.#lifecycle.slowMs(this.#self, this.#sinceStartMs());
+    return this.#group.lifecycle.idle
+      ? 0
+      : this.#group.lifecycle.slowMs(this.#self, this.#sinceStartMs());
   }
 
   /** Runs a tick by calling `perform`. The fault plan may skip, repeat or delay the call. */
   tick(perform: () => void): void {
-    const { ticks, delayMs } = this.#ticks.decide(
+    const { ticks, delayMs } = this.#group.ticks.decide(
       this.#self,
       this.#nextSequence(),
       this.#sinceStartMs(),
@@ -111,14 +127,14 @@ export class RobotFaults implements PublishingFaults {
   }
 
   checkReachable(): void {
-    if (this.#store.outageMs(this.#self, this.#sinceStartMs()) > 0) {
+    if (this.#group.store.outageMs(this.#self, this.#sinceStartMs()) > 0) {
       throw new Error("the store is unavailable (injected fault)");
     }
   }
 
   async claim(send: () => Promise<ClaimOutcome>): Promise<ClaimOutcome> {
     this.checkReachable();
-    const { replyLost, delayMs } = this.#store.claim(
+    const { replyLost, delayMs } = this.#group.store.claim(
       this.#self,
       this.#nextSequence(),
       this.#sinceStartMs(),
@@ -134,7 +150,8 @@ export class RobotFaults implements PublishingFaults {
   }
 
   openFile(): void {
-    if (!this.#store.failsToWrite(this.#self, this.#nextSequence(), this.#sinceStartMs())) return;
+    if (!this.#group.store.failsToWrite(this.#self, this.#nextSequence(), this.#sinceStartMs()))
+      return;
     const error = new Error("ENOSPC: no space left on device (injected fault)");
     throw Object.assign(error, { code: "ENOSPC" });
   }
@@ -152,7 +169,7 @@ export class RobotFaults implements PublishingFaults {
    * @throws Error if Redis is unavailable, in which case the process keeps running.
    */
   async #maybeCrash(shouldCrash: (lifecycle: LifecycleFaults) => boolean): Promise<void> {
-    const { plan, seed, redis, keys, fired, report } = this.#options;
+    const { plan, seed, robots, redis, keys, fired, report } = this.#group.options;
     const crashRules = plan.rules.flatMap(({ kind }, rule) =>
       kind === "crash-at-claim" || kind === "crash-at-write" ? [rule] : [],
     );
@@ -167,10 +184,7 @@ export class RobotFaults implements PublishingFaults {
     const onFired = (rule: number): void => {
       due = rule;
     };
-    if (
-      !shouldCrash(new LifecycleFaults(plan, seed, this.#robots, onFired, before)) ||
-      due === undefined
-    )
+    if (!shouldCrash(new LifecycleFaults(plan, seed, robots, onFired, before)) || due === undefined)
       return;
     // The same rule may fire on two robots at once. Only the robot that increments the counter
     // first will crash.
@@ -183,7 +197,7 @@ export class RobotFaults implements PublishingFaults {
   }
 
   #crashCountField(rule: number): string {
-    return `deaths:${this.#options.version}:${rule}`;
+    return `deaths:${this.#group.options.version}:${rule}`;
   }
 
   #tickLater(perform: () => void, delayMs: number): void {
@@ -196,7 +210,7 @@ export class RobotFaults implements PublishingFaults {
   }
 
   #sinceStartMs(): number {
-    return monotonicNowMs() - this.#options.startedAtMs;
+    return monotonicNowMs() - this.#group.options.startedAtMs;
   }
 
   /** Returns a unique sequence number for this robot's next fault decision. */

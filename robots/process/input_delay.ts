@@ -28,22 +28,26 @@ export class SlowInputs {
     return this.#waiting.length;
   }
 
-  /** Handles an input immediately if there is no delay, and queues it otherwise. */
-  enqueue(handle: () => void): void {
-    if (this.#closed) return;
+  /**
+   * Handles an input immediately if there is no delay, and queues it otherwise. Returns `false` if
+   * the input was dropped.
+   */
+  enqueue(handle: () => void): boolean {
+    if (this.#closed) return false;
     const { slowMs, waitingMax, onOverflow } = this.#options;
-    if (this.#timer !== undefined) {
-      if (this.#waiting.length < waitingMax) this.#waiting.push(handle);
-      else onOverflow();
-      return;
-    }
-    const delayMs = slowMs();
-    if (delayMs <= 0) {
-      handle();
-      return;
+    if (this.#timer === undefined) {
+      const delayMs = slowMs();
+      if (delayMs <= 0) {
+        handle();
+        return true;
+      }
+      this.#wait(delayMs);
+    } else if (this.#waiting.length >= waitingMax) {
+      onOverflow();
+      return false;
     }
     this.#waiting.push(handle);
-    this.#wait(delayMs);
+    return true;
   }
 
   /** Handles all queued inputs immediately. Called when the fault ends. */
@@ -82,7 +86,7 @@ export function withInputDelay(inner: Transport, inputs: SlowInputs): Transport 
     self: inner.self,
     start: (handlers) =>
       inner.start({
-        message: (bytes, source) => inputs.enqueue(() => handlers.message(bytes, source)),
+        message: (bytes, source) => void inputs.enqueue(() => handlers.message(bytes, source)),
         malformed: (evidence, reason, source) => handlers.malformed(evidence, reason, source),
         lost: (to, count, reason) => handlers.lost(to, count, reason),
       }),

@@ -1,24 +1,32 @@
 /**
  * Publishes the secret once a robot has reconstructed it. The robot tries to set the winner key in
  * Redis and, if it succeeds, writes the result file and ends the run. Every step is idempotent, so
- * a winner that crashes partway through can finish after it restarts.
+ * a winner that crashes partway through can finish after it restarts, and the steps can be
+ * repeated after a Redis failover.
  *
  * @module
  */
 import { join } from "node:path";
+import { monotonicNowMs } from "../platform/clock.ts";
 import { sleep } from "../platform/deadline.ts";
+import { Replication } from "../redis/replication.ts";
 import { resultDirectory } from "../redis/result_directory.ts";
 import { type Claim, type ClaimOutcome, PublishingSteps } from "../secret/winner_protocol.ts";
 import { claimWinner } from "../redis/winner_key.ts";
-import type { InstanceContext } from "./event_reporter.ts";
+import { ClaimGuard, type GuardedClaim } from "./claim_guard.ts";
+import type { InstanceContext } from "./context.ts";
 import { sha256, writeAtomically } from "../storage/write_atomically.ts";
 
 const RETRY_MS = 200;
 
+/** Attempts to write the file (one minute) before the robot is restarted, possibly elsewhere. */
+const WRITE_ATTEMPTS_MAX = 300;
+
 /**
- * Maximum number of attempts for each publishing step, enough to survive a one-minute Redis outage.
+ * If less than this remains until the run's timeout, the winner shortens its wait for other writers
+ * in proportion, so that waiting cannot make the run time out.
  */
-const ATTEMPTS_MAX = 300;
+const TIME_LEFT_MS_MIN = 12_000;
 
 /** Faults to inject while the result is published. */
 export interface PublishingFaults {
@@ -69,13 +77,18 @@ export class ResultPublisher {
   #work: Promise<void> | undefined;
   #closed = false;
   readonly #steps = new PublishingSteps();
+  readonly #guard: ClaimGuard;
+  /** This robot's claim, once it has succeeded. It is kept even if Redis loses it. */
   #claim: Claim | undefined;
+  /** Earliest time at which this robot may end the run. */
+  #announceAtMs = Infinity;
   #written: { path: string; bytes: number; sha256: string } | undefined;
   /** The most recently reported reason for a retry. */
   #lastRetryReason: string | undefined;
 
   constructor(options: ResultPublisherOptions) {
     this.#options = options;
+    this.#guard = new ClaimGuard(new Replication(options.store));
   }
 
   /** Starts publishing in the background. Idempotent. */
@@ -88,17 +101,19 @@ export class ResultPublisher {
     // If another robot has claimed the winner key in the meantime, that robot is the only winner.
     if (this.#claim === undefined || !this.#steps.holds) return;
     this.#steps.claimed(await this.#sendClaim(this.#claim));
-    if (this.#steps.step === "announce") await this.#announce();
+    if (!this.#steps.holds) this.#reportAgain();
+    else if (monotonicNowMs() >= this.#announceAtMs) await this.#announce();
   }
 
   /** Stops retrying and waits for the current step to finish. */
   async close(): Promise<void> {
     this.#closed = true;
+    this.#guard.close();
     await this.#work;
   }
 
   async #publish(): Promise<void> {
-    const { robot, generation, run, read, onDigestMismatch, reporter, logger } = this.#options;
+    const { robot, generation, run, read, onDigestMismatch } = this.#options;
     const secret = read();
     const claim: Claim = { claimant: robot, generation, digest: sha256(secret) };
     if (claim.digest !== run.config.secret.sha256) {
@@ -109,22 +124,60 @@ export class ResultPublisher {
       );
       return;
     }
-    const outcome = await this.#retry("claim", () => this.#sendClaim(claim));
-    if (outcome === undefined) return;
-    this.#steps.claimed(outcome);
-    if (this.#steps.step !== "write") return;
-    this.#claim = claim;
-    // Report the win even when resuming after a restart, since the previous process may have
-    // crashed before reporting it.
-    reporter.record("winner", { alone: true, fields: { reason: claim.digest } });
-    logger.info({ event: "winner", outcome, digest: claim.digest });
-    if (!(await this.#write(secret, claim.digest))) return;
+    while (!this.#closed) {
+      await this.#publishOnPrimary(secret, claim);
+      if (!(await this.#guard.waitForFailover())) return;
+      this.#reportAgain();
+      // A robot that lost must claim again too, because the winner may have exited.
+      if (!this.#steps.holds) await this.#guard.yieldToWinner();
+    }
+  }
+
+  /** Claims the winner key on the current primary and performs the steps that remain. */
+  async #publishOnPrimary(secret: Uint8Array, claim: Claim): Promise<void> {
+    const { run, reporter } = this.#options;
+    const result = await this.#retry("claim", () =>
+      this.#guard.claim(() => this.#sendClaim(claim)),
+    );
+    if (result === undefined) return;
+    this.#steps.claimed(result.outcome);
+    if (!this.#steps.holds) return;
+    if (this.#steps.step === "write") {
+      this.#claim = claim;
+      // Report the win even when resuming after a restart, since the previous process may have
+      // crashed before reporting it.
+      this.#reportWin(claim, result);
+      if (!(await this.#write(secret, claim.digest))) return;
+      const nowMs = monotonicNowMs();
+      const leftMs = run.startedAtMs + run.config.timeoutMs - nowMs;
+      this.#announceAtMs = nowMs + result.holdMs * Math.min(1, leftMs / TIME_LEFT_MS_MIN);
+    }
     // Send the buffered events first, because observers stop reading events once the run has ended.
     await this.#retry("report", () => reporter.send());
+    if (await this.#guard.waitForFailover(this.#announceAtMs)) return;
     await this.#retry("announce", () => this.#announce());
   }
 
-  #sendClaim(claim: Claim): Promise<ClaimOutcome> {
+  #reportWin({ digest }: Claim, { outcome, warning }: GuardedClaim): void {
+    const { reporter, logger } = this.#options;
+    if (warning !== undefined) {
+      reporter.record("hindered", { alone: true, fields: { reason: `warning: ${warning}` } });
+      logger.warn({ event: "claim-unconfirmed", reason: warning });
+    }
+    reporter.record("winner", { alone: true, fields: { reason: digest } });
+    logger.info({ event: "winner", outcome, digest });
+  }
+
+  /** Repeats the events of this robot's win, which Redis may have lost along with the winner key. */
+  #reportAgain(): void {
+    const { reporter } = this.#options;
+    if (this.#claim === undefined) return;
+    reporter.record("winner", { alone: true, fields: { reason: this.#claim.digest } });
+    if (this.#written === undefined) return;
+    reporter.record("written", { alone: true, fields: { file: this.#written } });
+  }
+
+  async #sendClaim(claim: Claim): Promise<ClaimOutcome> {
     const { store, faults } = this.#options;
     const send = (): Promise<ClaimOutcome> => claimWinner(store.redis, store.keys, claim);
     return faults?.()?.claim(send) ?? send();
@@ -139,13 +192,14 @@ export class ResultPublisher {
     const own = join(resultDirectory(dir, store.run, run.config.directory), "secret.txt");
     const path = out ?? own;
     for (const file of new Set([own, path])) {
-      const written = await this.#retry(`write ${file}`, () => {
+      const attempt = (): Promise<boolean> => {
         const faults = this.#options.faults?.();
         faults?.openFile();
         const holdsClaim = (): boolean => this.#steps.holds;
         const halfway = faults && ((): Promise<void> => faults.halfWritten());
         return writeAtomically(file, secret, robot, holdsClaim, halfway);
-      });
+      };
+      const written = await this.#retry(`write ${file}`, attempt, WRITE_ATTEMPTS_MAX);
       if (written === undefined) {
         if (!this.#closed) onFailure(`${robot} won but cannot write ${file}`);
         return false;
@@ -166,6 +220,8 @@ export class ResultPublisher {
     // Another robot may have become the winner since this robot wrote the file.
     if (this.#written === undefined || this.#steps.step !== "announce") return;
     faults?.()?.checkReachable();
+    // On a new primary, this robot must claim the winner key again first.
+    if (await this.#guard.hasFailedOver()) return;
     const { path, bytes, sha256: digest } = this.#written;
     await store.end("won", { winner: robot, file: path, bytes, sha256: digest });
     this.#steps.announced();
@@ -173,11 +229,15 @@ export class ResultPublisher {
 
   /**
    * Retries a step until it succeeds. Returns `undefined` if attempts run out or the publisher is
-   * closed.
+   * closed, which happens at the latest when the run times out.
    */
-  async #retry<T>(step: string, attempt: () => Promise<T>): Promise<T | undefined> {
+  async #retry<T>(
+    step: string,
+    attempt: () => Promise<T>,
+    attemptsMax = Infinity,
+  ): Promise<T | undefined> {
     const { logger } = this.#options;
-    for (let tries = 1; tries <= ATTEMPTS_MAX && !this.#closed; tries++) {
+    for (let tries = 1; tries <= attemptsMax && !this.#closed; tries++) {
       try {
         return await attempt();
       } catch (error) {

@@ -6,7 +6,7 @@
 import type { InvariantViolation } from "../engine/replica.ts";
 import type { MessageSource } from "../transport/transport.ts";
 import { quarantine } from "../redis/event_stream.ts";
-import type { InstanceContext } from "./event_reporter.ts";
+import type { InstanceContext } from "./context.ts";
 
 export class Quarantine {
   readonly #context: InstanceContext;

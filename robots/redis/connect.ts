@@ -3,10 +3,11 @@
  *
  * @module
  */
-import type { ConnectionOptions } from "node:tls";
 import { Redis, type RedisOptions } from "ioredis";
 
-import { isForbidden, REDIS_VERSION_MIN } from "./errors.ts";
+import type { RedisClient } from "./client.ts";
+import { RetryingCluster, SendOnceCluster } from "./cluster_client.ts";
+import { isDemotion, isForbidden, REDIS_VERSION_MIN } from "./errors.ts";
 import { tlsOptions } from "./tls.ts";
 import { parseRedisUrl, type RedisAddress } from "./url.ts";
 
@@ -81,38 +82,63 @@ const RETRY_MS_MAX = 250;
 const DISCONNECT_TIMEOUT_MS = 500;
 /** Timeout for `close`. It exceeds both the reconnect delay and the disconnect timeout. */
 const CLOSE_TIMEOUT_MS = 1_000;
+/** The `reconnectOnError` result that makes ioredis resend the failed command. */
+const RECONNECT_AND_RESEND = 2;
 
 /**
  * Creates a client for `url` that reconnects until it is closed. Await {@linkcode whenReady} before
  * the first command, because the `commands` and `blocking` roles reject commands while
- * disconnected.
+ * disconnected. The URL of a cluster must include `?cluster`, which `findRedis` adds if necessary.
  *
  * @throws UserError if `url` is invalid or a TLS file cannot be read.
  */
-export function connect(url: string, options: ConnectOptions = {}): Redis {
-  const redis = new Redis({
-    ...addressOptions(url, options.env ?? process.env),
+export function connect(url: string, options: ConnectOptions = {}): RedisClient {
+  return suppressWarnings(createClient(parseRedisUrl(url), options), options.onError);
+}
+
+function createClient(address: RedisAddress, options: ConnectOptions): RedisClient {
+  const { endpoints, topology, credentials, db } = address;
+  const isBullmq = options.role === "bullmq";
+  const tls = address.tls && tlsOptions(options.env ?? process.env);
+  const nodeOptions = {
+    ...credentials,
+    ...(tls && { tls }),
     ...(options.name !== undefined && { connectionName: options.name }),
     connectTimeout: CONNECT_TIMEOUT_MS,
     disconnectTimeout: DISCONNECT_TIMEOUT_MS,
+    ...roleOptions(options),
+  };
+  if (topology.kind === "cluster") {
+    return new (isBullmq ? RetryingCluster : SendOnceCluster)(endpoints, {
+      clusterRetryStrategy: retryMs,
+      // The ready check prints a warning if the ACL denies INFO.
+      redisOptions: { ...nodeOptions, enableReadyCheck: false },
+    });
+  }
+  const primaryOptions = {
+    ...nodeOptions,
+    db,
     retryStrategy: retryMs,
     // By default, ioredis waits a second or more between checks while Redis is loading its data.
     maxLoadingRetryTime: RETRY_MS_MAX,
-    ...roleOptions(options),
+    // A demoted primary keeps its connections open, but a new connection reaches its successor.
+    reconnectOnError: (error: Error) =>
+      isDemotion(error) && (isBullmq ? RECONNECT_AND_RESEND : true),
+  };
+  if (topology.kind !== "sentinel") return new Redis({ ...primaryOptions, ...endpoints[0] });
+  return new Redis({
+    ...primaryOptions,
+    sentinels: [...endpoints],
+    name: topology.name,
+    sentinelUsername: topology.credentials.username,
+    sentinelPassword: topology.credentials.password,
+    ...(tls && { sentinelTLS: tls, enableTLSForSentinelMode: true }),
+    sentinelCommandTimeout: COMMAND_TIMEOUT_MS,
+    sentinelRetryStrategy: retryMs,
+    sentinelReconnectStrategy: retryMs,
+    // The old primary accepts writes for several seconds after a failover, and then discards them.
+    failoverDetector: true,
   });
-  return suppressWarnings(redis, options.onError);
-}
-
-export type AddressOptions = Omit<RedisAddress, "tls"> & { readonly tls?: ConnectionOptions };
-
-/**
- * Converts `url` to ioredis address and TLS options.
- *
- * @throws UserError if `url` is invalid or a TLS file cannot be read.
- */
-export function addressOptions(url: string, env: NodeJS.ProcessEnv): AddressOptions {
-  const { tls, ...address } = parseRedisUrl(url);
-  return { ...address, ...(tls && { tls: tlsOptions(env) }) };
 }
 
 /**
@@ -122,10 +148,13 @@ export function addressOptions(url: string, env: NodeJS.ProcessEnv): AddressOpti
  * ioredis and BullMQ check the server with INFO on each connection and print warnings. Those checks
  * are redundant, because `findRedis` has already checked the server.
  */
-function suppressWarnings(redis: Redis, onError: (error: Error) => void = () => {}): Redis {
+function suppressWarnings(
+  redis: RedisClient,
+  onError: (error: Error) => void = () => {},
+): RedisClient {
   redis.on("error", onError);
-  const copy = redis.duplicate.bind(redis);
-  const duplicate = (override?: Partial<RedisOptions>): Redis => suppressWarnings(copy(override));
+  const copy: (...args: never[]) => RedisClient = redis.duplicate.bind(redis);
+  const duplicate = (...args: never[]): RedisClient => suppressWarnings(copy(...args));
   const originalInfo = redis.info.bind(redis);
   type Callback = (error: unknown, text?: string) => void;
   const info = async (...args: (string | Callback)[]): Promise<string> => {
@@ -153,7 +182,7 @@ function suppressWarnings(redis: Redis, onError: (error: Error) => void = () => 
  * @throws Error if `timeoutMs` elapses or the client is closed. The last connection error is used
  *   if there is one.
  */
-export function whenReady(redis: Redis, timeoutMs = READY_TIMEOUT_MS): Promise<void> {
+export function whenReady(redis: RedisClient, timeoutMs = READY_TIMEOUT_MS): Promise<void> {
   if (redis.status === "ready") return Promise.resolve();
   const { promise, resolve, reject } = Promise.withResolvers<void>();
   let last: Error | undefined;
@@ -177,7 +206,7 @@ export function whenReady(redis: Redis, timeoutMs = READY_TIMEOUT_MS): Promise<v
  * received, and rejects all other pending commands. The call is idempotent, takes at most a second
  * and never rejects.
  */
-export async function close(redis: Redis): Promise<void> {
+export async function close(redis: RedisClient): Promise<void> {
   if (redis.status === "end") return;
   const { promise: ended, resolve } = Promise.withResolvers<void>();
   redis.once("end", resolve);

@@ -17,6 +17,9 @@ export const REDIS_VERSION_MIN = "6.2";
  */
 export class RedisRejectedError extends UserError {}
 
+/** Thrown when the address leads to a replica, which can be temporary during a failover. */
+export class ReadOnlyReplicaError extends RedisRejectedError {}
+
 /**
  * Patterns that match Redis error replies, each with an explanation for the user. The replies are
  * safe to display, because they never contain a password.
@@ -29,10 +32,7 @@ const REJECTIONS: readonly (readonly [RegExp, string])[] = [
   [/^READONLY/, "the server is a read-only replica; use its primary"],
   [/^MISCONF/, "writes are disabled because the server cannot persist to disk"],
   [/^NOREPLICAS/, "writes are disabled because too few replicas are connected"],
-  [
-    /^(MOVED|ASK|CROSSSLOT|CLUSTERDOWN)/,
-    "the server is in cluster mode, which is not supported yet",
-  ],
+  [/SELECT is not allowed in cluster mode/, "Redis Cluster has only database 0"],
   [/DB index is out of range/, "the database number is out of range"],
 ];
 
@@ -83,6 +83,11 @@ export function isForbidden(error: unknown): error is Error {
   return error instanceof Error && /^NOPERM|unknown command/i.test(error.message);
 }
 
+/** Checks whether a command failed, directly or in a script, because the server became a replica. */
+export function isDemotion(error: Error): boolean {
+  return /(^|-)(READONLY|MASTERDOWN|UNBLOCKED) /.test(error.message);
+}
+
 /** Converts a connection or probe failure to a one-line user-facing error. */
 export async function explainFailure(
   redactedUrl: string,
@@ -113,22 +118,30 @@ export async function explainFailure(
   const reason = NETWORK_FAILURES[code] ?? (message || code);
   const timedOut = message.startsWith("no response");
   let hint = "";
-  if (closedByPeer && !address.tls) hint = " (if the server requires TLS, use rediss://)";
+  if (closedByPeer) {
+    const mayRequireTls = !address.tls && banner === "";
+    hint = mayRequireTls
+      ? " (if the server requires TLS, use rediss://)"
+      : " (the server may have reached its connection limit, maxclients)";
+  }
   if (timedOut && address.tls) hint = " (if the server does not use TLS, use redis://)";
   return new UserError(`cannot reach Redis at ${redactedUrl}: ${reason}${hint}; ${REQUIRED}`);
 }
 
 /**
- * Opens a connection and reads from it without sending anything. This captures the error that Redis
+ * Opens a connection and reads from it before sending anything. This captures the error that Redis
  * sends when it has reached its connection limit. A normal client writes first, so it sees only a
- * connection reset.
+ * connection reset. If the server is silent, sends PING: any reply proves that TLS is not required.
  */
 function readBanner({ host, port }: { host: string; port: number }): Promise<string> {
   const { promise, resolve } = Promise.withResolvers<string>();
   const socket = connect({ host, port, timeout: BANNER_TIMEOUT_MS });
   let received = "";
   socket.setEncoding("utf8").on("data", (text: string) => void (received += text));
-  socket.on("timeout", () => socket.destroy());
+  socket.on("timeout", () => {
+    if (socket.connecting || socket.writableEnded) socket.destroy();
+    else socket.end("PING\r\n");
+  });
   socket.on("error", () => {});
   socket.on("close", () => resolve(received.replace(/^-/, "")));
   return promise;

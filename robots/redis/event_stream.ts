@@ -3,7 +3,7 @@
  *
  * @module
  */
-import type { Redis } from "ioredis";
+import { onPrimaryChange, primaryOf, type RedisClient } from "./client.ts";
 import { decodeEvent, encodeEvent, type HearsayEvent } from "../runtime/events.ts";
 import type { RobotId } from "../engine/ids.ts";
 import type { StreamEntry } from "../transport/redis/stream_entry.ts";
@@ -14,7 +14,7 @@ import { fetchRedisOffsetMs, entryTimeMs } from "./redis_clock.ts";
 import { compareIds, newestId, nextEntries } from "./scan_stream.ts";
 
 /** Maximum length of the event stream: enough for a typical run, and about 20 MB at most. */
-const EVENTS_MAX = 100_000;
+export const EVENTS_MAX = 100_000;
 
 /**
  * Maximum number of bytes stored for each quarantined message. This is enough to identify the
@@ -26,7 +26,7 @@ const QUARANTINE_MAX = 10_000;
 
 /** Appends events in order. Their timestamps must come from {@linkcode monotonicNowMs}. */
 export async function appendEvents(
-  redis: Redis,
+  redis: RedisClient,
   keys: RunKeys,
   events: readonly HearsayEvent[],
 ): Promise<void> {
@@ -50,7 +50,11 @@ export interface Quarantined {
   readonly evidence: Uint8Array;
 }
 
-export async function quarantine(redis: Redis, keys: RunKeys, message: Quarantined): Promise<void> {
+export async function quarantine(
+  redis: RedisClient,
+  keys: RunKeys,
+  message: Quarantined,
+): Promise<void> {
   const { robot, reason, source, evidence } = message;
   const fields = ["robot", robot, "reason", reason, "source", source] as const;
   const body = Buffer.from(evidence.subarray(0, EVIDENCE_BYTES_MAX));
@@ -62,34 +66,53 @@ export async function quarantine(redis: Redis, keys: RunKeys, message: Quarantin
  * the local {@linkcode monotonicNowMs} clock.
  */
 export class EventReader {
-  readonly #redis: Redis;
+  readonly #redis: RedisClient;
   readonly #keys: RunKeys;
+  #firstId: string | undefined;
   #lastId = "0-0";
   #offsetMs: number | undefined;
 
   /** @param redis A dedicated client for blocking reads. */
-  constructor(redis: Redis, keys: RunKeys) {
+  constructor(redis: RedisClient, keys: RunKeys) {
     this.#redis = redis;
     this.#keys = keys;
+    onPrimaryChange(redis, keys.events, () => void this.resynchronize().catch(() => {}));
   }
 
   /** Returns the next events, or an empty array if none arrive within `blockMs`. */
   async read(blockMs: number): Promise<HearsayEvent[]> {
-    const offsetMs = (this.#offsetMs ??= await fetchRedisOffsetMs(this.#redis));
+    const offsetMs = (this.#offsetMs ??= await fetchRedisOffsetMs(
+      primaryOf(this.#redis, this.#keys.events),
+    ));
     const after = new Map([[this.#keys.events, this.#lastId]]);
     const [[, entries] = ["", []]] = await nextEntries(this.#redis, after, blockMs);
+    this.#firstId ??= entries[0]?.id;
     this.#lastId = entries.at(-1)?.id ?? this.#lastId;
     return entries.flatMap((entry) => eventOf(entry, offsetMs) ?? []);
   }
 
   /**
    * Rewinds to the start of the stream if its entry IDs have gone backward. IDs are based on the
-   * server's clock, so this can happen when Redis comes back empty with an earlier time.
+   * server's clock, so this can happen when Redis comes back empty with an earlier time. If a
+   * failover lost only the newest entries, continues from the end instead of repeating the others.
+   * The reader calls this method after each reconnect or failover.
    */
   async resynchronize(): Promise<void> {
     this.#offsetMs = undefined;
     const newest = await newestId(this.#redis, this.#keys.events);
-    if (compareIds(newest, this.#lastId) < 0) this.#lastId = "0-0";
+    if (compareIds(newest, this.#lastId) >= 0 || this.#firstId === undefined) return;
+    if (await this.#isSameStream(this.#firstId)) this.#lastId = newest;
+    else [this.#firstId, this.#lastId] = [undefined, "0-0"];
+  }
+
+  /** Checks that the stream still has its first entry, or is long enough to have trimmed it. */
+  async #isSameStream(firstId: string): Promise<boolean> {
+    const { events } = this.#keys;
+    const [first, length] = await Promise.all([
+      this.#redis.xrange(events, firstId, firstId),
+      this.#redis.xlen(events),
+    ]);
+    return first.length > 0 || length >= EVENTS_MAX;
   }
 }
 

@@ -1,11 +1,12 @@
 /**
- * Defines all Redis keys that a run uses. Keys have hash tags so that Redis Cluster could
- * distribute them. Per-robot keys are tagged with the robot name, and BullMQ keys with the run
- * name.
+ * Defines all Redis keys that a run uses. Hash tags spread inboxes and leases over the shards of a
+ * Redis Cluster. There, the control keys are tagged with the run name, so that they can be used in
+ * one transaction and fail over together.
  *
  * @module
  */
 import type { RobotId } from "../engine/ids.ts";
+import { groupSize } from "./robot_groups.ts";
 
 declare const brand: unique symbol;
 
@@ -64,6 +65,8 @@ export interface RunKeys {
    * Redis stream of control commands for robots. Each entry has the fields `command` and `robot`.
    */
   readonly control: string;
+  /** Redis hash with the number of complete robots per process, for `--wait-for-all`. */
+  readonly complete: string;
   /** Prefix of every BullMQ key. */
   readonly bull: string;
   /** Returns the name of the BullMQ queue that delivers gossip ticks to a process. */
@@ -77,23 +80,39 @@ export interface RunKeys {
   lease(robot: RobotId): string;
 }
 
-export function runKeys(run: RunName): RunKeys {
+/** Returns the keys of `run`. Pass the client as well, because key names differ on a cluster. */
+export function runKeys(run: RunName, { isCluster } = { isCluster: false }): RunKeys {
   const prefix = `hearsay:${run}:`;
+  const controlKey = (name: string): string => `${prefix}${name}${isCluster ? `:{${run}}` : ""}`;
+  const tagged = (group: RobotId): string => (isCluster ? withClusterTag(group) : `{${group}}`);
   return {
     prefix,
-    run: `${prefix}run`,
-    roster: `${prefix}roster`,
-    hosts: `${prefix}hosts`,
-    shares: `${prefix}shares`,
-    generations: `${prefix}boots`,
-    faults: `${prefix}faults`,
-    winner: `${prefix}winner`,
-    events: `${prefix}events`,
-    quarantine: `${prefix}quarantine`,
-    control: `${prefix}control`,
+    run: controlKey("run"),
+    roster: controlKey("roster"),
+    hosts: controlKey("hosts"),
+    shares: controlKey("shares"),
+    generations: controlKey("boots"),
+    faults: controlKey("faults"),
+    winner: controlKey("winner"),
+    events: controlKey("events"),
+    quarantine: controlKey("quarantine"),
+    control: controlKey("control"),
+    complete: controlKey("complete"),
     bull: `{hearsay:${run}}`,
     ticks: (process) => `ticks-${process.replaceAll(/[^A-Za-z0-9_.-]/g, "-")}`,
-    inbox: (robot) => `${prefix}inbox:{${robot}}`,
-    lease: (robot) => `${prefix}lease:{${robot}}`,
+    inbox: (robot) => `${prefix}inbox:${tagged(robot)}`,
+    lease: (robot) => `${prefix}lease:${tagged(robot)}`,
   };
+}
+
+/**
+ * Tags a group with its process number, as in `{p2}:r5001-r10000`. CRC16 maps consecutive numbers
+ * to different quarters of the slot range, whereas the names of a few groups often share a shard.
+ * The number of a smaller last group can be too high, which affects only its placement.
+ */
+function withClusterTag(group: RobotId): string {
+  const size = groupSize(group);
+  if (size === 1) return `{${group}}`;
+  const robotsBefore = Number.parseInt(group.slice(1), 10) - 1;
+  return `{p${Math.floor(robotsBefore / size) + 1}}:${group}`;
 }

@@ -22,10 +22,14 @@ export function redisOffsetMs(time: readonly (number | string)[], sentAtMs: numb
   return (sentAtMs + monotonicNowMs()) / 2 - redisMs;
 }
 
-/** Sends `TIME` and returns the clock offset; see {@linkcode redisOffsetMs}. */
-export async function fetchRedisOffsetMs(redis: Redis): Promise<number> {
+/**
+ * Sends `TIME` and returns the clock offset; see {@linkcode redisOffsetMs}.
+ *
+ * @param primary The server that holds the run's control keys. Other shards have other clocks.
+ */
+export async function fetchRedisOffsetMs(primary: Redis): Promise<number> {
   const sentAtMs = monotonicNowMs();
-  return redisOffsetMs(await redis.time(), sentAtMs);
+  return redisOffsetMs(await primary.time(), sentAtMs);
 }
 
 /**

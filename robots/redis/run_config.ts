@@ -18,6 +18,10 @@ export interface RunConfig {
    * words.
    */
   readonly robots: number;
+  /** Number of robots that each process runs; see robot_groups.ts. @default 1 */
+  readonly robotsPerProcess?: number | undefined;
+  /** Whether claims wait until all initial robots have the whole secret. @default false */
+  readonly waitForAll?: boolean | undefined;
   readonly copies: number;
   readonly gossipMs: number;
   readonly quietMs: number;

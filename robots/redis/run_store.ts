@@ -5,7 +5,7 @@
  * @module
  */
 import { randomUUID } from "node:crypto";
-import type { Redis } from "ioredis";
+import { primaryOf, type RedisClient } from "./client.ts";
 import { isRobotId, type RobotId } from "../engine/ids.ts";
 import { describeRule } from "../faults/describe.ts";
 import { familyOf, type FaultPlan, NO_FAULTS } from "../faults/plan.ts";
@@ -23,6 +23,8 @@ import { sleep } from "../platform/deadline.ts";
 import { execAll } from "./pipeline.ts";
 import { type RunKeys, runKeys, type RunName } from "./keys.ts";
 import { fetchRedisOffsetMs, redisOffsetMs } from "./redis_clock.ts";
+import { type GroupLayout, groupOf, membersOf } from "./robot_groups.ts";
+import { SlotCache } from "./slot_cache.ts";
 
 const END_SCRIPT = `
 local state, id = unpack(redis.call('HMGET', KEYS[1], 'state', 'id'))
@@ -30,6 +32,12 @@ if id and ARGV[1] ~= '' and id ~= ARGV[1] then return 'stopped' end
 if state == 'won' or state == 'stopped' or state == 'failed' then return state end
 redis.call('HSET', KEYS[1], 'state', unpack(ARGV, 2))
 return ''`;
+
+const HSETNX_MANY_SCRIPT = `
+for i = 1, #ARGV, 2 do redis.call('HSETNX', KEYS[1], ARGV[i], ARGV[i + 1]) end`;
+
+/** Maximum number of commands that store shares. Thousands would time out on a busy machine. */
+const SHARE_BATCHES_MAX = 50;
 
 /** Polling interval while waiting for the secret to be distributed. */
 const SHARES_POLL_MS = 50;
@@ -40,7 +48,7 @@ const SHARES_POLL_MS = 50;
  */
 const SHARES_POLLS_MAX = 600;
 
-/** The run status that robots and hosts poll, fetched in one round trip. */
+/** The run status that robots and hosts poll, normally in one round trip. */
 export interface PolledRunState {
   /** The run's state, or `undefined` if Redis has lost the run's data. */
   readonly state: RunState | undefined;
@@ -52,7 +60,8 @@ export interface PolledRunState {
   readonly epoch: string | undefined;
   /** Version of the active fault plan, if any. */
   readonly faultsVersion: string | undefined;
-  readonly robots: RobotId[];
+  /** The sorted result of {@linkcode RunStore.slots}. The array is reused until it changes. */
+  readonly slots: readonly RobotId[];
 }
 
 export interface RunDescription {
@@ -79,18 +88,23 @@ export interface RunDescription {
 export class RunStore {
   readonly run: RunName;
   readonly keys: RunKeys;
-  readonly redis: Redis;
+  readonly redis: RedisClient;
   #id: string | undefined;
   /**
    * The last known value of the run's `epoch` field. It is set on the first read and after each
    * restore. If Redis holds a different value, data has been lost.
    */
   #epoch: string | undefined;
+  #layout: GroupLayout | undefined;
+  readonly #slotCache = new SlotCache({
+    assigned: () => this.assignedSlots(),
+    registered: () => this.redis.hkeys(this.keys.roster),
+  });
 
-  constructor(redis: Redis, run: RunName) {
+  constructor(redis: RedisClient, run: RunName) {
     this.redis = redis;
     this.run = run;
-    this.keys = runKeys(run);
+    this.keys = runKeys(run, redis);
   }
 
   /** Creates the run. Returns `false` if the name is in use. */
@@ -104,7 +118,7 @@ export class RunStore {
       .hsetnx(this.keys.run, "epoch", epoch)
       .hsetnx(this.keys.run, "id", id);
     const [created] = await execAll(steps);
-    if (created === 1) [this.#id, this.#epoch] = [id, epoch];
+    if (created === 1) [this.#id, this.#epoch, this.#layout] = [id, epoch, config];
     return created === 1;
   }
 
@@ -113,7 +127,7 @@ export class RunStore {
    * monotonic clock.
    */
   async open(): Promise<number> {
-    const offsetMs = await fetchRedisOffsetMs(this.redis);
+    const offsetMs = await fetchRedisOffsetMs(primaryOf(this.redis, this.keys.run));
     const startedAtMs = monotonicNowMs();
     const opened = { state: "running", startedAtMs: startedAtMs - offsetMs };
     await this.redis.hset(this.keys.run, opened);
@@ -133,8 +147,10 @@ export class RunStore {
     if (!config) return undefined;
     this.#epoch ??= epoch ?? undefined;
     const offsetMs = redisOffsetMs(time as string[], sentAtMs);
+    const decoded = decodeRunConfig(config);
+    this.#layout ??= decoded;
     return {
-      config: decodeRunConfig(config),
+      config: decoded,
       state: this.#stateOf(state, id) ?? "running",
       startedAtMs: startedAtMs ? Number(startedAtMs) + offsetMs : 0,
       epoch: epoch ?? undefined,
@@ -172,12 +188,12 @@ export class RunStore {
     shares: ReadonlyMap<RobotId, Uint8Array>,
     restoreMore: () => Promise<void> = async () => {},
   ): Promise<string | undefined> {
-    const offsetMs = await fetchRedisOffsetMs(this.redis);
+    const offsetMs = await fetchRedisOffsetMs(primaryOf(this.redis, this.keys.run));
     const pipeline = this.redis.pipeline();
     pipeline.hsetnx(this.keys.run, "config", encodeRunConfig(run.config));
     pipeline.hsetnx(this.keys.run, "startedAtMs", run.startedAtMs - offsetMs);
-    for (const [robot, share] of shares) {
-      pipeline.hsetnx(this.keys.shares, robot, Buffer.from(share));
+    for (const fields of shareBatches(shares)) {
+      pipeline.eval(HSETNX_MANY_SCRIPT, 1, this.keys.shares, ...fields);
     }
     pipeline.hsetnx(this.keys.run, "epoch", randomUUID());
     if (this.#id !== undefined) pipeline.hsetnx(this.keys.run, "id", this.#id);
@@ -202,30 +218,50 @@ export class RunStore {
     return before === "" ? { changed: true, state } : { changed: false, state: before as RunState };
   }
 
+  /** Checks whether a newer run has taken over the name. */
+  async isReplaced(): Promise<boolean> {
+    const id = await this.redis.hget(this.keys.run, "id");
+    return id !== null && this.#id !== undefined && id !== this.#id;
+  }
+
   async runFields(): Promise<Record<string, string>> {
     return this.redis.hgetall(this.keys.run);
   }
 
   async storeShares(shares: ReadonlyMap<RobotId, Uint8Array>): Promise<void> {
     const pipeline = this.redis.pipeline();
-    for (const [robot, share] of shares) {
-      pipeline.hset(this.keys.shares, robot, Buffer.from(share));
-    }
+    for (const fields of shareBatches(shares)) pipeline.hset(this.keys.shares, ...fields);
     await execAll(pipeline);
   }
 
-  /** Returns a robot's initial share of the secret, or `undefined` if it joined without one. */
-  async share(robot: RobotId): Promise<Uint8Array | undefined> {
-    return (await this.redis.hgetBuffer(this.keys.shares, robot)) ?? undefined;
+  /** Returns the initial shares of the secret of those `robots` that have one. */
+  shares(robots: readonly RobotId[]): Promise<Map<RobotId, Uint8Array>> {
+    return this.#readFields(this.keys.shares, robots);
   }
 
-  /** Lists every robot that has a share of the secret or has registered with the run. */
+  /** Lists every group that has a share of the secret or has registered with the run. */
   async slots(): Promise<RobotId[]> {
     const [assigned, seen] = await Promise.all([
-      this.redis.hkeys(this.keys.shares),
+      this.assignedSlots(),
       this.redis.hkeys(this.keys.roster),
     ]);
     return [...new Set([...assigned, ...seen])].filter(isRobotId);
+  }
+
+  /** Lists the groups that have a share of the secret. */
+  async assignedSlots(): Promise<Set<string>> {
+    const [robots, layout] = await Promise.all([this.redis.hkeys(this.keys.shares), this.layout()]);
+    return new Set(robots.map((robot) => groupOf(layout, robot)));
+  }
+
+  /** Lists the robots of all groups. */
+  async robots(): Promise<RobotId[]> {
+    return (await this.slots()).flatMap(membersOf);
+  }
+
+  /** Returns how the robots are grouped. A run that does not exist has no robots. */
+  async layout(): Promise<GroupLayout> {
+    return this.#layout ?? (await this.describe())?.config ?? { robots: 0 };
   }
 
   async roster(): Promise<Map<RobotId, RosterEntry>> {
@@ -264,6 +300,19 @@ export class RunStore {
     return Number(await this.redis.hget(this.keys.generations, robot));
   }
 
+  /** Returns the generation counters of those `robots` that have one. */
+  async lastGenerations(robots: readonly RobotId[]): Promise<Map<RobotId, number>> {
+    const counters = await this.#readFields(this.keys.generations, robots);
+    return new Map([...counters].map(([robot, counter]) => [robot, Number(counter.toString())]));
+  }
+
+  /** Restores generation counters after data loss. Never overwrites an existing counter. */
+  async restoreGenerations(counters: ReadonlyMap<RobotId, number>): Promise<void> {
+    const pipeline = this.redis.pipeline();
+    for (const [robot, counter] of counters) pipeline.hsetnx(this.keys.generations, robot, counter);
+    await execAll(pipeline);
+  }
+
   /** Reads the active fault plan. `plan` is `undefined` if the stored plan is invalid. */
   async faults(): Promise<{ version: string | undefined; plan: FaultPlan | undefined }> {
     const [version, plan] = await this.redis.hmget(this.keys.faults, "version", "plan");
@@ -298,22 +347,30 @@ export class RunStore {
   }
 
   async poll(): Promise<PolledRunState> {
-    const [run, faultsVersion, assigned, seen] = await execAll(
+    const [run, faultsVersion, shareCount, rosterSize] = await execAll(
       this.redis
         .pipeline()
         .hmget(this.keys.run, "state", "epoch", "id")
         .hget(this.keys.faults, "version")
-        .hkeys(this.keys.shares)
-        .hkeys(this.keys.roster),
+        .hlen(this.keys.shares)
+        .hlen(this.keys.roster),
     );
     const [state, epoch, id] = run as (string | null)[];
-    const robots = new Set([...(assigned as string[]), ...(seen as string[])]);
+    const slots = await this.#slotCache.read({
+      assigned: [epoch, shareCount].join(),
+      registered: [epoch, rosterSize].join(),
+    });
     return {
       state: this.#stateOf(state ?? null, id ?? null),
       epoch: epoch ?? undefined,
       faultsVersion: (faultsVersion as string | null) ?? undefined,
-      robots: [...robots].filter(isRobotId).sort(),
+      slots,
     };
+  }
+
+  async #readFields(key: string, robots: readonly RobotId[]): Promise<Map<RobotId, Buffer>> {
+    const values = robots.length === 0 ? [] : await this.redis.hmgetBuffer(key, ...robots);
+    return new Map(values.flatMap((value, i) => (value === null ? [] : [[robots[i]!, value]])));
   }
 
   #stateOf(state: string | null = null, id: string | null = null): RunState | undefined {
@@ -321,6 +378,13 @@ export class RunStore {
     if (id !== null && id !== this.#id) return "stopped";
     return (state as RunState | null) ?? undefined;
   }
+}
+
+/** Splits shares into lists of alternating hash fields and values. */
+function* shareBatches(shares: ReadonlyMap<RobotId, Uint8Array>): Generator<(string | Buffer)[]> {
+  const fields = [...shares].flatMap(([robot, share]) => [robot, Buffer.from(share)]);
+  const step = 2 * Math.ceil(shares.size / SHARE_BATCHES_MAX);
+  for (let start = 0; start < fields.length; start += step) yield fields.slice(start, start + step);
 }
 
 function planFields(plan: FaultPlan): { plan: string; inWords: string } {

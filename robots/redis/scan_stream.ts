@@ -3,7 +3,7 @@
  *
  * @module
  */
-import type { Redis } from "ioredis";
+import type { RedisClient } from "./client.ts";
 import { StreamEntry } from "../transport/redis/stream_entry.ts";
 
 /** Number of stream entries to fetch per request. A full page is a few hundred kilobytes. */
@@ -11,7 +11,7 @@ const PAGE_ENTRIES = 1000;
 
 type Rows = [Buffer, Buffer[]][];
 
-export async function* scanEntries(redis: Redis, key: string): AsyncGenerator<StreamEntry> {
+export async function* scanEntries(redis: RedisClient, key: string): AsyncGenerator<StreamEntry> {
   let from = "-";
   for (;;) {
     const rows = (await redis.xrangeBuffer(key, from, "+", "COUNT", PAGE_ENTRIES)) as Rows;
@@ -23,7 +23,7 @@ export async function* scanEntries(redis: Redis, key: string): AsyncGenerator<St
 
 /** Returns the newest `count` entries that match `predicate`, oldest first. */
 export async function newestEntries(
-  redis: Redis,
+  redis: RedisClient,
   key: string,
   count: number,
   predicate: (entry: StreamEntry) => boolean = () => true,
@@ -40,7 +40,7 @@ export async function newestEntries(
 }
 
 /** Returns the ID of the newest entry, or `0-0` if the stream is empty. */
-export async function newestId(redis: Redis, key: string): Promise<string> {
+export async function newestId(redis: RedisClient, key: string): Promise<string> {
   const [newest] = await redis.xrevrange(key, "+", "-", "COUNT", 1);
   return newest?.[0] ?? "0-0";
 }
@@ -52,7 +52,7 @@ export async function newestId(redis: Redis, key: string): Promise<string> {
  * @param blocking A client for blocking reads, used for one read at a time.
  */
 export async function nextEntries(
-  blocking: Redis,
+  blocking: RedisClient,
   after: ReadonlyMap<string, string>,
   blockMs: number,
 ): Promise<[key: string, entries: StreamEntry[]][]> {

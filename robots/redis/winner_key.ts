@@ -4,7 +4,7 @@
  *
  * @module
  */
-import type { Redis } from "ioredis";
+import type { RedisClient } from "./client.ts";
 import { type Claim, type ClaimOutcome, resolveRejectedClaim } from "../secret/winner_protocol.ts";
 import type { RunKeys } from "./keys.ts";
 import { decodeClaim, encodeClaim } from "./stored_json.ts";
@@ -15,7 +15,7 @@ const QUOTED_LENGTH_MAX = 40;
 
 /** Tries to set the winner key. Safe to retry, because a robot recognizes its own claim. */
 export async function claimWinner(
-  redis: Redis,
+  redis: RedisClient,
   keys: RunKeys,
   claim: Claim,
 ): Promise<ClaimOutcome> {
@@ -29,7 +29,7 @@ export async function claimWinner(
  *
  * @throws UserError if the key holds an invalid value, for example after a manual edit.
  */
-export async function readWinner(redis: Redis, keys: RunKeys): Promise<Claim | undefined> {
+export async function readWinner(redis: RedisClient, keys: RunKeys): Promise<Claim | undefined> {
   const held = await redis.get(keys.winner);
   if (held === null) return undefined;
   const claim = decodeClaim(held);

@@ -27,7 +27,7 @@ export interface DriverOptions<Summary, Update> {
   /** Source of uniform random numbers in [0, 1). */
   readonly random: Random;
   /** Buffer that collects events for observers. */
-  readonly events: EventBuffer;
+  readonly events: Pick<EventBuffer, "add">;
   /**
    * Called with the bytes of a malformed or rejected message, so they can be kept for inspection.
    */

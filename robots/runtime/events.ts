@@ -146,7 +146,7 @@ export interface Occurrence {
   /** Whether the message carried an update. @default false */
   readonly payload?: boolean;
   /** Why the event occurred. Events with different reasons are not aggregated. */
-  readonly reason?: string;
+  readonly reason?: string | undefined;
   /** Whether to emit a separate event instead of aggregating. @default false */
   readonly alone?: boolean;
   /** Additional fields to set on the event. */

@@ -49,8 +49,12 @@ export type MessageSource = string;
 
 /** Callbacks through which a transport reports to its owner. */
 export interface TransportHandlers {
-  /** Called for each received message. The bytes may have been corrupted in transit. */
-  message(bytes: Uint8Array, source: MessageSource): void;
+  /**
+   * Called for each received message. The bytes may have been corrupted in transit.
+   *
+   * @param to The recipient, if several robots share the transport.
+   */
+  message(bytes: Uint8Array, source: MessageSource, to?: RobotId): void;
   /** Called for input that is not a valid message. The transport has already discarded it. */
   malformed(evidence: Uint8Array, reason: string, source: MessageSource): void;
   /**

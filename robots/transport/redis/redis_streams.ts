@@ -4,10 +4,11 @@
  *
  * Each entry has human-readable `from`, `kinds` and `ids` fields and carries encoded envelopes in
  * `body`. Messages sent to a robot while a batch is in flight are combined into the next batch.
+ * If a group of robots shares an inbox, a `to` field lists the recipient of each message.
  *
  * @module
  */
-import type { Redis } from "ioredis";
+import type { Cluster, Redis } from "ioredis";
 import { InvalidValueError } from "../../errors.ts";
 import { hearsay } from "../../../proto/gen/hearsay.js";
 import type { RobotId } from "../../engine/ids.ts";
@@ -64,17 +65,21 @@ local capacity = tonumber(ARGV[1]) - redis.call('XLEN', KEYS[1])
 local from, entries = ARGV[2], ARGV[3]
 local accepted, at = 0, 1
 while at <= #entries and accepted < capacity do
-  local kinds, ids, body
-  kinds, ids, body, at = struct.unpack('>I4c0I4c0I4c0', entries, at)
-  redis.call('XADD', KEYS[1], '*', 'from', from, 'kinds', kinds, 'ids', ids, 'body', body)
+  local to, kinds, ids, body
+  to, kinds, ids, body, at = struct.unpack('>I4c0I4c0I4c0I4c0', entries, at)
+  if to == '' then
+    redis.call('XADD', KEYS[1], '*', 'from', from, 'kinds', kinds, 'ids', ids, 'body', body)
+  else
+    redis.call('XADD', KEYS[1], '*', 'from', from, 'to', to, 'kinds', kinds, 'ids', ids, 'body', body)
+  end
   accepted = accepted + 1
 end
 return accepted`;
 
 /** A client on which {@linkcode DELIVER_SCRIPT} is defined. */
-interface DeliveringRedis extends Redis {
+type DeliveringRedis = (Redis | Cluster) & {
   hearsayDeliver(inbox: string, capacity: number, from: string, entries: Buffer): Promise<number>;
-}
+};
 
 /** Options for {@linkcode RedisStreamsTransport}. */
 export interface RedisStreamsOptions {
@@ -84,9 +89,9 @@ export interface RedisStreamsOptions {
    * Redis client for non-blocking commands. It may be shared, because the transport does not close
    * it.
    */
-  readonly commands: Redis;
+  readonly commands: Redis | Cluster;
   /** Dedicated client for blocking reads. The transport closes it. */
-  readonly blocking: Redis;
+  readonly blocking: Redis | Cluster;
   /** Returns the key of a robot's inbox stream. */
   readonly inboxKey: (robot: RobotId) => string;
   /**
@@ -95,6 +100,13 @@ export interface RedisStreamsOptions {
    * @default 1024
    */
   readonly inboxEntriesMax?: number;
+  /**
+   * Returns the group whose inbox a robot shares. If set, `self`, `inboxKey` and the `lost` handler
+   * refer to groups.
+   *
+   * @default one inbox per robot
+   */
+  readonly groupOf?: (robot: RobotId) => RobotId;
   /** Whether several messages may be packed into one stream entry. @default true */
   readonly packing?: boolean;
 }
@@ -105,6 +117,7 @@ export class RedisStreamsTransport implements Transport {
   readonly self: RobotId;
   readonly #commands: DeliveringRedis;
   readonly #inboxKey: (robot: RobotId) => string;
+  readonly #groupOf: RedisStreamsOptions["groupOf"];
   readonly #inboxEntriesMax: number;
   readonly #entryMessagesMax: number;
   readonly #reader: StreamReader;
@@ -117,6 +130,7 @@ export class RedisStreamsTransport implements Transport {
     this.self = options.self;
     this.#commands = options.commands as DeliveringRedis;
     this.#inboxKey = options.inboxKey;
+    this.#groupOf = options.groupOf;
     this.#inboxEntriesMax = options.inboxEntriesMax ?? INBOX_ENTRIES_MAX_DEFAULT;
     this.#entryMessagesMax = (options.packing ?? true) ? ENTRY_MESSAGES_MAX : 1;
     this.#reader = new StreamReader({
@@ -127,6 +141,13 @@ export class RedisStreamsTransport implements Transport {
     if (typeof this.#commands.hearsayDeliver !== "function") {
       this.#commands.defineCommand("hearsayDeliver", { numberOfKeys: 1, lua: DELIVER_SCRIPT });
     }
+  }
+
+  /** Estimated backlog, for backpressure: unsent bytes plus the size of the latest inbox read. */
+  get backlogBytes(): number {
+    let bytes = this.#reader.lastReadBytes;
+    for (const outbox of this.#outboxes.values()) bytes += outbox.waitingBytes;
+    return bytes;
   }
 
   /** Starts reading the inbox, including any backlog. A message's source is its stream entry ID. */
@@ -145,17 +166,19 @@ export class RedisStreamsTransport implements Transport {
   send(to: RobotId, bytes: Uint8Array, options?: SendOptions): Promise<void> {
     if (this.#closed) return Promise.reject(new TransportClosedError(this.self));
     if (bytes.length > MESSAGE_BYTES_MAX) return Promise.reject(messageTooLargeError(bytes.length));
-    let outbox = this.#outboxes.get(to);
+    const owner = this.#groupOf?.(to) ?? to;
+    let outbox = this.#outboxes.get(owner);
     if (outbox === undefined) {
       outbox = new Outbox({
         entryMessagesMax: this.#entryMessagesMax,
         entryBytesMax: ENTRY_BYTES_MAX,
-        deliver: (batch) => this.#deliver(to, batch),
-        lost: (count, reason) => this.#lost(to, count, reason),
+        deliver: (batch) => this.#deliver(owner, batch),
+        lost: (count, reason) => this.#lost(owner, count, reason),
+        drained: () => void this.#outboxes.delete(owner),
       });
-      this.#outboxes.set(to, outbox);
+      this.#outboxes.set(owner, outbox);
     }
-    return outbox.add(bytes, options?.label);
+    return outbox.add(bytes, options?.label, this.#groupOf && to);
   }
 
   /** Deletes the stream entry `source` from the inbox, so that it is never redelivered. */
@@ -216,7 +239,17 @@ export class RedisStreamsTransport implements Transport {
       handlers.malformed(evidenceOf(entry), reason, entry.id);
       return;
     }
-    for (const bytes of envelopes) handlers.message(bytes, entry.id);
+    if (this.#groupOf === undefined) {
+      for (const bytes of envelopes) handlers.message(bytes, entry.id);
+      return;
+    }
+    const recipients = (entry.fields.get("to")?.toString().split(" ") ?? []) as RobotId[];
+    if (recipients.length !== envelopes.length) {
+      const reason = "inbox entry must name one recipient per message";
+      handlers.malformed(evidenceOf(entry), reason, entry.id);
+      return;
+    }
+    for (const [i, bytes] of envelopes.entries()) handlers.message(bytes, entry.id, recipients[i]);
   }
 }
 
@@ -227,7 +260,8 @@ function encodeEntries(entries: readonly OutboxEntry[]): Buffer {
     expected += bytes + ENTRY_OVERHEAD_BYTES + MESSAGE_OVERHEAD_BYTES * messages.length;
   }
   const writer = new FieldWriter(expected);
-  for (const { kinds, ids, messages } of entries) {
+  for (const { recipients, kinds, ids, messages } of entries) {
+    writer.text(recipients.join(" "));
     writer.text(kinds.join(" "));
     writer.text(ids.join(" "));
     // A view of the encoder's buffer is enough, because the writer copies it.

@@ -6,7 +6,7 @@
  *
  * @module
  */
-import type { Redis } from "ioredis";
+import type { Cluster, Redis } from "ioredis";
 import { DeadlineExceededError, sleep, withDeadline } from "../../platform/deadline.ts";
 import { StreamEntry } from "./stream_entry.ts";
 
@@ -32,15 +32,16 @@ export type { StreamEntry };
 
 export interface StreamReaderOptions {
   /** Shared Redis client that is used to trim the stream. */
-  readonly commands: Redis;
+  readonly commands: Redis | Cluster;
   /** Dedicated client for blocking reads. The reader closes it. */
-  readonly blocking: Redis;
+  readonly blocking: Redis | Cluster;
   readonly key: string;
 }
 
 export class StreamReader {
   readonly #options: StreamReaderOptions;
   #lastId = STREAM_START_ID;
+  #lastReadBytes = 0;
   #closed = false;
   #trimming: NodeJS.Immediate | undefined;
   #loop: Promise<void> | undefined;
@@ -53,6 +54,11 @@ export class StreamReader {
     options.blocking.on("ready", () => {
       this.#lastId = STREAM_START_ID;
     });
+  }
+
+  /** Size of the entries that had accumulated when the stream was last read. */
+  get lastReadBytes(): number {
+    return this.#lastReadBytes;
   }
 
   /**
@@ -81,7 +87,12 @@ export class StreamReader {
         await sleep(RETRY_DELAY_MS);
         continue;
       }
-      if (entries.length === 0) continue;
+      this.#lastReadBytes = entries.reduce((sum, { body }) => sum + (body?.length ?? 0), 0);
+      if (entries.length === 0) {
+        // A cluster client emits no `ready` event when a shard fails over, so rewind when idle.
+        if (blocking.isCluster) this.#lastId = STREAM_START_ID;
+        continue;
+      }
       this.#lastId = entries.at(-1)!.id;
       try {
         for (const entry of entries) {

@@ -146,3 +146,10 @@ test("gives each rule kind a distinct description", () => {
   const { rules } = examplePlan();
   expect(new Set(rules.map(describeRule)).size).toBe(rules.length);
 });
+
+test("abbreviates a long run of consecutive robots as a range", () => {
+  const range = Array.from({ length: 1000 }, (_, index) => `r${index + 4}`);
+  expect(describeRule({ kind: "mute", robots: ["r1", "r2", ...range, "r2000"] })).toBe(
+    "drop all messages from r1, r2, r4-r1003, r2000",
+  );
+});

@@ -1,6 +1,5 @@
 /**
- * Tests that event timestamps are unaffected by a robot's clock skew, and that events survive a
- * Redis outage.
+ * Tests the timestamps and aggregation of events, and that they survive a Redis outage.
  *
  * @module
  */
@@ -8,24 +7,25 @@ import { expect, onTestFinished, test } from "vitest";
 import { close, connect, whenReady } from "../../../robots/redis/connect.ts";
 import { EventReader } from "../../../robots/redis/event_stream.ts";
 import { runKeys } from "../../../robots/redis/keys.ts";
+import { membersOf } from "../../../robots/redis/robot_groups.ts";
 import { EventReporter } from "../../../robots/process/event_reporter.ts";
 import { robotId } from "../../../robots/engine/ids.ts";
 import { freshRun, redisUrl, startRedis } from "../../support/redis.ts";
 import { BOUNDED_MS } from "../../support/eventually.ts";
 
-async function fixture(url = redisUrl) {
+async function fixture(url = redisUrl, group = robotId("r1")) {
   const [redis, blocking] = [connect(url), connect(url, { role: "blocking" })];
   onTestFinished(async () => void (await Promise.all([close(redis), close(blocking)])));
   await Promise.all([whenReady(redis, BOUNDED_MS), whenReady(blocking, BOUNDED_MS)]);
   const keys = runKeys(freshRun());
-  const reporter = new EventReporter({ redis, keys }, robotId("r1"), 2, "here");
+  const reporter = new EventReporter({ redis, keys }, group, 2, "here");
   return { reporter, reader: new EventReader(blocking, keys) };
 }
 
-test("timestamps events with the real time when the robot's clock is skewed", async () => {
+test("timestamps events with the real time", async () => {
   const { reporter, reader } = await fixture();
   const beforeMs = Date.now() - 1;
-  reporter.add("converged", beforeMs - 3_600_000, { alone: true });
+  reporter.record("converged", { alone: true });
   reporter.record("faulted", { reason: "stop r1", count: 3 });
   await reporter.send();
   const events = await reader.read(1000);
@@ -45,4 +45,23 @@ test("preserves buffered events and their order after a failed send", async () =
   await expect(reporter.send()).rejects.toThrow(Error);
   reporter.record("stopped", { alone: true });
   expect(reporter.drain().map(({ kind }) => kind)).toEqual(["started", "stopped"]);
+});
+
+test("bounds the batch of a large group, keeps its counts exact and names the winner", async () => {
+  const group = robotId("r1-r5000");
+  const { reporter } = await fixture(redisUrl, group);
+  const progress = { known: 1, total: 3, robotsStarted: 5000, robotsComplete: 7 };
+  reporter.trackProgress(() => progress);
+  for (const robot of membersOf(group)) {
+    reporter.forRobot(robot, 2).record("started", { alone: true });
+    reporter.forRobot(robot, 2).record("died", { alone: true });
+  }
+  reporter.forRobot(robotId("r9"), 3).record("winner", { alone: true });
+  const events = reporter.drain();
+  expect(events).toHaveLength(103);
+  expect(events[0]).toMatchObject({ kind: "started", robot: group, count: 5000, ...progress });
+  expect(events.slice(-2)).toMatchObject([
+    { kind: "died", robot: group, count: 4900 },
+    { kind: "winner", robot: "r9", generation: 3 },
+  ]);
 });

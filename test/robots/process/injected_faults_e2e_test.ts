@@ -7,8 +7,12 @@ import { afterEach, expect, onTestFinished, test, vi } from "vitest";
 import type { ClaimOutcome } from "../../../robots/secret/winner_protocol.ts";
 import { close, connect, whenReady } from "../../../robots/redis/connect.ts";
 import { runKeys } from "../../../robots/redis/keys.ts";
-import { RobotFaults, type RobotFaultsOptions } from "../../../robots/process/injected_faults.ts";
-import { robotId } from "../../../robots/engine/ids.ts";
+import {
+  GroupFaults,
+  type GroupFaultsOptions,
+  type RobotFaults,
+} from "../../../robots/process/injected_faults.ts";
+import { type RobotId, robotId } from "../../../robots/engine/ids.ts";
 import type { Rule } from "../../../robots/faults/plan.ts";
 import { monotonicNowMs } from "../../../robots/platform/clock.ts";
 import { BOUNDED_MS, eventually } from "../../support/eventually.ts";
@@ -27,21 +31,23 @@ async function fixture(...rules: Rule[]) {
   await whenReady(redis, BOUNDED_MS);
   const keys = runKeys(freshRun());
   const fired: number[] = rules.map(() => 0);
-  const make = (more: Partial<RobotFaultsOptions> = {}): RobotFaults => {
-    const faults = new RobotFaults({
+  const make = ({
+    robot = R1,
+    generation = 1,
+    ...more
+  }: Partial<GroupFaultsOptions & { robot: RobotId; generation: number }> = {}): RobotFaults => {
+    const faults = new GroupFaults({
       plan: { rules },
       version: "v1",
       seed: "7",
-      robot: R1,
-      generation: 1,
-      slots: [R1, R2],
+      robots: [...new Set([R1, R2, robot])],
       startedAtMs: monotonicNowMs(),
       redis,
       keys,
       fired: (rule, count) => (fired[rule]! += count),
       report: async () => {},
       ...more,
-    });
+    }).forRobot(robot, generation);
     onTestFinished(() => faults.close());
     return faults;
   };

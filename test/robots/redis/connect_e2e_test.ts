@@ -1,12 +1,11 @@
 import { readFileSync } from "node:fs";
 import { connect as connectTcp, createServer, type AddressInfo, type Socket } from "node:net";
 import { createServer as createTlsServer } from "node:tls";
-import type { Redis } from "ioredis";
+import type { RedisClient } from "../../../robots/redis/client.ts";
 import { describe, expect, it, onTestFinished } from "vitest";
 
 import { close, connect, type ConnectOptions, whenReady } from "../../../robots/redis/connect.ts";
 import { probe } from "../../../coordinator/run/redis_server/probe.ts";
-import { parseRedisUrl, redactRedisUrl } from "../../../robots/redis/url.ts";
 import { UserError } from "../../../robots/platform/user_error.ts";
 import { createSelfSignedCertificate } from "../../support/certificate.ts";
 import { BOUNDED_MS, eventually } from "../../support/eventually.ts";
@@ -14,7 +13,7 @@ import { freshRun, redisUrl, startRedis } from "../../support/redis.ts";
 
 const READY_MS = 2 * BOUNDED_MS;
 
-async function open(url: string, options: ConnectOptions = {}): Promise<Redis> {
+async function open(url: string, options: ConnectOptions = {}): Promise<RedisClient> {
   const redis = connect(url, options);
   onTestFinished(() => redis.disconnect());
   await whenReady(redis, READY_MS);
@@ -34,7 +33,7 @@ async function captureFailure(promise: Promise<unknown>): Promise<{ error: Error
 
 /** Starts a TCP proxy to Redis that can drop replies and close connections. */
 async function startLossyProxy(url: string) {
-  const { port } = parseRedisUrl(url);
+  const port = Number(new URL(url).port);
   const sockets = new Set<Socket>();
   const proxy = {
     url: "",
@@ -235,7 +234,7 @@ describe("rediss://", () => {
     const pem = readFileSync(cert);
     const settings = { cert: pem, key: readFileSync(key), ca: pem, requestCert: true };
     const tlsProxy = createTlsServer(settings, (client) => {
-      const upstream = connectTcp(parseRedisUrl(redisUrl).port, "127.0.0.1");
+      const upstream = connectTcp(Number(new URL(redisUrl).port), "127.0.0.1");
       for (const socket of [client, upstream]) socket.on("error", () => {});
       client.pipe(upstream).pipe(client);
     });
@@ -272,51 +271,5 @@ describe("rediss://", () => {
     );
     const half = { HEARSAY_REDIS_CERT: import.meta.filename };
     expect(() => connect("rediss://127.0.0.1:1", { env: half })).toThrow("HEARSAY_REDIS_KEY");
-  });
-});
-
-describe("parseRedisUrl", () => {
-  it.each([
-    ["redis://h", { host: "h", port: 6379, db: 0, tls: false }],
-    ["rediss://h:1/2", { host: "h", port: 1, db: 2, tls: true }],
-    ["redis://[::1]:7000/", { host: "::1", port: 7000, db: 0, tls: false }],
-    [
-      "redis://u:p%40@h",
-      { host: "h", username: "u", password: "p@", port: 6379, db: 0, tls: false },
-    ],
-    ["redis://:100%@h", { host: "h", password: "100%", port: 6379, db: 0, tls: false }],
-    // URL formats used by hosting providers, and URLs pasted with stray quotes or whitespace.
-    ["redis://:p@s/w?r#1@h:7/", { host: "h", password: "p@s/w?r#1", port: 7, db: 0, tls: false }],
-    ["redis://h?family=0&commandTimeout=0", { host: "h", port: 6379, db: 0, tls: false }],
-    ["rediss://h/1/?ssl_cert_reqs=none", { host: "h", port: 6379, db: 1, tls: true }],
-    ["redis://h?tls=true", { host: "h", port: 6379, db: 0, tls: true }],
-    ["redis://h?sslmode=disable", { host: "h", port: 6379, db: 0, tls: false }],
-    ["redis+tls://h", { host: "h", port: 6379, db: 0, tls: true }],
-    [' "redis://h?db=3" \n', { host: "h", port: 6379, db: 3, tls: false }],
-  ])("parses %s", (url, address) => {
-    expect(parseRedisUrl(url)).toEqual(address);
-  });
-
-  it.each([
-    "redis://",
-    "redis://h/x",
-    "redis://h?db=x",
-    "redis+sentinel://h",
-    "redis://h:99999",
-    "/tmp/sock",
-  ])("rejects %s", (url) => {
-    expect(() => parseRedisUrl(url)).toThrow(UserError);
-  });
-});
-
-describe("redactRedisUrl", () => {
-  it.each([
-    ["redis://user:hunter2@h:1/2", "redis://h:1/2"],
-    ["rediss://:hunter2@[::1]?password=hunter2", "rediss://[::1]"],
-    ["redis://:hun@ter2/hunter2#hunter2@h?tls=1", "rediss://h"],
-    ["user:hunter2@h", "redis://(unreadable)"],
-    ["hunter2", "redis://(unreadable)"],
-  ])("redacts %s to %s", (url, redacted) => {
-    expect(redactRedisUrl(url)).toBe(redacted);
   });
 });

@@ -3,17 +3,22 @@
  *
  * @module
  */
-import type { Redis } from "ioredis";
-import { expect, onTestFinished, test } from "vitest";
+import type { RedisClient } from "../../../robots/redis/client.ts";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { close, connect, type RedisRole, whenReady } from "../../../robots/redis/connect.ts";
-import { appendEvents, EventReader, quarantine } from "../../../robots/redis/event_stream.ts";
+import {
+  appendEvents,
+  EventReader,
+  EVENTS_MAX,
+  quarantine,
+} from "../../../robots/redis/event_stream.ts";
 import { runKeys } from "../../../robots/redis/keys.ts";
 import { robotId } from "../../../robots/engine/ids.ts";
 import type { HearsayEvent } from "../../../robots/runtime/events.ts";
 import { freshRun, redisUrl } from "../../support/redis.ts";
 import { BOUNDED_MS } from "../../support/eventually.ts";
 
-async function open(role: RedisRole): Promise<Redis> {
+async function open(role: RedisRole): Promise<RedisClient> {
   const redis = connect(redisUrl, { role });
   onTestFinished(() => close(redis));
   await whenReady(redis, BOUNDED_MS);
@@ -92,6 +97,29 @@ test("resynchronize() keeps the read position when no data was lost", async () =
   await appendEvents(redis, keys, sent(3, 1));
   await reader.resynchronize();
   expect(countsOf(await reader.read(1))).toEqual([3]);
+});
+
+test("resynchronize() repeats no events if only the newest were lost", async () => {
+  const { redis, keys, reader } = await fixture();
+  await appendEvents(redis, keys, sent(1, 2));
+  const lost = await redis.xadd(keys.events, "*", "garbage", "not replicated");
+  await reader.read(1);
+  await redis.xdel(keys.events, lost!);
+  await reader.resynchronize();
+  await appendEvents(redis, keys, sent(3, 1));
+  expect(countsOf(await reader.read(1))).toEqual([3]);
+});
+
+test("resynchronize() repeats no events of a full stream that has trimmed its first entry", async () => {
+  const { redis, blocking, keys, reader } = await fixture();
+  const trimmed = await redis.xadd(keys.events, "*", "garbage", "trimmed");
+  await appendEvents(redis, keys, sent(1, 2));
+  const lost = await redis.xadd(keys.events, "*", "garbage", "not replicated");
+  await reader.read(1);
+  await redis.xdel(keys.events, trimmed!, lost!);
+  vi.spyOn(blocking, "xlen").mockResolvedValue(EVENTS_MAX);
+  await reader.resynchronize();
+  expect(await reader.read(1)).toEqual([]);
 });
 
 test("resynchronize() resets the cursor after Redis loses its data", async () => {

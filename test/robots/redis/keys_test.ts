@@ -1,6 +1,8 @@
 import { describe, expect, it } from "vitest";
 
 import { isRunName, runKeys, type RunName } from "../../../robots/redis/keys.ts";
+import { hashSlot } from "../../../robots/redis/client.ts";
+import { groupNames } from "../../../robots/redis/robot_groups.ts";
 import { robotId } from "../../../robots/engine/ids.ts";
 
 describe("isRunName", () => {
@@ -36,6 +38,19 @@ describe("runKeys", () => {
 
   it("uses the same Redis Cluster hash tag for all of a robot's keys", () => {
     for (const key of robotKeys) expect(/\{(.*?)\}/.exec(key)?.[1]).toBe("r1");
+  });
+
+  it.each([
+    { robots: 3, robotsPerProcess: 1, shards: 3, used: 3 },
+    { robots: 10_000, robotsPerProcess: 5000, shards: 2, used: 2 },
+    { robots: 10_000, robotsPerProcess: 5000, shards: 3, used: 2 },
+    { robots: 10_000, robotsPerProcess: 3334, shards: 3, used: 3 },
+    { robots: 1000, robotsPerProcess: 250, shards: 4, used: 4 },
+  ])("spreads groups of $robotsPerProcess over $used of $shards shards", (layout) => {
+    const clusterKeys = runKeys("demo" as RunName, { isCluster: true });
+    const slots = groupNames(layout).map((group) => hashSlot(clusterKeys.inbox(group)));
+    const owners = slots.map((slot) => Math.floor((slot * layout.shards) / 16_384));
+    expect(new Set(owners).size).toBe(layout.used);
   });
 
   it("keeps the keys of two runs separate when their names share a prefix", () => {

@@ -3,7 +3,8 @@
  *
  * @module
  */
-import type { Redis } from "ioredis";
+import { primaryOf, type RedisClient } from "../../../robots/redis/client.ts";
+import { slotNames } from "../../../robots/redis/robot_names.ts";
 import { expect, onTestFinished, test } from "vitest";
 import { close, connect, whenReady } from "../../../robots/redis/connect.ts";
 import { RunStore } from "../../../robots/redis/run_store.ts";
@@ -28,7 +29,7 @@ const near = (timeMs: number): unknown =>
 const RUNNING: RosterEntry = { host: "here", pid: 7, generation: 1, state: "running" };
 const LOSSY: FaultPlan = { rules: [{ kind: "loss", rate: 0.5 }] };
 
-async function open(url = redisUrl): Promise<Redis> {
+async function open(url = redisUrl): Promise<RedisClient> {
   const redis = connect(url);
   onTestFinished(() => close(redis));
   await whenReady(redis, BOUNDED_MS);
@@ -87,8 +88,8 @@ test("round-trips shares that contain binary data", async () => {
   const store = await freshStore();
   const bytes = Uint8Array.from({ length: 256 }, (_, i) => i);
   await store.storeShares(new Map([[R1, bytes]]));
-  expect(Uint8Array.from((await store.share(R1))!)).toEqual(bytes);
-  expect(await store.share(R2)).toBeUndefined();
+  expect(Uint8Array.from((await store.shares([R1])).get(R1)!)).toEqual(bytes);
+  expect((await store.shares([R2])).get(R2)).toBeUndefined();
 });
 
 test("storeShares() rejects when Redis is out of memory", async () => {
@@ -117,8 +118,8 @@ test("restore() adds missing data without overwriting existing data", async () =
     state: "won",
     startedAtMs: near(startedAtMs),
   });
-  expect((await store.share(R1))?.toString()).toBe("first");
-  expect((await store.share(R2))?.toString()).toBe("of r2");
+  expect((await store.shares([R1])).get(R1)?.toString()).toBe("first");
+  expect((await store.shares([R2])).get(R2)?.toString()).toBe("of r2");
 });
 
 test("restore() recreates a run under a new epoch after Redis loses its data", async () => {
@@ -130,12 +131,12 @@ test("restore() recreates a run under a new epoch after Redis loses its data", a
   expect((await store.poll()).state).toBeUndefined();
   const epoch = await store.restore(run, new Map([[R1, Buffer.from("share")]]));
   expect(await store.describe()).toEqual({ ...run, epoch, startedAtMs: near(run.startedAtMs) });
-  const expected = { state: "running", epoch, faultsVersion: undefined, robots: [R1] };
+  const expected = { state: "running", epoch, faultsVersion: undefined, slots: [R1] };
   expect(await store.poll()).toEqual(expected);
   expect(epoch).not.toBe(run.epoch);
   // A second call to restore() adds its own data without changing the epoch ID again.
   expect(await store.restore(run, new Map([[R2, Buffer.from("other")]]))).toBe(epoch);
-  expect((await store.share(R2))?.toString()).toBe("other");
+  expect((await store.shares([R2])).get(R2)?.toString()).toBe("other");
 });
 
 test("hasLostData() stays true until a restore succeeds", async () => {
@@ -185,14 +186,14 @@ test("addRobot() registers a name only once", async () => {
   expect(await store.addRobot(R2, { ...RUNNING, host: "elsewhere" })).toBe(false);
   expect(await store.roster()).toEqual(new Map([[R2, RUNNING]]));
   expect((await store.slots()).sort()).toEqual([R1, R2]);
-  expect((await store.poll()).robots).toEqual([R1, R2]);
+  expect((await store.poll()).slots).toEqual([R1, R2]);
 });
 
 test("ignores invalid robot names stored in Redis", async () => {
   const store = await freshStore();
   await store.redis.hset(store.keys.shares, "no name", "x", "r1", "x");
   expect(await store.slots()).toEqual([R1]);
-  expect((await store.poll()).robots).toEqual([R1]);
+  expect((await store.poll()).slots).toEqual([R1]);
 });
 
 test("assigns a new version on every setFaults() call, even if the plan was used before", async () => {
@@ -264,4 +265,24 @@ test("faults() distinguishes an invalid plan from a missing plan", async () => {
     await store.redis.hset(store.keys.faults, { version: plan, plan });
     expect(await store.faults(), plan).toEqual({ version: plan, plan: undefined });
   }
+});
+
+/** Measures the traffic of a poll while an initial robot registers. */
+async function bytesPerPoll(robots: number): Promise<number> {
+  const store = await freshStore();
+  await store.create({ ...RUN_CONFIG, robots });
+  await store.storeShares(new Map(slotNames(robots).map((robot) => [robot, Buffer.from("x")])));
+  await store.poll();
+  await store.addRobot(robotId("guest"), RUNNING);
+  const { slots } = await store.poll();
+  expect(slots).toHaveLength(robots + 1);
+  await store.addRobot(R1, RUNNING);
+  const { stream } = primaryOf(store.redis, store.keys.run);
+  const before = stream.bytesRead;
+  expect((await store.poll()).slots).toBe(slots);
+  return stream.bytesRead - before;
+}
+
+test("poll() reads about as many bytes in a run of 1,000 robots as in a run of 10", async () => {
+  expect(await bytesPerPoll(1000)).toBeLessThan(2 * (await bytesPerPoll(10)));
 });

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import type { Redis } from "ioredis";
+import type { RedisClient } from "../../../robots/redis/client.ts";
 import { expect, onTestFinished, test } from "vitest";
 import { close, connect, whenReady } from "../../../robots/redis/connect.ts";
 import { runKeys } from "../../../robots/redis/keys.ts";
@@ -13,7 +13,7 @@ import { robotId } from "../../../robots/engine/ids.ts";
 import { freshRun, redisUrl } from "../../support/redis.ts";
 import { BOUNDED_MS } from "../../support/eventually.ts";
 
-async function open(): Promise<Redis> {
+async function open(): Promise<RedisClient> {
   const redis = connect(redisUrl);
   onTestFinished(() => close(redis));
   await whenReady(redis, BOUNDED_MS);

@@ -4,7 +4,7 @@
  *
  * @module
  */
-import type { Redis } from "ioredis";
+import type { RedisClient } from "../../../../robots/redis/client.ts";
 import { expect, onTestFinished, test } from "vitest";
 import { close, connect, whenReady } from "../../../../robots/redis/connect.ts";
 import { runKeys } from "../../../../robots/redis/keys.ts";
@@ -20,15 +20,15 @@ interface ReceivedEntry {
 
 async function fixture(url = redisUrl) {
   const key = runKeys(freshRun()).inbox(robotId("r1"));
-  const clients: Redis[] = [];
+  const clients: RedisClient[] = [];
   for (const role of ["commands", "blocking", "commands"] as const) {
     const client = connect(url, { role, name: `${role}-${key}` });
     clients.push(client);
     onTestFinished(() => close(client));
     await whenReady(client, BOUNDED_MS);
   }
-  const [commands, blocking, admin] = clients as [Redis, Redis, Redis];
-  const open = (redis: Redis) => {
+  const [commands, blocking, admin] = clients as [RedisClient, RedisClient, RedisClient];
+  const open = (redis: RedisClient) => {
     const reader = new StreamReader({ commands, blocking: redis, key });
     onTestFinished(() => reader.close());
     return reader;
@@ -52,7 +52,7 @@ async function fixture(url = redisUrl) {
 }
 
 /** Waits until the named connection is in a blocking read and returns its client ID. */
-async function waitForBlockedClient(admin: Redis, name: string): Promise<string> {
+async function waitForBlockedClient(admin: RedisClient, name: string): Promise<string> {
   let id: string | undefined;
   await eventually(async () => {
     const list = String(await admin.client("LIST")).split("\n");

@@ -1,0 +1,27 @@
+/**
+ * The data and services that the components of a robot process share.
+ *
+ * @module
+ */
+import type { RobotId } from "../engine/ids.ts";
+import type { Logger } from "../platform/logger.ts";
+import type { RunDescription, RunStore } from "../redis/run_store.ts";
+import type { EventReporter, RobotReporter } from "./event_reporter.ts";
+
+/** The context of the whole process. */
+export interface GroupContext {
+  readonly store: RunStore;
+  readonly run: RunDescription;
+  readonly group: RobotId;
+  /** The generation of the process. */
+  readonly generation: number;
+  readonly reporter: EventReporter;
+  readonly logger: Logger;
+}
+
+/** The context of one generation of one robot. */
+export interface InstanceContext extends Pick<GroupContext, "store" | "run" | "logger"> {
+  readonly robot: RobotId;
+  readonly generation: number;
+  readonly reporter: RobotReporter;
+}

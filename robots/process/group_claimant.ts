@@ -1,0 +1,98 @@
+/**
+ * Chooses the one robot of a process that claims the winner key, so that thousands of robots that
+ * finish together do not all claim it.
+ *
+ * @module
+ */
+import type { RobotId } from "../engine/ids.ts";
+import { CompletionBarrier } from "../redis/completion_barrier.ts";
+import { groupSize } from "../redis/robot_groups.ts";
+import { readWinner } from "../redis/winner_key.ts";
+import type { GroupContext } from "./context.ts";
+import { ResultPublisher, type ResultPublisherOptions } from "./publish_result.ts";
+import type { RobotInstance } from "./robot_instance.ts";
+
+type PublishingOptions = Pick<ResultPublisherOptions, "dir" | "out" | "onFailure">;
+
+export class GroupClaimant {
+  readonly #context: GroupContext;
+  readonly #options: PublishingOptions;
+  readonly #barrier: CompletionBarrier;
+  /** The robots that may claim, in the order in which they finished. */
+  readonly #candidates = new Map<RobotId, RobotInstance>();
+  #current: { readonly robot: RobotId; readonly publisher: ResultPublisher } | undefined;
+  #waitsForAll: boolean;
+  #closed = false;
+
+  constructor(context: GroupContext, options: PublishingOptions) {
+    this.#context = context;
+    this.#options = options;
+    this.#barrier = new CompletionBarrier(context.store, context.run.config);
+    this.#waitsForAll = context.run.config.waitForAll ?? false;
+  }
+
+  /** Adds a robot that has finished gossiping. The first one claims. */
+  add(instance: RobotInstance): void {
+    this.#candidates.set(instance.id, instance);
+    if (this.#current === undefined) this.#publishAs(instance);
+  }
+
+  /** Removes a killed robot. If it was the claimant, the next poll chooses another. */
+  remove({ id }: RobotInstance): void {
+    this.#candidates.delete(id);
+    if (this.#current?.robot !== id) return;
+    void this.#current.publisher.close();
+    this.#current = undefined;
+  }
+
+  /**
+   * Checks the `--wait-for-all` barrier and reconsiders the claimant.
+   *
+   * @param complete Number of robots in this process that have the whole secret.
+   */
+  async poll(complete: number): Promise<void> {
+    const { store, run } = this.#context;
+    if (run.config.waitForAll) await this.#pollBarrier(complete);
+    const [first] = this.#candidates.values();
+    if (this.#current === undefined && first !== undefined) this.#publishAs(first);
+    if (this.#candidates.size < 2) return;
+    // A robot that won in an earlier generation is the only one that can finish publishing.
+    const claim = await readWinner(store.redis, store.keys);
+    const winner = claim && this.#candidates.get(claim.claimant);
+    if (winner !== undefined && winner.id !== this.#current?.robot) this.#publishAs(winner);
+  }
+
+  /** Restores the claim after Redis has lost its data. */
+  async reassert(): Promise<void> {
+    await this.#current?.publisher.reassert();
+  }
+
+  async close(): Promise<void> {
+    this.#closed = true;
+    await this.#current?.publisher.close();
+  }
+
+  async #pollBarrier(complete: number): Promise<void> {
+    const { group, reporter } = this.#context;
+    // Send the events first, so that observers count every robot before any robot claims.
+    if (this.#waitsForAll && complete === groupSize(group)) await reporter.send();
+    await this.#barrier.report(group, complete);
+    // Check only when a robot is ready to claim, because others may die during its quiet period.
+    if (!this.#waitsForAll || this.#candidates.size === 0) return;
+    this.#waitsForAll = !(await this.#barrier.isOpen());
+  }
+
+  #publishAs(instance: RobotInstance): void {
+    if (this.#waitsForAll || this.#closed) return;
+    void this.#current?.publisher.close();
+    const publisher = new ResultPublisher({
+      ...instance.context,
+      ...this.#options,
+      read: () => instance.replica.read(),
+      onDigestMismatch: (reason) => instance.rejectSecret(reason),
+      faults: () => instance.faults,
+    });
+    this.#current = { robot: instance.id, publisher };
+    publisher.start();
+  }
+}

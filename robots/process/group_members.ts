@@ -1,0 +1,187 @@
+/**
+ * Supervises the robots inside one process: starts, ticks, kills and restarts them.
+ *
+ * A robot's generation is the generation of its process plus the number of times that it was
+ * restarted alone. Redis holds both counters, so every start has a higher generation than the last.
+ *
+ * @module
+ */
+import { setImmediate as nextTurn } from "node:timers/promises";
+import type { RobotId } from "../engine/ids.ts";
+import { Roster } from "../engine/roster.ts";
+import { monotonicNowMs } from "../platform/clock.ts";
+import { membersOf } from "../redis/robot_groups.ts";
+import { secretCodec } from "../secret/codec.ts";
+import type { GroupContext } from "./context.ts";
+import type { GroupProgress } from "./event_reporter.ts";
+import type { GroupNetwork } from "./group_network.ts";
+import type { ControlCommand } from "./host_protocol.ts";
+import type { GroupFaults } from "./injected_faults.ts";
+import { RobotInstance, type RobotInstanceOptions } from "./robot_instance.ts";
+import { tickRound } from "./tick_round.ts";
+
+/** Minimum downtime of a killed robot, which limits the rate of a crash loop. */
+const DOWN_MS_MIN = 100;
+
+export interface GroupMembersOptions extends Pick<
+  RobotInstanceOptions,
+  "faults" | "onDone" | "onPanic" | "onFailure"
+> {
+  readonly context: GroupContext;
+  readonly network: GroupNetwork;
+  /** The robots' shares of the secret. The map is kept up to date. */
+  readonly shares: Map<RobotId, Uint8Array>;
+  /** How often each robot has been restarted alone. The map is kept up to date. */
+  readonly restarts: Map<RobotId, number>;
+  readonly onKilled: (instance: RobotInstance) => void;
+}
+
+export class GroupMembers {
+  readonly #options: GroupMembersOptions;
+  readonly #common: Pick<RobotInstanceOptions, "codec" | "wordPool">;
+  readonly #instances = new Map<RobotId, RobotInstance>();
+  /** The earliest restart time of each killed robot. */
+  readonly #downUntilMs = new Map<RobotId, number>();
+  readonly #restarting = new Set<RobotId>();
+  readonly #startTimers: NodeJS.Timeout[] = [];
+  #peers = new Roster([]);
+  #faults: GroupFaults | undefined;
+  #ticking = false;
+  #closed = false;
+
+  /** Creates the robots without starting them. @throws Error if a share cannot be decoded. */
+  constructor(options: GroupMembersOptions) {
+    const { group, run } = options.context;
+    this.#options = options;
+    this.#common = { codec: secretCodec(run.config.secret.wordCount), wordPool: [] };
+    this.#faults = options.faults;
+    for (const robot of membersOf(group)) this.#create(robot);
+  }
+
+  progress(): GroupProgress {
+    const total = this.#options.context.run.config.secret.wordCount;
+    let words = 0;
+    let robotsStarted = this.#downUntilMs.size;
+    let robotsComplete = 0;
+    for (const { replica, hasStarted } of this.#instances.values()) {
+      words += replica.known.count;
+      if (hasStarted) robotsStarted += 1;
+      if (hasStarted && replica.known.count === total) robotsComplete += 1;
+    }
+    const known = Math.floor(words / (this.#instances.size + this.#downUntilMs.size));
+    return { known, total, robotsStarted, robotsComplete };
+  }
+
+  /** Starts the robots. The fault plan may delay a robot's first start. */
+  start(): void {
+    for (const instance of this.#instances.values()) {
+      const lateMs = instance.context.generation === 1 && instance.faults?.lateStartMs();
+      if (lateMs) this.#startTimers.push(setTimeout(() => instance.start(), lateMs));
+      else instance.start();
+    }
+  }
+
+  /** Restarts the robots that are due and ticks all robots, unless a tick is still in progress. */
+  async tick(): Promise<void> {
+    if (this.#ticking || this.#closed) return;
+    this.#ticking = true;
+    for (const [robot, untilMs] of this.#downUntilMs) {
+      if (untilMs <= monotonicNowMs()) void this.#restart(robot);
+    }
+    const { network } = this.#options;
+    await tickRound(this.#instances.values(), () => !this.#closed && network.isCongested);
+    // Skip the ticks that piled up while the process was busy. They arrive in the same turn.
+    await nextTurn();
+    this.#ticking = false;
+  }
+
+  setPeers(robots: readonly RobotId[]): void {
+    this.#peers = new Roster(robots);
+    for (const instance of this.#instances.values()) instance.setPeers(this.#peers);
+  }
+
+  /** Switches to a new fault plan and starts the robots that the previous plan delayed. */
+  setFaults(faults: GroupFaults | undefined): void {
+    this.#faults = faults;
+    for (const instance of this.#instances.values()) {
+      instance.setFaults(faults);
+      instance.start();
+    }
+  }
+
+  /** Kills, pauses or resumes one robot. */
+  execute({ command, robot, forMs = 0, forget, reason }: ControlCommand): void {
+    if (forget) this.#options.shares.delete(robot);
+    if (command === "resume" && this.#downUntilMs.has(robot)) this.#downUntilMs.set(robot, 0);
+    const instance = this.#instances.get(robot);
+    if (instance === undefined) return;
+    if (reason !== undefined) instance.context.reporter.record("faulted", { reason });
+    if (command === "kill") this.kill(instance, "killed", forMs);
+    else if (command === "pause") instance.pause(forMs);
+    else instance.resume();
+  }
+
+  /** Discards a robot's state. It restarts from its share on the first tick after `downMs`. */
+  kill(instance: RobotInstance, reason: string, downMs = 0): void {
+    if (this.#instances.get(instance.id) !== instance) return;
+    this.#instances.delete(instance.id);
+    this.#downUntilMs.set(instance.id, monotonicNowMs() + Math.max(downMs, DOWN_MS_MIN));
+    instance.close();
+    instance.context.reporter.record("died", { alone: true, reason });
+    this.#options.onKilled(instance);
+  }
+
+  /** Fetches the shares that were missing at startup. Another process may have restored them. */
+  async fetchMissingShares(): Promise<void> {
+    const { context, shares } = this.#options;
+    const missing = membersOf(context.group).filter((robot) => !shares.has(robot));
+    for (const [robot, share] of await context.store.shares(missing)) {
+      this.#instances.get(robot)?.addShare(share);
+      shares.set(robot, share);
+    }
+  }
+
+  close(): void {
+    this.#closed = true;
+    for (const timer of this.#startTimers) clearTimeout(timer);
+    for (const instance of this.#instances.values()) instance.close();
+  }
+
+  #create(robot: RobotId): RobotInstance {
+    const { context, network, shares, restarts, onDone, onPanic, onFailure } = this.#options;
+    const { store, run, logger } = context;
+    const generation = context.generation + (restarts.get(robot) ?? 0);
+    const reporter = context.reporter.forRobot(robot, generation);
+    const instance = new RobotInstance({
+      context: { store, run, logger, robot, generation, reporter },
+      transport: network.endpoint(robot),
+      faults: this.#faults,
+      onDone,
+      onPanic,
+      onFailure,
+      ...this.#common,
+    });
+    const share = shares.get(robot);
+    if (share !== undefined) instance.addShare(share);
+    instance.setPeers(this.#peers);
+    this.#instances.set(robot, instance);
+    return instance;
+  }
+
+  async #restart(robot: RobotId): Promise<void> {
+    if (this.#restarting.has(robot)) return;
+    const { context, restarts } = this.#options;
+    this.#restarting.add(robot);
+    const count = await context.store
+      .nextGeneration(robot, restarts.get(robot) ?? 0)
+      .catch(() => {});
+    this.#restarting.delete(robot);
+    // If Redis is unavailable, the next tick tries again.
+    if (count === undefined || this.#closed) return;
+    restarts.set(robot, count);
+    this.#downUntilMs.delete(robot);
+    const instance = this.#create(robot);
+    instance.context.reporter.record("restarted", { alone: true });
+    instance.start();
+  }
+}

@@ -1,0 +1,238 @@
+/**
+ * Runs a group of robots, by default one, from process start to exit. The robots share the Redis
+ * connections, the polling and the event batches. Hosted and standalone processes both use this
+ * module.
+ *
+ * @module
+ */
+import type { RobotId } from "../engine/ids.ts";
+import { monotonicNowMs } from "../platform/clock.ts";
+import type { Logger } from "../platform/logger.ts";
+import type { RedisClient } from "../redis/client.ts";
+import { groupSize, membersOf } from "../redis/robot_groups.ts";
+import { robotsInOrder, slotNames } from "../redis/robot_names.ts";
+import { hasEnded } from "../redis/run_config.ts";
+import type { RunStore } from "../redis/run_store.ts";
+import { type ActivePlan, activatePlan } from "./active_fault_plan.ts";
+import type { GroupContext } from "./context.ts";
+import { EventReporter } from "./event_reporter.ts";
+import { GroupClaimant } from "./group_claimant.ts";
+import { GroupMembers, type GroupMembersOptions } from "./group_members.ts";
+import { GroupNetwork } from "./group_network.ts";
+import type { ControlCommand } from "./host_protocol.ts";
+
+/** Polling interval for the run state, peer list and fault plan. */
+const POLL_MS = 250;
+
+const REPORT_MS = 200;
+
+export type GroupEnd =
+  /** The run ended or the process was asked to stop. */
+  | { readonly kind: "stopped" }
+  /** Another process has taken over this group. */
+  | { readonly kind: "superseded"; readonly by: string }
+  /** The group's only robot violated an invariant, and the evidence has been reported. */
+  | { readonly kind: "panic"; readonly reason: string }
+  /** The transport failed permanently, or Redis stayed unreachable past the run's timeout. */
+  | { readonly kind: "failed"; readonly error: unknown };
+
+export interface RobotGroupOptions {
+  /** The run's store, with a command connection dedicated to this process. */
+  readonly store: RunStore;
+  readonly group: RobotId;
+  readonly generation: number;
+  /** Number of shares of the secret that must be in Redis for loading to succeed. @default 0 */
+  readonly shareCount?: number;
+  readonly host: string;
+  /** Results directory. The winner writes `<dir>/<run>/secret.txt`. */
+  readonly dir: string;
+  /** Absolute path of an extra output file to write if one of these robots wins. */
+  readonly out?: string | undefined;
+  readonly blocking: RedisClient;
+  readonly logger: Logger;
+}
+
+/** The robots' data in Redis, which the process writes back after data loss. */
+type StoredMembers = Pick<GroupMembersOptions, "shares" | "restarts">;
+
+export class RobotGroup {
+  readonly #context: GroupContext;
+  readonly #host: string;
+  readonly #stored: StoredMembers;
+  readonly #network: GroupNetwork;
+  readonly #members: GroupMembers;
+  readonly #claimant: GroupClaimant;
+  readonly #end = Promise.withResolvers<GroupEnd>();
+  readonly #timers: NodeJS.Timeout[] = [];
+  #activePlan: ActivePlan;
+  #slots: readonly RobotId[] | undefined;
+  #polling = false;
+  #lastContactMs = monotonicNowMs();
+
+  /** Resolves when the group has ended. The caller must still call `close()`. */
+  readonly ended: Promise<GroupEnd> = this.#end.promise;
+
+  private constructor(
+    { host, dir, out, blocking }: RobotGroupOptions,
+    context: GroupContext,
+    stored: StoredMembers,
+    activePlan: ActivePlan,
+  ) {
+    const fail = (error: unknown): void => this.#end.resolve({ kind: "failed", error });
+    this.#context = context;
+    this.#host = host;
+    this.#stored = stored;
+    this.#activePlan = activePlan;
+    this.#network = new GroupNetwork(context, blocking);
+    this.#network.setPlan(activePlan.plan);
+    this.#claimant = new GroupClaimant(context, {
+      dir,
+      out,
+      onFailure: (reason) => fail(new Error(reason)),
+    });
+    this.#members = new GroupMembers({
+      ...stored,
+      context,
+      network: this.#network,
+      faults: activePlan.faults,
+      onDone: (instance) => this.#claimant.add(instance),
+      onKilled: (instance) => this.#claimant.remove(instance),
+      onPanic: (instance, reason) => {
+        if (instance.id === context.group) this.#end.resolve({ kind: "panic", reason });
+        else this.#members.kill(instance, "invariant violated");
+      },
+      onFailure: fail,
+    });
+    context.reporter.trackProgress(() => this.#members.progress());
+  }
+
+  /**
+   * Loads the run configuration, the robots' shares and the fault plan from Redis.
+   *
+   * @throws Error if the run does not exist or its data cannot be read.
+   */
+  static async load(options: RobotGroupOptions): Promise<RobotGroup> {
+    const { store, group, generation, shareCount = 0, host, logger } = options;
+    const members = membersOf(group);
+    const [run, shares, restarts, faults] = await Promise.all([
+      store.describeOpen(),
+      store.shares(members),
+      store.lastGenerations(groupSize(group) > 1 ? members : []),
+      store.faults(),
+    ]);
+    if (run === undefined) throw new Error(`run ${store.run} not found`);
+    if (shares.size < shareCount) {
+      throw new Error(`cannot find robot ${group}'s share of the secret in Redis`);
+    }
+    const reporter = new EventReporter(store, group, generation, host);
+    const context = { store, run, group, generation, reporter, logger };
+    const activePlan = await activatePlan(faults.version, faults.plan, context);
+    return new RobotGroup(options, context, { shares, restarts }, activePlan);
+  }
+
+  /** Starts the robots. With BullMQ ticks, the caller must call {@linkcode tick}. */
+  async start(): Promise<void> {
+    const { run, reporter, logger } = this.#context;
+    const { ticks, gossipMs } = run.config;
+    const report = (): void => void reporter.send().catch(() => {});
+    this.#members.start();
+    // Report a late start now, because the process may be killed while its robots wait.
+    report();
+    await this.#poll();
+    this.#timers.push(setInterval(() => void this.#poll(), POLL_MS));
+    this.#timers.push(setInterval(report, REPORT_MS));
+    if (ticks === "timer") this.#timers.push(setInterval(() => this.tick(), gossipMs));
+    logger.debug({ event: "robot-started", ...this.#members.progress() });
+  }
+
+  /** Runs one gossip round for every robot. */
+  tick(): void {
+    void this.#members.tick();
+  }
+
+  /** Kills, pauses or resumes one robot without affecting the others. */
+  execute(command: ControlCommand): void {
+    this.#members.execute(command);
+  }
+
+  stop(): void {
+    this.#end.resolve({ kind: "stopped" });
+  }
+
+  /** Releases all resources and flushes the remaining events if Redis is reachable. */
+  async close(): Promise<void> {
+    const { reporter } = this.#context;
+    for (const timer of this.#timers) clearInterval(timer);
+    this.#members.close();
+    await Promise.all([this.#claimant.close(), this.#network.close()]);
+    const { known, total } = this.#members.progress();
+    reporter.record("stopped", { alone: true, fields: { known, total } });
+    await reporter.send().catch(() => {});
+  }
+
+  async #poll(): Promise<void> {
+    if (this.#polling) return;
+    this.#polling = true;
+    try {
+      await this.#synchronize();
+    } catch (error) {
+      const silentMs = monotonicNowMs() - this.#lastContactMs;
+      if (silentMs > this.#context.run.config.timeoutMs)
+        this.#end.resolve({ kind: "failed", error });
+    } finally {
+      this.#polling = false;
+    }
+  }
+
+  async #synchronize(): Promise<void> {
+    const { store, group, generation } = this.#context;
+    const [poll, lastGeneration] = await Promise.all([store.poll(), store.lastGeneration(group)]);
+    const { state, epoch, faultsVersion, slots } = poll;
+    this.#lastContactMs = monotonicNowMs();
+    if (slots !== this.#slots) this.#setSlots(slots);
+    if (hasEnded(state)) return this.stop();
+    // A newer process runs this group. Exit without waiting for the host, which may be paused and
+    // unable to stop this process.
+    if (lastGeneration > generation) {
+      return this.#end.resolve({ kind: "superseded", by: "another process" });
+    }
+    if (store.hasLostData(epoch)) await this.#restoreAfterDataLoss();
+    if (faultsVersion !== undefined && faultsVersion !== this.#activePlan.version) {
+      await this.#reloadPlan();
+    }
+    await this.#claimant.poll(this.#members.progress().robotsComplete);
+  }
+
+  #setSlots(slots: readonly RobotId[]): void {
+    const robots = slots.flatMap(membersOf);
+    this.#slots = slots;
+    this.#members.setPeers(robots);
+    this.#network.setRobots(robotsInOrder(slotNames(this.#context.run.config.robots), robots));
+  }
+
+  /** Loads the new fault plan. If it is invalid (edited by hand), the current plan stays active. */
+  async #reloadPlan(): Promise<void> {
+    const { version, plan } = await this.#context.store.faults();
+    if (plan === undefined) {
+      this.#context.logger.warn({ event: "plan-refused", version });
+      this.#activePlan = { ...this.#activePlan, version };
+      return;
+    }
+    this.#activePlan = await activatePlan(version, plan, this.#context);
+    this.#network.setPlan(plan);
+    this.#members.setFaults(this.#activePlan.faults);
+  }
+
+  async #restoreAfterDataLoss(): Promise<void> {
+    const { store, run, group, generation } = this.#context;
+    const { shares, restarts } = this.#stored;
+    await this.#members.fetchMissingShares();
+    await store.restore({ ...run, state: "running" }, shares, async () => {
+      const entry = { host: this.#host, pid: process.pid, generation, state: "running" } as const;
+      await store.addRobot(group, entry);
+      await store.restoreGenerations(new Map([[group, generation], ...restarts]));
+      await store.restoreFaults(this.#activePlan.version, this.#activePlan.plan);
+      await this.#claimant.reassert();
+    });
+  }
+}

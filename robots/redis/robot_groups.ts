@@ -1,0 +1,60 @@
+/**
+ * Divides a run's robots into groups. A process runs one group, which has one lease, roster entry
+ * and inbox. A group of one has its robot's name, `r7`; a larger group is named `r1-r5000`.
+ *
+ * @module
+ */
+import { type RobotId, robotName } from "../engine/ids.ts";
+import type { RunConfig } from "./run_config.ts";
+
+/** Maximum group size. A group runs on one core, so a larger one would skip most of its ticks. */
+export const ROBOTS_PER_PROCESS_MAX = 10_000;
+
+/** The settings that determine the groups. Every process derives the same groups from them. */
+export type GroupLayout = Pick<RunConfig, "robots" | "robotsPerProcess">;
+
+const ROBOT_NAME = /^r[1-9]\d{0,8}$/;
+const GROUP_NAME = /^r([1-9]\d{0,8})-r([1-9]\d{0,8})$/;
+
+/** Returns the number of processes needed to run `robots`. */
+export function groupCount({ robots, robotsPerProcess = 1 }: GroupLayout): number {
+  return Math.ceil(robots / robotsPerProcess);
+}
+
+/** Lists the groups of the initial robots. The last one may be smaller than the others. */
+export function groupNames(layout: GroupLayout): RobotId[] {
+  return Array.from({ length: groupCount(layout) }, (_, index) => groupAt(layout, index));
+}
+
+/** Returns the group at a zero-based index. Groups that join later follow the initial groups. */
+export function groupAt(layout: GroupLayout, index: number): RobotId {
+  const { robots, robotsPerProcess: size = 1 } = layout;
+  const joined = index - groupCount(layout);
+  const first = joined < 0 ? index * size : robots + joined * size;
+  const last = Math.min(first + size, joined < 0 ? robots : Infinity) - 1;
+  return first === last ? robotName(first) : (`${robotName(first)}-${robotName(last)}` as RobotId);
+}
+
+/** Returns the group of a robot. Any other name, including a group's, is returned unchanged. */
+export function groupOf(layout: GroupLayout, name: string): RobotId {
+  const { robots, robotsPerProcess: size = 1 } = layout;
+  if (size === 1 || !ROBOT_NAME.test(name)) return name as RobotId;
+  const index = Number(name.slice(1)) - 1;
+  if (index < robots) return groupAt(layout, Math.floor(index / size));
+  return groupAt(layout, groupCount(layout) + Math.floor((index - robots) / size));
+}
+
+/** Returns the number of robots in a group. */
+export function groupSize(group: string): number {
+  const [, first, last] = GROUP_NAME.exec(group) ?? [];
+  const size = Number(last) - Number(first) + 1;
+  return size > 1 && size <= ROBOTS_PER_PROCESS_MAX ? size : 1;
+}
+
+/** Lists the robots of a group in order. */
+export function membersOf(group: RobotId): RobotId[] {
+  const length = groupSize(group);
+  if (length === 1) return [group];
+  const first = Number.parseInt(group.slice(1), 10) - 1;
+  return Array.from({ length }, (_, offset) => robotName(first + offset));
+}

@@ -1,0 +1,72 @@
+/**
+ * Follows several Redis streams with blocking reads. On a cluster, one XREAD covers only one hash
+ * slot, so each slot gets its own connection. Polling would miss entries that are trimmed at once.
+ *
+ * @module
+ */
+import { sleep } from "../platform/deadline.ts";
+import type { StreamEntry } from "../transport/redis/stream_entry.ts";
+import { hashSlot, type RedisClient } from "./client.ts";
+import { close, connect, whenReady } from "./connect.ts";
+import { nextEntries } from "./scan_stream.ts";
+import { parseRedisUrl } from "./url.ts";
+
+/** Duration of a blocking read, and of the pause after an error. A new stream waits this long. */
+const BLOCK_MS = 250;
+
+type Listener = (key: string, entry: StreamEntry) => void;
+
+interface Reader {
+  readonly redis: RedisClient;
+  /** ID of the last entry read from each stream. */
+  readonly positions: Map<string, string>;
+}
+
+export class StreamFollower {
+  readonly #url: string;
+  readonly #isCluster: boolean;
+  readonly #onEntry: Listener;
+  readonly #readers = new Map<number, Reader>();
+  #isClosed = false;
+
+  constructor(url: string, onEntry: Listener) {
+    this.#url = url;
+    this.#isCluster = parseRedisUrl(url).topology.kind === "cluster";
+    this.#onEntry = onEntry;
+  }
+
+  /** Follows the entries of `key` after `afterId`. Does nothing if `key` is already followed. */
+  add(key: string, afterId: string): void {
+    const slot = this.#isCluster ? hashSlot(key) : 0;
+    const { positions } = this.#readers.get(slot) ?? this.#startReader(slot);
+    if (!positions.has(key)) positions.set(key, afterId);
+  }
+
+  async close(): Promise<void> {
+    this.#isClosed = true;
+    await Promise.all(this.#readers.values().map(({ redis }) => close(redis)));
+  }
+
+  #startReader(slot: number): Reader {
+    const redis = connect(this.#url, { role: "blocking", name: "hearsay-inspect" });
+    const reader = { redis, positions: new Map<string, string>() };
+    this.#readers.set(slot, reader);
+    void this.#read(reader);
+    return reader;
+  }
+
+  async #read({ redis, positions }: Reader): Promise<void> {
+    while (!this.#isClosed) {
+      try {
+        await whenReady(redis);
+        for (const [key, entries] of await nextEntries(redis, positions, BLOCK_MS)) {
+          positions.set(key, entries.at(-1)!.id);
+          for (const entry of entries) this.#onEntry(key, entry);
+        }
+      } catch {
+        // Redis is temporarily unavailable, or the follower was closed.
+        if (!this.#isClosed) await sleep(BLOCK_MS);
+      }
+    }
+  }
+}

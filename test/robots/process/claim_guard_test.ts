@@ -1,0 +1,76 @@
+/** Tests claim confirmation and failover detection in virtual time. */
+import { afterEach, beforeEach, expect, test, vi } from "vitest";
+
+import { ClaimGuard } from "../../../robots/process/claim_guard.ts";
+import { FAILOVER_GRACE_MS, type ReplicationState } from "../../../robots/redis/replication.ts";
+
+beforeEach(() => void vi.useFakeTimers());
+afterEach(() => void vi.useRealTimers());
+
+const win = async () => "won" as const;
+
+function setUp(overrides: Partial<ReplicationState> = {}, acknowledged = 1) {
+  const primary = { id: "first", replicas: 1, isReplicated: true, ...overrides };
+  const state = vi.fn<() => Promise<ReplicationState>>(async () => ({ ...primary }));
+  const waitForReplicas = vi.fn<() => Promise<number>>(async () => acknowledged);
+  const guard = new ClaimGuard({ state, waitForReplicas, initialId: async () => "first" });
+  return { guard, primary, state, waitForReplicas };
+}
+
+test("neither waits nor polls on a server without replicas, even after a restart", async () => {
+  const standalone = { id: "restarted", replicas: 0, isReplicated: false };
+  const { guard, state, waitForReplicas } = setUp(standalone);
+  expect(await guard.claim(win)).toEqual({ outcome: "won", holdMs: 0 });
+  expect(await guard.waitForFailover()).toBe(false);
+  expect(await guard.hasFailedOver()).toBe(false);
+  expect(state).toHaveBeenCalledOnce();
+  expect(waitForReplicas).not.toHaveBeenCalled();
+});
+
+test("needs no grace period if every replica confirms the claim", async () => {
+  expect(await setUp({ replicas: 2 }, 2).guard.claim(win)).toEqual({ outcome: "won", holdMs: 0 });
+});
+
+test.each([
+  [0, 0, /^no replica confirmed/],
+  [0, 1, /^no replica confirmed/],
+  [1, 2, /^only 1 of 2 replicas confirmed/],
+])("warns and holds the run if %i of %i replicas confirm", async (count, replicas, pattern) => {
+  const { holdMs, warning } = await setUp({ replicas }, count).guard.claim(win);
+  expect(warning).toMatch(pattern);
+  expect(holdMs).toBe(FAILOVER_GRACE_MS);
+});
+
+test("a winner on a promoted replica outwaits a winner on the old primary", async () => {
+  const { holdMs } = await setUp({ id: "second" }).guard.claim(win);
+  expect(holdMs).toBeGreaterThan(FAILOVER_GRACE_MS);
+});
+
+test("rejects a confirmation that may have come from another primary", async () => {
+  const { guard, primary } = setUp();
+  const claiming = guard.claim(win);
+  primary.id = "second";
+  await expect(claiming).rejects.toThrow("the Redis primary changed during the claim");
+});
+
+test("a robot that lost detects a promotion after an outage", async () => {
+  const { guard, primary, state } = setUp();
+  await guard.claim(async () => "lost");
+  state.mockRejectedValueOnce(new Error("connection refused"));
+  const waiting = guard.waitForFailover();
+  await vi.advanceTimersByTimeAsync(60_000);
+  primary.id = "second";
+  await vi.runAllTimersAsync();
+  expect(await waiting).toBe(true);
+});
+
+test.each(["first", "second"])("checks once more when closed (primary: %s)", async (id) => {
+  const { guard, primary } = setUp();
+  await guard.claim(win);
+  const waiting = guard.waitForFailover();
+  await vi.advanceTimersByTimeAsync(1);
+  primary.id = id;
+  guard.close();
+  await vi.runAllTimersAsync();
+  expect(await waiting).toBe(id === "second");
+});

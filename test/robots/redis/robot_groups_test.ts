@@ -1,0 +1,37 @@
+/**
+ * Tests the division of robots into groups.
+ *
+ * @module
+ */
+import { expect, test } from "vitest";
+import {
+  groupAt,
+  groupNames,
+  groupOf,
+  groupSize,
+  membersOf,
+} from "../../../robots/redis/robot_groups.ts";
+import { slotNames } from "../../../robots/redis/robot_names.ts";
+
+test("names a group of one after its robot and a larger group after its range", () => {
+  expect(groupNames({ robots: 2 })).toEqual(["r1", "r2"]);
+  expect(groupNames({ robots: 7, robotsPerProcess: 3 })).toEqual(["r1-r3", "r4-r6", "r7"]);
+});
+
+test("puts every initial and joining robot into exactly one group", () => {
+  for (let robots = 1; robots <= 12; robots++) {
+    for (let robotsPerProcess = 1; robotsPerProcess <= 13; robotsPerProcess++) {
+      const layout = { robots, robotsPerProcess };
+      const groups = groupNames(layout);
+      groups.push(groupAt(layout, groups.length), groupAt(layout, groups.length + 1));
+      expect(groups.flatMap(membersOf)).toEqual(slotNames(robots + 2 * robotsPerProcess));
+      for (const group of groups) {
+        for (const name of [group, ...membersOf(group)]) expect(groupOf(layout, name)).toBe(group);
+      }
+    }
+  }
+});
+
+test.each(["guest", "r5-r2", "r1-r999999999"])("treats %s as a single robot", (name) => {
+  expect(groupSize(name)).toBe(1);
+});

@@ -1,0 +1,25 @@
+/** Tests the expiry of a finished run's keys. */
+import { expect, onTestFinished, test } from "vitest";
+
+import { close, connect, whenReady } from "../../../robots/redis/connect.ts";
+import { expireRunKeys } from "../../../robots/redis/run_keyspace.ts";
+import { RunStore } from "../../../robots/redis/run_store.ts";
+import { BOUNDED_MS } from "../../support/eventually.ts";
+import { freshRun, redisUrl } from "../../support/redis.ts";
+import { RUN_CONFIG } from "../../support/run_config.ts";
+
+test("sets no expiry on the keys of a newer run with the same name", async () => {
+  const redis = connect(redisUrl, { commandTimeoutMs: BOUNDED_MS });
+  onTestFinished(() => close(redis));
+  await whenReady(redis, BOUNDED_MS);
+  const older = new RunStore(redis, freshRun());
+  await older.create(RUN_CONFIG);
+  await redis.del(older.keys.run);
+  const newer = new RunStore(redis, older.run);
+  await newer.create(RUN_CONFIG);
+
+  await expireRunKeys(older);
+  expect(await redis.pttl(newer.keys.run)).toBe(-1);
+  await expireRunKeys(newer);
+  expect(await redis.pttl(newer.keys.run)).toBeGreaterThan(0);
+});
