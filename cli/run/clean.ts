@@ -5,7 +5,8 @@
  */
 import { ownCommand } from "../../robots/platform/own_command.ts";
 import { type Command, Option } from "commander";
-import type { Redis } from "ioredis";
+import { execEach } from "../../robots/redis/pipeline.ts";
+import { scanRunKeys } from "../../robots/redis/run_keyspace.ts";
 import { sleep } from "../../robots/platform/deadline.ts";
 import type { RunName } from "../../robots/redis/keys.ts";
 import { RENEW_MS } from "../../coordinator/run/host/leases.ts";
@@ -16,9 +17,6 @@ import { commandOnRun, type RunFlags, unknownRun, withStore } from "./open_run.t
 import { jsonOption } from "../shared/shared_options.ts";
 import { endRun } from "./stop.ts";
 import { describeHolders, heldRobots, waitForLeases } from "./wait_for_leases.ts";
-
-/** Number of keys per SCAN call. Redis processes a batch of this size in a few milliseconds. */
-const SCAN_COUNT = 1000;
 
 /**
  * Maximum number of times to scan Redis for the run's keys. One scan may not be enough, because a
@@ -88,32 +86,13 @@ export async function removeKeys({ redis, keys }: RunStore, keyToKeep?: string):
   let removed = 0;
   for (let pass = 0; pass < SCAN_PASSES_MAX; pass++) {
     let removedInPass = 0;
-    for (const prefix of [keys.prefix, `${keys.bull}:`]) {
-      removedInPass += await removePrefix(redis, prefix, keyToKeep);
+    for await (const batch of scanRunKeys(redis, keys)) {
+      const unwanted = batch.filter((key) => key !== keyToKeep);
+      const counts = await execEach(redis, unwanted, (pipeline, key) => pipeline.unlink(key));
+      removedInPass += counts.filter((count) => count === 1).length;
     }
     removed += removedInPass;
     if (removedInPass === 0) break;
   }
-  return removed;
-}
-
-async function removePrefix(redis: Redis, prefix: string, keyToKeep?: string): Promise<number> {
-  const pattern = `${prefix.replaceAll(/[\\*?[\]]/g, String.raw`\$&`)}*`;
-  let removed = 0;
-  let cursor = "0";
-  do {
-    const [next, found] = await redis.scan(cursor, "MATCH", pattern, "COUNT", SCAN_COUNT);
-    cursor = next;
-    // Unlink keys one at a time, because they may be in different cluster hash slots.
-    const pipeline = redis.pipeline();
-    for (const key of found) {
-      if (key.startsWith(prefix) && key !== keyToKeep) pipeline.unlink(key);
-    }
-    const replies = (await pipeline.exec()) ?? [];
-    for (const [error, count] of replies) {
-      if (error) throw error;
-      removed += count as number;
-    }
-  } while (cursor !== "0");
   return removed;
 }

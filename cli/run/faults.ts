@@ -69,6 +69,7 @@ Examples:
   hearsay faults demo set --corrupt 0.01 --add       add a fault to the current ones
   hearsay faults demo partition r1,r2 r3,r4          isolate two groups from each other and the rest
   hearsay faults demo partition r1 r2,r3 --one-way   block messages from r1 to r2 and r3
+  hearsay faults demo partition r1-r500              isolate a range of robots
   hearsay faults demo heal                           remove partitions, keep other faults
   hearsay faults demo clear                          remove all faults
 

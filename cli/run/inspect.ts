@@ -7,7 +7,8 @@ import { type Command, Option } from "commander";
 import type { RobotId } from "../../robots/engine/ids.ts";
 import { secretCodec } from "../../robots/secret/codec.ts";
 import { sleep } from "../../robots/platform/deadline.ts";
-import { close, connect, whenReady } from "../../robots/redis/connect.ts";
+import { StreamFollower } from "../../robots/redis/stream_follower.ts";
+import { groupOf } from "../../robots/redis/robot_groups.ts";
 import type { RunName } from "../../robots/redis/keys.ts";
 import {
   eventRecord,
@@ -16,15 +17,10 @@ import {
   type StreamRecord,
 } from "./inspect_records.ts";
 import { describeRecord } from "./inspect_text.ts";
-import { checkRobots } from "../../coordinator/run/nemesis/change_faults.ts";
+import { checkRobotOrGroup } from "../../coordinator/run/nemesis/change_faults.ts";
 import { commandOnRun, type OpenRun, type RunFlags, withRun } from "./open_run.ts";
 import { exitOnClosedPipe } from "../shared/signals.ts";
-import {
-  compareIds,
-  newestEntries,
-  newestId,
-  nextEntries,
-} from "../../robots/redis/scan_stream.ts";
+import { compareIds, newestEntries, newestId } from "../../robots/redis/scan_stream.ts";
 import type { StreamEntry } from "../../robots/transport/redis/stream_entry.ts";
 import { robotId, integerInRange } from "../shared/values.ts";
 
@@ -33,11 +29,8 @@ const STREAMS = ["events", "quarantine", "inbox", "all"] as const;
 /** Upper limit of `--count`, equal to the maximum length of the event stream. */
 const COUNT_MAX = 100_000;
 
-/**
- * Timeout for each blocking Redis read in `--follow` mode. New inboxes are discovered between
- * reads, so this also bounds the discovery delay.
- */
-const FOLLOW_TIMEOUT_MS = 500;
+/** Interval at which `--follow` looks for the inboxes of new robots. */
+const DISCOVERY_INTERVAL_MS = 250;
 
 interface Flags extends RunFlags {
   readonly stream: (typeof STREAMS)[number];
@@ -62,7 +55,9 @@ export function inspectCommand(): Command {
         .choices([...STREAMS])
         .default("all"),
     )
-    .addOption(new Option("--robot <name>", "only print entries for this robot").argParser(robotId))
+    .addOption(
+      new Option("--robot <name>", "only print entries for this robot or group").argParser(robotId),
+    )
     .addOption(
       new Option("--count <n>", "number of recent entries to print per stream")
         .argParser(integerInRange(0, COUNT_MAX))
@@ -88,7 +83,8 @@ async function perform(run: RunName, flags: Flags): Promise<void> {
   exitOnClosedPipe();
   await withRun(run, flags, async (open) => {
     if (flags.robot !== undefined) {
-      await checkRobots(open.store, [flags.robot], `cannot inspect ${flags.robot}`);
+      await checkRobotOrGroup(open.store, flags.robot, `cannot inspect ${flags.robot}`);
+      noteGroupEvents(open, flags.robot, flags);
     }
     // Record the stream positions first, so that entries added while printing are not missed.
     const after = new Map<string, string>();
@@ -97,6 +93,14 @@ async function perform(run: RunName, flags: Flags): Promise<void> {
     await printNewestEntries(open, sources, flags);
     if (flags.follow) await follow(open, after, flags);
   });
+}
+
+function noteGroupEvents({ description }: OpenRun, robot: RobotId, { stream }: Flags): void {
+  const group = groupOf(description.config, robot);
+  if (group === robot || (stream !== "all" && stream !== "events")) return;
+  process.stderr.write(
+    `hearsay: including the events of group ${group}, which reports for ${robot}\n`,
+  );
 }
 
 async function sourcesOf({ store, description }: OpenRun, flags: Flags): Promise<Source[]> {
@@ -108,7 +112,9 @@ async function sourcesOf({ store, description }: OpenRun, flags: Flags): Promise
   if (isSelected("quarantine")) sources.push({ key: keys.quarantine, record: quarantineRecord });
   if (isSelected("inbox")) {
     const codec = secretCodec(description.config.secret.wordCount);
-    for (const robot of flags.robot === undefined ? await store.slots() : [flags.robot]) {
+    for (const robot of flags.robot === undefined
+      ? await store.slots()
+      : [groupOf(description.config, flags.robot)]) {
       const record = (entry: StreamEntry): StreamRecord => inboxRecord(robot, entry, codec);
       sources.push({ key: keys.inbox(robot), record });
     }
@@ -118,15 +124,15 @@ async function sourcesOf({ store, description }: OpenRun, flags: Flags): Promise
 
 /** Prints the newest entries of all streams in chronological order. */
 async function printNewestEntries(
-  { store }: OpenRun,
+  open: OpenRun,
   sources: readonly Source[],
   flags: Flags,
 ): Promise<void> {
   if (flags.count === 0) return;
   const records: StreamRecord[] = [];
   for (const { key, record } of sources) {
-    const matches = (entry: StreamEntry): boolean => matchesFilter(record(entry), flags);
-    const entries = await newestEntries(store.redis, key, flags.count, matches);
+    const matches = (entry: StreamEntry): boolean => matchesFilter(open, record(entry), flags);
+    const entries = await newestEntries(open.store.redis, key, flags.count, matches);
     records.push(...entries.map(record));
   }
   for (const record of records.sort((a, b) => compareIds(a.id, b.id))) printRecord(record, flags);
@@ -134,40 +140,29 @@ async function printNewestEntries(
 
 /** Prints new entries until SIGINT or SIGTERM. */
 async function follow(open: OpenRun, after: Map<string, string>, flags: Flags): Promise<void> {
-  const { redis } = open;
-  const blocking = connect(redis.url, { role: "blocking", name: "hearsay-inspect" });
+  const sources = new Map<string, Source>();
+  const follower = new StreamFollower(open.redis.url, (key, entry) => {
+    const record = sources.get(key)!.record(entry);
+    if (matchesFilter(open, record, flags)) printRecord(record, flags);
+  });
   const stopping = new AbortController();
-  const stop = (): void => {
-    stopping.abort();
-    blocking.disconnect();
-  };
-  for (const signal of ["SIGINT", "SIGTERM"] as const) process.once(signal, stop);
-  try {
-    await whenReady(blocking);
-    while (!stopping.signal.aborted) {
-      try {
-        const sources = new Map((await sourcesOf(open, flags)).map((each) => [each.key, each]));
-        // If a robot has just joined, read its inbox from the first entry.
-        for (const key of sources.keys()) if (!after.has(key)) after.set(key, "0-0");
-        for (const [key, entries] of await nextEntries(blocking, after, FOLLOW_TIMEOUT_MS)) {
-          after.set(key, entries.at(-1)!.id);
-          for (const entry of entries) {
-            const record = sources.get(key)!.record(entry);
-            if (matchesFilter(record, flags)) printRecord(record, flags);
-          }
-        }
-      } catch {
-        // Redis is temporarily unavailable, or a signal closed the connection.
-        if (!stopping.signal.aborted) await sleep(FOLLOW_TIMEOUT_MS);
-      }
+  for (const signal of ["SIGINT", "SIGTERM"] as const) process.once(signal, () => stopping.abort());
+  while (!stopping.signal.aborted) {
+    // If Redis is temporarily unavailable, keep following the known streams.
+    for (const source of await sourcesOf(open, flags).catch(() => [])) {
+      sources.set(source.key, source);
+      // If a robot has just joined, read its inbox from the first entry.
+      follower.add(source.key, after.get(source.key) ?? "0-0");
     }
-  } finally {
-    await close(blocking);
+    await sleep(DISCOVERY_INTERVAL_MS);
   }
+  await follower.close();
 }
 
-function matchesFilter({ robot }: StreamRecord, flags: Flags): boolean {
-  return flags.robot === undefined || robot === flags.robot;
+function matchesFilter({ description }: OpenRun, record: StreamRecord, { robot }: Flags): boolean {
+  if (robot === undefined || record.robot === robot) return true;
+  if (record.stream === "events") return record.robot === groupOf(description.config, robot);
+  return record.stream === "inbox" && record.to?.split(" ").includes(robot) === true;
 }
 
 function printRecord(record: StreamRecord, flags: Flags): void {

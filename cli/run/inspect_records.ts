@@ -47,6 +47,7 @@ export function inboxRecord(robot: string, entry: StreamEntry, codec: SecretCode
   return {
     ...headOf("inbox", entry, robot),
     from: textOf(entry, "from"),
+    ...(entry.fields.has("to") && { to: textOf(entry, "to") }),
     kinds: textOf(entry, "kinds"),
     ids: textOf(entry, "ids"),
     messages: messagesOf(entry, codec),

@@ -27,8 +27,8 @@ export function describeRecord(record: StreamRecord): string[] {
     const details = `entry ${id}, source ${printable(record.source)}, ${evidence.length} bytes`;
     return [`${head}  ${printable(record.reason)}  (${details})`, ...dump(record.evidence)];
   }
-  const { from, kinds, ids, messages } = record;
-  const details = Object.entries({ from, kinds, ids }).map(
+  const { from, to, kinds, ids, messages } = record;
+  const details = Object.entries({ from, ...(to !== undefined && { to }), kinds, ids }).map(
     ([name, value]) => `${name} ${printable(value) || "-"}`,
   );
   const lines = messages.flatMap(describeMessage).map((line) => `    ${line}`);

@@ -1,5 +1,5 @@
 /**
- * `hearsay kill RUN ROBOT`: sends SIGKILL to a robot on any host.
+ * `hearsay kill RUN ROBOT`: kills a robot or a group of robots on any host.
  *
  * @module
  */
@@ -14,10 +14,11 @@ import type { RunStore } from "../../robots/redis/run_store.ts";
 import { hasEnded, type RosterEntry } from "../../robots/redis/run_config.ts";
 import { UserError } from "../../robots/platform/user_error.ts";
 import { isDeadLocalProcess } from "../../coordinator/run/host/lease_holder.ts";
-import { checkRobots } from "../../coordinator/run/nemesis/change_faults.ts";
+import { checkRobotOrGroup } from "../../coordinator/run/nemesis/change_faults.ts";
 import { commandOnRun, type OpenRun, type RunFlags, withRun } from "./open_run.ts";
 import { jsonOption } from "../shared/shared_options.ts";
 import { robotId } from "../shared/values.ts";
+import { groupOf } from "../../robots/redis/robot_groups.ts";
 
 /**
  * How long to wait for the robot to exit. This must exceed the lease duration. If a remote robot
@@ -44,14 +45,17 @@ export function killCommand(): Command {
     "kill",
     "Kill a robot with SIGKILL. The host process that supervises the robot then restarts it.",
   )
-    .addArgument(new Argument("<robot>", "name of the robot to kill").argParser(robotId))
+    .addArgument(new Argument("<robot>", "name of the robot or group to kill").argParser(robotId))
     .addOption(jsonOption())
     .addHelpText(
       "after",
       `
 Examples:
   hearsay kill demo r3
-  hearsay kill demo r3 --redis redis://10.0.0.5`,
+  hearsay kill demo r3 --redis redis://10.0.0.5
+  hearsay kill demo r1-r500    kill the process that runs this group
+
+A robot that shares its process (--robots-per-process) restarts alone, inside that process.`,
     )
     .action(perform);
 }
@@ -71,7 +75,7 @@ async function kill(
   robot: RobotId,
 ): Promise<{ before: RobotSnapshot; after: RobotSnapshot }> {
   const { run } = store;
-  await checkRobots(store, [robot], `cannot kill ${robot}`);
+  await checkRobotOrGroup(store, robot, `cannot kill ${robot}`);
   if (hasEnded(description.state)) {
     throw new UserError(
       `cannot kill ${robot}: run ${run} is not active (state: ${description.state})`,
@@ -82,10 +86,13 @@ async function kill(
     throw new UserError(`cannot kill ${robot}: the robot is not running`);
   await sendControl(store.redis, store.keys, { command: "kill", robot });
   const poll = (): Promise<RobotSnapshot> => readSnapshot(store, robot);
-  const after = await pollUntil(KILL_TIMEOUT_MS, poll, (snapshot) => hasExited(before, snapshot));
+  // The kill of a robot that shares its process shows only when a tick restarts the robot.
+  const { config } = description;
+  const timeoutMs = KILL_TIMEOUT_MS + (groupOf(config, robot) === robot ? 0 : config.gossipMs);
+  const after = await pollUntil(timeoutMs, poll, (snapshot) => hasExited(before, snapshot));
   if (!hasExited(before, after)) {
     throw new UserError(
-      `${robot} did not exit within ${KILL_TIMEOUT_MS} ms of the kill command; process ${before.holder} may be hung`,
+      `${robot} did not exit within ${timeoutMs} ms of the kill command; process ${before.holder} may be hung`,
     );
   }
   const hasRestarted = (snapshot: RobotSnapshot): boolean =>
@@ -97,11 +104,16 @@ async function kill(
 }
 
 async function readSnapshot(store: RunStore, robot: RobotId): Promise<RobotSnapshot> {
-  const [roster, holders] = await Promise.all([
-    store.roster(),
-    new Leases(store.redis, store.keys).holders([robot]),
+  const group = groupOf(await store.layout(), robot);
+  const [entry, holders, restarts] = await Promise.all([
+    store.rosterEntry(group),
+    new Leases(store.redis, store.keys).holders([group]),
+    group === robot ? 0 : store.lastGeneration(robot),
   ]);
-  return { entry: roster.get(robot), holder: holders.get(robot) };
+  return {
+    entry: entry && { ...entry, generation: entry.generation + restarts },
+    holder: holders.get(group),
+  };
 }
 
 /** Returns whether the robot's process has exited since the `before` snapshot was taken. */
@@ -117,7 +129,8 @@ function describe(robot: RobotId, before: RobotSnapshot, after: RobotSnapshot): 
   const killed = `killed ${robot} (process ${pid} on ${host}, generation ${generation})`;
   const { entry } = after;
   if (entry?.state === "running" && entry.generation !== generation) {
-    return `${killed}; restarted as process ${entry.pid} on ${entry.host}, generation ${entry.generation}`;
+    const isSameProcess = entry.pid === pid && entry.host === host;
+    return `${killed}; restarted ${isSameProcess ? "in" : "as"} process ${entry.pid} on ${entry.host}, generation ${entry.generation}`;
   }
   if (entry?.state === "restarting") return `${killed}; restart pending`;
   if (entry?.state === "failed") return `${killed}; restart budget exhausted`;

@@ -5,7 +5,7 @@
  * @module
  */
 import { ownCommand } from "../../robots/platform/own_command.ts";
-import type { Redis } from "ioredis";
+import type { RedisClient } from "../../robots/redis/client.ts";
 import { robotId } from "../../robots/engine/ids.ts";
 import { pollUntil } from "../../robots/platform/deadline.ts";
 import { close, connect, whenReady } from "../../robots/redis/connect.ts";
@@ -35,7 +35,7 @@ export interface NameLeaseOptions {
 }
 
 export class NameLease {
-  readonly #client: Redis;
+  readonly #client: RedisClient;
   readonly #store: RunStore;
   readonly #leases: Leases;
   readonly #holder: string;

@@ -13,12 +13,12 @@ import { Leases } from "../../coordinator/run/host/leases.ts";
 import { checkRequirements, CONNECTIONS } from "../../coordinator/run/redis_server/requirements.ts";
 import { RunStore } from "../../robots/redis/run_store.ts";
 import { EXIT_PANIC } from "../../robots/process/host_protocol.ts";
-import type { InstanceEnd } from "../../robots/process/robot_instance.ts";
+import type { GroupEnd } from "../../robots/process/robot_group.ts";
 import { hasEnded } from "../../robots/redis/run_config.ts";
 import { UserError } from "../../robots/platform/user_error.ts";
 import { ownHolder } from "../../coordinator/run/host/lease_holder.ts";
 import { StandaloneRobot } from "../../coordinator/run/host/standalone_robot.ts";
-import { checkRobots } from "../../coordinator/run/nemesis/change_faults.ts";
+import { checkRobotOrGroup } from "../../coordinator/run/nemesis/change_faults.ts";
 import { commandOnRun, type OpenRun, type RunFlags, unknownRun, withStore } from "./open_run.ts";
 import { hostNameOption, logLevelOption, booleanFromEnv } from "../shared/shared_options.ts";
 import {
@@ -30,9 +30,12 @@ import {
 import { robotId, integerInRange } from "../shared/values.ts";
 import { onSignals } from "../shared/signals.ts";
 import { RetryUntil } from "./retry_until.ts";
+import { checkGroupSize, robotsPerProcessOption } from "./group_options.ts";
+import { groupOf } from "../../robots/redis/robot_groups.ts";
 
 interface Flags extends RunFlags {
   readonly robot?: RobotId;
+  readonly robotsPerProcess?: number;
   readonly hostName: string;
   readonly waitMs: number;
   readonly again?: boolean;
@@ -66,6 +69,7 @@ export function robotCommand(): Command {
         "wait until the run is active, and rejoin whenever a new run starts under the same name",
       ),
     )
+    .addOption(robotsPerProcessOption())
     .addOption(hostNameOption())
     .addOption(logLevelOption())
     .addHelpText(
@@ -79,7 +83,8 @@ Examples:
   hearsay robot demo --again                                   join every run with this name
 
 The process takes over a robot that is not running, along with its part of the secret. If all robots
-are running, it joins as a new robot that starts with no words.
+are running, it joins as a new robot that starts with no words. If the run was started with
+--robots-per-process, the process runs a whole group of robots.
 Exit codes: 0 (run ended or robot stopped), 70 (invariant violation), 1 (other failure),
 2 (usage error). With --again, the exit code for an invalid Redis URL is 0, to avoid a restart loop.`,
     )
@@ -155,8 +160,9 @@ async function runRobot(
   flags: Flags,
   retry: RetryUntil,
   logger: ReturnType<typeof makeLogger>,
-): Promise<InstanceEnd> {
+): Promise<GroupEnd> {
   const { hostName, dir } = flags;
+  checkGroupSize(description.config, flags.robotsPerProcess);
   const ticks = description.config.ticks === "bullmq" ? CONNECTIONS.ticks : 0;
   // Check that Redis has enough free connections, not counting the one this process already has
   // open.
@@ -201,10 +207,11 @@ async function runRobot(
 async function findSlot(claimant: SlotClaimant, requested: RobotId | undefined): Promise<Slot> {
   if (requested === undefined) return claimAnySlot(claimant);
   const { store, leases } = claimant;
-  await checkRobots(store, [requested], `cannot run ${requested}`);
-  const slot = await claimSlot(claimant, requested);
+  await checkRobotOrGroup(store, requested, `cannot run ${requested}`);
+  const group = groupOf(await store.layout(), requested);
+  const slot = await claimSlot(claimant, group);
   if (slot !== undefined) return slot;
-  const holder = (await leases.holders([requested])).get(requested) ?? "another process";
+  const holder = (await leases.holders([group])).get(group) ?? "another process";
   throw new UserError(
     `cannot start robot ${requested} in run ${store.run}: the robot name is already in use by ${holder}`,
   );

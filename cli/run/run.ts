@@ -25,8 +25,11 @@ import { UserError } from "../../robots/platform/user_error.ts";
 import type { RunWatcher } from "../../coordinator/run/observe/run_view.ts";
 import { makeWatcher } from "../../coordinator/run/observe/watcher.ts";
 import { printOutcome } from "../../coordinator/run/observe/outcome.ts";
+import { expandRanges } from "../../coordinator/run/nemesis/change_faults.ts";
 import { type FaultFlags, plannedFaults } from "../shared/fault_flags.ts";
 import { ownHolder } from "../../coordinator/run/host/lease_holder.ts";
+import { defaultChunkBytes } from "../../coordinator/run/shares.ts";
+import { discoverRobots } from "./discover.ts";
 import { NameLease } from "./name_lease.ts";
 import { readInput } from "../shared/read_input.ts";
 import { watchRun, type WatchedRun } from "../../coordinator/run/watch/watch_run.ts";
@@ -47,9 +50,7 @@ import {
 } from "../shared/shared_options.ts";
 import { PORT_MAX, rate, runName, integerInRange } from "../shared/values.ts";
 import { RetryUntil } from "./retry_until.ts";
-
-/** Maximum number of robots in a run. Each is a process that uses about 30 MB. */
-const ROBOTS_MAX = 1000;
+import { checkMachine, ROBOTS_MAX, robotsPerProcessOption } from "./group_options.ts";
 
 const DAY_MS = 86_400_000;
 
@@ -73,6 +74,7 @@ interface Flags
   readonly secretFile?: string;
   readonly faults?: string;
   readonly hosted?: number;
+  readonly discover?: string;
   readonly redis?: string;
   readonly downloadRedis?: boolean;
   readonly again?: boolean;
@@ -92,6 +94,7 @@ export function runCommand(): Command {
       "Split a secret among robot processes, which gossip until one robot has reconstructed the whole secret.",
     )
     .option("--robots <n>", "number of robots that take part in the run", robots, 10)
+    .addOption(robotsPerProcessOption("number of robots that each process runs (default: 1)"))
     .addOption(
       new Option("--secret <text>", "secret text to split among the robots").conflicts(
         "secretFile",
@@ -100,7 +103,7 @@ export function runCommand(): Command {
     .option("--secret-file <file>", "read the secret from a text or binary file")
     .option(
       "--chunk-bytes <n>",
-      "split the secret into n-byte chunks instead of words",
+      "split the secret into n-byte chunks instead of words (default: 4096 if the secret exceeds 64 KiB)",
       integerInRange(1, CHUNK_BYTES_MAX),
     )
     .option(
@@ -115,6 +118,7 @@ export function runCommand(): Command {
       integerInRange(0, DAY_MS),
       1000,
     )
+    .option("--wait-for-all", "let a robot win only after all robots have the whole secret")
     .option("--timeout-ms <n>", "time limit for the run, in milliseconds", period, 60_000)
     .option("--loss <rate>", "fraction of messages to drop", rate, 0.1)
     .option("--duplicate <rate>", "fraction of messages to duplicate", rate, 0.1)
@@ -132,7 +136,7 @@ export function runCommand(): Command {
     )
     .option(
       "--inbox-max <n>",
-      "maximum number of entries in each robot's inbox",
+      "maximum number of entries in the inbox of each robot process",
       integerInRange(1, 1_000_000),
       1024,
     )
@@ -166,6 +170,10 @@ export function runCommand(): Command {
       "--hosted <n>",
       "number of robots to host on this machine (default: all)",
       integerInRange(0, ROBOTS_MAX),
+    )
+    .option(
+      "--discover <hostname>",
+      "unless --robots is set, expect one robot process for each IPv4 address of this DNS name",
     )
     .addOption(hostNameOption())
     .addOption(redisOption())
@@ -203,6 +211,7 @@ Examples:
   hearsay run
   hearsay run --robots 20 --loss 0.3 --duplicate 0.2
   hearsay run --secret-file picture.png --chunk-bytes 4096 --out copy.png
+  hearsay run --robots 10000 --robots-per-process 5000
   hearsay run --kill-every-ms 200 --json
   hearsay run --redis redis://10.0.0.5 --hosted 0    coordinate only; other machines run the robots
 
@@ -226,8 +235,9 @@ class RunCommand extends Command {
 async function perform(flags: Flags, command: Command): Promise<void> {
   const started = performance.now();
   const again = flags.again === true || booleanFromEnv("HEARSAY_AGAIN");
-  const checked = await resolveOptions({ ...flags, again });
-  const options = { ...checked, ...reproductionOptions(command, checked.seed) };
+  const robots = await countRobots(flags, command);
+  const checked = await resolveOptions({ ...flags, robots, again });
+  const options = { ...checked, ...reproductionOptions(command, checked) };
   const json = flags.json === true || booleanFromEnv("HEARSAY_JSON");
   const watcher = makeWatcher({
     json,
@@ -287,6 +297,15 @@ async function perform(flags: Flags, command: Command): Promise<void> {
   }
 }
 
+/** Returns the number of robots. An explicit `--robots` takes precedence over `--discover`. */
+async function countRobots(
+  { robots, discover, robotsPerProcess }: Flags,
+  command: Command,
+): Promise<number> {
+  if (discover === undefined || command.getOptionValueSource("robots") !== "default") return robots;
+  return discoverRobots(discover, robotsPerProcess);
+}
+
 /** Returns whether the command is running in an interactive terminal. */
 function isInteractive(): boolean {
   return process.stdout.isTTY;
@@ -318,11 +337,15 @@ async function openPage(
  */
 function reproductionOptions(
   command: Command,
-  seed: string,
+  { seed, robots }: RunOptions,
 ): Pick<RunOptions, "command" | "hidesSecret"> {
   const hidesSecret = command.getOptionValueSource("secret") !== undefined;
   const hidden = { secret: undefined, redis: undefined };
   const identity = { run: undefined, again: undefined };
+  const discovered =
+    command.getOptionValue("discover") === undefined
+      ? {}
+      : { discover: undefined, robots: String(robots) };
   const display = {
     watch: undefined,
     control: undefined,
@@ -331,7 +354,7 @@ function reproductionOptions(
     logLevel: undefined,
   };
   return {
-    command: commandLine(command, { ...hidden, ...identity, ...display, seed }),
+    command: commandLine(command, { ...hidden, ...identity, ...discovered, ...display, seed }),
     hidesSecret,
   };
 }
@@ -371,18 +394,22 @@ async function resolveOptions(flags: Flags & { readonly again: boolean }): Promi
       "cannot use --out with --hosted 0: the winning robot would run on another host and write the secret to that host's --dir",
     );
   }
+  checkMachine({ ...flags, robots: hosted });
   const run =
     flags.run ?? (`run-${currentTimestamp()}-${randomBytes(2).toString("hex")}` as RunName);
+  const secret = await readSecret(flags);
   return {
     ...flags,
     run,
+    waitForAll: flags.waitForAll === true || booleanFromEnv("HEARSAY_WAIT_FOR_ALL"),
     copies,
     hosted,
     // Add a timestamp so that a repeated run does not overwrite earlier results.
     directory: flags.again ? `${run}-${currentTimestamp()}` : undefined,
     seed: flags.seed ?? randomBytes(4).toString("hex"),
-    secret: await readSecret(flags),
-    faults: await plannedFaults(flags),
+    secret,
+    chunkBytes: flags.chunkBytes ?? defaultChunkBytes(secret.length),
+    faults: expandRanges(await plannedFaults(flags)),
     redisUrl: flags.redis,
     out: flags.out === undefined ? undefined : resolve(flags.out),
   };

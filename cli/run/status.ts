@@ -5,7 +5,7 @@
  */
 import { ownCommand } from "../../robots/platform/own_command.ts";
 import type { Command } from "commander";
-import { pluralize } from "../../robots/engine/format.ts";
+import { formatList, formatThousands, pluralize } from "../../robots/engine/format.ts";
 import { monotonicNowMs } from "../../robots/platform/clock.ts";
 import { hasEnded } from "../../robots/redis/run_config.ts";
 import { formatSeconds } from "../../coordinator/run/observe/footer.ts";
@@ -94,7 +94,7 @@ function describeStatus(status: RunStatus, stream: NodeJS.WritableStream): strin
 
 function warningsOf({ run, unattended }: RunStatus): string[] {
   if (unattended.length === 0) return [];
-  const names = unattended.join(", ");
+  const names = formatList(unattended);
   return [
     `no process is running ${names}: start \`${ownCommand()} host ${run}\` or \`${ownCommand()} robot ${run}\` on any machine`,
   ];
@@ -128,10 +128,10 @@ function stateText({ state, startedAtMs, reason }: RunStatus): string {
   return `${state}${reason === null ? "" : ` (${printable(reason)})`}, ${since}`;
 }
 
-function configText({ config }: RunStatus): string {
+function configText({ config, robotsStarted, robotsComplete }: RunStatus): string {
   const { secret } = config;
   return [
-    pluralize(config.robots, "slot"),
+    `${pluralize(config.robots, "robot")} (${formatThousands(robotsStarted)} started, ${formatThousands(robotsComplete)} complete)`,
     `${pluralize(secret.wordCount, "word")} (${pluralize(secret.bytes, "byte")}), each given to ${pluralize(config.copies, "robot")}`,
     `${config.exchange} with fanout ${config.fanout} every ${config.gossipMs} ms (${config.ticks})`,
     `quiet ${config.quietMs} ms`,
@@ -141,9 +141,11 @@ function configText({ config }: RunStatus): string {
   ].join(", ");
 }
 
-function winnerText({ winner, file }: RunStatus): string {
+function winnerText({ winner, file, host }: RunStatus): string {
   if (winner === null) return "none yet";
   const { claimant, generation, digest } = winner;
-  const written = file === null ? "has not written its file yet" : `wrote ${printable(file)}`;
+  const where = host === null ? "" : ` on host ${printable(host)}`;
+  const written =
+    file === null ? "has not written its file yet" : `wrote ${printable(file)}${where}`;
   return `${claimant} (generation ${generation}), sha256 ${digest}, ${written}`;
 }

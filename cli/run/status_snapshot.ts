@@ -10,6 +10,7 @@ import { inboxSizes } from "../../coordinator/run/observe/backlogs.ts";
 import { RunTally } from "../../coordinator/run/observe/run_tally.ts";
 import { Leases } from "../../coordinator/run/host/leases.ts";
 import { eventOf } from "../../robots/redis/event_stream.ts";
+import { primaryOf } from "../../robots/redis/client.ts";
 import { fetchRedisOffsetMs } from "../../robots/redis/redis_clock.ts";
 import type { RunStore } from "../../robots/redis/run_store.ts";
 import {
@@ -18,14 +19,14 @@ import {
   type RunConfig,
   type RunState,
 } from "../../robots/redis/run_config.ts";
-import { slotNames } from "../../robots/redis/robot_names.ts";
+import { groupNames } from "../../robots/redis/robot_groups.ts";
 import type { Claim } from "../../robots/secret/winner_protocol.ts";
 import { readWinner } from "../../robots/redis/winner_key.ts";
 import type { OpenRun } from "./open_run.ts";
 import { sortRobots } from "../../coordinator/run/host/robot_order.ts";
 import { scanEntries } from "../../robots/redis/scan_stream.ts";
 
-/** Status of one robot. Unknown or missing values are `null`. */
+/** Status of one robot, or of a group that shares a process. Unknown or missing values are `null`. */
 export interface RobotStatus {
   readonly robot: RobotId;
   readonly host: string | null;
@@ -55,24 +56,40 @@ export interface RunStatus {
   readonly config: RunConfig;
   readonly reason: string | null;
   readonly robots: readonly RobotStatus[];
+  /** Number of robots that have started, according to the retained events. */
+  readonly robotsStarted: number;
+  /** Number of robots that know the whole secret, according to the retained events. */
+  readonly robotsComplete: number;
   /** Robots that should be running but currently have no process. */
   readonly unattended: readonly RobotId[];
   readonly winner: Claim | null;
   readonly file: string | null;
+  /** Name of the host that has `file`. */
+  readonly host: string | null;
   readonly faults: readonly string[];
   readonly quarantined: number;
+}
+
+interface Replay {
+  readonly tally: RunTally;
+  readonly tickedAtMs: ReadonlyMap<string, number>;
 }
 
 export async function takeSnapshot({ store, description }: OpenRun): Promise<RunStatus> {
   const { config, state, startedAtMs } = description;
   const { redis, keys } = store;
+  const replay = await replayEvents(store, config);
   const [robots, fields, winner, { plan }, quarantined] = await Promise.all([
-    robotsOf(store, config.robots, hasEnded(state)),
+    robotsOf(store, config, replay, hasEnded(state)),
     store.runFields(),
     readWinner(redis, keys),
     store.faults(),
     redis.xlen(keys.quarantine),
   ]);
+  // The run records its file only when it ends. After a failover, the `written` event may come from
+  // a robot whose claim was lost.
+  const { written } = replay.tally;
+  const reportedFile = written?.robot === winner?.claimant ? written?.path : undefined;
   return {
     run: store.run,
     state,
@@ -80,24 +97,31 @@ export async function takeSnapshot({ store, description }: OpenRun): Promise<Run
     config,
     reason: fields["reason"] ?? null,
     robots,
+    robotsStarted: replay.tally.started,
+    robotsComplete: replay.tally.complete,
     unattended: hasEnded(state) ? [] : findUnattendedRobots(robots),
     winner: winner ?? null,
-    file: fields["file"] ?? null,
+    file: fields["file"] ?? reportedFile ?? null,
+    host: written?.host || null,
     faults: plan?.rules.map(describeRule) ?? ["invalid fault plan"],
     quarantined,
   };
 }
 
-async function robotsOf(store: RunStore, slots: number, ended: boolean): Promise<RobotStatus[]> {
+async function robotsOf(
+  store: RunStore,
+  config: RunConfig,
+  { tally, tickedAtMs }: Replay,
+  ended: boolean,
+): Promise<RobotStatus[]> {
   const { redis, keys } = store;
   const names = sortRobots(await store.slots());
-  const [roster, shares, holders, backlogs, { tally, tickedAtMs }] = await Promise.all([
+  const [roster, holders, backlogs] = await Promise.all([
     store.roster(),
-    redis.hkeys(keys.shares),
     new Leases(redis, keys).holders(names),
     inboxSizes(redis, keys, names),
-    replayEvents(store, slotNames(slots)),
   ]);
+  const initial = new Set(groupNames(config));
   const nowMs = monotonicNowMs();
   return names.map((robot): RobotStatus => {
     const entry = roster.get(robot);
@@ -113,7 +137,7 @@ async function robotsOf(store: RunStore, slots: number, ended: boolean): Promise
       backlog: backlogs.get(robot) ?? 0,
       known: reported?.total ? reported.known : null,
       total: reported?.total ? reported.total : null,
-      dealt: shares.includes(robot),
+      dealt: initial.has(robot),
       tickAgeMs: tickAtMs === undefined ? null : Math.max(0, Math.round(nowMs - tickAtMs)),
     };
   });
@@ -135,13 +159,10 @@ function stateOf(
 /**
  * Reads the event stream to determine each robot's progress and the time of its last gossip round.
  */
-async function replayEvents(
-  { redis, keys }: RunStore,
-  slots: readonly string[],
-): Promise<{ tally: RunTally; tickedAtMs: Map<string, number> }> {
-  const tally = new RunTally(slots);
+async function replayEvents({ redis, keys }: RunStore, config: RunConfig): Promise<Replay> {
+  const tally = new RunTally(groupNames(config), config);
   const tickedAtMs = new Map<string, number>();
-  const offsetMs = await fetchRedisOffsetMs(redis);
+  const offsetMs = await fetchRedisOffsetMs(primaryOf(redis, keys.events));
   for await (const entry of scanEntries(redis, keys.events)) {
     const event = eventOf(entry, offsetMs);
     if (event === undefined) continue;

@@ -6,6 +6,8 @@
 import type { Command } from "commander";
 import type { RobotId } from "../../robots/engine/ids.ts";
 import type { RunName } from "../../robots/redis/keys.ts";
+import { groupSize } from "../../robots/redis/robot_groups.ts";
+import { expireRunKeys } from "../../robots/redis/run_keyspace.ts";
 import type { RunStore } from "../../robots/redis/run_store.ts";
 import { hasEnded, type RunState } from "../../robots/redis/run_config.ts";
 import { UserError } from "../../robots/platform/user_error.ts";
@@ -40,7 +42,7 @@ Examples:
   hearsay stop demo
   hearsay stop demo --redis redis://10.0.0.5
 
-Use hearsay clean demo to delete the run's keys from Redis.`,
+The run's keys expire after 24 hours. Use hearsay clean demo to delete them sooner.`,
     )
     .action(perform);
 }
@@ -55,7 +57,7 @@ async function perform(run: RunName, flags: Flags): Promise<void> {
   } else if (hasEnded(before)) {
     process.stdout.write(`run ${run} has already ended: ${before}\n`);
   } else {
-    const ended = robots - left.size;
+    const ended = robots - countRobots(left);
     process.stdout.write(`stopped ${run}: ${ended} of ${robots} robots exited in ${tookMs} ms\n`);
   }
   if (left.size > 0) {
@@ -66,9 +68,17 @@ async function perform(run: RunName, flags: Flags): Promise<void> {
 }
 
 async function stop(store: RunStore): Promise<Stopped> {
-  const robots = (await heldRobots(store)).size;
+  const robots = countRobots(await heldRobots(store));
   const before = await endRun(store, "stopped by hearsay stop");
-  return { before, robots, left: await waitForLeases(store) };
+  const left = await waitForLeases(store);
+  // The coordinator normally sets the expiry, but it may have died.
+  await expireRunKeys(store);
+  return { before, robots, left };
+}
+
+/** Counts the robots behind a set of leases, each of which covers one group. */
+function countRobots(leases: ReadonlyMap<RobotId, string>): number {
+  return leases.keys().reduce((sum, group) => sum + groupSize(group), 0);
 }
 
 /** Stops an active run. If the run had already ended, returns its final state. */

@@ -16,9 +16,10 @@ import { recordedRun } from "../../coordinator/run/run_directory.ts";
 import { hostName } from "./values.ts";
 
 export const redisOption = (): Option =>
-  new Option("--redis <url>", "Redis URL: redis://[user:password@]host[:port]").env(
-    "HEARSAY_REDIS",
-  );
+  new Option(
+    "--redis <url>",
+    "Redis URL: redis://[user:password@]host[:port]; for several hosts, redis://a,b,c?cluster or redis://a,b,c?sentinel=NAME",
+  ).env("HEARSAY_REDIS");
 
 export const dirOption = (): Option =>
   new Option("--dir <directory>", "directory in which the results of runs are stored")

@@ -25,7 +25,7 @@ export interface Termination {
   /** Why the run is ending early. Setting it makes {@linkcode RunMonitor.waitForEnd} return. */
   interruption?: string | undefined;
   /** Present only if the run ended early because it timed out. */
-  timeout?: { readonly redisUnavailable: boolean } | undefined;
+  timeout?: { readonly redisProblem: string | undefined } | undefined;
   /**
    * The run's final state. If Redis loses its data, this state is written back so that a finished
    * run does not appear to be running again.
@@ -55,12 +55,11 @@ export class RunMonitor {
     onEvent: (event: HearsayEvent) => void,
   ) {
     const { slots, store, blocking, watcher } = context;
-    this.tally = new RunTally(slots);
+    this.tally = new RunTally(slots, context.config);
     this.#context = context;
     this.#termination = termination;
     this.#onEvent = onEvent;
     this.#reader = new EventReader(blocking, store.keys);
-    blocking.on("ready", () => void this.#reader.resynchronize().catch(() => {}));
     if (watcher.wantsBacklogs) this.#backlogs = new Backlogs(store.redis, store.keys);
   }
 
@@ -80,7 +79,8 @@ export class RunMonitor {
         break;
       }
       if (monotonicNowMs() >= deadlineMs && termination.interruption === undefined) {
-        termination.timeout = { redisUnavailable };
+        const outage = redisUnavailable ? "Redis is not responding" : undefined;
+        termination.timeout = { redisProblem: rejections.reason ?? outage };
         this.#updateTimeoutReason();
       }
     }
@@ -103,7 +103,6 @@ export class RunMonitor {
       const { eventCount } = await this.#poll();
       if (eventCount === 0 && !hasRemoteRobots()) break;
     } while (monotonicNowMs() < deadlineMs);
-    await this.#recoverWinner();
     this.#updateTimeoutReason();
   }
 
@@ -118,7 +117,7 @@ export class RunMonitor {
         this.tally.apply(event);
         this.#onEvent(event);
       }
-      void this.#backlogs?.refresh([...slots, ...this.tally.robots.keys()]);
+      void this.#backlogs?.refresh(new Set([...slots, ...this.tally.robots.keys()]));
       const description = await store.describe();
       state = description?.state;
       if (!hasEnded(state) && store.hasLostData(description?.epoch)) await this.#restore();
@@ -154,23 +153,8 @@ export class RunMonitor {
   #updateTimeoutReason(): void {
     const { timeout } = this.#termination;
     if (timeout === undefined) return;
-    const { slots, config } = this.#context;
-    const outage = timeout.redisUnavailable ? "; Redis is not responding" : "";
-    this.#termination.interruption = `${explainTimeout(this.tally, slots, config)}${outage}`;
-  }
-
-  /**
-   * Reads the winner's name from the run's Redis hash. This is a fallback in case the winner's
-   * events were lost.
-   */
-  async #recoverWinner(): Promise<void> {
-    if (this.tally.written !== undefined) return;
-    const fields = await this.#context.store.runFields().catch(() => undefined);
-    const { winner, file, bytes, sha256 = "" } = fields ?? {};
-    if (winner === undefined || file === undefined) return;
-    const event = { robot: winner, count: 1, atMs: monotonicNowMs() };
-    const written = { path: file, bytes: Number(bytes), sha256 };
-    this.tally.apply({ kind: "winner", ...event });
-    this.tally.apply({ kind: "written", ...event, file: written });
+    const { config } = this.#context;
+    const cause = timeout.redisProblem === undefined ? "" : `; ${timeout.redisProblem}`;
+    this.#termination.interruption = `${explainTimeout(this.tally, config.timeoutMs)}${cause}`;
   }
 }

@@ -9,7 +9,7 @@ import { sleep } from "../../robots/platform/deadline.ts";
 import type { RunTally } from "./observe/run_tally.ts";
 import type { RunName } from "../../robots/redis/keys.ts";
 import { checkRequirements } from "./redis_server/requirements.ts";
-import { RedisRejectedError } from "../../robots/redis/errors.ts";
+import { ReadOnlyReplicaError, RedisRejectedError } from "../../robots/redis/errors.ts";
 
 /**
  * How long a run must be stalled before Redis is probed. Rejected connections do not matter while
@@ -21,9 +21,12 @@ const PROBE_INTERVAL_MS = 500;
 
 /**
  * How long Redis must keep rejecting requests before the run fails. This is longer than a typical
- * failover or connection spike.
+ * connection spike.
  */
 const REJECTION_TIMEOUT_MS = 4000;
+
+/** The same limit for a demoted primary. Managed services use DNS records with a TTL of 5 to 15 s. */
+const READ_ONLY_TIMEOUT_MS = 15_000;
 
 export class RejectionDetector {
   readonly #url: string;
@@ -31,7 +34,7 @@ export class RejectionDetector {
   readonly #onRejected: (reason: string) => void;
   #progress = -1;
   #idleSinceMs = 0;
-  #rejectedSinceMs: number | undefined;
+  #rejection: { readonly reason: string; readonly sinceMs: number } | undefined;
   #probing = false;
 
   /** @param onRejected Called with the reason if Redis keeps rejecting requests. */
@@ -41,6 +44,11 @@ export class RejectionDetector {
     this.#onRejected = onRejected;
   }
 
+  /** The reason for the current rejection, even if it has not yet lasted long enough to fail. */
+  get reason(): string | undefined {
+    return this.#rejection?.reason;
+  }
+
   /** Probes Redis in the background if the run has stalled. Call this method frequently. */
   check(tally: RunTally): void {
     const nowMs = monotonicNowMs();
@@ -48,7 +56,7 @@ export class RejectionDetector {
     if (progress !== this.#progress) {
       this.#progress = progress;
       this.#idleSinceMs = nowMs;
-      this.#rejectedSinceMs = undefined;
+      this.#rejection = undefined;
     } else if (!this.#probing && nowMs - this.#idleSinceMs >= STALL_THRESHOLD_MS) {
       this.#probing = true;
       void this.#probe();
@@ -58,18 +66,21 @@ export class RejectionDetector {
   async #probe(): Promise<void> {
     try {
       await checkRequirements(this.#url, { run: this.#run });
-      this.#rejectedSinceMs = undefined;
+      this.#rejection = undefined;
     } catch (error) {
-      if (error instanceof RedisRejectedError) this.#recordRejection(error.message);
-      else this.#rejectedSinceMs = undefined;
+      if (error instanceof RedisRejectedError) this.#recordRejection(error);
+      else this.#rejection = undefined;
     }
     await sleep(PROBE_INTERVAL_MS);
     this.#probing = false;
   }
 
-  #recordRejection(reason: string): void {
-    this.#rejectedSinceMs ??= monotonicNowMs();
-    if (monotonicNowMs() - this.#rejectedSinceMs >= REJECTION_TIMEOUT_MS) this.#onRejected(reason);
+  #recordRejection(error: RedisRejectedError): void {
+    const timeoutMs =
+      error instanceof ReadOnlyReplicaError ? READ_ONLY_TIMEOUT_MS : REJECTION_TIMEOUT_MS;
+    const sinceMs = this.#rejection?.sinceMs ?? monotonicNowMs();
+    this.#rejection = { reason: error.message, sinceMs };
+    if (monotonicNowMs() - sinceMs >= timeoutMs) this.#onRejected(error.message);
   }
 }
 
@@ -79,6 +90,5 @@ export class RejectionDetector {
  * period does not look like a stall.
  */
 function progressOf(tally: RunTally): number {
-  const known = [...tally.robots.values()].reduce((sum, robot) => sum + robot.known, 0);
-  return known + (tally.complete > 0 ? tally.ticks : 0);
+  return tally.knownWords + (tally.complete > 0 ? tally.ticks : 0);
 }

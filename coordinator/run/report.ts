@@ -35,7 +35,7 @@ export class RunReport {
 
   constructor(options: RunReportOptions) {
     this.#options = options;
-    this.#recording = new EventRecording(options);
+    this.#recording = new EventRecording({ ...options, layout: options.config });
   }
 
   onEvent(event: HearsayEvent): void {
@@ -52,7 +52,7 @@ export class RunReport {
       elapsedMs,
       this.#recording.gossipStartMs,
     );
-    const { messageCount } = this.#recording;
+    const { messageCount, isGrouped } = this.#recording;
     const samplingNote = `The diagrams omit some of the ${pluralize(messages.sent, "message")} because busy robots report only a sample.`;
     return reportPage({
       title: `${result.run}: ${pluralize(config.robots, "robot")}, seed ${result.seed}`,
@@ -60,10 +60,12 @@ export class RunReport {
       verdict: winner === null ? "No winner" : `${winner} won`,
       remarks: [
         ...problems,
-        ...(messageCount < messages.sent ? [samplingNote] : []),
+        ...(!isGrouped && messageCount < messages.sent ? [samplingNote] : []),
         ...this.#reproductionCaveats(result),
       ],
       figures: [
+        ["robots started", formatThousands(result.robotsStarted)],
+        ["complete", formatThousands(result.robotsComplete)],
         ["time to converge", convergedMs === null ? "never" : seconds(convergedMs)],
         ["duration", seconds(elapsedMs)],
         ["messages sent", formatThousands(messages.sent)],
@@ -71,7 +73,7 @@ export class RunReport {
         ["restarts", formatThousands(restarts)],
       ],
       command: this.#command(result),
-      metadata: { ...metadata, nodes: this.#recording.names },
+      metadata: { ...metadata, ...this.#recording.nodeMetadata },
       blocks: [block],
     });
   }

@@ -5,8 +5,10 @@
  *
  * @module
  */
+import { FailoverWatcher } from "./failover_watcher.ts";
 import { RunMonitor, type Termination } from "./monitor.ts";
 import type { RunOutcome } from "./observe/run_view.ts";
+import { reconcileWinner } from "./reconcile_winner.ts";
 import { RunReport } from "./report.ts";
 import {
   createHost,
@@ -55,16 +57,22 @@ export class Run {
       directory.log(event);
       report.onEvent(event);
     });
+    const failovers = new FailoverWatcher(store, monitor.tally, context.logger);
     try {
+      failovers.start();
       await host?.start();
       await enqueueStartJobs(context);
       nemeses.start();
 
       const endedAtMs = await monitor.waitForEnd();
 
+      failovers.stop();
       await nemeses.stop();
       await storeInterruption(store, termination);
       await monitor.drainEvents(host?.close());
+      if (termination.state === "won") {
+        await reconcileWinner(store, monitor.tally, failovers.isReplicated);
+      }
       const { interruption } = termination;
       return await writeResults(context, report, {
         tally: monitor.tally,
@@ -77,6 +85,7 @@ export class Run {
       await store.end("failed", { reason: String(error) }).catch(() => {});
       throw error;
     } finally {
+      failovers.stop();
       await nemeses.stop();
       await host?.close();
       await closeRun(context);

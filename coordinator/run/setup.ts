@@ -5,14 +5,14 @@
  * @module
  */
 import { join } from "node:path";
-import type { Redis } from "ioredis";
+import type { RedisClient } from "../../robots/redis/client.ts";
 import type { RobotId } from "../../robots/engine/ids.ts";
 import { describeRule } from "../../robots/faults/describe.ts";
 import { retryFor } from "../../robots/platform/deadline.ts";
 import type { Logger } from "../../robots/platform/logger.ts";
 import { UserError } from "../../robots/platform/user_error.ts";
 import { close, connect, whenReady } from "../../robots/redis/connect.ts";
-import { slotNames } from "../../robots/redis/robot_names.ts";
+import { groupNames } from "../../robots/redis/robot_groups.ts";
 import type { RunConfig } from "../../robots/redis/run_config.ts";
 import { RunStore } from "../../robots/redis/run_store.ts";
 import { toStoredRunConfig } from "../../robots/redis/stored_json.ts";
@@ -52,7 +52,7 @@ export interface RunContext extends RunInputs {
   readonly startedAtMs: number;
   readonly store: RunStore;
   /** Dedicated connection for blocking reads of the event stream. */
-  readonly blocking: Redis;
+  readonly blocking: RedisClient;
   readonly directory: RunDirectory;
   /** File that receives the logs while the live view occupies the terminal. */
   readonly logFile: LogFile | undefined;
@@ -100,7 +100,7 @@ export async function setUpRun(
       ...inputs,
       logger: logFile?.logger ?? inputs.logger,
       config,
-      slots: slotNames(options.robots),
+      slots: groupNames(config),
       shares,
       rules: faults.rules.map(describeRule),
       startedAtMs,

@@ -15,6 +15,17 @@ import { UserError } from "../../robots/platform/user_error.ts";
 import { VERSION } from "../../robots/platform/version.ts";
 import { sha256 } from "../../robots/storage/write_atomically.ts";
 
+/** Size above which a secret is split into chunks, because the overhead per word would dominate. */
+const WORD_SPLIT_BYTES_MAX = 64 * 1024;
+
+/** Default chunk size. A 1 MB secret spreads at least three times faster than as words. */
+const CHUNK_BYTES_DEFAULT = 4096;
+
+/** Chooses the chunk size for a secret, or returns `undefined` to split it into words. */
+export function defaultChunkBytes(secretBytes: number): number | undefined {
+  return secretBytes > WORD_SPLIT_BYTES_MAX ? CHUNK_BYTES_DEFAULT : undefined;
+}
+
 export function splitSecret({ secret, chunkBytes }: RunOptions): Uint8Array[] {
   return chunkBytes === undefined ? splitWords(secret) : splitChunks(secret, chunkBytes);
 }
@@ -44,7 +55,7 @@ export function createShares(
 export function createRunConfig(options: RunOptions, wordCount: number): RunConfig {
   if (wordCount > WORDS_MAX) {
     throw new UserError(
-      `the secret must have at most ${WORDS_MAX} words, got ${wordCount}; use --chunk-bytes to split the secret into fewer, larger pieces`,
+      `the secret must have at most ${WORDS_MAX} words, got ${wordCount}; increase --chunk-bytes to split the secret into fewer, larger pieces`,
       2,
     );
   }
@@ -54,6 +65,7 @@ export function createRunConfig(options: RunOptions, wordCount: number): RunConf
     version: VERSION,
     seed,
     robots,
+    robotsPerProcess: options.robotsPerProcess,
     copies,
     gossipMs,
     quietMs,
@@ -63,6 +75,7 @@ export function createRunConfig(options: RunOptions, wordCount: number): RunConf
     fanout,
     ticks,
     directory,
+    waitForAll: options.waitForAll,
     secret: { wordCount, bytes: secret.length, sha256: sha256(secret) },
   };
 }

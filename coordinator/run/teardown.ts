@@ -4,7 +4,9 @@
  * @module
  */
 import { readFile } from "node:fs/promises";
+import { withDeadline } from "../../robots/platform/deadline.ts";
 import { close } from "../../robots/redis/connect.ts";
+import { expireRunKeys } from "../../robots/redis/run_keyspace.ts";
 import type { RunStore } from "../../robots/redis/run_store.ts";
 import { sha256 } from "../../robots/storage/write_atomically.ts";
 import type { Termination } from "./monitor.ts";
@@ -13,6 +15,9 @@ import type { RunTally } from "./observe/run_tally.ts";
 import type { RunOutcome } from "./observe/run_view.ts";
 import type { RunReport } from "./report.ts";
 import { type RunContext, runSettings } from "./setup.ts";
+
+/** Time limit for setting the keys' expiry, so that an unresponsive Redis cannot block the exit. */
+const EXPIRE_TIMEOUT_MS = 10_000;
 
 /**
  * Marks an interrupted run as stopped or failed in Redis, which makes its robots exit. If a robot won
@@ -56,12 +61,20 @@ export async function writeResults(
   const neverFired = rules.filter((rule) => !tally.fired.has(rule));
   await directory.record({ ...runSettings(context), result, problems, fired, neverFired });
   await directory.report(await report.page(result, problems));
-  return { result, problems, directory: directory.path, neverFired };
+  const hasRemoteRobots = tally.robots
+    .values()
+    .some(({ host }) => host !== "" && host !== options.hostName);
+  return { result, problems, hasRemoteRobots, directory: directory.path, neverFired };
 }
 
-/** Closes the run's files, view and Redis connections. */
+/** Sets the expiry of the run's keys, and closes its files, view and Redis connections. */
 export async function closeRun(context: RunContext): Promise<void> {
-  const { directory, watcher, store, blocking, logFile } = context;
+  const { directory, watcher, store, blocking, logFile, logger } = context;
+  try {
+    await withDeadline(expireRunKeys(store), EXPIRE_TIMEOUT_MS, "setting the expiry of the keys");
+  } catch (error) {
+    logger.warn({ event: "key-expiry-failed", error: String(error) });
+  }
   await directory.close();
   watcher.close();
   await Promise.all([close(store.redis), close(blocking)]);
@@ -78,6 +91,6 @@ async function hashWinnerFile(tally: RunTally, hostName: string): Promise<string
   try {
     return sha256(await readFile(written.path));
   } catch {
-    return tally.robots.get(written.robot)?.host === hostName ? "missing" : undefined;
+    return written.host === hostName ? "missing" : undefined;
   }
 }

@@ -16,7 +16,7 @@ export const BLOCK_CLAIMS = [
 
 /** Removes the rule added by {@linkcode BLOCK_CLAIMS}, along with all other faults. */
 export async function unblockClaims(url: string, run: RunName): Promise<void> {
-  const redis = connect(url);
+  const redis = connect(url, { commandTimeoutMs: BOUNDED_MS });
   try {
     await whenReady(redis, BOUNDED_MS);
     await new RunStore(redis, run).setFaults({ rules: [] });

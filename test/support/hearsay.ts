@@ -39,12 +39,15 @@ export interface HearsayOptions {
   readonly cwd?: string;
   /** Whether to open a pipe to the command's stdin. @default false */
   readonly hasInput?: boolean;
+  /** A command that executes the CLI, such as `ip netns exec NAME`. */
+  readonly launcher?: readonly string[];
 }
 
 /** Starts `hearsay ARGS`. The process is killed when the test finishes. */
 export function startHearsay(args: readonly string[], options: HearsayOptions = {}): Running {
-  const { env = {}, cwd = process.cwd(), hasInput = false } = options;
-  const child = spawn(process.execPath, [SHIM, ...args], {
+  const { env = {}, cwd = process.cwd(), hasInput = false, launcher = [] } = options;
+  const [program, ...programArgs] = [...launcher, process.execPath, SHIM, ...args];
+  const child = spawn(program!, programArgs, {
     cwd,
     env: { ...cleanEnvironment(), ...LONG_TIMEOUT, HEARSAY_REDIS_PRIVATE: "1", ...env },
     stdio: [hasInput ? "pipe" : "ignore", "pipe", "pipe"],

@@ -24,3 +24,12 @@ export function runs(few: number, many: number): number {
 export function seeds(few: number, many: number): string[] {
   return Array.from({ length: runs(few, many) }, (_, i) => String(i + 1));
 }
+
+/** Runs `scenario` `runs(few, many)` times at once. Suits scenarios that mostly wait. */
+export async function concurrently(
+  few: number,
+  many: number,
+  scenario: () => Promise<void>,
+): Promise<void> {
+  await Promise.all(Array.from({ length: runs(few, many) }, scenario));
+}

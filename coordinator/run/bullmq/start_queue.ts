@@ -9,7 +9,7 @@
  * @module
  */
 import { type Job, Queue, WaitingError, Worker } from "bullmq";
-import type { Redis } from "ioredis";
+import type { RedisClient } from "../../../robots/redis/client.ts";
 import type { RobotId } from "../../../robots/engine/ids.ts";
 import type { Logger } from "../../../robots/platform/logger.ts";
 import { sleep, withDeadline } from "../../../robots/platform/deadline.ts";
@@ -51,7 +51,7 @@ export interface SupervisionOptions {
 
 export class StartQueue {
   readonly #queue: Queue<{ robot: RobotId }>;
-  readonly #redis: Redis;
+  readonly #redis: RedisClient;
 
   constructor({ prefix, redisUrl, logger }: SupervisionOptions) {
     this.#redis = connect(redisUrl, { role: "bullmq", name: "hearsay-bullmq" });
@@ -93,7 +93,7 @@ export class StartQueue {
  */
 export class StartWorker {
   readonly #worker: Worker<{ robot: RobotId }>;
-  readonly #redis: Redis;
+  readonly #redis: RedisClient;
 
   constructor(
     { prefix, redisUrl, logger }: SupervisionOptions,

@@ -8,7 +8,7 @@
  * @module
  */
 import { type Job, Queue, Worker } from "bullmq";
-import type { Redis } from "ioredis";
+import type { RedisClient } from "../../../robots/redis/client.ts";
 import { withDeadline } from "../../../robots/platform/deadline.ts";
 import { monotonicNowMs } from "../../../robots/platform/clock.ts";
 import type { Logger } from "../../../robots/platform/logger.ts";
@@ -54,7 +54,7 @@ export interface TicksOptions {
 interface TickClients {
   readonly queue: Queue;
   readonly worker: Worker;
-  readonly redis: Redis;
+  readonly redis: RedisClient;
 }
 
 export class Ticks {

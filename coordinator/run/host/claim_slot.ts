@@ -4,12 +4,14 @@
  *
  * @module
  */
-import { type RobotId, robotId } from "../../../robots/engine/ids.ts";
+import type { RobotId } from "../../../robots/engine/ids.ts";
 import { sleep } from "../../../robots/platform/deadline.ts";
 import { LEASE_MS, type Leases, RENEW_MS } from "./leases.ts";
 import type { RunStore } from "../../../robots/redis/run_store.ts";
 import { isDeadLocalProcess } from "./lease_holder.ts";
 import { sortRobots } from "./robot_order.ts";
+import { execEach } from "../../../robots/redis/pipeline.ts";
+import { groupAt } from "../../../robots/redis/robot_groups.ts";
 
 /** Polling interval while waiting for a robot name to become available. */
 const POLL_MS = 100;
@@ -66,10 +68,7 @@ export async function claimAnySlot(claimant: SlotClaimant): Promise<Slot> {
 /** Acquires the lease for a specific robot. Returns `undefined` if another process holds it. */
 export async function claimSlot(claimant: SlotClaimant, robot: RobotId): Promise<Slot | undefined> {
   const { store, leases, holder } = claimant;
-  const [entry, holders] = await Promise.all([
-    store.roster().then((roster) => roster.get(robot)),
-    leases.holders([robot]),
-  ]);
+  const [entry, holders] = await Promise.all([store.rosterEntry(robot), leases.holders([robot])]);
   if (!(await tryAcquire(claimant, robot, holders.get(robot)))) return undefined;
   // Renew the lease immediately. It may be left over from an earlier process with the same ID, in
   // which case it could be about to expire.
@@ -81,16 +80,15 @@ async function claimFreeSlot(claimant: SlotClaimant): Promise<Slot | undefined> 
   const { store, leases } = claimant;
   const [slots, assigned, roster] = await Promise.all([
     store.slots(),
-    store.redis.hkeys(store.keys.shares),
+    store.assignedSlots(),
     store.roster(),
   ]);
   // Skip robots that have reached their restart limit, since they would only fail again.
   const candidates = sortRobots(slots).filter((robot) => roster.get(robot)?.state !== "failed");
   const holders = await leases.holders(candidates);
-  const shares = new Set(assigned);
   const free = candidates
     .filter((robot) => isFree(claimant, holders.get(robot)))
-    .map((robot) => ({ robot, rank: rankOf(holders.get(robot), shares.has(robot)) }))
+    .map((robot) => ({ robot, rank: rankOf(holders.get(robot), assigned.has(robot)) }))
     .sort((a, b) => a.rank - b.rank);
   for (const { robot } of free) {
     const slot = await claimSlot(claimant, robot);
@@ -134,13 +132,12 @@ async function tryAcquire(
  */
 async function allRenewedWithin({ store }: SlotClaimant, sinceMs: number): Promise<boolean> {
   const [slots, roster] = await Promise.all([store.slots(), store.roster()]);
-  const pipeline = store.redis.pipeline();
-  for (const robot of slots) {
-    if (roster.get(robot)?.state !== "failed") pipeline.pttl(store.keys.lease(robot));
-  }
-  const replies = (await pipeline.exec()) ?? [];
+  const keys = slots
+    .filter((robot) => roster.get(robot)?.state !== "failed")
+    .map((robot) => store.keys.lease(robot));
+  const replies = await execEach(store.redis, keys, (pipeline, key) => pipeline.pttl(key));
   // A negative TTL means that the lease has just expired or been released.
-  return replies.every(([, leftMs]) => {
+  return replies.every((leftMs) => {
     const left = leftMs as number;
     return left >= 0 && LEASE_MS - left < sinceMs;
   });
@@ -153,10 +150,9 @@ async function allRenewedWithin({ store }: SlotClaimant, sinceMs: number): Promi
 async function createSlot(claimant: SlotClaimant): Promise<Slot> {
   const { store } = claimant;
   const slots = new Set<string>(await store.slots());
-  let number = slots.size;
+  const layout = await store.layout();
   for (let tries = 0; tries < JOIN_ATTEMPTS_MAX; tries++) {
-    number += 1;
-    const robot = robotId(`r${number}`);
+    const robot = groupAt(layout, slots.size + tries);
     if (slots.has(robot)) continue;
     const slot = await claimSlot(claimant, robot);
     if (slot !== undefined) return slot;

@@ -4,11 +4,12 @@
  *
  * @module
  */
-import type { Redis } from "ioredis";
-import { isRobotId, type RobotId } from "../../../robots/engine/ids.ts";
+import type { RedisClient } from "../../../robots/redis/client.ts";
+import { isRobotId } from "../../../robots/engine/ids.ts";
 import { DELAY_MS_MAX } from "../../../robots/faults/plan.ts";
 import type { RunKeys } from "../../../robots/redis/keys.ts";
 import { newestId } from "../../../robots/redis/scan_stream.ts";
+import type { ControlCommand } from "../../../robots/process/host_protocol.ts";
 
 /**
  * Maximum number of commands kept in the Redis control stream. Readers poll it several times a
@@ -16,39 +17,11 @@ import { newestId } from "../../../robots/redis/scan_stream.ts";
  */
 const STREAM_LENGTH_MAX = 1000;
 
-/**
- * A command for one robot.
- *
- * `kill` sends SIGKILL, and the supervisor later restarts the robot. `pause` sends SIGSTOP, and the
- * robot stays paused until it is resumed or `forMs` elapses. `resume` sends SIGCONT to a paused
- * robot, or restarts a killed robot immediately.
- */
-export interface ControlCommand {
-  readonly command: "kill" | "pause" | "resume";
-  readonly robot: RobotId;
-  /**
-   * How long the robot stays paused (for `pause`) or the minimum time it stays down (for `kill`),
-   * in milliseconds. At most {@linkcode DELAY_MS_MAX}.
-   *
-   * @default 0
-   */
-  readonly forMs?: number;
-  /**
-   * Whether hosts must permanently delete their copies of the robot's share of the secret.
-   *
-   * @default false
-   */
-  readonly forget?: boolean;
-  /**
-   * Description of the fault rule that triggered the command. It is included in the resulting
-   * event.
-   */
-  readonly reason?: string;
-}
+export type { ControlCommand };
 
 /** Sends a command to the process that runs the robot. */
 export async function sendControl(
-  redis: Redis,
+  redis: RedisClient,
   keys: RunKeys,
   { command, robot, forMs = 0, forget = false, reason = "" }: ControlCommand,
 ): Promise<void> {
@@ -61,11 +34,11 @@ export async function sendControl(
 }
 
 export class ControlReader {
-  readonly #redis: Redis;
+  readonly #redis: RedisClient;
   readonly #keys: RunKeys;
   #lastId: string | undefined;
 
-  constructor(redis: Redis, keys: RunKeys) {
+  constructor(redis: RedisClient, keys: RunKeys) {
     this.#redis = redis;
     this.#keys = keys;
   }

@@ -5,7 +5,7 @@
  *
  * @module
  */
-import type { Redis } from "ioredis";
+import type { RedisClient } from "../../../robots/redis/client.ts";
 import type { RobotId } from "../../../robots/engine/ids.ts";
 import { seededRandom } from "../../../robots/engine/random.ts";
 import { after, monotonicNowMs } from "../../../robots/platform/clock.ts";
@@ -15,6 +15,7 @@ import { close, connect, whenReady } from "../../../robots/redis/connect.ts";
 import { fairShares } from "../policy/fair_share.ts";
 import { type HostedRobot, HostedRobots, STOP_TIMEOUT_MS } from "../policy/hosted_robots.ts";
 import type { ControlCommand } from "./control.ts";
+import { CompletionBarrier } from "../../../robots/redis/completion_barrier.ts";
 import { appendEvents } from "../../../robots/redis/event_stream.ts";
 import { HostRegistry } from "./host_registry.ts";
 import type { RunName } from "../../../robots/redis/keys.ts";
@@ -24,10 +25,11 @@ import { ownHolder } from "./lease_holder.ts";
 import { LeaseKeeper } from "./lease_keeper.ts";
 import { type ChildExit, RobotChild } from "./robot_child.ts";
 import { EXIT_SUPERSEDED, EXIT_STOPPED } from "../../../robots/process/host_protocol.ts";
-import { hasEnded, type RosterEntry } from "../../../robots/redis/run_config.ts";
+import { hasEnded, type RosterEntry, type RunConfig } from "../../../robots/redis/run_config.ts";
 import { type StartOutcome, StartQueue, StartWorker } from "../bullmq/start_queue.ts";
 import { TickRelay } from "./tick_relay.ts";
 import { Ticks } from "../bullmq/ticks.ts";
+import { groupCount, groupOf, membersOf } from "../../../robots/redis/robot_groups.ts";
 
 /** How long to keep retrying each startup step while Redis is unavailable. */
 const STARTUP_TIMEOUT_MS = 15_000;
@@ -37,8 +39,8 @@ export interface HostOptions {
   readonly run: RunName;
   /** Display name of this machine. */
   readonly name: string;
-  /** Maximum number of robots to run concurrently. */
-  readonly capacity: number;
+  /** Maximum number of robots to run concurrently, rounded up to whole groups. */
+  readonly capacity: number | ((config: RunConfig) => number);
   /** Results directory. */
   readonly dir: string;
   /** Absolute path of an additional output file, written if a robot on this host wins. */
@@ -52,14 +54,17 @@ export interface HostOptions {
 export class Host {
   readonly #options: HostOptions;
   readonly #id: string;
-  readonly #redis: Redis;
+  readonly #redis: RedisClient;
   readonly #store: RunStore;
   readonly #leases: Leases;
-  readonly #registry: HostRegistry;
+  /** Shares of the secret, cached so that they can be restored after Redis loses its data. */
+  readonly #shares = new Map<RobotId, Uint8Array>();
   readonly #robots: HostedRobots<RobotChild>;
   readonly #relay = new TickRelay<RobotChild>((child) => child.tick());
   readonly #ended = Promise.withResolvers<void>();
   #run!: RunDescription;
+  #barrier!: CompletionBarrier;
+  #registry: HostRegistry | undefined;
   #queue: StartQueue | undefined;
   #worker: StartWorker | undefined;
   #ticks: Ticks | undefined;
@@ -75,8 +80,6 @@ export class Host {
     this.#redis = connect(options.redisUrl, { role: "commands", name: "hearsay-host" });
     this.#store = new RunStore(this.#redis, options.run);
     this.#leases = new Leases(this.#redis, this.#store.keys);
-    const localHost = { id: this.#id, capacity: options.capacity };
-    this.#registry = new HostRegistry(this.#redis, this.#store.keys, localHost);
     this.#robots = new HostedRobots({
       nowMs: monotonicNowMs,
       random: seededRandom(this.#id),
@@ -87,7 +90,7 @@ export class Host {
 
   /** The robots currently running on this host. */
   get robots(): RobotId[] {
-    return this.#robots.children.map(({ robot }) => robot);
+    return this.#robots.children.flatMap(({ robot }) => membersOf(robot));
   }
 
   /** Joins the run. @throws Error if Redis is unavailable or the run does not exist. */
@@ -97,6 +100,8 @@ export class Host {
     const description = await retryFor(STARTUP_TIMEOUT_MS, () => this.#store.describeOpen());
     if (description === undefined) throw new Error(`run ${run} not found`);
     this.#run = { ...description, state: "running" };
+    this.#barrier = new CompletionBarrier(this.#store, description.config);
+    this.#registry = this.#createRegistry(description.config);
     const bull = { prefix: this.#store.keys.bull, redisUrl, logger };
     this.#queue = new StartQueue(bull);
     if (description.config.ticks === "bullmq") {
@@ -127,19 +132,22 @@ export class Host {
     });
     this.#keeper = keeper;
     await retryFor(STARTUP_TIMEOUT_MS, () => keeper.refresh());
-    await retryFor(STARTUP_TIMEOUT_MS, async () =>
-      this.#balance((await this.#store.poll()).robots),
-    );
+    await retryFor(STARTUP_TIMEOUT_MS, async () => this.#balance((await this.#store.poll()).slots));
     this.#worker = new StartWorker(bull, (robot) => this.#handleStartRequest(robot));
     keeper.start();
   }
 
   /** Executes a command. Returns `false` if the robot is not running on this host. */
-  execute({ command, robot, forMs = 0, forget = false, reason }: ControlCommand): boolean {
-    const record = this.#robots.recordOf(robot);
-    if (forget) record.share = undefined;
+  execute(control: ControlCommand): boolean {
+    const { command, robot, forMs = 0, forget = false, reason } = control;
+    const record = this.#robots.recordOf(groupOf(this.#run.config, robot));
+    if (forget) this.#shares.delete(robot);
     const child = record.child;
     if (child === undefined) return command === "resume" && this.#robots.restart(record);
+    if (robot !== record.robot) {
+      child.forward(control);
+      return true;
+    }
     if (command === "pause") child.pause(forMs);
     else if (command === "resume") child.resume();
     else {
@@ -155,6 +163,13 @@ export class Host {
   /** Stops the robots, releases their leases and closes all connections. Idempotent. */
   close(): Promise<void> {
     return (this.#closed ??= this.#shutDown());
+  }
+
+  #createRegistry(config: RunConfig): HostRegistry {
+    const { capacity } = this.#options;
+    const robots = typeof capacity === "number" ? capacity : capacity(config);
+    const self = { id: this.#id, capacity: groupCount({ ...config, robots }) };
+    return new HostRegistry(this.#redis, this.#store.keys, self);
   }
 
   async #shutDown(): Promise<void> {
@@ -178,7 +193,7 @@ export class Host {
    * immediately.
    */
   async #deregister(robots: readonly RobotId[]): Promise<void> {
-    await this.#registry.deregister();
+    await this.#registry?.deregister();
     for (const robot of robots) await this.#leases.release(robot, this.#id);
   }
 
@@ -200,15 +215,27 @@ export class Host {
     const { redisUrl, run, name, dir, out, logLevel, logger, stderr = "inherit" } = this.#options;
     const { robot } = record;
     const lastGeneration = (await this.#store.rosterEntry(robot))?.generation ?? 0;
-    const [generation, share] = await Promise.all([
+    const members = membersOf(robot);
+    const [generation, shares] = await Promise.all([
       this.#store.nextGeneration(robot, Math.max(record.generation, lastGeneration)),
-      this.#store.share(robot),
+      this.#store.shares(members),
+      this.#barrier.withdraw(robot),
     ]);
     record.generation = generation;
-    record.share = share ?? record.share;
+    for (const [member, share] of shares) this.#shares.set(member, share);
     if (this.#robots.isOver) return;
-    const hasShare = record.share !== undefined;
-    const settings = { redisUrl, run, robot, generation, hasShare, host: name, dir, out, logLevel };
+    const shareCount = members.filter((member) => this.#shares.has(member)).length;
+    const settings = {
+      redisUrl,
+      run,
+      robot,
+      generation,
+      shareCount,
+      host: name,
+      dir,
+      out,
+      logLevel,
+    };
     const child = new RobotChild(settings, stderr);
     this.#robots.started(record, child);
     void child.exited.then((exit) => this.#exited(record, child, exit));
@@ -227,6 +254,7 @@ export class Host {
     if (exit.code === EXIT_SUPERSEDED) this.#robots.leaseLost(record.robot);
     const next = this.#robots.exited(record, exit.uptimeMs);
     if (next === undefined) return;
+    this.#barrier.withdraw(record.robot).catch(() => {});
     const { code, signal, uptimeMs } = exit;
     const logFields = {
       robot: record.robot,
@@ -247,7 +275,7 @@ export class Host {
   }
 
   async #poll(keeper: LeaseKeeper): Promise<void> {
-    const { state, epoch, robots } = await this.#store.poll();
+    const { state, epoch, slots } = await this.#store.poll();
     if (hasEnded(state)) {
       this.#robots.end();
       this.#ended.resolve();
@@ -256,15 +284,15 @@ export class Host {
     if (this.#closed) return;
     if (this.#store.hasLostData(epoch)) await this.#restoreAfterDataLoss();
     await keeper.refresh();
-    await this.#balance(robots);
-    await this.#enqueueAbandonedRobots(robots);
+    await this.#balance(slots);
+    await this.#enqueueAbandonedRobots(slots);
   }
 
   async #restoreAfterDataLoss(): Promise<void> {
     // If a robot has already detected that the run is over, restore the run's state as `won`
     // instead of `running`.
     const state = this.#robots.isOver ? "won" : "running";
-    await this.#store.restore({ ...this.#run, state }, this.#robots.shares, async () => {
+    await this.#store.restore({ ...this.#run, state }, this.#shares, async () => {
       for (const child of this.#robots.children) await this.#updateRoster(child, "running");
     });
   }
@@ -276,10 +304,10 @@ export class Host {
 
   /** Computes how many robots this host should run and moves any surplus to other hosts. */
   async #balance(robots: readonly RobotId[]): Promise<void> {
-    const hosts = await this.#registry.announce(monotonicNowMs());
+    const hosts = await this.#registry!.announce(monotonicNowMs());
     // Use the configured robot count as a minimum, because the list in Redis may be incomplete
     // after data loss.
-    const slots = Math.max(robots.length, this.#run.config.robots);
+    const slots = Math.max(robots.length, groupCount(this.#run.config));
     const share = fairShares(hosts, slots).get(this.#id) ?? 0;
     const robot = this.#robots.balance(share);
     if (robot) this.#options.logger.info({ event: "robot-leaving", robot, share });

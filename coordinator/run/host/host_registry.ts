@@ -3,7 +3,7 @@
  *
  * @module
  */
-import type { Redis } from "ioredis";
+import type { RedisClient } from "../../../robots/redis/client.ts";
 import type { HostLoad } from "../policy/fair_share.ts";
 import { HostLiveness } from "../policy/host_liveness.ts";
 import { execAll } from "../../../robots/redis/pipeline.ts";
@@ -11,13 +11,13 @@ import type { RunKeys } from "../../../robots/redis/keys.ts";
 import { LEASE_MS } from "./leases.ts";
 
 export class HostRegistry {
-  readonly #redis: Redis;
+  readonly #redis: RedisClient;
   readonly #keys: RunKeys;
   readonly #self: HostLoad;
   readonly #hosts = new HostLiveness(LEASE_MS);
   #beat = 0;
 
-  constructor(redis: Redis, keys: RunKeys, self: HostLoad) {
+  constructor(redis: RedisClient, keys: RunKeys, self: HostLoad) {
     this.#redis = redis;
     this.#keys = keys;
     this.#self = self;

@@ -3,9 +3,9 @@
  *
  * @module
  */
-import type { Redis } from "ioredis";
+import type { RedisClient } from "../../../robots/redis/client.ts";
 import type { RobotId } from "../../../robots/engine/ids.ts";
-import { execAll } from "../../../robots/redis/pipeline.ts";
+import { execEach } from "../../../robots/redis/pipeline.ts";
 import type { RunKeys } from "../../../robots/redis/keys.ts";
 
 /** Lease TTL, which determines how long a dead host's robots stay down. */
@@ -34,10 +34,10 @@ if redis.call('GET', KEYS[1]) == ARGV[1] then return redis.call('DEL', KEYS[1]) 
 return 0`;
 
 export class Leases {
-  readonly #redis: Redis;
+  readonly #redis: RedisClient;
   readonly #keys: RunKeys;
 
-  constructor(redis: Redis, keys: RunKeys) {
+  constructor(redis: RedisClient, keys: RunKeys) {
     this.#redis = redis;
     this.#keys = keys;
   }
@@ -54,12 +54,10 @@ export class Leases {
    */
   async renew(holders: ReadonlyMap<RobotId, string>): Promise<RobotId[]> {
     const robots = [...holders];
-    if (robots.length === 0) return [];
-    const pipeline = this.#redis.pipeline();
-    for (const [robot, holder] of robots) {
-      pipeline.eval(RENEW_SCRIPT, 1, this.#keys.lease(robot), holder, LEASE_MS);
-    }
-    const replies = await execAll(pipeline);
+    const keys = robots.map(([robot]) => this.#keys.lease(robot));
+    const replies = await execEach(this.#redis, keys, (pipeline, key, i) =>
+      pipeline.eval(RENEW_SCRIPT, 1, key, robots[i]![1], LEASE_MS),
+    );
     return robots.filter((_, i) => replies[i] === 0).map(([robot]) => robot);
   }
 
@@ -69,10 +67,8 @@ export class Leases {
 
   /** Returns the holder of each robot's lease, or `undefined` for a free lease. */
   async holders(robots: readonly RobotId[]): Promise<Map<RobotId, string | undefined>> {
-    if (robots.length === 0) return new Map();
-    const pipeline = this.#redis.pipeline();
-    for (const robot of robots) pipeline.get(this.#keys.lease(robot));
-    const replies = await execAll(pipeline);
+    const keys = robots.map((robot) => this.#keys.lease(robot));
+    const replies = await execEach(this.#redis, keys, (pipeline, key) => pipeline.get(key));
     return new Map(robots.map((robot, i) => [robot, (replies[i] as string | null) ?? undefined]));
   }
 }

@@ -10,9 +10,11 @@ import { pauseUntilClosed } from "./pause.ts";
 import {
   type ChildCommand,
   type ChildSettings,
+  type ControlCommand,
   SETTINGS_VARIABLE,
 } from "../../../robots/process/host_protocol.ts";
 import { robotProgram } from "./robot_program.ts";
+import { groupSize } from "../../../robots/redis/robot_groups.ts";
 
 /** Exit status of a robot process. */
 export interface ChildExit {
@@ -36,7 +38,7 @@ export class RobotChild {
     this.robot = settings.robot;
     this.generation = settings.generation;
     const spawnedAtMs = monotonicNowMs();
-    const { args, env } = robotProgram();
+    const { args, env } = robotProgram(groupSize(settings.robot));
     this.#process = spawn(process.execPath, args, {
       env: { ...process.env, ...env, [SETTINGS_VARIABLE]: JSON.stringify(settings) },
       stdio: ["ignore", "ignore", stderr, "ipc"],
@@ -83,6 +85,11 @@ export class RobotChild {
   stop(): void {
     this.resume();
     this.#send({ command: "stop" });
+  }
+
+  /** Passes on a command for one of several robots in the process. */
+  forward(command: ControlCommand): void {
+    this.#send(command);
   }
 
   kill(): void {

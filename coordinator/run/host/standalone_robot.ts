@@ -1,19 +1,20 @@
 /**
- * A robot that runs without a supervising host process. It renews its own lease, schedules its own
+ * A robot, or group of robots, that runs without a host. It renews its own lease, schedules its own
  * ticks and executes commands until the run ends or it loses the lease.
  *
  * @module
  */
-import type { Redis } from "ioredis";
+import type { RedisClient } from "../../../robots/redis/client.ts";
 import type { RobotId } from "../../../robots/engine/ids.ts";
 import { monotonicNowMs } from "../../../robots/platform/clock.ts";
 import type { Logger } from "../../../robots/platform/logger.ts";
 import { pauseSelf } from "./pause.ts";
 import type { ControlCommand } from "./control.ts";
+import { CompletionBarrier } from "../../../robots/redis/completion_barrier.ts";
 import { appendEvents } from "../../../robots/redis/event_stream.ts";
 import type { Leases } from "./leases.ts";
 import type { RunDescription, RunStore } from "../../../robots/redis/run_store.ts";
-import { type InstanceEnd, RobotInstance } from "../../../robots/process/robot_instance.ts";
+import { type GroupEnd, RobotGroup } from "../../../robots/process/robot_group.ts";
 import type { RosterEntry } from "../../../robots/redis/run_config.ts";
 import { Ticks } from "../bullmq/ticks.ts";
 import type { Slot } from "./claim_slot.ts";
@@ -25,7 +26,7 @@ export interface StandaloneRobotOptions {
   readonly leases: Leases;
   readonly description: RunDescription;
   /** Redis client for blocking reads. It is closed together with the robot's inbox. */
-  readonly blocking: Redis;
+  readonly blocking: RedisClient;
   /** Name and last generation of the robot to run. The caller must already hold its lease. */
   readonly slot: Slot;
   readonly holder: string;
@@ -37,9 +38,9 @@ export interface StandaloneRobotOptions {
 export class StandaloneRobot {
   readonly #options: StandaloneRobotOptions;
   readonly #keeper: LeaseKeeper;
-  readonly #superseded = Promise.withResolvers<InstanceEnd>();
+  readonly #superseded = Promise.withResolvers<GroupEnd>();
   #generation = 0;
-  #instance: RobotInstance | undefined;
+  #group: RobotGroup | undefined;
   #ticks: Ticks | undefined;
   #stopping = false;
 
@@ -65,18 +66,19 @@ export class StandaloneRobot {
    *
    * @throws Error if the robot cannot start.
    */
-  async run(): Promise<InstanceEnd> {
-    const { store, slot, logger } = this.#options;
+  async run(): Promise<GroupEnd> {
+    const { store, description, slot, logger } = this.#options;
     this.#keeper.start();
-    let end: InstanceEnd | undefined;
+    let end: GroupEnd | undefined;
     try {
+      await new CompletionBarrier(store, description.config).withdraw(this.#robot);
       await this.#keeper.refresh();
       this.#generation = await store.nextGeneration(this.#robot, slot.lastGeneration);
       await store.setRoster(this.#robot, this.#entry("running"));
       if (this.#generation > 1) await this.#report("restarted");
-      const instance = await this.#startInstance();
+      const group = await this.#startGroup();
       logger.info({ event: "robot-joined", robot: this.#robot, generation: this.#generation });
-      end = await Promise.race([instance.ended, this.#superseded.promise]);
+      end = await Promise.race([group.ended, this.#superseded.promise]);
       return end;
     } finally {
       this.#keeper.close();
@@ -87,46 +89,47 @@ export class StandaloneRobot {
   /** Asks the robot to stop. */
   stop(): void {
     this.#stopping = true;
-    this.#instance?.stop();
+    this.#group?.stop();
   }
 
-  async #startInstance(): Promise<RobotInstance> {
+  async #startGroup(): Promise<RobotGroup> {
     const { redisUrl, store, hostName: host, dir, blocking, logger } = this.#options;
-    const instance = await RobotInstance.load({
+    const group = await RobotGroup.load({
       store,
-      robot: this.#robot,
+      group: this.#robot,
       generation: this.#generation,
       host,
       dir,
       blocking,
       logger: logger.child({ robot: this.#robot, generation: this.#generation }),
     });
-    this.#instance = instance;
-    await instance.start();
-    if (!instance.usesTimer) {
+    this.#group = group;
+    await group.start();
+    const { ticks, gossipMs } = this.#options.description.config;
+    if (ticks === "bullmq") {
       this.#ticks = new Ticks({
         prefix: store.keys.bull,
         // Name the queue after the robot. If this process is killed, its replacement then reuses
         // the queue instead of leaving it orphaned in Redis.
         queue: store.keys.ticks(this.#robot),
-        everyMs: instance.gossipMs,
+        everyMs: gossipMs,
         redisUrl,
-        onTick: () => instance.tick(),
-        onLate: () => instance.tick(),
+        onTick: () => group.tick(),
+        onLate: () => group.tick(),
         logger,
       });
       // Do not wait for the tick scheduler to start. On a busy machine, that can take longer than
       // the whole run.
       this.#ticks.start().catch(() => {});
     }
-    if (this.#stopping) instance.stop();
-    return instance;
+    if (this.#stopping) group.stop();
+    return group;
   }
 
   /** Closes the robot and, if Redis is reachable, releases its lease. */
   async #leave(): Promise<void> {
     const { store, leases, holder, logger } = this.#options;
-    await Promise.all([this.#ticks?.close(), this.#instance?.close()]);
+    await Promise.all([this.#ticks?.close(), this.#group?.close()]);
     try {
       if (this.#generation > 0) await store.setRoster(this.#robot, this.#entry("stopped"));
       await leases.release(this.#robot, holder);
@@ -143,10 +146,12 @@ export class StandaloneRobot {
     });
   }
 
-  async #execute({ command, robot, forMs = 0, reason }: ControlCommand): Promise<void> {
+  async #execute(control: ControlCommand): Promise<void> {
+    const { command, robot, forMs = 0, reason } = control;
+    if (robot !== this.#robot) return this.#group?.execute(control);
     // Ignore `resume`, because a paused process cannot read commands. A timer ends the pause
     // instead.
-    if (robot !== this.#robot || command === "resume") return;
+    if (command === "resume") return;
     if (reason !== undefined) await this.#report("faulted", reason).catch(() => {});
     if (command === "kill") process.kill(process.pid, "SIGKILL");
     else pauseSelf(forMs);
@@ -171,8 +176,8 @@ export class StandaloneRobot {
 
   async #report(kind: "restarted" | "faulted", reason = ""): Promise<void> {
     const { store, hostName } = this.#options;
-    const instance = { robot: this.#robot, generation: this.#generation, host: hostName };
-    const event = { kind, ...instance, count: 1, atMs: monotonicNowMs(), reason };
+    const source = { robot: this.#robot, generation: this.#generation, host: hostName };
+    const event = { kind, ...source, count: 1, atMs: monotonicNowMs(), reason };
     await appendEvents(store.redis, store.keys, [event]);
   }
 }

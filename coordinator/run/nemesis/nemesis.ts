@@ -10,6 +10,7 @@ import { FaultNemesis, type FaultNemesisOptions } from "./planned_faults.ts";
 import type { Host } from "../host/host.ts";
 import { DisruptionBudget, startRandomKills } from "./random_kills.ts";
 import { type ControlCommand, sendControl } from "../host/control.ts";
+import { membersOf } from "../../../robots/redis/robot_groups.ts";
 
 export interface NemesesOptions extends Omit<FaultNemesisOptions, "executeLocally"> {
   /** The host in this process, if any. Commands for its robots bypass Redis. */
@@ -47,7 +48,7 @@ export class Nemeses {
       everyMs,
       budget: this.#budget,
       random: seededRandom(`${config.seed}:nemesis`),
-      victims: async () => host?.robots ?? [...(await store.roster()).keys()],
+      victims: async () => host?.robots ?? [...(await store.roster()).keys()].flatMap(membersOf),
       kill: async (robot) => {
         const command = { command: "kill", robot } as const;
         if (!this.#executeLocally(command)) await sendControl(store.redis, store.keys, command);

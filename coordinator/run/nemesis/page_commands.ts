@@ -4,14 +4,15 @@
  *
  * @module
  */
+import { isDeepStrictEqual } from "node:util";
 import { z } from "zod";
-import { DELAY_MS_MAX } from "../../../robots/faults/plan.ts";
+import { DELAY_MS_MAX, type FaultPlan, type Rule } from "../../../robots/faults/plan.ts";
 import { withNetwork } from "../../../robots/faults/network_rules.ts";
 import { UserError } from "../../../robots/platform/user_error.ts";
 import { sortRobots } from "../host/robot_order.ts";
 import { sendControl } from "../host/control.ts";
 import type { RunStore } from "../../../robots/redis/run_store.ts";
-import { changeFaults, checkRobots, withoutPartitions } from "./change_faults.ts";
+import { changeFaults, checkRobotOrGroup, withoutPartitions } from "./change_faults.ts";
 
 /** Automatic restart delay for a robot killed from the web page. */
 const DOWN_MS = 30_000;
@@ -39,22 +40,28 @@ export async function executePageCommand(store: RunStore, input: unknown): Promi
   const { success, data: request } = commandSchema.safeParse(input);
   if (!success) throw new UserError("invalid control command");
   if (request.kind === "kill" || request.kind === "revive") {
-    const [robot] = await checkRobots(
+    const robot = await checkRobotOrGroup(
       store,
-      [request.robot],
+      request.robot,
       `cannot ${request.kind} ${request.robot}`,
     );
     const control =
       request.kind === "kill"
         ? ({ command: "kill", forMs: DOWN_MS } as const)
         : ({ command: "resume" } as const);
-    return sendControl(store.redis, store.keys, { ...control, robot: robot! });
+    return sendControl(store.redis, store.keys, { ...control, robot });
   }
-  const slots = sortRobots(await store.slots());
+  const robots = sortRobots(await store.robots());
   await changeFaults(store, (plan) => {
     if (request.kind === "heal") return withoutPartitions(plan);
     if (request.kind === "network") return withNetwork(plan, request);
-    const half = slots.slice(0, slots.length >> 1);
-    return { ...plan, rules: [...plan.rules, { kind: "partition", groups: [half] }] };
+    return withPartition(plan, robots.slice(0, robots.length >> 1));
   });
+}
+
+/** Separates `side` from the other robots. Idempotent, because several viewers may request it. */
+function withPartition(plan: FaultPlan, side: readonly string[]): FaultPlan {
+  const partition: Rule = { kind: "partition", groups: [side] };
+  const exists = plan.rules.some((rule) => isDeepStrictEqual(rule, partition));
+  return exists ? plan : { ...plan, rules: [...plan.rules, partition] };
 }

@@ -24,6 +24,7 @@ import { execAll } from "../../../robots/redis/pipeline.ts";
 import type { RunStore } from "../../../robots/redis/run_store.ts";
 import type { RunConfig } from "../../../robots/redis/run_config.ts";
 import { readWinner } from "../../../robots/redis/winner_key.ts";
+import { groupOf, membersOf } from "../../../robots/redis/robot_groups.ts";
 
 const TICK_MS = 50;
 
@@ -49,7 +50,8 @@ export interface FaultNemesisOptions {
 interface ScheduledCrash {
   readonly atMs: number;
   readonly robot: RobotId;
-  readonly generation: number;
+  /** Checks that the robot has not restarted since the crash was scheduled. */
+  readonly isCurrent: () => boolean;
   readonly downMs: number;
   readonly reason: string;
 }
@@ -98,21 +100,26 @@ export class FaultNemesis {
 
   /** Schedules the next crash when a robot in a crash loop starts. */
   onEvent({ kind, robot, generation }: HearsayEvent): void {
-    if (
-      kind !== "started" ||
-      !generation ||
-      generation <= (this.#generations.get(robot) ?? 0) ||
-      !isRobotId(robot)
-    )
-      return;
+    if (!generation || !isRobotId(robot)) return;
+    // A robot that shares its process is named only when it restarts alone.
+    const isGroup = groupOf(this.#options.config, robot) === robot;
+    if (kind !== (isGroup ? "started" : "restarted")) return;
+    if (generation <= (this.#generations.get(robot) ?? 0)) return;
     this.#generations.set(robot, generation);
-    const slot = this.#robots.indexOf(robot);
+    const members = new Set(membersOf(robot));
+    const isCurrent = (): boolean => this.#generations.get(robot) === generation;
+    for (const [slot, member] of this.#robots.entries()) {
+      if (members.has(member)) this.#scheduleCrash(slot, member, isCurrent);
+    }
+  }
+
+  #scheduleCrash(slot: number, robot: RobotId, isCurrent: () => boolean): void {
     const sinceMs = this.#sinceStartMs();
-    const crash = slot < 0 ? undefined : this.#loops?.crashAfterStart(slot, sinceMs);
+    const crash = this.#loops?.crashAfterStart(slot, sinceMs);
     if (crash === undefined) return;
     const { afterMs, downMs } = crash;
     const reason = describeRule(this.#plan.rules[this.#crashLoopRule]!);
-    this.#crashes.push({ atMs: sinceMs + afterMs, robot, generation, downMs, reason });
+    this.#crashes.push({ atMs: sinceMs + afterMs, robot, isCurrent, downMs, reason });
   }
 
   #tick(): void {
@@ -156,7 +163,7 @@ export class FaultNemesis {
 
   async #activate(plan: FaultPlan): Promise<void> {
     const { store, config } = this.#options;
-    const { robots } = await store.poll();
+    const robots = await store.robots();
     this.#plan = plan;
     this.#robots = robotsInOrder(slotNames(config.robots), robots);
     this.#schedules = schedulesOf(plan, config.seed, this.#robots);
@@ -195,8 +202,8 @@ export class FaultNemesis {
     await this.#kill({ command: "kill", robot, forMs, reason });
   }
 
-  async #crash({ robot, generation, downMs: forMs, reason }: ScheduledCrash): Promise<void> {
-    if (this.#generations.get(robot) !== generation || !(await this.#isAlive(robot))) return;
+  async #crash({ robot, isCurrent, downMs: forMs, reason }: ScheduledCrash): Promise<void> {
+    if (!isCurrent() || !(await this.#isAlive(robot))) return;
     await this.#kill({ command: "kill", robot, forMs, reason });
   }
 
@@ -258,7 +265,8 @@ export class FaultNemesis {
   }
 
   async #isAlive(robot: RobotId): Promise<boolean> {
-    return (await this.#options.store.rosterEntry(robot))?.state === "running";
+    const { store, config } = this.#options;
+    return (await store.rosterEntry(groupOf(config, robot)))?.state === "running";
   }
 
   #sinceStartMs(): number {

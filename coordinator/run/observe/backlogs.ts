@@ -3,31 +3,31 @@
  *
  * @module
  */
-import type { Redis } from "ioredis";
+import type { RedisClient } from "../../../robots/redis/client.ts";
 import { isRobotId, type RobotId } from "../../../robots/engine/ids.ts";
 import type { RunKeys } from "../../../robots/redis/keys.ts";
+import { execEach } from "../../../robots/redis/pipeline.ts";
 
 const REFRESH_MS = 250;
 
 export async function inboxSizes(
-  redis: Redis,
+  redis: RedisClient,
   keys: RunKeys,
   robots: readonly RobotId[],
 ): Promise<Map<string, number>> {
-  const pipeline = redis.pipeline();
-  for (const robot of robots) pipeline.xlen(keys.inbox(robot));
-  const replies = (await pipeline.exec()) ?? [];
-  return new Map(robots.map((robot, i) => [robot, Number(replies[i]?.[1] ?? 0)]));
+  const inboxes = robots.map((robot) => keys.inbox(robot));
+  const sizes = await execEach(redis, inboxes, (pipeline, inbox) => pipeline.xlen(inbox));
+  return new Map(robots.map((robot, i) => [robot, Number(sizes[i])]));
 }
 
 export class Backlogs {
-  readonly #redis: Redis;
+  readonly #redis: RedisClient;
   readonly #keys: RunKeys;
   #sizes: ReadonlyMap<string, number> = new Map();
   #refreshing = false;
   #refreshedAtMs = -Infinity;
 
-  constructor(redis: Redis, keys: RunKeys) {
+  constructor(redis: RedisClient, keys: RunKeys) {
     this.#redis = redis;
     this.#keys = keys;
   }

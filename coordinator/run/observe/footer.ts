@@ -8,7 +8,7 @@ import { pluralize, formatThousands } from "../../../robots/engine/format.ts";
 import type { RunView } from "./run_view.ts";
 import { type Glyphs, sparkline } from "../../ui/terminal/glyphs.ts";
 import { type TerminalLine, type TextSpan, span, wrapItems } from "../../ui/terminal/line.ts";
-import { isComplete, type RobotRow } from "./robot_rows.ts";
+import { formatRobotCount } from "./progress_text.ts";
 import { plainText } from "../../ui/terminal/text.ts";
 
 const LABEL_COLUMNS = 12;
@@ -24,10 +24,8 @@ export function formatSeconds(timeMs: number): string {
 }
 
 /** Returns the average fraction of the secret known per robot, from 0 to 1. */
-export function knownFraction(rows: readonly RobotRow[]): number {
-  const known = rows.reduce((sum, row) => sum + row.known, 0);
-  const total = rows.reduce((sum, row) => sum + row.total, 0);
-  return total > 0 ? known / total : 0;
+export function knownFraction({ tally, config }: RunView): number {
+  return tally.knownWords / Math.max(1, tally.expected * config.secret.wordCount);
 }
 
 export interface SpreadOptions {
@@ -40,16 +38,14 @@ export interface SpreadOptions {
 /** Renders a progress sparkline and the number of robots that know the whole secret. */
 export function convergenceLine(
   view: RunView,
-  rows: readonly RobotRow[],
   { trail, columns, glyphs }: SpreadOptions,
 ): TerminalLine {
   const { tally, startedAtMs } = view;
-  const complete = rows.filter(isComplete).length;
-  const all = complete === rows.length;
+  const all = tally.complete === tally.expected;
   const { convergedAtMs } = tally;
   const since =
     convergedAtMs === undefined ? "" : `, all after ${formatSeconds(convergedAtMs - startedAtMs)}`;
-  const text = `  ${complete} of ${rows.length} robots know every word${since}`;
+  const text = `  ${formatRobotCount(tally.complete, tally)} know every word${since}`;
   const available = Math.max(SPARKLINE_COLUMNS_MIN, columns - LABEL_COLUMNS - text.length);
   return [
     label("knowledge"),

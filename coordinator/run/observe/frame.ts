@@ -4,6 +4,7 @@
  * @module
  */
 import type { RunState } from "../../../robots/redis/run_config.ts";
+import { describeMissing } from "./progress_text.ts";
 import type { RunView } from "./run_view.ts";
 import {
   convergenceLine,
@@ -46,19 +47,18 @@ const STATE_STYLES: Record<RunState, TextStyle> = {
 
 export function frame(view: RunView, options: FrameOptions): TerminalLine[] {
   const { columns, glyphs, lines: linesMax } = options;
-  const rows = robotRows(view);
-  const spread = convergenceLine(view, rows, options);
+  const spread = convergenceLine(view, options);
   const messages = messageLines(view, columns, glyphs);
   const faults = faultLines(view, glyphs);
   const health = healthLines(view, columns, glyphs);
   const title = titleLine(view, options);
 
-  const head = [title, settingsLine(view, glyphs), []];
+  const head = [title, settingsLine(view, glyphs), missingLine(view)];
   const footer = [[], spread, ...messages, ...faults, ...health];
   const fitsDetails = head.length + footer.length + TABLE_LINES_MIN <= linesMax;
   const [above, below] = fitsDetails ? [head, footer] : [[title], [spread]];
   const lines = linesMax - above.length - below.length;
-  const table = robotLines(rows, { columns, lines, glyphs });
+  const table = robotLines(robotRows(view), { columns, lines, glyphs });
   return [...above, ...table, ...below]
     .slice(0, linesMax)
     .map((line) => clipLine(line, columns, glyphs.ellipsis));
@@ -88,4 +88,10 @@ function settingsLine({ config }: RunView, { separator }: Glyphs): TerminalLine 
     `quiet ${formatThousands(quietMs)} ms`,
   ];
   return [span(` ${parts.join(separator)}`, "dim")];
+}
+
+/** Renders the number of robots that have not started, or a blank line if there are none. */
+function missingLine({ tally }: RunView): TerminalLine {
+  const text = describeMissing(tally);
+  return text === undefined ? [] : [span(` ${text}`, "yellow")];
 }

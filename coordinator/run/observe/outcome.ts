@@ -42,11 +42,13 @@ export function outcomeLines(outcome: RunOutcome, wallMs: number, glyphs: Glyphs
   const { messages, convergedMs } = result;
   const list = (parts: readonly string[]): string => parts.join(glyphs.separator);
   const { sent, delivered, ...others } = messages;
-  const bytes = result.bytes === null ? "" : ` (${pluralize(result.bytes, "byte")})`;
-  const file = result.file === null ? "none" : `${displayPath(result.file)}${bytes}`;
   const robots = [
-    `${formatThousands(result.robots)} total`,
+    `${formatThousands(result.robots)} configured`,
+    `${formatThousands(result.robotsStarted)} started`,
+    `${formatThousands(result.robotsComplete)} complete`,
     pluralize(result.restarts, "restart"),
+  ];
+  const health = [
     pluralize(result.violations, "violation"),
     `${formatThousands(result.quarantined)} quarantined`,
   ];
@@ -54,7 +56,7 @@ export function outcomeLines(outcome: RunOutcome, wallMs: number, glyphs: Glyphs
     [],
     headline(outcome, glyphs),
     field("winner", result.winner ?? "none"),
-    field("file", file),
+    field("file", describeFile(outcome)),
     field("sha256", result.sha256 ?? "none"),
     field(
       "time",
@@ -73,8 +75,16 @@ export function outcomeLines(outcome: RunOutcome, wallMs: number, glyphs: Glyphs
       list(Object.entries(others).map(([kind, n]) => `${formatThousands(n)} ${kind}`)),
     ),
     field("robots", list(robots)),
+    field("health", list(health)),
     field("directory", displayPath(directory)),
   ];
+}
+
+function describeFile({ result: { file, host, bytes }, hasRemoteRobots }: RunOutcome): string {
+  if (file === null) return "none";
+  // A path relative to this process's working directory would be meaningless on another host.
+  const location = hasRemoteRobots ? `${file} on host ${host ?? "unknown"}` : displayPath(file);
+  return bytes === null ? location : `${location} (${pluralize(bytes, "byte")})`;
 }
 
 function headline({ result, problems }: RunOutcome, glyphs: Glyphs): TerminalLine {

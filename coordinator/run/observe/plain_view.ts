@@ -5,6 +5,9 @@
  */
 import { monotonicNowMs } from "../../../robots/platform/clock.ts";
 import type { HearsayEvent } from "../../../robots/runtime/events.ts";
+import { knownFraction } from "./footer.ts";
+import { describeMissing, formatRobotCount } from "./progress_text.ts";
+import { groupSize } from "../../../robots/redis/robot_groups.ts";
 import type { RunView, RunWatcher } from "./run_view.ts";
 import { plainText } from "../../ui/terminal/text.ts";
 
@@ -27,15 +30,22 @@ export class PlainView implements RunWatcher {
     const nowMs = monotonicNowMs();
     if (nowMs - this.#lastMs < PROGRESS_MS) return;
     this.#lastMs = nowMs;
-    const { tally, config, slots } = view;
-    this.#line(view, `${tally.completeAmong(slots)} of ${config.robots} robots know every word`);
+    const { tally } = view;
+    const parts = [
+      `${formatRobotCount(tally.complete, tally)} know every word`,
+      describeMissing(tally),
+      `${Math.floor(100 * knownFraction(view))}% of words known`,
+    ];
+    this.#line(view, parts.filter(Boolean).join("; "));
   }
 
   close(): void {}
 
   #print(view: RunView, event: HearsayEvent): void {
     const { robot, kind } = event;
-    if (kind === "converged") this.#line(view, `${robot} knows every word`);
+    // A group emits `converged` repeatedly. The progress line counts its robots instead.
+    if (kind === "converged" && groupSize(robot) === 1)
+      this.#line(view, `${robot} knows every word`);
     else if (kind === "winner") this.#line(view, `${robot} is the winner`);
     else if (kind === "hindered") this.#line(view, `${robot} ${event.reason}`);
     else if (kind === "written") this.#line(view, `${robot} wrote ${event.file?.path}`);

@@ -1,8 +1,10 @@
 /**
- * Renders the robot table. If not all robots fit, it shows those with the least progress.
+ * Renders the robot table, with one row per process. A group's row shows the mean progress of its
+ * robots. If not all rows fit, the table shows those with the least progress.
  *
  * @module
  */
+import { groupOf } from "../../../robots/redis/robot_groups.ts";
 import type { RunView } from "./run_view.ts";
 import { bar, type Glyphs } from "../../ui/terminal/glyphs.ts";
 import { type TerminalLine, type TextSpan, span } from "../../ui/terminal/line.ts";
@@ -35,6 +37,7 @@ const MARK_COLUMNS = "  * winner".length;
 /** Builds a table row for each robot: the initial robots first, then those that joined later. */
 export function robotRows({ tally, slots, config, backlogs }: RunView): RobotRow[] {
   const names = new Set<string>([...slots, ...tally.robots.keys()]);
+  const winner = tally.winner && groupOf(config, tally.winner);
   return [...names].map((name) => {
     const robot = tally.robots.get(name);
     return {
@@ -45,12 +48,12 @@ export function robotRows({ tally, slots, config, backlogs }: RunView): RobotRow
       restarts: robot?.restarts ?? 0,
       host: plainText(robot?.host ?? ""),
       started: robot !== undefined,
-      winner: tally.winner === name,
+      winner: winner === name,
     };
   });
 }
 
-export function isComplete({ known, total }: RobotRow): boolean {
+function isComplete({ known, total }: RobotRow): boolean {
   return total > 0 && known >= total;
 }
 

@@ -3,15 +3,23 @@
  *
  * @module
  */
+import { formatRobotCount } from "./progress_text.ts";
 import type { MessageCounts, RunTally } from "./run_tally.ts";
-import type { RunConfig, SecretManifest } from "../../../robots/redis/run_config.ts";
+import type { SecretManifest } from "../../../robots/redis/run_config.ts";
 
 /** The output of `hearsay run --json`. Times are in milliseconds since the run started. */
 export interface RunResult {
   readonly run: string;
   readonly seed: string;
+  /** Number of robots configured with `--robots`. */
   readonly robots: number;
+  /** Number of robots that started. It exceeds `robots` if additional robots joined. */
+  readonly robotsStarted: number;
+  /** Number of robots that knew the whole secret when the run ended. */
+  readonly robotsComplete: number;
   readonly winner: string | null;
+  /** Name of the host that has `file`. */
+  readonly host: string | null;
   readonly file: string | null;
   readonly bytes: number | null;
   readonly sha256: string | null;
@@ -53,7 +61,10 @@ export function resultOf(ending: RunEnding): RunResult {
     run,
     seed,
     robots,
+    robotsStarted: tally.started,
+    robotsComplete: tally.complete,
     winner: tally.winner ?? null,
+    host: written?.host || null,
     file: written?.path ?? null,
     bytes: written?.bytes ?? null,
     sha256: ending.fileSha256 ?? written?.sha256 ?? null,
@@ -73,21 +84,18 @@ export function resultOf(ending: RunEnding): RunResult {
  * Explains why a run timed out. If a robot won but could not finish, the explanation includes the
  * reason that the robot reported.
  */
-export function explainTimeout(
-  tally: RunTally,
-  slots: readonly string[],
-  { timeoutMs, robots }: Pick<RunConfig, "timeoutMs" | "robots">,
-): string {
+export function explainTimeout(tally: RunTally, timeoutMs: number): string {
   const prefix = `timed out after ${timeoutMs} ms`;
   if (tally.winner !== undefined) {
-    const reason = tally.robots.get(tally.winner)?.blockedReason || "did not finish";
+    const reason = tally.processOf(tally.winner)?.blockedReason || "did not finish";
     return `${prefix}: ${tally.winner} won but ${reason}`;
   }
   for (const [name, { blockedReason }] of tally.robots) {
     if (blockedReason) return `${prefix}: ${name} ${blockedReason}`;
   }
-  const complete = tally.completeAmong(slots);
-  return `no winner within ${timeoutMs} ms: ${complete} of ${robots} robots knew every word`;
+  const progress = `no winner within ${timeoutMs} ms: ${formatRobotCount(tally.complete, tally)} knew every word`;
+  if (tally.missing === 0) return progress;
+  return `${progress}; ${formatRobotCount(tally.missing, tally)} never started (add robots with 'hearsay host' or 'hearsay robot', or lower --robots)`;
 }
 
 /** Lists the problems of a finished run, most important first. An empty list means success. */
@@ -95,8 +103,7 @@ export function problemsOf(ending: RunEnding): string[] {
   const { tally, secret, interruption, fileSha256 } = ending;
   const problems: string[] = [];
   if (interruption !== undefined) problems.push(interruption);
-  if (tally.claims > 1 + (ending.deletedClaims ?? 0))
-    problems.push(`${tally.claims} robots claimed to be the winner`);
+  if (tally.claims > 1 + (ending.deletedClaims ?? 0)) problems.push(describeClaims(tally));
   const { written } = tally;
   if (written === undefined) {
     if (interruption === undefined) problems.push("no robot wrote the file");
@@ -106,7 +113,7 @@ export function problemsOf(ending: RunEnding): string[] {
       problems.push(`${written.path} has sha256 ${found}, expected ${secret.sha256}`);
     }
     if (ending.out !== undefined && ending.out !== written.path) {
-      const host = tally.robots.get(written.robot)?.host ?? "elsewhere";
+      const host = written.host || "elsewhere";
       problems.push(
         `${ending.out} was not written because the winner is not hosted by this process; the result is in ${written.path} on host ${host}`,
       );
@@ -117,4 +124,11 @@ export function problemsOf(ending: RunEnding): string[] {
     problems.push(`${tally.violations} invariant violation(s), most recently: ${last}`);
   }
   return problems;
+}
+
+function describeClaims({ claims, writers }: RunTally): string {
+  const problem = `${claims} robots claimed to be the winner`;
+  if (writers.size < 2) return problem;
+  const names = [...writers].sort().join(" and ");
+  return `${problem}; double write: ${names} each wrote the file because Redis lost the winner key`;
 }

@@ -1,10 +1,12 @@
 /**
  * Aggregates a run's events into counters and per-robot state. The result depends only on the
- * events.
+ * events. Applying an event and reading a counter take constant time, whatever the number of robots.
  *
  * @module
  */
+import { type GroupLayout, groupOf } from "../../../robots/redis/robot_groups.ts";
 import type { HearsayEvent } from "../../../robots/runtime/events.ts";
+import { progressOf } from "../../ui/recording/event_progress.ts";
 
 export interface MessageCounts {
   /** Number of messages passed to a transport. */
@@ -23,11 +25,17 @@ export interface MessageCounts {
   rejected: number;
 }
 
+/** The state of one robot process, which runs a single robot or a group of robots. */
 export interface RobotTally {
   host: string;
   generation: number;
+  /** Number of words known. For a group, the mean over its robots. */
   known: number;
   total: number;
+  /** Number of the process's robots that have started, in this generation or an earlier one. */
+  started: number;
+  /** Number of the process's robots that know the whole secret. */
+  complete: number;
   restarts: number;
   lamport: number;
   /** Whether the robot's current process has reported that it stopped. */
@@ -41,6 +49,8 @@ export interface RobotTally {
 
 export interface WrittenFile {
   readonly robot: string;
+  /** Host on which the file was written, or an empty string if unknown. */
+  readonly host: string;
   readonly path: string;
   readonly bytes: number;
   readonly sha256: string;
@@ -59,6 +69,7 @@ export class RunTally {
     corrupted: 0,
     rejected: 0,
   };
+  /** State of each process, keyed by the name of its robot or group. */
   readonly robots = new Map<string, RobotTally>();
   /** Maps each fault rule's description to the number of times the rule fired. */
   readonly fired = new Map<string, number>();
@@ -73,16 +84,37 @@ export class RunTally {
    * restart.
    */
   readonly claimants = new Set<string>();
+  /** Robots that have reported writing the result file. */
+  readonly writers = new Set<string>();
   winner: string | undefined;
   written: WrittenFile | undefined;
   /** Time at which all of the initial robots first knew the whole secret. */
   convergedAtMs: number | undefined;
-  readonly #initialRobots: readonly string[];
+  /** Number of robots that have reported their progress, including those that joined later. */
+  started = 0;
+  /** Number of started robots that currently know the whole secret. */
+  complete = 0;
+  /** Sum of the words that each robot currently knows. */
+  knownWords = 0;
+  /** Number of initial robots that have not started. */
+  missing: number;
+  /** Number of initial robots that do not know the whole secret. */
+  #incomplete: number;
+  readonly #initialSlots: ReadonlySet<string>;
+  readonly #layout: GroupLayout;
+  /** The latest generation of each process that is known to have died. */
+  readonly #deadGenerations = new Map<string, number>();
   readonly #lastSeqs = new Map<string, number>();
 
-  /** @param slots Robots that must know the whole secret before the run counts as converged. */
-  constructor(slots: readonly string[]) {
-    this.#initialRobots = slots;
+  /**
+   * @param slots Robots or groups that must know the whole secret for the run to count as converged.
+   * @param layout Assignment of robots to processes. By default, each robot has its own process.
+   */
+  constructor(slots: readonly string[], layout: GroupLayout = { robots: slots.length }) {
+    this.#initialSlots = new Set(slots);
+    this.#layout = layout;
+    this.missing = layout.robots;
+    this.#incomplete = layout.robots;
   }
 
   /**
@@ -93,25 +125,24 @@ export class RunTally {
     return this.claimants.size;
   }
 
-  /**
-   * Number of robots that currently know the whole secret, including those that joined after the
-   * run started.
-   */
-  get complete(): number {
-    return this.completeAmong([...this.robots.keys()]);
+  /** Number of initial robots, started or not, plus the robots that joined later. */
+  get expected(): number {
+    return this.started + this.missing;
   }
 
-  completeAmong(robots: readonly string[]): number {
-    return robots.filter((name) => {
-      const { known = 0, total = 0 } = this.robots.get(name) ?? {};
-      return total > 0 && known === total;
-    }).length;
+  /** Returns the state of the process that runs `robot`, if that process has reported an event. */
+  processOf(robot: string): RobotTally | undefined {
+    return this.robots.get(groupOf(this.#layout, robot));
   }
 
   apply(event: HearsayEvent): void {
     if (event.kind === "planned" || this.#isDuplicate(event)) return;
     const count = event.count ?? 1;
-    const robot = this.#updateRobot(event);
+    const slot = groupOf(this.#layout, event.robot);
+    const robot = this.robots.get(slot) ?? this.#addProcess(slot);
+    // A member of a group has its own generation and progress, which do not apply to the group.
+    const isMember = slot !== event.robot;
+    if (!isMember) this.#updateProcess(robot, event);
     switch (event.kind) {
       case "sent":
         this.messages.sent += count;
@@ -157,7 +188,8 @@ export class RunTally {
         robot.blockedReason = "";
         break;
       case "hindered":
-        if ((event.generation ?? 0) === robot.generation) robot.blockedReason = event.reason ?? "";
+        if (isMember || (event.generation ?? 0) === robot.generation)
+          robot.blockedReason = event.reason ?? "";
         break;
       case "written":
         this.#recordFile(event);
@@ -165,15 +197,16 @@ export class RunTally {
         break;
       case "stopped":
         // Ignore late events that the robot sent before its latest restart.
-        robot.stopped ||= (event.generation ?? 0) === robot.generation;
+        robot.stopped ||= !isMember && (event.generation ?? 0) === robot.generation;
         break;
       case "started":
+      case "died":
       case "merged":
       case "converged":
       case "quiescent":
         break;
     }
-    this.#checkConvergence(event.atMs ?? 0);
+    if (this.#incomplete === 0) this.convergedAtMs ??= event.atMs ?? 0;
   }
 
   /**
@@ -188,23 +221,48 @@ export class RunTally {
     return false;
   }
 
-  /** Updates and returns the tally of the robot that emitted `event`. */
-  #updateRobot(event: HearsayEvent): RobotTally {
-    let robot = this.robots.get(event.robot);
-    if (robot === undefined) {
-      const initial = { known: 0, total: 0, restarts: 0, lamport: 0, stopped: false };
-      robot = { host: "", generation: 0, ...initial, blockedReason: "" };
-      this.robots.set(event.robot, robot);
-    }
+  #addProcess(slot: string): RobotTally {
+    const counters = { known: 0, total: 0, started: 0, complete: 0, restarts: 0, lamport: 0 };
+    const robot = { host: "", generation: 0, ...counters, stopped: false, blockedReason: "" };
+    this.robots.set(slot, robot);
+    return robot;
+  }
+
+  #updateProcess(robot: RobotTally, event: HearsayEvent): void {
     const generation = event.generation ?? 0;
-    if (generation < robot.generation) return robot;
+    if (generation < robot.generation) return;
+    this.#addToTotals(event.robot, robot, -1);
     if (generation > robot.generation) {
-      Object.assign(robot, { generation, known: 0, stopped: false, blockedReason: "" });
+      Object.assign(robot, {
+        generation,
+        known: 0,
+        complete: 0,
+        stopped: false,
+        blockedReason: "",
+      });
     }
     if (event.host) robot.host = event.host;
-    if (event.total) Object.assign(robot, { known: event.known ?? 0, total: event.total });
     if (event.lamport) robot.lamport = event.lamport;
-    return robot;
+    const progress = progressOf(event);
+    if (progress)
+      Object.assign(robot, progress, { started: Math.max(robot.started, progress.started) });
+    // Once the result is written, the run is ending and an exit no longer affects its progress.
+    if (event.kind === "died" && this.written === undefined)
+      this.#deadGenerations.set(event.robot, generation);
+    // The last events of a process can arrive after its host has reported the death.
+    if (this.#deadGenerations.get(event.robot) === generation)
+      Object.assign(robot, { known: 0, complete: 0 });
+    this.#addToTotals(event.robot, robot, 1);
+  }
+
+  /** Adds a process's progress to the totals, or subtracts it if `sign` is -1. */
+  #addToTotals(slot: string, { known, started, complete }: RobotTally, sign: 1 | -1): void {
+    this.started += sign * started;
+    this.complete += sign * complete;
+    this.knownWords += sign * known * started;
+    if (!this.#initialSlots.has(slot)) return;
+    this.missing -= sign * started;
+    this.#incomplete -= sign * complete;
   }
 
   #fault(kind: keyof MessageCounts, event: HearsayEvent, count: number): void {
@@ -221,17 +279,13 @@ export class RunTally {
     // Several robots can win if Redis loses the winner key. Treat the robot that wrote the result
     // file as the actual winner.
     this.winner = event.robot;
+    this.writers.add(event.robot);
     this.written = {
       robot: event.robot,
+      host: event.host || this.processOf(event.robot)!.host,
       path: path ?? "",
       bytes: bytes ?? 0,
       sha256: sha256 ?? "",
     };
-  }
-
-  #checkConvergence(atMs: number): void {
-    if (this.convergedAtMs !== undefined) return;
-    if (this.completeAmong(this.#initialRobots) === this.#initialRobots.length)
-      this.convergedAtMs = atMs;
   }
 }

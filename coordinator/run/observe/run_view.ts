@@ -16,8 +16,8 @@ export interface RunView {
   /** Start time of the run. Like all times in `tally`, it is measured with `monotonicNowMs`. */
   readonly startedAtMs: number;
   /**
-   * The robots that were assigned a share of the secret, in order. Other robots may have joined
-   * later.
+   * The robots or groups that were assigned a share of the secret, in order. Other robots may
+   * have joined later.
    */
   readonly slots: readonly RobotId[];
   /** Descriptions of the initial fault rules, matching the keys of `tally.fired`. */
@@ -49,6 +49,8 @@ export interface RunOutcome {
   /** Reasons why the run failed; empty on success. */
   readonly problems: readonly string[];
   readonly directory: string;
+  /** Whether any robot ran on a host other than the coordinator's. */
+  readonly hasRemoteRobots: boolean;
   /** Descriptions of the fault rules that never fired. */
   readonly neverFired: readonly string[];
 }

@@ -12,7 +12,6 @@ import { frame } from "./frame.ts";
 import type { Glyphs } from "../../ui/terminal/glyphs.ts";
 import { renderLine } from "../../ui/terminal/line.ts";
 import { Painter } from "../../ui/terminal/painter.ts";
-import { robotRows } from "./robot_rows.ts";
 import type { Terminal } from "../../ui/terminal/terminal.ts";
 import { plainText } from "../../ui/terminal/text.ts";
 import { Trail } from "./trail.ts";
@@ -91,7 +90,7 @@ export class TerminalView implements RunWatcher {
     if (view === undefined) return;
     const { glyphs, color } = this.#options;
     const nowMs = this.#now();
-    this.#trail.add(knownFraction(robotRows(view)), nowMs);
+    this.#trail.add(knownFraction(view), nowMs);
     const columns = this.#terminal.columns || COLUMNS_DEFAULT;
     const rows = this.#terminal.rows || ROWS_DEFAULT;
     const lines = frame(view, {

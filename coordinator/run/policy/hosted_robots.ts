@@ -1,7 +1,7 @@
 /**
  * A host's scheduling policy: which start requests to accept, when to restart a robot, which robot
  * to move to another host, and which to kill after losing its lease. Processes, time, randomness
- * and timers are injected.
+ * and timers are injected. A group of robots in one process counts as one robot here.
  *
  * @module
  */
@@ -47,11 +47,6 @@ export interface HostedRobot<Process extends RobotProcess> {
   readonly restartPolicy: RestartPolicy;
   /** The robot's highest generation number (start count) known to this host. */
   generation: number;
-  /**
-   * The robot's initial share of the secret, cached so that it can be restored after Redis loses
-   * its data.
-   */
-  share?: Uint8Array | undefined;
   /** Minimum downtime requested by a kill command. */
   downMs: number;
   /** Time at which the robot was first seen without a lease. */
@@ -102,13 +97,6 @@ export class HostedRobots<Process extends RobotProcess> {
     return [...this.#records.values()]
       .filter(({ child, state }) => child !== undefined || state === "restarting")
       .map(({ robot }) => robot);
-  }
-
-  get shares(): Map<RobotId, Uint8Array> {
-    const known = [...this.#records].flatMap(([robot, { share }]) =>
-      share === undefined ? [] : [[robot, share] as const],
-    );
-    return new Map(known);
   }
 
   /**

@@ -8,9 +8,10 @@ import { redisOnPath, type RedisBinary } from "./binary.ts";
 import { composeRedis } from "./compose.ts";
 import { noRedisMessage } from "./no_redis.ts";
 import { startPrivateServer } from "./private_server.ts";
-import { probe, type RedisInfo } from "./probe.ts";
+import { Prober } from "./probe.ts";
+import type { RedisInfo } from "./server_info.ts";
 import { cachedRedis, unpackRedis } from "./unpack.ts";
-import { redactRedisUrl } from "../../../robots/redis/url.ts";
+import { redactRedisUrl, toClusterUrl } from "../../../robots/redis/url.ts";
 
 export interface FindOptions {
   /**
@@ -34,7 +35,7 @@ export interface FindOptions {
 }
 
 export interface FoundRedis {
-  /** Connection URL. It may contain a password, so display `source` instead. */
+  /** URL with an explicit topology. It may contain a password, so display `source` instead. */
   readonly url: string;
   readonly source: string;
   readonly info: RedisInfo;
@@ -71,12 +72,7 @@ export async function findRedis(options: FindOptions): Promise<FoundRedis> {
   const { env, cacheDir, log, localUrl = LOCAL_URL, allowDownload = true } = options;
   const configuredUrl = [options.url, env["HEARSAY_REDIS"], env["REDIS_URL"]].find((url) => url);
   if (configuredUrl !== undefined) {
-    const info = await probe(configuredUrl, PROBE_TIMEOUT_MS, env);
-    return external(
-      configuredUrl,
-      info,
-      `Redis ${info.version} at ${redactRedisUrl(configuredUrl)}`,
-    );
+    return external(configuredUrl, env, `at ${redactRedisUrl(configuredUrl)}`);
   }
 
   const steps: [string, () => Promise<FoundRedis>][] = [
@@ -104,24 +100,28 @@ export async function findRedis(options: FindOptions): Promise<FoundRedis> {
 async function local(url: string, env: NodeJS.ProcessEnv): Promise<FoundRedis> {
   if (env["HEARSAY_REDIS_PRIVATE"] === "1")
     throw new Error("skipped because HEARSAY_REDIS_PRIVATE=1 is set");
-  const info = await probe(url, PROBE_TIMEOUT_MS, env);
-  return external(url, info, `Redis ${info.version} at ${url}`);
+  return external(url, env, `at ${url}`);
 }
 
 async function startPrivate(binary: RedisBinary | undefined): Promise<FoundRedis> {
   if (binary === undefined) throw new Error("no server executable found");
   const { url, port, info, stop } = await startPrivateServer(binary);
-  const source = `private Redis ${info.version} on port ${port} (${binary.origin})`;
+  const source = `private ${info.product} ${info.version} on port ${port} (${binary.origin})`;
   return { url, source, info, private: true, warnings: [], stop };
 }
 
 async function container(log: (line: string) => void, env: NodeJS.ProcessEnv): Promise<FoundRedis> {
   const url = await composeRedis(log, env);
-  const info = await probe(url, PROBE_TIMEOUT_MS);
-  return external(url, info, `Redis ${info.version} in a container at ${url} (left running)`);
+  return external(url, env, `in a container at ${url} (left running)`);
 }
 
-function external(url: string, info: RedisInfo, source: string): FoundRedis {
+async function external(
+  url: string,
+  env: NodeJS.ProcessEnv,
+  location: string,
+): Promise<FoundRedis> {
+  const prober = new Prober(url, PROBE_TIMEOUT_MS, env);
+  const info = await prober.info();
   const redactedUrl = redactRedisUrl(url);
   const warnings: string[] = [];
   if (info.hz !== undefined && info.hz < HZ_MIN) {
@@ -138,5 +138,15 @@ function external(url: string, info: RedisInfo, source: string): FoundRedis {
       `Redis at ${redactedUrl} will evict keys when it reaches ${limit} (maxmemory-policy ${maxmemoryPolicy}); run \`CONFIG SET maxmemory-policy noeviction\``,
     );
   }
-  return { url, source, info, private: false, warnings, stop: async () => {} };
+  const isCluster = info.mode === "cluster";
+  const source = `${info.product} ${info.version} ${isCluster ? "cluster " : ""}${location}`;
+  return {
+    // A process that starts later must be able to connect even if the given nodes have failed.
+    url: isCluster ? toClusterUrl(url, await prober.clusterNodes()) : url,
+    source,
+    info,
+    private: false,
+    warnings,
+    stop: async () => {},
+  };
 }

@@ -13,7 +13,8 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { UserError } from "../../../robots/platform/user_error.ts";
 import type { RedisBinary } from "./binary.ts";
 import { spawnGuarded, type GuardedProcess } from "./guard.ts";
-import { probe, type RedisInfo } from "./probe.ts";
+import { probe } from "./probe.ts";
+import type { RedisInfo } from "./server_info.ts";
 
 export interface PrivateServerOptions {
   /** Port to listen on. @default an ephemeral port */
@@ -159,7 +160,7 @@ async function waitUntilReady(
 }
 
 /** Finds a free loopback port. The port is not reserved. */
-async function findFreePort(): Promise<number> {
+export async function findFreePort(): Promise<number> {
   const { promise, resolve, reject } = Promise.withResolvers<number>();
   const server = createServer().once("error", reject);
   server.listen(0, "127.0.0.1", () => {

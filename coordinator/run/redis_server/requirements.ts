@@ -12,10 +12,17 @@ import {
   runKeys,
   type RunName,
 } from "../../../robots/redis/keys.ts";
-import { type RedisInfo, withProbedConnection } from "./probe.ts";
-import { isForbidden, RedisRejectedError, rejectionReason } from "../../../robots/redis/errors.ts";
+import { Prober } from "./probe.ts";
+import type { RedisInfo } from "./server_info.ts";
+import {
+  isForbidden,
+  ReadOnlyReplicaError,
+  RedisRejectedError,
+  rejectionReason,
+} from "../../../robots/redis/errors.ts";
 import type { RunConfig } from "../../../robots/redis/run_config.ts";
 import { redactRedisUrl } from "../../../robots/redis/url.ts";
+import { groupCount, type GroupLayout } from "../../../robots/redis/robot_groups.ts";
 
 export interface RedisRequirements {
   readonly run: RunName;
@@ -45,13 +52,12 @@ export const CONNECTIONS = {
    * from a stall. Timer ticks use none.
    */
   ticks: 4,
-  /** A robot uses one connection for commands and one for blocking inbox reads. */
+  /** A robot process uses one connection for commands and one for blocking inbox reads. */
   robot: 2,
 } as const;
 
-export interface RunSize {
+export interface RunSize extends GroupLayout {
   readonly run: RunName;
-  readonly robots: number;
   readonly copies: number;
   readonly secret: Uint8Array;
   readonly ticks: RunConfig["ticks"];
@@ -59,9 +65,9 @@ export interface RunSize {
 
 /** Returns the minimum requirements of a run: the coordinator, all robots and one host. */
 export function runRequirements(options: RunSize): RedisRequirements {
-  const { run, robots, copies, secret, ticks } = options;
+  const { run, copies, secret, ticks } = options;
   const perHost = CONNECTIONS.host + (ticks === "bullmq" ? CONNECTIONS.ticks : 0);
-  const connections = CONNECTIONS.run + perHost + robots * CONNECTIONS.robot;
+  const connections = CONNECTIONS.run + perHost + groupCount(options) * CONNECTIONS.robot;
   return { run, connections, bytes: secret.length * copies };
 }
 
@@ -71,7 +77,7 @@ const NAMES_MAX = 12;
 
 /** Commands used by hearsay and its Lua scripts. `*` is a placeholder for a key. */
 const OWN_COMMANDS = `GET *, SET * 1, DEL *, EVAL 1 1 *, EVALSHA 1 1 *, HGET * 1, HSET * 1 1,
-  HSETNX * 1 1, HMGET * 1, HGETALL *, HKEYS *, HINCRBY * 1 1, HDEL * 1, XADD * 1-1 1 1,
+  HSETNX * 1 1, HMGET * 1, HGETALL *, HKEYS *, HLEN *, HINCRBY * 1 1, HDEL * 1, XADD * 1-1 1 1,
   XREAD STREAMS * 0, XLEN *, XDEL * 1-1, XRANGE * - +, XREVRANGE * + -, XTRIM * MAXLEN 1, TIME`;
 
 /** Additional commands used by BullMQ's scripts. */
@@ -81,7 +87,7 @@ const BULLMQ_COMMANDS = `GET *, INCR *, EXISTS *, HEXISTS * 1, HMSET * 1 1, LLEN
   ZREVRANGEBYSCORE * 1 0, ZSCORE * 1, BZPOPMIN * 1`;
 
 /**
- * Checks that the server at `url` meets the requirements, without modifying any data.
+ * Checks that every primary at `url` meets the requirements, without modifying any data.
  *
  * @throws RedisRejectedError naming the unmet requirement.
  * @throws UserError if Redis is unreachable.
@@ -91,12 +97,15 @@ export function checkRequirements(
   { run, connections = 1, bytes = 0 }: RedisRequirements,
   env: NodeJS.ProcessEnv = process.env,
 ): Promise<void> {
-  const refuse = (reason: string): never => {
-    throw new RedisRejectedError(`cannot use Redis at ${redactRedisUrl(url)}: ${reason}`);
+  const refuse = (reason: string, ErrorClass = RedisRejectedError): never => {
+    throw new ErrorClass(`cannot use Redis at ${redactRedisUrl(url)}: ${reason}`);
   };
-  return withProbedConnection(url, { timeoutMs: CHECK_TIMEOUT_MS, env }, async (redis, info) => {
+  return new Prober(url, CHECK_TIMEOUT_MS, env).visitPrimaries(async (redis, info) => {
     if (info.replicaOf !== undefined) {
-      refuse(`the server is a read-only replica; use its primary, ${info.replicaOf}`);
+      refuse(
+        `the server is a read-only replica; use its primary, ${info.replicaOf}`,
+        ReadOnlyReplicaError,
+      );
     }
     const shortage = checkConnections(info, connections) ?? checkMemory(info, bytes);
     if (shortage !== undefined) refuse(shortage);

@@ -59,7 +59,7 @@ export class LiveRun {
   constructor(options: LiveRunOptions) {
     this.#options = options;
     this.#recording = new EventRecording(options);
-    this.tally = new RunTally(options.names);
+    this.tally = new RunTally(options.names, options.layout);
     this.#historyStartMs = options.startedAtMs;
     this.#sendMetadata(true, monotonicNowMs() - REORDER_WINDOW_MS);
     this.#timer = setInterval(
@@ -102,8 +102,8 @@ export class LiveRun {
     // metadata.
     if (this.#metadataInputs().some((each, i) => each !== this.#sentInputs[i]))
       this.#sendMetadata(false, untilMs);
-    const { messages, restarts } = this.tally;
-    const figures = { sent: messages.sent, lost: messages.lost, restarts };
+    const { messages, restarts, missing } = this.tally;
+    const figures = { sent: messages.sent, lost: messages.lost, restarts, missing };
     feed.publish("block", { untilS: (untilMs - startedAtMs) / 1000, block, figures });
     const isSilent = monotonicNowMs() - this.#lastEventMs > STALE_AFTER_MS;
     if (isSilent !== this.#isSilent) feed.publish("silence", isSilent);
@@ -112,11 +112,11 @@ export class LiveRun {
 
   #sendMetadata(isFresh: boolean, untilMs: number): void {
     const { feed, title, metadata, startedAtMs } = this.#options;
-    const { names: nodes, plans } = this.#recording;
+    const { nodeMetadata, plans } = this.#recording;
     this.#sentInputs = this.#metadataInputs();
     const knownFromS = (this.#historyStartMs - startedAtMs) / 1000;
     const endS = Math.max(0, untilMs - startedAtMs) / 1000;
-    const all = { ...metadata(this.#recording), nodes, knownFromS, endS };
+    const all = { ...metadata(this.#recording), ...nodeMetadata, knownFromS, endS };
     const network = networkOf(plans.last);
     feed.publish("metadata", { title, metadata: all, isFresh, network } satisfies LiveMetadata);
   }

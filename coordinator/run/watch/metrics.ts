@@ -3,23 +3,24 @@
  *
  * @module
  */
+import { groupSize } from "../../../robots/redis/robot_groups.ts";
 import type { RunTally } from "../observe/run_tally.ts";
 import { formatMetric } from "../../ui/web/prometheus.ts";
 
 /** Formats a run's counters as Prometheus metrics. @param isOver Whether the run has ended. */
 export function metricsText(tally: RunTally, isOver: boolean): string {
   const robots = [...tally.robots.values()];
-  const known = robots.reduce((sum, robot) => sum + robot.known, 0);
-  const total = robots.reduce((sum, robot) => sum + robot.total, 0);
+  const total = robots.reduce((sum, robot) => sum + robot.total * robot.started, 0);
+  const reporting = tally.robots.keys().reduce((sum, slot) => sum + groupSize(slot), 0);
   return [
     formatMetric("up", "gauge", "Whether the run is active.", isOver ? 0 : 1),
-    formatMetric("robots", "gauge", "Robots that have reported an event.", robots.length),
+    formatMetric("robots", "gauge", "Robots that have reported an event.", reporting),
     formatMetric("robots_complete", "gauge", "Robots that know every word.", tally.complete),
     formatMetric(
       "known_ratio",
       "gauge",
       "Fraction of words known across all robots.",
-      known / (total || 1),
+      tally.knownWords / (total || 1),
     ),
     // Use separate metrics instead of labels, because the categories overlap: a delayed message may
     // also be delivered.

@@ -14,7 +14,7 @@ import { RunTally } from "../observe/run_tally.ts";
 import { close, connect, whenReady } from "../../../robots/redis/connect.ts";
 import { EventReader } from "../../../robots/redis/event_stream.ts";
 import type { RunName } from "../../../robots/redis/keys.ts";
-import { slotNames } from "../../../robots/redis/robot_names.ts";
+import { groupNames } from "../../../robots/redis/robot_groups.ts";
 import { hasEnded } from "../../../robots/redis/run_config.ts";
 import { type RunDescription, RunStore } from "../../../robots/redis/run_store.ts";
 import type { PageServer } from "../../ui/web/http_server.ts";
@@ -90,7 +90,6 @@ export async function watchRun({
       ...address,
     });
     const reader = new EventReader(blocking, store.keys);
-    blocking.on("ready", () => void reader.resynchronize().catch(() => {}));
     const closing = new AbortController();
     const watch = async (): Promise<void> => {
       const started = await waitForStart(store, closing.signal);
@@ -99,7 +98,8 @@ export async function watchRun({
       live = new LiveRun({
         feed,
         title: `${run}: ${pluralize(config.robots, "robot")}, seed ${config.seed}`,
-        names: slotNames(config.robots),
+        names: groupNames(config),
+        layout: config,
         startedAtMs,
         metadata: ({ plans, gossipStartMs }) =>
           buildRealRunMetadata(config, plans, config.timeoutMs, gossipStartMs),

@@ -3,10 +3,12 @@
  *
  * @module
  */
+import { type GroupLayout, groupOf, groupSize } from "../../../robots/redis/robot_groups.ts";
 import type { HearsayEvent } from "../../../robots/runtime/events.ts";
 import { BlockWriter } from "../web/block_writer.ts";
 import type { Condition } from "../web/client/robots.ts";
-import type { RunBlock } from "../web/client/run.ts";
+import type { RunBlock, RunMetadata } from "../web/client/run.ts";
+import { progressOf } from "./event_progress.ts";
 import { PlanHistory } from "./plan_history.ts";
 
 /** Type of the messages that carry words of the secret. */
@@ -26,6 +28,8 @@ const OUTCOME_BY_KIND = {
   rejected: "refused",
 } as const;
 
+const NO_PROGRESS = { known: 0, complete: 0 };
+
 type MessageKind = keyof typeof OUTCOME_BY_KIND;
 
 interface MessageRecord {
@@ -43,6 +47,7 @@ interface RobotRecord {
   readonly robot: string;
   readonly condition?: Condition;
   readonly known?: number;
+  readonly complete?: number;
 }
 
 export interface EventRecordingOptions {
@@ -50,6 +55,8 @@ export interface EventRecordingOptions {
   readonly startedAtMs: number;
   /** Robot names in display order. Robots discovered later are appended. */
   readonly names: readonly string[];
+  /** Assignment of robots to groups. Each group is one node. @default no groups */
+  readonly layout?: GroupLayout;
 }
 
 /** Buffers the events of a real run and emits them as time-ordered blocks. */
@@ -59,7 +66,8 @@ export class EventRecording {
   readonly plans: PlanHistory;
   readonly #options: EventRecordingOptions;
   #writer = new BlockWriter();
-  readonly #robots: { condition: Condition; known: number }[];
+  readonly #robots: { condition: Condition; known: number; complete: number }[];
+  readonly #slotByName: Map<string, number>;
   readonly #sent = new Set<string>();
   /** Events that are waiting for the `sent` event of the same message, keyed by message ID. */
   readonly #early = new Map<string, MessageRecord[]>();
@@ -70,8 +78,9 @@ export class EventRecording {
   constructor(options: EventRecordingOptions) {
     this.#options = options;
     this.names = [...options.names];
+    this.#slotByName = new Map(this.names.map((name, slot) => [name, slot]));
     this.plans = new PlanHistory(options.startedAtMs);
-    this.#robots = this.names.map(() => ({ condition: "down", known: 0 }));
+    this.#robots = this.names.map(() => ({ condition: "down", ...NO_PROGRESS }));
   }
 
   /**
@@ -81,7 +90,7 @@ export class EventRecording {
   get gossipStartMs(): number {
     const half = this.names.length >> 1;
     if (this.#startTimes.size <= half) return 0;
-    const startTimes = [...this.#startTimes.values()].sort((a, b) => a - b);
+    const startTimes = Float64Array.from(this.#startTimes.values()).sort();
     return Math.max(0, startTimes[half]! - this.#options.startedAtMs);
   }
 
@@ -93,29 +102,43 @@ export class EventRecording {
     return this.#sent.size;
   }
 
+  /** Whether the nodes are groups of robots, which do not report individual messages. */
+  get isGrouped(): boolean {
+    return (this.#options.layout?.robotsPerProcess ?? 1) > 1;
+  }
+
+  get nodeMetadata(): Pick<RunMetadata, "nodes" | "groupSizes"> {
+    return { nodes: this.names, ...(this.isGrouped && { groupSizes: this.names.map(groupSize) }) };
+  }
+
   /** Whether the message limit has been reached. */
   get isTruncated(): boolean {
     return this.#sent.size >= MESSAGES_MAX;
   }
 
   apply(event: HearsayEvent): void {
-    const { kind, known, total } = event;
+    const { kind } = event;
     if (kind === "planned") return this.plans.apply(event);
+    const { layout } = this.#options;
+    const node = layout === undefined ? event.robot : groupOf(layout, event.robot);
+    // Of the events about one member, only a win changes how its group is displayed.
+    if (node !== event.robot && kind !== "written") return;
     if (kind in OUTCOME_BY_KIND) {
       this.#bufferMessages(event, kind as MessageKind);
       return;
     }
     // A membership event describes the state of a peer, not of the node that reported the event.
-    const robot = (MEMBERSHIP_EVENTS.includes(kind) && event.peers?.[0]) || event.robot;
+    const robot = (MEMBERSHIP_EVENTS.includes(kind) && event.peers?.[0]) || node;
     const condition = CONDITIONS[kind];
-    if (condition === undefined && !total) return;
+    const progress = condition === "down" ? NO_PROGRESS : progressOf(event);
+    if (condition === undefined && progress === undefined) return;
     if (kind === "started" && !this.#startTimes.has(robot))
       this.#startTimes.set(robot, event.atMs ?? 0);
     this.#pending.push({
       atMs: event.atMs ?? 0,
       robot,
       ...(condition !== undefined && { condition }),
-      ...(condition === "down" ? { known: 0 } : total ? { known: known ?? 0 } : {}),
+      ...progress,
     });
   }
 
@@ -141,8 +164,8 @@ export class EventRecording {
     this.#writer = new BlockWriter();
     this.#sent.clear();
     this.#early.clear();
-    for (const [slot, { condition, known }] of this.#robots.entries()) {
-      this.#writer.robot(this.#toElapsedUs(atMs), slot, condition, known);
+    for (const [slot, { condition, known, complete }] of this.#robots.entries()) {
+      this.#writer.robot(this.#toElapsedUs(atMs), slot, condition, known, complete);
     }
   }
 
@@ -189,16 +212,20 @@ export class EventRecording {
     });
   }
 
-  #writeRobot({ atMs, robot, condition, known }: RobotRecord): void {
-    let slot = this.names.indexOf(robot);
-    if (slot < 0) {
+  #writeRobot({ atMs, robot, condition, known, complete }: RobotRecord): void {
+    let slot = this.#slotByName.get(robot);
+    if (slot === undefined) {
       slot = this.names.push(robot) - 1;
-      this.#robots.push({ condition: "up", known: 0 });
+      this.#slotByName.set(robot, slot);
+      this.#robots.push({ condition: "up", ...NO_PROGRESS });
     }
     const state = this.#robots[slot]!;
-    state.condition = condition ?? state.condition;
+    // Other members of the winner's group may become quiescent after the win.
+    if (state.condition !== "winner" || condition !== "done")
+      state.condition = condition ?? state.condition;
     state.known = known ?? state.known;
-    this.#writer.robot(this.#toElapsedUs(atMs), slot, state.condition, state.known);
+    state.complete = complete ?? state.complete;
+    this.#writer.robot(this.#toElapsedUs(atMs), slot, state.condition, state.known, state.complete);
   }
 
   /** Converts a timestamp to microseconds since the start of the run. */

@@ -10,6 +10,7 @@ import { describeRule } from "../../../robots/faults/describe.ts";
 import { type FaultPlan, isPartitionRule, type Rule } from "../../../robots/faults/plan.ts";
 import { PAYLOAD } from "./event_recording.ts";
 import type { PartitionInterval, PlanHistory } from "./plan_history.ts";
+import { groupOf } from "../../../robots/redis/robot_groups.ts";
 import type { RunConfig } from "../../../robots/redis/run_config.ts";
 import type { FaultMetadata, RunMetadata } from "../web/client/run.ts";
 import {
@@ -43,16 +44,24 @@ const ASSUMED_LATENCY = { latencyMs: 1, latencyJitterMs: 9 };
 
 /** Builds the metadata of a real (not simulated) run. */
 export function buildRealRunMetadata(
-  { robots, copies, exchange, fanout, gossipMs, secret }: RunConfig,
+  config: RunConfig,
   plans: PlanHistory,
   endMs: number,
   gossipStartMs: number,
 ): RunMetadata {
+  const { robots, copies, exchange, fanout, gossipMs, secret } = config;
   const words = secret.wordCount;
   const shared = { robots, words, copies, exchange, fanout, gossipMs, faultsMs: endMs };
   const parameters = { system: SECRET_SYSTEM, ...ASSUMED_LATENCY, ...shared, plan: plans.first };
   const metadata = buildRunMetadata(parameters, endMs, gossipStartMs);
-  return { ...metadata, faults: plans.partitions.map((each) => partitionMetadata(each, endMs)) };
+  const nodesOf = (side: readonly string[]): string[] => [
+    ...new Set(side.map((robot) => groupOf(config, robot))),
+  ];
+  const faults = plans.partitions.map((partition) => {
+    const fault = partitionMetadata(partition, endMs);
+    return fault.groups === undefined ? fault : { ...fault, groups: fault.groups.map(nodesOf) };
+  });
+  return { ...metadata, faults };
 }
 
 /**

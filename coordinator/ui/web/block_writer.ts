@@ -20,7 +20,7 @@ export interface MessageMetadata {
 }
 
 type Columns<Block> = {
-  -readonly [K in keyof Block]: Block[K] extends readonly (infer T)[] ? T[] : never;
+  -readonly [K in keyof Block]: NonNullable<Block[K]> extends readonly (infer T)[] ? T[] : never;
 };
 
 export class BlockWriter {
@@ -64,13 +64,18 @@ export class BlockWriter {
     this.#messageUs = atUs;
   }
 
-  /** Records a robot's new state and the number of words it knows. */
-  robot(atUs: number, robot: number, condition: Condition, known: number): void {
+  /**
+   * Records a robot's new state and the number of words it knows.
+   *
+   * @param complete Number of the node's robots that know every word. Pass it in every call or in none.
+   */
+  robot(atUs: number, robot: number, condition: Condition, known: number, complete?: number): void {
     const block = this.#robots;
     block.stepsUs.push(atUs - this.#robotUs);
     block.robots.push(robot);
     block.conditions.push(CONDITIONS.indexOf(condition));
     block.known.push(known);
+    if (complete !== undefined) (block.complete ??= []).push(complete);
     this.#robotUs = atUs;
   }
 

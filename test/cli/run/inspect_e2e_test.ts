@@ -5,7 +5,7 @@ import type { RobotId } from "../../../robots/engine/ids.ts";
 import { eventually } from "../../support/eventually.ts";
 import { tempDirectory, startHearsay } from "../../support/hearsay.ts";
 import { redisUrl } from "../../support/redis.ts";
-import { makeRun, message, output, addToInbox, r1, r2, WORDS } from "../fixture.ts";
+import { command, makeRun, message, output, addToInbox, r1, r2, WORDS } from "../fixture.ts";
 
 const words = [0, 1, 2, 6].map((index) => ({ index, value: WORDS[index]! }));
 
@@ -94,6 +94,24 @@ describe("inboxes", () => {
 });
 
 describe("events", () => {
+  test("--robot includes the events of the robot's group", async () => {
+    const { run, store } = await makeRun({ robots: 4, config: { robotsPerProcess: 2 } });
+    await store.setRoster("r3-r4" as RobotId, {
+      host: "a",
+      pid: 1,
+      generation: 1,
+      state: "running",
+    });
+    const events = ["r1-r2", "r3-r4", "r3", "r4"].map((robot) => ({
+      kind: "sent" as const,
+      robot,
+    }));
+    await appendEvents(store.redis, store.keys, events);
+    const { stdout, stderr } = await command("inspect", run, "--robot", "r4", "--json");
+    expect(stderr).toContain("including the events of group r3-r4");
+    expect(records(stdout).map(({ robot }) => robot)).toEqual(["r3-r4", "r4"]);
+  });
+
   test("prints the name and value of each non-empty event field", async () => {
     const { run, store } = await makeRun();
     await appendEvents(store.redis, store.keys, [

@@ -5,8 +5,9 @@
 import { describe, expect, test } from "vitest";
 
 import { ControlReader } from "../../../coordinator/run/host/control.ts";
+import { robotId } from "../../../robots/engine/ids.ts";
 import type { RosterEntry } from "../../../robots/redis/run_config.ts";
-import { eventually } from "../../support/eventually.ts";
+import { BOUNDED_MS, eventually } from "../../support/eventually.ts";
 import { command, waitForLeasePolls, type TestRun, makeRun, r1, r2 } from "../fixture.ts";
 
 const entry = (generation: number, state: RosterEntry["state"]): RosterEntry => ({
@@ -50,6 +51,19 @@ describe("kill", () => {
         "killed r1 (process 101 on box, generation 1); restarted as process 102 on box, generation 2\n",
       stderr: "",
     });
+  });
+
+  test("reports that a robot of a group restarted inside its process", async () => {
+    // The command waits for one gossip interval longer than usual.
+    const testRun = await makeRun({ config: { robotsPerProcess: 2, gossipMs: BOUNDED_MS } });
+    const { store, run } = testRun;
+    const group = robotId("r1-r2");
+    await store.setRoster(group, entry(1, "running"));
+    await store.redis.set(store.keys.lease(group), "box/1");
+    const result = command("kill", run, "r2");
+    await waitForKillCommand(testRun);
+    await store.nextGeneration(r2, 0);
+    expect((await result).stdout).toContain("restarted in process 101 on box, generation 2");
   });
 
   test("prints 'restart pending' if the killed robot has not restarted yet", async () => {

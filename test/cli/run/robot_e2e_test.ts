@@ -134,7 +134,7 @@ test("joins as an extra robot when all slots are taken", async () => {
     ({ robot, kind }) => robot === "r2" && kind === "started",
   );
   expect(started?.known).toBe(0);
-  expect(await store.share(r2)).toBeUndefined();
+  expect((await store.shares([r2])).get(r2)).toBeUndefined();
 });
 
 test("exits immediately when another process takes over the robot's lease", async () => {
@@ -245,7 +245,7 @@ test("restores the robot's state in Redis after Redis loses its data", async () 
   await store.redis.flushall();
   await eventually(async () => (await rosterOf(store, r1))?.pid === robot.pid);
   await eventually(async () => (await leases.holders([r1])).get(r1) !== undefined);
-  await eventually(async () => (await store.share(r1)) !== undefined);
+  await eventually(async () => (await store.shares([r1])).get(r1) !== undefined);
   await eventually(async () => (await store.redis.hget(store.keys.generations, "r1")) === "6");
   const { code } = await hearsay(["stop", run, "--redis", url]);
   expect(code).toBe(0);

@@ -57,7 +57,7 @@ test("prints the run's configuration and faults, then a status row for each robo
   const [head, config, winner, faults, quarantined, , ...table] = stdout.trimEnd().split("\n");
   expect(head).toMatch(new RegExp(`^run +${run}, running, started \\d+\\.\\d s ago$`));
   expect(config).toMatch(
-    /3 slots, 8 words \(39 bytes\), each given to 1 robot, push-pull with fanout 1 every 50 ms/,
+    /3 robots \(1 started, 0 complete\), 8 words \(39 bytes\), each given to 1 robot, push-pull with fanout 1 every 50 ms/,
   );
   expect(winner).toBe("winner      none yet");
   expect(faults).toBe("faults      drop 25% of messages");
@@ -117,6 +117,18 @@ test("--json prints the status as a single JSON object", async () => {
   });
   expect(status.robots[0]!.tickAgeMs).toBeGreaterThanOrEqual(400);
   expect(status.robots[3]).toMatchObject({ robot: "r4", dealt: false, holder: null });
+});
+
+test.for([
+  { robot: r1, text: "wrote /tmp/x" },
+  { robot: r2, text: "has not written its file yet" },
+])("prints $text for winner r1 after a written event from $robot", async ({ robot, text }) => {
+  const { run, store } = await makeRun();
+  await claimWinner(store.redis, store.keys, { claimant: r1, generation: 1, digest: "abc" });
+  await appendEvents(store.redis, store.keys, [
+    { kind: "written", robot, file: { path: "/tmp/x" } },
+  ]);
+  expect((await command("status", run)).stdout).toContain(text);
 });
 
 describe("status of a finished run", () => {

@@ -30,7 +30,7 @@ const RETRY_US = 200_000;
 
 /**
  * How long a robot takes to notice that the store has lost its data. Matches the value in
- * robots/process/robot_instance.ts.
+ * robots/process/robot_group.ts.
  */
 const HEARTBEAT_US = 250_000;
 

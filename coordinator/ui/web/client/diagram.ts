@@ -60,8 +60,9 @@ export function lanesOf(
   metadata: RunMetadata,
   clients: ClientLanes,
 ): Lanes {
+  const nodes = new Set(metadata.nodes);
   const rank = (name: string): number =>
-    metadata.nodes.includes(name) ? 0 : metadata.services.includes(name) ? 1 : 2;
+    nodes.has(name) ? 0 : metadata.services.includes(name) ? 1 : 2;
   const all = [...new Set([...metadata.nodes, ...names])];
   const byName = new Intl.Collator("en", { numeric: true });
   all.sort((a, b) => rank(a) - rank(b) || byName.compare(a, b));

@@ -90,10 +90,11 @@ export function bindFaultControls(
     const isPartitioned =
       run?.metadata.faults.some(({ fromS, toS }) => fromS <= endS && endS < toS) ?? false;
     const isDown = selected !== undefined && isDownNow(selected);
+    const unselected = run?.metadata.groupSizes === undefined ? undefined : "a group";
     return {
       isPartitioned,
       isDown,
-      robot: selected === undefined ? undefined : run?.metadata.nodes[selected],
+      robot: selected === undefined ? unselected : run?.metadata.nodes[selected],
     };
   };
   player.playhead.onChange(() => labelButtons(stateNow()));

@@ -15,7 +15,13 @@ interface TimedBlock {
   readonly untilS: number;
   readonly block: RunBlock;
   /** Totals since the start of the run. */
-  readonly figures: { readonly sent: number; readonly lost: number; readonly restarts: number };
+  readonly figures: {
+    readonly sent: number;
+    readonly lost: number;
+    readonly restarts: number;
+    /** Number of robots that have not started. */
+    readonly missing: number;
+  };
 }
 
 /**
@@ -74,11 +80,12 @@ function start(): void {
     const block = JSON.parse(data) as TimedBlock;
     blocks.push(block);
     applyBlock(block);
-    const { sent, lost, restarts } = block.figures;
+    const { sent, lost, restarts, missing } = block.figures;
+    const notStarted = missing > 0 ? `, ${pluralize(missing, "robot")} not started` : "";
     // Hide the totals until the first message is sent.
     if (sent > 0)
       find("#figures").textContent =
-        `${pluralize(sent, "message")} sent, ${formatThousands(lost)} lost, ${pluralize(restarts, "restart")}`;
+        `${pluralize(sent, "message")} sent, ${formatThousands(lost)} lost, ${pluralize(restarts, "restart")}${notStarted}`;
     player.refresh();
     if (block.untilS > listedS + LIST_REFRESH_S) listMessages();
   };

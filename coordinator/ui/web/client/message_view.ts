@@ -37,9 +37,10 @@ export function showMessages(
   const query = find("#query", HTMLInputElement);
   const lostOnly = find("#show", HTMLSelectElement);
   const diagramOf = ({ messages, metadata }: Run, selected?: number): Diagram => {
-    clients.hidden = messages.names.every(
-      (name) => metadata.nodes.includes(name) || metadata.services.includes(name),
-    );
+    // Groups of robots report only message counts, so there is nothing to draw.
+    find("section:has(#diagram)").hidden = metadata.groupSizes !== undefined;
+    const servers = new Set([...metadata.nodes, ...metadata.services]);
+    clients.hidden = messages.names.every((name) => servers.has(name));
     const lanes = lanesOf(messages.names, metadata, clients.value as ClientLanes);
     return { messages, metadata, lanes, found: search(messages, query.value), selected };
   };

@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { formatThousands } from "../../../../robots/engine/format.ts";
 import { element, find } from "./dom.ts";
 import { summarizeDelivery } from "./message_search.ts";
 import { Playhead } from "./playhead.ts";
@@ -184,10 +185,13 @@ export class Player {
 
   #headline({ name, remark, run }: Panel, every: number): (HTMLElement | string)[] {
     const { atS } = this.playhead;
-    const { count } = run.robots;
+    const { count, population } = run.robots;
     if (count === 0) return ["No robots have reported yet"];
     const counted = run.robots.total === 0 ? run.robots.upAt(atS) : run.robots.completeAt(atS);
-    const figure = element("strong", `${counted} of ${count}`);
+    const figure = element(
+      "strong",
+      `${formatThousands(counted)} of ${formatThousands(population)}`,
+    );
     const remarks = [remark, every > 1 && `1 in ${every} messages drawn`].filter(Boolean);
     const small = remarks.map((text) => element("small", String(text)));
     const label = element("span", name, "name");
@@ -217,10 +221,16 @@ export class Player {
     const { name, run } = this.#panels[this.#activePanel] ?? {};
     if (run === undefined || run.robots.count === 0) return "";
     if (this.#delivery !== undefined) return summarizeDelivery(run.messages, this.#delivery);
-    if (this.selected === undefined) return "Click a robot or a message for details.";
+    const isGrouped = run.metadata.groupSizes !== undefined;
+    if (this.selected === undefined) {
+      return isGrouped
+        ? "Each circle is a process that runs a group of robots. Click one for details."
+        : "Click a robot or a message for details.";
+    }
     const { condition, known } = run.robots.at(this.selected, this.playhead.atS);
     const { total } = run.robots;
-    const knowledge = total === 0 ? "" : ` and knows ${known} of ${total} words`;
+    const knowledge =
+      total === 0 ? "" : ` and knows ${known} of ${total} words${isGrouped ? " on average" : ""}`;
     const where = name === "" ? "" : `${name}: `;
     return `${where}${run.metadata.nodes[this.selected]} ${CONDITION_LABELS[condition]}${knowledge}.`;
   }

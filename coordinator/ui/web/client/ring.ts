@@ -18,6 +18,9 @@ const LABELED_RADIUS_MIN = 12;
  */
 const SHADE_COUNT = 12;
 
+/** Maximum radius of a group of robots, as a fraction of the ring size. Its name needs the room. */
+const GROUP_RADIUS_MAX = 0.09;
+
 /** Gap between the sides of a partition, as a fraction of the ring size. */
 const PARTITION_GAP = 0.1;
 
@@ -63,7 +66,9 @@ function layoutAt(
     ({ groups, fromS, toS }) => groups !== undefined && fromS <= atS && atS < toS + fadeS,
   );
   const inner = size * (1 - PARTITION_GAP);
-  const layout = layOutRing(metadata.nodes.length, inner);
+  const { nodes, groupSizes } = metadata;
+  const groupRadius = inner * GROUP_RADIUS_MAX;
+  const layout = layOutRing(nodes.length, inner, groupSizes && groupRadius);
   if (partition === undefined) return layout;
   // Move the groups apart gradually when the partition starts, and back together when it heals.
   const separation = Math.min(
@@ -158,7 +163,8 @@ function drawNames(
   layout: RingLayout,
   { context, color }: Surface,
 ): void {
-  context.font = `600 ${Math.round(layout.radius * 0.62)}px system-ui, sans-serif`;
+  const fontScale = metadata.groupSizes === undefined ? 0.62 : 0.26;
+  context.font = `600 ${Math.round(layout.radius * fontScale)}px system-ui, sans-serif`;
   context.textAlign = "center";
   context.textBaseline = "middle";
   for (const [robot, state] of states.entries()) {

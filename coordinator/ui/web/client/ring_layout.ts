@@ -27,10 +27,10 @@ const MARGIN = 6;
  * Arranges the robots in a ring, starting at the top. `size` is the width of the bounding square in
  * pixels.
  */
-export function layOutRing(count: number, size: number): RingLayout {
+export function layOutRing(count: number, size: number, radiusMax = RADIUS_MAX): RingLayout {
   const outer = size / 2 - MARGIN;
   const { rows, pitch } = rowsOf(count, outer);
-  const radius = Math.max(1, Math.min(RADIUS_MAX, pitch * RADIUS_RATIO));
+  const radius = Math.max(1, Math.min(radiusMax, pitch * RADIUS_RATIO));
   const x = new Float64Array(count);
   const y = new Float64Array(count);
   const positions = rows * Math.ceil(count / rows);

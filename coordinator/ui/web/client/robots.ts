@@ -21,6 +21,8 @@ export interface RobotBlock {
   /** The robot's state after each change, as an index into {@linkcode CONDITIONS}. */
   readonly conditions: readonly number[];
   readonly known: readonly number[];
+  /** Number of the node's robots that know every word. Required only if nodes are groups. */
+  readonly complete?: readonly number[];
 }
 
 export interface Knowledge {
@@ -33,12 +35,16 @@ interface Changes {
   readonly atS: number[];
   readonly conditions: number[];
   readonly known: number[];
+  readonly complete: number[];
 }
 
 const NOT_STARTED: Knowledge = { condition: "absent", known: 0 };
 
 export class Robots {
+  /** Number of nodes. A node is a robot or a group of robots. */
   readonly count: number;
+  /** Number of robots in all nodes. */
+  readonly population: number;
   /** Total number of words, or 0 if the run does not track words. */
   readonly total: number;
   /** Time of each progress sample in `shares`, in seconds. */
@@ -46,32 +52,42 @@ export class Robots {
   /** Progress samples: the mean fraction of words known per robot. */
   readonly shares: number[] = [0];
   readonly #changes: readonly Changes[];
+  readonly #groupSizes: readonly number[] | undefined;
   #outages: Outage[] | undefined;
   #sum = 0;
   #nowUs = 0;
 
-  constructor(count: number, total: number, knownFromS = 0) {
+  constructor(count: number, total: number, knownFromS = 0, groupSizes?: readonly number[]) {
+    this.#groupSizes = groupSizes;
+    this.population = groupSizes?.reduce((sum, size) => sum + size, 0) ?? count;
     this.count = count;
     this.total = total;
     this.sharesAtS = [knownFromS];
-    this.#changes = Array.from({ length: count }, () => ({ atS: [], conditions: [], known: [] }));
+    this.#changes = Array.from({ length: count }, () => ({
+      atS: [],
+      conditions: [],
+      known: [],
+      complete: [],
+    }));
   }
 
-  add({ stepsUs, robots, conditions, known }: RobotBlock): void {
+  add({ stepsUs, robots, conditions, known, complete }: RobotBlock): void {
     this.#outages = undefined;
     for (const [i, stepUs] of stepsUs.entries()) {
       this.#nowUs += stepUs;
       const atS = this.#nowUs / 1e6;
       const changes = this.#changes[robots[i]!]!;
-      this.#sum += known[i]! - (changes.known.at(-1) ?? 0);
+      const size = this.#groupSizes?.[robots[i]!] ?? 1;
+      this.#sum += size * (known[i]! - (changes.known.at(-1) ?? 0));
       changes.atS.push(atS);
       changes.conditions.push(conditions[i]!);
       changes.known.push(known[i]!);
+      changes.complete.push(complete?.[i] ?? Number(known[i] === this.total));
       if (this.sharesAtS.at(-1) !== atS) {
         this.sharesAtS.push(atS);
         this.shares.push(0);
       }
-      this.shares[this.shares.length - 1] = this.#sum / Math.max(1, this.count * this.total);
+      this.shares[this.shares.length - 1] = this.#sum / Math.max(1, this.population * this.total);
     }
   }
 
@@ -88,11 +104,10 @@ export class Robots {
 
   /** Counts the robots that know every word at `atS`. */
   completeAt(atS: number): number {
-    let complete = 0;
-    for (let robot = 0; robot < this.count; robot++) {
-      if (this.at(robot, atS).known === this.total) complete += 1;
-    }
-    return complete;
+    return this.#changes.reduce(
+      (sum, changes) => sum + (changes.complete[countUntil(changes.atS, atS) - 1] ?? 0),
+      0,
+    );
   }
 
   upAt(atS: number): number {

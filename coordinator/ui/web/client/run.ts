@@ -13,6 +13,8 @@ export interface RunMetadata {
   /** Earliest time for which events are still available. @default 0 */
   readonly knownFromS?: number;
   readonly nodes: readonly string[];
+  /** Number of robots in each node. Present only if the nodes are groups of robots. */
+  readonly groupSizes?: readonly number[];
   /** Names of the services that nodes can call, such as key-value stores. */
   readonly services: readonly string[];
   readonly faults: readonly FaultMetadata[];
@@ -64,14 +66,17 @@ export class Run {
    * clients, have -1.
    */
   readonly #slots: number[] = [];
+  readonly #slotByName: ReadonlyMap<string, number>;
 
   constructor(metadata: RunMetadata) {
     this.metadata = metadata;
+    this.#slotByName = new Map(metadata.nodes.map((name, slot) => [name, slot]));
     this.endS = metadata.endS;
     this.robots = new Robots(
       metadata.nodes.length,
       metadata.gossip?.words ?? 0,
       metadata.knownFromS,
+      metadata.groupSizes,
     );
   }
 
@@ -84,7 +89,7 @@ export class Run {
     this.messages.add(messages);
     const { names } = this.messages;
     for (const name of names.slice(this.#slots.length)) {
-      this.#slots.push(this.metadata.nodes.indexOf(name));
+      this.#slots.push(this.#slotByName.get(name) ?? -1);
     }
   }
 

@@ -15,6 +15,8 @@ import { ticks } from "./view.ts";
 
 /** Height of each row of fault markers above the chart, in pixels. */
 const FAULT_LANE_HEIGHT = 16;
+/** Length of the longest name that fits in the label of a row. */
+const LABEL_NAME_LENGTH_MAX = 6;
 const BAR = 5;
 /** Bottom margin for time labels. */
 const BOTTOM_MARGIN = 20;
@@ -98,7 +100,7 @@ function drawFaultLanes(
       const to = axisX(Math.min(toS, moment.endS), moment, width);
       context.fillRect(from, y - BAR / 2, Math.max(2, to - from), BAR);
     }
-    context.fillText(name, LEFT_MARGIN - 8, y);
+    context.fillText(name, LEFT_MARGIN - 8, y, LEFT_MARGIN - 8);
   }
   context.textAlign = "start";
   return lanes.length;
@@ -106,14 +108,16 @@ function drawFaultLanes(
 
 /**
  * Returns the label for the row that shows outages: the robot's name, or the number of robots if
- * several were down.
+ * several were down. A name that is too long for the margin is omitted.
  */
-function outageLabel(nodes: readonly string[], outages: readonly Outage[]): string {
+export function outageLabel(nodes: readonly string[], outages: readonly Outage[]): string {
   const [one, ...others] = new Set(
     outages.filter(({ fromS }) => fromS > 0).map(({ robot }) => robot),
   );
   if (one === undefined) return "";
-  return others.length === 0 ? `${nodes[one]} down` : `${others.length + 1} down`;
+  if (others.length > 0) return `${others.length + 1} down`;
+  const name = nodes[one] ?? "";
+  return name.length > LABEL_NAME_LENGTH_MAX ? "down" : `${name} down`;
 }
 
 function drawTicks(moment: AxisMoment, { top, bottom }: Plot, sheet: Surface): void {

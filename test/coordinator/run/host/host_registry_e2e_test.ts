@@ -3,7 +3,7 @@
  *
  * @module
  */
-import type { Redis } from "ioredis";
+import type { RedisClient } from "../../../../robots/redis/client.ts";
 import { expect, onTestFinished, test } from "vitest";
 import { close, connect, whenReady } from "../../../../robots/redis/connect.ts";
 import { HostRegistry } from "../../../../coordinator/run/host/host_registry.ts";
@@ -13,7 +13,7 @@ import { freshRun, redisUrl } from "../../../support/redis.ts";
 import { BOUNDED_MS } from "../../../support/eventually.ts";
 
 async function fixture(...hosts: string[]) {
-  const redis: Redis = connect(redisUrl);
+  const redis: RedisClient = connect(redisUrl);
   onTestFinished(() => close(redis));
   await whenReady(redis, BOUNDED_MS);
   const keys = runKeys(freshRun());

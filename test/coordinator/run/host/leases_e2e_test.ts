@@ -3,7 +3,7 @@
  *
  * @module
  */
-import type { Redis } from "ioredis";
+import type { RedisClient } from "../../../../robots/redis/client.ts";
 import { expect, onTestFinished, test } from "vitest";
 import { close, connect, whenReady } from "../../../../robots/redis/connect.ts";
 import { runKeys } from "../../../../robots/redis/keys.ts";
@@ -19,7 +19,7 @@ const [R1, R2, R3] = ["r1", "r2", "r3"].map(robotId) as [
 ];
 
 async function fixture() {
-  const redis: Redis = connect(redisUrl);
+  const redis: RedisClient = connect(redisUrl);
   onTestFinished(() => close(redis));
   await whenReady(redis, BOUNDED_MS);
   const keys = runKeys(freshRun());

@@ -86,11 +86,11 @@ test("deletes a robot's share of the secret only if other copies exist", async (
   // because no other robot has its words.
   await sleep(300);
   expect(await store.redis.hlen(store.keys.shares)).toBe(2);
-  const share = (await store.share(R1))!;
+  const share = (await store.shares([R1])).get(R1)!;
   await store.redis.hset(store.keys.shares, "r3", Buffer.from(share));
   await eventually(() => deletedShares.length > 0);
   expect(deletedShares[0]).toBe(R1);
-  await eventually(async () => (await store.share(R1)) === undefined);
+  await eventually(async () => (await store.shares([R1])).get(R1) === undefined);
   let received: ControlCommand[] = [];
   await eventually(async () => (received = await control.read()).length > 0);
   const reason = describeRule(rule);

@@ -42,7 +42,7 @@ describe("frame", () => {
     expect(draw(BUSY)).toEqual([
       " hearsay  demo · seed 5eed                                      running  2.3 s",
       " 3 robots · push-pull with 1 peer every 100 ms · 20 words assigned 2 times · q…",
-      "",
+      " waiting for 1 of 3 robots to start",
       " robot knows                                   words  inbox  restarts",
       " r1    █████████████████████████████████ 100%  20/20      0         0  ♛ winner",
       " r2    ████████████████▌░░░░░░░░░░░░░░░░  50%  10/20     17         2",

@@ -43,6 +43,7 @@ const LINES = [
   /^run .*, seed /,
   /^ hearsay {2}.* {2}\d+\.\d s$/,
   /^ \d+ robots? · push-pull /,
+  /^ waiting for \d+ of \d+ robots to start$/,
   /^ robot knows +words +inbox +restarts$/,
   /^ r\d+ +[▏▎▍▌▋▊▉█]*░* +\d+% +\d+\/\d+ +\d* +\d+( {2}(✓|♛ winner|starting))?$/,
   /^ knowledge {2}[▁▂▃▄▅▆▇█]+ {2}\d+ of \d+ robots know every word(, all after \d+\.\d s)?$/,

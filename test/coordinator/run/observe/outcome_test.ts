@@ -12,6 +12,9 @@ const RESULT: RunResult = {
   run: "demo",
   seed: "5eed",
   robots: 10,
+  robotsStarted: 9,
+  robotsComplete: 8,
+  host: "yonder",
   winner: "r7",
   file: join(DIRECTORY, "secret.txt"),
   bytes: 1448,
@@ -39,6 +42,7 @@ function draw(outcome: Partial<RunOutcome>, glyphs = UNICODE): string[] {
   const complete = {
     result: RESULT,
     problems: [],
+    hasRemoteRobots: false,
     neverFired: [],
     directory: DIRECTORY,
     ...outcome,
@@ -59,7 +63,8 @@ test("formats the summary of a successful run", () => {
     "   converged  after 1,234 ms",
     "   messages   1,234 sent · 1,000 delivered",
     "   faults     234 lost · 1 duplicated · 2 delayed · 0 corrupted · 0 rejected",
-    "   robots     10 total · 1 restart · 0 violations · 0 quarantined",
+    "   robots     10 configured · 9 started · 8 complete · 1 restart",
+    "   health     0 violations · 0 quarantined",
     "   directory  runs/demo",
   ]);
 });
@@ -81,4 +86,10 @@ test("outputs only ASCII characters when the ASCII glyph set is selected", () =>
 test("prints an absolute path for a file outside the working directory", () => {
   const lines = draw({ result: { ...RESULT, file: "/elsewhere/copy" } });
   expect(lines).toContain("   file       /elsewhere/copy (1,448 bytes)");
+});
+
+test("prints the host and the full path of the file when robots ran on other hosts", () => {
+  expect(draw({ hasRemoteRobots: true })).toContain(
+    `   file       ${RESULT.file} on host yonder (1,448 bytes)`,
+  );
 });

@@ -32,9 +32,9 @@ test("prints progress once per second", () => {
     vi.advanceTimersByTime(100);
   }
   expect(lines()).toEqual([
-    "   0.0 s  1 of 2 robots know every word",
-    "   1.0 s  1 of 2 robots know every word",
-    "   2.0 s  1 of 2 robots know every word",
+    "   0.0 s  1 of 2 robots know every word; 52% of words known",
+    "   1.0 s  1 of 2 robots know every word; 52% of words known",
+    "   2.0 s  1 of 2 robots know every word; 52% of words known",
   ]);
 });
 

@@ -91,7 +91,7 @@ test("sets the winner fields to null when no robot won", () => {
 
 test("returns exactly the documented fields", () => {
   const names =
-    "run seed robots winner file bytes sha256 elapsedMs convergedMs messages payloadMessages ticks restarts violations quarantined claims";
+    "run seed robots robotsStarted robotsComplete winner host file bytes sha256 elapsedMs convergedMs messages payloadMessages ticks restarts violations quarantined claims";
   expect(Object.keys(resultOf(ending([]))).sort()).toEqual(names.split(" ").sort());
   expect(Object.keys(resultOf(ending([])).messages).sort()).toEqual(
     ["sent", "delivered", "lost", "duplicated", "delayed", "corrupted", "rejected"].sort(),
@@ -130,7 +130,11 @@ test.each<[string, RunEnding, RegExp]>([
 });
 
 test.each<[string, readonly HearsayEvent[], RegExp]>([
-  ["no robot converged", [], /^no winner within 4000 ms: 0 of 2 robots knew every word$/],
+  [
+    "no robot started",
+    [],
+    /^no winner within 4000 ms: 0 of 2 robots knew every word; 2 of 2 robots never started/,
+  ],
   ["the winner could not write", [claim, unwritable], /: r2 won but cannot write \/x: ENOENT$/],
   [
     "the winner's first attempt to claim the winner key failed",
@@ -145,7 +149,7 @@ test.each<[string, readonly HearsayEvent[], RegExp]>([
   ],
 ])("reports the cause of a timeout when %s", (_name, events, reason) => {
   const { tally } = ending(events);
-  const late = explainTimeout(tally, ["r1", "r2"], { timeoutMs: 4000, robots: 2 });
+  const late = explainTimeout(tally, 4000);
   expect(late).toMatch(reason);
   expect(late).toContain("4000 ms");
 });
@@ -157,5 +161,18 @@ test("an interrupted run lists the interruption first and does not report the mi
   expect(problemsOf(ending([violated], { interruption }))).toEqual([
     interruption,
     "1 invariant violation(s), most recently: x",
+  ]);
+});
+
+test("reports a double write if two robots wrote the file", () => {
+  const tally = new RunTally(["r1", "r2"]);
+  const secret = { sha256: "abc", bytes: 3, wordCount: 1 };
+  for (const robot of ["r2", "r1", "r2"]) {
+    tally.apply({ kind: "winner", robot });
+    tally.apply({ kind: "written", robot, file: { path: "secret.txt", bytes: 3, sha256: "abc" } });
+  }
+  const settings = { run: "demo", seed: "1", robots: 2, startedAtMs: 0, endedAtMs: 1 };
+  expect(problemsOf({ ...settings, secret, tally })).toEqual([
+    expect.stringContaining("double write: r1 and r2"),
   ]);
 });

@@ -108,3 +108,54 @@ describe("RunTally", () => {
     expect(tally.violationReasons.at(-1)).toBe("reason 29");
   });
 });
+
+describe("RunTally with groups", () => {
+  const gauges = { robotsStarted: 5000, robotsComplete: 1200 };
+
+  function groupTallyOf(...events: HearsayEvent[]): RunTally {
+    const tally = new RunTally(["r1-r5000", "r5001"], { robots: 5001, robotsPerProcess: 5000 });
+    for (const event of [merged("r1-r5000", 15, 20, gauges), ...events]) tally.apply(event);
+    return tally;
+  }
+
+  test("counts a group that joined later without reducing the missing robots", () => {
+    const tally = groupTallyOf(merged("r5002-r10001", 15, 20, gauges));
+    expect(tally).toMatchObject({ started: 10_000, complete: 2400, missing: 1, expected: 10_001 });
+  });
+
+  test.each([
+    ["r7", 1200],
+    ["r1-r5000", 0],
+  ])("a restart of %s leaves %i robots complete", (robot, complete) => {
+    const tally = groupTallyOf({ kind: "restarted", robot, generation: 2 });
+    expect(tally).toMatchObject({ started: 5000, complete, restarts: 1 });
+    expect([...tally.robots.keys()]).toEqual(["r1-r5000"]);
+  });
+
+  test("converges when the last robot of the last group is complete", () => {
+    const tally = groupTallyOf(
+      merged("r5001", 20, 20, { atMs: 5 }),
+      merged("r1-r5000", 20, 20, { ...gauges, robotsComplete: 5000, atMs: 7 }),
+    );
+    expect(tally.convergedAtMs).toBe(7);
+  });
+});
+
+describe("RunTally with a dead process", () => {
+  const group = { robot: "r1-r5", generation: 1 };
+  const progress = { known: 8, total: 8, robotsStarted: 5, robotsComplete: 5 };
+  const converged: HearsayEvent = { kind: "converged", ...group, ...progress };
+  const died: HearsayEvent = { kind: "died", ...group };
+
+  test.each<[string, number, HearsayEvent[]]>([
+    ["a death", 0, [died]],
+    ["a late event of the dead process", 0, [died, converged]],
+    ["a restart", 5, [died, { ...converged, generation: 2 }]],
+    ["a late report of the death", 5, [{ ...converged, generation: 2 }, died]],
+    ["an exit at the end of the run", 5, [{ kind: "written", robot: "r1" }, died]],
+  ])("after %s, counts %i complete robots", (_, complete, events) => {
+    const tally = new RunTally(["r1-r5"], { robots: 5, robotsPerProcess: 5 });
+    for (const event of [converged, ...events]) tally.apply(event);
+    expect(tally).toMatchObject({ started: 5, complete, knownWords: 8 * complete });
+  });
+});

@@ -14,6 +14,9 @@ import {
 import { noRedisMessage } from "../../../../coordinator/run/redis_server/no_redis.ts";
 import { cachedRedis, unpackRedis } from "../../../../coordinator/run/redis_server/unpack.ts";
 import { UserError } from "../../../../robots/platform/user_error.ts";
+import { close, connect, whenReady } from "../../../../robots/redis/connect.ts";
+import { BOUNDED_MS } from "../../../support/eventually.ts";
+import { startCluster } from "../../../support/redis_topologies.ts";
 import { cacheDir, redisBinary, redisUrl, startRedis } from "../../../support/redis.ts";
 
 const NOWHERE = "redis://:hunter2@127.0.0.1:1";
@@ -59,6 +62,15 @@ describe("findRedis with a configured URL", () => {
     expect(await find({ env })).toMatchObject({ url: redisUrl, private: false, warnings: [] });
     expect((await find({ env: { ...NO_PATH, REDIS_URL: redisUrl } })).url).toBe(redisUrl);
     await expect(find({ env, url: NOWHERE })).rejects.toThrow("connection refused");
+  });
+
+  it("returns a cluster URL that works after the given node dies", async () => {
+    const cluster = await startCluster();
+    const { url } = await find({ url: `redis://127.0.0.1:${cluster.shardOf("a").primary.port}` });
+    await cluster.failover("killed", "a");
+    const redis = connect(url, { commandTimeoutMs: BOUNDED_MS });
+    onTestFinished(() => close(redis));
+    await expect(whenReady(redis, BOUNDED_MS)).resolves.toBeUndefined();
   });
 
   it("does not fall back to a local server when the Redis URL is unreachable", async () => {

@@ -6,7 +6,7 @@ import { createServer, type AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
-import type { Redis } from "ioredis";
+import type { RedisClient } from "../../../../robots/redis/client.ts";
 import { describe, expect, it, onTestFinished } from "vitest";
 
 import { environmentOf } from "../../../../coordinator/run/redis_server/binary.ts";
@@ -21,7 +21,7 @@ const PRIVATE_SERVER = join(
   "../../../../coordinator/run/redis_server/private_server.ts",
 );
 
-async function client(url: string): Promise<Redis> {
+async function client(url: string): Promise<RedisClient> {
   const redis = connect(url);
   onTestFinished(() => redis.disconnect());
   await whenReady(redis, BOUNDED_MS);
@@ -38,7 +38,7 @@ async function temporaryDirectory(): Promise<string> {
  * Returns the Redis server's working directory. The path also appears in the command line of the
  * guard process that supervises the server.
  */
-async function directoryOf(redis: Redis): Promise<string> {
+async function directoryOf(redis: RedisClient): Promise<string> {
   const [, directory] = await redis.config("GET", "dir");
   expect(directory).toContain("hearsay-redis-");
   return directory!;

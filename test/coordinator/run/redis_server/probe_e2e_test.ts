@@ -4,6 +4,7 @@ import { describe, expect, it, onTestFinished } from "vitest";
 import { probe } from "../../../../coordinator/run/redis_server/probe.ts";
 import { UserError } from "../../../../robots/platform/user_error.ts";
 import { redisUrl, startRedis } from "../../../support/redis.ts";
+import { startNode } from "../../../support/redis_node.ts";
 import { BOUNDED_MS } from "../../../support/eventually.ts";
 
 const TIMEOUT_MS = BOUNDED_MS;
@@ -57,6 +58,8 @@ describe("probe", () => {
   it("returns the configuration of a private server", async () => {
     const info = await probe(redisUrl, TIMEOUT_MS);
     expect(info).toEqual({
+      product: expect.stringMatching(/^(Redis|Valkey)$/),
+      mode: "standalone",
       version: expect.stringMatching(/^\d+\.\d+\.\d+/),
       hz: 100,
       maxmemoryPolicy: "noeviction",
@@ -104,17 +107,49 @@ describe("probe", () => {
       extraArgs: ["--user", "eve", "on", ">hunter2", "+@all", "-@dangerous"],
     });
     expect(await probe(`redis://eve:hunter2@127.0.0.1:${port}`, TIMEOUT_MS)).toEqual({
+      product: expect.stringMatching(/^(Redis|Valkey)$/),
+      mode: "standalone",
       version: expect.stringMatching(/^\d+\.\d+\.\d+/),
     });
   });
 
-  it("rejects servers running in cluster or Sentinel mode", async () => {
-    const cluster = await startRedis({ extraArgs: ["--cluster-enabled", "yes"] }).catch(String);
-    expect(cluster).toMatch("the server is in cluster mode, which is not supported yet");
-    const port = await startFakeRedis("7.0.0\r\nredis_mode:sentinel");
-    expect(await probeError(`redis://127.0.0.1:${port}`)).toMatch(
-      "use the primary that it monitors",
+  it.each([
+    ["sentinel", "", "ends in ?sentinel=NAME"],
+    ["sentinel", "/1", "ends in ?sentinel=NAME"],
+    ["standalone", "?cluster", "remove ?cluster"],
+    ["cluster", "?sentinel=main", "ends in ?cluster"],
+  ])("corrects the URL of a server in %s mode", async (mode, query, advice) => {
+    const port = await startFakeRedis(`7.0.0\r\nserver_mode:${mode}`);
+    expect(await probeError(`redis://127.0.0.1:${port}${query}`)).toMatch(advice);
+  });
+
+  it("rejects a cluster without hash slots", async () => {
+    const { port } = await startNode("cluster", {});
+    expect(await probeError(`redis://127.0.0.1:${port}`)).toMatch("unassigned hash slots");
+  });
+
+  it("reports a primary name that Sentinel does not know", async () => {
+    const { port } = await startNode("sentinel", {});
+    expect(await probeError(`redis://127.0.0.1:${port}?sentinel=typo`)).toMatch(
+      "no primary named typo",
     );
+  });
+
+  it("reports Valkey with its own version", async () => {
+    const port = await startFakeRedis("7.2.4\r\nserver_name:valkey\r\nvalkey_version:9.0.1");
+    const info = await probe(`redis://127.0.0.1:${port}`, TIMEOUT_MS);
+    expect(info).toMatchObject({ product: "Valkey", version: "9.0.1" });
+  });
+
+  it("does not blame TLS if the server was full only briefly", async () => {
+    let connections = 0;
+    const port = await listen((socket) => {
+      const isFull = connections++ === 0;
+      socket.once("data", () => (isFull ? socket.resetAndDestroy() : socket.end("+PONG\r\n")));
+    });
+    const message = await probeError(`redis://127.0.0.1:${port}`);
+    expect(message).toMatch("maxclients");
+    expect(message).not.toMatch("TLS");
   });
 
   it("rejects a database number that is out of range", async () => {
@@ -132,7 +167,7 @@ describe("probe", () => {
 
   it.each(["6.2.0", "6.10.1", "7.2.4", "10.0.0"])("accepts Redis %s", async (version) => {
     const port = await startFakeRedis(version);
-    expect(await probe(`redis://127.0.0.1:${port}`, TIMEOUT_MS)).toEqual({ version });
+    expect(await probe(`redis://127.0.0.1:${port}`, TIMEOUT_MS)).toMatchObject({ version });
   });
 
   it("reports a protocol mismatch when the URL points to an HTTP server", async () => {

@@ -97,3 +97,23 @@ describe("EventRecording: robots", () => {
     ]);
   });
 });
+
+describe("EventRecording: groups", () => {
+  it("records one node per group and counts its robots exactly", () => {
+    const layout = { robots: 100, robotsPerProcess: 80 };
+    const recording = new EventRecording({ startedAtMs: 0, names: ["r1-r80", "r81-r100"], layout });
+    recording.apply({ kind: "started", robot: "r1-r80", known: 2, total: 4, robotsComplete: 30 });
+    recording.apply({ kind: "written", robot: "r7" });
+    recording.apply({ kind: "died", robot: "r8" });
+    const run = new Run({
+      ...METADATA,
+      ...recording.nodeMetadata,
+      gossip: { words: 4, payload: "words" },
+    });
+    run.add(recording.take());
+    expect(run.robots).toMatchObject({ count: 2, population: 100 });
+    expect(run.robots.at(0, 1)).toEqual({ condition: "winner", known: 2 });
+    expect(run.robots.completeAt(1)).toBe(30);
+    expect(run.robots.shareAt(1)).toBe(0.4);
+  });
+});

@@ -1,0 +1,35 @@
+/**
+ * DNS service discovery for `hearsay run --discover`. Docker Compose does not pass the scale of a
+ * service to other containers, but it resolves the service's name to one address per container.
+ *
+ * @module
+ */
+import { lookup } from "node:dns/promises";
+import { UserError } from "../../robots/platform/user_error.ts";
+import { ROBOTS_MAX } from "./group_options.ts";
+
+/**
+ * Returns the number of robots, assuming one process for each IPv4 address of `hostname`.
+ *
+ * @throws UserError if the name cannot be resolved or the run would be too large.
+ */
+export async function discoverRobots(hostname: string, robotsPerProcess = 1): Promise<number> {
+  const processes = await countAddresses(hostname);
+  const robots = processes * robotsPerProcess;
+  if (robots <= ROBOTS_MAX) return robots;
+  throw new UserError(
+    `a run can have at most ${ROBOTS_MAX} robots, but ${hostname} has ${processes} processes of ${robotsPerProcess}; start fewer processes or lower --robots-per-process`,
+    2,
+  );
+}
+
+async function countAddresses(hostname: string): Promise<number> {
+  try {
+    const records = await lookup(hostname, { all: true, family: 4 });
+    return new Set(records.map(({ address }) => address)).size;
+  } catch (error) {
+    throw new UserError(
+      `cannot discover robots: ${(error as Error).message}; start the robots first, or set --robots (HEARSAY_ROBOTS)`,
+    );
+  }
+}
