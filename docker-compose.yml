@@ -1,6 +1,7 @@
 # Runs Redis, ten robots, and a coordinator that distributes a secret and monitors the run.
 #
 #   docker compose up                               start a run; repeat for the next one
+#   docker compose up --scale robot=4               choose the number of robots
 #   docker compose run --rm live                    start a run with the live terminal view
 #   docker compose logs                             show the logs of all services
 #   docker compose cp robot:/data/. results         copy the winners' files
@@ -63,7 +64,10 @@ services:
     build: .
     # Each container claims one slot in a run, then waits for the next run.
     command: ["robot", "demo", "--again"]
-    scale: ${HEARSAY_ROBOTS:-10}
+    # Ten containers by default.
+    extends:
+      file: docker-compose.scale.yml
+      service: ${HEARSAY_ROBOTS_PER_PROCESS:+grouped-}robots
     # A crashed robot restarts and reclaims its slot. Docker treats `docker kill` as a manual stop.
     restart: on-failure
     attach: false
@@ -77,12 +81,16 @@ services:
     restart: "no"
     environment:
       HEARSAY_REDIS: ${HEARSAY_REDIS:-redis://:${HEARSAY_REDIS_PASSWORD:-}@redis:6379}
-      HEARSAY_ROBOTS: ${HEARSAY_ROBOTS:-10}
+      # Unless HEARSAY_ROBOTS is set, count the containers of the robot service.
+      HEARSAY_DISCOVER: robot
       # Containers can be slow to start on a busy machine.
       HEARSAY_TIMEOUT_MS: ${HEARSAY_TIMEOUT_MS:-300000}
       HEARSAY_FAULTS: ${HEARSAY_FAULTS:+/faults}
       HEARSAY_SECRET_FILE: ${HEARSAY_SECRET_FILE:+/secret}
       # Passed through from the host environment when set.
+      HEARSAY_ROBOTS:
+      HEARSAY_ROBOTS_PER_PROCESS:
+      HEARSAY_WAIT_FOR_ALL:
       HEARSAY_SECRET:
       HEARSAY_CHUNK_BYTES:
       HEARSAY_COPIES:
@@ -104,7 +112,8 @@ services:
     # Compose ignores a changed config path; a changed label makes it recreate the container.
     labels: ["faults=${HEARSAY_FAULTS:-}", "secret=${HEARSAY_SECRET_FILE:-}"]
     # Start Redis first, so that a failure there leaves no partly created coordinator.
-    depends_on: ["redis"]
+    # The robots must be running before they are counted.
+    depends_on: ["redis", "robot"]
 
   # An interactive coordinator for `docker compose run`; `up` does not start it.
   live:

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Tests docker-compose.yml on a real engine: a first and second `up`, killed robots, an invalid
-# setting, `down`, and the remote override. Deletes the image and earlier results first.
-# Takes a few minutes, mostly to build the image.
+# setting, `down`, scaling, robot groups, and the cluster and remote overrides.
+# Deletes the image and earlier results first. Takes a few minutes, mostly to build the image.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 
@@ -25,10 +25,13 @@ results() { # Counts the result files that contain the secret.
   compose exec -T robot sh -c 'cat /data/demo-*/secret.txt | grep -c "gossip is enough to reconstruct the secret."'
 }
 has_restarted() { hearsay status demo --json | grep -Eq "\"robot\":\"$1\"[^}]*\"generation\":([2-9]|1[0-9])"; }
-win() { # Runs `up` and expects a winner. $1 names the step.
+win() { # Runs `up` and expects a winner. $1 names the step; further arguments go to `up`.
   step "$1"
-  compose up 2>&1 | tee "$log"
+  compose up "${@:2}" 2>&1 | tee "$log"
   grep -q "reconstructed the secret" "$log" || fail "$1: no winner"
+}
+expect_robots() { # Checks the robot counts in the summary of the last `win`.
+  grep -Eq "robots +$1" "$log" || fail "the summary does not match: $1"
 }
 
 log=$(mktemp)
@@ -59,6 +62,24 @@ grep -q "'--loss <rate>' value '2' .* Expected a number from 0 to 1" "$log" || f
 step "down, and up again"
 compose down
 win "up after down"
+
+for count in 1 4 15; do
+  win "up with $count robot containers" --scale "robot=$count"
+  expect_robots "$count configured"
+done
+
+HEARSAY_ROBOTS_PER_PROCESS=250 HEARSAY_WAIT_FOR_ALL=1 win "250 robots per container" --scale robot=2
+expect_robots "500 configured.* 500 started.* 500 complete"
+
+HEARSAY_ROBOTS=12 HEARSAY_ROBOTS_PER_PROCESS=12 win "groups without --scale"
+[ "$(compose ps --quiet robot | wc -l)" = 1 ] || fail "Compose started a container per robot"
+
+compose down
+export COMPOSE_FILE=docker-compose.yml:docker-compose.cluster.yml
+win "up with the cluster override"
+compose exec -T redis redis-cli cluster info >"$log"
+grep -q cluster_size:3 "$log" || fail "the cluster does not have three primaries"
+win "second up on the same cluster" --scale robot=4
 
 step "the remote override requires a password"
 compose down

@@ -1,0 +1,45 @@
+# Replaces the single Redis server with a Redis Cluster of three primaries and three replicas.
+#
+#   docker compose -f docker-compose.yml -f docker-compose.cluster.yml up
+services:
+  redis:
+    scale: 6
+    # A restarted node would have forgotten the cluster. Its replica takes over instead.
+    restart: "no"
+    command: >-
+      redis-server --cluster-enabled yes --cluster-node-timeout 5000 --dir /tmp
+      --save "" --appendonly no --maxmemory-policy noeviction --hz 100 --repl-diskless-sync-delay 0
+      --requirepass "${HEARSAY_REDIS_PASSWORD:-}" --masterauth "${HEARSAY_REDIS_PASSWORD:-}"
+    # Cluster nodes write their configuration to disk.
+    tmpfs: ["/tmp"]
+    # The nodes announce container addresses, which clients outside this network cannot reach.
+    ports: !reset []
+
+  # Joins the nodes into a cluster, unless an earlier `up` did.
+  create-cluster:
+    image: redis:7.4.7-alpine
+    user: "999:1000"
+    read_only: true
+    cap_drop: ["ALL"]
+    security_opt: ["no-new-privileges:true"]
+    tmpfs: ["/data"]
+    attach: false
+    environment:
+      HEARSAY_REDIS_PASSWORD:
+    command:
+      - sh
+      - -ec
+      - |
+        [ -z "$$HEARSAY_REDIS_PASSWORD" ] || export REDISCLI_AUTH="$$HEARSAY_REDIS_PASSWORD"
+        if redis-cli -h redis cluster info | grep -q cluster_slots_assigned:16384; then exit; fi
+        nodes=$$(printf '${COMPOSE_PROJECT_NAME}-redis-%s:6379 ' 1 2 3 4 5 6)
+        redis-cli --cluster create $$nodes --cluster-replicas 1 --cluster-yes
+    depends_on:
+      redis:
+        condition: service_healthy
+
+  # The coordinator starts after the robots, so it also waits for the cluster.
+  robot:
+    depends_on:
+      create-cluster:
+        condition: service_completed_successfully
