@@ -1,6 +1,6 @@
 /** Runs the conformance suite over Redis Streams, with and without message packing. */
 import { randomBytes } from "node:crypto";
-import type { Redis } from "ioredis";
+import type { RedisClient } from "../../robots/redis/client.ts";
 
 import { close, connect, whenReady } from "../../robots/redis/connect.ts";
 import { runKeys } from "../../robots/redis/keys.ts";
@@ -19,8 +19,8 @@ const ENTRY_MESSAGES_MAX = 64;
 for (const packing of [true, false]) {
   transportConformance(`Redis Streams, ${packing ? "packed" : "unpacked"}`, async () => {
     const keys = runKeys(freshRun());
-    const clients: Redis[] = [];
-    const open = async (role: "commands" | "blocking"): Promise<Redis> => {
+    const clients: RedisClient[] = [];
+    const open = async (role: "commands" | "blocking"): Promise<RedisClient> => {
       const redis = connect(redisUrl, { role, name: `test-${randomBytes(3).toString("hex")}` });
       clients.push(redis);
       await whenReady(redis, BOUNDED_MS);

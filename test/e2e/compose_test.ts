@@ -20,7 +20,7 @@ interface Service {
   readonly environment?: Record<string, string | null>;
   readonly volumes?: readonly string[];
   readonly ports?: readonly string[];
-  readonly scale?: string;
+  readonly extends?: { readonly file: string; readonly service: string };
 }
 
 interface Compose {
@@ -39,6 +39,12 @@ function interpolate(text: string): string {
   return text.replaceAll(/\$\{\w+:([-+])([^}]*)\}/g, (_, sign: string, word: string) =>
     sign === "-" ? word : "",
   );
+}
+
+/** Returns the number of containers that a service inherits when no variable is set. */
+function defaultScale({ extends: base }: Service): string {
+  const { services } = parse(readFileSync(join(ROOT, base!.file), "utf8"));
+  return interpolate(services[interpolate(base!.service)].scale);
 }
 
 /** Returns the environment variables that the Dockerfile sets. */
@@ -73,8 +79,11 @@ describe("docker-compose.yml", () => {
     }
   });
 
-  it("the configured robot count matches the number of robot containers", () => {
-    expect(services.coordinator.environment!["HEARSAY_ROBOTS"]).toBe(services.robot.scale);
+  it("starts the robot containers before the coordinator counts them", () => {
+    expect(services.coordinator).toMatchObject({
+      environment: { HEARSAY_DISCOVER: "robot", HEARSAY_ROBOTS: null },
+      depends_on: expect.arrayContaining(["robot"]),
+    });
   });
 
   it("passes every run option to the coordinator as an environment variable", () => {
@@ -114,16 +123,21 @@ test("the Compose services complete two consecutive runs with the same robots", 
   const { coordinator, robot } = compose().services;
   const redis = await startRedis();
   const directory = tempDirectory();
-  // Substitute a local Redis and directory for the Compose network and volume.
+  // Substitute local settings for the Compose network, its DNS and the volume.
+  const local = {
+    HEARSAY_REDIS: redis.url,
+    HEARSAY_ROBOTS: defaultScale(robot),
+    HEARSAY_DIR: directory,
+  };
   const start = ({ environment, command }: Service): Running => {
     const own = Object.entries({ ...imageEnvironment(), ...environment }).flatMap(([name, value]) =>
       value === null ? [] : [[name, interpolate(value)] as const],
     );
-    const env = { ...Object.fromEntries(own), HEARSAY_REDIS: redis.url, HEARSAY_DIR: directory };
+    const env = { ...Object.fromEntries(own), ...local };
     return startHearsay(command, { env, cwd: directory });
   };
-  // Start the robots first, because Compose does not guarantee a startup order.
-  const robots = Array.from({ length: Number(interpolate(robot.scale!)) }, () => start(robot));
+  // Start the robots first, as Compose does.
+  const robots = Array.from({ length: Number(defaultScale(robot)) }, () => start(robot));
   for (const up of [1, 2]) {
     expect(await start(coordinator).finished, `up ${up}`).toMatchObject({ code: 0 });
   }

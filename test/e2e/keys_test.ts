@@ -7,7 +7,7 @@ import { BOUNDED_MS, eventually } from "../support/eventually.ts";
 import { tempDirectory, hearsay, startHearsay } from "../support/hearsay.ts";
 import { freshRun, startRedis } from "../support/redis.ts";
 
-test("a run creates the documented Redis keys, and `hearsay clean` removes them all", async () => {
+test("a run creates the documented Redis keys and sets their expiry, and `hearsay clean` removes them all", async () => {
   const { url } = await startRedis();
   const run = freshRun();
   const redis = connect(url);
@@ -84,6 +84,12 @@ test("a run creates the documented Redis keys, and `hearsay clean` removes them 
     digest: expect.stringMatching(/^[0-9a-f]{64}$/),
   });
   expect((await running.finished).code).toBe(0);
+
+  const ttls = await Promise.all(
+    (await redis.keys("*")).map(async (name) => ({ name, ttl: await redis.ttl(name) })),
+  );
+  expect(ttls.filter(({ ttl }) => ttl === -1).map(({ name }) => name)).toEqual(["unrelated:key"]);
+  expect((await redis.ttl(key("winner"))) / 3600).toBeCloseTo(24, 0);
 
   const cleaned = await hearsay(["clean", run, "--redis", url]);
   expect(cleaned.code, cleaned.stderr).toBe(0);

@@ -4,7 +4,7 @@
  */
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
-import type { Redis } from "ioredis";
+import type { RedisClient } from "../../robots/redis/client.ts";
 import { expect, test } from "vitest";
 
 import { connect, whenReady } from "../../robots/redis/connect.ts";
@@ -39,7 +39,7 @@ async function eventsOf(directory: string, run: string): Promise<HearsayEvent[]>
 }
 
 /** Reads the fields of each quarantined message. */
-async function readQuarantine(redis: Redis, key: string): Promise<Record<string, string>[]> {
+async function readQuarantine(redis: RedisClient, key: string): Promise<Record<string, string>[]> {
   return (await redis.xrange(key, "-", "+")).map(([, fields]) => {
     const pairs = fields.flatMap((name, i) => (i % 2 === 0 ? [[name, fields[i + 1]!]] : []));
     return Object.fromEntries(pairs) as Record<string, string>;
@@ -87,7 +87,7 @@ test("a robot quarantines a conflicting forged update and restarts once", async 
   const { run, directory, running, redis, store } = await startRun();
   const { config } = (await store.describe())!;
   const codec = secretCodec(config.secret.wordCount);
-  const known = codec.decodeUpdate((await store.share(victim))!)![0]!;
+  const known = codec.decodeUpdate((await store.shares([victim])).get(victim)!)![0]!;
   const from = robotId("mallory");
   const forged = {
     from,

@@ -34,7 +34,7 @@ describe("usage errors exit with code 2", () => {
       ["watch", "--dir", "/no/such/dir"],
       /no runs found in \/no\/such\/dir/,
     ],
-    ["zero robots", ["run", "--robots", "0"], /--robots.*integer from 1 to 1000/],
+    ["zero robots", ["run", "--robots", "0"], /--robots.*integer from 1 to 100000/],
     ["a fractional robot count", ["run", "--robots", "2.5"], /--robots.*'2\.5'/],
     ["an empty secret", ["run", "--secret", ""], /1 to \d+ bytes, got 0/],
     ["a missing file", ["run", "--secret-file", "/no/such/file"], /\/no\/such\/file.*no such file/],

@@ -1,0 +1,56 @@
+/**
+ * Tests that a run survives a failover or resharding that strikes before any claim. By default, one
+ * run tests each topology; `npm run test:long` tests every combination with five concurrent runs.
+ */
+import { inject, test } from "vitest";
+
+import { type RunKeys, runKeys } from "../../robots/redis/keys.ts";
+import { slotNames } from "../../robots/redis/robot_names.ts";
+import { unblockClaims } from "../support/blocked_run.ts";
+import { expectOneWinner, HeldRun } from "../support/held_run.ts";
+import {
+  type Deployment,
+  PRIMARY_FAULTS,
+  startCluster,
+  TOPOLOGIES,
+} from "../support/redis_topologies.ts";
+import { concurrently } from "../support/runs.ts";
+
+const SHORT_SELECTION = new Set(["one address demoted", "Sentinel demoted", "Cluster killed"]);
+
+const CASES = Object.entries(TOPOLOGIES)
+  .flatMap(([topology, start]) => PRIMARY_FAULTS.map((fault) => [topology, fault, start] as const))
+  .filter(([topology, fault]) => inject("isLong") || SHORT_SELECTION.has(`${topology} ${fault}`));
+
+test.each(CASES)("%s: one robot wins after the primary is %s", (_topology, fault, start) =>
+  concurrently(1, 5, async () => {
+    const deployment = await start();
+    await expectWinAfter(deployment, (keys) => deployment.failover(fault, keys.run));
+  }),
+);
+
+test.runIf(inject("isLong"))("Cluster: one robot wins after resharding under traffic", () =>
+  concurrently(1, 5, async () => {
+    const cluster = await startCluster();
+    await expectWinAfter(cluster, async (keys) => {
+      const inboxes = slotNames(3).map((robot) => keys.inbox(robot));
+      for (const key of [...inboxes, keys.bull, keys.run]) await cluster.reshard(key);
+    });
+  }),
+);
+
+/** Calls `disrupt`, which must move the control keys to another server, while robots gossip. */
+async function expectWinAfter(
+  deployment: Deployment,
+  disrupt: (keys: RunKeys) => Promise<void>,
+): Promise<void> {
+  const run = new HeldRun(deployment.url);
+  const keys = runKeys(run.name, { isCluster: "shards" in deployment });
+  const { redis } = deployment.shardOf(keys.run).primary;
+  await run.waitForAll("ticked", redis, keys);
+  await run.waitFor(async () => (await redis.hexists(keys.run, "replicationId")) === 1);
+  await disrupt(keys);
+  await run.waitFor(() => run.logged("primary-changed").length > 0);
+  await unblockClaims(deployment.url, run.name);
+  await expectOneWinner(run);
+}

@@ -1,0 +1,143 @@
+/**
+ * Tests runs with several robots per process: kills, faults, takeover and standalone groups.
+ *
+ * @module
+ */
+import { expect, test } from "vitest";
+import { sendControl } from "../../coordinator/run/host/control.ts";
+import { hearsay as wire } from "../../proto/gen/hearsay.js";
+import { robotId } from "../../robots/engine/ids.ts";
+import { EventReader } from "../../robots/redis/event_stream.ts";
+import { claimWinner } from "../../robots/redis/winner_key.ts";
+import { encodeMessage } from "../../robots/runtime/envelope.ts";
+import type { HearsayEvent } from "../../robots/runtime/events.ts";
+import { secretCodec } from "../../robots/secret/codec.ts";
+import { sha256 } from "../../robots/storage/write_atomically.ts";
+import { command, message, openStore, r1, r2, r3, SECRET, WORDS } from "../cli/fixture.ts";
+import { BLOCK_CLAIMS, unblockClaims } from "../support/blocked_run.ts";
+import { eventually } from "../support/eventually.ts";
+import { onSharedRedis, resultOf, startHearsay, tempDirectory } from "../support/hearsay.ts";
+import { freshRun, redisUrl } from "../support/redis.ts";
+
+const FIRST = robotId("r1-r10");
+const SECOND = robotId("r11-r20");
+
+/** Starts a run of two groups that cannot end until `finish` is called. */
+async function startRun(...args: string[]) {
+  const [run, dir] = [freshRun(), tempDirectory()];
+  const flags = "--robots 20 --robots-per-process 10 --gossip-ms 30 --quiet-ms 0 --json".split(" ");
+  const running = startHearsay([
+    "run",
+    ...onSharedRedis(run, dir),
+    ...flags,
+    "--secret",
+    SECRET,
+    ...BLOCK_CLAIMS,
+    ...args,
+  ]);
+  const store = await openStore(run);
+  const reader = new EventReader(store.redis, store.keys);
+  await eventually(async () => (await store.describe())?.state === "running");
+  const events: HearsayEvent[] = [];
+  return {
+    store,
+    target: [run, "--redis", redisUrl, "--dir", dir],
+    waitForEvent: async (expected: Partial<HearsayEvent>): Promise<void> => {
+      const matcher = expect.objectContaining(expected);
+      await eventually(async () => {
+        events.push(...(await reader.read(20).catch(() => [])));
+        return events.some((event) => matcher.asymmetricMatch(event));
+      });
+    },
+    finish: async (exitCode = 0) => {
+      await unblockClaims(redisUrl, run);
+      const done = await running.finished;
+      expect(done.code, done.stderr).toBe(exitCode);
+      return resultOf(done);
+    },
+  };
+}
+
+test("restarts one robot after a kill or poison message, and all after a process kill", async () => {
+  const { store, waitForEvent, finish } = await startRun();
+  await waitForEvent({ robot: FIRST, robotsComplete: 10 });
+  await waitForEvent({ robot: SECOND, robotsComplete: 10 });
+  const { pid } = (await store.rosterEntry(FIRST))!;
+
+  await sendControl(store.redis, store.keys, { command: "kill", robot: r1 });
+  await waitForEvent({ kind: "restarted", robot: r1, generation: 2 });
+
+  const forged = message(r3, [{ index: 0, value: Buffer.from("forged") }]);
+  const envelopes = [encodeMessage(forged, secretCodec(WORDS.length))];
+  const body = Buffer.from(wire.v1.Batch.encode({ envelopes }).finish());
+  await store.redis.xadd(store.keys.inbox(FIRST), "*", "body", body);
+  await waitForEvent({
+    kind: "quarantined",
+    reason: "inbox entry must name one recipient per message",
+  });
+  await store.redis.xadd(store.keys.inbox(FIRST), "*", "to", r2, "body", body);
+  await waitForEvent({ kind: "restarted", robot: r2, generation: 2 });
+  expect(await store.rosterEntry(FIRST)).toMatchObject({ pid, generation: 1 });
+
+  // The new process must let r2 finish, although another robot would claim first.
+  await claimWinner(store.redis, store.keys, {
+    claimant: r2,
+    generation: 2,
+    digest: sha256(Buffer.from(SECRET)),
+  });
+  process.kill(pid, "SIGKILL");
+  await waitForEvent({ robot: FIRST, generation: 2, robotsComplete: 10 });
+  expect(await finish(1)).toMatchObject({ winner: r2, claims: 1, violations: 1 });
+  await waitForEvent({ kind: "written", robot: r2, generation: 3 });
+});
+
+test("applies fault rules to one sender or receiver in a group, and resumes a paused robot", async () => {
+  const rules = [
+    { kind: "deaf", robots: [r3] },
+    { kind: "corrupt", rate: 0.2, from: [r2] },
+  ];
+  const args = ["--faults", JSON.stringify({ rules }), "--wait-for-all", "--seed", "1"];
+  const { store, waitForEvent, finish } = await startRun(...args);
+  await waitForEvent({ robot: FIRST, kind: "corrupted" });
+  await waitForEvent({ robot: FIRST, robotsStarted: 10, robotsComplete: 9 });
+  await sendControl(store.redis, store.keys, {
+    command: "pause",
+    robot: r3,
+    forMs: 600_000,
+    reason: "test",
+  });
+  await waitForEvent({ kind: "faulted", reason: "test" });
+  await sendControl(store.redis, store.keys, { command: "resume", robot: r3 });
+  expect(await finish()).toMatchObject({ robotsStarted: 20, robotsComplete: 20, claims: 1 });
+});
+
+test("--wait-for-all stops counting a group while its process is down", async () => {
+  const { store, finish } = await startRun("--wait-for-all");
+  const completeCount = () => store.redis.hget(store.keys.complete, FIRST);
+  await eventually(async () => (await completeCount()) === "10");
+  // Freeze the process first, so that none of its reports is in flight when it dies.
+  process.kill((await store.rosterEntry(FIRST))!.pid, "SIGSTOP");
+  await sendControl(store.redis, store.keys, { command: "kill", robot: FIRST, forMs: 600_000 });
+  await eventually(async () => (await completeCount()) === "0");
+  await sendControl(store.redis, store.keys, { command: "resume", robot: FIRST });
+  await eventually(async () => (await completeCount()) === "10");
+  expect(await finish()).toMatchObject({ robotsComplete: 20, restarts: 1 });
+});
+
+test("a host takes over the group of a standalone process that was killed", async () => {
+  const { target, waitForEvent, finish } = await startRun("--hosted", "0", "--wait-for-all");
+  const standalone = startHearsay(["robot", ...target, "--robot", "r15"]);
+  await waitForEvent({ robot: SECOND, robotsStarted: 10 });
+  standalone.process.kill("SIGKILL");
+  startHearsay(["host", ...target, "--robots-per-process", "10"]);
+  await waitForEvent({ robot: SECOND, generation: 2, robotsStarted: 10 });
+  const mismatch = await command("robot", ...target, "--robots-per-process", "3");
+  expect(mismatch.stderr).toContain("must match the run's setting of 10, got 3");
+  expect(await finish()).toMatchObject({ robots: 20, robotsComplete: 20, claims: 1 });
+});
+
+test("refuses to start more processes than fit the machine and names the option", async () => {
+  const { code, stderr } = await startHearsay(["run", "--robots", "100000"]).finished;
+  expect(code).toBe(2);
+  expect(stderr).toMatch(/100000 robot processes need .* --robots-per-process \d+/);
+});

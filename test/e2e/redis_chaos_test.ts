@@ -1,0 +1,58 @@
+/**
+ * Tests sustained Redis faults under `npm run test:long`. Afterward, the run must have one winner
+ * and leave no process or key behind. redis_faults_test.ts has the short versions.
+ */
+import { describe, expect, inject, onTestFinished, test } from "vitest";
+
+import { sleep } from "../../robots/platform/deadline.ts";
+import type { RedisClient } from "../../robots/redis/client.ts";
+import { close, connect } from "../../robots/redis/connect.ts";
+import { runKeys } from "../../robots/redis/keys.ts";
+import { unblockClaims } from "../support/blocked_run.ts";
+import { hearsay, robotProcessesOf } from "../support/hearsay.ts";
+import { expectOneWinner, HeldRun } from "../support/held_run.ts";
+import { startRedis } from "../support/redis.ts";
+
+describe.runIf(inject("isLong"))("a run wins and leaves nothing behind", () => {
+  test("after CLIENT KILL every 100 ms for 60 s", async () => {
+    const { url } = await startRedis();
+    await expectCleanWinAfter(url, async (redis) => {
+      for (let round = 0; round < 600; round++) {
+        await Promise.all([redis.call("CLIENT", "KILL", "TYPE", "normal"), sleep(100)]);
+      }
+    });
+  });
+
+  test("after 20 restarts that lose all data", async () => {
+    let server = await startRedis();
+    await expectCleanWinAfter(server.url, async (redis, run) => {
+      for (let restart = 0; restart < 20; restart++) {
+        process.kill(server.pid, "SIGKILL");
+        await server.exited;
+        server = await startRedis({ port: server.port });
+        await run.waitForAll("ticked", redis, runKeys(run.name));
+      }
+    });
+  });
+});
+
+async function expectCleanWinAfter(
+  url: string,
+  disrupt: (redis: RedisClient, run: HeldRun) => Promise<void>,
+): Promise<void> {
+  // This role queues commands while the client reconnects.
+  const redis = connect(url, { role: "bullmq" });
+  onTestFinished(() => close(redis));
+  const run = new HeldRun(url);
+  await run.waitForAll("ticked", redis, runKeys(run.name));
+  expect(await robotProcessesOf(run.name)).not.toEqual([]);
+
+  await disrupt(redis, run);
+  await unblockClaims(url, run.name);
+
+  await expectOneWinner(run);
+  expect(await robotProcessesOf(run.name)).toEqual([]);
+  const cleaned = await hearsay(["clean", run.name, "--redis", url]);
+  expect(cleaned.code, cleaned.stderr).toBe(0);
+  expect(await redis.keys("*")).toEqual([]);
+}

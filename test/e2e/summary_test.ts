@@ -1,0 +1,64 @@
+/** Tests that a run reports the robots that actually take part. */
+import { readFile } from "node:fs/promises";
+import { join } from "node:path";
+import { expect, test } from "vitest";
+
+import { BLOCK_CLAIMS, unblockClaims } from "../support/blocked_run.ts";
+import { eventually } from "../support/eventually.ts";
+import {
+  hearsay,
+  onSharedRedis,
+  resultOf,
+  startHearsay,
+  tempDirectory,
+} from "../support/hearsay.ts";
+import { freshRun, redisUrl } from "../support/redis.ts";
+
+function startRemoteRobot(run: string, ...args: string[]): void {
+  const host = ["--host-name", "yonder", "--dir", tempDirectory()];
+  startHearsay(["robot", run, "--again", "--redis", redisUrl, ...host, ...args]);
+}
+
+test("--wait-for-all reports a missing robot and holds the winner until it is complete", async () => {
+  const run = freshRun();
+  // Both robots start with every word, so the first would otherwise win on its own.
+  const args = ["--robots", "2", "--hosted", "0", "--quiet-ms", "0", "--wait-for-all", "--json"];
+  const running = startHearsay(["run", ...onSharedRedis(run, tempDirectory()), ...args]);
+  startRemoteRobot(run, "--robot", "r1");
+  const waiting = "1 of 2 robots know every word; waiting for 1 of 2 robots to start";
+  await eventually(() => running.stderr().split(waiting).length > 2);
+  startRemoteRobot(run, "--robot", "r2");
+  expect(resultOf(await running.finished)).toMatchObject({
+    robots: 2,
+    robotsStarted: 2,
+    robotsComplete: 2,
+    host: "yonder",
+  });
+});
+
+test("the summary counts a robot that joined later and names the host that has the file", async () => {
+  const run = freshRun();
+  const args = ["--robots", "1", "--hosted", "0", "--quiet-ms", "0", ...BLOCK_CLAIMS];
+  const running = startHearsay(["run", ...onSharedRedis(run, tempDirectory()), ...args]);
+  startRemoteRobot(run);
+  startRemoteRobot(run);
+  await eventually(() => running.stdout().includes("2 of 2 robots know every word"));
+  await unblockClaims(redisUrl, run);
+  const { stdout } = await running.finished;
+  expect(stdout).toContain("secret.txt on host yonder");
+  expect(stdout).toMatch(/1 configured.* 2 started.* 2 complete/);
+});
+
+test("--discover expects one process per address", async () => {
+  const args = ["--discover", "127.0.0.1", "--robots-per-process", "3", "--wait-for-all", "--json"];
+  const finished = await hearsay(["run", ...onSharedRedis(freshRun(), tempDirectory()), ...args]);
+  expect(resultOf(finished)).toMatchObject({ robots: 3, robotsStarted: 3, robotsComplete: 3 });
+});
+
+test("a secret above 64 KiB is split into chunks by default", async () => {
+  const [run, dir] = [freshRun(), tempDirectory()];
+  const args = ["--robots", "1", "--quiet-ms", "0", "--secret", "a ".repeat(40_960)];
+  expect(await hearsay(["run", ...onSharedRedis(run, dir), ...args])).toMatchObject({ code: 0 });
+  const { config } = JSON.parse(await readFile(join(dir, run, "run.json"), "utf8"));
+  expect(config).toMatchObject({ chunkBytes: 4096, secret: { wordCount: 20 } });
+});
