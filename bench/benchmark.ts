@@ -9,6 +9,8 @@ export interface BenchContext {
   readonly redisUrl: string;
   /** PID of the Redis server, for measuring its CPU usage. */
   readonly redisPid: number;
+  /** One line with the date, the CPU and the software versions. */
+  readonly machine: string;
   /**
    * Whether to run as a smoke test, with fewer and shorter measurements. Results in this mode are
    * unreliable.

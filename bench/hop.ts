@@ -8,7 +8,7 @@
  *
  * @module
  */
-import type { Redis } from "ioredis";
+import type { RedisClient } from "../robots/redis/client.ts";
 import { connect, whenReady } from "../robots/redis/connect.ts";
 import { messageId } from "../robots/engine/ids.ts";
 import { decodeMessage, encodeMessage } from "../robots/runtime/envelope.ts";
@@ -115,7 +115,10 @@ async function createRoundTrip(from: Transport, to: Transport): Promise<() => Pr
 }
 
 /** Baseline: sends a raw stream entry with no envelope, inbox limit or trimming. */
-function createBaselineRoundTrip(writing: Redis, reading: Redis): () => Promise<unknown> {
+function createBaselineRoundTrip(
+  writing: RedisClient,
+  reading: RedisClient,
+): () => Promise<unknown> {
   const key = "hearsay:bench-hop-bare:inbox";
   const payload = Buffer.alloc(PAYLOAD_BYTES, 7);
   let lastId = "0-0";

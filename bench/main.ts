@@ -19,6 +19,7 @@ import { pages } from "./pages.ts";
 import { mesh } from "./mesh.ts";
 import { report } from "./report.ts";
 import { reconcile } from "./reconcile.ts";
+import { scale } from "./scale.ts";
 import { scores } from "./scores.ts";
 import { simulator } from "./simulator.ts";
 import { start } from "./start.ts";
@@ -34,6 +35,7 @@ const BENCHMARKS: readonly Benchmark[] = [
   codec,
   ticks,
   start,
+  scale,
   simulator,
   reconcile,
   workbench,
@@ -45,12 +47,12 @@ const BENCHMARKS: readonly Benchmark[] = [
   chat,
 ];
 
-/** Overall timeout. A full run takes about 20 minutes. */
+/** Overall timeout. A full run takes about 25 minutes. */
 const BENCH_TIMEOUT_MS = 3_600_000;
 
 const HELP = `npm run bench [-- [--json] [--quick] [NAME …]]
 
-Measures hearsay against baselines in the same run. A full run takes about 20 minutes.
+Measures hearsay against baselines in the same run. A full run takes about 25 minutes.
 
 ${BENCHMARKS.map(({ name, description }) => `  ${name.padEnd(12)}${description}`).join("\n")}
 
@@ -129,6 +131,7 @@ async function measure({ benchmarks, json, quick }: Options): Promise<void> {
       const context: BenchContext = {
         redisUrl: redis.url,
         redisPid: redis.info.pid ?? 0,
+        machine,
         quick,
         progress,
       };

@@ -1,14 +1,21 @@
 /**
- * Formats benchmark results as a text table.
+ * Formats benchmark results as a text or Markdown table.
  *
  * @module
  */
 import { table } from "../coordinator/ui/terminal/table.ts";
+import { markdownTable } from "../tools/docs/markdown_parts.ts";
 import { meetsTarget, type Row } from "./benchmark.ts";
 
+const COLUMNS = ["ours", "baseline", "value", "target", ""];
+
 export function report(name: string, rows: readonly Row[]): string {
-  const columns = [name, "ours", "baseline", "value", "target", ""].map((title) => ({ title }));
+  const columns = [name, ...COLUMNS].map((title) => ({ title }));
   return table(columns, rows.map(cells), process.stdout).join("\n");
+}
+
+export function markdownReport(name: string, rows: readonly Row[]): string {
+  return markdownTable([name, ...COLUMNS], rows.map(cells));
 }
 
 function cells(row: Row): string[] {

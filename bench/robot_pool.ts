@@ -7,6 +7,7 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import { tmpdir } from "node:os";
 import type { Redis } from "ioredis";
+import { primaries, type RedisClient } from "../robots/redis/client.ts";
 import { close, connect, whenReady } from "../robots/redis/connect.ts";
 import type { RunName } from "../robots/redis/keys.ts";
 import { RunStore } from "../robots/redis/run_store.ts";
@@ -36,7 +37,7 @@ const slotName = (index: number): RobotId => robotId(`r${index + 1}`);
 export class RobotPool {
   readonly #redisUrl: string;
   readonly #run: RunName;
-  readonly #commands: Redis;
+  readonly #commands: RedisClient;
   readonly #children = new Set<ChildProcess>();
   readonly #waiting = new Map<RobotId, (atMs: number) => void>();
   #generation = 0;
@@ -71,7 +72,7 @@ export class RobotPool {
       ),
     );
     await store.open();
-    this.#monitor = await this.#commands.monitor();
+    this.#monitor = await primaries(this.#commands)[0]!.monitor();
     this.#monitor.on("monitor", (time: string, [command, ...args]: string[]) => {
       if (command?.toLowerCase() !== "xread") return;
       const robot = /inbox:\{(.*)\}$/.exec(args.at(-2) ?? "")?.[1];
@@ -91,7 +92,7 @@ export class RobotPool {
       robot,
       generation: this.#generation,
       host: "bench",
-      hasShare: true,
+      shareCount: 1,
       dir: tmpdir(),
       logLevel: "error",
     };

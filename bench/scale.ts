@@ -1,0 +1,137 @@
+/**
+ * Measures real runs with up to 10,000 robots and regenerates docs/scale.md.
+ *
+ * @module
+ */
+import { join } from "node:path";
+import { PageDirectory } from "../tools/docs/page_command.ts";
+import { atLeast, atMost, type BenchContext, type Benchmark, type Row } from "./benchmark.ts";
+import {
+  measureHeap,
+  measureRun,
+  measureTicks,
+  type RunCost,
+  type ScaleResults,
+  type TickCost,
+} from "./scale_measures.ts";
+import { describeShards, figure, writeScalePage } from "./scale_page.ts";
+
+const FULL_PLAN = {
+  robots: [100, 1000, 3000, 10_000],
+  shards: [1, 2, 3],
+  /** About the most processes that two cores run at the full gossip rate. */
+  processesMax: 50,
+  windowMs: 8000,
+  heapTimesMs: [20_000, 40_000, 60_000, 80_000],
+};
+
+const QUICK_PLAN: typeof FULL_PLAN = {
+  robots: [100, 1000],
+  shards: [3],
+  processesMax: 10,
+  windowMs: 1000,
+  heapTimesMs: [3000, 4000],
+};
+
+/** Number of robot processes, unless a measurement varies it. */
+const PROCESSES = 2;
+
+export const scale: Benchmark = {
+  name: "scale",
+  description: "real runs with up to 10,000 robots; regenerates docs/scale.md",
+  async run(context) {
+    const results = await measure(context);
+    const largestRuns = results.runs.filter(
+      ({ robots }) => robots === results.ticks.largest.robots,
+    );
+    const rows = [...largestRuns.flatMap(runRows), ...tickRows(results), ...heapRows(results)];
+    if (!context.quick) {
+      const docs = new PageDirectory(join(import.meta.dirname, "../docs"));
+      writeScalePage(docs, context.machine, results, rows);
+    }
+    return rows;
+  },
+};
+
+async function measure({ quick, progress }: BenchContext): Promise<ScaleResults> {
+  const plan = quick ? QUICK_PLAN : FULL_PLAN;
+  const robotsMax = Math.max(...plan.robots);
+  // Discard the first run, which builds the robot bundle and fills the compile cache.
+  await measureRun({ robots: Math.min(...plan.robots), processes: PROCESSES, shards: 1 });
+  const runs: RunCost[] = [];
+  for (const robots of plan.robots) {
+    for (const shards of plan.shards) {
+      progress(`${robots} robots on ${describeShards(shards)}`);
+      runs.push(await measureRun({ robots, processes: PROCESSES, shards }));
+    }
+  }
+  const tickCost = (robots: number, processes: number): Promise<TickCost> => {
+    progress(`ticks of ${robots} robots, ${robots / processes} per process`);
+    return measureTicks({ robots, processes, shards: 1 }, plan.windowMs);
+  };
+  const ticks = {
+    smallest: await tickCost(Math.min(...plan.robots), PROCESSES),
+    largest: await tickCost(robotsMax, PROCESSES),
+    oneProcess: await tickCost(1000, 1),
+    processEach: await tickCost(plan.processesMax, plan.processesMax),
+    manyProcesses: await tickCost(1000, plan.processesMax / 2),
+  };
+  progress(`heap of ${robotsMax} robots`);
+  const layout = { robots: robotsMax, processes: PROCESSES, shards: 1 };
+  return { runs, ticks, heap: await measureHeap(layout, plan.heapTimesMs) };
+}
+
+function runRows({ robots, shards, cpuMs, memoryBytes }: RunCost): Row[] {
+  const name = `${figure(robots)} robots complete on ${describeShards(shards)}`;
+  return [
+    limitRow(`${name}: CPU`, cpuMs / 1000, "s", 60),
+    limitRow(`${name}: memory`, memoryBytes / 1e9, "GB", 1),
+  ];
+}
+
+function tickRows({ ticks: { oneProcess, processEach, smallest, largest } }: ScaleResults): Row[] {
+  const cpuRow = (scope: string, cost: "robotCpuUs" | "totalCpuUs"): Row => ({
+    label: `CPU per tick, ${figure(oneProcess.robots)} robots in one process: ${scope}`,
+    ours: `${figure(oneProcess[cost])} us`,
+    baseline: `${figure(processEach[cost])} us, ${processEach.robots} robots with a process each`,
+    value: processEach[cost] / oneProcess[cost],
+    target: atLeast(20),
+  });
+  return [
+    cpuRow("robots only", "robotCpuUs"),
+    cpuRow("total", "totalCpuUs"),
+    {
+      label: `Redis traffic per tick, ${figure(largest.robots)} robots`,
+      ours: `${figure(largest.trafficBytes)} bytes`,
+      baseline: `${figure(smallest.trafficBytes)} bytes, ${smallest.robots} robots`,
+      value: largest.trafficBytes / smallest.trafficBytes,
+      target: atMost(1.5),
+    },
+  ];
+}
+
+function heapRows({ heap }: ScaleResults): Row[] {
+  const [previous, last] = [heap.at(-2)!, heap.at(-1)!];
+  const largestBytes = Math.max(...heap.map(({ bytesPerRobot }) => bytesPerRobot));
+  return [
+    limitRow("heap per robot, largest sample", largestBytes / 1000, "kB", 10),
+    {
+      label: `heap per robot after ${Math.round(last.atMs / 1000)} s`,
+      ours: `${figure(last.bytesPerRobot / 1000)} kB`,
+      baseline: `${figure(previous.bytesPerRobot / 1000)} kB after ${Math.round(previous.atMs / 1000)} s`,
+      value: last.bytesPerRobot / previous.bytesPerRobot,
+      target: atMost(1.05),
+    },
+  ];
+}
+
+function limitRow(label: string, value: number, unit: "s" | "GB" | "kB", limit: number): Row {
+  return {
+    label,
+    ours: `${figure(value)} ${unit}`,
+    baseline: "",
+    value,
+    unit,
+    target: atMost(limit),
+  };
+}

@@ -1,0 +1,181 @@
+/**
+ * Generates the charts and tables of docs/scale.md.
+ *
+ * @module
+ */
+import { markdownTable, replaceGeneratedSection } from "../tools/docs/markdown_parts.ts";
+import type { PageDirectory } from "../tools/docs/page_command.ts";
+import { type Axis, type Panel, plotSvg } from "../tools/docs/plot.ts";
+import { range } from "../tools/statistics.ts";
+import type { Row } from "./benchmark.ts";
+import { markdownReport } from "./report.ts";
+import type { RunCost, ScaleResults, TickCost } from "./scale_measures.ts";
+
+interface Metric {
+  readonly title: string;
+  readonly unit: string;
+  readonly of: (run: RunCost) => number;
+}
+
+const CHARTS: Readonly<Record<string, readonly Metric[]>> = {
+  "scale-time.svg": [
+    { title: "Time from launch to exit", unit: "seconds", of: (run) => run.elapsedMs / 1000 },
+    { title: "CPU time", unit: "seconds", of: (run) => run.cpuMs / 1000 },
+  ],
+  "scale-memory.svg": [
+    { title: "Peak memory", unit: "MB", of: (run) => run.memoryBytes / 1e6 },
+    { title: "Redis traffic", unit: "MB", of: (run) => run.trafficBytes / 1e6 },
+  ],
+};
+
+const TABLE_METRICS: readonly Metric[] = [
+  ...Object.values(CHARTS).flat(),
+  {
+    title: "Busiest shard",
+    unit: "% of traffic",
+    of: (run) => Math.round((100 * run.busiestShardBytes) / run.trafficBytes),
+  },
+  {
+    title: "Background load",
+    unit: "% of a core",
+    of: (run) => Math.round((100 * run.backgroundCpuMs) / run.elapsedMs),
+  },
+];
+
+/** The estimate is for this many robots at the default gossip rate. */
+const ESTIMATE = { robots: 1e6, ticksPerSecond: 1e7 };
+
+const AXIS_INTERVALS_MAX = 6;
+
+/** Writes the charts and replaces the generated sections of the page. */
+export function writeScalePage(
+  directory: PageDirectory,
+  machine: string,
+  results: ScaleResults,
+  rows: readonly Row[],
+): void {
+  for (const [file, metrics] of Object.entries(CHARTS)) {
+    directory.write(file, chart(results.runs, metrics));
+  }
+  const images = Object.entries(CHARTS).map(
+    ([file, metrics]) => `![${chartTitle(metrics)}](${file})`,
+  );
+  const sections = {
+    runs: [...images, runTable(results.runs), `Measured on ${machine}.`].join("\n\n"),
+    ticks: tickTable(Object.values(results.ticks)),
+    heap: heapTable(results),
+    targets: markdownReport("measurement", rows),
+    estimate: estimateTable(results),
+  };
+  for (const [name, text] of Object.entries(sections)) {
+    directory.update("scale.md", (page) =>
+      replaceGeneratedSection(page, `the scale benchmark (${name})`, text),
+    );
+  }
+}
+
+export function describeShards(shards: number): string {
+  return shards === 1 ? "one Redis" : `${shards} shards`;
+}
+
+/** Formats a number with thousands separators and at most `digits` significant digits. */
+export function figure(value: number, digits = 3): string {
+  return value.toLocaleString("en-US", { maximumSignificantDigits: digits });
+}
+
+function chart(runs: readonly RunCost[], metrics: readonly Metric[]): string {
+  const byShards = Map.groupBy(runs, ({ shards }) => shards);
+  const robots = runs.map((run) => run.robots);
+  const panel = ({ title, unit, of }: Metric): Panel => ({
+    title,
+    x: linearAxis("robots", robots),
+    y: linearAxis(unit, runs.map(of)),
+    series: [...byShards.values()].flatMap((group, color) => {
+      const points = group.map((run) => [run.robots, of(run)] as const);
+      return (["line", "dots"] as const).map((style) => ({ color, style, points }));
+    }),
+  });
+  return plotSvg({
+    title: chartTitle(metrics),
+    colors: [...byShards.keys()].map(describeShards),
+    styles: [["dots", "one run"]],
+    panels: metrics.map(panel),
+  });
+}
+
+function chartTitle(metrics: readonly Metric[]): string {
+  return `${metrics.map(({ title }) => title).join(" and ")} by number of robots and shards`;
+}
+
+/** Returns an axis that starts at zero and covers `values` in round steps. */
+function linearAxis(label: string, values: readonly number[]): Axis {
+  const [, largest] = range(values);
+  const stepMin = largest / AXIS_INTERVALS_MAX;
+  const magnitude = 10 ** Math.floor(Math.log10(stepMin));
+  const step = magnitude * ([1, 2, 5].find((factor) => factor * magnitude >= stepMin) ?? 10);
+  const ticks = Array.from({ length: Math.ceil(largest / step) + 1 }, (_, i) => i * step);
+  return { label, min: 0, max: ticks.at(-1)!, ticks, tickFormat: (tick) => figure(tick) };
+}
+
+function runTable(runs: readonly RunCost[]): string {
+  return numberTable(
+    ["Robots", "Shards", ...TABLE_METRICS.map(({ title, unit }) => `${title} (${unit})`)],
+    runs.map((run) => [run.robots, run.shards, ...TABLE_METRICS.map(({ of }) => of(run))]),
+  );
+}
+
+function tickTable(costs: readonly TickCost[]): string {
+  const columns = [
+    ["Robots", "robots"],
+    ["Processes", "processes"],
+    ["Ticks per robot and second", "rateHz"],
+    ["Robot CPU (µs)", "robotCpuUs"],
+    ["Redis CPU (µs)", "redisCpuUs"],
+    ["Total CPU (µs)", "totalCpuUs"],
+    ["Redis traffic (bytes)", "trafficBytes"],
+  ] as const;
+  const sorted = costs.toSorted((a, b) => a.robots / a.processes - b.robots / b.processes);
+  return numberTable(
+    columns.map(([title]) => title),
+    sorted.map((cost) => columns.map(([, field]) => cost[field])),
+  );
+}
+
+function heapTable({ heap }: ScaleResults): string {
+  return numberTable(
+    ["Seconds since launch", "Heap per robot (kB)"],
+    heap.map(({ atMs, bytesPerRobot }) => [Math.round(atMs / 1000), bytesPerRobot / 1000]),
+  );
+}
+
+function estimateTable({ ticks: { largest, manyProcesses }, heap }: ScaleResults): string {
+  const costs = [largest, manyProcesses];
+  const perSecond = (field: keyof TickCost, unit: string, divisor: number, totalUnit: string) =>
+    costs.map(({ [field]: cost }) => {
+      const total = figure((cost * ESTIMATE.ticksPerSecond) / divisor, 2);
+      return `${figure(cost)} ${unit} × 10⁷/s ≈ ${total} ${totalUnit}`;
+    });
+  const { bytesPerRobot } = heap.at(-1)!;
+  const heapGb = figure((bytesPerRobot * ESTIMATE.robots) / 1e9, 2);
+  return markdownTable(
+    [
+      "Estimate",
+      ...costs.map(
+        ({ robots, processes }) => `From ${figure(robots)} robots in ${processes} processes`,
+      ),
+    ],
+    [
+      ["Robot CPU", ...perSecond("robotCpuUs", "µs", 1e6, "cores")],
+      ["Redis CPU", ...perSecond("redisCpuUs", "µs", 1e6, "saturated shards")],
+      ["Redis traffic", ...perSecond("trafficBytes", "bytes", 1e9, "GB/s")],
+      ["Live heap", `${figure(bytesPerRobot / 1000)} kB × 10⁶ ≈ ${heapGb} GB`, "–"],
+    ],
+  );
+}
+
+function numberTable(header: readonly string[], rows: readonly (readonly number[])[]): string {
+  return markdownTable(
+    header,
+    rows.map((row) => row.map((value) => figure(value))),
+  );
+}

@@ -1,0 +1,164 @@
+/**
+ * A real `hearsay run` on Redis servers of its own, observed from outside.
+ *
+ * @module
+ */
+import { type ChildProcess, execFile } from "node:child_process";
+import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { promisify } from "node:util";
+import type { RunResult } from "../coordinator/run/observe/run_result.ts";
+import { close, connect, whenReady } from "../robots/redis/connect.ts";
+import { EventReader } from "../robots/redis/event_stream.ts";
+import type { RunName } from "../robots/redis/keys.ts";
+import { RunStore } from "../robots/redis/run_store.ts";
+import { sum } from "../tools/statistics.ts";
+import { waitFor } from "./poll.ts";
+import { RedisShards } from "./scale_redis.ts";
+
+const CLI = join(import.meta.dirname, "../bin/hearsay.mjs");
+const HEAP_PROBE = new URL("scale_heap_probe.mjs", import.meta.url).href;
+const RUN = "scale" as RunName;
+
+/** Longer than any measurement. */
+const RUN_TIMEOUT_MS = 600_000;
+
+/** A run that emits no event for this long has stalled. */
+const EVENT_TIMEOUT_MS = 1000;
+
+export interface Layout {
+  readonly robots: number;
+  readonly processes: number;
+  readonly shards: number;
+}
+
+export interface RunOptions extends Layout {
+  /** Whether the robots keep gossiping after convergence instead of electing a winner. */
+  readonly isEndless: boolean;
+}
+
+export class ScaleRun {
+  readonly shards: RedisShards;
+  readonly #options: RunOptions;
+  readonly #directory: string;
+  readonly #store: RunStore;
+  readonly #coordinator: ChildProcess;
+  readonly #output: Promise<{ stdout: string }>;
+  readonly #exited: Promise<unknown>;
+
+  /** Starts a run, passes it to `measure`, and then stops the run and its servers. */
+  static async use<T>(options: RunOptions, measure: (run: ScaleRun) => Promise<T>): Promise<T> {
+    const shards = new RedisShards();
+    const directory = await mkdtemp(join(tmpdir(), "hearsay-bench-"));
+    try {
+      await shards.start(options.shards);
+      const run = new ScaleRun(options, shards, directory);
+      return await measure(run).finally(() => run.#stop());
+    } finally {
+      await shards.stop();
+      await rm(directory, { recursive: true, force: true });
+    }
+  }
+
+  private constructor(options: RunOptions, shards: RedisShards, directory: string) {
+    this.shards = shards;
+    this.#options = options;
+    this.#directory = directory;
+    this.#store = new RunStore(connect(shards.url), RUN);
+    const args = [CLI, ...runArguments(options), "--redis", shards.url, "--dir", directory];
+    const probe = { NODE_OPTIONS: `--expose-gc --import ${HEAP_PROBE}`, HEAP_PROBE_DIR: directory };
+    const output = promisify(execFile)(process.execPath, args, {
+      env: { ...process.env, ...probe },
+    });
+    this.#coordinator = output.child;
+    this.#output = output;
+    this.#exited = Promise.allSettled([output]);
+    process.once("exit", this.#terminate);
+  }
+
+  get coordinatorPid(): number {
+    return this.#coordinator.pid!;
+  }
+
+  /** Waits for the run to end. @throws Error with the run's log if it fails. */
+  async result(): Promise<RunResult> {
+    return JSON.parse((await this.#output).stdout) as RunResult;
+  }
+
+  /** Waits until all robot processes have started and returns their PIDs. */
+  robotPids(): Promise<number[]> {
+    return this.#waitFor("the robots to start", async () => {
+      const pids = [...(await this.#store.roster()).values()].map(({ pid }) => pid).filter(Boolean);
+      return pids.length === this.#options.processes && pids;
+    });
+  }
+
+  /** Waits until every robot knows the whole secret. */
+  async converged(): Promise<void> {
+    const reader = new EventReader(this.#store.redis, this.#store.keys);
+    const complete = new Set<string>();
+    await this.#waitFor("convergence", async () => {
+      for (const { robot, known, total } of await reader.read(EVENT_TIMEOUT_MS)) {
+        if (total && known === total) complete.add(robot);
+      }
+      return complete.size === this.#options.processes;
+    });
+  }
+
+  /** Counts the robot ticks that were reported between two past times of the monotonic clock. */
+  async ticksBetween(fromMs: number, toMs: number): Promise<number> {
+    const reader = new EventReader(this.#store.redis, this.#store.keys);
+    let ticks = 0;
+    for (;;) {
+      const events = await reader.read(EVENT_TIMEOUT_MS);
+      const earlier = events.filter(({ atMs }) => atMs! < toMs);
+      if (earlier.length === 0) return ticks;
+      for (const { kind, atMs, count } of earlier) {
+        if (kind === "ticked" && atMs! >= fromMs) ticks += count ?? 1;
+      }
+    }
+  }
+
+  /** Returns the live heap of all robot processes after a full garbage collection. */
+  async heapBytes(): Promise<number> {
+    const sizes = (await this.robotPids()).map(async (pid) => {
+      const file = join(this.#directory, String(pid));
+      await writeFile(file, "");
+      process.kill(pid, "SIGUSR2");
+      return waitFor("the heap probe", async () => Number(await readFile(file, "utf8")));
+    });
+    return sum(await Promise.all(sizes));
+  }
+
+  /** Polls Redis, and fails with the run's log if the run fails first. */
+  async #waitFor<T>(condition: string, check: () => Promise<T | false>): Promise<T> {
+    await whenReady(this.#store.redis);
+    return waitFor(condition, async () => {
+      if (this.#coordinator.exitCode !== null) await this.#output;
+      return check();
+    });
+  }
+
+  readonly #terminate = (): void => void this.#coordinator.kill("SIGTERM");
+
+  async #stop(): Promise<void> {
+    this.#terminate();
+    await this.#exited;
+    process.off("exit", this.#terminate);
+    await close(this.#store.redis);
+  }
+}
+
+function runArguments({ robots, processes, isEndless }: RunOptions): string[] {
+  const settings = {
+    run: RUN,
+    seed: 1,
+    robots,
+    "robots-per-process": robots / processes,
+    "timeout-ms": RUN_TIMEOUT_MS,
+    "log-level": "error",
+  };
+  const flags = Object.entries(settings).map(([name, value]) => `--${name}=${value}`);
+  return ["run", "--json", ...flags, isEndless ? `--quiet-ms=${RUN_TIMEOUT_MS}` : "--wait-for-all"];
+}
