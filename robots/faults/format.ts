@@ -30,11 +30,11 @@ export function duration(timeMs: number, moreMs = 0): string {
 export function list(robots: readonly string[]): string {
   const runs: string[][] = [];
   let successor: string | undefined;
-  for (const robot of robots) {
+  robots.forEach((robot) => {
     if (robot === successor) runs.at(-1)!.push(robot);
     else runs.push([robot]);
     successor = /^r[1-9]\d*$/.test(robot) ? `r${Number(robot.slice(1)) + 1}` : undefined;
-  }
+  });
   return runs
     .flatMap((run) => (run.length < RANGE_LENGTH_MIN ? run : `${run[0]}-${run.at(-1)}`))
     .join(", ");

@@ -399,6 +399,7 @@ function parseStoredPlan(json: string): FaultPlan | undefined {
   try {
     const plan = JSON.parse(json) as FaultPlan;
     if (plan.rules.some(({ kind }) => familyOf(kind) === undefined)) return undefined;
+    // Describing a rule throws if a field has the wrong shape.
     plan.rules.map(describeRule);
     return new FaultInjector(plan, "").plan;
   } catch {

@@ -144,6 +144,8 @@ export class Host {
     if (forget) this.#shares.delete(robot);
     const child = record.child;
     if (child === undefined) return command === "resume" && this.#robots.restart(record);
+    // Avoid reporting a second fault for a process that is already dying.
+    if (child.isKilled) return true;
     if (robot !== record.robot) {
       child.forward(control);
       return true;

@@ -92,6 +92,11 @@ export class RobotChild {
     this.#send(command);
   }
 
+  /** Whether {@linkcode kill} was called. The process may not have exited yet. */
+  get isKilled(): boolean {
+    return this.#process.killed;
+  }
+
   kill(): void {
     this.#process.kill("SIGKILL");
   }
