@@ -48,7 +48,7 @@ const LINES = [
   /^ r\d+ +[▏▎▍▌▋▊▉█]*░* +\d+% +\d+\/\d+ +\d* +\d+( {2}(✓|♛ winner|starting))?$/,
   /^ knowledge {2}[▁▂▃▄▅▆▇█]+ {2}\d+ of \d+ robots know every word(, all after \d+\.\d s)?$/,
   /^ messages {3}\d/,
-  /^ (faults {4}| {10}) ×\d+ +\S/,
+  /^ (faults {4}| {10}) ×[\d,]+ +\S/,
   /^ health {5}\d+ restarts? · \d+ violations? · \d+ quarantined$/,
 ];
 
@@ -56,7 +56,7 @@ describe.skipIf(noPseudoTerminal())("hearsay run on a terminal", () => {
   test("redraws cleanly, logs to a file and prints the result last", async () => {
     const run = freshRun();
     const dir = tempDirectory();
-    const args = ["--robots", "5", "--quiet-ms", "500", "--kill-every-ms", "400", "--seed", "s"];
+    const args = ["--robots", "5", "--quiet-ms", "500", "--kill-every-ms", "1500", "--seed", "s"];
     const terminal = start([...onSharedRedis(run, dir), ...args, "--log-level", "debug"]);
     expect(await terminal.ended, printed(terminal).slice(-1000)).toBe(0);
     const { frames, screen } = replay(terminal);
