@@ -7,6 +7,7 @@
 import { generationName } from "../../crdt/generations.ts";
 import { type RobotId, robotId } from "../../engine/ids.ts";
 import { newGeneration } from "../../engine/generation.ts";
+import { InvalidValueError } from "../../errors.ts";
 import { NODE_PLATFORM, type Platform } from "../../platform/platform.ts";
 import { UserError } from "../../platform/user_error.ts";
 import {
@@ -17,9 +18,18 @@ import {
   TransportClosedError,
   type TransportHandlers,
 } from "../transport.ts";
+import {
+  type AddressLocation,
+  type AddressRecord,
+  checkLocation,
+  resolveRecords,
+} from "./address_records.ts";
 import { Endpoint, type PeerInfo } from "./endpoint.ts";
+import { GENERATION_BYTES_MAX } from "./hello.ts";
 import { type ClusterSecret, Keyring } from "./keyring.ts";
+import type { TransportStats } from "./stats.ts";
 import type { Link } from "./link.ts";
+import type { Rejection } from "./rejection.ts";
 import { RETRY_DEFAULTS, type RetryOptions } from "./congestion.ts";
 
 /** The underlying channel that carries datagrams. It may drop, duplicate and reorder them. */
@@ -41,12 +51,14 @@ export interface DatagramMedium extends Transport {
    * @throws InvalidValueError if the address is malformed.
    */
   resolve(address: string, use: (resolved: string) => void): void;
+  /** Parses an address. @throws InvalidValueError if it is malformed. */
+  locate(address: string): AddressLocation;
 }
 
 /** Options shared by the UDP and HTTP transports. */
 export interface DatagramTransportOptions {
   /**
-   * Identifies this instance of the node. It must be different after each restart.
+   * Identifies this instance of the node. It must differ after each restart and fit in 128 bytes.
    *
    * @default a generated name that sorts after earlier ones; see {@linkcode generationName}
    */
@@ -58,6 +70,8 @@ export interface DatagramTransportOptions {
    * @default [] (no encryption)
    */
   readonly keys?: readonly ClusterSecret[];
+  /** Cluster name. Nodes with different names refuse to connect. @default "hearsay" */
+  readonly cluster?: string;
   /** Allows listening on a non-loopback address without encryption. @default false */
   readonly insecure?: boolean;
   /** Retransmission timeouts and retry limit. */
@@ -93,6 +107,9 @@ export class DatagramTransport implements Transport {
   readonly #medium: Transport;
   readonly #endpoint: Endpoint;
   readonly #listeners = new Set<(peer: PeerInfo) => void>();
+  readonly #rejectionListeners = new Set<(rejection: Rejection) => void>();
+  readonly #traffic = { sentBytes: 0, receivedBytes: 0 };
+  readonly #lookups = new AbortController();
   #handlers: TransportHandlers | undefined;
   #closing: Promise<void> | undefined;
 
@@ -112,6 +129,11 @@ export class DatagramTransport implements Transport {
         id: this.self,
         generation: newGeneration(platform.wallMs(), platform.random),
       });
+    const generationBytes = Buffer.byteLength(this.generation);
+    if (generationBytes > GENERATION_BYTES_MAX)
+      throw new InvalidValueError(
+        `generation must be at most ${GENERATION_BYTES_MAX} bytes, got ${generationBytes}`,
+      );
     this.address = carrier.address;
     this.keyring = new Keyring(options.keys);
     if (!carrier.isLocal && !this.keyring.first.isEncrypted && !insecure) {
@@ -124,6 +146,7 @@ export class DatagramTransport implements Transport {
     this.#endpoint = new Endpoint({
       self: this.self,
       generation: this.generation,
+      cluster: options.cluster,
       ownAddresses: [carrier.address, ...(carrier.aliases ?? [])],
       environment: platform,
       keys: this.keyring,
@@ -131,12 +154,14 @@ export class DatagramTransport implements Transport {
       randomBytes: platform.randomBytes,
       transmit: (datagram, address, to) => {
         if (to !== undefined) carrier.route(to, address);
+        this.#traffic.sentBytes += datagram.length;
         void this.#medium.send(to ?? (address as RobotId), datagram);
       },
       handlers: {
         message: (bytes, source) => this.#handlers?.message(bytes, source),
         lost: (...loss) => this.#handlers?.lost(...loss),
       },
+      onRejected: (rejection) => this.reportRejection(rejection),
       onPeer: (peer) => {
         for (const listener of this.#listeners) listener(peer);
       },
@@ -177,11 +202,33 @@ export class DatagramTransport implements Transport {
   }
 
   /**
+   * Validates an address without using the network.
+   *
+   * @throws InvalidValueError if it is malformed or can never be reached from this transport.
+   */
+  checkAddress(address: string): void {
+    checkLocation(this.#carrier.locate(address));
+  }
+
+  /**
+   * Returns one address for each A and AAAA record of the host in `address`.
+   *
+   * @throws InvalidValueError if the address is malformed or none of its records can be reached.
+   * @throws Error with a system code such as `ENOTFOUND` if the lookup fails.
+   */
+  async resolveAll(address: string): Promise<readonly AddressRecord[]> {
+    const location = this.#carrier.locate(address);
+    return await resolveRecords(location, (host) =>
+      this.#platform.lookup(host, this.#lookups.signal),
+    );
+  }
+
+  /**
    * Starts a handshake with `address`. The peer is reported through {@linkcode onPeer}, even if it
    * was already connected.
    *
    * @param onConnected Called with the ID of the node that responds, which may be this node. Not
-   *   called if the handshake times out.
+   *   called if the handshake times out, and called again if another node responds after this one.
    * @param attemptsMax Limit on handshake attempts. Defaults to `retry.retriesMax + 1`.
    * @throws InvalidValueError if the address is malformed.
    */
@@ -189,6 +236,18 @@ export class DatagramTransport implements Transport {
     this.#resolve(address, (resolved) =>
       this.#endpoint.connect(resolved, onConnected, attemptsMax),
     );
+  }
+
+  /**
+   * Makes one handshake attempt that succeeds only if node `id` is at `address`. The peer is then
+   * reported through {@linkcode onPeer}. Otherwise neither side keeps any state.
+   *
+   * @param onConnected Called if the handshake succeeds, even if the peer was already connected.
+   * @throws InvalidValueError if the ID or address is malformed.
+   */
+  reconnect(id: string, address: string, onConnected?: () => void): void {
+    const peer = robotId(id);
+    this.#resolve(address, (resolved) => this.#endpoint.reconnect(peer, resolved, onConnected));
   }
 
   /**
@@ -218,6 +277,19 @@ export class DatagramTransport implements Transport {
     this.#listeners.add(listener);
   }
 
+  /**
+   * Adds a listener that is called when this node refuses a handshake or has its own refused.
+   * Strangers can trigger it, so the listener must limit what it stores or logs.
+   */
+  onRejected(listener: (rejection: Rejection) => void): void {
+    this.#rejectionListeners.add(listener);
+  }
+
+  /** Returns a snapshot of the traffic counters. */
+  stats(): TransportStats {
+    return { ...this.#traffic, ...this.#endpoint.counters };
+  }
+
   /** Closes the transport after waiting up to 250 ms for pending acknowledgments. Idempotent. */
   close(): Promise<void> {
     return (this.#closing ??= this.#close());
@@ -225,7 +297,13 @@ export class DatagramTransport implements Transport {
 
   /** Handles an incoming datagram. Returns the link to the sender if the datagram is authentic. */
   protected receive(datagram: Uint8Array, address: string): Link | undefined {
+    this.#traffic.receivedBytes += datagram.length;
     return this.#endpoint.receive(datagram, address);
+  }
+
+  /** Notifies the listeners added with {@linkcode onRejected}. */
+  protected reportRejection(rejection: Rejection): void {
+    for (const listener of this.#rejectionListeners) listener(rejection);
   }
 
   #resolve(address: string, use: (resolved: string) => void): void {
@@ -236,6 +314,7 @@ export class DatagramTransport implements Transport {
 
   async #close(): Promise<void> {
     this.#handlers = undefined;
+    this.#lookups.abort();
     this.#endpoint.stopReceiving();
     const { nowMs, after } = this.#platform;
     const endMs = nowMs() + LINGER_MS;

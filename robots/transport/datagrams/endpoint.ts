@@ -6,10 +6,13 @@
  */
 import type { RobotId } from "../../engine/ids.ts";
 import type { TransportHandlers } from "../transport.ts";
-import { Handshakes, type HandshakesOptions } from "./handshakes.ts";
+import type { HandshakeOptions } from "./handshake_options.ts";
+import type { Initiator } from "./initiator.ts";
 import { Link } from "./link.ts";
+import { PeerRoute } from "./peer_route.ts";
 import { DATAGRAM_BYTES_MAX } from "./segment.ts";
 import type { Session } from "./session.ts";
+import { SessionLayer } from "./session_layer.ts";
 
 /** Maximum number of tracked peers. Beyond this, the least recently seen peer is evicted. */
 const PEERS_MAX = 2048;
@@ -26,6 +29,9 @@ const SESSIONS_PER_PEER_MAX = 3;
  */
 const UNREACHABLE_AFTER_ATTEMPTS = 3;
 
+/** Minimum interval between handshakes with one peer in response to RESET, which can be forged. */
+const RESET_INTERVAL_MS = 250;
+
 /** Identity of a peer that completed a handshake. */
 export interface PeerInfo {
   /** The peer's node ID. */
@@ -36,7 +42,7 @@ export interface PeerInfo {
   readonly address: string;
 }
 
-export interface EndpointOptions extends HandshakesOptions {
+export interface EndpointOptions extends HandshakeOptions {
   readonly handlers: Pick<TransportHandlers, "message" | "lost">;
   /** Called when a peer first connects, restarts or changes address. */
   readonly onPeer: (peer: PeerInfo) => void;
@@ -45,20 +51,20 @@ export interface EndpointOptions extends HandshakesOptions {
 interface Peer {
   readonly id: RobotId;
   readonly link: Link;
+  readonly route: PeerRoute;
   generation: string | undefined;
-  /** Source address of the peer's most recent datagram. */
-  address: string;
-  /** The peer's address as reported by other nodes. */
-  hint: string;
   /** Sessions with this peer, newest first. */
   sessions: Session[];
   isConnecting: boolean;
   lastSeenMs: number;
+  lastResetMs: number;
 }
 
 export class Endpoint {
+  readonly counters = { retransmissions: 0, rejectedDatagrams: 0 };
   readonly #options: EndpointOptions;
-  readonly #handshakes: Handshakes;
+  readonly #layer: SessionLayer;
+  readonly #initiator: Initiator;
   readonly #peers = new Map<RobotId, Peer>();
   /**
    * Initial sequence number for new links. It is raised when a peer is removed, so that a later
@@ -69,14 +75,14 @@ export class Endpoint {
 
   constructor(options: EndpointOptions) {
     this.#options = options;
-    this.#handshakes = new Handshakes(options, (session, address, isDialed) =>
-      this.#onEstablished(session, address, isDialed),
-    );
-    options.keys.watch((first) => {
-      for (const peer of this.#peers.values()) {
-        if (peer.sessions.length > 0 && peer.sessions[0]!.key !== first) this.#connect(peer);
-      }
+    this.#layer = new SessionLayer(options, {
+      onEstablished: (session, address, isDialed) =>
+        this.#onEstablished(session, address, isDialed),
+      onDuplicate: ({ peer }, source) => this.#peers.get(peer.id)?.route.onDuplicate(source),
+      onReset: (session, source) => this.#onReset(session, source),
     });
+    this.#initiator = this.#layer.initiator;
+    options.keys.watch(() => this.#onKeysChanged());
   }
 
   /**
@@ -94,7 +100,7 @@ export class Endpoint {
       handlers.lost(to, 1, "unreachable");
     } else if (unreliable && hasFailedToConnect(peer)) {
       // Pinging a dead peer must cost one datagram, not a full series of handshake attempts.
-      this.#handshakes.dial(peer.hint, undefined, 1);
+      this.reconnect(to, peer.route.advertised ?? peer.route.address);
     } else if (!unreliable || !peer.link.sendUnreliable(message)) {
       if (!peer.link.send(message)) handlers.lost(to, 1, "outbox-full");
       if (peer.sessions.length === 0) this.#connect(peer);
@@ -103,17 +109,26 @@ export class Endpoint {
     return undefined;
   }
 
-  /** Finds out which node is at `address`; see {@linkcode Handshakes.dial}. */
+  /** Finds out which node is at `address`; see {@linkcode Initiator.dial}. */
   connect(address: string, onConnected?: (id: RobotId) => void, attemptsMax?: number): void {
-    this.#handshakes.dial(address, onConnected, attemptsMax);
+    this.#initiator.dial(address, onConnected, attemptsMax);
+  }
+
+  /** Makes one handshake attempt that succeeds only if node `id` is at `address`. */
+  reconnect(id: RobotId, address: string, onConnected?: () => void): void {
+    const listeners = onConnected === undefined ? [] : [onConnected];
+    this.#initiator.connect({ addresses: () => [address], to: id, triesMax: 1, listeners });
   }
 
   /** Discards all state for a peer and reports its queued messages as lost. */
   removePeer(id: RobotId): void {
-    this.#handshakes.removePeer(id);
-    const link = this.#peers.get(id)?.link;
-    if (link === undefined) return;
+    this.#initiator.cancel(id);
+    this.#layer.sessions.endWhere((session) => session.peer.id === id);
+    const peer = this.#peers.get(id);
+    if (peer === undefined) return;
+    const { link, route } = peer;
     this.#peers.delete(id);
+    route.close();
     link.close();
     this.#initialSeq = Math.max(this.#initialSeq, link.outgoing.next);
     this.#lost(id, link.outgoing.drop("all"));
@@ -126,19 +141,22 @@ export class Endpoint {
   setAddress(id: RobotId, address: string): void {
     if (id === this.#options.self) return;
     const peer = this.#peer(id, address);
-    const isNewAddress = address !== peer.address && address !== peer.hint;
-    peer.hint = address;
+    const isNewAddress = !peer.route.knownAddresses.includes(address);
+    peer.route.advertised = address;
     if (isNewAddress) this.#connect(peer);
   }
 
   /** Handles an untrusted datagram. Returns the link to the sender if the datagram is authentic. */
   receive(datagram: Uint8Array, address: string): Link | undefined {
-    if (datagram.length > DATAGRAM_BYTES_MAX) return undefined;
-    const [session, content] = this.#handshakes.receive(datagram, address) ?? [];
-    const peer = session && this.#peers.get(session.peer.id);
-    if (peer === undefined || content === undefined) return undefined;
+    const received =
+      datagram.length > DATAGRAM_BYTES_MAX ? "rejected" : this.#layer.receive(datagram, address);
+    if (received === "rejected") this.counters.rejectedDatagrams += 1;
+    if (typeof received === "string") return undefined;
+    const [session, content] = received;
+    const peer = this.#peers.get(session.peer.id);
+    if (peer === undefined) return undefined;
     peer.lastSeenMs = this.#options.environment.nowMs();
-    if (session === peer.sessions[0] && address !== peer.address) this.#reportPeer(peer, address);
+    peer.route.onDatagram(address);
     peer.link.receive(content, this.#isClosing);
     return peer.link;
   }
@@ -155,36 +173,75 @@ export class Endpoint {
 
   /** Cancels all timers. */
   close(): void {
-    this.#handshakes.close();
-    for (const { link } of this.#peers.values()) link.close();
+    this.#initiator.close();
+    for (const { link, route } of this.#peers.values()) {
+      route.close();
+      link.close();
+    }
   }
 
   #onEstablished(session: Session, address: string, isDialed: boolean): void {
     const { id, generation } = session.peer;
     const peer = this.#peer(id, address);
     const isOtherGeneration = peer.generation !== generation;
-    if (isOtherGeneration && peer.generation !== undefined) this.#lost(id, peer.link.reset());
-    const [kept, ended] = [isOtherGeneration ? 0 : SESSIONS_PER_PEER_MAX - 1, peer.sessions];
-    peer.sessions = [session, ...ended.splice(0, kept)];
-    for (const old of ended) this.#handshakes.end(old);
-    peer.generation = generation;
+    if (isOtherGeneration) this.#setGeneration(peer, generation);
+    peer.sessions.unshift(session);
+    for (const old of peer.sessions.splice(SESSIONS_PER_PEER_MAX)) this.#layer.sessions.end(old);
     peer.isConnecting = false;
-    if (isDialed || isOtherGeneration || address !== peer.address) this.#reportPeer(peer, address);
+    if (isOtherGeneration) peer.route.reset(address);
+    else peer.route.onDatagram(address);
+    if (isDialed || isOtherGeneration) this.#reportPeer(peer);
     // The initiator must send a datagram to complete the handshake, even if it has no data.
     peer.link.open(session.isInitiator);
   }
 
-  #reportPeer(peer: Peer, address: string): void {
-    peer.address = address;
-    this.#options.onPeer({ id: peer.id, generation: peer.generation!, address });
+  /**
+   * Discards the state of a peer's other generations. That includes half-open sessions, which an
+   * attacker could otherwise complete with a withheld datagram to displace the running process.
+   */
+  #setGeneration(peer: Peer, generation: string): void {
+    if (peer.generation !== undefined) this.#lost(peer.id, peer.link.reset());
+    this.#layer.sessions.endWhere(
+      (session) => session.peer.id === peer.id && session.peer.generation !== generation,
+    );
+    peer.sessions = [];
+    peer.generation = generation;
+  }
+
+  /** Tries to replace a session that the peer has lost. The session stays usable until then. */
+  #onReset(session: Session, source: string): void {
+    const peer = this.#peers.get(session.peer.id);
+    if (peer === undefined || session !== peer.sessions[0]) return;
+    const { id, route } = peer;
+    const nowMs = this.#options.environment.nowMs();
+    if (!route.knownAddresses.includes(source)) return;
+    if (nowMs - peer.lastResetMs < RESET_INTERVAL_MS) return;
+    peer.lastResetMs = nowMs;
+    this.#initiator.connect({ addresses: () => [source], to: id, triesMax: 1 });
+  }
+
+  /** Ends the sessions of removed keys, and moves all peers to the primary key. */
+  #onKeysChanged(): void {
+    const { all, first } = this.#options.keys;
+    this.#layer.sessions.endWhere(({ key }) => !all.includes(key));
+    for (const peer of this.#peers.values()) {
+      if (peer.sessions.length === 0) continue;
+      peer.sessions = peer.sessions.filter(({ key }) => all.includes(key));
+      if (peer.sessions.length === 0) peer.link.close();
+      if (peer.sessions[0]?.key !== first && !this.#isClosing) this.#connect(peer);
+    }
+  }
+
+  #reportPeer({ id, generation, route }: Peer): void {
+    this.#options.onPeer({ id, generation: generation!, address: route.address });
   }
 
   /** Starts a handshake with a peer that has no usable session or has stopped responding. */
   #connect(peer: Peer): void {
     if (peer.isConnecting) return;
     peer.isConnecting = true;
-    this.#handshakes.connect({
-      addresses: () => [peer.address, peer.hint],
+    this.#initiator.connect({
+      addresses: () => peer.route.knownAddresses,
       to: peer.id,
       onTimeout: (attempts, isLast) => {
         if (attempts === UNREACHABLE_AFTER_ATTEMPTS) peer.link.markUnreachable();
@@ -212,13 +269,29 @@ export class Endpoint {
       environment,
       retry,
       first: this.#initialSeq,
-      transmit: (content) => transmit(peer.sessions[0]!.seal(content), peer.address, id),
+      transmit: (content) => {
+        const [session] = peer.sessions;
+        if (session !== undefined) transmit(session.seal(content), route.address, id);
+      },
       deliver: (message) => handlers.message(message, id),
+      onRetransmit: () => void (this.counters.retransmissions += 1),
       onUnresponsive: () => this.#connect(peer),
     });
-    const addresses = { generation: undefined, address, hint: address };
-    const history = { sessions: [], isConnecting: false, lastSeenMs: environment.nowMs() };
-    const peer: Peer = { id, link, ...addresses, ...history };
+    const route: PeerRoute = new PeerRoute(address, {
+      environment,
+      probe: () => link.ping(),
+      onChange: () => this.#reportPeer(peer),
+    });
+    const peer: Peer = {
+      id,
+      link,
+      route,
+      generation: undefined,
+      sessions: [],
+      isConnecting: false,
+      lastSeenMs: environment.nowMs(),
+      lastResetMs: -Infinity,
+    };
     this.#peers.set(id, peer);
     return peer;
   }

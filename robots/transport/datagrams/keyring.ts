@@ -5,13 +5,14 @@
  */
 import { scryptSync } from "node:crypto";
 import { InvalidValueError } from "../../errors.ts";
+import { parsePassphrase } from "./cluster_secret.ts";
 import { ClusterKey, KEY_BYTES } from "./seal.ts";
 
-/** An encryption key: 32 random bytes, or a strong passphrase of at least 12 characters. */
+/**
+ * An encryption key: the output of `hearsay mesh keygen`, 32 random bytes, or a strong passphrase of
+ * at least 12 characters. As in a key file, surrounding whitespace and `#` comments are ignored.
+ */
 export type ClusterSecret = Uint8Array | string;
-
-/** Minimum passphrase length. Shorter passphrases can be brute-forced. */
-export const PASSPHRASE_LENGTH_MIN = 12;
 
 /**
  * A set of encryption keys. To rotate keys without downtime, `add` the new key on every node, then
@@ -22,7 +23,7 @@ export const PASSPHRASE_LENGTH_MIN = 12;
  */
 export class Keyring {
   #keys: readonly ClusterKey[];
-  #changed: (first: ClusterKey) => void = () => {};
+  #changed: () => void = () => {};
 
   /**
    * @param keys Initial keys, primary first. If empty, encryption is disabled.
@@ -43,11 +44,8 @@ export class Keyring {
     return this.#keys[0]!;
   }
 
-  /**
-   * Sets a callback that receives the primary key whenever the keyring changes. For use by the
-   * transport only.
-   */
-  watch(changed: (first: ClusterKey) => void): void {
+  /** Sets a callback for every change to the keyring. For use by the transport only. */
+  watch(changed: () => void): void {
     this.#changed = changed;
   }
 
@@ -73,15 +71,17 @@ export class Keyring {
   }
 
   /**
-   * Removes `key`, so that traffic encrypted with it is rejected.
+   * Removes `key`, and immediately closes the sessions that were established with it. Does nothing
+   * if it is not installed.
    *
    * @throws InvalidValueError if it is the primary key.
    */
   remove(key: ClusterSecret): void {
-    const removed = this.#findOrCreate(key);
-    if (removed === this.first)
+    const bytes = this.#parse(key);
+    if (this.first.equals(bytes))
       throw new InvalidValueError("cannot remove the primary key: switch to another key first");
-    this.#set(this.#keys.filter((other) => other !== removed));
+    // Compare by value, because the same key may have been listed twice.
+    this.#set(this.#keys.filter((other) => !other.equals(bytes)));
   }
 
   /**
@@ -99,15 +99,19 @@ export class Keyring {
 
   /** Returns the installed key for the given secret, creating a key object if there is none. */
   #findOrCreate(key: ClusterSecret): ClusterKey {
+    const bytes = this.#parse(key);
+    return this.#keys.find((known) => known.equals(bytes)) ?? new ClusterKey(bytes);
+  }
+
+  #parse(key: ClusterSecret): Uint8Array {
     if (!this.first.isEncrypted)
       throw new InvalidValueError("cannot change keys: the node was started without encryption");
-    const bytes = bytesOf(key);
-    return this.#keys.find((known) => known.equals(bytes)) ?? new ClusterKey(bytes);
+    return bytesOf(key);
   }
 
   #set(keys: readonly ClusterKey[]): void {
     this.#keys = keys;
-    this.#changed(this.first);
+    this.#changed();
   }
 }
 
@@ -117,8 +121,5 @@ function bytesOf(key: ClusterSecret): Uint8Array {
     throw new InvalidValueError(`cluster key must be ${KEY_BYTES} bytes, got ${key.length}`);
   }
   // scrypt is deliberately slow, which makes guessing passphrases expensive.
-  if (key.length >= PASSPHRASE_LENGTH_MIN) return scryptSync(key, "hearsay cluster key", KEY_BYTES);
-  throw new InvalidValueError(
-    `cluster passphrase must be at least ${PASSPHRASE_LENGTH_MIN} characters, got ${key.length}`,
-  );
+  return scryptSync(parsePassphrase(key), "hearsay cluster key", KEY_BYTES);
 }

@@ -8,8 +8,15 @@ import { ByteReader, ByteWriter } from "../../crdt/bytes.ts";
 import type { Cancel, Environment } from "../../engine/environment.ts";
 import { Incoming } from "./incoming.ts";
 import { Outgoing } from "./outgoing.ts";
+import { PathMtu } from "./path_mtu.ts";
 import type { RetryOptions } from "./congestion.ts";
-import { CONTENT_BYTES_MAX, UNRELIABLE, readSegment, writeSegment } from "./segment.ts";
+import {
+  CONTENT_BYTES_MAX,
+  DATAGRAM_BODY_BYTES_MAX,
+  UNRELIABLE,
+  readSegment,
+  writeSegment,
+} from "./segment.ts";
 
 /** How long to delay an acknowledgment in the hope of piggybacking it on outgoing data. */
 const ACK_DELAY_MS = 5;
@@ -45,11 +52,13 @@ export interface LinkOptions {
   readonly deliver: (message: Uint8Array) => void;
   /** Called repeatedly while the peer is unresponsive. */
   readonly onUnresponsive: () => void;
+  readonly onRetransmit: () => void;
 }
 
 export class Link {
   readonly outgoing: Outgoing;
   readonly #options: LinkOptions;
+  readonly #path: PathMtu;
   #incoming: Incoming;
   #isOpen = false;
   #isUnreachable = false;
@@ -62,6 +71,7 @@ export class Link {
 
   constructor(options: LinkOptions) {
     this.#options = options;
+    this.#path = new PathMtu(options.transmit);
     this.outgoing = new Outgoing(options.retry, options.first);
     this.#incoming = new Incoming(options.deliver);
   }
@@ -75,11 +85,12 @@ export class Link {
 
   /**
    * Sends a message immediately, without retransmission. Returns false if the link is not open or
-   * the message does not fit in one datagram.
+   * the message does not fit in one segment.
    */
   sendUnreliable(message: Uint8Array): boolean {
     if (!this.#isOpen || message.length >= CONTENT_BYTES_MAX) return false;
-    this.#options.transmit(this.#startDatagram().fixed(UNRELIABLE, 1).bytes(message).finish());
+    // Without acknowledgments, a path that drops large datagrams would go unnoticed.
+    this.#path.sendSliced(this.#startDatagram().fixed(UNRELIABLE, 1).bytes(message).finish());
     return true;
   }
 
@@ -95,6 +106,12 @@ export class Link {
     this.outgoing.onPeerActivity(nowMs);
     if (mustSend) this.outgoing.addEmpty();
     this.#wakeBy(nowMs);
+  }
+
+  /** Sends an empty segment, which the peer must acknowledge. */
+  ping(): void {
+    this.outgoing.addEmpty();
+    this.#wakeBy(this.#options.environment.nowMs());
   }
 
   /**
@@ -124,14 +141,12 @@ export class Link {
   receive(content: Uint8Array, isClosing: boolean): void {
     const nowMs = this.#options.environment.nowMs();
     this.outgoing.onPeerActivity(nowMs);
-    const reader = new ByteReader(content);
-    const bitsLength = reader.number() - 1;
-    if (bitsLength >= 0) {
-      const floor = reader.number();
-      const bits = reader.raw(bitsLength);
-      if (reader.ok) this.outgoing.onAck(floor, bits, nowMs);
+    const body = this.#path.receive(content);
+    if (body !== undefined) {
+      const reader = new ByteReader(body);
+      this.#receiveAcks(reader, nowMs);
+      if (reader.remaining > 0 && !isClosing) this.#receiveSegment(reader, nowMs);
     }
-    if (reader.remaining > 0 && !isClosing) this.#receiveSegment(reader, nowMs);
     this.#wakeBy(this.outgoing.isWaiting ? nowMs : this.outgoing.overdueAtMs);
   }
 
@@ -169,6 +184,7 @@ export class Link {
     if (this.#isOpen && this.#unacknowledgedCount > 0)
       this.#options.transmit(this.#startDatagram().finish());
     this.#isOpen = false;
+    this.#wakeAtMs = Infinity;
     this.#cancelWake();
     this.#release();
   }
@@ -184,6 +200,14 @@ export class Link {
   #release(): void {
     this.#drained?.resolve();
     this.#drained = undefined;
+  }
+
+  #receiveAcks(reader: ByteReader, nowMs: number): void {
+    const bitsLength = reader.number() - 1;
+    if (bitsLength < 0) return;
+    const floor = reader.number();
+    const bits = reader.raw(bitsLength);
+    if (reader.ok) this.outgoing.onAck(floor, bits, nowMs);
   }
 
   #receiveSegment(reader: ByteReader, nowMs: number): void {
@@ -213,7 +237,8 @@ export class Link {
       if (segment === undefined) break;
       const content = this.#startDatagram();
       writeSegment(content, segment, segment.seq, this.outgoing.first);
-      this.#options.transmit(content.finish());
+      this.#path.send(content.finish(), segment.isRetransmitted, nowMs);
+      if (segment.isRetransmitted) this.#options.onRetransmit();
     }
     if (this.#ackAtMs <= nowMs) this.#options.transmit(this.#startDatagram().finish());
     if (this.outgoing.failedAttempts >= UNRESPONSIVE_AFTER_ATTEMPTS) this.#options.onUnresponsive();
@@ -224,7 +249,7 @@ export class Link {
 
   /** Starts a new datagram and piggybacks any pending acknowledgments. */
   #startDatagram(): ByteWriter {
-    const content = new ByteWriter(CONTENT_BYTES_MAX + 100);
+    const content = new ByteWriter(DATAGRAM_BODY_BYTES_MAX);
     if (this.#unacknowledgedCount === 0) return content.number(0);
     this.#unacknowledgedCount = 0;
     this.#ackAtMs = Infinity;

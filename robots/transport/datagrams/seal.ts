@@ -5,14 +5,13 @@
  *
  * @module
  */
-import { createCipheriv, createDecipheriv, hkdfSync } from "node:crypto";
+import { createCipheriv, createDecipheriv, createHmac, hkdfSync } from "node:crypto";
 import { crc32 } from "node:zlib";
 
 export const KEY_BYTES = 32;
 export const NONCE_BYTES = 12;
-
-const TAG_BYTES = 16;
-const CHECKSUM_BYTES = 4;
+export const TAG_BYTES = 16;
+export const CHECKSUM_BYTES = 4;
 
 /** Encrypts or checksums the datagrams sent in one direction of a session. */
 export class Seal {
@@ -68,25 +67,38 @@ export class Seal {
 
 /** A key shared by all nodes of a cluster. */
 export class ClusterKey {
-  /** Protects handshake messages, which are sent before session keys exist. */
-  readonly handshake: Seal;
+  /** The pre-shared key of the Noise handshake. */
+  readonly psk: Uint8Array;
   readonly isEncrypted: boolean;
   readonly #key: Uint8Array;
+  #signingKey: Uint8Array | undefined;
+  readonly #controlKey: Uint8Array;
 
   /** @param key Omit to disable encryption. */
   constructor(key?: Uint8Array) {
     this.#key = key === undefined ? new Uint8Array(KEY_BYTES) : new Uint8Array(key);
     this.isEncrypted = key !== undefined;
-    this.handshake = this.derive(new Uint8Array(), "greeting");
+    this.psk = this.#derive("noise psk");
+    this.#controlKey = this.#derive("control mac");
   }
 
   /**
-   * Derives an independent key for each `salt` and `purpose` using HKDF. The purpose labels are
+   * Derives an independent key for each `purpose` using HKDF. The purpose labels are
    * part of the wire protocol and must not change.
    */
-  derive(salt: Uint8Array, purpose: string): Seal {
-    const key = hkdfSync("sha256", this.#key, salt, `hearsay ${purpose}`, KEY_BYTES);
-    return new Seal(new Uint8Array(key), this.isEncrypted);
+  #derive(purpose: string): Uint8Array {
+    return new Uint8Array(hkdfSync("sha256", this.#key, "", `hearsay ${purpose}`, KEY_BYTES));
+  }
+
+  /** Returns the truncated HMAC-SHA-256 of a control datagram. */
+  controlMac(bytes: Uint8Array): Uint8Array {
+    return createHmac("sha256", this.#controlKey).update(bytes).digest().subarray(0, TAG_BYTES);
+  }
+
+  /** Returns the HMAC-SHA256 of `message` under a subkey that is used for nothing else. */
+  sign(message: string): Uint8Array {
+    this.#signingKey ??= this.#derive("signature");
+    return createHmac("sha256", this.#signingKey).update(message).digest();
   }
 
   equals(key: Uint8Array): boolean {

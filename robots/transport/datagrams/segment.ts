@@ -11,6 +11,8 @@
  * ZSTD        like PART, but the reassembled message is compressed
  * ```
  *
+ * The remaining kinds are described in slices.ts and path_mtu.ts.
+ *
  * @module
  */
 import type { ByteReader, ByteWriter } from "../../crdt/bytes.ts";
@@ -20,6 +22,9 @@ export const UNRELIABLE = 0;
 export const PACKED = 1;
 export const PART = 2;
 export const ZSTD = 3;
+export const SLICE = 4;
+export const MTU_PROBE = 5;
+export const MTU_ACK = 6;
 
 /**
  * Maximum datagram size, small enough to avoid IP fragmentation. Larger datagrams are rejected to
@@ -32,6 +37,12 @@ export const DATAGRAM_BYTES_MAX = 1200;
  * and the encryption overhead.
  */
 export const CONTENT_BYTES_MAX = 1100;
+
+/** Size of a full segment together with the largest header and acknowledgment. */
+export const DATAGRAM_BODY_BYTES_MAX: number = CONTENT_BYTES_MAX + 70;
+
+/** Highest valid sequence number. The margin keeps arithmetic on the receive window exact. */
+const SEQ_MAX = 2 ** 52;
 
 const PARTS_MAX = Math.ceil(MESSAGE_BYTES_MAX / CONTENT_BYTES_MAX);
 
@@ -75,6 +86,7 @@ export function readSegment(reader: ByteReader, kind: number): NumberedSegment |
   const index = kind === PACKED ? 0 : reader.number();
   const count = kind === PACKED ? 1 : reader.number();
   const content = reader.raw(reader.remaining);
-  const isValid = first >= 0 && index < count && index <= seq && count <= PARTS_MAX;
+  const isValid =
+    first >= 0 && seq <= SEQ_MAX && index < count && index <= seq && count <= PARTS_MAX;
   return reader.ok && isValid ? { kind, seq, first, index, count, content } : undefined;
 }

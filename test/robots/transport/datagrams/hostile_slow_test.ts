@@ -13,14 +13,10 @@ import {
   PART,
   writeSegment,
 } from "../../../../robots/transport/datagrams/segment.ts";
-import { ClusterKey } from "../../../../robots/transport/datagrams/seal.ts";
-import {
-  type Hello,
-  openHello,
-  sealHello,
-  Session,
-  tokenOf,
-} from "../../../../robots/transport/datagrams/session.ts";
+import { RETRY_DEFAULTS } from "../../../../robots/transport/datagrams/congestion.ts";
+import { Keyring } from "../../../../robots/transport/datagrams/keyring.ts";
+import type { Session } from "../../../../robots/transport/datagrams/session.ts";
+import { SessionLayer } from "../../../../robots/transport/datagrams/session_layer.ts";
 import { heapBytes, mutateDatagram } from "../../../support/hostile.ts";
 import { runs } from "../../../support/runs.ts";
 import { type UdpNode, UdpWorld } from "../../../support/udp_world.ts";
@@ -83,7 +79,7 @@ describe("without encryption", () => {
     readonly #world: UdpWorld;
     readonly #victim: UdpNode;
     readonly #random: Random;
-    readonly #key = new ClusterKey();
+    readonly #keys = new Keyring();
     #session: Session | undefined;
 
     constructor(world: UdpWorld, victim: UdpNode, random: Random) {
@@ -95,19 +91,26 @@ describe("without encryption", () => {
     /** Starts a session with a random ID. */
     connect(): void {
       const random = this.#random;
-      const local: Hello = {
-        id: robotId(`x${randomBelow(random, 100_000)}`),
-        generation: String(randomBelow(random, 3)),
-        token: randomBelow(random, 2 ** 32),
-        secret: new Uint8Array(16),
-      };
-      this.#world.sniff = (datagram) => {
-        if (tokenOf(datagram) !== local.token) return;
-        const remote = openHello(this.#key, datagram, local.secret);
-        if (remote === undefined) return;
-        this.#session = new Session({ key: this.#key, local, remote, isInitiator: true });
-      };
-      this.#victim.endpoint.receive(sealHello(this.#key, new Uint8Array(12), local), local.id);
+      const self = robotId(`x${randomBelow(random, 100_000)}`);
+      const layer = new SessionLayer(
+        {
+          self,
+          generation: String(randomBelow(random, 3)),
+          environment: { nowMs: () => 0, after: () => () => {}, random },
+          keys: this.#keys,
+          retry: RETRY_DEFAULTS,
+          randomBytes: (count) => new Uint8Array(count).map(() => randomBelow(random, 256)),
+          transmit: (datagram) => void this.#victim.endpoint.receive(datagram, self),
+        },
+        {
+          onEstablished: (session) => void (this.#session = session),
+          onDuplicate() {},
+          onReset() {},
+        },
+      );
+      this.#world.sniff = (datagram) => void layer.receive(datagram, this.#victim.id);
+      layer.initiator.dial(this.#victim.id);
+      this.#world.sniff = () => {};
     }
 
     /** Sends a datagram that has a valid checksum but contains invalid fields or random bytes. */
@@ -140,9 +143,10 @@ describe("without encryption", () => {
     const random = seededRandom("hostile");
     const attacker = new Attacker(world, victim, random);
     const before = heapBytes();
+    // Almost fill the peer table without the cost of handshakes, so that the attacker overflows it.
+    for (let i = 0; i < 2000; i++) victim.endpoint.setAddress(robotId(`idle${i}`), "idle");
     for (let i = 0; i < DATAGRAM_COUNT; i++) {
-      // Open many connections early in the test to overflow the victim's peer table.
-      if (i % (i < 20_000 ? 4 : 100) === 0) attacker.connect();
+      if (i % 100 === 0) attacker.connect();
       attacker.attack();
       if (i % 1000 === 0) world.timers.advance(10);
       victim.received.length = 0;
