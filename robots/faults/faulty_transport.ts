@@ -12,6 +12,7 @@ import {
   type MessageLabel,
   messageTooLargeError,
   type MessageSource,
+  rejectKeys,
   type SendOptions,
   type Transport,
   TransportClosedError,
@@ -89,6 +90,7 @@ export class FaultyTransport implements Transport {
 
   /** Wraps `options.inner` without starting it. */
   constructor(options: FaultyTransportOptions) {
+    rejectKeys(options, "FaultyTransport", "pass them to the inner transport");
     this.self = options.inner.self;
     this.#inner = options.inner;
     this.#seed = options.seed;

@@ -23,7 +23,7 @@ import { Driver } from "../runtime/driver.ts";
 import { EventBuffer } from "../runtime/events.ts";
 import { DiskJournal } from "../storage/disk_journal.ts";
 import type { Journal } from "../storage/journal_contract.ts";
-import type { Transport } from "../transport/transport.ts";
+import { rejectKeys, type Transport } from "../transport/transport.ts";
 import { ClusterClock } from "./cluster_clock.ts";
 import { GossipReplica } from "./gossip_replica.ts";
 import { NodeTransport, RobotNames } from "./node_transport.ts";
@@ -144,6 +144,7 @@ export function gossipOver(
   const { robots, random, after, every, journal, changed } = environment;
   const { periodMs = PERIOD_MS_DEFAULT, pushMs = PUSH_MS_DEFAULT } = options;
   const { strategy = "auto" } = options;
+  rejectKeys(options, "the replication layer", "pass them to a UDP or HTTP transport");
   checkMinimum("periodMs", periodMs, 1);
   checkMinimum("pushMs", pushMs, 0);
   checkMinimum("fanout", options.fanout ?? 1, 1);

@@ -5,10 +5,11 @@
  * @module
  */
 import { randomBytes } from "node:crypto";
-import { lookup } from "node:dns";
+import { lookup } from "node:dns/promises";
 import type { Environment } from "../engine/environment.ts";
 import { REAL_TIME } from "./clock.ts";
 import { type FileSystem, NODE_FILE_SYSTEM } from "./file_system.ts";
+import { LookupQueue } from "./lookup_queue.ts";
 import { bindUdp, type UdpSocket } from "./udp_socket.ts";
 
 /** Clocks, randomness, network and disk of one process. `nowMs` is monotonic. */
@@ -24,11 +25,12 @@ export interface Platform extends Environment {
    */
   readonly bindUdp: (host: string, port: number) => Promise<UdpSocket>;
   /**
-   * Resolves a host name to an IPv4 or IPv6 address.
+   * Resolves a host name to all of its IPv4 and IPv6 addresses.
    *
+   * @param signal Cancels the lookup if it has not started yet.
    * @throws Error with a system code such as `ENOTFOUND` if the lookup fails.
    */
-  readonly lookup: (host: string, family: 4 | 6) => Promise<string>;
+  readonly lookup: (host: string, signal?: AbortSignal) => Promise<readonly string[]>;
   /** Storage for journals. */
   readonly fileSystem: FileSystem;
   /** Reports an error that has no caller or listener to receive it. */
@@ -41,10 +43,11 @@ export const NODE_PLATFORM: Platform = {
   wallMs: () => Date.now(),
   randomBytes: (count) => randomBytes(count),
   bindUdp,
-  lookup: (host, family) =>
-    new Promise((resolve, reject) => {
-      lookup(host, family, (error, address) => (error === null ? resolve(address) : reject(error)));
-    }),
+  // All meshes in the process share this queue, because they share the thread pool.
+  lookup: new LookupQueue(
+    async (host) => (await lookup(host, { all: true })).map(({ address }) => address),
+    REAL_TIME.nowMs,
+  ).lookup,
   fileSystem: NODE_FILE_SYSTEM,
   warn: (error) => process.emitWarning(error),
 };

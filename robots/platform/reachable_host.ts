@@ -1,5 +1,5 @@
 /**
- * Picks the address to advertise for a server bound to a wildcard address.
+ * Classifies IP addresses, and picks the one to advertise for a server bound to a wildcard address.
  *
  * @module
  */
@@ -12,10 +12,12 @@ import { type NetworkInterfaceInfo, networkInterfaces } from "node:os";
 export function reachableHost(host: string): string {
   if (!isWildcard(host)) return host;
   const family = isIPv6(host) ? "IPv6" : "IPv4";
-  const external = interfaceAddresses().find(
-    (each) => !each.internal && each.family === family && !each.scopeid,
-  );
-  return external?.address ?? (family === "IPv6" ? "::1" : "127.0.0.1");
+  const external = interfaceAddresses().filter((each) => !each.internal && !each.scopeid);
+  // A server bound to `::` also accepts IPv4.
+  const chosen =
+    external.find((each) => each.family === family) ??
+    external.find((each) => each.family === "IPv4");
+  return chosen?.address ?? (family === "IPv6" ? "::1" : "127.0.0.1");
 }
 
 /** Returns every IP address of this machine if `host` is a wildcard address, and none otherwise. */
@@ -23,7 +25,18 @@ export function wildcardAliases(host: string): string[] {
   return isWildcard(host) ? interfaceAddresses().map(({ address }) => address) : [];
 }
 
-function isWildcard(host: string): boolean {
+/** Returns whether datagrams sent to `ip` stay on this machine. */
+export function isOwnIp(ip: string): boolean {
+  return (
+    isLoopbackIp(ip) || isWildcard(ip) || interfaceAddresses().some(({ address }) => address === ip)
+  );
+}
+
+export function isLoopbackIp(ip: string): boolean {
+  return ip.startsWith("127.") || ip === "::1";
+}
+
+export function isWildcard(host: string): boolean {
   return host === "0.0.0.0" || host === "::";
 }
 

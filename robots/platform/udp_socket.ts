@@ -5,8 +5,8 @@
  */
 import { createSocket } from "node:dgram";
 import { once } from "node:events";
-import { isIPv6 } from "node:net";
-import { reachableHost, wildcardAliases } from "./reachable_host.ts";
+import { isIPv4, isIPv6 } from "node:net";
+import { isLoopbackIp, reachableHost, wildcardAliases } from "./reachable_host.ts";
 
 /** A bound UDP socket. */
 export interface UdpSocket {
@@ -18,6 +18,8 @@ export interface UdpSocket {
   readonly port: number;
   /** Whether the socket is bound to a loopback address. */
   readonly isLoopback: boolean;
+  /** Whether the socket is bound to `::` and therefore handles both IPv4 and IPv6. */
+  readonly isDualStack?: boolean;
   /** Starts passing incoming datagrams and their source addresses to `listener`. */
   listen(listener: (datagram: Uint8Array, host: string, port: number) => void): void;
   /** Sends a datagram. Delivery failures are not reported. */
@@ -29,6 +31,9 @@ export interface UdpSocket {
 /** Socket buffer size, to absorb bursts while the process is busy. The OS may cap it. */
 const BUFFER_BYTES = 4 * 1024 * 1024;
 
+/** Prefix of an IPv4 address on a dual-stack socket (RFC 4291, section 2.5.5.2). */
+const IPV4_MAPPED_PREFIX = "::ffff:";
+
 /** Binds a real socket. @throws Error if the address is in use or unavailable. */
 export async function bindUdp(host: string, port: number): Promise<UdpSocket> {
   const socket = createSocket({
@@ -37,7 +42,8 @@ export async function bindUdp(host: string, port: number): Promise<UdpSocket> {
     sendBufferSize: BUFFER_BYTES,
   });
   try {
-    socket.bind(port, host);
+    // Without `exclusive`, node:cluster workers share a socket and get each other's datagrams.
+    socket.bind({ port, address: host, exclusive: true });
     await once(socket, "listening");
   } catch (error) {
     socket.close();
@@ -46,18 +52,29 @@ export async function bindUdp(host: string, port: number): Promise<UdpSocket> {
   // Some systems report ICMP "port unreachable" as a socket error. Treat it as packet loss.
   socket.on("error", () => {});
   const bound = socket.address();
+  const isDualStack = bound.address === "::";
   return {
     host: reachableHost(bound.address),
     aliases: wildcardAliases(bound.address),
     port: bound.port,
-    isLoopback: /^(127\.|::1$)/.test(bound.address),
+    isLoopback: isLoopbackIp(bound.address),
+    isDualStack,
     listen(listener) {
-      socket.on("message", (datagram, source) => listener(datagram, source.address, source.port));
+      socket.on("message", (datagram, source) =>
+        listener(datagram, unmap(source.address), source.port),
+      );
     },
-    send: (datagram, toHost, toPort) => socket.send(datagram, toPort, toHost, () => {}),
+    send(datagram, toHost, toPort) {
+      const ip = isDualStack && isIPv4(toHost) ? IPV4_MAPPED_PREFIX + toHost : toHost;
+      socket.send(datagram, toPort, ip, () => {});
+    },
     async close() {
       socket.close();
       await once(socket, "close");
     },
   };
+}
+
+function unmap(ip: string): string {
+  return ip.startsWith(IPV4_MAPPED_PREFIX) ? ip.slice(IPV4_MAPPED_PREFIX.length) : ip;
 }

@@ -9,6 +9,7 @@ import {
   MESSAGE_BYTES_MAX,
   messageTooLargeError,
   type MessageSource,
+  rejectKeys,
   type Transport,
   TransportClosedError,
   type TransportHandlers,
@@ -48,6 +49,7 @@ export class MemoryNetwork {
 
   /** Creates an empty network. Add robots with {@linkcode transport}. */
   constructor(options: MemoryNetworkOptions = {}) {
+    rejectKeys(options, "MemoryNetwork", "its messages never leave the process");
     this.#inboxMax = options.inboxMax ?? INBOX_MAX_DEFAULT;
     this.#schedule = options.schedule ?? setImmediate;
   }

@@ -103,3 +103,16 @@ export class TransportClosedError extends Error {
 export function messageTooLargeError(bytes: number): RangeError {
   return new InvalidValueError(`message must be at most ${MESSAGE_BYTES_MAX} bytes, got ${bytes}`);
 }
+
+/**
+ * Rejects the `keys` option on behalf of a component that cannot encrypt. Ignoring the option would
+ * send plaintext that the caller believes to be encrypted.
+ *
+ * @throws InvalidValueError if `options.keys` is set.
+ */
+export function rejectKeys(options: object, component: string, advice: string): void {
+  if ("keys" in options && options.keys !== undefined)
+    throw new InvalidValueError(
+      `cannot use keys with ${component}, which does not encrypt: ${advice}`,
+    );
+}

@@ -27,12 +27,15 @@ export function pack(datagrams: Iterable<Uint8Array>): Uint8Array<ArrayBuffer> {
   return new Uint8Array(writer.finish());
 }
 
-/** Splits a body into datagrams, or returns `undefined` if it is malformed. */
+/** Splits a body into datagrams, or returns `undefined` if it is malformed or has too many. */
 export function unpack(body: Uint8Array): Uint8Array[] | undefined {
   const reader = new ByteReader(body);
   const datagrams: Uint8Array[] = [];
-  // Copy each datagram, so that a fragment awaiting reassembly does not retain the whole body.
-  while (reader.remaining > 0) datagrams.push(new Uint8Array(reader.bytes()));
+  while (reader.remaining > 0) {
+    if (datagrams.length === BATCH_MESSAGES_MAX) return undefined;
+    // Copy each datagram, so that a fragment awaiting reassembly does not retain the whole body.
+    datagrams.push(new Uint8Array(reader.bytes()));
+  }
   return reader.ok ? datagrams : undefined;
 }
 

@@ -5,13 +5,24 @@
  */
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { robotId } from "../../engine/ids.ts";
+import { HostCheck } from "../../platform/host_check.ts";
 import {
   DatagramTransport,
   type DatagramTransportOptions,
 } from "../datagrams/datagram_transport.ts";
 import type { Link } from "../datagrams/link.ts";
+import {
+  Admission,
+  type Refusal,
+  REFUSAL_HEADER,
+  rejectionFor,
+  type RequestHead,
+} from "./admission.ts";
 import { ADDRESS_HEADER, CONTENT_TYPE, pack, readBody, unpack } from "./body.ts";
-import { PostMedium, urlOf } from "./post_medium.ts";
+import { GossipClient } from "./gossip_client.ts";
+import { connectHostOf, tryUrlOf, urlOf } from "./gossip_url.ts";
+import { PostMedium } from "./post_medium.ts";
+import { coversBody, gossipHeaders, SIGNATURE_HEADER } from "./signature.ts";
 
 export { CONTENT_TYPE } from "./body.ts";
 export type { PeerInfo } from "../datagrams/endpoint.ts";
@@ -25,6 +36,12 @@ export { TransportClosedError } from "../transport.ts";
  */
 const TIMEOUT_MS_MIN = 100;
 
+/**
+ * Number of handshake or invalid datagrams after which the rest of a request is dropped. A peer
+ * sends only a few, and each may cost a key exchange.
+ */
+const UNVERIFIED_DATAGRAMS_MAX = 32;
+
 /** Options for {@linkcode HttpTransport}. */
 export interface HttpTransportOptions extends DatagramTransportOptions {
   /** The local node ID: 1 to 64 letters, digits, `_`, `.` or `-`. */
@@ -36,11 +53,17 @@ export interface HttpTransportOptions extends DatagramTransportOptions {
   readonly address: string;
   /** CA certificates (PEM) for verifying peers. @default Node's trusted CAs */
   readonly ca?: string;
+  /**
+   * Names to accept in the Host header besides IP addresses, `localhost` and the advertised name.
+   * `.example.com` includes subdomains, and `*` allows any name.
+   *
+   * @default [] without keys; ["*"] with keys, because a web page cannot sign requests
+   */
+  readonly allowedHosts?: readonly string[];
 }
 
-interface GossipRequest {
+interface GossipRequest extends RequestHead {
   readonly method: string | undefined;
-  readonly header: (name: string) => unknown;
   readonly chunks: AsyncIterable<Uint8Array>;
 }
 
@@ -52,7 +75,7 @@ interface GossipResponse {
 
 /**
  * A transport over HTTP. The server must route requests for the transport's path to `listener` or
- * `handle`.
+ * `handle`. Without `keys` or `insecure`, it accepts only direct requests from this machine.
  *
  * @example
  * ```ts
@@ -83,8 +106,9 @@ interface GossipResponse {
  */
 export class HttpTransport extends DatagramTransport {
   readonly #medium: PostMedium;
-  /** Links that have received datagrams from the current HTTP request. */
-  #activeLinks: Set<Link> | undefined;
+  readonly #admission: Admission;
+  /** The request being delivered: the links it has reached, and the datagrams that reached none. */
+  #delivery: { readonly links: Set<Link>; unverified: number } | undefined;
 
   /**
    * Creates the transport. It does not listen on a port itself.
@@ -94,17 +118,35 @@ export class HttpTransport extends DatagramTransport {
    *   set.
    */
   constructor(options: HttpTransportOptions) {
-    const { self, address, ca, retry } = options;
-    const medium = new PostMedium(robotId(self), address, ca);
+    const { self, ca, platform, retry, allowedHosts, insecure = false } = options;
+    const client = new GossipClient({
+      address: urlOf(options.address),
+      ca,
+      platform,
+      keys: () => this.keyring.all,
+      onRejected: (rejection) => {
+        if (this.#medium.isOpen) this.reportRejection(rejection);
+      },
+    });
+    const medium = new PostMedium(robotId(self), client);
     super(medium, { ...options, retry: { timeoutMsMin: TIMEOUT_MS_MIN, ...retry } });
     this.#medium = medium;
+    const names = allowedHosts ?? (this.keyring.first.isEncrypted ? ["*"] : []);
+    const hostCheck = new HostCheck(connectHostOf(this.address), names);
+    this.#admission = new Admission(this.keyring, hostCheck, insecure);
   }
 
-  /** Handles a gossip request on a server that uses the Fetch API, such as Hono. */
-  async handle(request: Request): Promise<Response> {
+  /**
+   * Handles a gossip request on a server that uses the Fetch API, such as Hono.
+   *
+   * @param remoteAddress The caller's IP address, taken from the socket and never from a header.
+   *   Without `keys` or `insecure`, the request is refused if it is omitted.
+   */
+  async handle(request: Request, remoteAddress?: string): Promise<Response> {
     const { status, headers, body } = await this.#respond({
       method: request.method,
-      header: (name) => request.headers.get(name),
+      remoteAddress,
+      header: (name) => request.headers.get(name) ?? undefined,
       chunks: request.body ?? new Blob().stream(),
     });
     return new Response(body, { status, headers });
@@ -116,43 +158,73 @@ export class HttpTransport extends DatagramTransport {
   };
 
   protected override receive(datagram: Uint8Array, address: string): Link | undefined {
+    const delivery = this.#delivery;
+    if (delivery === undefined) return super.receive(datagram, address);
+    if (delivery.unverified === UNVERIFIED_DATAGRAMS_MAX) return undefined;
     const link = super.receive(datagram, address);
-    if (link !== undefined) this.#activeLinks?.add(link);
+    if (link === undefined) delivery.unverified += 1;
+    else delivery.links.add(link);
     return link;
   }
 
   async #serve(request: IncomingMessage, response: ServerResponse): Promise<void> {
     const { status, headers, body } = await this.#respond({
       method: request.method,
-      header: (name) => request.headers[name],
+      remoteAddress: request.socket.remoteAddress,
+      httpVersion: request.httpVersion,
+      header: (name) => request.headers[name]?.toString(),
       chunks: request.iterator({ destroyOnReturn: false }) as AsyncIterable<Uint8Array>,
     });
+    // Omitting the date keeps a refusal smaller than the request that caused it.
+    response.sendDate = false;
     response.writeHead(status, headers).end(body);
   }
 
-  async #respond({ method, header, chunks }: GossipRequest): Promise<GossipResponse> {
+  async #respond(request: GossipRequest): Promise<GossipResponse> {
+    const { method, header, chunks } = request;
     if (method !== "POST") return errorResponse(405, "only POST is allowed", { allow: "POST" });
     if (header("content-type") !== CONTENT_TYPE)
       return errorResponse(415, `content type must be ${CONTENT_TYPE}`);
-    if (!this.#medium.isOpen) return errorResponse(503, "transport is not running");
-    const address = addressOf(header(ADDRESS_HEADER));
+    // Peers keep retrying a node that has left. A reused connection would keep its process alive.
+    if (!this.#medium.isOpen)
+      return errorResponse(503, "transport is not running", { connection: "close" });
+    const sender = tryUrlOf(header(ADDRESS_HEADER));
+    if (sender === undefined) return errorResponse(400, "malformed address header");
+    const refusal = this.#admission.check(request, sender);
+    if (refusal !== undefined) return this.#refuse(request, refusal);
     const body = await readBody(chunks).catch(() => new Uint8Array(1));
     if (body === undefined)
       return errorResponse(413, "request body is too large", { connection: "close" });
+    const signature = header(SIGNATURE_HEADER);
+    if (signature !== undefined && !coversBody(signature, body))
+      return errorResponse(400, "body does not match the signature");
     const datagrams = unpack(body);
-    if (address === undefined || datagrams === undefined)
-      return errorResponse(400, "malformed request body or address header");
-    const activeLinks = new Set<Link>();
-    this.#activeLinks = activeLinks;
-    const replies = this.#medium.respond(datagrams, address, () => {
-      for (const link of activeLinks) link.flush();
-    });
-    this.#activeLinks = undefined;
+    if (datagrams === undefined) return errorResponse(400, "malformed request body");
+    const reply = pack(this.#deliver(datagrams, sender));
     return {
       status: 200,
-      headers: { "content-type": CONTENT_TYPE, [ADDRESS_HEADER]: this.address },
-      body: pack(replies),
+      headers: gossipHeaders(this.keyring.all, this.address, reply),
+      body: reply,
     };
+  }
+
+  /** Delivers the datagrams of one request and returns the replies. */
+  #deliver(datagrams: readonly Uint8Array[], sender: string): Uint8Array[] {
+    const links = new Set<Link>();
+    this.#delivery = { links, unverified: 0 };
+    try {
+      return this.#medium.respond(datagrams, sender, () => {
+        for (const link of links) link.flush();
+      });
+    } finally {
+      this.#delivery = undefined;
+    }
+  }
+
+  #refuse({ remoteAddress = "unknown" }: RequestHead, refusal: Refusal): GossipResponse {
+    this.reportRejection({ address: remoteAddress, ...rejectionFor(refusal)! });
+    const headers = { [REFUSAL_HEADER]: refusal, "content-length": "0" };
+    return { status: 403, headers, body: new Uint8Array() };
   }
 }
 
@@ -163,12 +235,4 @@ function errorResponse(
 ): GossipResponse {
   const body = new TextEncoder().encode(`${reason}\n`);
   return { status, headers: { "content-type": "text/plain", ...headers }, body };
-}
-
-function addressOf(header: unknown): string | undefined {
-  try {
-    return typeof header === "string" ? urlOf(header) : undefined;
-  } catch {
-    return undefined;
-  }
 }

@@ -5,33 +5,25 @@
  *
  * @module
  */
-import { once } from "node:events";
-import { Agent as HttpAgent, type IncomingMessage, request as requestHttp } from "node:http";
-import { Agent as HttpsAgent, request as requestHttps } from "node:https";
-import { InvalidValueError } from "../../errors.ts";
 import type { RobotId } from "../../engine/ids.ts";
+import { InvalidValueError } from "../../errors.ts";
 import { monotonicNowMs } from "../../platform/clock.ts";
 import { sleep } from "../../platform/deadline.ts";
+import { isLoopback } from "../../platform/host_check.ts";
+import { isOwnIp, isWildcard } from "../../platform/reachable_host.ts";
+import type { AddressLocation } from "../datagrams/address_records.ts";
 import type { DatagramMedium } from "../datagrams/datagram_transport.ts";
 import { Routes } from "../datagrams/routes.ts";
 import { Outbox, type OutboxBatch } from "../redis/outbox.ts";
 import type { TransportHandlers } from "../transport.ts";
-import { ADDRESS_HEADER, CONTENT_TYPE, pack, readBody, unpack } from "./body.ts";
-
-/**
- * Timeout for each HTTP request. Waiting longer rarely helps: either the server is down, or a retry
- * on a new connection will be faster.
- */
-const REQUEST_TIMEOUT_MS = 1000;
+import type { GossipClient } from "./gossip_client.ts";
+import { connectHostOf, urlOf, withIp } from "./gossip_url.ts";
 
 /** How long `close()` waits for outstanding requests. */
 const LINGER_MS = 250;
 
 /** Maximum number of per-address outboxes, well above the number of peers that a node tracks. */
 const OUTBOXES_MAX = 10_000;
-
-/** Maximum address length. Kept small because every membership update includes addresses. */
-const ADDRESS_LENGTH_MAX = 256;
 
 /**
  * Initial delay before retrying an HTTP server that is not a hearsay peer. Retrying is worthwhile
@@ -41,15 +33,13 @@ const BACKOFF_MS_MIN = 1000;
 /** Maximum delay before retrying an HTTP server that is not a hearsay peer. */
 const BACKOFF_MS_MAX = 600_000;
 
-const LOCAL_HOST = /^(localhost|127\..*|\[::1\])$/;
-
 const SENT = Promise.resolve();
 
 export class PostMedium implements DatagramMedium {
   readonly self: RobotId;
   readonly address: string;
   readonly isLocal: boolean;
-  readonly #agents: { readonly http: HttpAgent; readonly https: HttpsAgent };
+  readonly #client: GossipClient;
   readonly #routes = new Routes();
   readonly #outboxes = new Map<string, Outbox>();
   /** Per-address backoff state for HTTP servers that turned out not to be hearsay peers. */
@@ -60,17 +50,19 @@ export class PostMedium implements DatagramMedium {
   #isClosed = false;
 
   /**
-   * @param address Advertised address, in a format accepted by {@linkcode urlOf}.
-   * @param ca CA certificates to trust instead of the defaults.
+   * @param client Closed with this medium.
+   * @throws InvalidValueError if the client advertises a wildcard address.
    */
-  constructor(self: RobotId, address: string, ca?: string) {
+  constructor(self: RobotId, client: GossipClient) {
+    const host = connectHostOf(client.address);
+    if (isWildcard(host))
+      throw new InvalidValueError(
+        `cannot advertise ${client.address}: peers cannot connect to a wildcard address`,
+      );
     this.self = self;
-    this.address = urlOf(address);
-    this.isLocal = LOCAL_HOST.test(new URL(this.address).hostname);
-    this.#agents = {
-      http: new HttpAgent({ keepAlive: true }),
-      https: new HttpsAgent({ keepAlive: true, ...(ca !== undefined && { ca }) }),
-    };
+    this.address = client.address;
+    this.isLocal = isLoopback(host);
+    this.#client = client;
   }
 
   /** Whether the medium has been started and not yet closed. */
@@ -91,6 +83,22 @@ export class PostMedium implements DatagramMedium {
 
   resolve(address: string, use: (known: string) => void): void {
     use(urlOf(address, this.address));
+  }
+
+  locate(address: string): AddressLocation {
+    const url = urlOf(address, this.address);
+    const host = connectHostOf(url);
+    const addressAt = (ip: string): string => {
+      if (ip === host) return url;
+      this.#client.addServiceName(host);
+      // The advertised address lets a node recognize its own record without a handshake.
+      return withIp(url, ip) === this.address ? this.address : new URL(`#${ip}`, url).href;
+    };
+    const unreachableReason = (ip: string): string | undefined =>
+      this.isLocal && !isOwnIp(ip)
+        ? `this node advertises the loopback address ${this.address}; listen on and advertise an address that other machines can reach`
+        : undefined;
+    return { host, addressAt, unreachableReason };
   }
 
   start(handlers: TransportHandlers): Promise<void> {
@@ -136,8 +144,7 @@ export class PostMedium implements DatagramMedium {
     const sent = Promise.all([...this.#outboxes.values()].map((outbox) => outbox.close()));
     await Promise.race([sent, sleep(LINGER_MS)]);
     this.#isClosed = true;
-    this.#agents.http.destroy();
-    this.#agents.https.destroy();
+    this.#client.close();
     await sent;
   }
 
@@ -165,53 +172,16 @@ export class PostMedium implements DatagramMedium {
   async #post(address: string, { entries }: OutboxBatch): Promise<void> {
     const { pauseMs, endMs } = this.#backoffs.get(address) ?? { pauseMs: BACKOFF_MS_MIN, endMs: 0 };
     if (this.#isClosed || monotonicNowMs() < endMs) return;
-    const body = pack(entries.flatMap(({ messages }) => messages));
-    const isSecure = address.startsWith("https:");
-    const signal = AbortSignal.timeout(REQUEST_TIMEOUT_MS);
-    const request = (isSecure ? requestHttps : requestHttp)(address, {
-      method: "POST",
-      agent: isSecure ? this.#agents.https : this.#agents.http,
-      headers: {
-        "content-type": CONTENT_TYPE,
-        "content-length": body.length,
-        [ADDRESS_HEADER]: this.address,
-      },
-      signal,
-    });
-    // Prevent an unhandled "error" event if the request fails after the response has started.
-    request.on("error", () => {});
-    request.end(body);
-    // A protocol upgrade ends the request without a response or error event. Pass the abort signal
-    // so that this wait cannot hang.
-    const [response] = (await once(request, "response", { signal })) as [IncomingMessage];
-    const reply = await readBody(response);
-    const from = response.headers[ADDRESS_HEADER];
-    if (from !== undefined) this.#backoffs.delete(address);
-    // Do not back off on 5xx, which may only mean that the peer is still starting.
-    else if (response.statusCode! < 500)
+    const datagrams = entries.flatMap(({ messages }) => messages);
+    const result = await this.#client.post(address, datagrams);
+    if (result.kind === "reply") {
+      this.#backoffs.delete(address);
+      this.#deliver(result.datagrams, result.from);
+    } else if (result.kind === "foreign") {
       this.#backoffs.set(address, {
         pauseMs: Math.min(BACKOFF_MS_MAX, 2 * pauseMs),
         endMs: monotonicNowMs() + pauseMs,
       });
-    if (response.statusCode !== 200 || reply === undefined) return;
-    this.#deliver(unpack(reply) ?? [], typeof from === "string" ? urlOf(from) : address);
+    }
   }
-}
-
-/**
- * Normalizes `host:port` or an HTTP(S) URL to a canonical URL.
- *
- * @param base Supplies the scheme and path if the address omits them.
- * @throws InvalidValueError if the address is malformed or too long.
- */
-export function urlOf(address: string, base = "http://localhost/gossip"): string {
-  const { protocol, pathname } = new URL(base);
-  const text = /^https?:\/\//.test(address) ? address : `${protocol}//${address}`;
-  if (!URL.canParse(text) || address.length > ADDRESS_LENGTH_MAX)
-    throw new InvalidValueError(
-      `address must be host:port or an HTTP URL, got ${JSON.stringify(address.slice(0, ADDRESS_LENGTH_MAX))}`,
-    );
-  const url = new URL(text);
-  if (url.pathname === "/") url.pathname = pathname;
-  return url.href;
 }

@@ -21,6 +21,7 @@ import {
   MESSAGE_BYTES_MAX,
   messageTooLargeError,
   type MessageSource,
+  rejectKeys,
   type SendOptions,
   type Transport,
   TransportClosedError,
@@ -125,8 +126,13 @@ export class RedisStreamsTransport implements Transport {
   #handlers: TransportHandlers | undefined;
   #closed = false;
 
-  /** Creates the transport and registers its Lua script on `options.commands`. */
+  /**
+   * Creates the transport and registers its Lua script on `options.commands`.
+   *
+   * @throws InvalidValueError if `keys` is passed. This transport does not encrypt.
+   */
   constructor(options: RedisStreamsOptions) {
+    rejectKeys(options, "RedisStreamsTransport", "use TLS (rediss://) and Redis ACLs");
     this.self = options.self;
     this.#commands = options.commands as DeliveringRedis;
     this.#inboxKey = options.inboxKey;

@@ -4,14 +4,15 @@
  *
  * @module
  */
-import { isIP, isIPv6 } from "node:net";
-import { InvalidValueError } from "../../errors.ts";
+import { isIP } from "node:net";
 import type { RobotId } from "../../engine/ids.ts";
+import { type AddressLocation, resolveRecords } from "../datagrams/address_records.ts";
 import type { DatagramMedium } from "../datagrams/datagram_transport.ts";
 import type { Platform } from "../../platform/platform.ts";
 import type { UdpSocket } from "../../platform/udp_socket.ts";
 import { Routes } from "../datagrams/routes.ts";
 import type { TransportHandlers } from "../transport.ts";
+import { formatAddress, type HostPort, parseAddress, unreachableReason } from "./udp_address.ts";
 
 const SENT = Promise.resolve();
 
@@ -22,16 +23,20 @@ export class DatagramSocket implements DatagramMedium {
   readonly aliases: readonly string[];
   readonly isLocal: boolean;
   readonly #socket: UdpSocket;
+  readonly #advertisedIp: string;
   readonly #lookup: Platform["lookup"];
   readonly #routes = new Routes();
   #isClosed = false;
 
-  constructor(self: RobotId, socket: UdpSocket, lookup: Platform["lookup"]) {
+  constructor(self: RobotId, socket: UdpSocket, advertised: HostPort, lookup: Platform["lookup"]) {
     this.self = self;
     this.#socket = socket;
     this.#lookup = lookup;
-    this.address = formatAddress(socket.host, socket.port);
-    this.aliases = (socket.aliases ?? []).map((host) => formatAddress(host, socket.port));
+    this.#advertisedIp = advertised.host;
+    this.address = formatAddress(advertised.host, advertised.port);
+    this.aliases = [socket.host, ...(socket.aliases ?? [])].map((host) =>
+      formatAddress(host, socket.port),
+    );
     this.isLocal = socket.isLoopback;
     this.route(self, this.address);
   }
@@ -72,11 +77,20 @@ export class DatagramSocket implements DatagramMedium {
       use(formatAddress(host, port));
       return;
     }
-    this.#lookup(host, isIPv6(this.#socket.host) ? 6 : 4).then(
-      (found) => use(formatAddress(found, port)),
-      // Treat a failed lookup as packet loss. Seeds are resolved again on every attempt.
+    resolveRecords(this.locate(address), this.#lookup).then(
+      ([first]) => use(first!.address),
+      // Treat a failed lookup as packet loss. `resolveAll` reports the cause.
       () => {},
     );
+  }
+
+  locate(address: string): AddressLocation {
+    const { host, port } = parseAddress(address);
+    return {
+      host,
+      addressAt: (ip) => formatAddress(ip, port),
+      unreachableReason: (ip) => unreachableReason(this.#socket, this.#advertisedIp, ip),
+    };
   }
 
   /** Does nothing: a socket never redelivers datagrams. */
@@ -89,22 +103,4 @@ export class DatagramSocket implements DatagramMedium {
     this.#isClosed = true;
     await this.#socket.close();
   }
-}
-
-function formatAddress(host: string, port: number): string {
-  return host.includes(":") ? `[${host}]:${port}` : `${host}:${port}`;
-}
-
-/**
- * Splits an address into its host and port.
- *
- * @throws InvalidValueError if it is not a valid `host:port`.
- */
-function parseAddress(address: string): { readonly host: string; readonly port: number } {
-  const colon = address.lastIndexOf(":");
-  const port = Number(address.slice(colon + 1));
-  const host = address.slice(0, colon).replace(/^\[|\]$/g, "");
-  if (colon > 0 && host !== "" && Number.isInteger(port) && port > 0 && port < 65_536)
-    return { host, port };
-  throw new InvalidValueError(`address must be host:port, got ${JSON.stringify(address)}`);
 }

@@ -10,6 +10,7 @@ import {
   type DatagramTransportOptions,
 } from "../datagrams/datagram_transport.ts";
 import { DatagramSocket } from "./datagram_socket.ts";
+import { resolveAdvertised } from "./udp_address.ts";
 
 export type { DatagramTransport } from "../datagrams/datagram_transport.ts";
 export type { PeerInfo } from "../datagrams/endpoint.ts";
@@ -25,12 +26,26 @@ export interface UdpTransportOptions extends DatagramTransportOptions {
   readonly host?: string;
   /** UDP port to listen on. @default 0 (any free port) */
   readonly port?: number;
+  /**
+   * Address at which peers reach this node, as `host` or `host:port`. Set it behind NAT or a
+   * published container port. A host name is resolved once, at startup.
+   *
+   * @default the bound address, or the first external IP address if that is a wildcard
+   */
+  readonly advertise?: string;
 }
+
+/** Likely causes of bind errors, by system error code. */
+const BIND_ERROR_HINTS: Readonly<Record<string, string>> = {
+  EADDRINUSE: "the port is in use; every node and node:cluster worker needs its own port",
+  EADDRNOTAVAIL:
+    "this machine does not have that address; use it for `advertise`, and listen on 0.0.0.0",
+};
 
 /**
  * Binds a UDP socket and returns a transport whose `address` is `host:port`.
  *
- * @throws InvalidValueError if the ID or a key is invalid.
+ * @throws InvalidValueError if the ID, `advertise` or a key is invalid.
  * @throws KeyRequiredError if `host` is not loopback and neither `keys` nor `insecure` is set.
  * @throws Error with a system code such as `EADDRINUSE` if the socket cannot be bound.
  *
@@ -53,16 +68,26 @@ export interface UdpTransportOptions extends DatagramTransportOptions {
  * ```
  */
 export async function openUdpTransport(options: UdpTransportOptions): Promise<DatagramTransport> {
-  const { self, host = "127.0.0.1", port = 0, platform = NODE_PLATFORM } = options;
-  const socket = new DatagramSocket(
-    robotId(self),
-    await platform.bindUdp(host, port),
-    platform.lookup,
-  );
+  const { self, host = "127.0.0.1", port = 0, advertise, platform = NODE_PLATFORM } = options;
+  const id = robotId(self);
+  const socket = await platform.bindUdp(host, port).catch(rethrowWithHint);
   try {
-    return new DatagramTransport(socket, options);
+    const advertised =
+      advertise === undefined
+        ? socket
+        : await resolveAdvertised(advertise, socket, platform.lookup);
+    return new DatagramTransport(
+      new DatagramSocket(id, socket, advertised, platform.lookup),
+      options,
+    );
   } catch (error) {
     await socket.close();
     throw error;
   }
+}
+
+function rethrowWithHint(error: Error & { readonly code?: string }): never {
+  const hint = BIND_ERROR_HINTS[error.code ?? ""];
+  if (hint !== undefined) error.message += `: ${hint}`;
+  throw error;
 }

@@ -15,8 +15,12 @@ import {
   HttpTransport,
   type HttpTransportOptions,
 } from "../../../../robots/transport/http/http_transport.ts";
-import { PostMedium, urlOf } from "../../../../robots/transport/http/post_medium.ts";
+import { GossipClient } from "../../../../robots/transport/http/gossip_client.ts";
+import { urlOf } from "../../../../robots/transport/http/gossip_url.ts";
+import { Keyring } from "../../../../robots/transport/datagrams/keyring.ts";
+import { PostMedium } from "../../../../robots/transport/http/post_medium.ts";
 import { robotId } from "../../../../robots/engine/ids.ts";
+import { NODE_PLATFORM } from "../../../../robots/platform/platform.ts";
 import { randomize } from "../../../../robots/faults/corruption.ts";
 import { createSelfSignedCertificate } from "../../../support/certificate.ts";
 import { eventually } from "../../../support/eventually.ts";
@@ -70,6 +74,21 @@ async function startPair(options: Partial<HttpTransportOptions> = {}, secure?: o
   return { a, b, servers };
 }
 
+function createMedium(): PostMedium {
+  const options = { address: urlOf("127.0.0.1:9"), keys: () => new Keyring().all, onRejected() {} };
+  return new PostMedium(robotId("a"), new GossipClient(options));
+}
+
+/** Dials `address` until a failure other than a timeout is reported. */
+function rejectionAt(transport: HttpTransport, address: string): Promise<unknown> {
+  return new Promise((resolve) => {
+    transport.onRejected((rejection) => {
+      if (!rejection.detail?.startsWith("no response")) resolve(rejection);
+    });
+    transport.connect(address);
+  });
+}
+
 function request(options: RequestInit, headers: Record<string, string> = {}): Request {
   const all = { "content-type": CONTENT_TYPE, "hearsay-address": "127.0.0.1:9", ...headers };
   return new Request("http://127.0.0.1/gossip", { method: "POST", ...options, headers: all });
@@ -108,7 +127,7 @@ test("backs off after HTTP 400 and resumes sending once a request arrives from t
     response.writeHead(400).end();
   });
   const address = urlOf(`127.0.0.1:${await listen(server)}`);
-  const medium = new PostMedium(robotId("a"), "127.0.0.1:9");
+  const medium = createMedium();
   onTestFinished(() => medium.close());
   medium.route(robotId("b"), address);
   const send = (): Promise<void> => medium.send(robotId("b"), Uint8Array.of(1));
@@ -129,7 +148,7 @@ test("does not hang if a server responds with a protocol upgrade", async () => {
       socket.end("HTTP/1.1 101 Switching Protocols\r\nconnection: upgrade\r\nupgrade: x\r\n\r\n");
     }),
   );
-  const medium = new PostMedium(robotId("a"), "127.0.0.1:9");
+  const medium = createMedium();
   medium.route(robotId("b"), urlOf(`127.0.0.1:${await listen(server)}`));
   await medium.send(robotId("b"), Uint8Array.of(1));
   await medium.close();
@@ -166,7 +185,10 @@ test("handle() works as a Fetch API request handler", async () => {
     const entries = Object.entries(headers) as [string, string][];
     const options = { method: method!, headers: entries, body, duplex: "half" as const };
     const { transport } = url === "/a" ? a : b;
-    const reply = await transport.handle(new Request(`http://${address}${url}`, options));
+    const reply = await transport.handle(
+      new Request(`http://${address}${url}`, options),
+      response.req.socket.remoteAddress,
+    );
     response.writeHead(reply.status, Object.fromEntries(reply.headers));
     response.end(await reply.bytes());
   });
@@ -190,10 +212,11 @@ test("rejects invalid requests with the appropriate HTTP status code", async () 
     [200, request({})],
   ];
   for (const [status, each] of statuses) {
-    expect((await transport.handle(each)).status, `${status}`).toBe(status);
+    expect((await transport.handle(each, "127.0.0.1")).status, `${status}`).toBe(status);
   }
   await transport.close();
-  expect((await transport.handle(request({ body }))).status).toBe(503);
+  const closed = await transport.handle(request({ body }));
+  expect([closed.status, closed.headers.get("connection")]).toEqual([503, "close"]);
 });
 
 test("rejects malformed addresses and requires a cluster key for non-loopback addresses", () => {
@@ -203,6 +226,34 @@ test("rejects malformed addresses and requires a cluster key for non-loopback ad
   expect(() => new HttpTransport({ self: "a", address: "a b" })).toThrow(
     'address must be host:port or an HTTP URL, got "a b"',
   );
+});
+
+test("rejects an advertised address that peers cannot reach", async () => {
+  for (const address of ["0.0.0.0:8081", "[::]:8081"])
+    await expect(open("a", address, { keys: [KEY] })).rejects.toThrow("wildcard address");
+  const { transport } = await open("a", "localhost:8081", { keys: [KEY] });
+  expect(() => transport.checkAddress("203.0.113.9:8081")).toThrow("advertises the loopback");
+});
+
+test("resolves its own record of a service name to the advertised address", async () => {
+  const platform = { ...NODE_PLATFORM, lookup: async () => ["fd00::1", "fd00::2"] };
+  const { transport } = await open("a", "[fd00::1]:8081", { keys: [KEY], platform });
+  expect(await transport.resolveAll("scores.test:8081")).toMatchObject([
+    { address: transport.address },
+    { address: "http://scores.test:8081/gossip#fd00::2" },
+  ]);
+});
+
+test("connects to a peer that takes over a second to respond", async () => {
+  const server = createServer((...args) => setTimeout(b.transport.listener, 1200, ...args));
+  const b = await open("b", `127.0.0.1:${await listen(server)}`);
+  const a = await open("a", "127.0.0.1:9");
+  let responder: string | undefined;
+  await eventually(() => {
+    a.transport.connect(b.transport.address, (id) => (responder = id));
+    return responder !== undefined;
+  });
+  expect(responder).toBe("b");
 });
 
 test("never sends requests to an unverified address", async () => {
@@ -221,7 +272,7 @@ test("never sends requests to an unverified address", async () => {
     datagram[0] = i % 5;
     const headers = { "hearsay-address": `127.0.0.1:${port}` };
     const response = await transport.handle(request({ body: pack([datagram]) }, headers));
-    expect(response.status).toBe(200);
+    expect(response.status).toBe(403);
   }
   await new Promise((resolve) => setTimeout(resolve, 500));
   expect(requests).toBe(0);
@@ -247,4 +298,75 @@ test("exchanges messages with a removed peer that returns", async () => {
   await a.transport.send(b.transport.self, Buffer.from("after"));
   await eventually(() => b.texts.includes("a: after"));
   expect(b.texts).toEqual(["a: before", "a: after"]);
+});
+
+test.each([
+  ["key", { keys: [KEY] }, { keys: [new Uint8Array(32)] }],
+  ["encryption", { keys: [KEY] }, {}],
+  ["encryption", {}, { keys: [KEY] }],
+  ["cluster", { cluster: "staging" }, {}],
+])("reports a mismatch of %s with the dialed address", async (reason, local, remote) => {
+  const { b } = await startPair(remote);
+  const { transport } = await open("c", "127.0.0.1:9", local);
+  const address = `${b.transport.address}/alias`;
+  expect(await rejectionAt(transport, address)).toMatchObject({ address, reason });
+});
+
+test.each([
+  ["http://127.0.0.1:1", "connection refused"],
+  ["http://127.0.0.1:PORT", "status 404"],
+  ["https://127.0.0.1:PORT", "may not use HTTPS"],
+])("reports the failure of %s as %j", async (address, detail) => {
+  const port = await listen(createServer((_, response) => response.writeHead(404).end()));
+  const { transport } = await open("a", "127.0.0.1:9");
+  expect(await rejectionAt(transport, address.replace("PORT", `${port}`))).toMatchObject({
+    reason: "http",
+    detail: expect.stringContaining(detail),
+  });
+});
+
+test("ignores a response whose address header was changed in transit", async () => {
+  const b = await open("b", "127.0.0.1:9", { keys: [KEY] });
+  const relay = createServer(async (incoming, response) => {
+    const body = Buffer.concat(await incoming.toArray());
+    const reply = await b.transport.handle(
+      request({ body }, incoming.headers as Record<string, string>),
+    );
+    response.writeHead(200, {
+      ...Object.fromEntries(reply.headers),
+      "hearsay-address": "127.0.0.1:1",
+    });
+    response.end(await reply.bytes());
+  });
+  const { transport } = await open("a", "127.0.0.1:8", { keys: [KEY] });
+  expect(await rejectionAt(transport, `127.0.0.1:${await listen(relay)}`)).toMatchObject({
+    detail: "invalid response signature",
+  });
+});
+
+test("accepts a seed name's certificate from replicas that advertise IP addresses", async (context) => {
+  const files = createSelfSignedCertificate(context, "DNS:scores.test");
+  const [cert, key] = [files.cert, files.key].map((file) => readFileSync(file, "utf8"));
+  const platform = { ...NODE_PLATFORM, lookup: async () => ["127.0.0.1"] };
+  const { a, b, servers } = await startPair({ ca: cert!, keys: [KEY], platform }, { cert, key });
+  expect(await rejectionAt(b.transport, a.transport.address)).toMatchObject({
+    detail: expect.stringContaining("does not match certificate"),
+  });
+  const seed = `scores.test:${new URL(b.transport.address).port}`;
+  const [record] = await a.transport.resolveAll(seed);
+  a.transport.connect(record!.address);
+  const [{ headers, socket }] = await once(servers[1]!, "request");
+  expect([headers.host, socket.servername]).toEqual([seed, "scores.test"]);
+  await a.transport.send(b.transport.self, Buffer.from("hello"));
+  await eventually(() => b.texts.length === 1);
+});
+
+test("without keys, refuses a remote caller although both sides advertise loopback", async () => {
+  const { a, b, servers } = await startPair();
+  servers[1]!.on("connection", (socket) =>
+    Object.defineProperty(socket, "remoteAddress", { value: "10.9.0.2" }),
+  );
+  expect(await rejectionAt(a.transport, b.transport.address)).toMatchObject({
+    detail: expect.stringContaining("without a cluster key"),
+  });
 });
