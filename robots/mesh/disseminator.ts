@@ -11,8 +11,11 @@ import { Rumors } from "./rumors.ts";
 
 /** Number of members that receive membership updates in each gossip round. */
 const RUMOR_FANOUT = 3;
-/** Maximum bytes of membership updates per message, so that the message fits in one datagram. */
-const RUMOR_BYTES_MAX = 900;
+/**
+ * Maximum bytes of membership updates per message. A probe should fit in one small datagram, because
+ * each further datagram makes a false suspicion more likely.
+ */
+const RUMOR_BYTES_MAX = { gossip: 850, probe: 280 };
 /**
  * Controls how often a membership update is repeated. The number of transmissions is this value
  * times log10 of the cluster size.
@@ -58,9 +61,9 @@ export class Disseminator {
   }
 
   /** Returns the encoded updates to piggyback on one outgoing message. */
-  take(): Uint8Array[] {
+  take(carrier: keyof typeof RUMOR_BYTES_MAX): Uint8Array[] {
     const transmitsMax = RETRANSMIT_MULTIPLIER * Math.ceil(Math.log10(this.#table.liveCount + 1));
-    return this.#rumors.take(RUMOR_BYTES_MAX, transmitsMax);
+    return this.#rumors.take(RUMOR_BYTES_MAX[carrier], transmitsMax);
   }
 
   #gossip(): void {

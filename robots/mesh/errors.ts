@@ -18,6 +18,16 @@ export class MeshClosedError extends Error {
 }
 
 /**
+ * Thrown when `Mesh.join()` reaches no node. Also issued as a process warning when a node without a
+ * logger cannot reach its seeds or a member.
+ */
+export class JoinError extends Error {
+  override readonly name = "JoinError";
+  /** Stable identifier of this error. */
+  readonly code = "ERR_JOIN_FAILED";
+}
+
+/**
  * Emitted with the `nameConflict` event when a node leaves the mesh because another node has the
  * same ID.
  */

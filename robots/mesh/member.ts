@@ -9,6 +9,7 @@
  * @module
  */
 import type { ByteReader, ByteWriter } from "../crdt/bytes.ts";
+import { isRobotId } from "../engine/ids.ts";
 import { samplePeers } from "../engine/peer_sampling.ts";
 import type { Random } from "../engine/random.ts";
 
@@ -46,6 +47,9 @@ export interface Member {
   readonly accuser?: string;
 }
 
+/** Longer than any address of the UDP and HTTP transports. */
+const ADDRESS_LENGTH_MAX = 512;
+
 /**
  * Compares two records of the same member. Returns a positive number if `a` is newer, a negative
  * number if `b` is newer, and 0 if they are equivalent.
@@ -79,9 +83,11 @@ export function readMember(reader: ByteReader): Member {
   const incarnation = reader.number();
   const status = MEMBER_STATUSES[reader.number()];
   const address = reader.text();
-  if (id === "" || status === undefined) reader.fail();
+  const accuser = status === "suspect" ? reader.text() : "";
+  const hasValidIds = isRobotId(id) && (accuser === "" || isRobotId(accuser));
+  if (!hasValidIds || status === undefined || address.length > ADDRESS_LENGTH_MAX) reader.fail();
   const member = { id, generation, incarnation, status: status ?? "dead", address };
-  return status === "suspect" ? { ...member, accuser: reader.text() } : member;
+  return status === "suspect" ? { ...member, accuser } : member;
 }
 
 /** Returns the event to emit, if any, when the record `next` replaces `previous`. */

@@ -10,7 +10,6 @@
  */
 import { randomBelow } from "../engine/random.ts";
 import type { Environment } from "../engine/environment.ts";
-import { DeathReports } from "./death_reports.ts";
 import { Disseminator } from "./disseminator.ts";
 import {
   compareMembers,
@@ -91,7 +90,7 @@ export interface MembershipEffects {
   superseded(newer: Member): void;
   /** Called after a failed or departed member has been removed from the member list. */
   reaped(member: Member): void;
-  /** Tries to reach a reaped member. Called at a low, constant rate. */
+  /** Tries to reach a member that has failed or left. Called at a low, bounded rate. */
   reconnect(member: Member): void;
 }
 
@@ -114,7 +113,6 @@ export class Membership {
   readonly #reconnector: Reconnector;
   readonly #disseminator: Disseminator;
   readonly #suspicions: Suspicions;
-  readonly #deathReports: DeathReports;
   readonly #probes: Probes;
   #isStopped = false;
 
@@ -132,7 +130,7 @@ export class Membership {
     this.#table = new MemberTable({ ...self, incarnation: 0, status: "alive" }, environment.nowMs);
     this.#reaper = new Reaper(this.#table, reapTimeoutMs, (member) => this.#onReaped(member));
     this.#reconnector = new Reconnector(this.#table, environment, {
-      ping: (id) => this.#send(id, PING, 0, "", this.memberOf(id)),
+      ping: (id) => this.ping(id),
       reconnect: (member) => effects.reconnect(member),
     });
     this.#disseminator = new Disseminator(this.#table, environment, {
@@ -144,11 +142,6 @@ export class Membership {
     this.#suspicions = new Suspicions(environment, minTimeoutMs, aliveCount, (id) =>
       this.#declareDead(id),
     );
-    this.#deathReports = new DeathReports(this.#table, {
-      notify: (report) => this.#send(report.id, RUMORS, 0, "", report),
-      afterGracePeriod: (action) => this.#schedule(probeIntervalMs, action),
-      merge: (report) => this.#merge(report),
-    });
     const timing = { probeIntervalMs, probeTimeoutMs };
     this.#probes = new Probes(environment, timing, {
       ping: (to, seq) => this.#send(to, PING, seq, "", this.#pickSuspectFor(to)),
@@ -202,6 +195,11 @@ export class Membership {
     this.#send(id, SYNC, 0);
   }
 
+  /** Pings a node that is not a live member, so that it rejoins if it is running. */
+  ping(id: string): void {
+    this.#send(id, PING, 0, "", this.memberOf(id));
+  }
+
   /** Stops retrying a seed that turned out not to be a member. */
   removeSeed(id: string): void {
     this.#reconnector.remove(id);
@@ -246,9 +244,7 @@ export class Membership {
     const message = decodeMembership(bytes);
     if (message === undefined || message.sender.id === this.self.id) return false;
     const { kind, sender, seq, target, payload, updates } = message;
-    for (const member of [sender, ...updates]) {
-      if (!this.#deathReports.defer(member)) this.#merge(member);
-    }
+    for (const member of [sender, ...updates]) this.#mergeReport(member, sender.id);
     if (this.#isStopped || this.memberOf(sender.id) === undefined) return true;
     this.#sendCorrections(sender, updates);
     if (payload.length > 0 && this.#table.isLive(sender.id))
@@ -265,6 +261,18 @@ export class Membership {
     else if (kind === PING_REQ) {
       this.#probes.probeForPeer(target, (isAlive) => this.#send(from, isAlive ? ACK : NACK, seq));
     }
+  }
+
+  /**
+   * Merges a record received from a peer. A reported death counts only as a suspicion, because the
+   * reporter may be the one that was cut off. Each node thus waits for a refutation itself.
+   */
+  #mergeReport(report: Member, reporter: string): void {
+    const { id, status } = report;
+    if (status !== "dead" || !this.#table.isLive(id)) return this.#merge(report);
+    if (compareMembers(report, this.#table.get(id)!) < 0) return;
+    this.#merge({ ...report, status: "suspect", accuser: reporter });
+    this.#suspicions.onReportedDead(id);
   }
 
   /** Merges a member record into the member list. */
@@ -316,6 +324,11 @@ export class Membership {
     if (update.generation > generation) this.#effects.superseded(update);
     else if (update.generation === generation && update.status !== "alive" && status === "alive") {
       if (update.incarnation < incarnation) return;
+      if (update.incarnation === Number.MAX_SAFE_INTEGER) {
+        // Only a new generation can override the highest incarnation that can be encoded.
+        if (generation < Number.MAX_SAFE_INTEGER) this.#effects.superseded(update);
+        return;
+      }
       this.#table.self = { ...this.self, incarnation: update.incarnation + 1 };
       this.#probes.health.worsen();
       this.#disseminator.broadcast(this.self);
@@ -352,8 +365,15 @@ export class Membership {
     this.#schedule(this.#probeIntervalMs, () => this.#probe());
     const target = this.#nextTarget();
     if (target !== undefined) this.#probes.probe(target);
+    for (const id of this.#suspicions.overdue) this.#requestRefutation(id);
     this.#reaper.reapExpired(this.#environment.nowMs());
     this.#reconnector.tick();
+  }
+
+  /** Sends a suspect its own record. Piggybacks no rumors, which would probably be wasted. */
+  #requestRefutation(id: string): void {
+    const head = { kind: RUMORS, sender: this.self, seq: 0, target: "", payload: new Uint8Array() };
+    this.#effects.send(id, encodeMembership(head, [encodeMember(this.#table.get(id)!)]), true);
   }
 
   /**
@@ -391,7 +411,9 @@ export class Membership {
   #send(to: string, kind: number, seq: number, target = "", first?: Member): void {
     const isSync = kind === SYNC || kind === SYNC_REPLY;
     const payload = kind === PING || kind === ACK ? this.#effects.probePayload() : new Uint8Array();
-    const updates = isSync ? this.#table.peers.map(encodeMember) : this.#disseminator.take();
+    const updates = isSync
+      ? this.#table.peers.map(encodeMember)
+      : this.#disseminator.take(kind === RUMORS ? "gossip" : "probe");
     if (first !== undefined) updates.unshift(encodeMember(first));
     const head = { kind, sender: this.self, seq, target, payload };
     this.#effects.send(to, encodeMembership(head, updates), !isSync);

@@ -22,13 +22,21 @@ import {
 } from "./collections/mesh_map.ts";
 import type { MeshSet } from "./collections/mesh_set.ts";
 import { CollectionRegistry } from "./collections/registry.ts";
+import { joinOutcome } from "./discovery/seed.ts";
 import { MeshClosedError, NameConflictError } from "./errors.ts";
 import { Emitter, Listeners } from "./listeners.ts";
 import { MeshCore, type MeshResources } from "./mesh_core.ts";
-import { checkOptions, type MeshOptions } from "./mesh_options.ts";
+import {
+  checkOptions,
+  checkSeeds,
+  chooseId,
+  type MeshOptions,
+  type NodeOptions,
+} from "./mesh_options.ts";
 import type { MeshEvents, MeshPeer, MeshStatus } from "./mesh_status.ts";
 import type { StoredChange } from "./mesh_store.ts";
 import { type Keyring, openUdp } from "./mesh_transport.ts";
+import { formatMeshMetrics } from "./metrics.ts";
 import { PendingOperations, type WaitOptions } from "./pending_operations.ts";
 import { isEphemeral } from "./replication/mesh_replica.ts";
 import {
@@ -64,6 +72,7 @@ const EVENTS = ["change", "peer", "probePayload", "conflict", "nameConflict", "e
 export class Mesh implements AsyncDisposable {
   /** This node's ID. */
   readonly id: string;
+  readonly #options: NodeOptions;
   readonly #resources: MeshResources;
   readonly #core: MeshCore;
   readonly #collections: CollectionRegistry;
@@ -75,19 +84,20 @@ export class Mesh implements AsyncDisposable {
   readonly #changeQueues = new Set<ChangeQueue<Change>>();
   #closing: Promise<void> | undefined;
 
-  private constructor(options: MeshOptions, resources: MeshResources) {
+  private constructor(options: NodeOptions, resources: MeshResources) {
     this.id = options.id;
+    this.#options = options;
     this.#resources = resources;
-    const onError = (error: Error): void => this.#report("error", error);
+    const onError = (error: Error): void => this.#report("error", "mesh_error", error);
     this.#core = new MeshCore(options, resources, {
       onMemberChange: (kind, id) => this.#listeners.of("peer").emit({ kind, id }),
       onAttachment: (id, bytes) => this.#listeners.of("probePayload").emit({ id, bytes }),
       onSeedsChange: () => this.#seedsChanged.emit(),
       onJoined: () => this.#joined.emit(),
-      onDiskError: onError,
+      onDiskError: (error) => this.#report("error", "disk_error", error),
       onNameConflict: () => {
         this.close().catch(onError);
-        this.#report("nameConflict", new NameConflictError(this.id));
+        this.#report("nameConflict", "name_conflict", new NameConflictError(this.id));
       },
     });
     const { store } = this.#core;
@@ -105,7 +115,8 @@ export class Mesh implements AsyncDisposable {
    *
    * @param previous A mesh that closed after a name conflict. The new node takes over its state.
    * @throws InvalidTypeError if an option has the wrong type.
-   * @throws InvalidValueError if an option is unknown, malformed or out of range.
+   * @throws InvalidValueError if an option is unknown, malformed or out of range, or if a seed can
+   *   never be reached from the `bind` address.
    * @throws KeyRequiredError if `bind` is not a loopback address and neither `keys` nor `insecure`
    *   is set.
    * @throws StorageLockedError if `dir` is already in use.
@@ -114,17 +125,18 @@ export class Mesh implements AsyncDisposable {
    * @throws StorageUnavailableError if `dir` is not a writable directory.
    * @throws Error with a system code such as `EADDRINUSE` if the socket cannot be bound.
    */
-  static async open(options: MeshOptions, previous?: Mesh): Promise<Mesh> {
+  static async open(options: MeshOptions = {}, previous?: Mesh): Promise<Mesh> {
     checkOptions(options);
-    const { id, dir, platform = NODE_PLATFORM } = options;
+    const id = chooseId(options);
+    const { dir, platform = NODE_PLATFORM } = options;
     const generation = newGeneration(platform.wallMs(), platform.random);
     let { transport } = options;
     let journal: Journal | undefined;
     let mesh: Mesh | undefined;
     try {
       if (dir !== undefined) journal = await openJournal(dir, { fileSystem: platform.fileSystem });
-      transport ??= await openUdp(options, generationName({ id, generation }));
-      mesh = new Mesh(options, { platform, transport, journal, generation });
+      transport ??= await openUdp({ ...options, id }, generationName({ id, generation }));
+      mesh = new Mesh({ ...options, id }, { platform, transport, journal, generation });
       if (previous) mesh.#core.replicator.restore(previous.#core.replicator.snapshot());
       await mesh.#core.start();
       return mesh;
@@ -150,6 +162,29 @@ export class Mesh implements AsyncDisposable {
       if (this.#core.replicator.initialSync.phase === "joined") return resolve();
       this.#checkOpen("join");
       return this.#joined.add(resolve);
+    });
+  }
+
+  /**
+   * Adds seeds to a running node, and resolves once one of them is a live member or all of them
+   * turn out to be this node. The two meshes then merge their data in the background. Like `peers`,
+   * the addresses are listed in `status().seeds` and are retried even if this call fails.
+   *
+   * @param addresses Seeds in the same format as the `peers` option.
+   * @throws InvalidValueError if an address is malformed or can never be reached from this node.
+   * @throws JoinError with the likely causes if no seed is reached within `seedTimeoutMs`.
+   * @throws MeshClosedError if the mesh is closed first.
+   */
+  join(addresses: readonly string[], options: WaitOptions = {}): Promise<void> {
+    return this.#pending.run("join", options, (resolve, reject) => {
+      this.#checkOpen("join");
+      checkSeeds("addresses", addresses, this.#options);
+      const seeds = this.#core.seeds.add(addresses);
+      return this.#watchPeers(() => {
+        const outcome = joinOutcome(seeds);
+        if (outcome === "joined") resolve();
+        else if (outcome !== "pending") reject(outcome);
+      });
     });
   }
 
@@ -185,12 +220,21 @@ export class Mesh implements AsyncDisposable {
       address: membership.self.address,
       keyCount: this.#map.size,
       alive: membership.size - 1,
+      seeds: this.#core.seeds.statuses,
       observers: observers.ids,
       skewedNodes: clock.skewedNodes,
       clockSkewMs: Math.round(clock.time.skewMs),
       storage: replica.status,
       partitionedFrom: blocked === "all" ? this.peers.map(({ id }) => id) : [...blocked],
     };
+  }
+
+  /**
+   * Returns this node's metrics in the Prometheus text format (see docs/monitoring.md). The cost
+   * does not depend on the number of keys.
+   */
+  metrics(): string {
+    return formatMeshMetrics([{ metrics: this.#core.metrics }]);
   }
 
   /**
@@ -353,11 +397,7 @@ export class Mesh implements AsyncDisposable {
       const resolveIfAlone = (): void => {
         if (this.#core.isAlone) resolve();
       };
-      const cancels = [
-        this.#core.replicator.confirm(resolve),
-        this.on("peer", resolveIfAlone),
-        this.#seedsChanged.add(resolveIfAlone),
-      ];
+      const cancels = [this.#core.replicator.confirm(resolve), this.#watchPeers(resolveIfAlone)];
       return () => {
         for (const cancel of cancels) cancel();
       };
@@ -402,6 +442,15 @@ export class Mesh implements AsyncDisposable {
     return this.close();
   }
 
+  /** Calls `listener` now and whenever a member or seed changes. Returns an unsubscribe function. */
+  #watchPeers(listener: () => void): () => void {
+    const cancels = [this.on("peer", listener), this.#seedsChanged.add(listener)];
+    listener();
+    return () => {
+      for (const cancel of cancels) cancel();
+    };
+  }
+
   #checkOpen(operation: string): void {
     if (this.#core.isClosed) throw new MeshClosedError(operation);
   }
@@ -418,9 +467,13 @@ export class Mesh implements AsyncDisposable {
     }
   }
 
-  #report<K extends "error" | "nameConflict">(event: K, error: MeshEvents[K]): void {
+  #report<K extends "error" | "nameConflict">(
+    event: K,
+    logEvent: string,
+    error: MeshEvents[K],
+  ): void {
     const emitter = this.#listeners.of(event);
-    if (emitter.hasListeners) emitter.emit(error);
-    else this.#resources.platform.warn(error);
+    this.#core.diagnostics.onError(logEvent, error, emitter.hasListeners);
+    emitter.emit(error);
   }
 }

@@ -28,6 +28,9 @@ const AGE_TOLERANCE_MS = 1000;
 /** Clocks that differ by less than this are considered synchronized. */
 const SKEW_THRESHOLD_MS = 1000;
 
+/** Latest time that peers can set, in the year 10889. It leaves room in dates and timestamps. */
+const TIME_MS_MAX = 2 ** 48;
+
 export class MeshClock {
   readonly #self: string;
   readonly #localMs: () => number;
@@ -89,6 +92,7 @@ export class MeshClock {
 
   /** Records the report of a live peer and adjusts mesh time if necessary. */
   observe(id: string, remote: MeshTime): void {
+    if (!isValidTime(remote.nowMs)) return;
     const local = this.time;
     const aheadMs = remote.nowMs - local.nowMs;
     if (remote.epoch === local.epoch && remote.originMs === local.originMs) {
@@ -122,7 +126,7 @@ export class MeshClock {
 
   #followMajority(): void {
     const majorityMs = this.#majoritySkewMs();
-    if (majorityMs === undefined) return;
+    if (majorityMs === undefined || !isValidTime(this.nowMs() + majorityMs)) return;
     this.#isOutvoted = isSkewed(this.#ownSkewMs - majorityMs);
     if (!isSkewed(majorityMs)) return;
     this.#step(Math.round(majorityMs));
@@ -143,6 +147,10 @@ export class MeshClock {
     this.#originMs += stepMs;
     for (const [id, skewMs] of this.#peerSkewsMs) this.#peerSkewsMs.set(id, skewMs - stepMs);
   }
+}
+
+function isValidTime(timeMs: number): boolean {
+  return timeMs >= 0 && timeMs <= TIME_MS_MAX;
 }
 
 function isSkewed(offsetMs: number): boolean {

@@ -11,19 +11,23 @@ import { newGeneration, wireGenerationOf } from "../engine/generation.ts";
 import { type RobotId, robotId } from "../engine/ids.ts";
 import type { Platform } from "../platform/platform.ts";
 import type { Journal } from "../storage/journal_contract.ts";
+import { AddressVerifier } from "./discovery/address_verifier.ts";
+import { Diagnostics } from "./discovery/diagnostics.ts";
+import { SEED_TIMEOUT_MS_DEFAULT, Seeds } from "./discovery/seeds.ts";
 import { isLive, type Member } from "./member.ts";
 import { type MemberEventKind, Membership } from "./membership.ts";
 import { MeshClock } from "./mesh_clock.ts";
-import type { MeshOptions } from "./mesh_options.ts";
+import type { NodeOptions } from "./mesh_options.ts";
 import { MeshStore } from "./mesh_store.ts";
 import { type MeshPeerInfo, type MeshTransport, tryAdvertisedAddress } from "./mesh_transport.ts";
 import { MEMBERSHIP, OBSERVE, REPLICATION, REPORT, senderOf, withType } from "./message.ts";
+import { countByStatus, type MeshMetrics } from "./metrics.ts";
 import { losesNameConflict, NameConflictDetector } from "./name_conflicts.ts";
 import { Observers } from "./observers.ts";
 import { decodeProbePayload, encodeProbePayload } from "./probe_payload.ts";
+import { LagMeter } from "./replication/lag_meter.ts";
 import { MeshReplica } from "./replication/mesh_replica.ts";
 import { Replicator } from "./replication/replicator.ts";
-import { Seeds } from "./seeds.ts";
 import { SendBacklog } from "./send_backlog.ts";
 import { TimerGroup } from "./timer_group.ts";
 
@@ -57,24 +61,27 @@ export class MeshCore {
   readonly observers: Observers;
   readonly replica: MeshReplica;
   readonly replicator: Replicator;
+  readonly seeds: Seeds;
+  readonly diagnostics: Diagnostics;
   readonly store: MeshStore;
   /** Members whose messages are dropped, to simulate a partition. */
   blocked: ReadonlySet<string> | "all" = new Set();
   /** Returns the application data to attach to pings and acks. */
   getAttachment: (() => Uint8Array) | undefined;
-  readonly #options: MeshOptions;
+  readonly #options: NodeOptions;
   readonly #platform: Platform;
   readonly #transport: MeshTransport;
   readonly #effects: MeshCoreEffects;
   readonly #timers: TimerGroup;
-  readonly #seeds: Seeds;
+  readonly #addressVerifier: AddressVerifier;
+  readonly #lag = new LagMeter(() => this.clock.nowMs());
   readonly #backlog = new SendBacklog();
   readonly #nameConflicts = new NameConflictDetector();
   #isClosed = false;
 
   /** @throws StorageCorruptError or StorageVersionError if the journal cannot be replayed. */
-  constructor(options: MeshOptions, resources: MeshResources, effects: MeshCoreEffects) {
-    const { id, dir = "", peers = [], fanout = 4, syncIntervalMs = 500 } = options;
+  constructor(options: NodeOptions, resources: MeshResources, effects: MeshCoreEffects) {
+    const { id, dir = "", fanout = 4, syncIntervalMs = 500 } = options;
     const { platform, transport, journal, generation } = resources;
     this.#options = options;
     this.#platform = platform;
@@ -89,7 +96,9 @@ export class MeshCore {
     this.clock = new MeshClock(id, platform.nowMs, platform.wallMs, () => this.membership.size);
     this.membership = this.#createMembership(environment, generation);
     this.observers = this.#createObservers(generation);
-    this.#seeds = new Seeds(peers, this.membership);
+    this.diagnostics = new Diagnostics(id, platform, options.logger);
+    this.seeds = this.#createSeeds(environment);
+    this.#addressVerifier = this.#createAddressVerifier();
     this.replica = new MeshReplica({
       id,
       writer: Buffer.from(platform.randomBytes(WRITER_NAME_BYTES)).toString("base64url"),
@@ -104,8 +113,9 @@ export class MeshCore {
       syncIntervalMs,
       replica: this.replica,
       membership: this.membership,
-      seeds: this.#seeds,
+      seeds: this.seeds,
       observers: this.observers,
+      lag: this.#lag,
       send: (to, frame, unreliable) => this.#send(to, REPLICATION, frame, unreliable),
       isCongested: (peer) => this.#backlog.isCongested(peer),
       onMerged: (origin) => this.store.publish(origin),
@@ -133,19 +143,28 @@ export class MeshCore {
     return this.membership.size === 1 && this.replicator.initialSync.phase !== "discovering";
   }
 
+  get metrics(): MeshMetrics {
+    const { journal } = this.replicator;
+    return {
+      members: countByStatus(this.membership.members),
+      keys: this.replica.index.size,
+      tombstones: this.replica.status.tombstones,
+      ...this.#lag.totals,
+      ...this.#transport.stats?.(),
+      ...(journal && { diskErrors: journal.errorCount }),
+    };
+  }
+
   /** Starts receiving messages and contacting the seed peers. */
   async start(): Promise<void> {
-    const { seedTimeoutMs = 5000 } = this.#options;
     this.#transport.onPeer?.((peer) => this.#onHandshake(peer));
+    this.#transport.onPeer?.((peer) => this.#addressVerifier.onHandshake(peer));
     await this.#transport.start({
       message: (bytes) => this.#receive(bytes),
       malformed: () => {},
       lost: () => {},
     });
-    this.#seeds.start(this.#transport, this.#timers.after, seedTimeoutMs, () => {
-      this.replicator.initialSync.update();
-      this.#effects.onSeedsChange();
-    });
+    this.seeds.start();
   }
 
   /** Pushes pending writes, leaves the mesh, and closes the transport and the journal. */
@@ -186,6 +205,36 @@ export class MeshCore {
     );
   }
 
+  #createSeeds(environment: Environment): Seeds {
+    const { peers = [], seedTimeoutMs = SEED_TIMEOUT_MS_DEFAULT } = this.#options;
+    return new Seeds(
+      peers,
+      {
+        environment,
+        transport: this.#transport,
+        timeoutMs: seedTimeoutMs,
+        memberOf: (id) => this.membership.memberOf(id),
+        isAlone: () => this.membership.size === 1,
+        contact: (id) => this.membership.join([id]),
+        onChange: () => {
+          if (this.#isClosed) return;
+          this.replicator.initialSync.update();
+          this.#effects.onSeedsChange();
+        },
+      },
+      this.diagnostics,
+    );
+  }
+
+  #createAddressVerifier(): AddressVerifier {
+    return new AddressVerifier({
+      transport: this.#transport,
+      after: this.#timers.after,
+      memberOf: (id) => this.membership.memberOf(id),
+      onUnreachable: (member, source) => this.diagnostics.onUnreachable(member, source),
+    });
+  }
+
   #createObservers(generation: number): Observers {
     return new Observers({
       self: { id: robotId(this.#options.id), generation: wireGenerationOf(generation) },
@@ -193,8 +242,9 @@ export class MeshCore {
       after: this.#timers.after,
       members: () => this.membership.members,
       state: () => this.replica,
+      metrics: () => this.metrics,
       onSubscribe: (observer) => this.membership.removeSeed(observer),
-      send: (to, report) => this.#send(to, REPORT, report, false),
+      send: (to, report, unreliable = false) => this.#send(to, REPORT, report, unreliable),
     });
   }
 
@@ -227,6 +277,8 @@ export class MeshCore {
     this.#nameConflicts.onContact(this.#platform.nowMs());
     if (!isLive(member)) this.clock.forget(id);
     else tryAdvertisedAddress(address, (at) => this.#transport.setAddress?.(id as RobotId, at));
+    this.#addressVerifier.onMemberChange(member);
+    this.diagnostics.onMemberChange(kind, member);
     this.replicator.onMemberChange(id, kind === "joined");
     this.observers.memberChanged(kind, member);
     this.store.publish(id);
@@ -257,10 +309,10 @@ export class MeshCore {
     if (payload.attachment) this.#effects.onAttachment(id, payload.attachment);
   }
 
-  /** Contacts a reaped member. One handshake attempt is enough, because this is called repeatedly. */
+  /** Contacts a member that has failed or left, without adopting another node at its address. */
   #reconnect({ id, address }: Member): void {
-    if (this.#transport.connect === undefined) this.membership.syncWith(id);
-    else tryAdvertisedAddress(address, (at) => this.#transport.connect!(at, undefined, 1));
+    if (this.#transport.reconnect === undefined) this.membership.ping(id);
+    else tryAdvertisedAddress(address, (at) => this.#transport.reconnect!(id as RobotId, at));
   }
 
   /** Returns whether the process with the given generation name is a live member. */

@@ -5,18 +5,21 @@
  */
 import { ByteWriter } from "../crdt/bytes.ts";
 import type { RobotId } from "../engine/ids.ts";
-import { NODE_PLATFORM, type Platform } from "../platform/platform.ts";
+import { NODE_PLATFORM } from "../platform/platform.ts";
 import type { HearsayEvent } from "../runtime/events.ts";
-import { compareMembers, type Member } from "./member.ts";
+import { Diagnostics } from "./discovery/diagnostics.ts";
+import type { SeedStatus } from "./discovery/seed_status.ts";
+import { SEED_TIMEOUT_MS_DEFAULT, Seeds } from "./discovery/seeds.ts";
+import { compareMembers, eventOf, isLive, type Member } from "./member.ts";
 import { checkOptions, CONNECTION_OPTIONS } from "./mesh_options.ts";
 import { OBSERVE, REPORT } from "./message.ts";
 import {
-  connectPeriodically,
   type MeshTransport,
   openUdp,
   type UdpOptions,
   tryAdvertisedAddress,
 } from "./mesh_transport.ts";
+import type { NodeSample } from "./node_sample.ts";
 import { OBSERVER_LEASE_MS } from "./observers.ts";
 import { TimerGroup } from "./timer_group.ts";
 import { decodeReport } from "./report.ts";
@@ -35,7 +38,9 @@ export interface MeshObserverOptions extends Omit<UdpOptions, "id"> {
    * Called for every message, write and membership change that a member reports. Each member's
    * events are delivered in order. `atMs` is measured on the mesh's shared clock.
    */
-  readonly event: (event: HearsayEvent) => void;
+  readonly event?: (event: HearsayEvent) => void;
+  /** Called once per second for each reachable member, with its metrics. */
+  readonly sample?: (sample: NodeSample) => void;
 }
 
 /**
@@ -61,19 +66,36 @@ export class MeshObserver implements AsyncDisposable {
   /** This observer's ID. */
   readonly id: string;
   readonly #transport: MeshTransport;
-  readonly #event: (event: HearsayEvent) => void;
+  readonly #listeners: Pick<MeshObserverOptions, "event" | "sample">;
+  readonly #nowMs: () => number;
   readonly #timers: TimerGroup;
+  readonly #diagnostics: Diagnostics;
+  readonly #seeds: Seeds;
   readonly #members = new Map<string, Member>();
+  /** Time at which each member last appeared in a reported member list. */
+  readonly #listedAtMs = new Map<string, number>();
 
-  private constructor(
-    transport: MeshTransport,
-    event: (event: HearsayEvent) => void,
-    platform: Platform,
-  ) {
+  private constructor(transport: MeshTransport, options: MeshObserverOptions) {
+    const { peers, logger, platform = NODE_PLATFORM } = options;
     this.#timers = new TimerGroup(platform);
     this.id = transport.self;
     this.#transport = transport;
-    this.#event = event;
+    this.#listeners = options;
+    this.#nowMs = platform.nowMs;
+    this.#diagnostics = new Diagnostics(this.id, platform, logger);
+    this.#seeds = new Seeds(
+      peers,
+      {
+        transport,
+        environment: { ...platform, after: this.#timers.after },
+        timeoutMs: SEED_TIMEOUT_MS_DEFAULT,
+        memberOf: (id) => this.#members.get(id),
+        isAlone: () => !this.members.some(isLive),
+        contact: (id) => this.#subscribe(id),
+        onChange: () => {},
+      },
+      this.#diagnostics,
+    );
   }
 
   /**
@@ -86,29 +108,25 @@ export class MeshObserver implements AsyncDisposable {
   static async open(options: MeshObserverOptions): Promise<MeshObserver> {
     const { platform = NODE_PLATFORM } = options;
     const generation = Buffer.from(platform.randomBytes(4)).toString("hex");
-    const { id = options.transport?.self ?? `observer-${generation}`, peers, event } = options;
-    checkOptions({ ...options, id }, [...CONNECTION_OPTIONS, "event"]);
+    const { id = options.transport?.self ?? `observer-${generation}` } = options;
+    checkOptions({ ...options, id }, [...CONNECTION_OPTIONS, "event", "sample"]);
     const transport = options.transport ?? (await openUdp({ ...options, id }, generation));
-    const observer = new MeshObserver(transport, event, platform);
-    transport.onPeer?.((peer) => observer.#subscribe(peer.id));
-    await transport.start({
-      message: (bytes) => observer.#receive(bytes),
-      malformed: () => {},
-      lost: () => {},
-    });
-    const { after } = observer.#timers;
-    if (transport.connect !== undefined)
-      connectPeriodically(
-        (address) => transport.connect!(address),
-        peers,
-        () => observer.members.length === 0,
-        after,
-      );
-    observer.#subscribeAll(transport.connect === undefined ? peers : []);
-    return observer;
+    const observer = new MeshObserver(transport, options);
+    try {
+      await observer.#start();
+      return observer;
+    } catch (error) {
+      await observer.close();
+      throw error;
+    }
   }
 
-  /** All members discovered so far. */
+  /** State and last error of each seed. */
+  get seeds(): readonly SeedStatus[] {
+    return this.#seeds.statuses;
+  }
+
+  /** All discovered members, until every reporting node has reaped them. */
   get members(): readonly Member[] {
     return [...this.#members.values()];
   }
@@ -124,10 +142,21 @@ export class MeshObserver implements AsyncDisposable {
     return this.close();
   }
 
+  async #start(): Promise<void> {
+    this.#transport.onPeer?.(({ id }) => this.#subscribe(id));
+    await this.#transport.start({
+      message: (bytes) => this.#receive(bytes),
+      malformed: () => {},
+      lost: () => {},
+    });
+    this.#seeds.start();
+    this.#subscribeAll();
+  }
+
   /** Renews all subscriptions periodically, before their leases expire. */
-  #subscribeAll(names: readonly string[]): void {
-    for (const id of new Set([...names, ...this.#members.keys()])) this.#subscribe(id);
-    this.#timers.after(OBSERVER_LEASE_MS / 3, () => this.#subscribeAll(names));
+  #subscribeAll(): void {
+    for (const id of this.#members.keys()) this.#subscribe(id);
+    this.#timers.after(OBSERVER_LEASE_MS / 3, () => this.#subscribeAll());
   }
 
   #subscribe(id: string): void {
@@ -140,14 +169,29 @@ export class MeshObserver implements AsyncDisposable {
     const report = bytes[0] === REPORT ? decodeReport(bytes.subarray(1)) : undefined;
     if (report === undefined) return;
     for (const member of report.members) this.#updateMember(member);
-    for (const event of report.events) this.#event(event);
+    if (report.members.length > 0) this.#forgetReapedMembers();
+    for (const event of report.events) this.#listeners.event?.(event);
+    if (report.sample !== undefined) this.#listeners.sample?.(report.sample);
+  }
+
+  /** Removes the members that no node has listed for several subscription renewals. */
+  #forgetReapedMembers(): void {
+    for (const [id, listedAtMs] of this.#listedAtMs) {
+      if (this.#nowMs() - listedAtMs <= OBSERVER_LEASE_MS) continue;
+      this.#listedAtMs.delete(id);
+      this.#members.delete(id);
+      this.#transport.removePeer?.(id as RobotId);
+    }
   }
 
   #updateMember(member: Member): void {
     const { id, address, generation } = member;
+    this.#listedAtMs.set(id, this.#nowMs());
     const known = this.#members.get(id);
     if (known !== undefined && compareMembers(member, known) <= 0) return;
     this.#members.set(id, member);
+    const kind = eventOf(known, member);
+    if (kind !== undefined) this.#diagnostics.onMemberChange(kind, member);
     if (known?.generation === generation) return;
     tryAdvertisedAddress(address, (at) => this.#transport.setAddress?.(id as RobotId, at));
     this.#subscribe(id);

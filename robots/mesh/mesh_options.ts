@@ -6,6 +6,7 @@
 import { InvalidTypeError, InvalidValueError } from "../errors.ts";
 import { quote } from "../engine/format.ts";
 import { isRobotId } from "../engine/ids.ts";
+import { NODE_PLATFORM } from "../platform/platform.ts";
 import type { MembershipOptions } from "./membership.ts";
 import type { MeshTransport, UdpOptions } from "./mesh_transport.ts";
 import { checkArray, checkOptionTypes, checkString, describeType } from "./values.ts";
@@ -19,7 +20,12 @@ export interface MeshOptions extends UdpOptions, MembershipOptions {
    * to the transport rather than to the mesh.
    */
   readonly transport?: MeshTransport;
-  /** Seed peers as `host:port`, or as node IDs if the transport routes by ID. @default [] */
+  /**
+   * Seed peers as `host:port`, or as node IDs if the transport routes by ID. Every A and AAAA record
+   * of a host name is used, and names are resolved again periodically.
+   *
+   * @default []
+   */
   readonly peers?: readonly string[];
   /**
    * Anti-entropy interval while the state is changing, in milliseconds. Anti-entropy repairs lost
@@ -35,15 +41,31 @@ export interface MeshOptions extends UdpOptions, MembershipOptions {
    */
   readonly fanout?: number;
   /**
-   * How long `joined()` waits for seeds that do not respond, in milliseconds.
+   * How long `joined()` and `join()` wait for seeds that do not respond, in milliseconds.
    *
    * @default 5000
    */
   readonly seedTimeoutMs?: number;
 }
 
+/** Mesh options with the default ID filled in. */
+export type NodeOptions = MeshOptions & { readonly id: string };
+
+/** Randomness in a default ID. A collision among 1,000 members has a probability of 2e-9. */
+const DEFAULT_ID_BYTES = 6;
+
+const LOGGER_METHODS = ["info", "warn", "error"] as const;
+
 /** Options that apply only to the built-in UDP transport. */
-const UDP_OPTIONS = ["bind", "keys", "insecure", "retry", "faults"] as const;
+const UDP_OPTIONS = [
+  "bind",
+  "advertise",
+  "cluster",
+  "keys",
+  "insecure",
+  "retry",
+  "faults",
+] as const;
 
 type Limits = readonly [min: number, max: number];
 
@@ -71,12 +93,19 @@ const RETRY_OPTION_LIMITS: Readonly<Record<string, Limits>> = {
 };
 
 /** Names of the options that members and observers have in common. */
-export const CONNECTION_OPTIONS = ["id", "transport", "peers", "platform", ...UDP_OPTIONS];
+export const CONNECTION_OPTIONS = [
+  "id",
+  "transport",
+  "peers",
+  "logger",
+  "platform",
+  ...UDP_OPTIONS,
+];
 
 const OPTION_NAMES = [...CONNECTION_OPTIONS, "dir", ...Object.keys(OPTION_LIMITS)];
 
-/** Matches addresses such as `localhost:5001` and `[::1]:5001`. */
-const ADDRESS_PATTERN = /^[^\s/]+:\d{1,5}$/;
+/** Matches addresses such as `localhost:5001` and `[::1]:5001`, but not `::1`. */
+const ADDRESS_PATTERN = /^[^\s/,]+(?<!:):\d{1,5}$/;
 
 /**
  * Validates mesh options.
@@ -85,21 +114,16 @@ const ADDRESS_PATTERN = /^[^\s/]+:\d{1,5}$/;
  * @throws InvalidValueError if an option is unknown, malformed or out of range.
  */
 export function checkOptions(options: MeshOptions, allowedNames = OPTION_NAMES): void {
-  const { id, transport, peers = [], keys = [], retry = {} } = options ?? {};
-  checkString("id", id);
-  if (!isRobotId(id))
-    throwInvalid(
-      `id must be 1 to 64 characters long and contain only letters, digits, "_", "." or "-"`,
-      id,
-    );
-  const peersRequirement = 'peers must be an array of strings such as "localhost:5001"';
-  checkArray(peersRequirement, peers, (peer) => typeof peer === "string");
-  if (transport === undefined && !peers.every((peer) => ADDRESS_PATTERN.test(peer)))
-    throwInvalid(peersRequirement, peers);
+  checkNames(options, allowedNames);
+  const { id, transport, logger, peers = [], keys = [], retry = {} } = options;
+  if (id !== undefined) checkId(id);
+  checkSeeds("peers", peers, options);
+  if (logger !== undefined) checkLogger(logger);
   checkArray("keys must be an array of strings or Uint8Arrays", keys, isKey);
   if (typeof retry !== "object" || retry === null)
     throw new InvalidTypeError(`retry must be an object, got ${describeType(retry)}`);
-  if (options.dir !== undefined) checkString("dir", options.dir);
+  for (const name of ["dir", "advertise", "cluster"] as const)
+    if (options[name] !== undefined) checkString(name, options[name]);
   checkNumbers(options, OPTION_LIMITS);
   checkNumbers(retry, RETRY_OPTION_LIMITS);
   if (!Number.isInteger(options.fanout ?? 1))
@@ -107,9 +131,53 @@ export function checkOptions(options: MeshOptions, allowedNames = OPTION_NAMES):
   if (typeof options.bind === "object")
     checkOptionTypes(options.bind, { host: "string", port: "number" });
   checkOptionTypes({ insecure: options.insecure }, { insecure: "boolean" });
-  checkNames(options, allowedNames);
   checkNames(retry, Object.keys(RETRY_OPTION_LIMITS));
-  if (transport === undefined) return;
+  if (transport !== undefined) checkCustomTransport(transport, options);
+}
+
+/**
+ * Validates the format of a list of seeds.
+ *
+ * @throws InvalidTypeError if it is not an array of strings.
+ * @throws InvalidValueError if a UDP address is not `host:port`.
+ */
+export function checkSeeds(
+  name: string,
+  seeds: readonly string[],
+  { transport }: MeshOptions,
+): void {
+  const requirement = `${name} must be an array of strings such as "localhost:5001"`;
+  checkArray(requirement, seeds, (seed) => typeof seed === "string");
+  if (transport === undefined && !seeds.every((seed) => ADDRESS_PATTERN.test(seed)))
+    throwInvalid(requirement, seeds);
+}
+
+/** Returns the configured node ID, or a new random one. */
+export function chooseId({ id, transport, platform = NODE_PLATFORM }: MeshOptions): string {
+  return (
+    id ??
+    transport?.self ??
+    `node-${Buffer.from(platform.randomBytes(DEFAULT_ID_BYTES)).toString("hex")}`
+  );
+}
+
+function checkId(id: string): void {
+  if (!isRobotId(checkString("id", id)))
+    throwInvalid(
+      `id must be 1 to 64 characters long and contain only letters, digits, "_", "." or "-"`,
+      id,
+    );
+}
+
+function checkLogger(logger: MeshOptions["logger"]): void {
+  if (LOGGER_METHODS.every((method) => typeof logger?.[method] === "function")) return;
+  throw new InvalidTypeError(
+    `logger must have info, warn and error methods, got ${describeType(logger)}`,
+  );
+}
+
+function checkCustomTransport(transport: MeshTransport, options: MeshOptions): void {
+  const { id = transport.self } = options;
   const udpOption = UDP_OPTIONS.find((name) => options[name] !== undefined);
   if (udpOption !== undefined)
     throw new InvalidValueError(

@@ -4,6 +4,7 @@
  * @module
  */
 import type { Change } from "./collections/mesh_map.ts";
+import type { SeedStatus } from "./discovery/seed_status.ts";
 import type { NameConflictError } from "./errors.ts";
 import type { MemberStatus } from "./member.ts";
 import type { MemberEventKind } from "./membership.ts";
@@ -34,6 +35,8 @@ export interface MeshStatus {
   readonly keyCount: number;
   /** Number of other members whose status is `alive` or `suspect`. */
   readonly alive: number;
+  /** State and last error of each seed. */
+  readonly seeds: readonly SeedStatus[];
   /** IDs of the observers subscribed to this node. */
   readonly observers: readonly string[];
   /**
@@ -82,13 +85,13 @@ export interface MeshEvents {
   readonly conflict: Change;
   /**
    * Emitted when this node leaves the mesh because another node has the same ID. If there is no
-   * listener, a process warning is issued instead.
+   * listener or logger, a process warning is issued instead.
    */
   readonly nameConflict: NameConflictError;
   /**
    * Emitted when the journal cannot be written (with a system `code` such as `ENOSPC`), and with a
    * `MergeRuleConflictError` when nodes disagree about a map's merge rule. The node keeps running.
-   * If there is no listener, a process warning is issued instead.
+   * If there is no listener or logger, a process warning is issued instead.
    */
   readonly error: Error;
 }

@@ -9,10 +9,14 @@ import { type RobotId, robotId } from "../engine/ids.ts";
 import { FaultyTransport } from "../faults/faulty_transport.ts";
 import type { FaultPlan } from "../faults/plan.ts";
 import { NODE_PLATFORM, type Platform } from "../platform/platform.ts";
+import type { AddressRecord } from "../transport/datagrams/address_records.ts";
 import type { ClusterSecret, Keyring } from "../transport/datagrams/keyring.ts";
 import type { RetryOptions } from "../transport/datagrams/congestion.ts";
+import type { Rejection } from "../transport/datagrams/rejection.ts";
+import type { TransportStats } from "../transport/datagrams/stats.ts";
 import type { Transport } from "../transport/transport.ts";
 import { openUdpTransport } from "../transport/udp/udp_transport.ts";
+import type { MeshLogger } from "./discovery/diagnostics.ts";
 
 export type { ClusterSecret, Keyring } from "../transport/datagrams/keyring.ts";
 export type { RetryOptions } from "../transport/datagrams/congestion.ts";
@@ -41,6 +45,10 @@ export interface MeshTransport extends Transport {
   readonly address?: string;
   /** Encryption keys, if the transport supports encryption. */
   readonly keyring?: Keyring;
+  /** Throws if a seed address is malformed or can never be reached. Must not use the network. */
+  checkAddress?(address: string): void;
+  /** Returns one address for each DNS record of a seed address. */
+  resolveAll?(address: string): Promise<readonly AddressRecord[]>;
   /**
    * Starts a handshake with `address`. The peer is reported through `onPeer`, even if it was
    * already connected.
@@ -54,6 +62,12 @@ export interface MeshTransport extends Transport {
    * wait for a seed that is known to be down.
    */
   isListening?(address: string): Promise<boolean>;
+  /** Adds a listener that is called when a handshake is refused by either side. */
+  onRejected?(listener: (rejection: Rejection) => void): void;
+  /** Makes one handshake attempt that succeeds only if node `id` is at `address`. */
+  reconnect?(id: RobotId, address: string, onConnected?: () => void): void;
+  /** Returns the traffic counters, for metrics. */
+  stats?(): TransportStats;
   /** Releases all resources held for a reaped member. The member may connect again later. */
   removePeer?(id: RobotId): void;
   /** Records a member's address, as learned through gossip. */
@@ -62,16 +76,36 @@ export interface MeshTransport extends Transport {
   onPeer?(listener: (peer: MeshPeerInfo) => void): void;
 }
 
-/** Node identity and options for the built-in UDP transport. */
+/** Node identity, logging, and options for the built-in UDP transport. */
 export interface UdpOptions {
-  /** Node ID, unique within the mesh: 1 to 64 letters, digits, `_`, `.` or `-`. */
-  readonly id: string;
+  /**
+   * Node ID, unique within the mesh: 1 to 64 letters, digits, `_`, `.` or `-`. It is not stored in
+   * `dir`, so a directory can be copied or reopened under any ID.
+   *
+   * @default `transport.self` with a custom transport, otherwise a new random ID on every start
+   */
+  readonly id?: string;
   /**
    * UDP address to listen on: a port, `host:port` or `{ host, port }`.
    *
    * @default a free port on 127.0.0.1
    */
   readonly bind?: number | string | { readonly host?: string; readonly port?: number };
+  /**
+   * Address at which peers reach this node, as `host` or `host:port`. Set it behind NAT or a
+   * published container port. A host name is resolved once, at startup.
+   *
+   * @default the bound address, or the first external IP address if that is a wildcard
+   */
+  readonly advertise?: string;
+  /** Cluster name. Nodes with different names refuse to connect. @default "hearsay" */
+  readonly cluster?: string;
+  /**
+   * Logger for seed and membership changes, refused handshakes and disk errors.
+   *
+   * @default none (problems that need attention become process warnings)
+   */
+  readonly logger?: MeshLogger;
   /**
    * Encryption keys shared by all nodes. The first key encrypts, and all keys decrypt. Each is 32
    * random bytes or a passphrase of at least 12 characters. Required for non-loopback addresses.
@@ -92,27 +126,6 @@ export interface UdpOptions {
 
 const PORT_MAX = 65_535;
 
-/** How often to contact the seed peers while the node is trying to join the mesh. */
-const JOIN_INTERVAL_MS = 500;
-/** How often to contact the seed peers once the node has joined the mesh. */
-const REJOIN_INTERVAL_MS = 30_000;
-
-/**
- * Connects to the seed addresses periodically until the timers are canceled. Repeating the attempt
- * finds seeds that start late. It also joins parts of a mesh that formed independently.
- */
-export function connectPeriodically(
-  connect: (address: string) => void,
-  addresses: readonly string[],
-  isAlone: () => boolean,
-  after: (delayMs: number, action: () => void) => void,
-): void {
-  if (addresses.length === 0) return;
-  for (const address of addresses) connect(address);
-  const delayMs = isAlone() ? JOIN_INTERVAL_MS : REJOIN_INTERVAL_MS;
-  after(delayMs, () => connectPeriodically(connect, addresses, isAlone, after));
-}
-
 /**
  * Passes a peer's advertised address to the `use` callback and ignores any error. Skips empty
  * addresses.
@@ -132,9 +145,12 @@ export function tryAdvertisedAddress(address: string, use: (address: string) => 
  * @throws InvalidValueError if the ID, address or a key is invalid.
  * @throws Error if the socket cannot be bound.
  */
-export function openUdp(options: UdpOptions, generation: string): Promise<MeshTransport> {
+export function openUdp(
+  options: UdpOptions & { readonly id: string },
+  generation: string,
+): Promise<MeshTransport> {
   const { id, bind = 0, keys = [], insecure = false, retry = {}, faults } = options;
-  const { platform = NODE_PLATFORM } = options;
+  const { advertise, cluster, platform = NODE_PLATFORM } = options;
   return openUdpTransport({
     ...parseBind(bind),
     self: robotId(id),
@@ -143,6 +159,8 @@ export function openUdp(options: UdpOptions, generation: string): Promise<MeshTr
     insecure,
     retry,
     platform,
+    ...(advertise !== undefined && { advertise }),
+    ...(cluster !== undefined && { cluster }),
     ...(faults !== undefined && { through: withFaults(faults, generation, platform) }),
   });
 }
@@ -159,7 +177,7 @@ function parseBind(bind: NonNullable<UdpOptions["bind"]>): { host?: string; port
 
 /** Parses `port` or `host:port`. */
 function parseHostPort(bind: string): { host?: string; port: number } {
-  const [, host, digits] = /^(?:\[?(.+?)\]?:)?(\d+)$/.exec(bind) ?? [];
+  const [, host, digits] = /^(?:\[?(.+?)\]?(?<!:):)?(\d+)$/.exec(bind) ?? [];
   return { ...(host !== undefined && { host }), port: Number(digits) };
 }
 

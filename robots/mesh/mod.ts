@@ -28,10 +28,14 @@ export type { ClusterSecret, Keyring, MeshTransport, RetryOptions } from "./mesh
 export type { MemberEventKind } from "./membership.ts";
 export type { Merge, MergedMap, MergeRule, MeshCounter } from "./collections/merged_map.ts";
 export type { MeshOptions } from "./mesh_options.ts";
+export type { MeshMetrics } from "./metrics.ts";
+export type { NodeSample } from "./node_sample.ts";
 export type { MemberStatus } from "./member.ts";
 export type { InputOf, Json, JsonInput, Value, MeshInput } from "./values.ts";
 export type { Platform } from "../platform/platform.ts";
-export { MergeRuleConflictError, MeshClosedError, NameConflictError } from "./errors.ts";
+export type { MeshLogger } from "./discovery/diagnostics.ts";
+export type { SeedError, SeedStatus } from "./discovery/seed_status.ts";
+export { JoinError, MergeRuleConflictError, MeshClosedError, NameConflictError } from "./errors.ts";
 export { InvalidTypeError, InvalidValueError } from "../errors.ts";
 export {
   StorageCorruptError,

@@ -1,6 +1,6 @@
 /**
- * Streams a member's events to subscribed observers. Observers are not members and must keep
- * renewing their subscriptions.
+ * Streams a member's events and metrics to subscribed observers. Observers are not members and must
+ * keep renewing their subscriptions.
  *
  * @module
  */
@@ -9,6 +9,9 @@ import { isRobotId, messageId, type Origin, type RobotId } from "../engine/ids.t
 import { EventBuffer, type EventKind, type Occurrence } from "../runtime/events.ts";
 import type { Member } from "./member.ts";
 import type { MemberEventKind } from "./membership.ts";
+import type { MeshMetrics } from "./metrics.ts";
+import { groupVersions } from "./node_sample.ts";
+import type { MeshReplica } from "./replication/mesh_replica.ts";
 import { encodeReport } from "./report.ts";
 import { labelOf } from "./values.ts";
 
@@ -17,6 +20,8 @@ export const OBSERVER_LEASE_MS = 15_000;
 
 /** How long to batch events before sending them to observers. */
 const REPORT_DELAY_MS = 100;
+
+const SAMPLE_INTERVAL_MS = 1000;
 
 const OBSERVERS_MAX = 16;
 
@@ -33,14 +38,14 @@ export interface ObservedMember {
   readonly nowMs: () => number;
   readonly after: (delayMs: number, action: () => void) => void;
   readonly members: () => readonly Member[];
-  /** Returns the member's entry count and digest. */
-  readonly state: () => { readonly size: number; readonly digest: number };
+  readonly state: () => Pick<MeshReplica, "size" | "digest" | "context">;
+  readonly metrics: () => MeshMetrics;
   /**
    * Called when an observer subscribes or renews its subscription. Observers are never members,
    * even if listed as seed peers.
    */
   readonly onSubscribe: (id: string) => void;
-  readonly send: (to: string, report: Uint8Array) => void;
+  readonly send: (to: string, report: Uint8Array, unreliable?: boolean) => void;
 }
 
 export class Observers {
@@ -50,6 +55,7 @@ export class Observers {
   /** Time at which each observer's subscription expires. */
   readonly #expiresAtMs = new Map<string, number>();
   #isReporting = false;
+  #isSampling = false;
   /** Whether the next report must include the member list. */
   #membersChanged = false;
 
@@ -78,6 +84,7 @@ export class Observers {
     this.#expiresAtMs.set(id, nowMs() + OBSERVER_LEASE_MS);
     send(id, encodeReport({ nowMs: nowMs(), members: members(), events: [] }));
     if (isNew) this.#add("started", { alone: true, fields: this.#state() }, this.#startedAtMs);
+    if (!this.#isSampling) this.#sampleWhileObserved();
   }
 
   /** @param payload Whether the message carries data, rather than a request or a digest. */
@@ -128,6 +135,19 @@ export class Observers {
     });
     this.#membersChanged = false;
     for (const id of this.ids) send(id, report);
+  }
+
+  #sampleWhileObserved(): void {
+    const { self, nowMs, after, state, metrics, send } = this.#observed;
+    const { ids } = this;
+    this.#isSampling = ids.length > 0;
+    if (!this.#isSampling) return;
+    const { digest, context } = state();
+    const sample = { id: self.id, digest, versions: groupVersions(context), metrics: metrics() };
+    const report = encodeReport({ nowMs: nowMs(), members: [], events: [], sample });
+    // Send it unreliably, because a retransmitted sample would be outdated but look current.
+    for (const id of ids) send(id, report, true);
+    after(SAMPLE_INTERVAL_MS, () => this.#sampleWhileObserved());
   }
 
   #state(): { readonly known: number; readonly state: string } {

@@ -1,6 +1,10 @@
 /**
  * Keeps contacting nodes that are not live members, because they may be partitioned or may have
- * restarted without seeds. The rate is constant, however many such nodes there are.
+ * restarted without seeds. The rate is bounded, however many such nodes there are.
+ *
+ * Members that started before this node ("older" members) get half of all attempts. They were
+ * all running when this node started, so later churn cannot add to their number. Of any two nodes
+ * that a partition separates, one is older, and the other therefore retries it frequently.
  *
  * @module
  */
@@ -21,16 +25,19 @@ const REAPED_MAX = 256;
 /** Limit on reaped members that left gracefully, so that they cannot displace partitioned ones. */
 const DEPARTED_MAX = 32;
 
-/** Number of probe intervals between attempts to reach a reaped member. */
-const RECONNECT_INTERVAL_TICKS = 5;
+/** Probe intervals between attempts to reach a member that is still listed, per age group. */
+const LISTED_INTERVAL_TICKS = 2;
+
+/** Probe intervals between attempts to reach a reaped member, per age group. */
+const REAPED_INTERVAL_TICKS = 5;
 
 /** With this exponent, half of all attempts go to the most recent eighth of the candidates. */
 const RECENCY_BIAS = 3;
 
 export interface ReconnectorEffects {
-  /** Pings a silent seed, or a member that has failed or left but has not been reaped. */
+  /** Pings a silent seed. */
   ping(id: string): void;
-  /** Contacts a reaped member, which the transport no longer knows. */
+  /** Contacts a member that has failed or left. Another node may have taken over its address. */
   reconnect(member: Member): void;
 }
 
@@ -60,9 +67,7 @@ export class Reconnector {
     const departed = others.filter(hasLeft);
     if (hasLeft(member) && departed.length >= DEPARTED_MAX)
       others.splice(others.indexOf(departed[0]!), 1);
-    // Evict at random, so that different nodes retain different members of an old partition.
-    if (others.length >= REAPED_MAX)
-      others.splice(randomBelow(this.#environment.random, others.length), 1);
+    if (others.length >= REAPED_MAX) others.splice(others.indexOf(this.#pickToEvict(others)), 1);
     this.#reaped = [...others, member];
   }
 
@@ -77,20 +82,35 @@ export class Reconnector {
     for (const [id, deadlineMs] of this.#seedDeadlinesMs) {
       if (deadlineMs <= this.#environment.nowMs()) this.#seedDeadlinesMs.delete(id);
     }
-    this.#pingUnreachable();
+    const seed = pickFavoringLast([...this.#seedDeadlinesMs.keys()], this.#environment.random);
+    if (seed !== undefined) this.#effects.ping(seed);
     this.#ticks += 1;
-    if (this.#ticks % RECONNECT_INTERVAL_TICKS !== 0) return;
-    const member = pickFavoringLast(this.#withoutReplaced(this.#reaped), this.#environment.random);
-    if (member !== undefined) this.#effects.reconnect(member);
+    if (this.#ticks % LISTED_INTERVAL_TICKS === 0)
+      this.#reconnect(this.#table.inactivePeers.map(({ member }) => member));
+    if (this.#ticks % REAPED_INTERVAL_TICKS === 0) this.#reconnect(this.#reaped);
   }
 
-  #pingUnreachable(): void {
-    const inactive = this.#withoutReplaced(this.#table.inactivePeers.map(({ member }) => member));
-    const departed = inactive.filter(hasLeft).map(({ id }) => id);
-    const failed = inactive.filter((member) => !hasLeft(member)).map(({ id }) => id);
-    const candidates = [...departed, ...this.#seedDeadlinesMs.keys(), ...failed];
-    const id = pickFavoringLast(candidates, this.#environment.random);
-    if (id !== undefined) this.#effects.ping(id);
+  /** Contacts one older and one younger member, preferring those that failed recently. */
+  #reconnect(members: readonly Member[]): void {
+    const candidates = this.#withoutReplaced(members).sort(
+      (a, b) => Number(hasLeft(b)) - Number(hasLeft(a)),
+    );
+    for (const group of this.#splitByAge(candidates)) {
+      const member = pickFavoringLast(group, this.#environment.random);
+      if (member !== undefined) this.#effects.reconnect(member);
+    }
+  }
+
+  /** Picks from the larger age group at random, so that nodes retain different members. */
+  #pickToEvict(members: readonly Member[]): Member {
+    const [older, younger] = this.#splitByAge(members);
+    const group = older.length > younger.length ? older : younger;
+    return group[randomBelow(this.#environment.random, group.length)]!;
+  }
+
+  #splitByAge(members: readonly Member[]): [older: Member[], younger: Member[]] {
+    const isOlder = ({ generation }: Member): boolean => generation <= this.#table.self.generation;
+    return [members.filter(isOlder), members.filter((member) => !isOlder(member))];
   }
 
   /** Filters out the members whose address now belongs to a live member. */

@@ -13,10 +13,14 @@ const CONFIRMATIONS = 3;
 /** Ratio of the maximum suspicion timeout to the minimum. */
 const MAX_TIMEOUT_MULTIPLIER = 6;
 
+/** Fraction of the minimum timeout within which gossip normally delivers a refutation. */
+const GOSSIP_FRACTION = 0.25;
+
 interface Suspicion {
   readonly id: string;
   readonly sinceMs: number;
   readonly accusers: Set<string>;
+  isReportedDead: boolean;
   endMs: number;
   cancel: Cancel;
 }
@@ -54,6 +58,17 @@ export class Suspicions {
   }
 
   /**
+   * IDs of the suspects to ask for a refutation directly, because gossip has not delivered one.
+   * Every suspicion passes through this phase before it can expire.
+   */
+  get overdue(): string[] {
+    const [nowMs, minTimeoutMs] = [this.#environment.nowMs(), this.#minTimeoutMs()];
+    const isOverdue = ({ sinceMs }: Suspicion): boolean =>
+      nowMs - sinceMs >= GOSSIP_FRACTION * minTimeoutMs && nowMs - sinceMs < minTimeoutMs;
+    return [...this.#suspicions.values()].filter(isOverdue).map(({ id }) => id);
+  }
+
+  /**
    * Records that `accuser` suspects member `id` of having failed. Returns true if this is new
    * information that should be gossiped.
    */
@@ -65,6 +80,7 @@ export class Suspicions {
       id,
       sinceMs: this.#environment.nowMs(),
       accusers: new Set(),
+      isReportedDead: false,
       endMs: 0,
       cancel: () => {},
     };
@@ -79,10 +95,18 @@ export class Suspicions {
     return true;
   }
 
+  /** Reduces a suspect's timeout to the minimum, because a peer has declared it dead. */
+  onReportedDead(id: string): void {
+    const suspicion = this.#suspicions.get(id);
+    if (suspicion === undefined || suspicion.isReportedDead) return;
+    suspicion.isReportedDead = true;
+    this.#scheduleExpiry(suspicion);
+  }
+
   #scheduleExpiry(suspicion: Suspicion): void {
     const { nowMs, after } = this.#environment;
     suspicion.cancel();
-    suspicion.endMs = suspicion.sinceMs + this.#timeoutMs(suspicion.accusers.size - 1);
+    suspicion.endMs = suspicion.sinceMs + this.#timeoutMs(suspicion);
     suspicion.cancel = after(Math.max(0, suspicion.endMs - nowMs()), () => {
       this.#suspicions.delete(suspicion.id);
       this.#expired(suspicion.id);
@@ -99,10 +123,10 @@ export class Suspicions {
     for (const id of this.#suspicions.keys()) this.clear(id);
   }
 
-  #timeoutMs(confirmations: number): number {
+  #timeoutMs({ accusers, isReportedDead }: Suspicion): number {
     const minTimeoutMs = this.#minTimeoutMs();
-    if (this.#confirmerCount < 1) return minTimeoutMs;
-    const fraction = Math.log(confirmations + 1) / Math.log(this.#confirmerCount + 1);
+    if (isReportedDead || this.#confirmerCount < 1) return minTimeoutMs;
+    const fraction = Math.log(accusers.size) / Math.log(this.#confirmerCount + 1);
     return (
       minTimeoutMs * Math.max(1, MAX_TIMEOUT_MULTIPLIER - (MAX_TIMEOUT_MULTIPLIER - 1) * fraction)
     );

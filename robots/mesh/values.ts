@@ -42,6 +42,9 @@ const VALUE_BYTES_MAX = 100 * 1024;
 /** Maximum key length, chosen so that the longest key and the largest value fit in one message. */
 const KEY_LENGTH_MAX = 8000;
 
+/** Maximum nesting of arrays and objects. Much deeper values overflow the stack when serialized. */
+const DEPTH_MAX = 256;
+
 const JSON_TYPES = new Set(["string", "boolean", "bigint"]);
 
 /**
@@ -87,8 +90,13 @@ function encodeJson(value: unknown, expected: string): string {
   const text = serialize(value);
   // `text` is undefined if the value's `toJSON()` returns undefined.
   const nonJson = findNonJson(value) ?? (text === undefined ? "undefined" : undefined);
-  if (nonJson === undefined) return text;
-  throw new InvalidTypeError(`value must be ${expected}, got ${nonJson}`);
+  if (nonJson !== undefined)
+    throw new InvalidTypeError(`value must be ${expected}, got ${nonJson}`);
+  // Parse only if the text has enough brackets to exceed the limit.
+  const mayBeTooDeep =
+    text.length > 2 * DEPTH_MAX && text.split(/[[{]/, DEPTH_MAX + 1).length > DEPTH_MAX;
+  if (!mayBeTooDeep || decodeValue(text) !== undefined) return text;
+  throw new InvalidValueError(`value must be nested at most ${DEPTH_MAX} levels deep`);
 }
 
 function serialize(value: unknown): string {
@@ -224,10 +232,19 @@ export function checkKey(key: string): void {
 export function decodeValue(value: EntryValue): Value | undefined {
   if (typeof value !== "string") return new Uint8Array(value);
   try {
-    return parseJson(value) as Json;
+    const parsed = parseJson(value);
+    return isWithinLimits(parsed) ? (parsed as Json) : undefined;
   } catch {
     return undefined;
   }
+}
+
+/** Checks parsed JSON for excessive nesting and for numbers that overflowed, such as `1e999`. */
+function isWithinLimits(value: unknown, depth = 0): boolean {
+  if (typeof value === "number") return Number.isFinite(value);
+  if (typeof value !== "object" || value === null) return true;
+  const children: readonly unknown[] = Array.isArray(value) ? value : Object.values(value);
+  return depth < DEPTH_MAX && children.every((child) => isWithinLimits(child, depth + 1));
 }
 
 /** Key prefix for each kind of collection. */

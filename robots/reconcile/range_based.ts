@@ -34,7 +34,7 @@ import {
   withByte,
   writeIds,
 } from "./id_range.ts";
-import { EMPTY_HASH, hashOf, hashOfAll } from "./id_trie.ts";
+import { EMPTY_HASH, hashOf, type IdSum } from "./id_trie.ts";
 import { respondToListings, type Listing, listingOf, paginate } from "./listing.ts";
 import { type ReceiveResult, type Strategy, STRATEGY_CODES } from "./strategy.ts";
 import { message, FIRST_STRATEGY_KIND, refused } from "./entry_transfer.ts";
@@ -69,12 +69,19 @@ export const rangeBased: Strategy = {
   createSession: (state, limits) => new RangeBasedSession(state, limits),
 };
 
-class RangeBasedSession extends BaseSession {
-  protected override readonly code = CODE;
+/** A range-based session. Subclasses may replace the fingerprint function. */
+export class RangeBasedSession extends BaseSession {
+  protected override readonly code: number = CODE;
   #rotation = 0;
 
   override begin(): readonly Uint8Array[] {
-    return this.#write([{ ...ALL, kind: HASH, hash: hashOfAll(this.state.index) }]);
+    const { count, digest } = this.state.index;
+    return this.#write([{ ...ALL, kind: HASH, hash: this.fingerprint(ALL, { count, ...digest }) }]);
+  }
+
+  /** Hashes the local IDs in a range. Must return `EMPTY_HASH` if there are none. */
+  protected fingerprint(_range: IdRange, sum: IdSum): EntryId {
+    return hashOf(sum);
   }
 
   protected override handle(kind: number, reader: ByteReader): ReceiveResult {
@@ -95,7 +102,7 @@ class RangeBasedSession extends BaseSession {
 
   #compare({ from, to }: IdRange, hash: EntryId, local: RangeSummary[], remote: Listing[]): void {
     const sum = this.state.trie.sum({ from, to });
-    if (equalIds(hashOf(sum), hash)) return;
+    if (equalIds(this.fingerprint({ from, to }, sum), hash)) return;
     if (equalIds(hash, EMPTY_HASH)) remote.push({ from, to, ids: [] });
     else if (sum.count > IDS_MAX) local.push(...this.#split({ from, to }, sum.count));
     else local.push({ ...listingOf(this.state, { from, to }), kind: IDS });
@@ -115,7 +122,8 @@ class RangeBasedSession extends BaseSession {
         part === BRANCHING_FACTOR
           ? range.to
           : this.#boundAt(first + Math.floor((count * part) / BRANCHING_FACTOR));
-      parts.push({ from, to, kind: HASH, hash: hashOf(trie.sum({ from, to })) });
+      const hash = this.fingerprint({ from, to }, trie.sum({ from, to }));
+      parts.push({ from, to, kind: HASH, hash });
       from = to;
     }
     return parts;

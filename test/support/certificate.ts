@@ -1,5 +1,5 @@
 /**
- * Generates a self-signed certificate for 127.0.0.1.
+ * Generates a self-signed certificate, by default for 127.0.0.1.
  *
  * @module
  */
@@ -12,13 +12,16 @@ import { tempDirectory } from "./hearsay.ts";
  * Creates a certificate and key and returns their paths. Skips the test if openssl is missing or
  * too old.
  */
-export function createSelfSignedCertificate(context: TestContext): {
+export function createSelfSignedCertificate(
+  context: TestContext,
+  name = "IP:127.0.0.1",
+): {
   readonly cert: string;
   readonly key: string;
 } {
   const directory = tempDirectory();
   const [cert, key] = [join(directory, "cert.pem"), join(directory, "key.pem")];
-  const subject = ["-subj", "/CN=localhost", "-addext", "subjectAltName=IP:127.0.0.1"];
+  const subject = ["-subj", "/CN=localhost", "-addext", `subjectAltName=${name}`];
   const pair = ["req", "-x509", "-newkey", "rsa:2048", "-nodes", "-days", "1"];
   try {
     const files = ["-keyout", key, "-out", cert];

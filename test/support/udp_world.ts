@@ -84,7 +84,11 @@ export class UdpWorld {
       keys,
       retry: { ...RETRY_DEFAULTS, ...retry },
       randomBytes: (count) => Uint8Array.from({ length: count }, () => randomBelow(random, 256)),
-      transmit: (datagram, address, to) => void medium.send(to ?? robotId(address), datagram),
+      transmit: (datagram, address, to) => {
+        if (datagram.length > DATAGRAM_BYTES_MAX)
+          throw new Error(`datagram exceeds the size limit: ${datagram.length} bytes`);
+        void medium.send(to ?? robotId(address), datagram);
+      },
       handlers: {
         message: (bytes, from) => {
           received.push({ bytes, from });
@@ -111,8 +115,6 @@ export class UdpWorld {
       start: () => Promise.resolve(),
       send: (to, bytes) => {
         this.datagrams += 1;
-        if (bytes.length > DATAGRAM_BYTES_MAX)
-          throw new Error(`datagram exceeds the size limit: ${bytes.length} bytes`);
         const datagram = new Uint8Array(bytes);
         this.sniff(datagram, self, to);
         this.timers.after(LATENCY_MS, () => {

@@ -25,7 +25,10 @@ export const NO_CONTRIBUTION: Contribution = [0, 0, 0, 0];
 
 /** Returns whether a decoded value has the shape of a contribution. */
 export function isContribution(value: unknown): value is Contribution {
-  return Array.isArray(value) && value.length === 4 && value.every(Number.isFinite);
+  if (!Array.isArray(value) || value.length !== 4 || !value.every(Number.isFinite)) return false;
+  const [version, total, baselineVersion, baselineTotal] = value as [...Contribution];
+  const canIncrement = Number.isSafeInteger(version + 2) && baselineVersion <= version;
+  return canIncrement && baselineVersion >= 0 && Number.isFinite(total - baselineTotal);
 }
 
 /** Returns the amount added since the last reset, or `undefined` if nothing was added. */

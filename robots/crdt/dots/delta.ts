@@ -51,6 +51,12 @@ export type Delta = readonly DeltaSection[];
 /** Target size of a page. A larger entry gets a page of its own. */
 const PAGE_BYTES = 32 * 1024;
 
+/** Limit on the names of writers and nodes, which are repeated on every page. */
+const NAME_LENGTH_MAX = 256;
+
+/** Limit on an encoded key and value. A larger entry could be received but not sent on. */
+const ENTRY_BYTES_MAX = 125 * 1024;
+
 const END = 0;
 const REMOVED = 1;
 const NODE = 2;
@@ -144,7 +150,7 @@ export class DeltaDecoder {
   add(page: Uint8Array): boolean {
     const reader = new ByteReader(page);
     while (reader.remaining > 0) {
-      const [writer, requires, seq] = [reader.text(), reader.number(), reader.number()];
+      const [writer, requires, seq] = [readName(reader), reader.number(), reader.number()];
       const section = this.#sections.get(writer) ?? {
         writer,
         requires,
@@ -164,7 +170,7 @@ function readItems(reader: ByteReader, section: GrowingSection): void {
   const { writer, removed, entries } = section;
   let node = "";
   for (let kind = reader.number(); kind !== END; kind = reader.number()) {
-    if (kind === NODE) node = reader.text();
+    if (kind === NODE) node = readName(reader);
     else if (kind === REMOVED) {
       const first = reader.number();
       const last = first + reader.number();
@@ -173,12 +179,20 @@ function readItems(reader: ByteReader, section: GrowingSection): void {
     } else {
       const seq = reader.number();
       const { era, wallMs, counter } = readTime(reader);
+      const remainingBefore = reader.remaining;
       const key = reader.text();
       // Copy the bytes, so that the stored value does not share memory with the message.
       const value = kind === TEXT_ENTRY ? reader.text() : new Uint8Array(reader.bytes());
       const isInOrder = seq > (entries.at(-1)?.seq ?? section.requires) && seq <= section.seq;
-      if (kind > BYTES_ENTRY || !isInOrder) reader.fail();
+      const isTooLarge = remainingBefore - reader.remaining > ENTRY_BYTES_MAX;
+      if (kind > BYTES_ENTRY || !isInOrder || isTooLarge) reader.fail();
       entries.push({ era, wallMs, counter, node, writer, seq, key, value });
     }
   }
+}
+
+function readName(reader: ByteReader): string {
+  const name = reader.text();
+  if (name.length > NAME_LENGTH_MAX) reader.fail();
+  return name;
 }

@@ -15,6 +15,11 @@ export class KeyIndex {
   /** Most keys have a single entry, which is stored without an array to save memory. */
   readonly #siblings = new Map<string, Entry | Entry[]>();
 
+  /** Number of keys. */
+  get size(): number {
+    return this.#siblings.size;
+  }
+
   /** Iterates over the keys in no particular order. */
   keys(): Iterable<string> {
     return this.#siblings.keys();

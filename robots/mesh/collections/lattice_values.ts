@@ -15,6 +15,8 @@ export interface Lattice<V extends JsonInput> {
   readonly merge: Merge<V>;
   /** Validates a caller's value and returns a copy that `merge` may modify. */
   readonly copy: (value: V) => V;
+  /** Selects the stored values that `merge` can handle. Only a faulty peer writes others. */
+  readonly accepts: (value: unknown) => boolean;
   /** Called if `merge` throws while changes are reported, when no caller could catch the error. */
   readonly onMergeError: (cause: unknown) => void;
 }
@@ -66,8 +68,10 @@ export class LatticeValues<V extends JsonInput> implements MergedValues<V> {
   }
 
   #mergeSiblings(siblings: readonly Entry[]): V | undefined {
-    if (siblings.length === 0) return undefined;
-    const values = siblings.map(({ value }) => decodeValue(value) as V);
+    const values = siblings
+      .map(({ value }) => decodeValue(value) as V)
+      .filter(this.#lattice.accepts);
+    if (values.length === 0) return undefined;
     return values.reduce((a, b) => this.#lattice.merge(a, b));
   }
 }

@@ -138,7 +138,8 @@ export class MeshLog<V extends MeshInput = Value> {
   #read(id: string, position: number): LogEntry<V> | undefined {
     const [stored] = this.#store.siblings(this.#prefix + id);
     if (stored === undefined) return undefined;
-    const value = decodeValue(stored.value) as V;
+    const value = decodeValue(stored.value) as V | undefined;
+    if (value === undefined) return undefined;
     return {
       id,
       value,

@@ -114,7 +114,8 @@ export class MeshMap<V extends MeshInput = Value> {
   siblings(key: string): Sibling<V>[] {
     return this.#store
       .siblings(this.#storedKey(key))
-      .map(({ value, node }) => ({ value: decodeValue(value) as V, origin: node }));
+      .map(({ value, node }) => ({ value: decodeValue(value) as V, origin: node }))
+      .filter(({ value }) => value !== undefined);
   }
 
   /**

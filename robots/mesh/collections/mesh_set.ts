@@ -32,7 +32,8 @@ export class MeshSet<V extends JsonInput = Json> {
     store.watch(this.#prefix, (changes) => {
       for (const { key, before, after, origin } of changes) {
         const [wasPresent, isPresent] = [before.length > 0, after.length > 0];
-        if (wasPresent !== isPresent) this.#changes.emit(decodeValue(key) as V, isPresent, origin);
+        const value = wasPresent === isPresent ? undefined : decodeValue(key);
+        if (value !== undefined) this.#changes.emit(value as V, isPresent, origin);
       }
     });
   }
@@ -69,7 +70,10 @@ export class MeshSet<V extends JsonInput = Json> {
 
   /** Iterates over the values, ordered by their JSON encoding. */
   *values(): Generator<V> {
-    for (const [key] of this.#store.entries(this.#prefix)) yield decodeValue(key) as V;
+    for (const [key] of this.#store.entries(this.#prefix)) {
+      const value = decodeValue(key);
+      if (value !== undefined) yield value as V;
+    }
   }
 
   /** Adds a listener for local and remote changes and returns an unsubscribe function. */

@@ -91,7 +91,12 @@ export class CollectionRegistry {
     if (rule === "max")
       return new MergedMap(new LatticeValues(store, prefix, { ...MAX_LATTICE, onMergeError }));
     return new MergedMap(
-      new LatticeValues<V>(store, prefix, { merge: rule, copy: copyJson, onMergeError }),
+      new LatticeValues<V>(store, prefix, {
+        merge: rule,
+        copy: copyJson,
+        accepts: isJson,
+        onMergeError,
+      }),
     );
   }
 
@@ -116,7 +121,15 @@ export class CollectionRegistry {
   }
 }
 
-const MAX_LATTICE = { merge: Math.max, copy: (value: number) => checkFinite("value", value) };
+const MAX_LATTICE = {
+  merge: Math.max,
+  copy: (value: number) => checkFinite("value", value),
+  accepts: Number.isFinite,
+};
+
+function isJson(decoded: unknown): boolean {
+  return decoded !== undefined && !(decoded instanceof Uint8Array);
+}
 
 function nameOf(rule: unknown): (typeof RULE_NAMES)[number] {
   if (typeof rule === "function") return "custom";

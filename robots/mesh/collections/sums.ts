@@ -96,11 +96,13 @@ export class Sums implements MergedValues<number> {
 
   /** Reads a contribution. It has siblings if it was reset and incremented concurrently. */
   #read(storedKey: string): Contribution {
-    return this.#store
+    const merged = this.#store
       .siblings(storedKey)
       .map(({ value }): unknown => decodeValue(value))
       .filter(isContribution)
       .reduce(mergeContributions, NO_CONTRIBUTION);
+    // Forged siblings can be valid on their own and overflow when merged.
+    return isContribution(merged) ? merged : NO_CONTRIBUTION;
   }
 
   #storedKey(key: string, writer: string): string {

@@ -100,7 +100,10 @@ function writeHeader(writer: ByteWriter, header: Header): void {
 
 function readHeader(reader: ByteReader): Header | undefined {
   const kind = HEADER_KINDS[reader.number()];
-  if (kind === "push") return { kind, root: reader.text() };
+  if (kind === "push") {
+    const root = reader.text();
+    return isRobotId(root) ? { kind, root } : undefined;
+  }
   if (kind === "digest" || kind === "digestReply") return { kind, digest: reader.number() };
   const requestId = reader.number();
   if (kind !== "pullReply") return kind && { kind, requestId };

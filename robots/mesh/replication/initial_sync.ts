@@ -6,7 +6,7 @@
  * @module
  */
 import type { Membership } from "../membership.ts";
-import type { Seeds } from "../seeds.ts";
+import type { Seeds } from "../discovery/seeds.ts";
 import type { JoinStatus } from "./frame.ts";
 import type { Partners } from "./partners.ts";
 import type { SyncScheduler } from "./sync_scheduler.ts";

@@ -58,6 +58,7 @@ export class ReplicaJournal {
   #snapshotBytes = 0;
   #snapshotEntries = 0;
   #rewriting: Promise<void> | undefined;
+  #errorCount = 0;
   #isFailing = false;
   #isClosed = false;
 
@@ -65,6 +66,11 @@ export class ReplicaJournal {
     this.#journal = journal;
     this.#environment = environment;
     this.#effects = effects;
+  }
+
+  /** Number of failed attempts to write: one when the disk starts to fail, and one per retry. */
+  get errorCount(): number {
+    return this.#errorCount;
   }
 
   /**
@@ -160,6 +166,7 @@ export class ReplicaJournal {
   }
 
   #retryLater(): void {
+    this.#errorCount += 1;
     this.#environment.after(RETRY_MS, () => {
       this.flush().then(
         () => this.#resume(),

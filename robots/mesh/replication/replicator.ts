@@ -10,13 +10,14 @@ import type { Cancel, Environment } from "../../engine/environment.ts";
 import type { Journal } from "../../storage/journal_contract.ts";
 import type { Membership } from "../membership.ts";
 import type { Observers } from "../observers.ts";
-import type { Seeds } from "../seeds.ts";
+import type { Seeds } from "../discovery/seeds.ts";
 import { AntiEntropy } from "./anti_entropy.ts";
 import { CausalQueue } from "./causal_queue.ts";
 import { Channel } from "./channel.ts";
 import { Confirmations } from "./confirmations.ts";
 import type { Header, JoinStatus } from "./frame.ts";
 import { InitialSync } from "./initial_sync.ts";
+import type { LagMeter } from "./lag_meter.ts";
 import { durablePart, type MeshReplica } from "./mesh_replica.ts";
 import { Partners } from "./partners.ts";
 import { encodeRecords, ReplicaJournal } from "./replica_journal.ts";
@@ -46,6 +47,7 @@ export interface ReplicatorOptions {
   readonly membership: Membership;
   readonly seeds: Seeds;
   readonly observers: Observers;
+  readonly lag: LagMeter;
   readonly fanout: number;
   readonly syncIntervalMs: number;
   readonly send: (to: string, frame: Uint8Array, unreliable: boolean) => void;
@@ -271,11 +273,14 @@ export class Replicator {
       for (const record of encodeRecords(durable)) if (records.push(record) > 1) yield;
       this.journal.append(records);
     }
+    const recordLag = this.#options.lag.start(durable, this.#replica.durable.context.versions);
     const steps = this.#replica.mergeInSteps(delta);
     while (!steps.next().done) {
       this.#options.onMerged(origin);
       yield;
     }
+    // The age of the data in the initial sync says nothing about the speed of replication.
+    if (this.initialSync.phase === "joined") recordLag();
     this.antiEntropy.onLocalDigest(this.#replica.digest);
     this.#options.onMerged(origin);
   }

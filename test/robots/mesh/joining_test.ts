@@ -158,7 +158,7 @@ test("a newcomer downloads the state only once, although four peers have it", ()
 test("a seed does not start an empty mesh while a live peer's replies are being dropped", () =>
   simulateMesh(async (sim) => {
     fill(await sim.open("source"), 20, VALUE_BYTES);
-    sim.drop(({ bytes }) => bytes.length > 1000);
+    sim.drop(({ bytes }) => bytes.length > 400);
     const mesh = await sim.open("a", { seeds: ["source", "a"] });
     expect(await isPendingAfter(sim, 30_000, mesh.joined())).toBe(true);
     sim.heal();

@@ -25,6 +25,9 @@ export function createMemoryNetwork(sim: MeshSimulation): MemoryNetwork {
 }
 
 /** Opens a node with a custom transport on a simulated host. */
-export function openWithTransport(sim: MeshSimulation, options: MeshOptions): Promise<Mesh> {
+export function openWithTransport(
+  sim: MeshSimulation,
+  options: MeshOptions & { readonly id: string },
+): Promise<Mesh> {
   return Mesh.open({ ...options, platform: sim.host(options.id).spawn().platform });
 }

@@ -26,6 +26,18 @@ async function startMesh(sim: MeshSimulation, count: number): Promise<Mesh[]> {
   return nodes;
 }
 
+/** Returns the bytes that an idle node sends in two minutes. */
+function measureBytesPerNode(count: number): Promise<number> {
+  return simulateMesh(async (sim) => {
+    const usages = (await startMesh(sim, count)).map(({ id }) => sim.process(id).usage);
+    const bytesSent = (): number => usages.reduce((sum, usage) => sum + usage.bytesSent, 0);
+    await sim.sleep(10_000);
+    const before = bytesSent();
+    await sim.sleep(120_000);
+    return (bytesSent() - before) / count;
+  });
+}
+
 test("members discover each other through a single seed peer", () =>
   simulateMesh(async (sim) => {
     const nodes = await openNodes(sim, 10);
@@ -63,6 +75,15 @@ test.each([runs(50, 1000)])("%i nodes that join at once discover each other with
   simulateMesh(async (sim) => {
     expect(areConnected(await startMesh(sim, count))).toBe(true);
   }),
+);
+
+test.each([runs(20, 50)])(
+  "idle traffic per node grows at most 1.5x from 5 to %i nodes",
+  async (size) => {
+    expect((await measureBytesPerNode(size)) / (await measureBytesPerNode(5))).toBeLessThanOrEqual(
+      1.5,
+    );
+  },
 );
 
 const NODE_COUNT = runs(30, 100);

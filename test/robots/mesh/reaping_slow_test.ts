@@ -2,7 +2,6 @@
 import { expect, test } from "vitest";
 
 import type { Mesh } from "../../../robots/mesh/mod.ts";
-import { runs } from "../../support/runs.ts";
 import { type MeshSimulation, simulateMesh } from "../../support/simulated_mesh.ts";
 import {
   areConnected,
@@ -12,7 +11,6 @@ import {
 } from "./membership_helpers.ts";
 
 const MINUTE_MS = 60_000;
-const HOUR_MS = 60 * MINUTE_MS;
 const REAP_SOON = { reapTimeoutMs: MINUTE_MS };
 
 function statusOf(mesh: Mesh, id: string): string | undefined {
@@ -115,24 +113,6 @@ test.each([10_000, 5 * MINUTE_MS])(
     ),
 );
 
-test("a long partition heals without seeds after churn on both sides", () =>
-  simulateMesh(
-    async (sim) => {
-      const nodes = await startWithoutSeeds(sim, ["a1", "a2", "b1", "b2"]);
-      sim.drop(({ from, to }) => from[0] !== to[0]);
-      for (let i = 0; i < runs(20, 300); i++)
-        await Promise.all([
-          joinAndFail(sim, `a-${i}`, nodes[0]!),
-          joinAndFail(sim, `b-${i}`, nodes[2]!),
-        ]);
-      await sim.sleep(runs(5 * MINUTE_MS, 3 * HOUR_MS));
-      expect(nodes.map(({ peers }) => peers.length)).toEqual([1, 1, 1, 1]);
-      sim.heal();
-      await sim.until(() => areConnected(nodes), runs(10 * MINUTE_MS, 2 * HOUR_MS));
-    },
-    { timeLimitMs: 12 * HOUR_MS },
-  ));
-
 test("reaped members reconnect after partition(), which does not block handshakes", () =>
   simulateMesh(async (sim) => {
     const nodes = await startWithoutSeeds(sim, ["a", "b"]);
@@ -174,7 +154,7 @@ test.each([1, 20])("contacts %i dead members at a constant rate", (count) =>
     for (const id of ids) sim.kill(id);
     const { usage } = sim.process("a");
     // The first measurement is taken before the members are reaped, and the second afterward.
-    for (const datagramsPerMinute of [60, 12]) {
+    for (const datagramsPerMinute of [60, 24]) {
       await sim.sleep(6 * MINUTE_MS);
       const before = { ...usage };
       await sim.sleep(MINUTE_MS);
