@@ -1,19 +1,20 @@
 /**
  * Manages a participant's data directory, which holds its private key and the journal of received
- * events.
+ * events and name bindings.
  *
  * @module
  */
 import { ChatJournal } from "./core/chat_journal.ts";
-import { type ChatEvent, eventKey } from "./core/event.ts";
+import { eventKey } from "./core/event.ts";
 import type { Identity } from "./core/identity.ts";
+import { type ChatRecord, isEvent } from "./core/record.ts";
 import { NODE_PLATFORM, type Platform } from "../../robots/platform/platform.ts";
 import { loadIdentity } from "./identity_file.ts";
 
 export class Archive {
   readonly #directory: string;
   readonly #platform: Platform;
-  /** Keys of the events already in the journal. */
+  /** Keys of the records already in the journal. */
   readonly #persisted = new Set<string>();
   #journal: ChatJournal | undefined;
 
@@ -23,17 +24,17 @@ export class Archive {
   }
 
   /**
-   * Opens the journal and returns the stored events.
+   * Opens the journal and returns the stored records.
    *
    * @throws UserError if the directory is unusable.
    */
-  async open(): Promise<readonly ChatEvent[]> {
+  async open(): Promise<readonly ChatRecord[]> {
     this.#journal = await ChatJournal.open(this.#directory, this.#platform.fileSystem);
     this.#persisted.clear();
     try {
-      const events = [...this.#journal.events];
-      for (const event of events) this.#persisted.add(eventKey(event));
-      return events;
+      const records = [...this.#journal.records];
+      for (const record of records) this.#persisted.add(recordKey(record));
+      return records;
     } catch (error) {
       await this.close();
       throw error;
@@ -46,16 +47,16 @@ export class Archive {
   }
 
   /**
-   * Appends new events and resolves when they are durable. After a failure, the next call reopens
+   * Appends new records and resolves when they are durable. After a failure, the next call reopens
    * the journal.
    */
-  async persist(events: readonly ChatEvent[]): Promise<void> {
+  async persist(records: readonly ChatRecord[]): Promise<void> {
     if (this.#journal === undefined) await this.open();
     try {
-      for (const event of events) {
-        const key = eventKey(event);
+      for (const record of records) {
+        const key = recordKey(record);
         if (this.#persisted.has(key)) continue;
-        this.#journal!.append(event);
+        this.#journal!.append(record);
         this.#persisted.add(key);
       }
       await this.#journal!.flush();
@@ -70,4 +71,9 @@ export class Archive {
     this.#journal = undefined;
     await journal?.close();
   }
+}
+
+/** Identifies a record. The signature tells apart events that reuse a sequence number. */
+function recordKey(record: ChatRecord): string {
+  return isEvent(record) ? `${eventKey(record)}/${record.signature}` : record.name;
 }

@@ -7,6 +7,7 @@
 import { Conversation } from "./core/conversation.ts";
 import type { Command } from "./core/decide.ts";
 import { type ChatEvent, eventKey } from "./core/event.ts";
+import type { ChatView } from "./core/view.ts";
 
 /**
  * Checks that the reported gaps are exactly the events that have been referenced but have not
@@ -28,7 +29,7 @@ export function checkGaps({ events, gaps }: Conversation): string | undefined {
 }
 
 /** Checks that the timeline has no duplicates and orders each event after its dependencies. */
-export function checkCausalOrder({ now: { timeline } }: Conversation): string | undefined {
+export function checkCausalOrder(timeline: readonly ChatEvent[]): string | undefined {
   const indexes = new Map(timeline.map((event, i) => [eventKey(event), i]));
   if (indexes.size < timeline.length) return "timeline contains a duplicate event";
   const early = timeline.find((event, i) =>
@@ -44,7 +45,7 @@ export function checkCausalOrder({ now: { timeline } }: Conversation): string | 
  *   `leave` command is an empty string.
  */
 export function checkOrigins(
-  { events }: Conversation,
+  events: readonly ChatEvent[],
   sent: ReadonlyMap<string, readonly string[]>,
 ): string | undefined {
   const unmatched = new Map([...sent].map(([author, contents]) => [author, [...contents]]));
@@ -64,6 +65,13 @@ export function checkProjections(conversation: Conversation): string | undefined
   for (const event of conversation.events.toReversed()) rebuilt.receive(event, 0);
   const isSame = textOf(rebuilt) === textOf(conversation);
   return isSame ? undefined : "projections depend on the order in which events arrive";
+}
+
+/** Checks that no two participants are shown under the same label. */
+export function checkLabels({ participants }: ChatView): string | undefined {
+  const labels = participants.map(({ label }) => label);
+  const shared = labels.find((label, i) => labels.indexOf(label) !== i);
+  return shared && `two participants are shown as ${shared}`;
 }
 
 /** Returns the text or name in a command or event, or an empty string if it has neither. */

@@ -8,19 +8,23 @@
 import { Chat } from "./core/chat.ts";
 import type { Command, Decision } from "./core/decide.ts";
 import { type ChatEvent, eventKey } from "./core/event.ts";
-import { Identity, verifyEvent } from "./core/identity.ts";
+import { EventSet } from "./core/event_set.ts";
+import { Identity } from "./core/identity.ts";
 import { moderate } from "./core/moderate.ts";
 import type { Moderator } from "./core/moderation/moderator.ts";
-import { SharedLog } from "./core/shared_log.ts";
+import { NameBindings } from "./core/name_bindings.ts";
+import { type ChatRecord, isEvent } from "./core/record.ts";
 import { type ChatView, viewOf, type ViewOptions } from "./core/view.ts";
 import { generationName } from "../../robots/crdt/generations.ts";
 import type { FaultPlan } from "../../robots/faults/plan.ts";
 import { newGeneration } from "../../robots/engine/generation.ts";
-import { Mesh } from "../../robots/mesh/mesh.ts";
-import { delay } from "../../robots/platform/deadline.ts";
+import type { Mesh, MeshLogger } from "../../robots/mesh/mod.ts";
+import type { WaitOptions } from "../../robots/mesh/pending_operations.ts";
 import { NODE_PLATFORM, type Platform } from "../../robots/platform/platform.ts";
 import { Archive } from "./archive.ts";
 import { Persistence } from "./persistence.ts";
+import { Channel } from "./replication/channel.ts";
+import { EventReplicator } from "./replication/event_replicator.ts";
 import type { ChatTransport, OpenTransport } from "./transports.ts";
 import { BoundedQueue, type Handler, Worker } from "./worker.ts";
 
@@ -37,6 +41,8 @@ export interface ChatNodeOptions {
   readonly onNotice: (line: string) => void;
   /** Called when the view may have changed. */
   readonly onChange: () => void;
+  /** Receives the diagnostics of the mesh, such as failures to join. */
+  readonly logger?: MeshLogger;
   /** Clocks, randomness and disk. @default NODE_PLATFORM */
   readonly platform?: Platform;
 }
@@ -53,17 +59,21 @@ const COMMANDS_MAX = 1000;
  */
 const SEED_TIMEOUT_MS = 100;
 
-/** Maximum time to wait for the initial sync before republishing stored events. */
-const REPUBLISH_WAIT_MS = 2000;
-
 /**
  * Maximum time to wait for the initial sync before joining under a display name. The sync takes
  * only milliseconds if any peer is running.
  */
 const JOIN_WAIT_MS = 1000;
 
-/** Number of stored events to republish before yielding to the event loop. */
-const EVENTS_PER_YIELD = 500;
+/** The resources that `ChatNode.open()` acquires for a participant. */
+interface Resources {
+  readonly identity: Identity;
+  readonly author: string;
+  readonly transport: ChatTransport;
+  readonly channel: Channel;
+  readonly archive: Archive | undefined;
+  readonly stored: readonly ChatRecord[];
+}
 
 interface PendingCommand {
   readonly command: Command;
@@ -78,6 +88,10 @@ export class ChatNode implements AsyncDisposable {
   readonly #platform: Platform;
   /** All events in arrival order. */
   readonly #events: ChatEvent[] = [];
+  /** All events and new name bindings, in the order in which they are persisted. */
+  readonly #records: ChatRecord[] = [];
+  readonly #names: NameBindings;
+  readonly #replicator: EventReplicator;
   /** Number of events applied to the projections. */
   #projectedCount = 0;
   readonly #commands = new BoundedQueue<PendingCommand>(COMMANDS_MAX);
@@ -89,19 +103,21 @@ export class ChatNode implements AsyncDisposable {
   /** The reason that commands are refused, once the mesh has closed. */
   #closedReason: string | undefined;
 
-  private constructor(
-    mesh: Mesh,
-    chat: Chat,
-    transport: ChatTransport,
-    archive: Archive | undefined,
-    options: ChatNodeOptions,
-  ) {
-    this.mesh = mesh;
-    this.chat = chat;
+  private constructor(resources: Resources, options: ChatNodeOptions) {
+    const { identity, author, transport, channel, archive, stored } = resources;
+    this.mesh = channel.mesh;
     this.#transport = transport;
     this.#options = options;
     this.#platform = options.platform ?? NODE_PLATFORM;
-    const { after } = this.#platform;
+    const { after, nowMs, wallMs } = this.#platform;
+    this.chat = new Chat({
+      author,
+      publish: (event) => this.#publish(event),
+      nowMs: () => this.mesh.nowMs(),
+      wallMs,
+      monotonicMs: nowMs,
+      sign: (event) => identity.sign(event),
+    });
     const { onNotice: onError } = options;
     this.#moderation = new Worker({
       name: "moderation",
@@ -120,7 +136,7 @@ export class ChatNode implements AsyncDisposable {
       onGiveUp: refuse,
     });
     this.#persistence =
-      archive && new Persistence({ archive, events: this.#events, after, onNotice: onError });
+      archive && new Persistence({ archive, records: this.#records, after, onNotice: onError });
     this.#projections = new Worker({
       name: "projections",
       after,
@@ -131,6 +147,15 @@ export class ChatNode implements AsyncDisposable {
         this.#projectedCount += 1;
         onError(`cannot display event ${eventKey(event)}: ${reason}`);
       },
+    });
+    this.#names = new NameBindings(stored.filter((record) => record.kind === "binding"));
+    const events = new EventSet((event) => this.#onEvent(event));
+    for (const event of stored.filter(isEvent)) events.add(event);
+    this.#replicator = new EventReplicator({
+      events,
+      channel,
+      platform: this.#platform,
+      onCaughtUp: () => this.#persist(this.#names.bindUncontested()),
     });
   }
 
@@ -156,33 +181,22 @@ export class ChatNode implements AsyncDisposable {
     platform: Platform,
     archive: Archive | undefined,
   ): Promise<ChatNode> {
-    const { nowMs, wallMs, random, randomBytes } = platform;
+    const { wallMs, random, randomBytes } = platform;
     const stored = (await archive?.open()) ?? [];
     const identity = (await archive?.identity()) ?? Identity.create(randomBytes);
     const { id } = identity;
     const author = generationName({ id, generation: newGeneration(wallMs(), random) });
     const transport = await options.open(id, author);
-    const mesh = await Mesh.open({
+    const channel = await Channel.open({
       id,
       platform,
       transport: transport.transport,
       peers: transport.peers,
       seedTimeoutMs: SEED_TIMEOUT_MS,
+      ...(options.logger !== undefined && { logger: options.logger }),
     });
-    const log = new SharedLog(mesh.map<ChatEvent>("chat"), verifyEvent);
-    const chat = new Chat({
-      author,
-      log,
-      nowMs: () => mesh.nowMs(),
-      wallMs,
-      monotonicMs: nowMs,
-      sign: (event) => identity.sign(event),
-    });
-    const node = new ChatNode(mesh, chat, transport, archive, options);
-    log.subscribe((event) => node.#onEvent(event));
-    for (const event of stored) log.deliver(event);
-    // Ignore errors, which are expected if the node closes before republishing finishes.
-    node.#republish(stored, log).catch(() => {});
+    const node = new ChatNode({ identity, author, transport, channel, archive, stored }, options);
+    const { mesh, chat } = node;
     mesh.setProbePayload(() => chat.probePayload);
     mesh.on("probePayload", ({ id: from, bytes }) => {
       chat.receiveProbePayload(from, bytes);
@@ -191,6 +205,7 @@ export class ChatNode implements AsyncDisposable {
     mesh.on("peer", options.onChange);
     mesh.on("nameConflict", ({ message }) => {
       node.#closedReason = message;
+      node.#replicator.close();
       options.onNotice(message);
     });
     mesh.on("error", ({ message }) => options.onNotice(message));
@@ -204,13 +219,27 @@ export class ChatNode implements AsyncDisposable {
     });
   }
 
+  /**
+   * Resolves once a peer has acknowledged each event that this node has created since it started.
+   *
+   * @throws MeshClosedError if the node is closed first.
+   */
+  flush(options: WaitOptions = {}): Promise<void> {
+    return this.#replicator.flush(options);
+  }
+
   view(options: Pick<ViewOptions, "order" | "until" | "last"> = {}): ChatView {
     const reachable = this.mesh.peers.filter(
       ({ status }) => status === "alive" || status === "suspect",
     );
     const reachableIds = new Set([this.mesh.id, ...reachable.map(({ id }) => id)]);
     const isAlive = (id: string): boolean => reachableIds.has(id);
-    return viewOf(this.chat.conversation, { ...options, nowMs: this.#platform.nowMs(), isAlive });
+    return viewOf(this.chat.conversation, {
+      ...options,
+      nowMs: this.#platform.nowMs(),
+      nameOwners: this.#names.owners,
+      isAlive,
+    });
   }
 
   /** Whether accepted events are on disk. It is false without `dir` and during a disk failure. */
@@ -228,6 +257,7 @@ export class ChatNode implements AsyncDisposable {
 
   async close(): Promise<void> {
     this.#closedReason = "the chat is closed";
+    this.#replicator.close();
     await this.mesh.close();
     await this.#transport.close?.();
     await this.#persistence?.close();
@@ -237,10 +267,21 @@ export class ChatNode implements AsyncDisposable {
     return this.close();
   }
 
+  #publish(event: ChatEvent): void {
+    this.#replicator.publish(event);
+    this.#persist(this.#names.bindUncontested(this.mesh.id));
+  }
+
   #onEvent(event: ChatEvent): void {
     this.#events.push(event);
     void this.#projections.wake();
-    void this.#persistence?.wake();
+    this.#names.observe(event);
+    this.#persist([event]);
+  }
+
+  #persist(records: readonly ChatRecord[]): void {
+    for (const record of records) this.#records.push(record);
+    if (records.length > 0) void this.#persistence?.wake();
   }
 
   /**
@@ -249,7 +290,6 @@ export class ChatNode implements AsyncDisposable {
    */
   async #execute({ command, respond }: PendingCommand): Promise<void> {
     if (command.kind === "join") await this.#awaitInitialSync();
-    // Publishing would fail after the event is created, and each retry would duplicate the event.
     if (this.#closedReason !== undefined) return refuse({ command, respond }, this.#closedReason);
     const decision = this.chat.execute(command);
     if (this.#persistence === undefined) respond(decision);
@@ -257,32 +297,16 @@ export class ChatNode implements AsyncDisposable {
   }
 
   /**
-   * Waits for the chat history so that this node's join event sorts after it. Otherwise, a
-   * participant with a slow clock could appear to have joined first and steal another participant's
-   * name.
+   * Waits for the chat history, so that this node's join event sorts after it and the node does not
+   * bind a name that is already taken.
    */
   async #awaitInitialSync(): Promise<void> {
     if (this.#transport.peers.length === 0) return;
-    await this.#waitUntilJoined(JOIN_WAIT_MS);
-    await this.#projections.wake();
-  }
-
-  /** Publishes stored events to the mesh, since this node may hold the only copy. */
-  async #republish(stored: readonly ChatEvent[], log: SharedLog): Promise<void> {
-    if (stored.length === 0) return;
-    await this.#waitUntilJoined(REPUBLISH_WAIT_MS);
-    for (const [i, event] of stored.entries()) {
-      if (i % EVENTS_PER_YIELD === 0) await delay(this.#platform.after, 0);
-      log.append(event);
-    }
-  }
-
-  /** Resolves when the initial sync completes, the timeout expires or the mesh closes. */
-  async #waitUntilJoined(timeoutMs: number): Promise<void> {
     const timeout = new AbortController();
-    const cancel = this.#platform.after(timeoutMs, () => timeout.abort());
-    await this.mesh.joined({ signal: timeout.signal }).catch(() => {});
+    const cancel = this.#platform.after(JOIN_WAIT_MS, () => timeout.abort());
+    await this.#replicator.synced({ signal: timeout.signal }).catch(() => {});
     cancel();
+    await this.#projections.wake();
   }
 
   #moderate(): Handler<PendingCommand> {

@@ -10,7 +10,7 @@ import { LiveFeed } from "../../coordinator/ui/web/live_feed.ts";
 import { serveLive } from "../../coordinator/ui/web/live_server.ts";
 import type { ChatSnapshot, ChatRow, DeliveryStatus } from "./page_data.ts";
 import { html } from "../../coordinator/ui/web/html.ts";
-import type { PageServer } from "../../coordinator/ui/web/http_server.ts";
+import type { ListenOptions, PageServer } from "../../coordinator/ui/web/http_server.ts";
 import { loadPageScript } from "../../coordinator/ui/web/page_script.ts";
 import { renderDocument } from "../../coordinator/ui/web/page.ts";
 import type { ChatNode } from "./chat_node.ts";
@@ -32,7 +32,7 @@ const TIME_CHARACTERS = 8;
  *
  * @throws UserError if the port is unavailable.
  */
-export async function serveChat(node: ChatNode, port: number, host: string): Promise<PageServer> {
+export async function serveChat(node: ChatNode, options: ListenOptions): Promise<PageServer> {
   const feed = new LiveFeed();
   let last = "";
   const publish = (): void => {
@@ -44,7 +44,7 @@ export async function serveChat(node: ChatNode, port: number, host: string): Pro
     feed.clearHistory();
     feed.publish("chat", snapshot);
   };
-  const server = await serveLive({ feed, page: await page(), port, host });
+  const server = await serveLive({ ...options, feed, page: await page() });
   publish();
   const timer = setInterval(publish, REFRESH_MS);
   return {

@@ -1,6 +1,7 @@
 /**
  * Runs chat participants, with their workers, signatures and archives, on simulated hosts. All
  * nodes must converge to the same conversation. Until they do, each must report what it is missing.
+ * A malicious member attacks their events throughout the run.
  *
  * @module
  */
@@ -17,22 +18,25 @@ import type {
   Workload,
   WorkloadContext,
 } from "../../coordinator/simulator/deployment/workload.ts";
+import { nodeOf } from "../../robots/crdt/generations.ts";
 import { robotName } from "../../robots/engine/ids.ts";
 import { type Random, randomBelow } from "../../robots/engine/random.ts";
 import { KEY_BYTES } from "../../robots/transport/datagrams/seal.ts";
 import {
   checkCausalOrder,
   checkGaps,
+  checkLabels,
   checkOrigins,
   checkProjections,
   contentOf,
 } from "./chat_invariants.ts";
 import { ChatNode } from "./chat_node.ts";
 import type { Command } from "./core/decide.ts";
-import { eventKey } from "./core/event.ts";
+import { type ChatEvent, eventKey, signedText } from "./core/event.ts";
 import { Moderator } from "./core/moderation/moderator.ts";
 import { readWords } from "./core/moderation/words.ts";
 import { KEY_FILE } from "./identity_file.ts";
+import { ATTACKS, MaliciousMember } from "./malicious_member.ts";
 import { overUdp } from "./transports.ts";
 
 export const simulate = simulateDeployment<ChatNode>((context) => new ChatWorkload(context));
@@ -50,6 +54,9 @@ const CLUSTER_KEY = new Uint8Array(KEY_BYTES).fill(1);
 const CONVERGENCE_TIMEOUT_MS = 600_000;
 const POLL_INTERVAL_MS = 1000;
 
+/** Fraction of operations that are followed by an attack. */
+const ATTACK_RATE = 0.3;
+
 type Participant = RunningNode<ChatNode>;
 
 class ChatWorkload implements Workload<ChatNode> {
@@ -59,6 +66,8 @@ class ChatWorkload implements Workload<ChatNode> {
   readonly #memories = new Map<ChatNode, CopyLocation>();
   /** The content of each command that may have produced an event, by author. */
   readonly #sent = new Map<string, string[]>();
+  #attacker: Promise<MaliciousMember> | undefined;
+  #attackerId: string | undefined;
 
   constructor(context: WorkloadContext<ChatNode>) {
     this.#context = context;
@@ -67,6 +76,7 @@ class ChatWorkload implements Workload<ChatNode> {
   async open(node: NodeGeneration): Promise<ChatNode> {
     const { id, bind, peers, dir, platform } = node.options;
     const { hostname: host, port } = new URL(`udp://${bind}`);
+    this.#attacker ??= this.#openAttacker([bind, ...peers], Number(port));
     const app = await ChatNode.open({
       dir,
       platform,
@@ -89,6 +99,7 @@ class ChatWorkload implements Workload<ChatNode> {
   async operate(node: Participant, random: Random): Promise<void> {
     await this.#execute(node, randomCommand(random));
     this.#checkNode(node);
+    if (random() < ATTACK_RATE) await this.#attack(node, random);
   }
 
   onEvent(event: LifecycleEvent): void {
@@ -111,6 +122,38 @@ class ChatWorkload implements Workload<ChatNode> {
     this.#report("projections_agree", checkProjections(app.chat.conversation));
     const lost = this.#acknowledgments.findLost(new Set(eventKeysOf(app)), this.#context);
     this.#report("nothing_lost_nor_invented", lost && `acknowledged event ${lost} was lost`);
+  }
+
+  async #openAttacker(seeds: readonly string[], port: number): Promise<MaliciousMember> {
+    const { cluster, deployment } = this.#context;
+    // Traces identify hosts by number, so the attacker takes the first unused one.
+    const host = cluster.host(robotName(deployment.nodes.length));
+    const { platform } = host.spawn();
+    const open = overUdp({ host: host.ip, port }, seeds, [CLUSTER_KEY], platform);
+    const attacker = await MaliciousMember.open(open, platform);
+    this.#attackerId = attacker.id;
+    return attacker;
+  }
+
+  /** Attacks one of the events that a participant has. */
+  async #attack({ app, index }: Participant, random: Random): Promise<void> {
+    const attacker = await this.#attacker!;
+    const attack = ATTACKS[randomBelow(random, ATTACKS.length)]!;
+    const targets = this.#honestEventsOf(app).filter(
+      (event) => attack !== "claimName" || "name" in event,
+    );
+    if (targets.length === 0 || attacker.channel.peers.length === 0) return;
+    const target = targets[randomBelow(random, targets.length)]!;
+    this.#context.note(index, `has event ${eventKey(target)}, the target of attack "${attack}"`);
+    this.#context.count("attacks");
+    attacker.attack(attack, target);
+  }
+
+  /** Returns the timeline without the events that the attacker signed under its own key. */
+  #honestEventsOf({ chat }: ChatNode): ChatEvent[] {
+    return chat.conversation.now.timeline.filter(
+      ({ author }) => nodeOf(author) !== this.#attackerId,
+    );
   }
 
   /** Executes a command and records the durability that its response promises. */
@@ -137,13 +180,13 @@ class ChatWorkload implements Workload<ChatNode> {
   /** Waits for a peer to confirm an event, as `hearsay chat say` does before it exits. */
   async #flushToPeer(app: ChatNode, key: string): Promise<void> {
     try {
-      await app.mesh.flush();
+      await app.flush();
     } catch {
       // The node closed before a peer confirmed the event.
       return;
     }
     const peers = [...this.#memories].filter(
-      ([peer]) => peer !== app && peer.mesh.map("chat").has(key),
+      ([peer]) => peer !== app && eventKeysOf(peer).includes(key),
     );
     this.#acknowledgments.add(
       [key],
@@ -154,8 +197,10 @@ class ChatWorkload implements Workload<ChatNode> {
   #checkNode({ app, index }: Participant): void {
     const { conversation } = app.chat;
     this.#report("gaps_are_true", checkGaps(conversation), index);
-    this.#report("causal_order", checkCausalOrder(conversation), index);
-    this.#report("nothing_lost_nor_invented", checkOrigins(conversation, this.#sent), index);
+    const events = this.#honestEventsOf(app);
+    this.#report("labels_are_unique", checkLabels(app.view({ last: 0 })), index);
+    this.#report("causal_order", checkCausalOrder(events), index);
+    this.#report("nothing_lost_nor_invented", checkOrigins(events, this.#sent), index);
   }
 
   #report(checker: string, violation: string | undefined, node?: number): void {
@@ -183,9 +228,7 @@ function haveConverged(nodes: readonly Participant[]): boolean {
   return counts.size === 1 && new Set(apps.map(transcriptOf)).size === 1;
 }
 
-/** Serializes every event with its author's label. */
-function transcriptOf(app: ChatNode): string {
-  return JSON.stringify(
-    app.view().rows.flatMap((row) => (row.kind === "event" ? [row.label, row.event] : [])),
-  );
+/** Serializes the timeline. Labels are omitted, because name bindings are local to each node. */
+function transcriptOf({ chat }: ChatNode): string {
+  return chat.conversation.now.timeline.map(signedText).join();
 }

@@ -1,5 +1,5 @@
 /**
- * The persistence worker, which copies the event log to the archive. If the disk fails, the chat
+ * The persistence worker, which copies new records to the archive. If the disk fails, the chat
  * continues in memory and the worker keeps retrying.
  *
  * @module
@@ -7,13 +7,13 @@
 import type { Cancel, Environment } from "../../robots/engine/environment.ts";
 import { pluralize } from "../../robots/engine/format.ts";
 import type { Archive } from "./archive.ts";
-import type { ChatEvent } from "./core/event.ts";
+import type { ChatRecord } from "./core/record.ts";
 import { Worker } from "./worker.ts";
 
 export interface PersistenceOptions {
   readonly archive: Archive;
-  /** All events in arrival order. The caller appends to this array and then calls `wake`. */
-  readonly events: readonly ChatEvent[];
+  /** All records in arrival order. The caller appends to this array and then calls `wake`. */
+  readonly records: readonly ChatRecord[];
   readonly after: Environment["after"];
   /** Receives one-line notices when the disk fails or recovers. */
   readonly onNotice: (line: string) => void;
@@ -25,21 +25,21 @@ const DISK_RETRY_MS = 10_000;
 export class Persistence {
   readonly #options: PersistenceOptions;
   readonly #worker: Worker<number>;
-  /** Number of events on disk. */
+  /** Number of records on disk. */
   #persistedCount = 0;
   #isFailing = false;
   /** Defined while the worker is paused after a failure. */
   #cancelRetry: Cancel | undefined;
 
   constructor(options: PersistenceOptions) {
-    const { events, after, onNotice } = options;
+    const { records, after, onNotice } = options;
     this.#options = options;
     this.#worker = new Worker({
       name: "persistence",
       after,
       take: () =>
-        this.#persistedCount < events.length && this.#cancelRetry === undefined
-          ? events.length
+        this.#persistedCount < records.length && this.#cancelRetry === undefined
+          ? records.length
           : undefined,
       createHandler: () => (count) => this.#persist(count),
       onError: (line) => {
@@ -54,12 +54,12 @@ export class Persistence {
     return this.#isFailing;
   }
 
-  /** Resolves when all events are on disk or writing has failed. */
+  /** Resolves when all records are on disk or writing has failed. */
   wake(): Promise<void> {
     return this.#worker.wake();
   }
 
-  /** Makes a last attempt to write the remaining events, then closes the archive. */
+  /** Makes a last attempt to write the remaining records, then closes the archive. */
   async close(): Promise<void> {
     const { archive, onNotice } = this.#options;
     await this.#resume();
@@ -69,8 +69,8 @@ export class Persistence {
   }
 
   async #persist(count: number): Promise<void> {
-    const { archive, events, onNotice } = this.#options;
-    await archive.persist(events.slice(this.#persistedCount, count));
+    const { archive, records, onNotice } = this.#options;
+    await archive.persist(records.slice(this.#persistedCount, count));
     this.#persistedCount = count;
     if (this.#isFailing) onNotice("the disk has recovered and the history is persisted again");
     this.#isFailing = false;
@@ -90,6 +90,6 @@ export class Persistence {
   }
 
   #describeBacklog(): string {
-    return pluralize(this.#options.events.length - this.#persistedCount, "event");
+    return pluralize(this.#options.records.length - this.#persistedCount, "record");
   }
 }

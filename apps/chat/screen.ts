@@ -33,7 +33,8 @@ export interface ScreenOptions {
 
 const LABEL_COLUMNS = 12;
 const TIME_COLUMNS = 8;
-const MARGIN = 1 + TIME_COLUMNS + 2 + LABEL_COLUMNS + 1;
+const LABEL_START = 1 + TIME_COLUMNS + 2;
+const MARGIN = LABEL_START + LABEL_COLUMNS + 1;
 
 /** Colors assigned to participants in order of appearance. */
 const COLORS: readonly TextStyle[] = ["cyan", "magenta", "green", "blue"];
@@ -108,24 +109,25 @@ function rowLines(
   const { event, isStable } = row;
   const label = plainText(row.label);
   const time = new Date(displayTimeMs(event)).toTimeString().slice(0, TIME_COLUMNS);
-  const [first = "", ...rest] = wrap(contentOf(event), columns - MARGIN);
+  const content = wrap(contentOf(event), columns - MARGIN);
   const isMessage = event.kind === "message";
   const style = isMessage && isStable ? undefined : "dim";
-  const color = colors.get(nodeOf(event.author));
-  return [
-    [
-      span(` ${time}  `, "dim"),
-      span(padText(clipLabel(label, glyphs), LABEL_COLUMNS), isMessage ? color : "dim"),
-      span(` ${first}`, style),
-    ],
-    ...rest.map((text) => [span(" ".repeat(MARGIN) + text, style)]),
-  ];
-}
-
-function clipLabel(label: string, { ellipsis }: Glyphs): string {
-  return clipLine([span(label)], LABEL_COLUMNS, ellipsis)
-    .map(({ text }) => text)
-    .join("");
+  const labelStyle = isMessage ? colors.get(nodeOf(event.author)) : "dim";
+  const timeSpan = span(` ${time}  `, "dim");
+  const indent = (text: string): TerminalLine => [span(" ".repeat(MARGIN) + text, style)];
+  if (headOf(label, LABEL_COLUMNS) === label) {
+    const [first = "", ...rest] = content;
+    return [
+      [timeSpan, span(padText(label, LABEL_COLUMNS), labelStyle), span(` ${first}`, style)],
+      ...rest.map(indent),
+    ];
+  }
+  // A long label gets its own lines. Clipping it would hide the part that tells two authors apart.
+  const heading = wrap(label, columns - LABEL_START).map((text, i) => [
+    i === 0 ? timeSpan : span(" ".repeat(LABEL_START)),
+    span(text, labelStyle),
+  ]);
+  return [...heading, ...content.map(indent)];
 }
 
 /** Formats a gap, such as `3 messages from bob are missing`. */

@@ -22,15 +22,18 @@ export interface ChatTransport {
 /** Opens a transport for node `id`. `generation` is unique per process start. */
 export type OpenTransport = (id: string, generation: string) => Promise<ChatTransport>;
 
-export interface BindAddress {
+interface UdpEndpoint {
   readonly host: string;
   /** Port to bind; 0 picks a free port. */
   readonly port: number;
+  /** Address at which peers reach this node, if it differs from the bound address. */
+  readonly advertise?: string;
+  readonly cluster?: string;
 }
 
 /** Returns a UDP transport factory. Faults are injected per datagram, as on a real network. */
 export function overUdp(
-  bind: BindAddress,
+  endpoint: UdpEndpoint,
   peers: readonly string[],
   keys: readonly ClusterSecret[] = [],
   platform = NODE_PLATFORM,
@@ -45,7 +48,7 @@ export function overUdp(
       self,
       generation,
       keys,
-      ...bind,
+      ...endpoint,
       through,
       platform,
     });

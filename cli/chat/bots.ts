@@ -46,16 +46,18 @@ export async function runBots(count: number, flags: BotFlags): Promise<void> {
  * the first bot is the seed peer for all the others.
  */
 function flagsForBot(number: number, flags: BotFlags, first: ChatNode | undefined): BotFlags {
-  const { bind, dir, peer } = flags;
+  const { bind, dir, peers } = flags;
   const as = `${flags.as}${number}`;
   return {
     ...flags,
     as,
     ...(dir !== undefined && { dir: join(dir, as) }),
+    // The advertised address leads to the first bot only.
+    ...(first !== undefined && { advertise: undefined }),
     ...(bind !== undefined &&
       first !== undefined && {
         bind: { host: bind.host, port: 0 },
-        peer: [...peer, first.mesh.status().address],
+        peers: [...peers, first.mesh.status().address],
       }),
   };
 }

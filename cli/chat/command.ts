@@ -45,6 +45,7 @@ Peers on one machine discover each other. Across machines, pass a bind address a
 
 Type /help in the chat to list commands.`,
     )
+    .hook("preSubcommand", rejectLeadingOptions)
     .action(runInteractive)
     .addCommand(
       withChatOptions(new Command("say"), "guest")
@@ -65,6 +66,15 @@ Type /help in the chat to list commands.`,
     )
     .addCommand(chatWatchCommand())
     .addCommand(chatLogCommand());
+}
+
+/** Rejects options such as `--key-file` before a subcommand, which would silently ignore them. */
+function rejectLeadingOptions(chat: Command, subcommand: Command): void {
+  const option = chat.options.find(
+    (each) => chat.getOptionValueSource(each.attributeName()) === "cli",
+  );
+  if (option !== undefined)
+    throw new UserError(`${option.long} must come after "${subcommand.name()}"`, 2);
 }
 
 async function runInteractive(flags: ChatFlags): Promise<void> {

@@ -4,9 +4,10 @@
  * @module
  */
 import { Command, Option } from "commander";
-import { readJournal } from "../../apps/chat/core/chat_journal.ts";
+import { readRecords } from "../../apps/chat/core/chat_journal.ts";
 import type { ChatEvent } from "../../apps/chat/core/event.ts";
-import { labelsOf, participants } from "../../apps/chat/core/participants.ts";
+import { type NameBinding, NameBindings } from "../../apps/chat/core/name_bindings.ts";
+import { createLabeler, labelsOf, participants } from "../../apps/chat/core/participants.ts";
 import { searchFor } from "../../apps/chat/core/search.ts";
 import { nodeOf } from "../../robots/crdt/generations.ts";
 import { printable } from "../../coordinator/ui/terminal/printable.ts";
@@ -50,11 +51,16 @@ function printLog(directory: string, { search = "", json = false }: Flags): void
   const all = participants.create();
   const found: ChatEvent[] = [];
   const matches = searchFor(search);
-  for (const event of readJournal(directory)) {
-    participants.add(all, event);
-    if (search === "" || matches(event)) found.push(event);
+  const bindings: NameBinding[] = [];
+  for (const record of readRecords(directory)) {
+    if (record.kind === "binding") {
+      bindings.push(record);
+      continue;
+    }
+    participants.add(all, record);
+    if (search === "" || matches(record)) found.push(record);
   }
-  const labels = labelsOf(all);
+  const labels = labelsOf(all, createLabeler(all, new NameBindings(bindings).owners));
   for (const event of found) {
     const line = json
       ? JSON.stringify(event)

@@ -8,15 +8,25 @@ import type { Chat } from "../../apps/chat/core/chat.ts";
 import { Moderator } from "../../apps/chat/core/moderation/moderator.ts";
 import { withDeadline } from "../../robots/platform/deadline.ts";
 import { UserError } from "../../robots/platform/user_error.ts";
-import { ChatNode } from "../../apps/chat/chat_node.ts";
+import type { MeshLogger } from "../../robots/mesh/mod.ts";
+import { ChatNode, type ChatNodeOptions } from "../../apps/chat/chat_node.ts";
 import { overRedis } from "../../apps/chat/redis_transport.ts";
 import { type OpenTransport, overUdp } from "../../apps/chat/transports.ts";
 import { WordList } from "../../apps/chat/word_list.ts";
 import { type FaultFlags, faultOptions, plannedFaults } from "../shared/fault_flags.ts";
-import { readKeys } from "../shared/key_file.ts";
 import { listenProblem } from "../shared/listen_problem.ts";
+import {
+  advertiseOption,
+  bindOption,
+  type ClusterFlags,
+  clusterOption,
+  clusterOptionsOf,
+  keyFileOption,
+  peersOption,
+} from "../shared/mesh_flags.ts";
+import { commandLogger } from "../shared/mesh_logger.ts";
 import { findRedisWith } from "../shared/shared_options.ts";
-import { address, type Address, runName } from "../shared/values.ts";
+import { type Address, formatAddress, runName } from "../shared/values.ts";
 
 /** Ports used to discover local peers when no address is given. */
 const DISCOVERY_PORTS = Array.from({ length: 8 }, (_, i) => 7400 + i);
@@ -30,10 +40,9 @@ const RESPONSE_TIMEOUT_MS = 5000;
 export const GOSSIP_MS = 500;
 
 /** Options that select the transport and peers. */
-export interface TransportFlags {
+export interface TransportFlags extends ClusterFlags {
   readonly bind?: Address;
-  readonly peer: readonly string[];
-  readonly keyFile?: string;
+  readonly peers: readonly string[];
   readonly redis?: string;
 }
 
@@ -46,21 +55,16 @@ export interface ChatFlags extends FaultFlags, TransportFlags {
 
 export function withTransportOptions(command: Command): Command {
   return command
-    .addOption(new Option("--bind <host:port>", "UDP address to listen on").argParser(address))
-    .addOption(
-      new Option(
-        "--peer <host:port>",
-        "address of an existing participant to connect to (repeatable)",
-      )
-        .argParser(collectAddress)
-        .default([], "peers on this machine"),
-    )
-    .addOption(new Option("--key-file <file>", "file containing the encryption keys, one per line"))
+    .addOption(bindOption())
+    .addOption(peersOption("peers on this machine"))
+    .addOption(advertiseOption())
+    .addOption(clusterOption())
+    .addOption(keyFileOption())
     .addOption(
       new Option(
         "--redis <url>",
         "exchange messages through the Redis server at this URL instead of over UDP",
-      ).conflicts(["bind", "peer", "keyFile"]),
+      ).conflicts(["bind", "peers", "advertise", "cluster", "keyFile"]),
     );
 }
 
@@ -98,12 +102,28 @@ export async function openChat(
     flags.words === undefined ? undefined : new WordList(flags.words, callbacks.onNotice);
   const moderator = (): Pick<Moderator, "check"> => words ?? new Moderator();
   const { dir } = flags;
-  const node = await ChatNode.open({ ...callbacks, dir, moderator, open: transportOf(flags) });
+  const node = await openNode(flags, { ...callbacks, dir, moderator });
   node.setFaults(plan);
   const decision = await node.execute({ kind: "join", name: flags.as });
   if (decision.kind === "accepted") return node;
   await node.close();
   throw new UserError(decision.reason, 2);
+}
+
+/**
+ * Opens a node without announcing a participant. Connection problems go to `options.onNotice`.
+ *
+ * @throws UserError if the flags are invalid or the address is unavailable.
+ */
+export async function openNode(
+  flags: TransportFlags,
+  options: Omit<ChatNodeOptions, "open" | "logger">,
+): Promise<ChatNode> {
+  const logger = loggerOf(flags, options.onNotice);
+  return ChatNode.open({ ...options, logger, open: transportOf(flags) }).catch((error: unknown) => {
+    if (flags.redis !== undefined) throw error;
+    throw listenProblem(error, flags.bind === undefined ? HOST : formatAddress(flags.bind));
+  });
 }
 
 /** Prints a warning to stderr. Used by the non-interactive commands. */
@@ -115,8 +135,9 @@ export function printWarning(line: string): void {
 export async function leaveChat(nodes: readonly ChatNode[]): Promise<void> {
   await Promise.all(nodes.map((node) => node.execute({ kind: "leave" })));
   const signal = AbortSignal.timeout(RESPONSE_TIMEOUT_MS);
-  const confirmed = nodes.map(async ({ chat, mesh }) => {
-    if (mesh.status().alive > 0) await mesh.flush({ signal });
+  const confirmed = nodes.map(async (node) => {
+    const { chat, mesh } = node;
+    if (mesh.status().alive > 0) await node.flush({ signal });
     else if (hasUndeliveredMessage(chat, mesh.id)) throw new Error("no peer is reachable");
   });
   const results = await Promise.allSettled(confirmed);
@@ -153,39 +174,38 @@ export async function waitForPeer(node: ChatNode): Promise<void> {
   });
 }
 
-export function transportOf({ bind, peer, keyFile, redis }: TransportFlags): OpenTransport {
+function loggerOf({ peers }: TransportFlags, print: (line: string) => void): MeshLogger {
+  const logger = commandLogger(print);
+  if (peers.length > 0) return logger;
+  return {
+    ...logger,
+    warn(fields: { readonly reason?: string }, message) {
+      // Without --peers, the seeds are guesses, and most of them are expected not to respond.
+      if (fields.reason !== "timeout") logger.warn(fields, message);
+    },
+  };
+}
+
+function transportOf(flags: TransportFlags): OpenTransport {
+  const { bind, peers, redis } = flags;
   if (redis !== undefined) {
     return async (id, generation) => {
       const { url } = await findRedisWith(redis, () => {});
       return overRedis(url, runName("chat"))(id, generation);
     };
   }
-  const keys = keyFile === undefined ? [] : readKeys(keyFile);
-  if (bind !== undefined) {
-    return (id, generation) =>
-      overUdp(
-        bind,
-        peer,
-        keys,
-      )(id, generation).catch((error: unknown) => {
-        throw listenProblem(error, `${bind.host}:${bind.port}`);
-      });
-  }
-  const peers = peer.length > 0 ? peer : DISCOVERY_PORTS.map((port) => `${HOST}:${port}`);
+  const { keys, ...options } = clusterOptionsOf(flags);
+  if (bind !== undefined) return overUdp({ ...options, ...bind }, peers, keys);
+  const seeds = peers.length > 0 ? peers : DISCOVERY_PORTS.map((port) => `${HOST}:${port}`);
   return async (id, generation) => {
     for (const port of [...DISCOVERY_PORTS, 0]) {
       try {
-        const others = peers.filter((each) => each !== `${HOST}:${port}`);
-        return await overUdp({ host: HOST, port }, others, keys)(id, generation);
+        const others = seeds.filter((each) => each !== `${HOST}:${port}`);
+        return await overUdp({ ...options, host: HOST, port }, others, keys)(id, generation);
       } catch (error) {
         if ((error as NodeJS.ErrnoException).code !== "EADDRINUSE") throw error;
       }
     }
     throw new UserError("cannot listen: no free UDP port");
   };
-}
-
-function collectAddress(text: string, before: readonly string[]): readonly string[] {
-  address(text);
-  return [...before, text];
 }

@@ -268,7 +268,8 @@ export namespace hearsay {
             named?: (string|null);
             left?: (boolean|null);
             message?: (string|null);
-            event?: ("joined"|"named"|"left"|"message");
+            binding?: (string|null);
+            event?: ("joined"|"named"|"left"|"message"|"binding");
             static encode(m: hearsay.v1.ChatRecord.$Properties, w?: $protobuf.Writer): $protobuf.Writer;
             static decode(r: ($protobuf.Reader|Uint8Array), l?: number): hearsay.v1.ChatRecord & hearsay.v1.ChatRecord.$Shape;
         }
@@ -285,7 +286,8 @@ export namespace hearsay {
                 named?: (string|null);
                 left?: (boolean|null);
                 message?: (string|null);
-                event?: ("joined"|"named"|"left"|"message");
+                binding?: (string|null);
+                event?: ("joined"|"named"|"left"|"message"|"binding");
                 $unknowns?: Uint8Array[];
             }
             type $Shape = {
@@ -299,9 +301,10 @@ export namespace hearsay {
               named?: string|null;
               left?: boolean|null;
               message?: string|null;
+              binding?: string|null;
               $unknowns?: Uint8Array[];
             } & (
-              ({ event?: undefined; joined?: null; named?: null; left?: null; message?: null }|{ event?: "joined"; joined: string; named?: null; left?: null; message?: null }|{ event?: "named"; joined?: null; named: string; left?: null; message?: null }|{ event?: "left"; joined?: null; named?: null; left: boolean; message?: null }|{ event?: "message"; joined?: null; named?: null; left?: null; message: string })
+              ({ event?: undefined; joined?: null; named?: null; left?: null; message?: null; binding?: null }|{ event?: "joined"; joined: string; named?: null; left?: null; message?: null; binding?: null }|{ event?: "named"; joined?: null; named: string; left?: null; message?: null; binding?: null }|{ event?: "left"; joined?: null; named?: null; left: boolean; message?: null; binding?: null }|{ event?: "message"; joined?: null; named?: null; left?: null; message: string; binding?: null }|{ event?: "binding"; joined?: null; named?: null; left?: null; message?: null; binding: string })
             );
         }
 

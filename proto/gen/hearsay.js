@@ -2042,7 +2042,8 @@ export const hearsay = $root.hearsay = (() => {
              * @property {string|null} [named] ChatRecord named
              * @property {boolean|null} [left] ChatRecord left
              * @property {string|null} [message] ChatRecord message
-             * @property {"joined"|"named"|"left"|"message"} [event] ChatRecord event
+             * @property {string|null} [binding] ChatRecord binding
+             * @property {"joined"|"named"|"left"|"message"|"binding"} [event] ChatRecord event
              * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
              */
 
@@ -2067,9 +2068,10 @@ export const hearsay = $root.hearsay = (() => {
              *   named?: string|null;
              *   left?: boolean|null;
              *   message?: string|null;
+             *   binding?: string|null;
              *   $unknowns?: Array.<Uint8Array>;
              * } & (
-             *   ({ event?: undefined; joined?: null; named?: null; left?: null; message?: null }|{ event?: "joined"; joined: string; named?: null; left?: null; message?: null }|{ event?: "named"; joined?: null; named: string; left?: null; message?: null }|{ event?: "left"; joined?: null; named?: null; left: boolean; message?: null }|{ event?: "message"; joined?: null; named?: null; left?: null; message: string })
+             *   ({ event?: undefined; joined?: null; named?: null; left?: null; message?: null; binding?: null }|{ event?: "joined"; joined: string; named?: null; left?: null; message?: null; binding?: null }|{ event?: "named"; joined?: null; named: string; left?: null; message?: null; binding?: null }|{ event?: "left"; joined?: null; named?: null; left: boolean; message?: null; binding?: null }|{ event?: "message"; joined?: null; named?: null; left?: null; message: string; binding?: null }|{ event?: "binding"; joined?: null; named?: null; left?: null; message?: null; binding: string })
              * )} hearsay.v1.ChatRecord.$Shape
              */
 
@@ -2169,17 +2171,25 @@ export const hearsay = $root.hearsay = (() => {
              */
             ChatRecord.prototype.message = null;
 
+            /**
+             * ChatRecord binding.
+             * @member {string|null|undefined} binding
+             * @memberof hearsay.v1.ChatRecord
+             * @instance
+             */
+            ChatRecord.prototype.binding = null;
+
             // OneOf field names bound to virtual getters and setters
             let $oneOfFields;
 
             /**
              * ChatRecord event.
-             * @member {"joined"|"named"|"left"|"message"|undefined} event
+             * @member {"joined"|"named"|"left"|"message"|"binding"|undefined} event
              * @memberof hearsay.v1.ChatRecord
              * @instance
              */
             $Object.defineProperty(ChatRecord.prototype, "event", {
-                get: $util.oneOfGetter($oneOfFields = ["joined", "named", "left", "message"]),
+                get: $util.oneOfGetter($oneOfFields = ["joined", "named", "left", "message", "binding"]),
                 set: $util.oneOfSetter($oneOfFields)
             });
 
@@ -2221,6 +2231,8 @@ export const hearsay = $root.hearsay = (() => {
                     w.uint32(/* id 9, wireType 0 =*/72).bool(m.left);
                 if (m.message != null && $Object.hasOwnProperty.call(m, "message"))
                     w.uint32(/* id 10, wireType 2 =*/82).string(m.message);
+                if (m.binding != null && $Object.hasOwnProperty.call(m, "binding"))
+                    w.uint32(/* id 11, wireType 2 =*/90).string(m.binding);
                 if (m.$unknowns != null && $Object.hasOwnProperty.call(m, "$unknowns"))
                     for (var i = 0; i < m.$unknowns.length; ++i)
                         w.raw(m.$unknowns[i]);
@@ -2344,6 +2356,13 @@ export const hearsay = $root.hearsay = (() => {
                                 break;
                             m.message = r.stringVerify();
                             m.event = "message";
+                            continue;
+                        }
+                    case 11: {
+                            if (u !== 2)
+                                break;
+                            m.binding = r.stringVerify();
+                            m.event = "binding";
                             continue;
                         }
                     }

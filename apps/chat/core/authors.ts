@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { insert, lowerBound } from "./causal_timeline.ts";
+import { compareSeq, insert, lowerBound } from "./causal_timeline.ts";
 import type { ChatEvent, Heads } from "./event.ts";
 import type { Projection } from "./projection.ts";
 
@@ -132,7 +132,8 @@ export function frontierOf(authors: Authors): Heads {
 
 export function hasEvent(authors: Authors, event: ChatEvent): boolean {
   const events = authors.get(event.author)?.events ?? [];
-  return events[lowerBound(events, event, compareSeq)]?.seq === event.seq;
+  const found = events[lowerBound(events, event, compareSeq)];
+  return found !== undefined && compareSeq(found, event) === 0;
 }
 
 function latestEvents(authors: Authors): ChatEvent[] {
@@ -143,8 +144,4 @@ function getOrCreateAuthor(authors: Authors, name: string): Author {
   const author = authors.get(name) ?? { events: [], claims: new Map<string, number>() };
   authors.set(name, author);
   return author;
-}
-
-function compareSeq(a: ChatEvent, b: ChatEvent): number {
-  return a.seq - b.seq;
 }

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import type { ChatEvent } from "./event.ts";
+import { type ChatEvent, signedText } from "./event.ts";
 import type { Projection } from "./projection.ts";
 
 export const causalTimeline: Projection<ChatEvent[]> = {
@@ -14,7 +14,14 @@ export const causalTimeline: Projection<ChatEvent[]> = {
 
 export function compareEvents(a: ChatEvent, b: ChatEvent): number {
   if (a.orderMs !== b.orderMs) return a.orderMs - b.orderMs;
-  return a.author === b.author ? a.seq - b.seq : a.author < b.author ? -1 : 1;
+  return a.author === b.author ? compareSeq(a, b) : a.author < b.author ? -1 : 1;
+}
+
+/** Orders one author's events. If the author reused a sequence number, the content decides. */
+export function compareSeq(a: ChatEvent, b: ChatEvent): number {
+  if (a === b || a.seq !== b.seq) return a.seq - b.seq;
+  const [first, second] = [signedText(a), signedText(b)];
+  return first === second ? 0 : first < second ? -1 : 1;
 }
 
 /** Inserts an event into a sorted array. Appending is the common case. */

@@ -1,14 +1,13 @@
 /**
- * Core logic of a chat participant. It appends an event to the shared log for each accepted command
- * and builds the conversation from that log.
+ * Core logic of a chat participant. It publishes an event for each accepted command
+ * and builds the conversation from the events it receives.
  *
  * @module
  */
 import { type Command, decide, type Decision } from "./decide.ts";
 import { Conversation } from "./conversation.ts";
-import type { ChatEvent } from "./event.ts";
+import { type ChatEvent, DEPENDENCIES_MAX } from "./event.ts";
 import { decodeHoldings, encodeHoldings } from "./holdings.ts";
-import type { SharedLog } from "./shared_log.ts";
 
 /**
  * Maximum distance that an event may push the local clock ahead of the mesh clock. This stops an
@@ -20,7 +19,8 @@ const AHEAD_MS_MAX = 366 * 24 * 3600 * 1000;
 export interface ChatOptions {
   /** The {@linkcode ChatEvent.author} of local events. It must be different after each restart. */
   readonly author: string;
-  readonly log: SharedLog;
+  /** Stores and replicates a local event. */
+  readonly publish: (event: ChatEvent) => void;
   /** Reads the mesh clock. */
   readonly nowMs: () => number;
   readonly wallMs: () => number;
@@ -46,15 +46,16 @@ export class Chat {
     return this.#conversation;
   }
 
-  /** Executes a command and appends the resulting events to the replicated log. */
+  /** Executes a command and publishes the resulting events. */
   execute(command: Command): Decision {
-    const { author, log, nowMs, wallMs, sign = (event) => event } = this.#options;
+    const { author, publish, nowMs, wallMs, sign = (event) => event } = this.#options;
     const { frontier, now } = this.conversation;
     const untilMs = nowMs() + AHEAD_MS_MAX;
     const latestMs = now.timeline.findLast(({ orderMs }) => orderMs <= untilMs)?.orderMs ?? 0;
     const isDependency = ([other]: [string, number]): boolean =>
       other !== author && now.authors.get(other)!.events.at(-1)!.orderMs <= untilMs;
-    const seen = Object.fromEntries(Object.entries(frontier).filter(isDependency));
+    const dependencies = Object.entries(frontier).filter(isDependency);
+    const seen = Object.fromEntries(dependencies.slice(0, DEPENDENCIES_MAX));
     const decision = decide(command, {
       author,
       seq: this.#last?.seq ?? 0,
@@ -70,7 +71,7 @@ export class Chat {
       this.#last = event;
       if ("name" in event) this.#name = event.name;
       if (event.kind === "left") this.#name = undefined;
-      log.append(event);
+      publish(event);
     }
     return { kind: "accepted", events };
   }

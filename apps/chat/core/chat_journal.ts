@@ -1,19 +1,17 @@
 /**
- * Stores chat events in a journal, encoded as defined in proto/chat.proto.
+ * Stores chat events and name bindings in a journal.
  *
  * @module
  */
 import { existsSync } from "node:fs";
 import { join } from "node:path";
-import { hearsay } from "../../../proto/gen/hearsay.js";
 import { NODE_FILE_SYSTEM } from "../../../robots/platform/file_system.ts";
 import { UserError } from "../../../robots/platform/user_error.ts";
 import { FileDisk } from "../../../robots/storage/file_disk.ts";
 import { openJournal } from "../../../robots/storage/journal.ts";
 import type { Journal } from "../../../robots/storage/journal_contract.ts";
-import { type ChatEvent, readEvent } from "./event.ts";
-
-const { ChatRecord } = hearsay.v1;
+import type { ChatEvent } from "./event.ts";
+import { type ChatRecord, decodeRecord, encodeRecord, isEvent } from "./record.ts";
 
 /** File name of the journal. */
 const JOURNAL_FILE = "chat";
@@ -51,20 +49,20 @@ export class ChatJournal {
   }
 
   /**
-   * Stored events in arrival order. They can be iterated only once, and only before the first
+   * Stored records in arrival order. They can be iterated only once, and only before the first
    * append.
    */
-  get events(): Iterable<ChatEvent> {
-    return eventsOf(this.#journal.records);
+  get records(): Iterable<ChatRecord> {
+    return decodeAll(this.#journal.records);
   }
 
-  /** Queues an event for writing. The caller must not append duplicates. */
-  append(event: ChatEvent): void {
-    this.#journal.append(encodeRecord(event));
+  /** Queues a record for writing. The caller must not append duplicates. */
+  append(record: ChatRecord): void {
+    this.#journal.append(encodeRecord(record));
   }
 
   /**
-   * Resolves when all appended events are durable. After a disk failure, a later call retries.
+   * Resolves when all appended records are durable. After a disk failure, a later call retries.
    */
   flush(): Promise<void> {
     return this.#journal.flush();
@@ -76,51 +74,28 @@ export class ChatJournal {
 }
 
 /**
- * Reads the events stored in a directory, even while a chat is using it.
+ * Reads the records stored in a directory, even while a chat is using it.
  *
  * @throws UserError if the journal is missing or corrupt.
  */
-export function* readJournal(directory: string): Generator<ChatEvent, void> {
+export function* readRecords(directory: string): Generator<ChatRecord, void> {
   if (!existsSync(join(directory, JOURNAL_FILE))) {
     const reason = "not a chat directory";
     throw new UserError(
       `cannot read ${directory}: ${reason} (missing file ${JSON.stringify(JOURNAL_FILE)})`,
     );
   }
-  yield* eventsOf(new FileDisk(directory).records(JOURNAL_FILE));
+  yield* decodeAll(new FileDisk(directory).records(JOURNAL_FILE));
 }
 
-function encodeRecord(event: ChatEvent): Uint8Array {
-  const { author, seq, orderMs, wallMs, signature } = event;
-  const seen = Object.entries(event.seen).map(([other, last]) => ({ author: other, seq: last }));
-  return ChatRecord.encode({
-    author,
-    seq,
-    seen,
-    orderMs,
-    wallMs,
-    signature,
-    ...contentOf(event),
-  }).finish();
+/** Reads only the events; see {@linkcode readRecords}. */
+export function readJournal(directory: string): Iterable<ChatEvent> {
+  return readRecords(directory).filter(isEvent);
 }
 
-/** Decodes a record. Returns `undefined` for event kinds added by a newer version. */
-function decodeRecord(bytes: Uint8Array): ChatEvent | undefined {
-  const record = ChatRecord.decode(bytes);
-  const { author, seq, orderMs, wallMs, signature, event: kind, message: text } = record;
-  const name = record.joined ?? record.named;
-  const seen = Object.fromEntries(record.seen.map((head) => [head.author, head.seq]));
-  return readEvent({ kind, author, seq, seen, orderMs, wallMs, signature, name, text });
-}
-
-function contentOf(event: ChatEvent) {
-  if (event.kind === "message") return { message: event.text };
-  return event.kind === "left" ? { left: true } : { [event.kind]: event.name };
-}
-
-function* eventsOf(records: Iterable<Uint8Array>): Generator<ChatEvent, void> {
-  for (const record of records) {
-    const event = decodeRecord(record);
-    if (event !== undefined) yield event;
+function* decodeAll(encoded: Iterable<Uint8Array>): Generator<ChatRecord, void> {
+  for (const bytes of encoded) {
+    const record = decodeRecord(bytes);
+    if (record !== undefined) yield record;
   }
 }

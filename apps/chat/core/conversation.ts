@@ -72,9 +72,11 @@ export class Conversation {
    */
   missingAt(participant: string, isUnreachable: boolean): readonly Gap[] | undefined {
     const report = this.#reports.get(participant);
-    return (
-      report && (isUnreachable ? missingFrom(report.holdings, this.#authors.state) : report.missing)
-    );
+    if (report === undefined) return undefined;
+    const gaps = isUnreachable ? missingFrom(report.holdings, this.#authors.state) : report.missing;
+    // A process has every event that it wrote, even if its last report predates the event.
+    const currentAuthor = this.#participants.state.get(participant)?.last.author;
+    return gaps.filter(({ author }) => author !== currentAuthor);
   }
 
   /** The current timeline, author index and participant list. Callers must not modify them. */

@@ -49,7 +49,8 @@ export function decide(command: Command, state: AuthorState): Decision {
     author,
     seq: seq + 1,
     seen,
-    orderMs: Math.max(Math.trunc(nowMs), latestMs + 1),
+    // Any member can move the mesh clock, and peers would reject a timestamp that is out of range.
+    orderMs: Math.min(Math.max(Math.trunc(nowMs), latestMs + 1), TIME_MS_MAX),
     wallMs: Math.min(Math.max(Math.trunc(wallMs), 0), TIME_MS_MAX),
     signature: "",
   };

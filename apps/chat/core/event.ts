@@ -14,6 +14,12 @@ export type Heads = Readonly<Record<string, number>>;
  */
 export const TIME_MS_MAX = 9e12;
 
+/**
+ * Maximum number of dependencies that an event lists. Without a limit, a member could invent enough
+ * authors to make the next event of every other participant too large to send.
+ */
+export const DEPENDENCIES_MAX = 64;
+
 /** Fields common to all events. */
 type EventHeader = {
   /**
@@ -51,7 +57,7 @@ export type Message = EventHeader & { readonly kind: "message"; readonly text: s
 
 export type ChatEvent = Joined | Named | Left | Message;
 
-/** Returns the unique key of an event. */
+/** Returns an event's position in its author's log. Only a malicious author uses one twice. */
 export function eventKey({ author, seq }: Pick<ChatEvent, "author" | "seq">): string {
   return `${author}/${seq}`;
 }
@@ -68,8 +74,12 @@ export function displayTimeMs({ orderMs, wallMs }: ChatEvent): number {
 export function signedText(event: ChatEvent): string {
   const { kind, author, seq, seen, orderMs, wallMs } = event;
   const content = "text" in event ? event.text : "name" in event ? event.name : "";
-  const heads = Object.entries(seen).sort(([a], [b]) => (a < b ? -1 : 1));
-  return JSON.stringify([kind, author, seq, heads, orderMs, wallMs, content]);
+  return JSON.stringify([kind, author, seq, sortedHeads(seen), orderMs, wallMs, content]);
+}
+
+/** Returns the entries of `heads`, sorted by author. */
+export function sortedHeads(heads: Heads): [author: string, seq: number][] {
+  return Object.entries(heads).sort(([a], [b]) => (a < b ? -1 : 1));
 }
 
 /** Validates an untrusted value. Returns `undefined` if it is not an event. */

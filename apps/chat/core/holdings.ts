@@ -78,5 +78,5 @@ export function missingFrom(holdings: Holdings, authors: Authors): Gap[] {
 /** Returns the number of events before the first gap. */
 function contiguousCount(events: readonly { readonly seq: number }[]): number {
   if (events.at(-1)?.seq === events.length) return events.length;
-  return events.findIndex(({ seq }, i) => seq !== i + 1);
+  return events.reduce((count, { seq }) => (seq === count + 1 ? seq : count), 0);
 }

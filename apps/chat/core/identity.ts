@@ -58,6 +58,8 @@ export function verifyEvent(event: ChatEvent): boolean {
     const x = nodeOf(event.author);
     const key = createPublicKey({ key: { kty: "OKP", crv: "Ed25519", x }, format: "jwk" });
     const signature = Buffer.from(event.signature, "base64url");
+    // The decoder is lenient, so a relay could otherwise respell the signature to copy an event.
+    if (signature.toString("base64url") !== event.signature) return false;
     return verify(null, Buffer.from(signedText(event)), key, signature);
   } catch {
     // The author name is not a valid public key.

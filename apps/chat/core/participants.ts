@@ -1,12 +1,12 @@
 /**
- * Projection of participants and their display names. A name belongs to the first participant who
- * uses it.
+ * Projection of participants and their display names.
  *
  * @module
  */
 import { nodeOf } from "../../../robots/crdt/generations.ts";
 import { compareEvents, insert } from "./causal_timeline.ts";
 import type { ChatEvent, Joined, Named } from "./event.ts";
+import type { NameOwners } from "./name_bindings.ts";
 import type { Projection } from "./projection.ts";
 import { skeletonOf } from "./text_rules.ts";
 
@@ -32,28 +32,41 @@ export const participants: Projection<Participants> = {
   copy: (all) => new Map([...all].map(([id, each]) => [id, { ...each, names: [...each.names] }])),
 };
 
-/** Length of the public key suffix used to tell apart participants with the same name. */
-const SUFFIX_CHARACTERS = 4;
+/** Length of a key suffix. Generating a key with the same suffix takes about 2^72 attempts. */
+const SUFFIX_CHARACTERS = 12;
+
+/** A function that returns the display label for a participant id and name. */
+export type Labeler = (id: string, name: string | undefined) => string;
 
 /** Returns the display label of each participant. */
-export function labelsOf(all: Participants, labelOf = createLabeler(all)): Map<string, string> {
+export function labelsOf(all: Participants, labelOf: Labeler): Map<string, string> {
   return new Map([...all].map(([id, { names }]) => [id, labelOf(id, names.at(-1)?.name)]));
 }
 
 /**
- * Returns a function that computes the display label for a participant id and name. A name stays
- * reserved after its owner changes names, to prevent impersonation.
+ * Creates a labeler. A name appears without a key suffix only for the key that it is bound to or,
+ * if it is unbound, for its only claimant. A claim outlasts a rename, to prevent impersonation.
  */
-export function createLabeler(all: Participants): (id: string, name: string | undefined) => string {
-  const owners = new Map<string, { readonly id: string; readonly taken: ChatEvent }>();
-  for (const [id, { names }] of all) {
-    for (const taken of names) {
-      const skeleton = skeletonOf(taken.name);
-      const owner = owners.get(skeleton);
-      if (owner === undefined || compareEvents(taken, owner.taken) < 0)
-        owners.set(skeleton, { id, taken });
-    }
-  }
-  return (id, name = "") =>
-    owners.get(skeletonOf(name))?.id === id ? name : `${name}#${id.slice(0, SUFFIX_CHARACTERS)}`;
+export function createLabeler(all: Participants, bound: NameOwners = new Map()): Labeler {
+  const claims = [...all].flatMap(([id, { names }]) =>
+    names.map(({ name }) => ({ id, skeleton: skeletonOf(name) })),
+  );
+  const claimsByName = Map.groupBy(claims, ({ skeleton }) => skeleton);
+  const owns = (id: string, skeleton: string): boolean =>
+    bound.has(skeleton)
+      ? bound.get(skeleton) === id
+      : (claimsByName.get(skeleton)?.every((claim) => claim.id === id) ?? false);
+  const suffixes = claims
+    .filter(({ id, skeleton }) => !owns(id, skeleton))
+    .map(({ id }) => skeletonOf(suffixOf(id)));
+  return (id, name = "") => {
+    const skeleton = skeletonOf(name);
+    // Names cannot contain "#", but several scripts have a letter that resembles it.
+    const isPlain = owns(id, skeleton) && !suffixes.some((suffix) => skeleton.includes(suffix));
+    return isPlain ? name : `${name}#${suffixOf(id)}`;
+  };
+}
+
+function suffixOf(id: string): string {
+  return id.slice(0, SUFFIX_CHARACTERS);
 }

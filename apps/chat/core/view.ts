@@ -8,6 +8,7 @@ import { countMissing, type Gap } from "./authors.ts";
 import { compareEvents, lowerBound } from "./causal_timeline.ts";
 import { type Conversation, UNKNOWN_AUTHOR } from "./conversation.ts";
 import type { ChatEvent, Named } from "./event.ts";
+import type { NameOwners } from "./name_bindings.ts";
 import { createLabeler, labelsOf, type Participants } from "./participants.ts";
 
 /**
@@ -69,6 +70,8 @@ export interface ViewOptions {
   readonly last?: number;
   /** Monotonic time. Must use the same clock as {@linkcode Conversation.receive}. */
   readonly nowMs: number;
+  /** The node's name bindings. @default none */
+  readonly nameOwners?: NameOwners;
   /** Returns whether a participant is reachable. */
   readonly isAlive: (id: string) => boolean;
 }
@@ -80,7 +83,7 @@ export function viewOf(conversation: Conversation, options: ViewOptions): ChatVi
   const { timeline, authors, participants } = isPast ? conversation.at(count) : conversation.now;
   const gaps = conversation.gaps;
   const stableCount = conversation.stableCount(nowMs);
-  const labeler = createLabeler(participants);
+  const labeler = createLabeler(participants, options.nameOwners);
   const labels = labelsOf(participants, labeler);
   const labelOf = (author: string): string => labels.get(nodeOf(author)) ?? "unknown";
   const events =

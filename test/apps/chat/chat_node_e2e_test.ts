@@ -126,7 +126,8 @@ it("restores identity and history on restart and serves the history to peers", a
   const other = await open({ open: chat });
   await eventually(() => messagesOf(other).length === 2);
   expect(messagesOf(other)).toEqual(["remember", "again"]);
-  expect(other.view().participants.find(({ id }) => id === first.mesh.id)?.label).toBe("alice");
+  const { participants } = restarted.view();
+  expect(participants.find(({ id }) => id === first.mesh.id)?.label).toBe("alice");
 });
 
 it("persists each event once even if the journal is reopened", async () => {

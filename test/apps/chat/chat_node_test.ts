@@ -1,42 +1,7 @@
 /** Tests the startup, disk failures and name conflicts of `ChatNode` in virtual time. */
 import { expect, it } from "vitest";
 
-import { ChatNode } from "../../../apps/chat/chat_node.ts";
-import { overUdp } from "../../../apps/chat/transports.ts";
-import { SimulatedCluster } from "../../../coordinator/simulator/cluster/simulated_cluster.ts";
-
-const PORT = 7400;
-const CLUSTER_KEY = new Uint8Array(32).fill(1);
-
-/** Starts participants on simulated hosts and collects their notices. */
-class SimulatedChat extends SimulatedCluster {
-  readonly notices: string[] = [];
-
-  async join(name: string, seeds: readonly string[] = []): Promise<ChatNode> {
-    const host = this.host(name);
-    const { platform } = host.spawn();
-    const peers = seeds.map((seed) => `${this.host(seed).ip}:${PORT}`);
-    const node = await ChatNode.open({
-      platform,
-      dir: "/data",
-      open: overUdp({ host: host.ip, port: PORT }, peers, [CLUSTER_KEY], platform),
-      moderator: () => ({ check: () => ({ kind: "pass" }) }),
-      onNotice: (line) => this.notices.push(line),
-      onChange: () => {},
-    });
-    await node.execute({ kind: "join", name });
-    return node;
-  }
-}
-
-function simulateChat(work: (chat: SimulatedChat) => Promise<void>): Promise<void> {
-  const chat = new SimulatedChat();
-  return chat.run(() => work(chat));
-}
-
-function messagesOf({ chat }: ChatNode): string[] {
-  return chat.conversation.events.flatMap((event) => ("text" in event ? [event.text] : []));
-}
+import { messagesOf, simulateChat } from "../../support/simulated_chat.ts";
 
 it("orders a newcomer with a slow clock after the history, without waiting for unused seeds", () =>
   simulateChat(async (chat) => {
@@ -57,7 +22,7 @@ it("reports a disk failure once and persists the backlog when the disk recovers"
     host.disk.capacityBytes = 0;
     await alice.execute({ kind: "say", text: "hello" });
     expect(alice.isPersisting).toBe(false);
-    expect(chat.notices.splice(0).at(-1)).toMatch(/^cannot persist 1 event yet: .*ENOSPC/);
+    expect(chat.notices.splice(0).at(-1)).toMatch(/^cannot persist 1 record yet: .*ENOSPC/);
     await chat.sleep(60_000);
     host.disk.capacityBytes = Infinity;
     await chat.sleep(11_000);
@@ -96,4 +61,14 @@ it("rejects a corrupt private key and releases the directory", () =>
     disk.restore(new Map([["/data/identity.pem", Buffer.from("garbage")]]));
     await expect(chat.join("alice")).rejects.toMatchObject({ code: "ERR_STORAGE_CORRUPT" });
     expect(disk.handleCount).toBe(0);
+  }));
+
+it("resolves flush only once a peer has the message", () =>
+  simulateChat(async (chat) => {
+    const [alice, bob] = [await chat.join("alice"), await chat.join("bob", ["alice"])];
+    alice.mesh.partition("all");
+    await alice.execute({ kind: "say", text: "hello" });
+    chat.after(2000, () => alice.mesh.partition([]));
+    await alice.flush();
+    expect(messagesOf(bob)).toEqual(["hello"]);
   }));

@@ -89,7 +89,10 @@ it("neutralizes control characters in untrusted names and messages", () => {
 });
 
 it("lists a lagging peer in the status line only while it is reachable", () => {
-  const events: ChatEvent[] = [{ ...BOB, kind: "joined", seq: 1, name: "bob", seen: {} }];
+  const events: ChatEvent[] = [
+    { ...ANN, kind: "joined", seq: 1, name: "ann" },
+    { ...BOB, kind: "joined", seq: 1, name: "bob", seen: {} },
+  ];
   const status = (isAlive: boolean) =>
     screen(events, 10_000, { isBehind: true, isAlive }).join("\n");
   expect(status(true)).toContain("no known gaps, bob is behind");
@@ -106,4 +109,15 @@ it("truncates long command output and shows how many lines are hidden", () => {
     " three",
     " 3 more lines (enlarge the window)",
   ]);
+});
+
+it("shows the key suffix of a label that is wider than its column", () => {
+  const join = { kind: "joined", seq: 1, seen: {}, name: "ann of green gables" } as const;
+  const joined = `${" ".repeat(24)}has joined`;
+  expect(
+    screen([
+      { ...ANN, ...join },
+      { ...BOB, ...join },
+    ]).slice(2, 6),
+  ).toEqual([`${join.name}#ann`, joined, `${join.name}#bob`, joined]);
 });

@@ -42,7 +42,7 @@ it("returns all events in order after reopening", async () => {
   const directory = tempDirectory();
   await write(directory);
   const journal = await ChatJournal.open(directory);
-  expect([...journal.events]).toEqual(EVENTS);
+  expect([...journal.records]).toEqual(EVENTS);
   // The journal is also readable while it is open.
   expect([...readJournal(directory)]).toEqual(EVENTS);
   await journal.close();

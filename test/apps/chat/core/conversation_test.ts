@@ -8,24 +8,15 @@ import { Conversation, QUIET_MS } from "../../../../apps/chat/core/conversation.
 import type { Command } from "../../../../apps/chat/core/decide.ts";
 import { type ChatEvent, eventKey, TIME_MS_MAX } from "../../../../apps/chat/core/event.ts";
 import { authorHash, decodeHoldings, encodeHoldings } from "../../../../apps/chat/core/holdings.ts";
-import { SharedLog } from "../../../../apps/chat/core/shared_log.ts";
+import { skeletonOf } from "../../../../apps/chat/core/text_rules.ts";
 import { viewOf } from "../../../../apps/chat/core/view.ts";
 import { randomBelow, seededRandom } from "../../../../robots/engine/random.ts";
 import { seeds } from "../../../support/runs.ts";
 
 /** Creates a participant whose events are appended to `all`. */
 function createParticipant(name: string, all: ChatEvent[], nowMs = (): number => 1000): Chat {
-  const log = new SharedLog(
-    {
-      entries: () => [][Symbol.iterator](),
-      has: () => false,
-      onChange: () => () => {},
-      set: (_key, event) => void all.push(event),
-    },
-    () => true,
-  );
   const clocks = { nowMs, wallMs: nowMs, monotonicMs: () => 0 };
-  return new Chat({ author: `${name}.1`, log, ...clocks });
+  return new Chat({ author: `${name}.1`, publish: (event) => void all.push(event), ...clocks });
 }
 
 /**
@@ -118,6 +109,20 @@ describe("Conversation with a malicious author", () => {
     expect(sent).toMatchObject([{ orderMs: 1000, seen: {} }]);
   });
 
+  it("keeps timestamps valid if the mesh clock is pushed out of range", () => {
+    const sent: ChatEvent[] = [];
+    createParticipant("ann", sent, () => 2 * TIME_MS_MAX).execute({ kind: "join", name: "ann" });
+    expect(sent).toMatchObject([{ orderMs: TIME_MS_MAX }]);
+  });
+
+  it("adds a suffix to a name that imitates another participant's suffix", () => {
+    const events: ChatEvent[] = [];
+    for (const [id, name] of Object.entries({ k1: "ann", k2: "ann", k3: "annⵌkl" }))
+      createParticipant(id, events).execute({ kind: "join", name });
+    const { participants } = viewOf(conversationOf(events), { nowMs: 0, isAlive: () => true });
+    expect(participants.map(({ label }) => label)).toEqual(["ann#k1", "ann#k2", "annⵌkl#k3"]);
+  });
+
   it("ignores implausibly high sequence numbers when computing gaps and dependencies", () => {
     const sent: ChatEvent[] = [];
     const [ann, bob] = [createParticipant("ann", sent), createParticipant("bob", sent)];
@@ -129,9 +134,9 @@ describe("Conversation with a malicious author", () => {
     ];
     for (const event of [sent[0]!, ...bogusEvents]) bob.receive(event);
     const far = { upTo: 1, last: 9_007_199_254_740_000 };
-    bob.conversation.recordHoldings("mallory", new Map([[authorHash("ann.1"), far]]));
+    bob.conversation.recordHoldings("ann", new Map([[authorHash("ann.1"), far]]));
     expect(bob.conversation.gaps).toEqual([]);
-    expect(bob.conversation.missingAt("mallory", true)).toEqual([
+    expect(bob.conversation.missingAt("ann", true)).toEqual([
       { author: "mallory.1", from: 1, to: 1 },
     ]);
     bob.execute({ kind: "join", name: "bob" });
@@ -169,13 +174,13 @@ describe("Conversation", () => {
     expect(conversation.stableCount(2 * QUIET_MS)).toBe(20);
   });
 
-  it("adds a suffix to a name that is already taken", () => {
+  it("adds a suffix to every claim of a contested name that is not bound", () => {
     const events: ChatEvent[] = [];
     for (const id of ["k1", "k2", "k3"])
       createParticipant(id, events).execute({ kind: "join", name: "alice" });
     const view = viewOf(conversationOf(events.reverse()), { nowMs: 0, isAlive: () => true });
     const labels = view.participants.map(({ label }) => label);
-    expect(labels.sort()).toEqual(["alice", "alice#k2", "alice#k3"]);
+    expect(labels.sort()).toEqual(["alice#k1", "alice#k2", "alice#k3"]);
   });
 
   it("keeps a name reserved after its owner switches to another name", () => {
@@ -186,6 +191,7 @@ describe("Conversation", () => {
     for (const name of ["bob", "Robert"]) alice.execute({ kind: "rename", name });
     const { participants, rows } = viewOf(conversationOf(events), {
       nowMs: 0,
+      nameOwners: new Map([[skeletonOf("alice"), "k1"]]),
       isAlive: () => true,
     });
     expect(participants.map(({ label }) => label)).toEqual(["Robert", "alice#k2"]);
