@@ -63,3 +63,5 @@ jobs:
           persist-credentials: false
       - name: Test the Compose setup
         run: test/docker/check.sh
+      - name: Replace scores replicas during writes
+        run: test/docker/scores_replacement.sh

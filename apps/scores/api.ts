@@ -7,11 +7,12 @@ import { ReadableStream as NodeReadableStream } from "node:stream/web";
 import { setImmediate } from "node:timers/promises";
 import type { HttpBindings } from "@hono/node-server";
 import { RESPONSE_ALREADY_SENT } from "@hono/node-server/utils/response";
-import { type Context, Hono, type MiddlewareHandler } from "hono";
+import { type Context, Hono } from "hono";
 import { bodyLimit } from "hono/body-limit";
 import { formatThousands } from "../../robots/engine/format.ts";
 import type { MeshMap } from "../../robots/mesh/collections/mesh_map.ts";
 import type { Json } from "../../robots/mesh/values.ts";
+import { METRICS_CONTENT_TYPE } from "../../robots/platform/prometheus.ts";
 import type { Conflicts } from "./core/conflicts.ts";
 import { playerText, parseState, stateOf, stateChunks } from "./core/json_state.ts";
 import type { Player } from "./core/player.ts";
@@ -130,13 +131,13 @@ function addGossipRoutes(app: Hono, api: Api): void {
     return c.body(isSmall ? [...chunks].join("") : streamOf(chunks), 200, JSON_TYPE);
   });
 
-  app.post("/gossip", limitBody(STATE_BYTES_MAX), async (c) => {
+  app.post("/gossip", async (c) => {
     // This header tells the sender that this node is a mesh member. The sender then stops pushing
     // JSON to it and relies on mesh replication.
     c.header(ADDRESS_HEADER, api.address);
     if (gossipDisabledReason !== undefined) throw new HttpError(403, gossipDisabledReason);
     guard.check(c);
-    const state = parseState(await c.req.text());
+    const state = parseState(await readText(c, STATE_BYTES_MAX));
     if (state === undefined)
       throw new HttpError(
         400,
@@ -145,6 +146,7 @@ function addGossipRoutes(app: Hono, api: Api): void {
     const { players, leftOut } = state;
     for (const [i, [id, entry]] of players.entries()) {
       if (i % PLAYERS_PER_YIELD === PLAYERS_PER_YIELD - 1) await setImmediate();
+      guard.checkOpen();
       if (board.size < playersMax || board.get(id) !== undefined) board.merge(id, entry);
       else leftOut.push(id);
     }
@@ -159,10 +161,11 @@ function addPlayerRoutes(app: Hono, api: Api): void {
     c.body(playerJson(api, requirePlayer(api, idInPath(c))), 200, JSON_TYPE),
   );
 
-  app.put("/players/:id", limitBody(METADATA_BODY_BYTES_MAX), async (c) => {
+  app.put("/players/:id", async (c) => {
     guard.check(c);
     const id = idInPath(c);
-    const update = parsePlayerUpdate(await c.req.text());
+    const update = parsePlayerUpdate(await readText(c, METADATA_BODY_BYTES_MAX));
+    guard.checkOpen();
     if (update.score !== undefined && board.isAdditive && api.state.status === "joining")
       throw new HttpError(503, "initial sync is incomplete; retry later");
     if (update.score === undefined) requirePlayer(api, id);
@@ -215,7 +218,9 @@ function addMonitoringRoutes(app: Hono, api: Api): void {
   const { conflicts } = api;
   app.get("/conflicts", (c) => c.json({ conflicts: conflicts.list() }));
   app.get("/health", (c) => c.json(api.state.health(), api.state.status === "ok" ? 200 : 503));
-  app.get("/metrics", (c) => c.text(api.state.metrics()));
+  app.get("/metrics", (c) =>
+    c.body(api.state.metrics(), 200, { "Content-Type": METRICS_CONTENT_TYPE }),
+  );
 }
 
 /** Adds the leaderboard page and its event stream. */
@@ -290,13 +295,16 @@ function methodsOf({ routes }: Hono, path: string): readonly string[] {
   return [...new Set(matching.map(({ method }) => method))];
 }
 
-function limitBody(maxSize: number): MiddlewareHandler {
-  return bodyLimit({
+/** Reads a request body. Authorize the request first, so that strangers cannot fill memory. */
+async function readText(c: Context, maxSize: number): Promise<string> {
+  const enforceLimit = bodyLimit({
     maxSize,
     onError: () => {
       throw new HttpError(413, `body must be at most ${formatThousands(maxSize)} bytes`);
     },
   });
+  await enforceLimit(c, () => Promise.resolve());
+  return c.req.text();
 }
 
 function streamOf(chunks: Iterable<string>): ReadableStream {

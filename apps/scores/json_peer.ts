@@ -93,8 +93,15 @@ export class JsonPeer {
     try {
       const signal = AbortSignal.timeout(REQUEST_TIMEOUT_MS);
       const headers = { "content-type": "application/json" };
-      const response = await fetch(this.#url, { method: "POST", headers, body, signal });
-      await response.arrayBuffer();
+      const response = await fetch(this.#url, {
+        method: "POST",
+        headers,
+        body,
+        signal,
+        redirect: "error",
+      });
+      // The peer is not authenticated, and its body could be endless.
+      await response.body?.cancel();
       return response.headers.has(ADDRESS_HEADER) ? "member" : response.ok;
     } catch {
       return false;

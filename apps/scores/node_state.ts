@@ -8,13 +8,11 @@ import type { Mesh } from "../../robots/mesh/mesh.ts";
 import type { Json } from "../../robots/mesh/values.ts";
 import type { Scoreboard } from "./core/scoreboard.ts";
 import { HttpError } from "./requests.ts";
-import { formatMetric } from "../../coordinator/ui/web/prometheus.ts";
+import { formatMetric, samplesBy } from "../../robots/platform/prometheus.ts";
 
 const PERSIST_ERROR = "cannot persist writes: disk full or unavailable";
 
 export class NodeState {
-  /** Peer addresses that have never accepted a connection. */
-  readonly unreached = new Set<string>();
   #hasJoined = false;
   #isLeaving = false;
   /** Whether the disk has failed since the last successful flush. */
@@ -54,7 +52,6 @@ export class NodeState {
 
   leave(): void {
     this.#isLeaving = true;
-    this.unreached.clear();
   }
 
   /** Load balancers should route clients only to nodes whose status is `ok`. */
@@ -86,24 +83,18 @@ export class NodeState {
     const peers = this.#mesh.peers.map(({ id, address, status, clockSkewMs }) => {
       return { id, address, status, clockSkewMs, lagMs: this.#lagsMs.get(id) ?? null };
     });
-    const unreached = [...this.unreached];
-    return { status: this.status, id: this.#mesh.id, players: this.#board.size, peers, unreached };
+    const seeds = this.#mesh.status().seeds.map(({ address, state, lastError }) => {
+      return { address, state, lastError: lastError?.message ?? null };
+    });
+    return { status: this.status, id: this.#mesh.id, players: this.#board.size, peers, seeds };
   }
 
   metrics(): string {
-    const alive = this.#mesh.peers.filter(({ status }) => status === "alive").length;
-    const lags = [...this.#lagsMs].map(([node, lagMs]) => [node, lagMs / 1000] as const);
+    const changes = samplesBy("node", this.#changes);
     return [
       formatMetric("scores_players", "gauge", "Players on the leaderboard.", this.#board.size),
-      formatMetric("scores_peers_alive", "gauge", "Peers that are alive.", alive),
-      formatMetric("scores_changes_total", "counter", "Changes by origin node.", {
-        label: "node",
-        values: this.#changes,
-      }),
-      formatMetric("scores_lag_seconds", "gauge", "Replication lag by origin node.", {
-        label: "node",
-        values: lags,
-      }),
+      formatMetric("scores_changes_total", "counter", "Changes by origin node.", changes),
+      this.#mesh.metrics(),
     ].join("");
   }
 

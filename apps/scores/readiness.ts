@@ -5,20 +5,18 @@
  * @module
  */
 import { once } from "node:events";
-import { connect } from "node:net";
+import { connect, isIP } from "node:net";
 import { setImmediate, setTimeout as sleep } from "node:timers/promises";
 import type { Mesh } from "../../robots/mesh/mesh.ts";
+import { NODE_PLATFORM } from "../../robots/platform/platform.ts";
 import { HttpTransport } from "../../robots/transport/http/http_transport.ts";
-import { urlOf } from "../../robots/transport/http/post_medium.ts";
+import { connectHostOf, urlOf } from "../../robots/transport/http/gossip_url.ts";
 
 /**
  * TCP connect timeout. It can be short because the kernel accepts connections even when the peer is
  * busy.
  */
 const CONNECT_TIMEOUT_MS = 1000;
-
-/** Retry interval for peers that have never been reached. */
-const PROBE_INTERVAL_MS = 5000;
 
 /**
  * How long to wait for a reachable peer to join the mesh. Some peers never join, for example
@@ -29,11 +27,10 @@ const JOIN_TIMEOUT_MS = 15_000;
 /**
  * Resolves when the node is ready, and rejects if the mesh closes first.
  *
- * @param unreached URLs of the peers to probe. Each URL is removed from the set once its peer
- *   accepts a connection. Clear the set to stop probing.
+ * @param seeds URLs of the seed peers.
  */
-export async function waitUntilReady(mesh: Mesh, unreached: Set<string>): Promise<void> {
-  const reachable = await Promise.all([...unreached].map((url) => probe(url, unreached)));
+export async function waitUntilReady(mesh: Mesh, seeds: readonly string[]): Promise<void> {
+  const reachable = await Promise.all(seeds.map(isListening));
   if (!reachable.includes(true)) return;
   const joining = mesh.joined().then(() => true);
   for (;;) {
@@ -49,17 +46,17 @@ export class ProbingHttpTransport extends HttpTransport {
   }
 }
 
-async function probe(url: string, unreached: Set<string>): Promise<boolean> {
-  const isReached = await isListening(url);
-  if (isReached) unreached.delete(url);
-  if (unreached.has(url)) setTimeout(() => void probe(url, unreached), PROBE_INTERVAL_MS).unref();
-  return isReached;
+async function isListening(url: string): Promise<boolean> {
+  const { protocol, port } = new URL(url);
+  const host = connectHostOf(url);
+  // Resolve first, so that a slow name server is not mistaken for a stopped peer.
+  const ips = isIP(host) > 0 ? [host] : await NODE_PLATFORM.lookup(host).catch(() => []);
+  const portNumber = Number(port) || (protocol === "https:" ? 443 : 80);
+  return (await Promise.all(ips.map((ip) => acceptsConnection(ip, portNumber)))).includes(true);
 }
 
-async function isListening(url: string): Promise<boolean> {
-  const { protocol, hostname, port } = new URL(url);
-  const host = hostname.replace(/^\[|\]$/g, "");
-  const socket = connect({ host, port: Number(port) || (protocol === "https:" ? 443 : 80) });
+async function acceptsConnection(host: string, port: number): Promise<boolean> {
+  const socket = connect({ host, port });
   socket.on("error", () => {});
   const timeout = sleep(CONNECT_TIMEOUT_MS, undefined, { ref: false });
   await Promise.race([once(socket, "connect"), timeout]).catch(() => {});

@@ -3,17 +3,21 @@
  *
  * @module
  */
-import { randomBytes } from "node:crypto";
+import { createHash, randomBytes } from "node:crypto";
 import { once } from "node:events";
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http";
 import { createServer as createSecureServer } from "node:https";
-import { type AddressInfo, isIPv6 } from "node:net";
+import { type AddressInfo, isIPv6, type Socket } from "node:net";
 import { hostname } from "node:os";
 import { rootCertificates } from "node:tls";
 import { getRequestListener } from "@hono/node-server";
+import { InvalidValueError } from "../../robots/errors.ts";
 import { Mesh } from "../../robots/mesh/mesh.ts";
+import type { MeshLogger } from "../../robots/mesh/mod.ts";
+import { HOST_NOT_ALLOWED, HostCheck, isLoopback } from "../../robots/platform/host_check.ts";
 import { reachableHost } from "../../robots/platform/reachable_host.ts";
 import { UserError } from "../../robots/platform/user_error.ts";
+import { connectHostOf, urlOf } from "../../robots/transport/http/gossip_url.ts";
 import { CONTENT_TYPE } from "../../robots/transport/http/http_transport.ts";
 import type { Transport } from "../../robots/transport/transport.ts";
 import { ProbingHttpTransport } from "./readiness.ts";
@@ -21,7 +25,7 @@ import { ScoresService, type ScoresServiceOptions } from "./service.ts";
 import { warnOnConfigMismatch } from "./config_mismatch.ts";
 
 export interface ScoresOptions extends ScoresServiceOptions {
-  /** Unique node name. @default hostname and port */
+  /** Unique node name. @default derived from the hostname and the advertised address */
   readonly id?: string;
   /** Address to listen on; empty for all interfaces. */
   readonly host: string;
@@ -33,6 +37,12 @@ export interface ScoresOptions extends ScoresServiceOptions {
    * @default derived from the `host` option or from one of this machine's addresses
    */
   readonly advertise?: string;
+  /** Cluster name, which must be the same on every node. @default "hearsay" */
+  readonly cluster?: string;
+  /** Names to accept in the Host header, besides those in `host`, `advertise` and `peers`. */
+  readonly allowedHosts?: readonly string[];
+  /** Receives the mesh's log events, such as the reason why a seed cannot be joined. */
+  readonly logger?: MeshLogger;
   /** Anti-entropy interval in milliseconds. */
   readonly intervalMs: number;
   /** Number of peers to which each change is pushed. @default 4 */
@@ -45,8 +55,8 @@ export interface ScoresOptions extends ScoresServiceOptions {
 
 type Listener = (request: IncomingMessage, response: ServerResponse) => void;
 
-/** Maximum length of a node's base name. Leaves room for a port or random suffix. */
-const NAME_CHARACTERS_MAX = 58;
+/** Maximum length of a node's base name. Leaves room for a suffix. */
+const NAME_CHARACTERS_MAX = 55;
 
 /**
  * Shutdown timeout for replicating pending writes. It fits within Docker's 10-second stop grace
@@ -58,6 +68,8 @@ export class ScoresServer {
   readonly url: string;
   readonly #options: ScoresOptions;
   readonly #server: Server;
+  /** Open connections. `closeAllConnections()` would miss those in a TLS handshake. */
+  readonly #sockets = new Set<Socket>();
   #listener: Listener = respondUnavailable;
   #parts!: { readonly mesh: Mesh; readonly service: ScoresService };
   /** Resolves when the node has started, or has restarted after a name conflict. */
@@ -67,6 +79,10 @@ export class ScoresServer {
     this.url = url;
     this.#options = options;
     this.#server = server;
+    server.on("connection", (socket) => {
+      this.#sockets.add(socket);
+      socket.once("close", () => this.#sockets.delete(socket));
+    });
     server.on("request", (request, response) => this.#listener(request, response));
     this.#started = this.#start(id);
   }
@@ -74,7 +90,7 @@ export class ScoresServer {
   /**
    * Starts a node.
    *
-   * @throws UserError if the address is unavailable or the certificate is invalid.
+   * @throws UserError if the address is unavailable or an option is invalid.
    */
   static async open(options: ScoresOptions): Promise<ScoresServer> {
     const { host, tls } = options;
@@ -84,8 +100,13 @@ export class ScoresServer {
     const address =
       options.advertise ?? `${isIPv6(publicHost) ? `[${publicHost}]` : publicHost}:${port}`;
     const url = `http${tls === undefined ? "" : "s"}://${address}/`;
-    const node = new ScoresServer(url, options.id ?? defaultName(port), server, options);
-    await node.#started;
+    const node = new ScoresServer(url, options.id ?? defaultName(url), server, options);
+    try {
+      await node.#started;
+    } catch (error) {
+      await node.#stopListening();
+      throw error instanceof InvalidValueError ? new UserError(error.message, 2) : error;
+    }
     return node;
   }
 
@@ -99,16 +120,8 @@ export class ScoresServer {
    * @param previous When restarting after a name conflict, the old mesh whose data is carried over.
    */
   async #start(id: string, previous?: Mesh): Promise<void> {
-    const { peers, intervalMs, fanout, dir, keys = [], tls, through, warn } = this.#options;
-    const transport = new ProbingHttpTransport({
-      self: id,
-      address: this.url,
-      keys,
-      insecure: true,
-      ...(through && { through }),
-      // Trust the local certificate so that nodes can share a self-signed one.
-      ...(tls && { ca: [...rootCertificates, tls.cert].join("\n") }),
-    });
+    const { host, peers, intervalMs, fanout, dir, logger, warn } = this.#options;
+    const transport = createTransport(id, this.url, this.#options);
     const mesh = await Mesh.open(
       {
         id,
@@ -117,18 +130,20 @@ export class ScoresServer {
         syncIntervalMs: intervalMs,
         ...(dir !== undefined && { dir }),
         ...(fanout !== undefined && { fanout }),
+        ...(logger !== undefined && { logger }),
       },
       previous,
     );
     mesh.on("nameConflict", () => (this.#started = this.#rename()));
-    if (warn !== undefined)
-      warnOnConfigMismatch(mesh, this.#options.merge ?? "last", peers.length > 0, warn);
+    if (warn !== undefined) warnOnConfigMismatch(mesh, this.#options.merge ?? "last", warn);
     const service = new ScoresService(mesh, transport.address, this.#options);
     this.#parts = { mesh, service };
     const serveClient = getRequestListener(service.fetch);
+    const hostCheck = new HostCheck(host, hostNamesOf(this.url, this.#options));
     this.#listener = (request, response) => {
       if (request.headers["content-type"] === CONTENT_TYPE) transport.listener(request, response);
-      else void serveClient(request, response);
+      else if (hostCheck.allows(request.headers.host)) void serveClient(request, response);
+      else respondHostNotAllowed(response);
     };
   }
 
@@ -157,7 +172,11 @@ export class ScoresServer {
     const { mesh, service } = this.#parts;
     service.close();
     // Continue the shutdown if no peer responds in time or a name conflict closes the mesh.
-    await mesh.drain({ signal: AbortSignal.timeout(DRAIN_TIMEOUT_MS) }).catch(() => {});
+    const signal = AbortSignal.timeout(DRAIN_TIMEOUT_MS);
+    await mesh.drain({ signal }).catch(() => {
+      if (signal.aborted)
+        this.#options.warn?.("stopping before a peer has confirmed the latest writes");
+    });
     await this.#started;
     // A name conflict restarted the node while it was shutting down, so close the new mesh too.
     if (mesh !== this.mesh) return this.close();
@@ -166,12 +185,49 @@ export class ScoresServer {
     } catch (error) {
       throw new UserError(`cannot persist pending writes: ${(error as Error).message}`);
     } finally {
-      const closed = once(this.#server, "close");
-      this.#server.close();
-      this.#server.closeAllConnections();
-      await closed;
+      await this.#stopListening();
     }
   }
+
+  async #stopListening(): Promise<void> {
+    const closed = once(this.#server.close(), "close");
+    for (const socket of this.#sockets) socket.destroy();
+    await closed;
+  }
+}
+
+function createTransport(id: string, url: string, options: ScoresOptions): ProbingHttpTransport {
+  const { host, cluster, tls, through } = options;
+  const keys = clusterKeysOf(options);
+  return new ProbingHttpTransport({
+    self: id,
+    address: url,
+    keys,
+    // Without a token or key, every client of an exposed node can already write through the API.
+    insecure: !isLoopback(host) || !isLoopback(connectHostOf(url)),
+    ...(keys.length === 0 && { allowedHosts: hostNamesOf(url, options) }),
+    ...(cluster !== undefined && { cluster }),
+    ...(through && { through }),
+    // Trust the local certificate so that nodes can share a self-signed one.
+    ...(tls && { ca: [...rootCertificates, tls.cert].join("\n") }),
+  });
+}
+
+/** Derives a key from the token if none is set, because any mesh member can change scores. */
+function clusterKeysOf({ keys = [], token }: ScoresOptions): readonly string[] {
+  if (keys.length > 0 || token === undefined) return keys;
+  // A passphrase is stretched with scrypt, which slows down guessing of a weak token.
+  return [`scores token ${Buffer.from(token).toString("hex")}`];
+}
+
+/** Returns the names under which the node is reached. Replicas share the name of their seed. */
+function hostNamesOf(url: string, { peers, allowedHosts = [] }: ScoresOptions): string[] {
+  return [...allowedHosts, ...[url, ...peers].map((address) => connectHostOf(urlOf(address)))];
+}
+
+function respondHostNotAllowed(response: ServerResponse): void {
+  response.writeHead(403, { "content-type": "application/json" });
+  response.end(JSON.stringify({ error: HOST_NOT_ALLOWED }));
 }
 
 /** Responds with 503 while the node is starting. */
@@ -201,10 +257,11 @@ async function listen(server: Server, host: string, port: number): Promise<numbe
   return (server.address() as AddressInfo).port;
 }
 
-/** Derives a unique node name from the hostname and port. */
-function defaultName(port: number): string {
+/** Derives a node name that survives restarts and is unique even if replicas share a hostname. */
+function defaultName(url: string): string {
   const machine = hostname()
     .replaceAll(/[^\w.-]/g, "")
     .slice(0, NAME_CHARACTERS_MAX);
-  return `${machine || "node"}-${port}`;
+  const suffix = createHash("sha256").update(`${hostname()} ${url}`).digest("hex").slice(0, 8);
+  return `${machine || "node"}-${suffix}`;
 }

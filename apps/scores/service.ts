@@ -9,7 +9,7 @@ import { Conflicts } from "./core/conflicts.ts";
 import { playerText } from "./core/json_state.ts";
 import { Scoreboard } from "./core/scoreboard.ts";
 import { type ScoreRule, sharedScores } from "./core/shared_scores.ts";
-import { urlOf } from "../../robots/transport/http/post_medium.ts";
+import { urlOf } from "../../robots/transport/http/gossip_url.ts";
 import { type ApiOptions, scoresApi } from "./api.ts";
 import { ChangeFeed } from "./change_feed.ts";
 import { waitUntilReady } from "./readiness.ts";
@@ -26,7 +26,7 @@ export interface ScoresServiceOptions
   readonly merge?: ScoreRule;
   /** Directory in which to persist scores. If omitted, scores are kept in memory. */
   readonly dir?: string;
-  /** Cluster encryption keys. Without a key, gossip is unauthenticated. */
+  /** Cluster encryption keys. @default a key derived from `token`, or no encryption */
   readonly keys?: readonly string[];
   /**
    * Receives one-line warnings about disk failures, name conflicts and configuration mismatches.
@@ -62,9 +62,8 @@ export class ScoresService {
     const state = new NodeState(mesh, board, options.warn);
     this.#state = state;
     this.#guard = new WriteGuard(options);
-    for (const peer of peers) state.unreached.add(urlOf(peer, address));
-    state.unreached.delete(address);
-    waitUntilReady(mesh, state.unreached).then(
+    const seeds = peers.map((peer) => urlOf(peer, address)).filter((url) => url !== address);
+    waitUntilReady(mesh, seeds).then(
       () => state.markReady(),
       () => {},
     );
@@ -85,9 +84,16 @@ export class ScoresService {
         : "gossip requires the cluster key";
     const gossipDisabledReason = merge === "sum" || keys.length > 0 ? reason : undefined;
     this.fetch = scoresApi(dependencies, { ...options, gossipDisabledReason }).fetch;
-    const isMember = (url: string): boolean => mesh.peers.some((peer) => peer.address === url);
-    const jsonPeers = gossipDisabledReason === undefined ? peers : [];
-    this.#jsonPeers = jsonPeers.map((peer) => new JsonPeer(urlOf(peer, address), board, isMember));
+    const isMember = (url: string): boolean =>
+      mesh.peers.some((peer) => peer.address === url) ||
+      mesh
+        .status()
+        .seeds.some(
+          (seed) =>
+            ["connected", "self"].includes(seed.state) && urlOf(seed.address, address) === url,
+        );
+    const jsonPeers = gossipDisabledReason === undefined ? seeds : [];
+    this.#jsonPeers = jsonPeers.map((url) => new JsonPeer(url, board, isMember));
   }
 
   /** Rejects further writes and stops JSON gossip. */

@@ -36,7 +36,7 @@ export class WriteGuard {
 
   /** Authorizes a write. @throws HttpError if the write is not allowed. */
   check(c: Context): void {
-    if (this.#isClosed) throw new HttpError(503, "node is shutting down");
+    this.checkOpen();
     const { headers } = (c.env as HttpBindings).incoming;
     if (isCrossSite(headers))
       throw new HttpError(
@@ -50,6 +50,16 @@ export class WriteGuard {
       if (!timingSafeEqual(digestOf(given), this.#token)) throw new HttpError(401, "invalid token");
     }
     if (this.#writesPerSecond < Infinity) this.#checkRateLimit(c);
+  }
+
+  /**
+   * Rejects a write during shutdown. Call it again after every `await`: a write applied after the
+   * drain has started would be acknowledged but never replicated.
+   *
+   * @throws HttpError with status 503.
+   */
+  checkOpen(): void {
+    if (this.#isClosed) throw new HttpError(503, "node is shutting down");
   }
 
   /** Rejects all further writes. */

@@ -4,14 +4,26 @@
  * @module
  */
 import { Command, Option } from "commander";
+import { isLoopback } from "../../robots/platform/host_check.ts";
 import { UserError } from "../../robots/platform/user_error.ts";
 import { SCORE_RULES } from "../../apps/scores/core/shared_scores.ts";
 import { type ScoresOptions, ScoresServer } from "../../apps/scores/server.ts";
-import { readKeys } from "../shared/key_file.ts";
+import { readToken } from "../shared/key_file.ts";
+import {
+  advertiseOption,
+  bindOption,
+  clusterOption,
+  clusterOptionsOf,
+  idOption,
+  keyFileOption,
+  peersOption,
+} from "../shared/mesh_flags.ts";
+import { commandLogger } from "../shared/mesh_logger.ts";
 import { readInput } from "../shared/read_input.ts";
+import { allowedHostsOption } from "../shared/serve.ts";
 import { choiceOption } from "../shared/shared_options.ts";
 import { onSignals } from "../shared/signals.ts";
-import { address, type Address, robotId, integerInRange } from "../shared/values.ts";
+import { address, type Address, integerInRange } from "../shared/values.ts";
 
 /** Maximum value of `--interval-ms`. A longer interval would effectively disable anti-entropy. */
 const INTERVAL_MS_MAX = 3_600_000;
@@ -28,31 +40,14 @@ export function scoresCommand(): Command {
   const count = integerInRange(1, Number.MAX_SAFE_INTEGER);
   return new Command("scores")
     .description("Run a leaderboard server that replicates scores by gossip and needs no database.")
+    .addOption(idOption("derived from the hostname and address"))
     .addOption(
-      new Option(
-        "--id <name>",
-        "unique node name (default: derived from the hostname and port)",
-      ).argParser(robotId),
+      bindOption("--addr <host:port>").default(address("localhost:8081"), "localhost:8081"),
     )
-    .addOption(
-      new Option("--addr <host:port>", "address to listen on")
-        .argParser(address)
-        .default(address("localhost:8081"), "localhost:8081"),
-    )
-    .addOption(
-      new Option(
-        "--peers <addresses>",
-        "comma-separated host:port addresses of other nodes to connect to",
-      )
-        .argParser(parseAddresses)
-        .default([], "none"),
-    )
-    .addOption(
-      new Option(
-        "--advertise <host:port>",
-        "address advertised to peers, if different from --addr",
-      ).argParser(validateAddress),
-    )
+    .addOption(peersOption())
+    .addOption(advertiseOption())
+    .addOption(clusterOption())
+    .addOption(allowedHostsOption())
     .addOption(
       new Option("--interval-ms <ms>", "milliseconds between anti-entropy syncs with a peer")
         .argParser(integerInRange(10, INTERVAL_MS_MAX))
@@ -78,14 +73,12 @@ export function scoresCommand(): Command {
       ),
     )
     .addOption(
-      new Option("--token-file <file>", "file containing the bearer token required for writes"),
-    )
-    .addOption(
       new Option(
-        "--key-file <file>",
-        "file containing the cluster's encryption keys, one per line",
-      ),
+        "--token-file <file>",
+        "file containing the bearer token required for writes; without --key-file, nodes need the same token to join",
+      ).env("HEARSAY_TOKEN_FILE"),
     )
+    .addOption(keyFileOption())
     .addOption(new Option("--tls-cert <file>", "serve HTTPS with this certificate (PEM)"))
     .addOption(new Option("--tls-key <file>", "TLS private key (PEM)"))
     .addOption(
@@ -120,7 +113,7 @@ Examples (run each server in its own terminal):
 }
 
 async function runServer(flags: Flags): Promise<void> {
-  const { addr, tokenFile, keyFile, tlsCert, tlsKey, ...others } = flags;
+  const { addr, tokenFile, tlsCert, tlsKey, ...others } = flags;
   if ((tlsCert === undefined) !== (tlsKey === undefined))
     throw new UserError("cannot serve HTTPS: both --tls-cert and --tls-key are required", 2);
   const interrupted = Promise.withResolvers<void>();
@@ -130,8 +123,9 @@ async function runServer(flags: Flags): Promise<void> {
       ...others,
       ...addr,
       warn: printWarning,
+      logger: commandLogger(printWarning, { bind: "--addr" }),
       ...(tokenFile !== undefined && { token: readToken(tokenFile) }),
-      ...(keyFile !== undefined && { keys: readKeys(keyFile) }),
+      ...clusterOptionsOf(flags),
       ...(tlsCert !== undefined && {
         tls: { cert: readText(tlsCert, "certificate"), key: readText(tlsKey!, "key") },
       }),
@@ -144,15 +138,13 @@ async function runServer(flags: Flags): Promise<void> {
   }
 }
 
-/** Warns if the node listens on a non-loopback address without a token or cluster key. */
+/** Warns if the node listens on a non-loopback address without a token. */
 function warnIfExposed({ addr: { host, port }, tokenFile, keyFile }: Flags): void {
-  const isOpen = { scores: tokenFile === undefined, gossip: keyFile === undefined };
-  if (/^(localhost|127\..*|::1)$/.test(host) || !(isOpen.scores || isOpen.gossip)) return;
-  const risk = isOpen.scores
-    ? "change scores: set --token-file"
-    : "send gossip messages: set --key-file";
-  const more = isOpen.scores && isOpen.gossip ? " and --key-file" : "";
-  printWarning(`any client that can reach ${host}:${port} can ${risk}${more}`);
+  if (isLoopback(host) || tokenFile !== undefined) return;
+  const more = keyFile === undefined ? " and --key-file" : "";
+  printWarning(
+    `any client that can reach ${host}:${port} can change scores: set --token-file${more}`,
+  );
 }
 
 function printWarning(line: string): void {
@@ -161,23 +153,4 @@ function printWarning(line: string): void {
 
 function readText(path: string, description: string): string {
   return readInput(path, description).toString("utf8");
-}
-
-function readToken(path: string): string {
-  const token = readText(path, "token file").trim();
-  if (token !== "") return token;
-  throw new UserError(`cannot use token file ${path}: file is empty`, 2);
-}
-
-function validateAddress(text: string): string {
-  address(text);
-  return text;
-}
-
-function parseAddresses(text: string): readonly string[] {
-  return text
-    .split(",")
-    .map((each) => each.trim())
-    .filter((each) => each !== "")
-    .map(validateAddress);
 }

@@ -16,6 +16,7 @@ interface Health {
     readonly status: string;
     readonly lagMs: number | null;
   }[];
+  readonly seeds: readonly { readonly address: string; readonly lastError: string | null }[];
 }
 
 const STATUS: Readonly<Record<string, string>> = {
@@ -39,7 +40,7 @@ export class Nodes {
     this.#render((await response.json()) as Health);
   }
 
-  #render({ id, status: localStatus, players, peers: all }: Health): void {
+  #render({ id, status: localStatus, players, peers: all, seeds }: Health): void {
     this.#id = id;
     // Omit peers that left gracefully.
     const peers = all.filter((peer) => peer.status in STATUS);
@@ -56,7 +57,11 @@ export class Nodes {
         isAlive,
       );
     });
-    find("#nodes").replaceChildren(this.#row(id, "this node", true), ...others);
+    // Seed errors explain an empty peer list. Otherwise they would repeat the rows of failed peers.
+    const problems = (peers.length === 0 ? seeds : []).flatMap(({ address, lastError }) =>
+      lastError === null ? [] : [this.#row(address, lastError, false)],
+    );
+    find("#nodes").replaceChildren(this.#row(id, "this node", true), ...others, ...problems);
     this.#fade("");
   }
 

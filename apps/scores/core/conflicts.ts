@@ -4,8 +4,10 @@
  *
  * @module
  */
+import { isObject } from "../../../robots/engine/json.ts";
 import type { MeshMap } from "../../../robots/mesh/collections/mesh_map.ts";
 import type { Mesh } from "../../../robots/mesh/mesh.ts";
+import { isPlayerId } from "./player.ts";
 import { concurrentScores, lastScoresMap } from "./shared_scores.ts";
 
 export type Conflict = Readonly<{
@@ -28,6 +30,7 @@ export class Conflicts {
     this.#map = mesh.map("conflicts");
     const scores = lastScoresMap(mesh);
     scores.onSiblingsChange((id) => {
+      if (!isPlayerId(id)) return;
       const [winner, ...losers] = concurrentScores(scores, id);
       // Record the conflict only on the losing node to avoid duplicates.
       const lost = losers.find(({ by }) => by === mesh.id);
@@ -45,7 +48,17 @@ export class Conflicts {
 
   /** Returns the most recent conflicts, newest first. */
   list(): readonly Conflict[] {
-    const all = [...this.#map.entries()].map(([, conflict]) => conflict);
+    const all = [...this.#map.entries()].flatMap(([, value]) => readConflict(value) ?? []);
     return all.sort((a, b) => b.lostAtMs - a.lostAtMs).slice(0, LISTED_MAX);
   }
+}
+
+/** Validates a conflict that a peer recorded. */
+function readConflict(value: unknown): Conflict | undefined {
+  if (!isObject(value)) return undefined;
+  const { id, score, by, lostScore, lostBy, lostAtMs } = value;
+  const isValid =
+    [id, by, lostBy].every((field) => typeof field === "string") &&
+    [score, lostScore, lostAtMs].every(Number.isSafeInteger);
+  return isValid ? ({ id, score, by, lostScore, lostBy, lostAtMs } as Conflict) : undefined;
 }

@@ -44,7 +44,9 @@ export function timeAfter(before: Time | undefined, nowMs: number): Time {
   const now = { atMs: Math.trunc(nowMs), nanos: 0 };
   if (before === undefined || compareTimes(now, before) > 0) return now;
   const { atMs, nanos } = before;
-  return nanos + 1 < NANOS_PER_MS ? { atMs, nanos: nanos + 1 } : { atMs: atMs + 1, nanos: 0 };
+  return nanos + 1 < NANOS_PER_MS
+    ? { atMs, nanos: nanos + 1 }
+    : { atMs: Math.min(atMs + 1, Number.MAX_SAFE_INTEGER), nanos: 0 };
 }
 
 /**

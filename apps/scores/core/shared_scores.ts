@@ -129,8 +129,10 @@ function sums(mesh: Mesh): SharedScores {
   const map = mesh.map("sums", { merge: "sum" });
   const times = mesh.map<number>("times");
   const entry = (id: string): TimedScore | undefined => {
-    const score = map.get(id);
-    return score === undefined ? undefined : { score, atMs: times.get(id) ?? 0, nanos: 0 };
+    const [sum, atMs] = [map.get(id), times.get(id)];
+    if (sum === undefined) return undefined;
+    // Forged contributions can add up to infinity, which JSON cannot represent.
+    return { score: Number.isFinite(sum) ? sum : 0, atMs: isTimeField(atMs) ? atMs : 0, nanos: 0 };
   };
   return {
     isAdditive: true,
@@ -161,6 +163,10 @@ function encodeScore(score: number, { atMs, nanos }: Time): StoredScore {
 function decodeScore(value: Value | undefined): TimedScore | undefined {
   if (!Array.isArray(value)) return undefined;
   const [score, atMs, nanos = 0] = value as readonly Json[];
-  const isTime = Number.isSafeInteger(atMs) && Number.isSafeInteger(nanos);
+  const isTime = isTimeField(atMs) && isTimeField(nanos);
   return isTime && Number.isSafeInteger(score) ? ({ score, atMs, nanos } as TimedScore) : undefined;
+}
+
+function isTimeField(value: unknown): value is number {
+  return Number.isSafeInteger(value) && (value as number) >= 0;
 }

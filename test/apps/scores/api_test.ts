@@ -250,6 +250,7 @@ test("after two concurrent writes, /conflicts lists the losing write on every no
   const health = JSON.parse((await send(b!, "GET /health")).text) as object;
   expect(health).toMatchObject({ status: "ok", id: "node2", players: 1, peers: [{ id: "node1" }] });
   expect((await send(b!, "GET /metrics")).text).toContain("\nhearsay_scores_players 1\n");
+  expect((await send(b!, "GET /metrics")).text).toMatch(/^hearsay_mesh_sent_bytes_total [1-9]/m);
 });
 
 test("GET /conflicts reports concurrent writes even if both writers restarted before syncing", async () => {

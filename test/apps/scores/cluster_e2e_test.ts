@@ -1,8 +1,12 @@
 /** Tests cluster formation: HTTPS, cluster keys, name conflicts and configuration mismatches. */
+import { once } from "node:events";
 import { readFileSync } from "node:fs";
+import { connect } from "node:net";
+import { connect as connectTls } from "node:tls";
 import { expect, test } from "vitest";
 
 import { FaultyTransport } from "../../../robots/faults/faulty_transport.ts";
+import { UserError } from "../../../robots/platform/user_error.ts";
 import type { Transport } from "../../../robots/transport/transport.ts";
 import { createSelfSignedCertificate } from "../../support/certificate.ts";
 import { eventually } from "../../support/eventually.ts";
@@ -19,6 +23,25 @@ test("replicates over HTTPS with a shared self-signed certificate", async (conte
   a!.mesh.set("eve", [1, 2]);
   await eventually(() => b!.mesh.get("eve") !== undefined);
 });
+
+test(
+  "closes without waiting for a client's unfinished TLS handshake",
+  { timeout: 60_000 },
+  async (context) => {
+    const files = createSelfSignedCertificate(context);
+    const tls = { cert: readFileSync(files.cert, "utf8"), key: readFileSync(files.key, "utf8") };
+    const node = await openScores({ tls });
+    const address = { host: "127.0.0.1", port: Number(new URL(node.url).port) };
+    const silent = connect(address).resume();
+    await once(silent, "connect");
+    // Connections are accepted in order, so this handshake proves that the first was accepted.
+    const second = connectTls({ ...address, ca: tls.cert });
+    await once(second, "secureConnect");
+    second.destroy();
+    await Promise.all([node.close(), once(silent, "close")]);
+    expect(silent.destroyed).toBe(true);
+  },
+);
 
 test("fails to start if the TLS certificate is invalid", async () => {
   const tls = { cert: "none", key: "none" };
@@ -76,13 +99,23 @@ test("warns when the data directory was written with a different merge rule", as
   expect(lines).toEqual(["scores stored with --merge last are not visible with --merge max"]);
 });
 
-test("suggests checking the key file and TLS settings when no peer joins", async () => {
-  const lines: string[] = [];
-  await openScores({ peers: ["127.0.0.1:9"], warn: (line) => lines.push(line) });
-  await eventually(() => lines.length > 0);
-  expect(lines).toEqual([
-    "no peer has joined: check that all nodes use the same --key-file and protocol (HTTP or HTTPS) and trust each other's certificates",
-  ]);
+test("with only a token, replicates between its holders and refuses other mesh and JSON peers", async () => {
+  const [a, b] = await openCluster(2, { token: "secret" });
+  const guest = await openScores({ id: "guest", peers: [`${a!.url}leaderboard`] });
+  await send(guest, "POST /update?playerId=eve&score=1");
+  await send(b!, "POST /update?playerId=bob&score=1", {
+    headers: { authorization: "Bearer secret" },
+  });
+  await eventually(() => a!.mesh.get("bob") !== undefined);
+  await eventually(async () => /encrypt/.test((await send(guest, "GET /health")).text));
+  const body = '{"eve":{"score":1,"timestamp":1}}';
+  expect(await send(a!, "POST /gossip", { body })).toMatchObject({ status: 401 });
+  expect(a!.mesh.peers.map(({ id }) => id)).toEqual(["node2"]);
+  expect(a!.mesh.get("eve")).toBeUndefined();
+});
+
+test("reports a loopback address with a remote seed as a usage error", async () => {
+  await expect(openScores({ peers: ["203.0.113.9:8081"] })).rejects.toThrow(UserError);
 });
 
 test("requires the cluster key to join or gossip", async () => {

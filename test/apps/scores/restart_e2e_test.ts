@@ -87,15 +87,15 @@ test("with --merge sum, rejects PUT while waiting for the initial sync with peer
   expect((await send(second, "PUT /players/eve", { body })).text).toContain('"score":5,');
 });
 
-test('starts even if all peers are down and lists them as "unreached" in /health', async () => {
+test("starts even if all peers are down and shows their state in /health", async () => {
   const [port] = await freePorts(1);
   const node = await openScores({ peers: [`127.0.0.1:${port}`] });
   await eventually(() => isOk(node));
-  const unreached = async (): Promise<unknown> =>
-    (JSON.parse((await send(node, "GET /health")).text) as { unreached: unknown }).unreached;
-  expect(await unreached()).toEqual([`http://127.0.0.1:${port}/gossip`]);
+  const health = async (): Promise<string> => (await send(node, "GET /health")).text;
+  await eventually(async () => (await health()).includes("connection refused"));
   await openScores({ id: "node2", port: port! });
-  await eventually(async () => String(await unreached()) === "");
+  await eventually(async () => (await health()).includes('"state":"connected"'));
+  expect(JSON.parse(await health()).seeds).toMatchObject([{ address: `127.0.0.1:${port}` }]);
 });
 
 test("does not treat peers as down when the event loop stalls during startup", async () => {

@@ -67,3 +67,25 @@ test("reports a disk failure caused by a replicated write, then becomes healthy 
     await sim.sleep(SETTLE_MS);
     expect(await a.isHealthy()).toBe(true);
   }));
+
+test.each([
+  ["PUT", "players/eve", '{"score":1}'],
+  ["POST", "gossip", '{"eve":{"score":1,"timestamp":1}}'],
+])(
+  "%s /%s reads no body without the token and applies none after shutdown begins",
+  (method, path, body) =>
+    simulateMesh(async (sim) => {
+      const mesh = await sim.open("a");
+      const service = new ScoresService(mesh, mesh.status().address, {
+        peers: [],
+        token: "secret",
+      });
+      const request = new Request(`http://localhost/${path}`, { method, body });
+      const send = async (headers: object): Promise<Response> =>
+        service.fetch(request, { incoming: { headers } });
+      expect([(await send({})).status, request.bodyUsed]).toEqual([401, false]);
+      const response = send({ authorization: "Bearer secret" });
+      service.close();
+      expect([(await response).status, mesh.get("eve")]).toEqual([503, undefined]);
+    }),
+);
