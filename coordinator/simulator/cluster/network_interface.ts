@@ -13,6 +13,8 @@ const DYNAMIC_PORT_MIN = 49_152;
 export class NetworkInterface {
   readonly name: string;
   readonly ip: string;
+  /** Size above which outgoing datagrams are silently dropped. Healing does not reset it. */
+  datagramBytesMax = Infinity;
   readonly #receivers = new Map<number, Receiver>();
   #nextDynamicPort = DYNAMIC_PORT_MIN;
 

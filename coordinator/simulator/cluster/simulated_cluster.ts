@@ -30,7 +30,7 @@ const CRASH_EVENTS = ["uncaughtException", "unhandledRejection"] as const;
 export class SimulatedCluster implements Infrastructure {
   readonly network: SimulatedNetwork;
   /** IP addresses by host name. New hosts are added automatically. */
-  readonly dns = new Map<string, string>();
+  readonly dns = new Map<string, readonly string[]>();
   /** Errors that any process passed to `platform.warn`. */
   readonly warnings: Error[] = [];
   readonly #clock = new VirtualClock();
@@ -84,7 +84,7 @@ export class SimulatedCluster implements Infrastructure {
     const host = new SimulatedHost(this, name, ip, `${this.#seed}:host:${name}`);
     this.#hosts.set(name, host);
     this.network.attach(host.networkInterface);
-    this.dns.set(host.hostname, ip);
+    this.dns.set(host.hostname, [ip]);
     return host;
   }
 

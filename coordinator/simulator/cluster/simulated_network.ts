@@ -86,7 +86,7 @@ export class SimulatedNetwork {
   /** Sends a copy of `bytes`. Datagrams for unknown addresses are dropped. */
   send(source: SocketAddress, bytes: Uint8Array, ip: string, port: number): void {
     const host = this.#hostsByIp.get(ip);
-    if (host === undefined) return;
+    if (host === undefined || bytes.length > source.host.datagramBytesMax) return;
     const [from, to] = [source.host.name, host.name];
     const datagram = { id: this.#nextId++, from, to, bytes };
     for (const matches of this.#filters) if (matches(datagram)) return;

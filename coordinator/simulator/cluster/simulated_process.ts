@@ -15,7 +15,7 @@ import type { SimulatedNetwork } from "./simulated_network.ts";
 /** Resources that all hosts share. */
 export interface Infrastructure extends Pick<Environment, "nowMs" | "after"> {
   readonly network: SimulatedNetwork;
-  readonly dns: ReadonlyMap<string, string>;
+  readonly dns: ReadonlyMap<string, readonly string[]>;
   readonly warnings: Error[];
 }
 
@@ -149,10 +149,12 @@ export class SimulatedProcess {
     return socket;
   }
 
-  async #lookup(hostname: string): Promise<string> {
+  async #lookup(hostname: string): Promise<readonly string[]> {
     await this.#loop.sleep(LOOKUP_MS);
-    const ip = this.#infrastructure.dns.get(hostname);
-    if (ip === undefined) throw networkError("getaddrinfo", "ENOTFOUND", hostname);
-    return ip;
+    const ips = this.#infrastructure.dns.get(hostname) ?? [];
+    if (ips.length === 0) throw networkError("getaddrinfo", "ENOTFOUND", hostname);
+    // Like glibc, put the host's own address first (RFC 6724, longest matching prefix).
+    const { ip } = this.host.networkInterface;
+    return ips.toSorted((a, b) => Number(b === ip) - Number(a === ip));
   }
 }

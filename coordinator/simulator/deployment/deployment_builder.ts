@@ -90,7 +90,12 @@ export class DeploymentBuilder {
   }
 
   build(): Deployment {
-    return { isEncrypted: this.random.chance(0.2), nodes: this.#nodes, steps: this.#sortedSteps() };
+    return {
+      isEncrypted: this.random.chance(0.2),
+      usesServiceName: this.random.chance(0.5),
+      nodes: this.#nodes,
+      steps: this.#sortedSteps(),
+    };
   }
 
   #sortedSteps(): DeploymentStep[] {

@@ -22,6 +22,7 @@ export const INCIDENTS: readonly Incident[] = [
   clockJump,
   fullDisk,
   bitFlip,
+  smallPath,
 ];
 
 /** Longest downtime or pause, well beyond the failure detector's timeouts. */
@@ -144,6 +145,15 @@ function bitFlip(plan: DeploymentBuilder, atMs: number): void {
   const downAtMs = takeDown(plan, atMs, node);
   plan.add(downAtMs, node, { kind: "flip-bit" });
   plan.add(downAtMs + downtimeMs(plan), node, { kind: "start" });
+}
+
+/** Drops the large datagrams that a member sends, for a while or for the rest of the run. */
+function smallPath(plan: DeploymentBuilder, atMs: number): void {
+  const { random } = plan;
+  const node = random.pick(plan.members);
+  operateBefore(plan, atMs, node);
+  plan.add(atMs, node, { kind: "set-mtu", bytes: random.pick([512, 548, 1000, 1130]) });
+  if (random.chance(0.5)) plan.add(atMs + downtimeMs(plan), node, { kind: "set-mtu", bytes: 1500 });
 }
 
 /** Ends a node's process and returns the time by which it should be down. */

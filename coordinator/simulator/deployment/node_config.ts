@@ -19,19 +19,34 @@ const CLUSTER_KEY = new Uint8Array(KEY_BYTES).fill(1);
 
 export function nodeConfig(
   cluster: SimulatedCluster,
-  { nodes, isEncrypted }: Deployment,
+  deployment: Deployment,
   index: number,
 ): Omit<NodeOptions, "platform"> {
-  const { hasDir, seeds, usesDns } = nodes[index]!;
+  const { nodes, isEncrypted } = deployment;
+  const { hasDir } = nodes[index]!;
   const id = robotName(index);
   return {
     id,
     bind: `${cluster.host(id).ip}:${PORT}`,
-    peers: seeds
-      .map((seed) => cluster.host(robotName(seed)))
-      .map(({ hostname, ip }) => `${usesDns ? hostname : ip}:${PORT}`),
+    peers: seedHosts(cluster, deployment, index).map((host) => `${host}:${PORT}`),
     keys: isEncrypted ? [CLUSTER_KEY] : [],
     insecure: !isEncrypted,
     ...(hasDir && { dir: DATA_DIRECTORY }),
   };
+}
+
+/** Returns the hosts of a node's seeds, and registers their service name if they have one. */
+function seedHosts(
+  cluster: SimulatedCluster,
+  { nodes, usesServiceName = false }: Deployment,
+  index: number,
+): string[] {
+  const { seeds, usesDns } = nodes[index]!;
+  const hosts = seeds.map((seed) => cluster.host(robotName(seed)));
+  const ips = hosts.map(({ ip }) => ip);
+  if (!usesDns || ips.length === 0) return ips;
+  if (!usesServiceName) return hosts.map(({ hostname }) => hostname);
+  const name = `service-${seeds.join("-")}.test`;
+  cluster.dns.set(name, ips);
+  return [name];
 }

@@ -172,6 +172,8 @@ class DeploymentRun<App> {
         return node.powerCut();
       case "set-clock":
         return node.setClock(step.skewMs);
+      case "set-mtu":
+        return this.#setMtu(step.node, step.bytes);
       case "fill-disk":
         return node.storage.fill();
       case "free-disk":
@@ -188,6 +190,11 @@ class DeploymentRun<App> {
       default:
         return step satisfies never;
     }
+  }
+
+  #setMtu(robot: number, bytes: number): void {
+    this.#cluster.host(robotName(robot)).networkInterface.datagramBytesMax = bytes;
+    this.#trace.add({ kind: "noted", robot, text: `can send datagrams of up to ${bytes} bytes` });
   }
 
   #operate(node: RunningNode<App> | undefined, atMs: number): void {

@@ -43,6 +43,7 @@ const deploymentStep = z.discriminatedUnion(
   [
     z.strictObject({ ...stepFields, kind: z.enum(SIMPLE_STEP_KINDS) }),
     z.strictObject({ ...stepFields, kind: z.literal("set-clock"), skewMs: z.number() }),
+    z.strictObject({ ...stepFields, kind: z.literal("set-mtu"), bytes: z.number() }),
     z.strictObject({ ...stepFields, kind: z.literal("restore"), from: nodeIndex }),
   ],
   "a kind of deployment step",
@@ -57,6 +58,7 @@ const nodePlan = z.strictObject({
 const deployment = z
   .strictObject({
     isEncrypted: z.boolean(),
+    usesServiceName: z.boolean().optional(),
     nodes: z.array(nodePlan).readonly(),
     steps: z.array(deploymentStep).readonly(),
   })

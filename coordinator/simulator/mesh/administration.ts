@@ -1,6 +1,6 @@
 /**
  * Administrative tasks on a mesh that has converged: monitoring, key rotation, manual partitions,
- * starting a node twice by mistake, and recovering from disk and power failures.
+ * starting a node twice by mistake, reusing an address, and recovering from disk and power failures.
  *
  * @module
  */
@@ -10,12 +10,16 @@ import { KEY_BYTES } from "../../../robots/transport/datagrams/seal.ts";
 import type { NodeOptions, WorkloadContext } from "../deployment/workload.ts";
 import { errorOf } from "./api_checks.ts";
 import type { MeshClient } from "./client.ts";
+import { pick } from "./updates.ts";
 
 /** Time allowed for each expected effect. */
 const TIMEOUT_MS = 120_000;
 
 /** Long enough for a handshake or a commit to reach every node of a healthy mesh. */
 const PROPAGATION_MS = 2000;
+
+/** Long enough for the members to retry the address of a reaped member several times. */
+const RECONNECT_MS = 15_000;
 
 const TASK_PROBABILITY = 0.2;
 
@@ -42,6 +46,7 @@ export class Administration {
     if (isChosen()) await this.#publishProbePayload();
     if (isChosen()) await this.#partition();
     if (isChosen()) await this.#reuseId();
+    if (isChosen()) await this.#reuseAddress();
     if (isChosen() && dir !== undefined) await this.#reuseDirectory();
     if (!insecure) await this.#rotateKey();
     if (isChosen()) await this.#openOnFullDisk();
@@ -103,6 +108,27 @@ export class Administration {
     newer.on("nameConflict", () => (hasLeft = true));
     await this.#expect("duplicate_id", "the newer node did not leave", () => hasLeft);
     await Promise.all([older.close(), newer.close()]);
+  }
+
+  /** Kills a member and starts an unrelated mesh with the same key at its address. */
+  async #reuseAddress(): Promise<void> {
+    const { cluster, random, count } = this.#context;
+    const options = this.#newHost();
+    const host = cluster.host(options.id);
+    await (await Mesh.open(options)).joined();
+    await cluster.sleep(PROPAGATION_MS);
+    host.powerCut();
+    // By then, the member is still considered alive, is suspected, or is dead and perhaps reaped.
+    await cluster.sleep(pick([0, 3000, 15_000], random));
+    const { platform } = host.spawn();
+    const stranger = await Mesh.open({ ...options, id: "stranger", peers: [], platform });
+    count("reused addresses");
+    if (await cluster.until(() => stranger.peers.length > 0, RECONNECT_MS))
+      this.#target.fail(
+        "address_reuse",
+        `merged with another mesh at the address of ${options.id}`,
+      );
+    await stranger.close();
   }
 
   async #reuseDirectory(): Promise<void> {

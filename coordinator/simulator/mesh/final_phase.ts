@@ -1,6 +1,7 @@
 /**
  * The end of a mesh run. Faults have ended, so this phase can enforce deadlines: the survivors must
- * converge, serve newcomers under load, notice their departure and then become idle.
+ * converge, serve newcomers under load, notice their departure, become idle and recover from
+ * the isolation of a minority.
  *
  * @module
  */
@@ -11,6 +12,7 @@ import { checkInvalidCalls } from "./api_checks.ts";
 import { HOT_KEYS, type MeshClient } from "./client.ts";
 import { ONLY_KEY } from "./collections.ts";
 import type { Fail } from "./guarantees.ts";
+import { checkIsolation } from "./isolation.ts";
 import { type MeshOracle, SEED_TIMEOUT_MS, WAIT_METHODS } from "./oracle.ts";
 import { checkClocks, checkConverged, checkReaped, checkStorage } from "./steady_state.ts";
 import type { UpdateGenerator } from "./updates.ts";
@@ -24,7 +26,7 @@ const PROMPT_MS = SEED_TIMEOUT_MS + 5000;
 /** Interval of continuous writes. It is short enough that a commit is always in flight. */
 const WRITE_INTERVAL_MS = 4;
 
-/** Share of runs with newcomers, and with an idle period. Each costs as much as the fault phase. */
+/** Share of runs that include each optional stage. Each costs as much as the fault phase. */
 const STAGE_PROBABILITY = 0.3;
 
 const POLL_INTERVAL_MS = 1000;
@@ -66,6 +68,10 @@ export class FinalPhase {
     if (this.#context.random() < STAGE_PROBABILITY || needsPeer) await this.#hostNewcomers();
     else if (survivors.length > 1) await this.#checkPromptness(survivors);
     if (this.#context.random() < STAGE_PROBABILITY) await this.#checkIdle();
+    if (this.#context.random() < STAGE_PROBABILITY && survivors.length > 2) {
+      await checkIsolation(survivors, this.#context);
+      await this.#converge(survivors);
+    }
     await this.#eventually(survivors, (client, fail) => checkClocks(client, survivors, fail));
     await checkInvalidCalls(survivors[0]!);
     if (survivors.length > 1) await this.#checkRuleConflict(survivors[0]!, survivors[1]!);

@@ -55,6 +55,10 @@ export type Guarantee =
   | "unknown_options"
   /** `removeMember()` and the reap timeout remove failed members, but never healthy ones. */
   | "member_reaping"
+  /** Isolating other nodes never makes two nodes that can reach each other report a failure. */
+  | "no_false_death"
+  /** A node with another ID at a dead member's address does not become a member. */
+  | "address_reuse"
   /** An idle node's traffic and timers are bounded, whatever its history. */
   | "idle_cost"
   /** An idle node stores only live values, counter contributions and one record per writer. */

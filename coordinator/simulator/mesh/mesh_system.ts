@@ -23,7 +23,7 @@ import { FinalPhase } from "./final_phase.ts";
 import { COLLECTION_NAMES } from "./history.ts";
 import { MeshOracle, WAIT_METHODS } from "./oracle.ts";
 import { checkNewestWins } from "./steady_state.ts";
-import { receiveStrayDatagram } from "./stray_datagrams.ts";
+import { raceDatagrams, receiveStrayDatagram } from "./stray_datagrams.ts";
 import { watchTraffic } from "./traffic_limit.ts";
 import { pick, UpdateGenerator } from "./updates.ts";
 
@@ -95,6 +95,7 @@ class MeshWorkload implements Workload<MeshClient> {
     const { peers } = app.mesh;
     if (random() < 0.1 && peers.length > 0) removeMember(app, pick(peers, random));
     if (random() < 0.05) receiveStrayDatagram(app, random);
+    if (random() < 0.02) raceDatagrams(app, this.#context.cluster);
     app.checkReads(["hot", pick(SMALL_COLLECTIONS, random)]);
     if (this.#areClocksCorrect) checkNewestWins(app, (value) => this.#updates.writtenAtMs(value));
     const abortAfterMs = random() < 0.25 ? pick([0, 5, 500], random) : undefined;

@@ -4,19 +4,48 @@
  * @module
  */
 import { type Random, randomBelow } from "../../../robots/engine/random.ts";
-import { DATA, HELLO, HELLO_REPLY } from "../../../robots/transport/datagrams/session.ts";
+import {
+  encodeControl,
+  HELLO,
+  HELLO_REPLY,
+  REJECT,
+  RESET,
+  RETRY,
+} from "../../../robots/transport/datagrams/control.ts";
+import { DATA } from "../../../robots/transport/datagrams/session.ts";
+import type { SimulatedCluster } from "../cluster/simulated_cluster.ts";
 import type { MeshClient } from "./client.ts";
 import { pick } from "./updates.ts";
 
 /** An address that is reserved for documentation (RFC 5737), so no simulated host has it. */
 const SOURCE_IP = "192.0.2.1";
 
-/** Delivers a valid datagram type followed by random bytes, sometimes from source port 0. */
+/** Duration of a race, which is long enough for an undefended route to move. */
+const RACE_MS = 1000;
+
+/** Delivers random bytes in a valid envelope, sometimes from source port 0. */
 export function receiveStrayDatagram({ node, note }: MeshClient, random: Random): void {
-  const bytes = Buffer.alloc(pick([1, 12, 80, 1500], random)).map(() => randomBelow(random, 256));
-  bytes[0] = pick([HELLO, HELLO_REPLY, DATA], random);
+  const body = Buffer.alloc(pick([1, 12, 80, 1500], random)).map(() => randomBelow(random, 256));
+  const kind = pick([HELLO, HELLO_REPLY, RETRY, REJECT, RESET, DATA], random);
+  const bytes = encodeControl(kind, randomBelow(random, 2 ** 32), body);
   const sourcePort = pick([0, 53], random);
-  const port = Number(node.options.bind.split(":").at(-1));
   note(`receives ${bytes.length} stray bytes from port ${sourcePort}`);
+  deliver(node, bytes, sourcePort);
+}
+
+/** Delivers copies of the node's incoming datagrams from another address, ahead of the originals. */
+export function raceDatagrams({ node, note }: MeshClient, cluster: SimulatedCluster): void {
+  note("receives copies of its datagrams from a stranger");
+  const stop = cluster.network.drop(({ to, bytes }) => {
+    if (to !== node.process.host.networkInterface.name) return false;
+    const copy = Buffer.from(bytes);
+    cluster.after(0, () => deliver(node, copy, 53));
+    return false;
+  });
+  cluster.after(RACE_MS, stop);
+}
+
+function deliver(node: MeshClient["node"], bytes: Uint8Array, sourcePort: number): void {
+  const port = Number(node.options.bind.split(":").at(-1));
   node.process.host.networkInterface.receiverAt(port)?.(bytes, SOURCE_IP, sourcePort);
 }

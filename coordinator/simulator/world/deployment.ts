@@ -34,6 +34,7 @@ export const SIMPLE_STEP_KINDS = [
 export type DeploymentAction =
   | { readonly kind: (typeof SIMPLE_STEP_KINDS)[number] }
   | { readonly kind: "set-clock"; readonly skewMs: number }
+  | { readonly kind: "set-mtu"; readonly bytes: number }
   | { readonly kind: "restore"; readonly from: number };
 
 /** An action, its virtual time and the zero-based index of its node. */
@@ -43,6 +44,8 @@ export type DeploymentStep = DeploymentAction & { readonly atMs: number; readonl
 export interface Deployment {
   /** Whether the nodes share an encryption key. */
   readonly isEncrypted: boolean;
+  /** Whether nodes that use DNS get one name with a record per seed. @default false */
+  readonly usesServiceName?: boolean | undefined;
   /** All nodes, including later replacements. A node without a `start` step never runs. */
   readonly nodes: readonly NodePlan[];
   /**

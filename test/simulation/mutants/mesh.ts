@@ -51,6 +51,13 @@ const REPLICATION_BUGS: readonly Mutant[] = [
 /** Other bugs that the mesh once had. */
 const REGRESSIONS: readonly Mutant[] = [
   {
+    name: "no-mtu-fallback",
+    file: "robots/transport/datagrams/path_mtu.ts",
+    find: "this.#failedRounds += 1;",
+    replace: "return;",
+    description: "keeps sending large datagrams on a path that drops them",
+  },
+  {
     name: "idle-ack-storm",
     file: "robots/transport/datagrams/link.ts",
     find: "if (this.#unacknowledgedCount === 0) return;",
@@ -183,6 +190,20 @@ const BROKEN_GUARANTEES: readonly Mutant[] = [
     find: "nowMs - sinceMs >= this.#timeoutMs",
     replace: "false",
     description: "never removes failed members",
+  },
+  {
+    name: "death-reports-trusted",
+    file: "robots/mesh/membership.ts",
+    find: 'status !== "dead" || !this.#table.isLive(id)',
+    replace: "true",
+    description: "accepts the death reports of a node that returns from isolation",
+  },
+  {
+    name: "reconnects-to-any-node",
+    file: "robots/mesh/mesh_core.ts",
+    find: "this.#transport.reconnect!(id as RobotId, at)",
+    replace: "this.#transport.connect!(at)",
+    description: "adopts any node that responds at a dead member's address",
   },
   {
     name: "clock-never-recovers",
