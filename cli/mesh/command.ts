@@ -1,20 +1,31 @@
 /**
- * `hearsay mesh ID PORT`: runs a mesh node that reads commands from a terminal or a pipe.
+ * `hearsay mesh`: runs a mesh node that reads commands from a terminal or a pipe.
  *
  * @module
  */
 import { createInterface, type Interface } from "node:readline";
-import { Command, InvalidArgumentError, Option } from "commander";
-import { isRobotId } from "../../robots/engine/ids.ts";
+import { Command, Option } from "commander";
 import { stringifyJson } from "../../robots/engine/json.ts";
 import { Mesh } from "../../robots/mesh/mesh.ts";
 import type { MeshOptions } from "../../robots/mesh/mesh_options.ts";
 import { UserError } from "../../robots/platform/user_error.ts";
-import { readKeys } from "../shared/key_file.ts";
 import { listenProblem } from "../shared/listen_problem.ts";
+import {
+  advertiseOption,
+  bindOption,
+  type ClusterFlags,
+  clusterOption,
+  clusterOptionsOf,
+  idOption,
+  keyFileOption,
+  peersOption,
+} from "../shared/mesh_flags.ts";
+import { commandLogger } from "../shared/mesh_logger.ts";
+import { bindAddress, type NodeArguments, nodeArgumentsOf } from "./arguments.ts";
+import { keygenCommand } from "./keygen.ts";
 import { executeLine, completionsOf, formatKey, formatValue } from "./shell.ts";
 import { onSignals } from "../shared/signals.ts";
-import { PORT_MAX, rate, integerInRange } from "../shared/values.ts";
+import { formatAddress, rate } from "../shared/values.ts";
 
 /**
  * How long to wait for a peer when joining the cluster or flushing writes. A running peer responds
@@ -22,34 +33,36 @@ import { PORT_MAX, rate, integerInRange } from "../shared/values.ts";
  */
 const PEER_TIMEOUT_MS = 5000;
 
-interface Flags {
-  readonly bind: string;
+interface Flags extends ClusterFlags, NodeArguments {
   readonly dir?: string;
-  readonly keyFile?: string;
   readonly loss?: number;
   readonly json?: boolean;
 }
 
 export function meshCommand(): Command {
-  const port = integerInRange(0, PORT_MAX);
   return new Command("mesh")
     .description("Start one node of a replicated key-value store and open an interactive shell.")
-    .argument("<id>", "unique node ID", nodeId)
-    .argument("<port>", "UDP port to listen on", port)
-    .argument("[bootstrap-host]", "host of an existing node through which to join the cluster")
-    .argument(
-      "[bootstrap-port]",
-      "UDP port of the existing node through which to join the cluster",
-      port,
+    .usage("[options] [[id] port [bootstrap-host bootstrap-port]]")
+    .argument("[id]", "unique node ID, like --id")
+    .argument("[port]", "UDP port to listen on (default: the port in --bind, or a free port)")
+    .argument("[bootstrap-host]", "host of an existing node, like --peers")
+    .argument("[bootstrap-port]", "UDP port of that node")
+    .addOption(idOption())
+    .addOption(
+      bindOption("--bind <host[:port]>")
+        .argParser(bindAddress)
+        .default(bindAddress("127.0.0.1"), "127.0.0.1"),
     )
-    .addOption(new Option("--bind <host>", "address to listen on").default("127.0.0.1"))
+    .addOption(peersOption())
+    .addOption(advertiseOption())
+    .addOption(clusterOption())
+    .addOption(keyFileOption())
     .addOption(
       new Option(
         "--dir <directory>",
         "directory in which to persist data (default: keep data in memory only)",
       ),
     )
-    .addOption(new Option("--key-file <file>", "file containing the encryption keys, one per line"))
     .addOption(
       new Option("--loss <rate>", "fraction of outgoing datagrams to drop").argParser(rate),
     )
@@ -61,58 +74,50 @@ Examples (run each in its own terminal):
   hearsay mesh a 5001                          > set message hello
   hearsay mesh b 5002 localhost 5001           > get message
   echo "set x 1" | hearsay mesh c 5003 localhost 5001 --json
+  hearsay mesh --bind 0.0.0.0:5001 --peers mesh.internal:5001 --key-file cluster.key
 
 Non-loopback addresses require --key-file, with the same key on every node. To rotate the key, append the new key
 to the file, move it to the first line, then remove the old key. Run "keys" on every node after each step.`,
     )
-    .action(runNode);
+    .addCommand(keygenCommand())
+    .action(function () {
+      return runNode(this.args, this.opts<Flags>());
+    });
 }
 
-function nodeId(text: string): string {
-  if (isRobotId(text)) return text;
-  throw new InvalidArgumentError(
-    'The ID must be 1 to 64 characters long and contain only letters, digits, "_", "." or "-".',
-  );
-}
-
-async function runNode(
-  id: string,
-  port: number,
-  host: string | undefined,
-  bootstrapPort: number | undefined,
-  flags: Flags,
-): Promise<void> {
-  if (host !== undefined && bootstrapPort === undefined)
-    throw new UserError(`cannot join through ${host}: missing bootstrap port`, 2);
+async function runNode(words: readonly string[], flags: Flags): Promise<void> {
+  const node = nodeArgumentsOf(words, flags);
+  let prompt: Prompt | undefined;
   const options: MeshOptions = {
-    id,
-    bind: { host: flags.bind, port },
-    peers: host === undefined ? [] : [`${host}:${bootstrapPort}`],
+    ...node,
+    ...clusterOptionsOf(flags),
+    logger: commandLogger((line) =>
+      prompt === undefined ? printWarning(line) : prompt.warn(line),
+    ),
     ...(flags.dir !== undefined && { dir: flags.dir }),
-    ...(flags.keyFile !== undefined && { keys: readKeys(flags.keyFile) }),
     ...(flags.loss !== undefined && { faults: { rules: [{ kind: "loss", rate: flags.loss }] } }),
   };
   const mesh = await Mesh.open(options).catch((error: unknown) => {
-    throw listenProblem(error, `${flags.bind}:${port}`);
+    throw listenProblem(error, formatAddress(node.bind));
   });
   mesh.on("error", ({ message }) => reportError(message));
   let hasWritten = false;
-  mesh.on("change", ({ origin }) => (hasWritten ||= origin === id));
-  let prompt: Prompt | undefined;
+  mesh.on("change", ({ origin }) => (hasWritten ||= origin === mesh.id));
   let hasNameConflict = false;
   mesh.on("nameConflict", ({ message }) => {
     reportError(message);
     hasNameConflict = true;
     prompt?.close();
   });
-  const joined = host === undefined ? undefined : join(mesh, `${host}:${bootstrapPort}`);
+  const joined = node.peers.length === 0 ? undefined : join(mesh);
   // Scripted commands expect to see the cluster's data, so wait for the initial sync.
   if (!isInteractive(flags)) await joined;
   if (hasNameConflict) return;
   prompt = new Prompt(mesh, flags);
-  const removeSignalHandlers = onSignals(() => prompt.close());
+  const removeSignalHandlers = onSignals(() => prompt?.close());
   await prompt.ended;
   removeSignalHandlers();
+  prompt = undefined;
   if (!hasNameConflict && hasWritten && (joined !== undefined || mesh.status().alive > 0))
     await flushWrites(mesh);
   await mesh.close().catch(({ message }: Error) => {
@@ -124,15 +129,18 @@ function isInteractive({ json = false }: Flags): boolean {
   return process.stdin.isTTY && !json;
 }
 
-/** Waits for the initial sync and reports an error if the seed peer does not respond. */
-async function join(mesh: Mesh, address: string): Promise<void> {
-  const signal = AbortSignal.timeout(PEER_TIMEOUT_MS);
-  await mesh.joined({ signal }).catch(() => {
-    if (signal.aborted && mesh.status().alive === 0)
-      reportError(
-        `no response from ${address}: check that a node is running there with the same encryption key`,
-      );
-  });
+/**
+ * Waits for the initial sync for as long as a peer is alive. Without one, reports an error unless
+ * this node is a seed, which may start a new mesh. The logger prints the cause for each seed.
+ */
+async function join(mesh: Mesh): Promise<void> {
+  do {
+    const signal = AbortSignal.timeout(PEER_TIMEOUT_MS);
+    await mesh.joined({ signal }).catch(() => {});
+    if (!signal.aborted) return;
+  } while (mesh.status().alive > 0);
+  if (!mesh.status().seeds.some(({ state }) => state === "self"))
+    reportError("cannot sync: no seed is connected; continuing with local data");
 }
 
 /** Waits until pending writes are on disk or on a peer, so that they outlive the process. */
@@ -144,8 +152,12 @@ async function flushWrites(mesh: Mesh): Promise<void> {
   });
 }
 
+function printWarning(line: string): void {
+  process.stderr.write(`hearsay: ${line}\n`);
+}
+
 function reportError(problem: string): void {
-  process.stderr.write(`hearsay: ${problem}\n`);
+  printWarning(problem);
   process.exitCode = 1;
 }
 
@@ -183,6 +195,12 @@ class Prompt {
 
   close(): void {
     this.#lines.close();
+  }
+
+  /** Prints a warning without disturbing the line being edited. */
+  warn(line: string): void {
+    if (this.#isInteractive) this.#print([line], null);
+    else printWarning(line);
   }
 
   #execute(line: string): void {

@@ -3,20 +3,20 @@
  *
  * @module
  */
-import type { Mesh } from "../../robots/mesh/mesh.ts";
-import type { MeshPeer } from "../../robots/mesh/mesh_status.ts";
+import type { Mesh, MeshPeer, SeedStatus } from "../../robots/mesh/mod.ts";
 import type { Json, Value } from "../../robots/mesh/values.ts";
 import { parseJson, stringifyJson } from "../../robots/engine/json.ts";
 import { pluralize, formatList, quote } from "../../robots/engine/format.ts";
 import { UserError } from "../../robots/platform/user_error.ts";
 import { readKeys } from "../shared/key_file.ts";
+import { withFlagNames } from "../shared/mesh_logger.ts";
 
 /** The result of a shell command. */
 export interface CommandResult {
   /** Human-readable output. */
   readonly lines: readonly string[];
   /** Machine-readable output, printed with `--json`. */
-  readonly data: Json;
+  readonly data: unknown;
   readonly isError?: boolean;
 }
 
@@ -96,12 +96,12 @@ const SHELL_COMMANDS: Readonly<Record<string, ShellCommand>> = {
     execute(_first, _rest, { mesh }) {
       const { peers } = mesh;
       if (peers.length === 0) return { lines: ["no peers yet"], data: [] };
-      return { lines: peers.map(formatPeer), data: peers.map((peer) => ({ ...peer })) };
+      return { lines: peers.map(formatPeer), data: peers };
     },
   },
   status: {
     usage: "status",
-    description: "show the status of this node",
+    description: "show the status of this node and its seeds",
     argsMin: 0,
     execute(_first, _rest, { mesh }) {
       const status = mesh.status();
@@ -109,6 +109,7 @@ const SHELL_COMMANDS: Readonly<Record<string, ShellCommand>> = {
       return {
         lines: [
           `${status.id}${status.address === "" ? "" : ` at ${status.address}`}: ${pluralize(status.keyCount, "key")}, ${pluralize(status.alive, "other member")} alive`,
+          ...status.seeds.map(formatSeed),
           ...(partitionedFrom.length > 0
             ? [`partitioned from ${formatList(partitionedFrom)} (type "heal" to reconnect)`]
             : []),
@@ -117,7 +118,7 @@ const SHELL_COMMANDS: Readonly<Record<string, ShellCommand>> = {
             ? [`clock skew of 1 s or more detected on: ${formatList(skewedNodes)}`]
             : []),
         ],
-        data: { ...status, storage: { ...status.storage } },
+        data: status,
       };
     },
   },
@@ -224,6 +225,12 @@ function failure(problem: string): CommandResult {
 function formatPeer({ id, address, status, clockSkewMs }: MeshPeer): string {
   const skew = Math.abs(clockSkewMs) >= 1000 ? `, clock off by ${clockSkewMs / 1000} s` : "";
   return `${id} ${address} ${status}${skew}`.replace("  ", " ");
+}
+
+function formatSeed({ address, state, resolved, lastError }: SeedStatus): string {
+  const records = resolved.some((each) => each !== address) ? ` (${resolved.join(", ")})` : "";
+  const problem = lastError === undefined ? "" : `: ${withFlagNames(lastError.message)}`;
+  return `seed ${address}${records} ${state}${problem}`;
 }
 
 function parseValue(text: string): Value {

@@ -34,7 +34,7 @@ import { NameLease } from "./name_lease.ts";
 import { readInput } from "../shared/read_input.ts";
 import { watchRun, type WatchedRun } from "../../coordinator/run/watch/watch_run.ts";
 import { controlOption } from "./watch.ts";
-import { keepServingUntilSignal } from "../shared/serve.ts";
+import { allowedHostsOption, keepServingUntilSignal } from "../shared/serve.ts";
 import { onSignals } from "../shared/signals.ts";
 import {
   commandLine,
@@ -80,6 +80,7 @@ interface Flags
   readonly again?: boolean;
   readonly watch?: number;
   readonly control?: boolean;
+  readonly allowedHosts?: readonly string[];
   readonly json?: boolean;
   readonly live: boolean;
 }
@@ -203,6 +204,7 @@ export function runCommand(): Command {
         new Help().optionDescription(option).replace(' (preset: "0")', ""),
     })
     .addOption(controlOption().implies({ watch: 0 }))
+    .addOption(allowedHostsOption())
     .addOption(logLevelOption())
     .addHelpText(
       "after",
@@ -312,7 +314,7 @@ function isInteractive(): boolean {
 }
 
 async function openPage(
-  { watch: port, control = false }: Flags,
+  { watch: port, control = false, allowedHosts }: Flags,
   directory: string,
   run: RunName,
   redisUrl: string,
@@ -320,7 +322,8 @@ async function openPage(
 ): Promise<WatchedRun | undefined> {
   if (port === undefined) return undefined;
   try {
-    const page = await watchRun({ run, redisUrl, port, host: "127.0.0.1", control, directory });
+    const listen = { port, host: "127.0.0.1", allowedHosts };
+    const page = await watchRun({ run, redisUrl, ...listen, control, directory });
     const waiting = isInteractive() ? ": waiting briefly for you to open the page" : "";
     watcher.note(`live at ${page.url}${waiting}`);
     return page;
@@ -349,6 +352,7 @@ function reproductionOptions(
   const display = {
     watch: undefined,
     control: undefined,
+    allowedHosts: undefined,
     live: undefined,
     json: undefined,
     logLevel: undefined,

@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { isIPv6 } from "node:net";
 import { dirname } from "node:path";
 import { Command, Option } from "commander";
 import { isRunName, type RunName } from "../../robots/redis/keys.ts";
@@ -12,16 +13,24 @@ import {
   type RecordedRun,
   readRunRecord,
 } from "../../coordinator/run/run_directory.ts";
-import { LiveFeed } from "../../coordinator/ui/web/live_feed.ts";
-import { serveRun } from "../../coordinator/run/watch/live_page.ts";
+import type { ListenOptions } from "../../coordinator/ui/web/http_server.ts";
 import { serveReport } from "../../coordinator/run/watch/serve_report.ts";
 import { watchMesh } from "../../coordinator/run/watch/watch_mesh.ts";
 import { watchRun } from "../../coordinator/run/watch/watch_run.ts";
+import { InvalidValueError } from "../../robots/errors.ts";
+import { isLoopback } from "../../robots/platform/host_check.ts";
 import { UserError } from "../../robots/platform/user_error.ts";
-import { readKeys } from "../shared/key_file.ts";
+import {
+  type ClusterFlags,
+  clusterOption,
+  clusterOptionsOf,
+  keyFileOption,
+} from "../shared/mesh_flags.ts";
+import { commandLogger, withFlagNames } from "../shared/mesh_logger.ts";
 import { type RunFlags, withRun } from "./open_run.ts";
 import {
   addressOption,
+  allowedHostsOption,
   portOption,
   serveUntilSignal,
   keepServingUntilSignal,
@@ -29,15 +38,15 @@ import {
 import { dirOption, redisOption } from "../shared/shared_options.ts";
 import { PORT_MAX } from "../shared/values.ts";
 
-interface Flags extends RunFlags {
-  readonly port: number;
-  readonly host: string;
-  readonly keyFile?: string;
+interface Flags extends RunFlags, ListenOptions, ClusterFlags {
   readonly control?: boolean;
 }
 
 /** Matches the HOST:PORT address of a mesh member. */
-const MEMBER_ADDRESS_PATTERN = /^\[?[\w.:-]+\]?:\d{1,5}$/;
+const MEMBER_ADDRESS_PATTERN = /^\[?([\w.:-]+)\]?:(\d{1,5})$/;
+
+/** This command takes its seed as an argument instead of --peers. */
+const MESH_FLAG_NAMES = { peers: "the address" };
 
 export function watchCommand(): Command {
   return new Command("watch")
@@ -50,10 +59,10 @@ export function watchCommand(): Command {
     )
     .addOption(portOption())
     .addOption(addressOption())
+    .addOption(allowedHostsOption())
     .addOption(controlOption())
-    .addOption(
-      new Option("--key-file <file>", "file containing the mesh's encryption keys, one per line"),
-    )
+    .addOption(keyFileOption())
+    .addOption(clusterOption())
     .addOption(redisOption())
     .addOption(dirOption())
     .addHelpText(
@@ -65,6 +74,7 @@ Examples:
   hearsay watch demo --control
   hearsay watch runs/demo
   hearsay watch localhost:5001
+  hearsay watch 10.0.0.5:5001 --key-file mesh.key --cluster production
   hearsay watch store/
 
 The page is read-only by default. With --control, any viewer can kill and partition robots, as with
@@ -80,9 +90,11 @@ export const controlOption = (): Option =>
     "allow viewers of the web page to kill robots and change the injected faults",
   );
 
-async function perform(target: string | undefined, flags: Flags): Promise<void> {
+async function perform(target: string | undefined, flags: Flags, command: Command): Promise<void> {
+  if (target !== undefined && MEMBER_ADDRESS_PATTERN.test(target)) return showMesh(target, flags);
+  if (command.getOptionValueSource("keyFile") === "cli")
+    throw new UserError("cannot use --key-file: the target is not a mesh node (HOST:PORT)", 2);
   if (target === undefined) return showRecorded(await newestIn(flags.dir), flags);
-  if (MEMBER_ADDRESS_PATTERN.test(target)) return showMesh(target, flags);
   if (isRunName(target)) return showRun(target, flags);
   const recorded = await readRunRecord(target);
   return recorded === undefined ? serveUntilSignal(target, flags) : showRecorded(recorded, flags);
@@ -98,11 +110,11 @@ async function newestIn(dir: string): Promise<RecordedRun> {
 }
 
 async function showRun(run: RunName, flags: Flags): Promise<void> {
-  const { port, host, control = false } = flags;
+  const { port, host, allowedHosts, control = false } = flags;
   const directory = (await recordedRun(flags.dir, run))?.directory;
   await withRun(run, flags, async ({ redis: { url: redisUrl } }) =>
     keepServingUntilSignal(
-      await watchRun({ run, redisUrl, port, host, control, directory }),
+      await watchRun({ run, redisUrl, port, host, allowedHosts, control, directory }),
       "live",
     ),
   );
@@ -112,25 +124,34 @@ async function showRun(run: RunName, flags: Flags): Promise<void> {
 async function showRecorded(recorded: RecordedRun, flags: Flags): Promise<void> {
   const { run, directory, hasEnded } = recorded;
   if (!hasEnded) return showRun(run, { ...flags, dir: dirname(directory) });
-  const { port, host } = flags;
-  await keepServingUntilSignal(
-    await serveReport(directory, port, host),
-    `Serving the report of ${run}`,
-  );
+  await keepServingUntilSignal(await serveReport(directory, flags), `Serving the report of ${run}`);
 }
 
-async function showMesh(member: string, { keyFile, port, host, control }: Flags): Promise<void> {
-  const memberPort = Number(/\d+$/.exec(member)![0]);
-  if (memberPort < 1 || memberPort > PORT_MAX) {
+async function showMesh(member: string, flags: Flags): Promise<void> {
+  const { port, host, allowedHosts, control, keyFile } = flags;
+  const [, memberHost = "", memberPort] = MEMBER_ADDRESS_PATTERN.exec(member)!;
+  if (Number(memberPort) < 1 || Number(memberPort) > PORT_MAX) {
     throw new UserError(`cannot watch ${member}: its port must be from 1 to ${PORT_MAX}`, 2);
   }
   if (control) throw new UserError("cannot control a mesh: --control only applies to runs", 2);
-  const feed = new LiveFeed();
-  const keys = keyFile === undefined ? undefined : readKeys(keyFile);
-  const { live, observer } = await watchMesh(feed, member, keys);
-  try {
-    await keepServingUntilSignal(await serveRun({ live, feed, shows: {}, port, host }), "live");
-  } finally {
-    await observer.close();
-  }
+  if (keyFile === undefined && !isLoopback(memberHost))
+    throw new UserError(`cannot watch ${member}: a non-loopback address requires --key-file`, 2);
+  const [loopback, wildcard] = isIPv6(memberHost) ? ["::1", "::"] : ["127.0.0.1", "0.0.0.0"];
+  const connection = {
+    ...clusterOptionsOf(flags),
+    peers: [member],
+    // An encrypted mesh may have members on other machines, even if this member is local.
+    bind: { host: keyFile === undefined ? loopback : wildcard },
+    logger: commandLogger((line) => process.stderr.write(`${line}\n`), MESH_FLAG_NAMES),
+  };
+  const options = { connection, port, host, allowedHosts, formatError };
+  const server = await watchMesh(options).catch((error: unknown) => {
+    if (!(error instanceof InvalidValueError)) throw error;
+    throw new UserError(`cannot watch ${member}: ${formatError(error.message)}`, 2);
+  });
+  await keepServingUntilSignal(server, "live");
+}
+
+function formatError(message: string): string {
+  return withFlagNames(message, MESH_FLAG_NAMES);
 }

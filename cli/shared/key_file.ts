@@ -1,28 +1,53 @@
 /**
- * Reads encryption key files, which contain one key per line. The first key is used for encryption,
- * and all keys are accepted for decryption.
+ * Reads key and token files. Both contain one secret per line and may contain `#` comments.
  *
  * @module
  */
 import { UserError } from "../../robots/platform/user_error.ts";
-import { PASSPHRASE_LENGTH_MIN } from "../../robots/transport/datagrams/keyring.ts";
+import {
+  parseSecrets,
+  PASSPHRASE_LENGTH_MIN,
+} from "../../robots/transport/datagrams/cluster_secret.ts";
 import { readInput } from "./read_input.ts";
 
+type SecretKind = "key" | "token";
+
 /**
- * Reads the encryption keys from a file.
+ * Reads the encryption keys from a file, primary key first.
  *
- * @throws UserError (exit code 2) if the file is unreadable, is empty or contains a key that is too
- *   short.
+ * @throws UserError (exit code 2) if the file is unreadable, has no keys or has an invalid line.
  */
 export function readKeys(path: string): string[] {
-  const lines = readInput(path, "key file").toString("utf8").split("\n");
-  const keys = lines.map((line) => line.trim()).filter((line) => line !== "");
-  if (keys.length === 0)
-    throw new UserError(`cannot use the key file ${path}: the file contains no keys`, 2);
+  const keys = readSecrets(path, "key");
   const short = keys.find((key) => key.length < PASSPHRASE_LENGTH_MIN);
   if (short === undefined) return keys;
-  throw new UserError(
-    `cannot use the key file ${path}: a key must have at least ${PASSPHRASE_LENGTH_MIN} characters, got ${short.length}`,
-    2,
-  );
+  const problem = `a key must have at least ${PASSPHRASE_LENGTH_MIN} characters, got ${short.length}`;
+  throw invalidFileError(path, "key", problem);
+}
+
+/**
+ * Reads a bearer token from a file.
+ *
+ * @throws UserError (exit code 2) if the file is unreadable or does not contain exactly one token.
+ */
+export function readToken(path: string): string {
+  const tokens = readSecrets(path, "token");
+  if (tokens.length === 1) return tokens[0]!;
+  throw invalidFileError(path, "token", `expected one token, got ${tokens.length}`);
+}
+
+function readSecrets(path: string, kind: SecretKind): string[] {
+  const text = readInput(path, `${kind} file`).toString("utf8");
+  try {
+    const secrets = parseSecrets(text);
+    if (secrets.length > 0) return secrets;
+  } catch (error) {
+    const advice = `generate a ${kind} with 'hearsay mesh keygen'`;
+    throw invalidFileError(path, kind, `${(error as Error).message}; ${advice}`);
+  }
+  throw invalidFileError(path, kind, `the file contains no ${kind}s`);
+}
+
+function invalidFileError(path: string, kind: SecretKind, problem: string): UserError {
+  return new UserError(`cannot use the ${kind} file ${path}: ${problem}`, 2);
 }

@@ -5,6 +5,7 @@
  */
 import { UserError } from "../../robots/platform/user_error.ts";
 import { KeyRequiredError } from "../../robots/transport/datagrams/datagram_transport.ts";
+import { withFlagNames } from "./mesh_logger.ts";
 
 /**
  * Converts a recognized socket error, such as EADDRINUSE, to a `UserError`. Other errors are
@@ -12,13 +13,13 @@ import { KeyRequiredError } from "../../robots/transport/datagrams/datagram_tran
  */
 export function listenProblem(error: unknown, address: string): unknown {
   const { code, message } = error as NodeJS.ErrnoException;
-  if (error instanceof RangeError) return new UserError(message, 2);
+  if (error instanceof RangeError) return new UserError(withFlagNames(message), 2);
   if (error instanceof KeyRequiredError)
     return new UserError(
       `cannot listen on ${address} without --key-file: the address is reachable from other machines`,
       2,
     );
   if (error instanceof UserError || code === undefined) return error;
-  const reason = code === "EADDRINUSE" ? "address already in use" : message;
+  const reason = code === "EADDRINUSE" ? "address already in use" : withFlagNames(message);
   return new UserError(`cannot listen on ${address}: ${reason}`);
 }

@@ -4,15 +4,13 @@
  * @module
  */
 import { Command, InvalidArgumentError, Option } from "commander";
-import type { PageServer } from "../../coordinator/ui/web/http_server.ts";
+import type { ListenOptions, PageServer } from "../../coordinator/ui/web/http_server.ts";
 import { serveStore } from "../../coordinator/workbench/page/store_server.ts";
 import { onSignals } from "./signals.ts";
 import { PORT_MAX, integerInRange } from "./values.ts";
 
-interface Flags {
+interface Flags extends ListenOptions {
   readonly store: string;
-  readonly port: number;
-  readonly host: string;
 }
 
 export function serveCommand(): Command {
@@ -26,6 +24,7 @@ export function serveCommand(): Command {
     )
     .addOption(portOption())
     .addOption(addressOption())
+    .addOption(allowedHostsOption())
     .addHelpText(
       "after",
       `
@@ -49,12 +48,17 @@ export const addressOption = (): Option =>
     .argParser(parseListenHost)
     .default("127.0.0.1");
 
+export const allowedHostsOption = (): Option =>
+  new Option(
+    "--allowed-hosts <names>",
+    "comma-separated extra names to accept in the Host header, such as a proxy's; .example.com includes subdomains",
+  )
+    .env("HEARSAY_ALLOWED_HOSTS")
+    .argParser(parseAllowedHosts);
+
 /** Serves the test results in the `store` directory until the user presses Ctrl-C. */
-export async function serveUntilSignal(
-  store: string,
-  { port, host }: Pick<Flags, "port" | "host">,
-): Promise<void> {
-  await keepServingUntilSignal(await serveStore(store, port, host), `Serving ${store}`);
+export async function serveUntilSignal(store: string, options: ListenOptions): Promise<void> {
+  await keepServingUntilSignal(await serveStore(store, options), `Serving ${store}`);
 }
 
 /** Prints `label` and the server's URL, waits for Ctrl-C, and then closes the server. */
@@ -74,4 +78,10 @@ export async function keepServingUntilSignal(server: PageServer, label: string):
 function parseListenHost(text: string): string {
   if (text.trim() !== "") return text;
   throw new InvalidArgumentError("Expected a host name or IP address.");
+}
+
+function parseAllowedHosts(text: string): string[] {
+  const names = text.split(/[\s,]+/).filter((name) => name !== "");
+  if (names.every((name) => /^(\*|[\w.-]+(:\d+)?)$/.test(name))) return names;
+  throw new InvalidArgumentError("Expected names such as app.example.com, .example.com or *.");
 }

@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { isIPv6 } from "node:net";
 import { InvalidArgumentError } from "commander";
 import { isRobotId, type RobotId } from "../../robots/engine/ids.ts";
 import { isRunName, type RunName } from "../../robots/redis/keys.ts";
@@ -44,6 +45,11 @@ export function address(text: string): Address {
   const [, host = "", port = ""] = /^\[?(.*?)\]?:(\d{1,5})$/.exec(text) ?? [];
   if (port !== "" && Number(port) <= PORT_MAX) return { host, port: Number(port) };
   throw new InvalidArgumentError("Expected host:port.");
+}
+
+/** Formats an address as `host:port`, with brackets around an IPv6 address. */
+export function formatAddress({ host, port }: Address): string {
+  return isIPv6(host) ? `[${host}]:${port}` : `${host}:${port}`;
 }
 
 export function runName(text: string): RunName {

@@ -1,5 +1,5 @@
 /**
- * Serves the web page that shows an active run or mesh in real time.
+ * Serves the web page that shows an active run in real time.
  *
  * @module
  */

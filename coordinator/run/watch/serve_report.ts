@@ -6,24 +6,16 @@
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { UserError } from "../../../robots/platform/user_error.ts";
-import { type PageServer, servePages } from "../../ui/web/http_server.ts";
+import { type ListenOptions, type PageServer, servePages } from "../../ui/web/http_server.ts";
 
 /** Starts the server. @throws UserError if the report is missing or the port is unavailable. */
-export async function serveReport(
-  directory: string,
-  port: number,
-  host: string,
-): Promise<PageServer> {
+export async function serveReport(directory: string, options: ListenOptions): Promise<PageServer> {
   const path = join(directory, "report.html");
   const page = await readFile(path).catch(() => {
     throw new UserError(`cannot serve the report: ${path} not found`);
   });
-  return servePages(
-    async ({ url }, response) => {
-      response.writeHead(url === "/" ? 200 : 404, { "Content-Type": "text/html; charset=utf-8" });
-      response.end(url === "/" ? page : "");
-    },
-    port,
-    host,
-  );
+  return servePages(async ({ url }, response) => {
+    response.writeHead(url === "/" ? 200 : 404, { "Content-Type": "text/html; charset=utf-8" });
+    response.end(url === "/" ? page : "");
+  }, options);
 }

@@ -1,48 +1,74 @@
 /**
- * Watches a mesh by joining it as a passive observer.
+ * Serves the dashboard and the metrics of a mesh, which it watches as a passive observer.
  *
  * @module
  */
-import { MeshObserver } from "../../../robots/mesh/mod.ts";
+import { MeshObserver, type MeshObserverOptions } from "../../../robots/mesh/mod.ts";
 import { monotonicNowMs } from "../../../robots/platform/clock.ts";
-import type { LiveFeed } from "../../ui/web/live_feed.ts";
-import { LiveRun } from "./live_run.ts";
+import type { ListenOptions, PageServer } from "../../ui/web/http_server.ts";
+import { LiveFeed } from "../../ui/web/live_feed.ts";
+import { serveLive } from "../../ui/web/live_server.ts";
+import { MeshDashboard } from "./mesh_dashboard.ts";
+import { formatViewMetrics, MeshMonitor } from "./mesh_monitor.ts";
+import { meshPage } from "./mesh_page.ts";
+import { MeshReplay } from "./mesh_replay.ts";
 
-export interface WatchedMesh {
-  readonly live: LiveRun;
-  readonly observer: MeshObserver;
+/** Nodes send their samples at the same interval. */
+const REFRESH_MS = 1000;
+
+export interface WatchMeshOptions extends ListenOptions {
+  readonly connection: Omit<MeshObserverOptions, "event" | "sample">;
+  /** Rewrites a connection error for the page, for example to name flags instead of options. */
+  readonly formatError?: (message: string) => string;
 }
 
 /**
- * Connects an observer to a mesh and publishes its events to `feed`.
+ * Starts the observer and the server. Closing the server also closes the observer.
  *
- * @param member `host:port` of any member.
- * @param keys Encryption keys, if the mesh uses them.
- * @throws The same errors as `Mesh.open`.
+ * @throws The errors of `MeshObserver.open`, or UserError if the port is unavailable.
  */
-export async function watchMesh(
-  feed: LiveFeed,
-  member: string,
-  keys: readonly string[] | undefined,
-): Promise<WatchedMesh> {
-  const live = new LiveRun({
-    feed,
-    title: `Mesh at ${member}`,
-    names: [],
-    startedAtMs: monotonicNowMs(),
-    metadata: () => ({ endS: 0, services: [], faults: [] }),
-  });
-  // Estimate the offset between the mesh clock and the local clock from the lowest-latency event.
-  let aheadMs = Infinity;
-  const observer = await MeshObserver.open({
-    peers: [member],
-    ...(keys !== undefined && { keys }),
-    event: (event) => {
-      const nowMs = monotonicNowMs();
-      const atMs = event.atMs ?? nowMs;
-      aheadMs = Math.min(aheadMs, nowMs - atMs);
-      live.onEvent({ ...event, atMs: atMs + aheadMs });
-    },
-  });
-  return { live, observer };
+export async function watchMesh({
+  connection,
+  formatError = String,
+  ...listen
+}: WatchMeshOptions): Promise<PageServer> {
+  const title = `Mesh at ${connection.peers.join(", ")}`;
+  const page = await meshPage(title);
+  const feed = new LiveFeed();
+  const monitor = new MeshMonitor();
+  const dashboard = new MeshDashboard();
+  const replay = new MeshReplay(feed, title);
+  let observer: MeshObserver | undefined;
+  let view = monitor.update([], monotonicNowMs());
+  const timer = setInterval(() => {
+    view = monitor.update(observer?.members ?? [], monotonicNowMs());
+    replay.onView(view);
+    const error = observer?.seeds.find(({ state }) => state === "failed")?.lastError?.message;
+    feed.broadcast(
+      "dashboard",
+      dashboard.update(view, monotonicNowMs(), error && formatError(error)),
+    );
+  }, REFRESH_MS);
+  const stop = async (): Promise<void> => {
+    clearInterval(timer);
+    replay.close();
+    await observer?.close();
+  };
+  try {
+    observer = await MeshObserver.open({
+      ...connection,
+      event: (event) => replay.onEvent(event),
+      sample: (sample) => monitor.add(sample, monotonicNowMs()),
+    });
+    const server = await serveLive({
+      ...listen,
+      feed,
+      page,
+      metrics: () => formatViewMetrics(view),
+    });
+    return { url: server.url, close: () => server.close().finally(stop) };
+  } catch (error) {
+    await stop();
+    throw error;
+  }
 }

@@ -17,7 +17,7 @@ import type { RunName } from "../../../robots/redis/keys.ts";
 import { groupNames } from "../../../robots/redis/robot_groups.ts";
 import { hasEnded } from "../../../robots/redis/run_config.ts";
 import { type RunDescription, RunStore } from "../../../robots/redis/run_store.ts";
-import type { PageServer } from "../../ui/web/http_server.ts";
+import type { ListenOptions, PageServer } from "../../ui/web/http_server.ts";
 import { LiveFeed } from "../../ui/web/live_feed.ts";
 import { LiveRun } from "./live_run.ts";
 import { serveRun } from "./live_page.ts";
@@ -36,11 +36,9 @@ const FINAL_REPORTS_TIMEOUT_MS = 10_000;
  */
 const READS_PER_STATE_POLL = 10;
 
-export interface WatchRunOptions {
+export interface WatchRunOptions extends ListenOptions {
   readonly run: RunName;
   readonly redisUrl: string;
-  readonly port: number;
-  readonly host: string;
   /** Whether viewers may kill robots and change faults from the page. */
   readonly control: boolean;
   /** Local directory that will contain the run's report. */

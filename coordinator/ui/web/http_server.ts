@@ -1,12 +1,21 @@
 /**
- * Shared HTTP server for the web UIs, with security headers, readable listen errors and immediate
- * shutdown.
+ * Shared HTTP server for the web UIs, with a Host check, security headers, readable listen errors
+ * and immediate shutdown.
  *
  * @module
  */
 import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
+import { HOST_NOT_ALLOWED, HostCheck } from "../../../robots/platform/host_check.ts";
 import { UserError } from "../../../robots/platform/user_error.ts";
+
+export interface ListenOptions {
+  readonly port: number;
+  /** Address to bind. */
+  readonly host: string;
+  /** Further names to accept in the Host header; see {@linkcode HostCheck}. */
+  readonly allowedHosts?: readonly string[] | undefined;
+}
 
 export interface PageServer {
   readonly url: string;
@@ -24,12 +33,14 @@ export type RequestHandler = (request: IncomingMessage, response: ServerResponse
  */
 export async function servePages(
   handler: RequestHandler,
-  port: number,
-  host: string,
+  { port, host, allowedHosts }: ListenOptions,
 ): Promise<PageServer> {
+  const hostCheck = new HostCheck(host, allowedHosts);
   const server = createServer((request, response) => {
     for (const [name, value] of Object.entries(HEADERS)) response.setHeader(name, value);
-    handler(request, response).catch(() => response.destroy());
+    if (hostCheck.allows(request.headers.host))
+      handler(request, response).catch(() => response.destroy());
+    else response.writeHead(403, { "Content-Type": "text/plain" }).end(`${HOST_NOT_ALLOWED}\n`);
   });
   await new Promise<void>((resolve, reject) => {
     server.once("error", ({ code, message }: NodeJS.ErrnoException) => {

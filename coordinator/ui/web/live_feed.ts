@@ -41,6 +41,15 @@ export class LiveFeed {
     const text = this.#feed.idLine(this.#feed.end + 1) + formatEvent(event, JSON.stringify(value));
     this.#feed.append(text);
     this.#bytes += text.length;
+    this.#write(text);
+  }
+
+  /** Sends an event only to the connected clients. Use it for state that is resent periodically. */
+  broadcast(event: string, value: unknown): void {
+    this.#write(formatEvent(event, JSON.stringify(value)));
+  }
+
+  #write(text: string): void {
     for (const { response } of this.#feed.subscribers) {
       if (response.writableLength > BACKLOG_BYTES_MAX) response.destroy();
       else response.write(text);

@@ -4,25 +4,24 @@
  * @module
  */
 import { randomBytes, timingSafeEqual } from "node:crypto";
-import { isIP } from "node:net";
 import { getRequestListener, type HttpBindings } from "@hono/node-server";
 import { RESPONSE_ALREADY_SENT } from "@hono/node-server/utils/response";
 import { Hono } from "hono";
 import { bodyLimit } from "hono/body-limit";
 import { HTTPException } from "hono/http-exception";
 import { methodNotAllowed } from "hono/method-not-allowed";
+import { isLoopback } from "../../../robots/platform/host_check.ts";
 import { UserError } from "../../../robots/platform/user_error.ts";
 import { sha256 } from "../../../robots/storage/write_atomically.ts";
-import { type PageServer, servePages } from "./http_server.ts";
+import { type ListenOptions, type PageServer, servePages } from "./http_server.ts";
 import type { LiveFeed } from "./live_feed.ts";
-import { METRICS_CONTENT_TYPE } from "./prometheus.ts";
+import { METRICS_CONTENT_TYPE } from "../../../robots/platform/prometheus.ts";
 
-export interface LiveServerOptions {
+export interface LiveServerOptions extends ListenOptions {
   readonly feed: LiveFeed;
   readonly page: string;
   /** Returns metrics in the Prometheus text format. */
   readonly metrics?: () => string;
-  readonly port: number;
   /**
    * Address to bind. Non-loopback addresses require an access token, which is included in the
    * returned URL.
@@ -35,16 +34,16 @@ export interface LiveServerOptions {
   readonly execute?: ((command: unknown) => Promise<void>) | undefined;
 }
 
-const LOOPBACK = ["127.0.0.1", "::1", "localhost"];
-
 const COMMAND_BYTES_MAX = 10_000;
 
 /** Starts the live server. @throws UserError if the address cannot be bound. */
 export async function serveLive(options: LiveServerOptions): Promise<PageServer> {
   const { port, host } = options;
-  const token = LOOPBACK.includes(host) ? undefined : randomBytes(16).toString("hex");
+  const token = isLoopback(host) ? undefined : randomBytes(16).toString("hex");
   const listener = getRequestListener(createApp(options, token).fetch);
-  const server = await servePages(listener, port, host);
+  // A malicious site cannot know the access token, so a server that requires one allows any name.
+  const allowedHosts = options.allowedHosts ?? (token === undefined ? [] : ["*"]);
+  const server = await servePages(listener, { port, host, allowedHosts });
   return token === undefined ? server : { ...server, url: `${server.url}?token=${token}` };
 }
 
@@ -54,13 +53,7 @@ function createApp(
 ): Hono<{ Bindings: HttpBindings }> {
   const app = new Hono<{ Bindings: HttpBindings }>();
   app.use(async (c, next) => {
-    if (token === undefined) {
-      if (isAllowedHost(c.req.header("host"))) return next();
-      return c.text("The Host header must be an IP address or localhost.\n", 403);
-    }
-    // A malicious site cannot know the access token, so the Host header does not need to be
-    // checked.
-    if (constantTimeEqual(c.req.query("token") ?? "", token)) return next();
+    if (token === undefined || constantTimeEqual(c.req.query("token") ?? "", token)) return next();
     return c.text("Missing or invalid access token.\n", 403);
   });
   app.use(methodNotAllowed({ app }));
@@ -96,10 +89,4 @@ function createApp(
 function constantTimeEqual(given: string, expected: string): boolean {
   const [a, b] = [given, expected].map((text) => Buffer.from(sha256(Buffer.from(text))));
   return timingSafeEqual(a!, b!);
-}
-
-/** Prevents DNS rebinding by accepting only IP addresses and localhost in the Host header. */
-function isAllowedHost(host = ""): boolean {
-  const name = host.replace(/:\d+$/, "").replace(/^\[(.*)\]$/, "$1");
-  return name === "localhost" || isIP(name) > 0;
 }

@@ -29,6 +29,13 @@ const WORD_LEGEND = [
   legendEntry(10, '<circle class="other" cx="5" cy="5" r="2.5"/>', "metadata"),
 ].join("");
 
+/** Legend entry for the histogram that other systems show instead of the words known. */
+const ACTIVITY_LEGEND = legendEntry(
+  10,
+  '<path class="full" d="M0 4h4v6H0zM6 0h4v10H6z"/>',
+  "messages per second",
+);
+
 const COMMON_LEGEND = [
   legendEntry(10, '<circle class="hollow" cx="5" cy="5" r="3.5"/>', "duplicated"),
   legendEntry(10, '<path class="vanished" d="M1 1l8 8M1 9l8-8"/>', "lost"),
@@ -42,11 +49,16 @@ const WINNER_LEGEND = [
 ].join("");
 
 /** Returns the player's markup. `run` determines the speed units and legend entries. */
-export function playerElements(run: { readonly roundS?: number; readonly gossip?: unknown }): Html {
+export function playerElements(
+  run: { readonly roundS?: number; readonly gossip?: unknown },
+  noun: "robot" | "node" = "robot",
+): Html {
   const legend =
-    run.gossip === undefined ? COMMON_LEGEND : WORD_LEGEND + COMMON_LEGEND + WINNER_LEGEND;
+    run.gossip === undefined
+      ? ACTIVITY_LEGEND + COMMON_LEGEND
+      : WORD_LEGEND + COMMON_LEGEND + WINNER_LEGEND;
   return markup(`<section class="player" aria-label="Player">
-<div id="rings"></div>
+<div id="rings" data-noun="${noun}"></div>
 <p id="about" class="hint" aria-live="polite"></p>
 <div class="transport">
 <button type="button" id="back" aria-label="Previous event"><svg viewBox="0 0 16 16" aria-hidden="true"><path d="M3 3v10M13 3 6 8l7 5z"/></svg></button>

@@ -8,6 +8,7 @@ import type { Operation } from "../checkers/history.ts";
 import { drawFaults, faultLegend, faultLanes } from "./fault_lanes.ts";
 import type { FaultSpan } from "../record/fault_spans.ts";
 import { type Html, html, markup } from "../../ui/web/html.ts";
+import { niceStep } from "../../ui/web/nice_step.ts";
 import {
   LEFT,
   linearScale,
@@ -20,7 +21,7 @@ import {
   WIDTH,
   xOf,
 } from "./scales.ts";
-import { type SeriesLine, niceStep, windowS } from "./series.ts";
+import { type SeriesLine, windowS } from "./series.ts";
 
 /** Height of the plot plus the axis labels. */
 const HEIGHT = PLOT_BOTTOM + 36;

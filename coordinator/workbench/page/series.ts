@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { niceStep } from "../../ui/web/nice_step.ts";
 import type { Completion, Operation } from "../checkers/history.ts";
 import { type Quantiles, quantiles } from "../checkers/latency.ts";
 
@@ -19,12 +20,6 @@ export const DISPLAYED_QUANTILES = ["0.5", "0.95", "0.99", "1"] as const;
 export interface SeriesLine {
   readonly name: string;
   readonly points: readonly { readonly atS: number; readonly y: number }[];
-}
-
-/** Rounds `min` up to 1, 2 or 5 times a power of ten. */
-export function niceStep(min: number): number {
-  const power = 10 ** Math.floor(Math.log10(min));
-  return [1, 2, 5, 10].map((factor) => factor * power).find((step) => step >= min * 0.999999)!;
 }
 
 export function windowS(endS: number): number {

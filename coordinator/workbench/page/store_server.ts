@@ -10,11 +10,15 @@ import type { IncomingMessage, ServerResponse } from "node:http";
 import { extname, join, sep } from "node:path";
 import { pipeline } from "node:stream/promises";
 import { UserError } from "../../../robots/platform/user_error.ts";
-import { type PageServer, servePages } from "../../ui/web/http_server.ts";
+import { type ListenOptions, type PageServer, servePages } from "../../ui/web/http_server.ts";
 import { hash } from "../../ui/web/page.ts";
 import { errorPage, directoryPage, runsPage, STYLE, VERDICTS, verdictName } from "./store_pages.ts";
 import { listRuns, type RunSummary } from "../store.ts";
-import { formatMetric, METRICS_CONTENT_TYPE } from "../../ui/web/prometheus.ts";
+import {
+  formatMetric,
+  METRICS_CONTENT_TYPE,
+  samplesBy,
+} from "../../../robots/platform/prometheus.ts";
 
 /**
  * Content types by extension. Other files are served as plain text, so that node logs cannot be
@@ -45,11 +49,11 @@ const FILE_POLICY = `${BASE_POLICY}; form-action 'none'; sandbox`;
  *
  * @throws UserError if the directory does not exist or the address cannot be bound.
  */
-export async function serveStore(dir: string, port: number, host: string): Promise<PageServer> {
+export async function serveStore(dir: string, options: ListenOptions): Promise<PageServer> {
   const root = await realpath(dir).catch(() => {
     throw new UserError(`cannot serve the store: directory not found: ${dir}`);
   });
-  return servePages((request, response) => handleRequest(root, request, response), port, host);
+  return servePages((request, response) => handleRequest(root, request, response), options);
 }
 
 async function handleRequest(
@@ -86,7 +90,7 @@ function metricsText(runs: readonly RunSummary[]): string {
     const count = runs.filter((run) => verdictName(run) === verdict).length;
     return [verdict, count] as const;
   });
-  return formatMetric("tests", "gauge", "Tests in the store.", { label: "verdict", values });
+  return formatMetric("tests", "gauge", "Tests in the store.", samplesBy("verdict", values));
 }
 
 /**

@@ -1,10 +1,13 @@
 /** Tests the `hearsay mesh` command and its shell. */
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test } from "vitest";
 
+import { Mesh } from "../../../robots/mesh/mod.ts";
 import { tempDirectory, hearsay, startHearsay } from "../../support/hearsay.ts";
 import { waitForConvergence, MeshCommand, waitFor, startMesh } from "../../support/mesh_command.ts";
+
+const SILENT = { info() {}, warn() {}, error() {} };
 
 test.each([
   ["cannot join through localhost: missing bootstrap port", ["localhost"]],
@@ -73,7 +76,7 @@ test("exits with code 1 when a command is invalid or the seed peer does not resp
   const { code, stdout, stderr } = await finished;
   expect(code).toBe(1);
   expect(stdout).toMatch(/^unknown command "foo".*\nvalue must be JSON .* got Infinity\n$/);
-  expect(stderr).toMatch(/^hearsay: no response from 127.0.0.1:9: .*\n$/);
+  expect(stderr).toContain("hearsay: cannot sync: no seed is connected");
 });
 
 test("prints a helpful message if the store is empty or no key file is configured", async () => {
@@ -108,6 +111,42 @@ test("the 'keys' command reloads the encryption key file while the node is runni
     error: `cannot use the key file ${file}: the file contains no keys`,
   });
 });
+
+test("joins a library node using environment variables and a generated key", async () => {
+  const { stdout: key } = await hearsay(["mesh", "keygen"]);
+  expect(key).toMatch(/^[\da-f]{64}\n$/);
+  const file = join(tempDirectory(), "keys");
+  writeFileSync(file, `# the cluster key\n${key}`);
+  const mesh = await Mesh.open({ cluster: "blue", keys: [key], logger: SILENT });
+  onTestFinished(() => mesh.close());
+  const env = {
+    HEARSAY_ID: "b",
+    HEARSAY_BIND: "0.0.0.0",
+    HEARSAY_ADVERTISE: "127.0.0.1:9",
+    HEARSAY_PEERS: `127.0.0.1:1,${mesh.status().address}`,
+    HEARSAY_CLUSTER: "blue",
+    HEARSAY_KEY_FILE: file,
+  };
+  const { process, stdout } = startHearsay(["mesh"], { env, hasInput: true });
+  await waitFor(async () => {
+    process.stdin!.write("status\n");
+    expect(stdout()).toContain(`seed ${mesh.status().address} connected\n`);
+  });
+  expect(stdout()).toContain("b at 127.0.0.1:9:");
+});
+
+test.each([[["mesh"]], [["chat", "bots", "1"]]])(
+  "%j names the flag to check if a seed refuses it",
+  async (command) => {
+    const mesh = await Mesh.open({ logger: SILENT });
+    onTestFinished(() => mesh.close());
+    const flags = ["--bind", "127.0.0.1:0", "--cluster", "blue", "--peers", mesh.status().address];
+    const { stderr } = startHearsay([...command, ...flags], { hasInput: true });
+    await waitFor(async () =>
+      expect(stderr()).toMatch(/^hearsay: cannot join through .*--cluster/m),
+    );
+  },
+);
 
 test("prints a storage error as one line", async () => {
   const directory = tempDirectory();

@@ -30,7 +30,7 @@ async function serveFixture(): Promise<ServedStore> {
   await run.write("results.json", '{"valid?":true,"net":{"servers":{"msgs-per-op":1.25}}}');
   await run.write("results.html", "<!doctype html><p>page");
   await run.write("node-logs/n0.html", "<script>alert(1)</script>");
-  const server = await serveStore(dir, 0, "127.0.0.1");
+  const server = await serveStore(dir, { port: 0, host: "127.0.0.1" });
   onTestFinished(() => server.close());
   return { url: server.url, dir, run };
 }
@@ -150,10 +150,12 @@ describe("serveStore", () => {
   test("fails when the port is in use or the results directory does not exist", async () => {
     const { url, dir } = await serveFixture();
     const port = Number(new URL(url).port);
-    await expect(serveStore(dir, port, "127.0.0.1")).rejects.toThrow(
+    await expect(serveStore(dir, { port, host: "127.0.0.1" })).rejects.toThrow(
       /^cannot listen on 127\.0\.0\.1 port \d+: address already in use/,
     );
-    await expect(serveStore(`${dir}/none`, 0, "127.0.0.1")).rejects.toThrow(/directory not found/);
+    await expect(serveStore(`${dir}/none`, { port: 0, host: "127.0.0.1" })).rejects.toThrow(
+      /directory not found/,
+    );
   });
 });
 

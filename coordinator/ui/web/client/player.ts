@@ -59,6 +59,8 @@ export class Player {
   #delivery: number | undefined;
   /** Index of the panel in which the user last selected a robot or message. */
   #activePanel = 0;
+  /** The page's term for a participant. */
+  readonly #noun = find("#rings").dataset["noun"];
   readonly #rings: HTMLElement;
   readonly #redrawAxis: () => void;
   #panels: readonly Panel[] = [];
@@ -161,7 +163,7 @@ export class Player {
       canvas.setAttribute("role", "application");
       canvas.setAttribute(
         "aria-label",
-        "Ring of robots. Use the up and down arrow keys to select a robot.",
+        `Ring of ${this.#noun}s. Use the up and down arrow keys to select a ${this.#noun}.`,
       );
       canvas.addEventListener("keydown", (event) => {
         const direction = { ArrowUp: -1, ArrowDown: 1 }[event.key];
@@ -186,7 +188,7 @@ export class Player {
   #headline({ name, remark, run }: Panel, every: number): (HTMLElement | string)[] {
     const { atS } = this.playhead;
     const { count, population } = run.robots;
-    if (count === 0) return ["No robots have reported yet"];
+    if (count === 0) return [`No ${this.#noun}s have reported yet`];
     const counted = run.robots.total === 0 ? run.robots.upAt(atS) : run.robots.completeAt(atS);
     const figure = element(
       "strong",
@@ -225,7 +227,7 @@ export class Player {
     if (this.selected === undefined) {
       return isGrouped
         ? "Each circle is a process that runs a group of robots. Click one for details."
-        : "Click a robot or a message for details.";
+        : `Click a ${this.#noun} or a message for details.`;
     }
     const { condition, known } = run.robots.at(this.selected, this.playhead.atS);
     const { total } = run.robots;

@@ -48,7 +48,7 @@ export function drawTimeAxis(runs: readonly NamedRun[], moment: AxisMoment, shee
   const plot = { top: lanes * FAULT_LANE_HEIGHT + TOP_MARGIN, bottom: height - BOTTOM_MARGIN };
   drawTicks(moment, plot, sheet);
   const playheadX = axisX(moment.atS, moment, width);
-  if (first.robots.total > 0) labelYAxis(plot, sheet);
+  if (first.robots.total > 0) labelYAxis(plot, sheet, (share) => `${share * 100}%`);
   if (runs.length === 1) drawExpected(first, moment, plot, sheet);
   for (const { run } of runs) {
     if (run.robots.total > 0) drawProgressCurve(run, moment, plot, sheet);
@@ -139,11 +139,15 @@ function drawTicks(moment: AxisMoment, { top, bottom }: Plot, sheet: Surface): v
   context.textAlign = "start";
 }
 
-function labelYAxis(plot: Plot, { context, color }: Surface): void {
+function labelYAxis(
+  plot: Plot,
+  { context, color }: Surface,
+  labelOf: (share: number) => string,
+): void {
   context.textAlign = "right";
   context.fillStyle = color("soft");
   for (const share of [0, 0.5, 1]) {
-    context.fillText(`${share * 100}%`, LEFT_MARGIN - 8, heightOf(share, plot));
+    context.fillText(labelOf(share), LEFT_MARGIN - 8, heightOf(share, plot));
   }
   context.textAlign = "start";
 }
@@ -195,6 +199,8 @@ function drawProgressCurve({ robots }: Run, moment: AxisMoment, plot: Plot, shee
 /** Number of buckets in the message histogram. */
 const HISTOGRAM_BUCKETS = 200;
 
+const RATE_FORMAT = new Intl.NumberFormat("en", { notation: "compact" });
+
 /**
  * Draws a histogram of sent messages. It replaces the progress curve for systems that have no
  * secret.
@@ -204,6 +210,7 @@ function drawActivity({ messages }: Run, moment: AxisMoment, plot: Plot, sheet: 
   const sent = messages.activity(moment.endS, HISTOGRAM_BUCKETS);
   const maxCount = sent.reduce((a, b) => Math.max(a, b), 1);
   const barS = moment.endS / HISTOGRAM_BUCKETS;
+  if (barS > 0) labelYAxis(plot, sheet, (share) => RATE_FORMAT.format((share * maxCount) / barS));
   context.fillStyle = color("know");
   for (const [i, count] of sent.entries()) {
     const from = axisX(i * barS, moment, width);

@@ -105,8 +105,8 @@ describe("network", () => {
     simulate(async (cluster) => {
       const host = cluster.host("a");
       const { lookup } = host.spawn().platform;
-      expect(await lookup(host.hostname, 4)).toBe(host.ip);
-      await expect(lookup("missing.test", 4)).rejects.toMatchObject({ code: "ENOTFOUND" });
+      expect(await lookup(host.hostname)).toEqual([host.ip]);
+      await expect(lookup("missing.test")).rejects.toMatchObject({ code: "ENOTFOUND" });
     }));
 });
 

@@ -1,0 +1,91 @@
+/**
+ * Flags and environment variables shared by the commands that join a mesh.
+ *
+ * @module
+ */
+import { InvalidArgumentError, Option } from "commander";
+import { isRobotId } from "../../robots/engine/ids.ts";
+import { readKeys } from "./key_file.ts";
+import { address } from "./values.ts";
+
+/** Flags that determine which mesh a node belongs to and how its peers reach it. */
+export interface ClusterFlags {
+  readonly advertise?: string | undefined;
+  readonly cluster?: string | undefined;
+  readonly keyFile?: string | undefined;
+}
+
+/** The library options that correspond to {@linkcode ClusterFlags}. */
+interface ClusterOptions {
+  readonly advertise?: string;
+  readonly cluster?: string;
+  readonly keys?: readonly string[];
+}
+
+export const idOption = (defaultDescription = "generated at each start"): Option =>
+  new Option("--id <name>", `unique node ID (default: ${defaultDescription})`)
+    .argParser(nodeId)
+    .env("HEARSAY_ID");
+
+export const bindOption = (flags = "--bind <host:port>"): Option =>
+  new Option(flags, "address to listen on").argParser(address).env("HEARSAY_BIND");
+
+export const peersOption = (defaultDescription = "none"): Option =>
+  new Option(
+    "--peer, --peers <host:port,...>",
+    "seed addresses (repeatable); every DNS record of a name is used",
+  )
+    .argParser(collectAddresses)
+    .default([], defaultDescription)
+    .env("HEARSAY_PEERS");
+
+export const advertiseOption = (): Option =>
+  new Option(
+    "--advertise <host:port>",
+    "address at which peers reach this node, such as a published port",
+  )
+    .argParser(checkAddress)
+    .env("HEARSAY_ADVERTISE");
+
+export const clusterOption = (): Option =>
+  new Option(
+    "--cluster <name>",
+    'cluster name, which must be the same on every node (default: "hearsay")',
+  ).env("HEARSAY_CLUSTER");
+
+export const keyFileOption = (): Option =>
+  new Option(
+    "--key-file <file>",
+    "file containing the encryption keys, one per line; see 'hearsay mesh keygen'",
+  ).env("HEARSAY_KEY_FILE");
+
+/**
+ * Converts flags to library options, omitting those that are not set.
+ *
+ * @throws UserError (exit code 2) if the key file is unreadable or invalid.
+ */
+export function clusterOptionsOf({ advertise, cluster, keyFile }: ClusterFlags): ClusterOptions {
+  return {
+    ...(advertise !== undefined && { advertise }),
+    ...(cluster !== undefined && { cluster }),
+    ...(keyFile !== undefined && { keys: readKeys(keyFile) }),
+  };
+}
+
+/** Validates a node ID. */
+export function nodeId(text: string): string {
+  if (isRobotId(text)) return text;
+  throw new InvalidArgumentError(
+    'The ID must be 1 to 64 characters long and contain only letters, digits, "_", "." or "-".',
+  );
+}
+
+function checkAddress(text: string): string {
+  address(text);
+  return text;
+}
+
+function collectAddresses(text: string, before: readonly string[]): readonly string[] {
+  const added = text.split(/[\s,]+/).filter((each) => each !== "");
+  return [...before, ...added.map(checkAddress)];
+}

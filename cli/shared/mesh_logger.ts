@@ -1,0 +1,42 @@
+/**
+ * Prints the mesh's diagnostics in terms of the command line.
+ *
+ * @module
+ */
+import { printable } from "../../coordinator/ui/terminal/printable.ts";
+import type { MeshLogger } from "../../robots/mesh/mod.ts";
+
+/** Flags by the name of the library option that they set. */
+type FlagNames = Readonly<Record<string, string>>;
+
+const FLAG_NAMES: FlagNames = {
+  advertise: "--advertise",
+  bind: "--bind",
+  cluster: "--cluster",
+  keys: "--key-file",
+  peers: "--peers",
+};
+
+/**
+ * Returns a logger that prints warnings, such as the reason why a seed cannot be joined. It omits
+ * errors and membership changes, which the commands receive as events.
+ *
+ * @param overrides Flags that this command names differently.
+ */
+export function commandLogger(print: (line: string) => void, overrides?: FlagNames): MeshLogger {
+  return {
+    info() {},
+    warn({ event }: { readonly event?: string }, message) {
+      if (event !== "member_changed") print(withFlagNames(message, overrides));
+    },
+    error() {},
+  };
+}
+
+/** Replaces the option names in a library message with flags, and makes it safe for a terminal. */
+export function withFlagNames(message: string, overrides?: FlagNames): string {
+  let text = message;
+  for (const [option, flag] of Object.entries({ ...FLAG_NAMES, ...overrides }))
+    text = text.replaceAll(`\`${option}\``, flag);
+  return printable(text);
+}

@@ -1,0 +1,82 @@
+/**
+ * Combines the samples of all mesh nodes and decides whether their replicas agree.
+ *
+ * @module
+ */
+import { mergeVersions } from "../../../robots/crdt/version_vector.ts";
+import type { Member } from "../../../robots/mesh/member.ts";
+import { formatMeshMetrics } from "../../../robots/mesh/metrics.ts";
+import type { NodeSample } from "../../../robots/mesh/node_sample.ts";
+import { formatMetric, samplesBy } from "../../../robots/platform/prometheus.ts";
+import { NodeMonitor, type NodeReading } from "./node_monitor.ts";
+
+/** A replica counts as behind after this long. It allows for several rounds of anti-entropy. */
+export const BEHIND_AFTER_MS = 5000;
+
+export interface NodeView {
+  readonly member: Member;
+  readonly replica: "current" | "behind" | "unknown";
+  /** Absent if the node has not reported recently. */
+  readonly reading: NodeReading | undefined;
+}
+
+export interface MeshView {
+  /** `replicating` means that the replicas differ, but none is behind. */
+  readonly agreement: "identical" | "replicating" | "diverged" | "unknown";
+  /** All members that have not left. */
+  readonly nodes: readonly NodeView[];
+}
+
+export class MeshMonitor {
+  readonly #monitors = new Map<string, NodeMonitor>();
+
+  add(sample: NodeSample, nowMs: number): void {
+    if (!this.#monitors.has(sample.id)) this.#monitors.set(sample.id, new NodeMonitor());
+    this.#monitors.get(sample.id)!.add(sample, nowMs);
+  }
+
+  /** Compares the replicas. Call it about once per second. */
+  update(members: readonly Member[], nowMs: number): MeshView {
+    const expected = members.filter(({ status }) => status !== "left");
+    const ids = new Set(expected.map(({ id }) => id));
+    for (const id of this.#monitors.keys()) if (!ids.has(id)) this.#monitors.delete(id);
+    const frontier = [...this.#monitors.values()]
+      .flatMap((monitor) => monitor.current(nowMs)?.versions ?? [])
+      .reduce(mergeVersions, new Map());
+    const nodes = expected.map((member) => {
+      const reading = this.#monitors.get(member.id)?.update(frontier, nowMs);
+      return { member, reading, replica: replicaStateOf(reading) };
+    });
+    return { nodes, agreement: agreementOf(nodes) };
+  }
+}
+
+/** Formats a view as Prometheus metrics. A node that does not report has only `mesh_up`. */
+export function formatViewMetrics({ nodes }: MeshView): string {
+  const readings = nodes.flatMap(({ reading }) => reading ?? []);
+  const up = nodes.map(({ member, reading }) => [member.id, reading ? 1 : 0] as const);
+  const behind = readings.map(({ id, behindMs }) => [id, Math.round(behindMs) / 1000] as const);
+  return [
+    formatMetric("mesh_up", "gauge", "Whether the node reported recently.", samplesBy("node", up)),
+    formatMetric(
+      "mesh_behind_seconds",
+      "gauge",
+      "Time for which the node has lacked a change that another node has.",
+      samplesBy("node", behind),
+    ),
+    formatMeshMetrics(readings.map(({ id, metrics }) => ({ metrics, labels: { node: id } }))),
+  ].join("");
+}
+
+function replicaStateOf(reading: NodeReading | undefined): NodeView["replica"] {
+  if (reading === undefined) return "unknown";
+  return reading.behindMs > BEHIND_AFTER_MS ? "behind" : "current";
+}
+
+function agreementOf(nodes: readonly NodeView[]): MeshView["agreement"] {
+  if (nodes.some(({ replica }) => replica === "behind")) return "diverged";
+  if (nodes.length === 0 || nodes.some(({ replica }) => replica === "unknown")) return "unknown";
+  // The digest changes at the start of a large merge, so compare the key counts too.
+  const states = new Set(nodes.map(({ reading }) => `${reading?.digest} ${reading?.metrics.keys}`));
+  return states.size === 1 ? "identical" : "replicating";
+}

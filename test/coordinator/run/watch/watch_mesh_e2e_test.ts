@@ -1,0 +1,56 @@
+/** Tests the mesh dashboard in a browser. */
+import type { Browser, Page } from "playwright-core";
+import { afterAll, beforeAll, expect, it, onTestFinished } from "vitest";
+
+import { watchMesh } from "../../../../coordinator/run/watch/watch_mesh.ts";
+import { Mesh } from "../../../../robots/mesh/mod.ts";
+import { openWatched, startChromium } from "../../../../tools/chromium.ts";
+import { eventually } from "../../../support/eventually.ts";
+
+const LISTEN = { port: 0, host: "127.0.0.1" };
+
+let browser: Browser;
+beforeAll(async () => void (browser = await startChromium()));
+afterAll(() => browser.close());
+
+async function waitForText(page: Page, selector: string, pattern: RegExp): Promise<void> {
+  await eventually(async () => pattern.test((await page.textContent(selector))!));
+}
+
+it("shows every node on a phone, exports its metrics, and withdraws the verdict when disconnected", async () => {
+  const a = await Mesh.open({ id: "a" });
+  onTestFinished(() => a.close());
+  const peers = [a.status().address];
+  const b = await Mesh.open({ id: "b", peers });
+  onTestFinished(() => b.close());
+  a.set("message", "hello");
+  const { page, errors } = await openWatched(browser, { viewport: { width: 390, height: 800 } });
+  const server = await watchMesh({ ...LISTEN, connection: { peers } });
+  try {
+    await page.goto(server.url);
+    await waitForText(page, "#agreement", /^Replicas agree 2 of 2/);
+    await waitForText(page, "#rings", /of 2 are up/);
+    expect(await page.locator("#nodes tbody th").count()).toBe(2);
+    expect(await page.innerText("main")).not.toContain("robot");
+    expect(await page.evaluate("document.documentElement.scrollWidth")).toBe(390);
+    const scrape = async (): Promise<string> => (await fetch(`${server.url}metrics`)).text();
+    await eventually(async () => (await scrape()).includes('\nhearsay_mesh_keys{node="b"} 1\n'));
+    expect(await scrape()).not.toMatch(/^hearsay_(?!mesh_)/m);
+    expect(errors).toEqual([]);
+  } finally {
+    await server.close();
+  }
+  await waitForText(page, "#agreement", /^Agreement unknown/);
+});
+
+it("shows why it cannot connect to a mesh with another cluster name", async () => {
+  const mesh = await Mesh.open({ cluster: "production" });
+  onTestFinished(() => mesh.close());
+  const server = await watchMesh({ ...LISTEN, connection: { peers: [mesh.status().address] } });
+  onTestFinished(() => server.close());
+  const { page, errors } = await openWatched(browser);
+  await page.goto(server.url);
+  await waitForText(page, "#agreement", /^Cannot connect .*cluster/);
+  expect(await page.isVisible("#nodes-heading")).toBe(false);
+  expect(errors).toEqual([]);
+});
