@@ -16,7 +16,9 @@ import { codec } from "./codec.ts";
 import { hop } from "./hop.ts";
 import { journal } from "./journal.ts";
 import { pages } from "./pages.ts";
+import { failureDetection } from "./failure_detection.ts";
 import { mesh } from "./mesh.ts";
+import { meshSize } from "./mesh_size.ts";
 import { report } from "./report.ts";
 import { reconcile } from "./reconcile.ts";
 import { scale } from "./scale.ts";
@@ -43,6 +45,8 @@ const BENCHMARKS: readonly Benchmark[] = [
   journal,
   pages,
   mesh,
+  meshSize,
+  failureDetection,
   scores,
   chat,
 ];

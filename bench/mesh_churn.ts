@@ -156,7 +156,7 @@ class Churn {
     return this.#cluster.host(mesh.id).disk.usedBytes;
   }
 
-  async #join(options: MeshOptions): Promise<ChurnNode> {
+  async #join(options: MeshOptions & { readonly id: string }): Promise<ChurnNode> {
     const addressOf = (id: string): string => `${this.#cluster.host(id).ip}:${PORT}`;
     const spawned = this.#cluster.host(options.id).spawn();
     const mesh = await Mesh.open({

@@ -2,7 +2,8 @@
 import { join } from "node:path";
 import { expect, it } from "vitest";
 
-import { hearsay } from "../support/hearsay.ts";
+import { ChatJournal } from "../../apps/chat/core/chat_journal.ts";
+import { hearsay, tempDirectory } from "../support/hearsay.ts";
 
 const DIRECTORY = join(import.meta.dirname, "../apps/chat/core/golden/second");
 
@@ -30,4 +31,20 @@ it("prints and searches the journal, and reports errors on one line", async () =
   expect(found).toMatchObject({ kind: "message", author: "ann.1", seq: 2, text: "שלום" });
   expect(await log("/nowhere")).toMatch(/^hearsay: cannot read \/nowhere: .*\n$/);
   expect(await log()).toBe("hearsay: missing required argument 'directory'\n");
+});
+
+it("applies the stored name bindings and adds a key suffix to other contested names", async () => {
+  const directory = tempDirectory();
+  const journal = await ChatJournal.open(directory);
+  const header = { seq: 1, seen: {}, orderMs: 1, wallMs: 1, signature: "" };
+  for (const [i, name] of ["ann", "ann", "bob", "bob"].entries())
+    journal.append({ kind: "joined", ...header, author: `k${i}.1`, name });
+  journal.append({ kind: "binding", name: "ann", id: "k1" });
+  await journal.close();
+  expect((await log(directory)).match(/\S+(?= joined)/g)).toEqual([
+    "ann#k0",
+    "ann",
+    "bob#k2",
+    "bob#k3",
+  ]);
 });

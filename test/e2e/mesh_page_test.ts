@@ -1,4 +1,4 @@
-/** Tests the example programs in docs/mesh.md. */
+/** Tests the example programs in docs/mesh.md and docs/deployment.md. */
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
@@ -11,6 +11,7 @@ import { waitFor } from "../support/mesh_command.ts";
 import { blocksOf } from "../support/markdown.ts";
 
 const ROOT = join(import.meta.dirname, "../..");
+const PAGES = ["docs/mesh.md", "docs/deployment.md"];
 
 /** An example program extracted into a temporary directory. */
 class ExampleProgram {
@@ -19,8 +20,8 @@ class ExampleProgram {
 
   /** @param ports Maps the port numbers in the documentation to the ones used by the test. */
   constructor(name: string, ports: Readonly<Record<string, string>> = {}) {
-    const page = readFileSync(join(ROOT, "docs/mesh.md"), "utf8");
-    let code = blocksOf(page, ["js"]).find((block) => block.startsWith(`// ${name}\n`))!;
+    const text = PAGES.map((page) => readFileSync(join(ROOT, page), "utf8")).join("\n");
+    let code = blocksOf(text, ["js"]).find((block) => block.startsWith(`// ${name}\n`))!;
     code = code.replace(/\b\d{4}\b/g, (port) => ports[port] ?? port);
     // Place the program inside this package, so that importing "hearsay" resolves.
     mkdirSync(join(ROOT, ".cache"), { recursive: true });
@@ -103,6 +104,25 @@ test("presence.mjs lists users across servers and drops a crashed server's users
   );
   ann.leave();
   await waitFor(async () => expect(bob.names).toEqual(["bob"]));
+});
+
+test("workers.mjs shares a counter between node:cluster workers", async () => {
+  const [port] = await freePorts(1);
+  new ExampleProgram("workers.mjs", { 3000: String(port) }).start([]);
+  const visitsByNode = new Map<string, number>();
+  const request = async (method: string): Promise<void> => {
+    // The primary balances connections, not requests.
+    const headers = { connection: "close" };
+    const response = await fetch(`http://127.0.0.1:${port}`, { method, headers });
+    const { node, visits } = (await response.json()) as { node: string; visits: number };
+    visitsByNode.set(node, visits);
+  };
+  await waitFor(() => request("GET"));
+  await request("POST");
+  await waitFor(async () => {
+    await request("GET");
+    expect([...visitsByNode.values()]).toEqual([1, 1]);
+  });
 });
 
 test("bridge.mjs syncs keys between two meshes and catches up on deletions after a restart", async () => {
