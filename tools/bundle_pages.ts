@@ -21,6 +21,7 @@ const PAGE_ENTRIES = [
   "apps/chat/client.ts",
   "apps/scores/client/main.ts",
   "coordinator/ui/web/client/live.ts",
+  "coordinator/ui/web/client/mesh.ts",
   "coordinator/ui/web/client/report.ts",
   "coordinator/workbench/page/client/main.ts",
 ];

@@ -69,7 +69,7 @@ export async function captureStatusPages(browser: Browser, directory: string): P
   const metadata = { endS: 0, services: [], faults: [] };
   const live = new LiveRun({
     feed,
-    title: "Mesh at localhost:5001",
+    title: "demo",
     names: [],
     startedAtMs,
     metadata: () => metadata,
@@ -117,7 +117,7 @@ export async function captureChat(browser: Browser, path: string): Promise<void>
     nodes.push(await ChatNode.open({ ...callbacks, open }));
   }
   const [alice, bob, carol, observer] = nodes as [ChatNode, ChatNode, ChatNode, ChatNode];
-  const server = await serveChat(observer, 0, "127.0.0.1");
+  const server = await serveChat(observer, { port: 0, host: "127.0.0.1" });
   const page = await browser.newPage({ viewport: { width: 900, height: 490 } });
   const send = async (node: ChatNode, text: string): Promise<void> => {
     await node.execute({ kind: "say", text });

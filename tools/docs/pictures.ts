@@ -15,6 +15,7 @@ import { pathToFileURL } from "node:url";
 import { eventually } from "../../test/support/eventually.ts";
 import { startChromium } from "../chromium.ts";
 import { captureChat, captureRun, captureStatusPages } from "./live_pictures.ts";
+import { captureMesh } from "./mesh_picture.ts";
 import { captureScores } from "./scores_picture.ts";
 
 interface Picture {
@@ -70,6 +71,7 @@ try {
   await captureRun(browser, directory, join(DOCS, "watch.png"));
   await captureStatusPages(browser, DOCS);
   await captureChat(browser, join(DOCS, "chat-page.png"));
+  await captureMesh(browser, join(DOCS, "mesh-dashboard.png"));
   await captureScores(browser);
 } finally {
   await browser.close();
