@@ -47,7 +47,7 @@ test("replicates a write and emits change and peer events", async () => {
 });
 
 test.for<[Record<string, unknown>, string]>([
-  [{ id: 7 }, "id must be a string, got undefined"],
+  [{ id: 7 }, "id must be a string, got a number"],
   [{ bind: 99_999 }, 'bind must be a port number (0 to 65535) or a "host:port" string, got 99999'],
   [{ bind: "somewhere" }, 'got "somewhere"'],
   [{ peers: [5001] }, "peers must be an array of strings"],
