@@ -47,6 +47,11 @@ export class Disseminator {
     this.#effects = effects;
   }
 
+  /** Whether no gossip round is pending. */
+  get isIdle(): boolean {
+    return !this.#isGossipScheduled;
+  }
+
   /** Starts spreading a member record. */
   broadcast(member: Member): void {
     this.#rumors.add(member);

@@ -134,10 +134,11 @@ export class Membership {
       reconnect: (member) => effects.reconnect(member),
     });
     this.#disseminator = new Disseminator(this.#table, environment, {
-      scheduleRound: (round) => this.#schedule(rumorIntervalMs, round),
+      scheduleRound: (round) => this.#schedule(rumorIntervalMs * this.#slowdown, round),
       gossip: (to) => this.#send(to, RUMORS, 0),
     });
-    const minTimeoutMs = (): number => Math.max(1, Math.log10(this.size)) * peerTimeoutMs;
+    const minTimeoutMs = (): number =>
+      Math.max(1, Math.log10(this.size)) * peerTimeoutMs * this.#slowdown;
     const aliveCount = (): number => this.members.filter(({ status }) => status === "alive").length;
     this.#suspicions = new Suspicions(environment, minTimeoutMs, aliveCount, (id) =>
       this.#declareDead(id),
@@ -193,6 +194,14 @@ export class Membership {
   /** Exchanges the full member list with `id`. */
   syncWith(id: string): void {
     this.#send(id, SYNC, 0);
+  }
+
+  /**
+   * Exchanges member lists with a peer whose list differs. Skips the exchange while gossip is still
+   * spreading changes, because all lists differ while many nodes join.
+   */
+  onRosterMismatch(id: string): void {
+    if (this.#disseminator.isIdle) this.syncWith(id);
   }
 
   /** Pings a node that is not a live member, so that it rejoins if it is running. */
@@ -356,24 +365,29 @@ export class Membership {
     for (const member of [sender, ...accused]) {
       const known = this.memberOf(member.id);
       if (known === undefined || compareMembers(member, known) >= 0) continue;
-      this.#send(sender.id, RUMORS, 0, "", known);
+      this.#sendRecord(sender.id, known);
       return;
     }
   }
 
+  get #slowdown(): number {
+    return this.#probes.roundTrips.slowdown;
+  }
+
   #probe(): void {
-    this.#schedule(this.#probeIntervalMs, () => this.#probe());
+    this.#schedule(this.#probeIntervalMs * this.#slowdown, () => this.#probe());
     const target = this.#nextTarget();
     if (target !== undefined) this.#probes.probe(target);
-    for (const id of this.#suspicions.overdue) this.#requestRefutation(id);
+    // A suspect that receives its own record refutes it.
+    for (const id of this.#suspicions.overdue) this.#sendRecord(id, this.#table.get(id)!);
     this.#reaper.reapExpired(this.#environment.nowMs());
     this.#reconnector.tick();
   }
 
-  /** Sends a suspect its own record. Piggybacks no rumors, which would probably be wasted. */
-  #requestRefutation(id: string): void {
+  /** Sends one record without rumors, which could trigger an endless chain of corrections. */
+  #sendRecord(to: string, member: Member): void {
     const head = { kind: RUMORS, sender: this.self, seq: 0, target: "", payload: new Uint8Array() };
-    this.#effects.send(id, encodeMembership(head, [encodeMember(this.#table.get(id)!)]), true);
+    this.#effects.send(to, encodeMembership(head, [encodeMember(member)]), true);
   }
 
   /**

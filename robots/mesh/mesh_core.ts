@@ -305,7 +305,7 @@ export class MeshCore {
     this.clock.observe(id, payload.time);
     this.replicator.antiEntropy.onPeerDigest(id, payload.digest);
     // If the member lists differ, only the node with the lower hash starts the exchange.
-    if (payload.roster > this.membership.roster) this.membership.syncWith(id);
+    if (payload.roster > this.membership.roster) this.membership.onRosterMismatch(id);
     if (payload.attachment) this.#effects.onAttachment(id, payload.attachment);
   }
 

@@ -5,6 +5,7 @@
  * @module
  */
 import type { Environment } from "../engine/environment.ts";
+import { RoundTrips } from "./round_trips.ts";
 
 /** Maximum local health score. Probe timeouts are multiplied by `score + 1`. */
 const HEALTH_SCORE_MAX = 8;
@@ -48,6 +49,7 @@ interface Probe {
 
 export class Probes {
   readonly health = new LocalHealth();
+  readonly roundTrips: RoundTrips;
   readonly #environment: Environment;
   readonly #options: ProbesOptions;
   readonly #effects: ProbeEffects;
@@ -55,6 +57,7 @@ export class Probes {
   #lastSeq = 0;
 
   constructor(environment: Environment, options: ProbesOptions, effects: ProbeEffects) {
+    this.roundTrips = new RoundTrips(options.probeTimeoutMs);
     this.#environment = environment;
     this.#options = options;
     this.#effects = effects;
@@ -62,11 +65,13 @@ export class Probes {
 
   /** Probes a member and reports a failure if no ack arrives within the probe interval. */
   probe(id: string): void {
-    const { after } = this.#environment;
-    const { health } = this;
+    const { after, nowMs } = this.#environment;
+    const { health, roundTrips } = this;
+    const factor = Math.max(health.factor, roundTrips.slowdown);
     const seq = this.#register(() => health.improve());
+    roundTrips.onSent(seq, nowMs());
     this.#effects.ping(id, seq);
-    after(this.#options.probeTimeoutMs * health.factor, () => {
+    after(this.#options.probeTimeoutMs * factor, () => {
       const probe = this.#pending.get(seq);
       if (probe === undefined) return;
       const helpers = this.#effects.helpers(id);
@@ -74,7 +79,7 @@ export class Probes {
       for (const helper of helpers) this.#effects.pingRequest(helper.id, id, seq);
       this.#effects.ping(id, seq);
     });
-    after(this.#options.probeIntervalMs * health.factor, () => {
+    after(this.#options.probeIntervalMs * factor, () => {
       const probe = this.#pending.get(seq);
       if (probe === undefined) return;
       this.#pending.delete(seq);
@@ -97,6 +102,7 @@ export class Probes {
   }
 
   onAck(seq: number): void {
+    this.roundTrips.onAck(seq, this.#environment.nowMs());
     const probe = this.#pending.get(seq);
     this.#pending.delete(seq);
     probe?.onAck();

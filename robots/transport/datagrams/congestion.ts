@@ -43,10 +43,14 @@ const WINDOW_DECREASE_FACTOR = 0.7;
  */
 const AMBIGUOUS_ACKS_PER_BACKOFF = 16;
 
+/** Limit on the timeout that a slow handshake imposes (RFC 6298, section 5.7). */
+const HANDSHAKE_MS_MAX = 3000;
+
 export class CongestionControl {
   readonly #retry: Required<RetryOptions>;
   #smoothedMs = 0;
   #variationMs = 0;
+  #handshakeMs = 0;
   #ambiguousAcks = 0;
   #window = WINDOW_INITIAL;
   #threshold = Infinity;
@@ -66,7 +70,13 @@ export class CongestionControl {
     const measuredMs = this.#smoothedMs + Math.max(1, 4 * this.#variationMs);
     const baseMs = this.#smoothedMs === 0 ? firstTimeoutMs : Math.max(timeoutMsMin, measuredMs);
     const backoff = Math.floor(this.#ambiguousAcks / AMBIGUOUS_ACKS_PER_BACKOFF);
-    return Math.min(timeoutMsMax, baseMs * 2 ** Math.max(tries, backoff));
+    const delayMs = baseMs * 2 ** Math.max(tries, backoff);
+    return Math.min(timeoutMsMax, Math.max(delayMs, this.#handshakeMs));
+  }
+
+  /** Records the duration of a handshake, which is the minimum timeout until the next RTT sample. */
+  recordHandshake(durationMs: number): void {
+    this.#handshakeMs = Math.min(durationMs, HANDSHAKE_MS_MAX);
   }
 
   /**
@@ -80,6 +90,7 @@ export class CongestionControl {
   /** Records a round-trip time sample from a segment that was not retransmitted. */
   recordRoundTrip(roundTripMs: number): void {
     this.#ambiguousAcks = 0;
+    this.#handshakeMs = 0;
     const tripMs = Math.max(roundTripMs, Number.MIN_VALUE);
     if (this.#smoothedMs === 0) {
       this.#smoothedMs = tripMs;

@@ -191,6 +191,7 @@ export class Endpoint {
     if (isOtherGeneration) peer.route.reset(address);
     else peer.route.onDatagram(address);
     if (isDialed || isOtherGeneration) this.#reportPeer(peer);
+    peer.link.outgoing.recordHandshake(this.#options.environment.nowMs() - session.startedAtMs);
     // The initiator must send a datagram to complete the handshake, even if it has no data.
     peer.link.open(session.isInitiator);
   }

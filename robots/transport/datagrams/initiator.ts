@@ -38,6 +38,12 @@ import type { SessionTable } from "./session_table.ts";
 const HELLO_COPIES = 3;
 
 /**
+ * Number of concurrent handshakes above which retries are paced and sent as single copies. Many
+ * unanswered handshakes suggest overload, as when a large mesh starts, and retries would worsen it.
+ */
+const UNPACED_HANDSHAKES_MAX = 4;
+
+/**
  * Maximum retry delay when the peer's ID is not known yet. It is short so that a seed peer that
  * starts late is found quickly.
  */
@@ -70,6 +76,7 @@ interface Offer {
 
 interface PendingHandshake extends ConnectOptions {
   readonly token: number;
+  readonly startedAtMs: number;
   offer: Offer;
   cookie: number;
   /** Cookies sent in this attempt. The first may be another node's, relayed by an attacker. */
@@ -107,6 +114,7 @@ export class Initiator {
     const handshake: PendingHandshake = {
       ...options,
       token,
+      startedAtMs: this.#options.environment.nowMs(),
       offer: this.#createOffer(token, options.to),
       cookie: NO_COOKIE,
       triedCookies: new Set(),
@@ -174,6 +182,10 @@ export class Initiator {
     for (const handshake of this.#pending.values()) this.#remove(handshake);
   }
 
+  get #activeCount(): number {
+    return this.#pending.values().reduce((count, each) => count + Number(!each.isLingering), 0);
+  }
+
   #attempt(handshake: PendingHandshake, tries: number): void {
     const { environment, keys, retry } = this.#options;
     const { token, to, triesMax = retry.retriesMax + 1, onTimeout } = handshake;
@@ -181,11 +193,14 @@ export class Initiator {
       this.#linger(handshake);
     } else {
       const delayMsMax = to === undefined ? SEED_RETRY_DELAY_MS_MAX : retry.timeoutMsMax;
-      const delayMs = Math.min(delayMsMax, retry.firstTimeoutMs * 2 ** tries);
+      const active = this.#activeCount;
+      const isPaced = active > UNPACED_HANDSHAKES_MAX;
+      const factor = Math.max(2 ** tries, isPaced ? active : 1);
+      const delayMs = Math.min(delayMsMax, retry.firstTimeoutMs * factor);
       handshake.cancel = environment.after(delayMs, () => this.#attempt(handshake, tries + 1));
       if (handshake.offer.key !== keys.first) handshake.offer = this.#createOffer(token, to);
       handshake.triedCookies.clear();
-      this.#sendHello(handshake, tries === 0 ? 1 : HELLO_COPIES);
+      this.#sendHello(handshake, tries === 0 || isPaced ? 1 : HELLO_COPIES);
     }
     if (tries > 0) onTimeout?.(tries, handshake.isLingering);
   }
@@ -254,6 +269,7 @@ export class Initiator {
       token,
       peer,
       isInitiator: true,
+      startedAtMs: handshake.startedAtMs,
     });
     this.#sessions.add(session);
     this.#sessions.establish(session);

@@ -104,7 +104,7 @@ export class Link {
     this.#isOpen = true;
     this.#isUnreachable = false;
     this.outgoing.onPeerActivity(nowMs);
-    if (mustSend) this.outgoing.addEmpty();
+    if (mustSend && !this.outgoing.isWaiting) this.outgoing.addEmpty();
     this.#wakeBy(nowMs);
   }
 

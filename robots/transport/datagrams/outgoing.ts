@@ -53,6 +53,8 @@ interface TrackedSegment extends Segment {
    * increments `Outgoing.#epoch`, so the count is valid only while `epoch` matches it.
    */
   tries: number;
+  /** Number of retransmissions for which peer activity had reset `tries`. */
+  retriesDespiteActivity: number;
   epoch: number;
 }
 
@@ -85,6 +87,11 @@ export class Outgoing {
     this.#congestion = new CongestionControl(retry);
     this.#first = first;
     this.#next = first;
+  }
+
+  /** Adapts the retransmission timeout to the duration of a handshake. */
+  recordHandshake(durationMs: number): void {
+    this.#congestion.recordHandshake(durationMs);
   }
 
   /** Lowest sequence number that may still be retransmitted. */
@@ -247,11 +254,17 @@ export class Outgoing {
         this.#congestion.shrink();
       }
     }
-    if (segment.epoch !== this.#epoch) segment.tries = 0;
+    if (segment.epoch !== this.#epoch) {
+      if (segment.isRetransmitted) segment.retriesDespiteActivity += 1;
+      segment.tries = 0;
+    }
     segment.epoch = this.#epoch;
     segment.order = this.#order += 1;
     segment.sentAtMs = nowMs;
-    segment.dueAtMs = nowMs + this.#congestion.timeoutMs(segment.tries);
+    // Back off slowly even if the peer is active. Otherwise, two overloaded peers would keep each
+    // other retransmitting at the highest rate.
+    const backoff = segment.tries + Math.floor(segment.retriesDespiteActivity / 2);
+    segment.dueAtMs = nowMs + this.#congestion.timeoutMs(backoff);
     segment.tries += 1;
     this.#overdueAtMs = Math.min(this.#overdueAtMs, segment.dueAtMs);
     return segment;
@@ -284,7 +297,13 @@ export class Outgoing {
 
   #enqueue(segment: Segment, messages: number): void {
     const times = { order: 0, sentAtMs: 0, dueAtMs: 0 };
-    const history = { seq: 0, isRetransmitted: false, tries: 0, epoch: 0 };
+    const history = {
+      seq: 0,
+      isRetransmitted: false,
+      tries: 0,
+      retriesDespiteActivity: 0,
+      epoch: 0,
+    };
     this.#waiting.push({ ...segment, messages, ...times, ...history });
     this.#waitingBytes += segment.content.length;
   }

@@ -104,7 +104,10 @@ export class Responder {
     const payload = encodeIdentity({ id: self, generation, token });
     const response = noise.respond(randomBytes(KEY_BYTES), payload);
     if (response === undefined) return false;
-    this.#sessions.add(new Session({ key, keys: response.keys, token, peer, isInitiator: false }));
+    const startedAtMs = this.#options.environment.nowMs();
+    this.#sessions.add(
+      new Session({ key, keys: response.keys, token, peer, isInitiator: false, startedAtMs }),
+    );
     const datagram = encodeControl(HELLO_REPLY, request.token, response.message, key);
     const reply = { datagram, to: peer.id, token };
     this.#cache(hello, reply);

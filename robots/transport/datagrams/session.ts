@@ -38,6 +38,8 @@ export interface SessionOptions {
   readonly peer: Identity;
   /** Whether the local node initiated the handshake. */
   readonly isInitiator: boolean;
+  /** Time at which this side sent its first handshake message. */
+  readonly startedAtMs: number;
 }
 
 export class Session {
@@ -45,15 +47,18 @@ export class Session {
   readonly token: number;
   readonly peer: Identity;
   readonly isInitiator: boolean;
+  /** Time at which this side sent its first handshake message. */
+  readonly startedAtMs: number;
   readonly #sealing: Seal;
   readonly #opening: Seal;
   readonly #seen = new ReplayWindow();
   #sent = 0;
 
-  constructor({ key, keys, token, peer, isInitiator }: SessionOptions) {
+  constructor({ key, keys, token, peer, isInitiator, startedAtMs }: SessionOptions) {
     this.key = key;
     this.token = token;
     this.peer = peer;
+    this.startedAtMs = startedAtMs;
     this.isInitiator = isInitiator;
     this.#sealing = new Seal(keys.sending, key.isEncrypted);
     this.#opening = new Seal(keys.receiving, key.isEncrypted);
