@@ -43,6 +43,7 @@ const LAYERS: readonly (readonly string[])[] = [
   ["coordinator/workbench/checkers"],
   ["coordinator/workbench"],
   ["coordinator/workbench/challenges"],
+  ["coordinator/testing"],
   ["apps/chat", "apps/glomers", "apps/scores"],
   ["cli"],
 ];

@@ -5,6 +5,7 @@
  */
 import { find } from "../../ui/web/client/dom.ts";
 import { showSlider } from "../../ui/web/client/fault_controls.ts";
+import { type Control, isRevealed } from "./lesson.ts";
 import type { Settings } from "./settings.ts";
 
 /**
@@ -22,6 +23,16 @@ const SLIDERS = [
   ["delayMs", " ms"],
   ["quietMs", " ms"],
 ] as const;
+
+const CONTROLS: readonly Control[] = [
+  ...SLIDERS.map(([name]) => name),
+  "robots",
+  "exchange",
+  "finding",
+  "seed",
+  "cut",
+  "kill",
+];
 
 export function listenToControls(change: (changed: Partial<Settings>) => void): void {
   const robots = find("#robots", HTMLInputElement);
@@ -44,12 +55,18 @@ export function listenToControls(change: (changed: Partial<Settings>) => void): 
 export function showControls(settings: Settings): void {
   const { robots, exchange, finding, seed } = settings;
   find("#robots", HTMLInputElement).value = String(SIZES.findLastIndex((size) => size <= robots));
+  find("#robots").setAttribute("aria-valuetext", String(robots));
   find("#robots-shown").textContent = String(robots);
   for (const [name, unit] of SLIDERS) {
     showSlider(name, settings[name], unit);
   }
-  find("#exchange", HTMLSelectElement).value = exchange;
+  find("#exchange", HTMLSelectElement).value = finding === "known" ? exchange : "push-pull";
   find("#exchange", HTMLSelectElement).disabled = finding !== "known";
   find("#finding", HTMLSelectElement).value = finding;
   find("#seed", HTMLInputElement).value = seed;
+  find("#undo").hidden = settings.faults.length === 0;
+  for (const name of CONTROLS) {
+    const control = find(`#${name}`);
+    (control.closest("label") ?? control).hidden = !isRevealed(name, settings);
+  }
 }

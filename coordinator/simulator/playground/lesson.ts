@@ -3,59 +3,88 @@
  *
  * @module
  */
-import type { Settings } from "./settings.ts";
+import { DEFAULT_SETTINGS, type ManualFault, type Settings } from "./settings.ts";
+
+/** The ID of a form control. */
+export type Control = Exclude<keyof Settings, "lesson" | "faults"> | ManualFault["kind"];
 
 export interface LessonStep {
   readonly title: string;
   readonly text: string;
   readonly settings: Partial<Settings>;
+  /** Controls that first appear in this step. */
+  readonly introduces: readonly Control[];
 }
 
 /** Text shown after the tutorial ends, or when the user opens a shared link to a run. */
-export const FREE_PLAY: Omit<LessonStep, "settings"> = {
+export const FREE_PLAY: Pick<LessonStep, "title" | "text"> = {
   title: "Try it yourself",
-  text: "Change any setting below while the simulation runs. The URL encodes the entire run, so anyone who opens it sees the same result.",
+  text: "Change any setting. Faults stay active until you end them. The URL encodes the entire run, so anyone who opens it sees the same result.",
 };
 
+/** The steps. `lesson_test.ts` checks their statements against the simulator. */
 export const LESSON: readonly LessonStep[] = [
   {
-    title: "One rumor",
-    text: "One robot starts with a word. Ten times per second, each robot exchanges state with a random peer. There is no leader, yet the word soon reaches every robot.",
+    title: "Gossip spreads a secret",
+    text: "Each circle is a robot. The blue one knows a secret: for now, a single word. The robots gossip: every round (0.1 s), each contacts a random peer and they share what they know. They converge when all know the secret. Press Play.",
     settings: { robots: 10, quietMs: 600, seed: "1" },
+    introduces: ["robots"],
   },
   {
     title: "Push versus pull",
-    text: "With push, robots that have the word send it. With pull, robots that lack it request it. Push is faster at the start, pull near the end. Combining them halves the time.",
+    text: "With push, a robot offers the word to its peer. With pull, it asks the peer for it. Push is slow to find the last few robots and needs 13 rounds here. Pull needs 10, and both together need 7.",
     settings: { robots: 40, exchange: "all", seed: "2" },
+    introduces: ["exchange"],
   },
   {
     title: "Message loss",
-    text: "The network silently drops 30% of messages. No retransmission is needed, because the next exchange repairs the gap. Convergence is only slightly slower, as the dotted line predicts.",
+    text: "The network now drops 30% of messages (red crosses). Nothing is retransmitted, but later rounds fill the gaps. The robots still converge, in about twice the time. Raise Loss to 90% to see them run out of time.",
     settings: { robots: 20, loss: 30, seed: "3" },
+    introduces: ["loss"],
   },
   {
     title: "Partition and recovery",
-    text: "The network is split in two, so each half learns only its own words. Once the partition heals, a single exchange between the halves starts the recovery: robots compare state and send the missing words.",
+    text: "The secret now has 20 words, one per robot. A partition drops every message between the two halves, so the chart stalls at 50%, below the dotted prediction for an intact network. After ten rounds the partition heals, and gossip fills in the rest.",
     settings: {
       robots: 20,
       words: 20,
       seed: "4",
-      faults: [{ kind: "cut", fromMs: 50, toMs: 1000 }],
+      faults: [{ kind: "cut", fromMs: 0, toMs: 1000 }],
     },
+    introduces: ["words", "cut"],
   },
   {
     title: "Quiet does not mean converged",
-    text: "A robot that learns nothing for three rounds assumes that gossip has finished and is drawn with an outline. Here that assumption is wrong: the other half has not received the word, yet one robot has already won.",
+    text: "A robot that has the whole secret and learns nothing for three rounds is quiescent, and gets an outline. That says nothing about its peers: the right half becomes quiescent while the left half still lacks the word.",
     settings: {
       robots: 20,
       quietMs: 300,
       seed: "5",
       faults: [{ kind: "cut", fromMs: 0, toMs: 1500 }],
     },
+    introduces: ["quietMs"],
   },
   {
     title: "Choosing a winner",
-    text: "Robots that are done race to claim the winner key. One succeeds and writes the secret to a file exactly once, even if it is killed while writing. Select a robot and kill it to see what happens.",
+    text: "Quiescent robots race to claim a key in a shared store. Only one wins, here r6 (thick outline), and writes the secret to a file. Try killing r1 before you press Play: without its words, no robot can finish until you revive it.",
     settings: { robots: 10, words: 20, quietMs: 300, seed: "6" },
+    introduces: ["kill"],
   },
 ];
+
+/** Returns the preset settings of a step, counted from 1, or the defaults for step 0. */
+export function presetOf(lesson: number): Settings {
+  return { ...DEFAULT_SETTINGS, ...LESSON[lesson - 1]?.settings, lesson };
+}
+
+/**
+ * Returns whether to show a control: once the lesson has introduced it, or if a shared link uses it
+ * earlier.
+ */
+export function isRevealed(control: Control, settings: Settings): boolean {
+  const { lesson, faults } = settings;
+  if (lesson === 0) return true;
+  if (LESSON.slice(0, lesson).some(({ introduces }) => introduces.includes(control))) return true;
+  if (control === "cut" || control === "kill") return faults.some(({ kind }) => kind === control);
+  return settings[control] !== presetOf(lesson)[control];
+}

@@ -3,18 +3,22 @@
  *
  * @module
  */
-import { formatThousands } from "../../../robots/engine/format.ts";
+import { formatThousands, pluralize } from "../../../robots/engine/format.ts";
 import { robotName } from "../../../robots/engine/ids.ts";
-import { find } from "../../ui/web/client/dom.ts";
+import { element, find } from "../../ui/web/client/dom.ts";
 import { labelButtons } from "../../ui/web/client/fault_controls.ts";
 import { type MessageView, showMessages } from "../../ui/web/client/message_view.ts";
 import { type Panel, Player } from "../../ui/web/client/player.ts";
 import { Run } from "../../ui/web/client/run.ts";
+import type { SimulationOutcome } from "../world/outcome.ts";
 import { listenToControls, showControls } from "./controls.ts";
-import { FREE_PLAY, LESSON } from "./lesson.ts";
+import { LESSON, presetOf } from "./lesson.ts";
+import { showLesson } from "./lesson_view.ts";
 import {
   toFragment,
   commandOf,
+  CRASH_WINDOW_MS,
+  toggleFault,
   DEFAULT_SETTINGS,
   scenarioOf,
   type Settings,
@@ -42,10 +46,11 @@ class Playground {
     this.#on("undo", () => this.#change({ faults: [] }));
     this.#on("step-back", () => this.#goTo(this.#settings.lesson - 1));
     this.#on("step-next", () => this.#goTo((this.#settings.lesson + 1) % (LESSON.length + 1)));
+    this.#on("step-skip", () => this.#goTo(0));
+    this.#on("step-reset", () => this.#goTo(this.#settings.lesson));
     const open = (): void => {
       if (location.hash === "") return this.#goTo(1);
-      this.#player.play();
-      this.#restart(parseFragment(location.hash.slice(1)));
+      this.#open(parseFragment(location.hash.slice(1)));
     };
     window.addEventListener("hashchange", open);
     open();
@@ -60,8 +65,15 @@ class Playground {
   }
 
   #goTo(lesson: number): void {
-    this.#player.play();
-    this.#restart({ ...DEFAULT_SETTINGS, ...LESSON[lesson - 1]?.settings, lesson });
+    this.#open(presetOf(lesson));
+  }
+
+  /** Loads a run. A lesson step stays paused, so that the user can read it first. */
+  #open(settings: Settings): void {
+    this.#player.selected = undefined;
+    if (settings.lesson > 0) this.#player.playhead.pause();
+    else this.#player.play();
+    this.#restart(settings);
   }
 
   /** Applies new settings and rewinds playback to the start. */
@@ -80,8 +92,7 @@ class Playground {
     history.replaceState(null, "", `#${toFragment(settings)}`);
     this.#write("command", variants.map((each) => commandOf(settings, each)).join("\n\n"));
     showControls(settings);
-    find("#undo").hidden = settings.faults.length === 0;
-    this.#showLesson();
+    showLesson(settings);
   }
 
   #show(runs: readonly SimulatedRun[]): void {
@@ -91,10 +102,12 @@ class Playground {
       for (const block of blocks) run.add(block);
       run.messages.end(metadata.endS);
       if (runs.length === 1) return { name: "", run };
-      const remark = `${formatThousands(Math.ceil(outcome.bytes! / 1000))} kB sent in total`;
+      const remark = `${formatThousands(Math.ceil(outcome.bytes! / 1000))} kB in total`;
       return { name: variants[i]!.name, remark, run };
     });
     this.#player.show(panels);
+    const results = runs.map(({ outcome }, i) => resultElement(panels[i]!.name, outcome));
+    find("#result").replaceChildren(...results);
     const [{ name, run }] = panels as [Panel];
     this.#write("messages", name === "" ? "Messages" : `Messages: ${name}`);
     if (this.#messages !== undefined) this.#messages.show(run);
@@ -102,16 +115,6 @@ class Playground {
     this.#write("trace", `trace ${runs.map(({ outcome }) => outcome.traceHash).join(", ")}`);
     // Stay paused if the user paused playback, for example during a presentation.
     if (!this.#player.playhead.isPaused) this.#player.play();
-  }
-
-  #showLesson(): void {
-    const { lesson } = this.#settings;
-    const { title, text } = LESSON[lesson - 1] ?? FREE_PLAY;
-    this.#write("step-number", lesson > 0 ? `${lesson} of ${LESSON.length}` : "hearsay");
-    this.#write("step-title", title);
-    this.#write("step-text", text);
-    this.#write("step-next", lesson > 0 ? "Next" : "Lesson");
-    find("#step-back", HTMLButtonElement).disabled = lesson <= 1;
   }
 
   /**
@@ -131,18 +134,11 @@ class Playground {
   }
 
   #toggleFault(kind: ManualFault["kind"]): void {
-    const { faults } = this.#settings;
-    const current = this.#activeFault(kind);
-    const fromMs = this.#nowMs;
-    const robot = this.#robot;
-    if (kind === "kill") this.#player.selected = robot;
-    const next: ManualFault =
-      current !== undefined
-        ? { ...current, toMs: fromMs }
-        : kind === "cut"
-          ? { kind, fromMs }
-          : { kind, robot, fromMs };
-    this.#change({ faults: [...faults.filter((each) => each !== current), next] });
+    const nowMs = this.#nowMs;
+    if (kind === "kill") this.#player.selected = this.#robot;
+    this.#change({ faults: toggleFault(this.#settings, kind, this.#robot, nowMs) });
+    // Move to the time at which the change takes effect, so that it is visible while paused.
+    this.#player.playhead.seek((nowMs + (kind === "kill" ? CRASH_WINDOW_MS : 0)) / 1000);
   }
 
   #updateFaultButtons(): void {
@@ -152,6 +148,16 @@ class Playground {
       robot: robotName(this.#robot),
     });
   }
+}
+
+/** Describes how a run ends. `name` is empty unless several runs are compared. */
+function resultElement(name: string, { rounds, virtualMs }: SimulationOutcome): HTMLElement {
+  const subject = name === "" ? "This run" : `${name}:`;
+  if (rounds !== undefined) {
+    return element("span", `${subject} converges in ${pluralize(rounds, "round")}.`);
+  }
+  const limit = `${Math.floor(virtualMs / 1000)} s`;
+  return element("span", `${subject} does not converge within ${limit}.`, "failed");
 }
 
 void new Playground();

@@ -21,7 +21,12 @@ export function playgroundPage(script: string, simulator: string): string {
     style: readFileSync(new URL("page.css", import.meta.url), "utf8"),
     script,
     main: html`<main class="beside">
-      ${STATUS} ${playerElements({ roundS: 0.1, gossip: true })} ${PANEL} ${MESSAGES}
+      ${STATUS} ${PANEL}
+      <div class="run">
+        ${playerElements({ roundS: 0.1, gossip: true })}
+        <p id="result" class="hint" role="status"></p>
+      </div>
+      <div class="advanced">${MESSAGES}</div>
     </main>`,
     data: [dataElement('id="simulator"', simulator)],
     allowed: "worker-src blob:",
@@ -38,19 +43,20 @@ function strategyOptions(): string {
     .join("");
 }
 
-const PANEL = markup(`<aside>
+const PANEL = markup(`<div class="panel">
 <section class="lesson" aria-labelledby="step-title">
-<p id="step-number"></p><h1 id="step-title"></h1><p id="step-text"></p>
-<div class="row"><button type="button" id="step-back">Back</button><button type="button" id="step-next">Next</button></div>
+<p id="step-number"></p><h1 id="step-title"></h1><p id="step-text" aria-live="polite"></p>
+<div class="row"><button type="button" id="step-skip">Skip lesson</button><button type="button" id="step-back">Back</button><button type="button" id="step-next">Next</button></div>
 </section>
+<div class="row faults"><button type="button" id="cut">Partition</button><button type="button" id="kill">Kill a robot</button></div>
 <section class="settings" aria-label="Settings">
-<div class="row"><button type="button" id="cut">Partition</button><button type="button" id="kill">Kill a robot</button></div>
 <label class="slider">Exchange<select id="exchange"><option value="push">push</option><option value="pull">pull</option><option value="push-pull">push-pull</option><option value="all">all three, side by side</option></select></label>
 <label class="slider">Strategy<select id="finding">${strategyOptions()}<option value="all">four, side by side</option></select></label>
-<label class="slider">Robots<output id="robots-shown"></output><input type="range" id="robots" min="0" max="8"></label>
+<label class="slider" for="robots">Robots<output id="robots-shown"></output><input type="range" id="robots" min="0" max="8"></label>
 ${setting("words", "Words")}${setting("fanout", "Fanout")}${setting("loss", "Loss", 5)}${setting("duplicate", "Duplication", 5)}${setting("delayMs", "Delay", 5)}${setting("quietMs", "Quiet period", 100)}
 <label class="slider">Seed<span class="row"><input id="seed" maxlength="40"><button type="button" id="reseed">Next seed</button></span></label>
 <button type="button" id="undo">Undo all partitions and kills</button>
+<p id="step-changed" class="hint">The lesson describes the original settings. <button type="button" id="step-reset">Restore them</button></p>
 </section>
-<details><summary>Reproduce this run in a terminal</summary><pre id="command"></pre><p id="trace"></p></details>
-</aside>`);
+<details class="advanced"><summary>Reproduce this run in a terminal</summary><pre id="command" tabindex="0"></pre><p id="trace"></p></details>
+</div>`);

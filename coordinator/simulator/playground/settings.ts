@@ -8,8 +8,6 @@ import type { Exchange } from "../../../robots/engine/robot.ts";
 import { networkRules } from "../../../robots/faults/network_rules.ts";
 import type { Rule } from "../../../robots/faults/plan.ts";
 import type { StrategyName } from "../../../robots/reconcile/strategy.ts";
-import { expectedPeriods } from "../../ui/recording/expected_spread.ts";
-import { expectationOf } from "../../ui/recording/run_metadata.ts";
 import { shellQuote } from "../../ui/terminal/printable.ts";
 import { DEFAULT_SCENARIO, type Scenario } from "../world/scenario.ts";
 import { roundsAllowed } from "../world/swarm.ts";
@@ -42,7 +40,10 @@ export interface Variant {
   readonly finding: Strategy;
 }
 
-/** A fault injected by the user. Times are milliseconds since the start of the run. */
+/**
+ * A fault injected by the user. Times are milliseconds since the start of the run. Without `toMs`,
+ * the fault never ends.
+ */
 export type ManualFault =
   /** Partitions the cluster into two halves. */
   | { readonly kind: "cut"; readonly fromMs: number; readonly toMs?: number }
@@ -106,14 +107,17 @@ export const LIMITS = {
 
 type Numbers = keyof typeof LIMITS;
 
-/** Default duration of a partition or robot outage. The user can end the fault sooner. */
-const FAULT_MS_DEFAULT = 2000;
+/**
+ * Time allowed for convergence after the last manual fault starts or ends. It is enough for about
+ * 70% loss, and short enough to record 1,000 robots that never converge.
+ */
+const CONVERGENCE_MS_MAX = 10_000;
 
 /**
  * Time window for a manually triggered crash. The crash time is random within the window, so the
  * window is kept short to make the crash immediate.
  */
-const CRASH_WINDOW_MS = 1;
+export const CRASH_WINDOW_MS = 1;
 
 const FAULTS_MAX = 50;
 const TIME_MS_MAX = 60_000;
@@ -151,12 +155,8 @@ export function scenarioOf(settings: Settings, { exchange, finding }: Variant): 
     fanout,
     quietMs,
     plan: { rules },
-    faultsMs: 0,
+    ...(rules.length > 0 && { faultsMs: timeLimitMs(settings), heal: false }),
   };
-  if (rules.length > 0) {
-    const expectedMs = expectedPeriods(expectationOf(scenario)) * scenario.gossipMs;
-    scenario.faultsMs = expectedMs + Math.max(0, ...settings.faults.map(endMs));
-  }
   return { ...scenario, convergenceRoundsMax: roundsAllowed(scenario) };
 }
 
@@ -166,7 +166,7 @@ export function commandOf(settings: Settings, variant: Variant): string {
   const { seed, robots, words, fanout, quietMs, loss, duplicate, delayMs } = settings;
   const faults = faultRules(settings);
   const { faultsMs } = scenarioOf(settings, variant);
-  const flags: readonly (readonly [name: string, value: string | number | false])[] = [
+  const flags: readonly (readonly [name: string, value: string | number | boolean])[] = [
     ["seed", seed],
     ["robots", robots],
     ["words", words],
@@ -179,33 +179,43 @@ export function commandOf(settings: Settings, variant: Variant): string {
     ["delay-ms", delayMs > 0 && delayMs],
     ["faults", faults.length > 0 && JSON.stringify({ rules: faults })],
     ["fault-ms", faultsMs > 0 && faultsMs],
+    ["no-heal", faultsMs > 0],
   ];
-  const params = flags.filter(([, value]) => value !== false);
-  return `npx hearsay sim ${params.map(([name, value]) => `--${name} ${shellQuote(String(value))}`).join(" ")}`;
+  const args = flags
+    .filter(([, value]) => value !== false)
+    .map(([name, value]) =>
+      value === true ? `--${name}` : `--${name} ${shellQuote(String(value))}`,
+    );
+  return `npx hearsay sim ${args.join(" ")}`;
 }
 
 function faultRules(settings: Settings): Rule[] {
   const { robots, faults } = settings;
   const half = Array.from({ length: Math.floor(robots / 2) }, (_, robot) => robotName(robot));
   return faults.map((fault): Rule => {
-    const { fromMs } = fault;
-    const toMs = endMs(fault);
+    const { fromMs, toMs } = fault;
     if (fault.kind === "cut") {
-      return { kind: "partition", groups: [half], afterMs: fromMs, untilMs: toMs };
+      return {
+        kind: "partition",
+        groups: [half],
+        afterMs: fromMs,
+        ...(toMs !== undefined && { untilMs: toMs }),
+      };
     }
     return {
       kind: "crash",
       robots: [robotName(fault.robot)],
       everyMs: CRASH_WINDOW_MS,
-      downMs: toMs - fromMs,
+      // A crash rule always restarts the robot, so schedule that for after the time limit.
+      downMs: (toMs ?? timeLimitMs(settings) + 1) - fromMs,
       afterMs: fromMs,
       untilMs: fromMs + CRASH_WINDOW_MS,
     };
   });
 }
 
-function endMs({ fromMs, toMs = fromMs + FAULT_MS_DEFAULT }: ManualFault): number {
-  return toMs;
+function timeLimitMs({ faults }: Settings): number {
+  return Math.max(0, ...faults.map(({ fromMs, toMs }) => toMs ?? fromMs)) + CONVERGENCE_MS_MAX;
 }
 
 /**
@@ -219,12 +229,31 @@ export function activeFault(
   nowMs: number,
 ): ManualFault | undefined {
   return faults.find(
-    (each) =>
-      each.kind === kind &&
-      (each.kind === "cut" || each.robot === robot) &&
-      each.fromMs <= nowMs &&
-      nowMs < endMs(each),
+    (each) => matches(each, kind, robot) && each.fromMs <= nowMs && nowMs < (each.toMs ?? Infinity),
   );
+}
+
+/** Returns the faults after ending the matching active fault at `nowMs`, or else starting one. */
+export function toggleFault(
+  settings: Settings,
+  kind: ManualFault["kind"],
+  robot: number,
+  nowMs: number,
+): ManualFault[] {
+  const { faults } = settings;
+  const active = activeFault(settings, kind, robot, nowMs);
+  if (active !== undefined) return faults.with(faults.indexOf(active), { ...active, toMs: nowMs });
+  // The new fault has no end, so it replaces the later ones that it would overlap.
+  const others = faults.filter((each) => !matches(each, kind, robot) || each.fromMs < nowMs);
+  return [...others, kind === "cut" ? { kind, fromMs: nowMs } : { kind, robot, fromMs: nowMs }];
+}
+
+function matches(
+  fault: ManualFault,
+  kind: ManualFault["kind"],
+  robot: number | undefined,
+): boolean {
+  return fault.kind === kind && (fault.kind === "cut" || fault.robot === robot);
 }
 
 /** Serializes settings as a URL fragment, without the `#`. */

@@ -20,6 +20,12 @@ export const PAYLOAD = "words";
  */
 const MESSAGES_MAX = 200_000;
 
+/**
+ * Buffer size at which further messages are ignored. A report buffers its whole run, which can last
+ * for hours. A message typically has two or three records.
+ */
+const PENDING_RECORDS_MAX = 4 * MESSAGES_MAX;
+
 const OUTCOME_BY_KIND = {
   sent: "sent",
   received: "received",
@@ -170,6 +176,7 @@ export class EventRecording {
   }
 
   #bufferMessages(event: HearsayEvent, kind: MessageKind): void {
+    if (this.#pending.length >= PENDING_RECORDS_MAX) return;
     const { robot, atMs, messageIds, passages, peers, reason } = event;
     const isPartitioned = this.plans.isPartitionReason(reason ?? "");
     for (const [i, id] of (messageIds ?? []).entries()) {

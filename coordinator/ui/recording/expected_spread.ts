@@ -67,22 +67,6 @@ export function expectedShares(
 }
 
 /**
- * Returns the expected number of gossip periods until every robot knows the word, capped at
- * {@linkcode EXPECTED_PERIODS_MAX}.
- */
-export function expectedPeriods(expectation: Expectation): number {
-  const shares = expectedShares(expectation, EXPECTED_PERIODS_MAX);
-  const all = shares.findIndex((share) => (1 - share) * expectation.robots < MISSING_MAX);
-  return all < 0 ? EXPECTED_PERIODS_MAX : Math.ceil(all * EXPECTED_STEP);
-}
-
-/**
- * Convergence threshold. A word counts as fully propagated once fewer than this many robots are
- * expected to lack it.
- */
-const MISSING_MAX = 0.1;
-
-/**
  * Maximum number of gossip periods to predict. Convergence takes longer than this only at extreme
  * loss rates, such as 90%.
  */

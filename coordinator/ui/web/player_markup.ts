@@ -67,18 +67,18 @@ export function playerElements(
 <select id="speed" aria-label="Speed">${speedOptions(run.roundS !== undefined)}</select>
 <span id="time"><span id="round"></span> <span id="seconds"></span></span>
 </div>
-<canvas id="axis" tabindex="0" role="slider" aria-label="Time" aria-valuemin="0"></canvas>
+<canvas id="axis" tabindex="0" role="slider" aria-label="Time" aria-valuemin="0" aria-valuenow="0"></canvas>
 <ul class="legend">${legend}</ul>
 </section>`);
 }
 
 /** Returns the fault injection controls for a live run. */
 export function controlElements(): Html {
-  return markup(`<aside id="fault-controls" aria-label="Faults">
+  return markup(`<div id="fault-controls" role="group" aria-label="Faults">
 <div class="row"><button type="button" id="cut">Partition</button><button type="button" id="kill">Kill a robot</button></div>
 ${slider("loss", "Loss", [0, 90, 5])}${slider("duplicate", "Duplication", [0, 90, 5])}${slider("delayMs", "Delay", [0, 100, 5])}
 <p id="command-error" class="failed" role="status"></p>
-</aside>`);
+</div>`);
 }
 
 /** Returns a labeled slider that displays its value. */
@@ -87,7 +87,7 @@ export function slider(
   label: string,
   [min, max, step = 1]: readonly [min: number, max: number, step?: number],
 ): string {
-  return `<label class="slider">${label}<output id="${id}-shown"></output><input type="range" id="${id}" min="${min}" max="${max}" step="${step}"></label>`;
+  return `<label class="slider" for="${id}">${label}<output id="${id}-shown"></output><input type="range" id="${id}" min="${min}" max="${max}" step="${step}"></label>`;
 }
 
 /** Status line of a report page. The script replaces its text after loading. */
@@ -108,6 +108,6 @@ export const MESSAGES: Html =
 <p id="window" class="hint" role="status"></p>
 <div class="lanes"><canvas id="diagram" tabindex="0" role="application" aria-label="Message diagram. The list below has the same messages as text."></canvas><i class="crosshair" hidden></i></div>
 <p class="hint">Zoom: Ctrl+wheel, + or -. Pan: drag or arrow keys. Select: click, n or p. Reset: Home. When there are too many messages to draw, stronger shading means more traffic.</p>
-<pre id="message" aria-live="polite">Select a message to see its body.</pre>
-<details><summary>Messages in view</summary><div class="wide"><table id="list"><thead><tr><th scope="col">sent (s)</th><th scope="col">from</th><th scope="col">to</th><th scope="col">type</th><th scope="col">latency</th><th scope="col">body</th></tr></thead><tbody></tbody></table></div><p id="list-more"></p></details>
+<pre id="message" tabindex="0" aria-live="polite">Select a message to see its body.</pre>
+<details><summary>Messages in view</summary><div class="wide" tabindex="0"><table id="list"><thead><tr><th scope="col">sent (s)</th><th scope="col">from</th><th scope="col">to</th><th scope="col">type</th><th scope="col">latency</th><th scope="col">body</th></tr></thead><tbody></tbody></table></div><p id="list-more"></p></details>
 </section>`);

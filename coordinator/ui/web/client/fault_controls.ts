@@ -134,6 +134,8 @@ export function bindFaultControls(
     const command = { kind: isDown ? "revive" : "kill", robot };
     return { command, isApplied: () => isDownNow(slot) !== isDown };
   });
+  for (const button of document.querySelectorAll("#end, #again"))
+    onClick(`#${button.id}`, () => ({ command: { kind: button.id }, isApplied: () => false }));
   for (const [id, unit] of SLIDERS) {
     const slider = find(`#${id}`, HTMLInputElement);
     slider.addEventListener("input", () => showSlider(id, Number(slider.value), unit));

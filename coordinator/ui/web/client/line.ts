@@ -17,3 +17,15 @@ export function distanceTo({ x1, y1, x2, y2 }: Line, x: number, y: number): numb
   const share = Math.max(0, Math.min(1, ((x - x1) * (x2 - x1) + (y - y1) * (y2 - y1)) / length));
   return Math.hypot(x - x1 - share * (x2 - x1), y - y1 - share * (y2 - y1));
 }
+
+/**
+ * Returns the fraction of a segment that lies before the ray from the origin at `angle`, or
+ * `Infinity` if they do not cross.
+ */
+export function shareBeforeRay({ x1, y1, x2, y2 }: Line, angle: number): number {
+  const [ux, uy] = [Math.cos(angle), Math.sin(angle)];
+  const [dx, dy] = [x2 - x1, y2 - y1];
+  const share = (y1 * ux - x1 * uy) / (dx * uy - dy * ux);
+  const alongRay = (x1 + share * dx) * ux + (y1 + share * dy) * uy;
+  return share >= 0 && share <= 1 && alongRay > -1e-9 ? share : Infinity;
+}

@@ -62,7 +62,14 @@ export function startLiveView(
   if (controls !== null) {
     bindFaultControls(player, () => run, `commands${location.search}`);
   }
+  /** Description of how the run ended, once it has. */
+  let outcome: string | undefined;
   const onMetadata = (data: string): void => {
+    // Metadata after the outcome belongs to the next run. Reloading resets every view.
+    if (outcome !== undefined) {
+      disconnect();
+      return location.reload();
+    }
     const { title, metadata, isFresh, network } = JSON.parse(data) as {
       title: string;
       metadata: RunMetadata;
@@ -94,7 +101,8 @@ export function startLiveView(
   };
   let isSilent = false;
   const updateStatus = (): void => {
-    if (!isSilent) showStatus("Live", false);
+    if (outcome !== undefined) showStatus(outcome, false);
+    else if (!isSilent) showStatus("Live", false);
     else if (run?.robots.upAt(run.endS) === 0) showStatus("Waiting for the first robot…", false);
     else showStatus("No recent reports. This view may be stale.", true);
   };
@@ -129,14 +137,26 @@ export function startLiveView(
       updateStatus();
     },
     over: (data) => {
-      disconnect();
+      outcome = JSON.parse(data) as string;
+      if (document.querySelector("#again") === null) disconnect();
       playhead.isLive = false;
-      if (controls !== null) controls.hidden = true;
+      disable("#fault-controls :is(button, input), #end");
       run?.messages.end(run.endS);
-      showStatus(JSON.parse(data) as string, false);
+      updateStatus();
       player.refresh();
       listMessages();
     },
+    shutdown: () => {
+      disconnect();
+      disable("aside :is(button, input)");
+      find("#figures").append(" (hearsay has exited)");
+    },
     ...handlers,
   });
+}
+
+/** Disables controls. Hiding them instead would change the layout. */
+function disable(selector: string): void {
+  for (const control of document.querySelectorAll(selector))
+    control.toggleAttribute("disabled", true);
 }

@@ -11,14 +11,14 @@ import { drawRing, hitTest } from "./ring.ts";
 import type { Moment } from "./ring_messages.ts";
 import type { Run } from "./run.ts";
 import { createSurface } from "./surface.ts";
-import { axisTime, drawTimeAxis } from "./time_axis.ts";
+import { axisTime, curveColor, drawTimeAxis } from "./time_axis.ts";
 import { REAL_TIME, SPEEDS } from "./speeds.ts";
 
 /** Fade-out duration for delivered and dropped messages, in wall-clock seconds. */
 const FADE_S = 0.6;
 const RING_SIZE_MAX = 640;
 /** Vertical space reserved for the controls below the ring of robots, in pixels. */
-const CONTROLS_HEIGHT = 370;
+const CONTROLS_HEIGHT = 390;
 const RING_SIZE_MIN = 300;
 /** Canvas height when there are no robots. */
 const EMPTY_HEIGHT = 60;
@@ -92,6 +92,7 @@ export class Player {
     if (this.selected !== undefined && this.selected >= robots) this.selected = undefined;
     if (hasLayoutChanged) this.#makeRings();
     if (hasLayoutChanged) this.#activePanel = 0;
+    this.#updateLegend();
     if (!this.#hasSpeed) this.#chooseSpeed();
     this.#setSpeed();
     this.refresh();
@@ -100,6 +101,16 @@ export class Player {
   play(): void {
     this.#setSpeed();
     this.playhead.play();
+  }
+
+  /** Hides the legend entries of curves that the chart does not draw. */
+  #updateLegend(): void {
+    const isComparison = this.#panels.length > 1;
+    const hasPrediction = this.#panels[0]?.run.metadata.gossip?.expected !== undefined;
+    const hidden = { know: isComparison, expected: isComparison || !hasPrediction };
+    for (const [curve, isHidden] of Object.entries(hidden)) {
+      document.querySelector(`.player li:has(.${curve})`)?.toggleAttribute("hidden", isHidden);
+    }
   }
 
   /** Picks an initial playback speed so that long runs play back quickly. */
@@ -152,7 +163,7 @@ export class Player {
         const panel = this.#panels[i];
         if (panel === undefined) return;
         const every = drawRing(panel.run, this.#moment(i), sheet);
-        caption.replaceChildren(...this.#headline(panel, every));
+        caption.replaceChildren(...this.#headline(i, every));
       });
       canvas.addEventListener("click", ({ offsetX, offsetY }) => {
         const [run, sheet] = [this.#panels[i]?.run, current()];
@@ -185,7 +196,8 @@ export class Player {
     this.playhead.seek(this.playhead.atS);
   }
 
-  #headline({ name, remark, run }: Panel, every: number): (HTMLElement | string)[] {
+  #headline(panel: number, every: number): (HTMLElement | string)[] {
+    const { name, remark, run } = this.#panels[panel]!;
     const { atS } = this.playhead;
     const { count, population } = run.robots;
     if (count === 0) return [`No ${this.#noun}s have reported yet`];
@@ -197,6 +209,7 @@ export class Player {
     const remarks = [remark, every > 1 && `1 in ${every} messages drawn`].filter(Boolean);
     const small = remarks.map((text) => element("small", String(text)));
     const label = element("span", name, "name");
+    label.style.color = `var(--${curveColor(panel, this.#panels.length)})`;
     return [...(name === "" ? [] : [label]), figure, ` ${headlineSuffix(name, run)}`, ...small];
   }
 

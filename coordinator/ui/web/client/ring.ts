@@ -6,7 +6,8 @@
 import { isUp, type Knowledge } from "./robots.ts";
 import { drawTraffic, type Moment, trafficAt, deliveryNear } from "./ring_messages.ts";
 import { separateGroups, type RingLayout, layOutRing } from "./ring_layout.ts";
-import type { FaultMetadata, Run } from "./run.ts";
+import { boundaryAngles, drawPartition, groupsOf } from "./ring_partition.ts";
+import type { Run } from "./run.ts";
 import type { Surface } from "./surface.ts";
 
 /** Minimum radius in pixels at which a robot's circle is labeled. */
@@ -33,6 +34,7 @@ export function drawRing(run: Run, moment: Moment, sheet: Surface): number {
   const traffic = trafficAt(run, moment, layout);
   sheet.context.translate(sheet.width / 2, sheet.height / 2);
   drawTraffic(run, traffic, moment, layout, sheet);
+  drawPartition(run, moment.atS, sheet);
   drawRobots(run, moment, layout, sheet);
   return traffic.every;
 }
@@ -72,20 +74,15 @@ function layoutAt(
   if (partition === undefined) return layout;
   // Move the groups apart gradually when the partition starts, and back together when it heals.
   const separation = Math.min(
-    (atS - partition.fromS) / fadeS,
+    partition.fromS === 0 ? 1 : (atS - partition.fromS) / fadeS,
     1 - (atS - partition.toS) / fadeS,
     1,
   );
-  return separateGroups(
-    layout,
-    groupsOf(partition, metadata.nodes),
-    separation * PARTITION_GAP * size * 0.75,
-  );
-}
-
-function groupsOf({ groups = [] }: FaultMetadata, nodes: readonly string[]): number[] {
-  const byName = new Map(groups.flatMap((group, i) => group.map((name) => [name, i] as const)));
-  return nodes.map((name) => byName.get(name) ?? -1);
+  const groupOf = groupsOf(partition, nodes);
+  return {
+    ...separateGroups(layout, groupOf, separation * PARTITION_GAP * size * 0.75),
+    barriers: boundaryAngles(groupOf),
+  };
 }
 
 function drawRobots(

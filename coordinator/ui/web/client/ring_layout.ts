@@ -12,9 +12,13 @@ export interface RingLayout {
   readonly y: Float64Array;
   /** Radius of each robot's circle. */
   readonly radius: number;
+  /** Angles of the barriers between the groups of a partition, if there is one. */
+  readonly barriers?: readonly number[];
 }
 
 const RADIUS_MAX = 23;
+/** Maximum circle radius as a fraction of the ring size. Larger circles overlap on a small ring. */
+const RADIUS_SHARE_MAX = 0.09;
 /** Circle radius as a fraction of the distance between neighbors. */
 const RADIUS_RATIO = 0.4;
 /**
@@ -30,7 +34,7 @@ const MARGIN = 6;
 export function layOutRing(count: number, size: number, radiusMax = RADIUS_MAX): RingLayout {
   const outer = size / 2 - MARGIN;
   const { rows, pitch } = rowsOf(count, outer);
-  const radius = Math.max(1, Math.min(radiusMax, pitch * RADIUS_RATIO));
+  const radius = Math.max(1, Math.min(radiusMax, size * RADIUS_SHARE_MAX, pitch * RADIUS_RATIO));
   const x = new Float64Array(count);
   const y = new Float64Array(count);
   const positions = rows * Math.ceil(count / rows);

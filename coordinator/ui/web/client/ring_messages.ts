@@ -4,8 +4,8 @@
  *
  * @module
  */
-import { isLost } from "./delivery_outcome.ts";
-import { distanceTo, type Line } from "./line.ts";
+import { type DeliveryOutcome, isLost } from "./delivery_outcome.ts";
+import { distanceTo, type Line, shareBeforeRay } from "./line.ts";
 import type { RingLayout } from "./ring_layout.ts";
 import { carriesWords, type Run } from "./run.ts";
 import type { Surface } from "./surface.ts";
@@ -58,18 +58,32 @@ export function trafficAt(run: Run, { atS, fadeS }: Moment, layout: RingLayout):
       const delivery = deliveries.at(number);
       const { outcome, fromS } = delivery;
       const lost = isLost(outcome);
-      // Show a dropped message traveling halfway to its receiver, even if it was dropped
-      // immediately.
+      // Show a dropped message traveling, even if it was dropped immediately.
       const toS = lost ? Math.max(delivery.toS, fromS + fadeS / 3) : delivery.toS;
-      const end = lost && outcome !== "refused" ? 0.5 : 1;
-      const progress = Math.min(1, (atS - fromS) / Math.max(1e-9, toS - fromS)) * end;
       const [from, to] = run.slotsOf(delivery.message);
-      const { x1, y1, x2, y2 } = lineBetween(layout, from, to, delivery.isCopy ? 7 : 0);
+      const path = lineBetween(layout, from, to, delivery.isCopy ? 7 : 0);
+      const end = shareTraveled(outcome, path, layout.barriers);
+      const progress = Math.min(1, (atS - fromS) / Math.max(1e-9, toS - fromS)) * end;
+      const { x1, y1, x2, y2 } = path;
       const line = { x1, y1, x2: x1 + (x2 - x1) * progress, y2: y1 + (y2 - y1) * progress };
       return { number, delivery, line, age: (atS - toS) / fadeS };
     })
     .filter(({ age }) => age < 1);
   return { trails, every };
+}
+
+/**
+ * Returns the fraction of its path that a message travels. A dropped message stops halfway or at
+ * the barrier of a partition, which it never passes.
+ */
+export function shareTraveled(
+  outcome: DeliveryOutcome,
+  path: Line,
+  barriers: readonly number[] = [],
+): number {
+  if (!isLost(outcome) || outcome === "refused") return 1;
+  const toBarrier = Math.min(...barriers.map((angle) => shareBeforeRay(path, angle)));
+  return outcome === "cut" && toBarrier <= 1 ? toBarrier : Math.min(0.5, toBarrier);
 }
 
 export function drawTraffic(

@@ -50,7 +50,8 @@ export function drawTimeAxis(runs: readonly NamedRun[], moment: AxisMoment, shee
   const playheadX = axisX(moment.atS, moment, width);
   if (first.robots.total > 0) labelYAxis(plot, sheet, (share) => `${share * 100}%`);
   if (runs.length === 1) drawExpected(first, moment, plot, sheet);
-  for (const { run } of runs) {
+  for (const [i, { run }] of runs.entries()) {
+    context.strokeStyle = color(curveColor(i, runs.length));
     if (run.robots.total > 0) drawProgressCurve(run, moment, plot, sheet);
     else drawActivity(run, moment, plot, sheet);
   }
@@ -65,6 +66,11 @@ export function drawTimeAxis(runs: readonly NamedRun[], moment: AxisMoment, shee
   context.arc(playheadX, plot.bottom, 5, 0, 2 * Math.PI);
   context.fill();
   for (const i of runs.keys()) labelCurve(runs, i, moment, plot, sheet);
+}
+
+/** Returns the name of the CSS color for one of `count` curves. The style sheet defines four. */
+export function curveColor(index: number, count: number): string {
+  return count === 1 ? "know" : `series-${index}`;
 }
 
 function axisX(atS: number, { endS }: AxisMoment, width: number): number {
@@ -170,8 +176,7 @@ function drawExpected({ metadata }: Run, moment: AxisMoment, plot: Plot, sheet: 
 }
 
 function drawProgressCurve({ robots }: Run, moment: AxisMoment, plot: Plot, sheet: Surface): void {
-  const { context, width, color } = sheet;
-  context.strokeStyle = color("know");
+  const { context, width } = sheet;
   context.lineWidth = 2.5;
   context.beginPath();
   let before = heightOf(0, plot);
@@ -243,11 +248,12 @@ function labelCurve(
   });
   const x = positions[index]!;
   const left = x - name.length * LETTER_WIDTH;
-  if (name === "" || x === Infinity || positions.some((each) => each < x && each > left)) return;
+  if (name === "" || x === Infinity || left < LEFT_MARGIN) return;
+  if (positions.some((each) => each < x && each > left)) return;
   context.fillStyle = color("paper");
   context.fillRect(left, heightOf(share, plot) - 8, x - left, 16);
   context.textAlign = "right";
-  context.fillStyle = color("ink");
+  context.fillStyle = color(curveColor(index, runs.length));
   context.fillText(name, x, heightOf(share, plot));
   context.textAlign = "start";
 }

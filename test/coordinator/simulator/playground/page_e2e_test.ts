@@ -7,17 +7,28 @@ import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { promisify } from "node:util";
 import type { Browser, Page } from "playwright-core";
-import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest";
 
 import { openWatched, startChromium, type WatchedPage } from "../../../../tools/chromium.ts";
+import { expectAccessible } from "../../../support/accessibility.ts";
 import { eventually } from "../../../support/eventually.ts";
 
 const ROOT = join(import.meta.dirname, "../../../..");
 const PAGE = pathToFileURL(join(ROOT, "docs/playground.html")).href;
 
+/** Page script that lists the essential elements that are off screen or covered. */
+const FIND_OBSCURED = `[...document.querySelectorAll("#step-title, #step-next, #play, #result, #rings canvas, .faults button:not([hidden])")]
+  .filter((each) => {
+    const { top, bottom, left, right } = each.getBoundingClientRect();
+    const front = document.elementFromPoint((left + right) / 2, (top + bottom) / 2);
+    return top < 0 || bottom > innerHeight || right > innerWidth || !each.contains(front);
+  })
+  .map((each) => each.outerHTML)`;
+
 interface SimReport {
   readonly traceHash: string;
   readonly messages: number;
+  readonly rounds: { readonly max: number } | null;
   readonly violations: readonly unknown[];
 }
 
@@ -25,6 +36,8 @@ let browser: Browser;
 beforeAll(async () => {
   browser = await startChromium();
 });
+// A page that is left open keeps playing, which slows down the remaining tests.
+afterEach(() => Promise.all(browser.contexts().map((context) => context.close())));
 afterAll(() => browser.close());
 
 async function open(settings: string): Promise<WatchedPage> {
@@ -46,13 +59,19 @@ async function runInShell(command: string): Promise<SimReport> {
   const line = command.replace(/^npx hearsay/, '"$NODE" bin/hearsay.mjs');
   const env = { ...process.env, NODE: process.execPath };
   const options = { cwd: ROOT, env };
-  const { stdout } = await promisify(execFile)("sh", ["-c", `${line} --json`], options);
+  // A run that does not converge exits with code 1.
+  const { stdout } = await promisify(execFile)(
+    "sh",
+    ["-c", `${line} --json || [ $? = 1 ]`],
+    options,
+  );
   return JSON.parse(stdout) as SimReport;
 }
 
 describe("playground", () => {
   it.each([
     "seed=7",
+    "robots=20&loss=90",
     "seed=it's&robots=20&words=9&fanout=2&exchange=pull&loss=30&duplicate=20&delayMs=35",
     "robots=12&words=3&cut=100-700&kill=r3:150-400&kill=r9:200-&exchange=push&delayMs=0",
     "robots=300&words=2&seed=3&loss=10",
@@ -64,6 +83,9 @@ describe("playground", () => {
     expect(await page.textContent("#trace")).toBe(`trace ${report.traceHash}`);
     const [, messages] = /; ([\d,]+) messages/.exec((await page.textContent("#window"))!)!;
     expect(Number(messages!.replace(",", ""))).toBe(report.messages);
+    expect(await page.textContent("#result")).toContain(
+      report.rounds === null ? "does not converge" : `converges in ${report.rounds.max} rounds`,
+    );
     expect(report.violations).toEqual([]);
     expect(errors).toEqual([]);
   });
@@ -122,19 +144,43 @@ describe("playground", () => {
     expect(await page.textContent("#seconds")).toBe(pausedAt);
   });
 
-  it("fits the tutorial text, cluster diagram and buttons on a phone screen", async () => {
-    const viewport = { width: 375, height: 812 };
-    const { page, errors } = await openWatched(browser, { viewport });
-    await page.goto(PAGE);
-    await page.click("#step-next");
-    await page.click("#step-next");
-    await eventually(async () => /of 20 know/.test((await page.textContent("#rings"))!));
-    const hidden = `["#step-title", "#step-next", "#rings canvas", "#cut", "#kill"].filter((each) => {
-      const { top, bottom } = document.querySelector(each).getBoundingClientRect();
-      return top < 0 || bottom > innerHeight;
-    })`;
-    expect(await page.evaluate(hidden)).toEqual([]);
-    expect(errors).toEqual([]);
+  it.each([
+    { width: 375, height: 812 },
+    { width: 1200, height: 850 },
+  ])(
+    "each lesson step waits, adds controls and fits a screen $width pixels wide",
+    async (viewport) => {
+      const { page, errors } = await openWatched(browser, { viewport });
+      await page.goto(PAGE);
+      let trace: string | null = "";
+      for (const controls of [1, 2, 3, 5, 6, 7]) {
+        const previous = trace;
+        await eventually(async () => (await page.textContent("#trace")) !== previous);
+        trace = await page.textContent("#trace");
+        await page.evaluate("new Promise(requestAnimationFrame)");
+        expect(await page.getAttribute("#play", "aria-label")).toBe("Play");
+        expect(await page.textContent("#seconds")).toBe("0.00 s");
+        expect(await page.locator(".slider:visible, .faults button:visible").count()).toBe(
+          controls,
+        );
+        expect(await page.evaluate(FIND_OBSCURED)).toEqual([]);
+        await page.click("#play");
+        await page.click("#step-next");
+      }
+      await pauseAtStart(page);
+      await expectAccessible(page);
+      expect(errors).toEqual([]);
+    },
+  );
+
+  it("gives each compared run its own color and command", async () => {
+    const { page } = await open("exchange=all&loss=20&lesson=2");
+    await page.locator(".ring .name").nth(2).waitFor();
+    const colors = `new Set([...document.querySelectorAll(".ring .name")].map((name) => getComputedStyle(name).color)).size`;
+    expect(await page.evaluate(colors)).toBe(3);
+    const [, pull] = (await page.textContent("#command"))!.split("\n\n");
+    const { traceHash } = await runInShell(pull!);
+    expect(await page.textContent("#trace")).toContain(`, ${traceHash}, `);
   });
 
   it("in a side-by-side comparison, the robot details describe the focused panel", async () => {

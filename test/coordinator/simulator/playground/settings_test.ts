@@ -14,6 +14,7 @@ import {
   scenarioOf,
   parseFragment,
   activeFault,
+  toggleFault,
 } from "../../../../coordinator/simulator/playground/settings.ts";
 import { parsePlan } from "../../../../robots/faults/plan_schema.ts";
 
@@ -69,9 +70,11 @@ describe("manual fault", () => {
     expect(activeFault(settings, "kill", 2, 60)).toBe(faults[1]);
   });
 
-  it("extends the fault phase to cover manually injected faults", () => {
-    for (const variant of variantsOf({ ...settings, exchange: "all" })) {
-      expect(scenarioOf(settings, variant).faultsMs).toBeGreaterThan(2050);
-    }
+  it("toggling ends an active fault, and a new fault replaces the later ones it overlaps", () => {
+    expect(toggleFault(settings, "kill", 2, 9000)).toEqual([
+      faults[0],
+      { ...faults[1], toMs: 9000 },
+    ]);
+    expect(toggleFault(settings, "cut", 0, 20)).toEqual([faults[1], { kind: "cut", fromMs: 20 }]);
   });
 });

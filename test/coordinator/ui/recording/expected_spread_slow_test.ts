@@ -3,7 +3,6 @@ import { describe, expect, it } from "vitest";
 
 import {
   EXPECTED_STEP,
-  expectedPeriods,
   expectedShares,
 } from "../../../../coordinator/ui/recording/expected_spread.ts";
 import { expectationOf } from "../../../../coordinator/ui/recording/run_metadata.ts";
@@ -68,13 +67,5 @@ describe("asynchronous spread model", () => {
     const real = simulateMeanShares(scenario, seeds(30, 300));
     const differences = real.map((share, i) => Math.abs(share - shares[i / EXPECTED_STEP]!));
     expect(Math.max(...differences)).toBeLessThan(0.1);
-  });
-
-  it("caps the predicted duration when every message is dropped", () => {
-    const expectation = { robots: 10, copies: 1, fanout: 1, latency: 0 };
-    expect(expectedPeriods({ ...expectation, probabilities: { pull: 1, push: 1 } })).toBeLessThan(
-      10,
-    );
-    expect(expectedPeriods({ ...expectation, probabilities: { pull: 0, push: 0 } })).toBe(100);
   });
 });

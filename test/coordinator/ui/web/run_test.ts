@@ -110,3 +110,8 @@ describe("ring layout", () => {
     expect(Math.max(...mixed.x.map((x, i) => Math.abs(x - layout.x[i]!)))).toBeLessThan(3);
   });
 });
+
+it.each([3, 5, 7, 10])("keeps %d robots apart on a phone-sized ring", (count) => {
+  const { x, y, radius } = layOutRing(count, 100);
+  expect(Math.hypot(x[1]! - x[0]!, y[1]! - y[0]!)).toBeGreaterThan(2 * radius);
+});

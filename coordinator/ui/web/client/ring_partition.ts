@@ -1,0 +1,70 @@
+/**
+ * Draws a network partition as a labeled barrier across the ring of robots.
+ *
+ * @module
+ */
+import type { FaultMetadata, Run } from "./run.ts";
+import type { Surface } from "./surface.ts";
+
+const LABEL = "partition";
+/** Width of the barrier, as a fraction of the ring size. */
+const BARRIER_WIDTH = 0.05;
+
+/** Draws the partition that is active at `atS`, if any. The origin must be the ring's center. */
+export function drawPartition({ metadata, endS }: Run, atS: number, sheet: Surface): void {
+  // A partition that never heals is recorded as ending with the run.
+  const partition = metadata.faults.findLast(
+    ({ kind, fromS, toS }) => kind === "cut" && fromS <= atS && (atS < toS || toS >= endS),
+  );
+  if (partition?.groups === undefined) return;
+  drawBarrier(boundaryAngles(groupsOf(partition, metadata.nodes)), sheet);
+  drawLabel(sheet);
+}
+
+/** Returns each node's group index, or -1 for nodes that the partition does not list. */
+export function groupsOf({ groups = [] }: FaultMetadata, nodes: readonly string[]): number[] {
+  const byName = new Map(groups.flatMap((group, i) => group.map((name) => [name, i] as const)));
+  return nodes.map((name) => byName.get(name) ?? -1);
+}
+
+/**
+ * Returns the angles at which the ring passes from one group to the next. Returns none if groups
+ * are interleaved, because a barrier would then also separate nodes that are connected.
+ */
+export function boundaryAngles(groupOf: readonly number[]): number[] {
+  const starts = [...groupOf.keys()].filter((node) => groupOf[node] !== groupOf.at(node - 1));
+  if (starts.length > new Set(groupOf).size) return [];
+  return starts.map((node) => (node / groupOf.length) * 2 * Math.PI - Math.PI / 2);
+}
+
+function drawBarrier(angles: readonly number[], { context, width, height, color }: Surface): void {
+  const size = Math.min(width, height);
+  context.save();
+  context.beginPath();
+  for (const angle of angles) {
+    context.moveTo(0, 0);
+    context.lineTo((Math.cos(angle) * size) / 2, (Math.sin(angle) * size) / 2);
+  }
+  context.strokeStyle = color("bad");
+  context.globalAlpha = 0.12;
+  context.lineWidth = size * BARRIER_WIDTH;
+  context.stroke();
+  context.globalAlpha = 1;
+  context.lineWidth = 3;
+  context.setLineDash([10, 6]);
+  context.stroke();
+  context.restore();
+}
+
+function drawLabel({ context, color }: Surface): void {
+  context.save();
+  context.font = "600 14px system-ui, sans-serif";
+  context.textAlign = "center";
+  context.textBaseline = "middle";
+  const width = context.measureText(LABEL).width + 12;
+  context.fillStyle = color("bad");
+  context.fillRect(-width / 2, -11, width, 22);
+  context.fillStyle = color("paper");
+  context.fillText(LABEL, 0, 0);
+  context.restore();
+}
