@@ -120,6 +120,12 @@ export function simCommand(environment: SimEnvironment = {}): Command {
       time,
     )
     .addOption(
+      new Option(
+        "--no-heal",
+        "keep faults active for the whole run, with --fault-ms as its time limit; a run that does not converge is inconclusive (exit code 1)",
+      ).conflicts("swarm"),
+    )
+    .addOption(
       choiceOption(
         "--model <name>",
         "simulation model; 'vector' is a simplified, synchronous model that scales to very large clusters",
@@ -152,7 +158,7 @@ Examples:
   hearsay sim --robots 1000000 --model vector        simulate a million robots in synchronous rounds
 
 The first failing run is shrunk to a minimal scenario and saved as a replay file.
-Exit codes: 0 success, 1 violation found, 2 usage error, 130 interrupted.`,
+Exit codes: 0 success, 1 violation found or inconclusive, 2 usage error, 130 interrupted.`,
     )
     .action(async (flags: SimFlags) => {
       process.exitCode = await perform(command, flags, environment);

@@ -13,6 +13,7 @@ import type { Scenario } from "../../coordinator/simulator/world/scenario.ts";
 import type { RunBlock } from "../../coordinator/ui/web/client/run.ts";
 import { type Report, reportPage } from "../../coordinator/ui/web/report_page.ts";
 import { describeSize } from "./failure.ts";
+import { whyRunIsInconclusive } from "./inconclusive.ts";
 import { violationText } from "./report.ts";
 import { SECRET } from "./system.ts";
 
@@ -43,21 +44,23 @@ function reportOf(
   const { rounds, messages, payloads, generations, traceHash, violations } = outcome;
   const isSecret = scenario.system === SECRET;
   const hasRounds = scenario.deployment === undefined;
+  const roundsLabel = scenario.heal === false ? "rounds" : "rounds after faults ended";
   const roundsText = rounds === undefined ? "never" : formatThousands(rounds);
   const agreed = isSecret ? "Every robot learned every word" : "All robots converged";
+  const reason = whyRunIsInconclusive(scenario, outcome);
   const verdict =
     violations.length > 0
       ? "An invariant was violated"
-      : hasRounds && rounds === undefined
-        ? "The robots did not converge"
-        : `${agreed}, with no invariant violations`;
+      : reason === undefined
+        ? `${agreed}, with no invariant violations`
+        : `Inconclusive: ${reason}`;
   return {
     title: `seed ${scenario.seed}, ${describeSize(scenario)}`,
-    isGood: violations.length === 0,
+    isGood: violations.length === 0 && reason === undefined,
     verdict,
     remarks: violations.map(violationText),
     figures: [
-      ...(hasRounds ? [["rounds after faults ended", roundsText] as const] : []),
+      ...(hasRounds ? [[roundsLabel, roundsText] as const] : []),
       ["messages", formatThousands(messages)],
       ...(isSecret ? [["payload messages", formatThousands(payloads)] as const] : []),
       ["process starts", formatThousands(generations)],

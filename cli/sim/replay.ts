@@ -21,6 +21,7 @@ import { VERSION } from "../../robots/platform/version.ts";
 import { exitOnClosedPipe } from "../shared/signals.ts";
 import { readReplay } from "../shared/read_input.ts";
 import { describeSize } from "./failure.ts";
+import { whyRunIsInconclusive } from "./inconclusive.ts";
 import { resolveSystem } from "./system.ts";
 import { shellQuote } from "../../coordinator/ui/terminal/printable.ts";
 import { writeSimulationPage } from "./page.ts";
@@ -83,19 +84,18 @@ export async function traceRun(
   simulator: URL | undefined,
 ): Promise<number> {
   const print = new BufferedPrinter(json);
-  const outcome = await printRun(
-    scenarioOf(series, 0),
-    print,
-    await loadSimulator(simulator?.href),
-  );
+  const scenario = scenarioOf(series, 0);
+  const outcome = await printRun(scenario, print, await loadSimulator(simulator?.href));
   const { traceHash, violations } = outcome;
-  if (json) print.line(JSON.stringify({ kind: "end", traceHash, violations }));
+  const inconclusive = whyRunIsInconclusive(scenario, outcome);
+  if (json) print.line(JSON.stringify({ kind: "end", traceHash, violations, inconclusive }));
   else {
     print.line(`trace ${traceHash}`);
+    if (inconclusive !== undefined) print.line(`inconclusive: ${inconclusive}`);
     for (const violation of violations) print.line(`violation: ${violationText(violation)}`);
   }
   print.flush();
-  return violations.length > 0 ? 1 : 0;
+  return violations.length > 0 || inconclusive !== undefined ? 1 : 0;
 }
 
 function printRun(

@@ -15,6 +15,7 @@ import type { RuleCount, Tally } from "../../coordinator/simulator/experiment/ta
 import { formatSeconds } from "../../coordinator/run/observe/footer.ts";
 import { pluralize, formatThousands } from "../../robots/engine/format.ts";
 import { type SavedFailure, describeSize } from "./failure.ts";
+import { whySweepIsInconclusive } from "./inconclusive.ts";
 import type { Simulation } from "./request.ts";
 import { SECRET } from "./system.ts";
 import { styled, table } from "../../coordinator/ui/terminal/table.ts";
@@ -69,6 +70,7 @@ function reportJson(
     faultsFired: Object.fromEntries(byKind(tally).map(([kind, { fired }]) => [kind, fired])),
     neverFired: neverFired(planOf(series), tally),
     failures: tally.failures,
+    inconclusive: whySweepIsInconclusive(base, tally),
     violations: tally.found.map(({ seed, violation }) => ({ seed, ...violation })),
     ...(failure !== undefined && { replay: failure.path }),
     ...(died !== undefined && { died }),
@@ -89,6 +91,7 @@ function reportLines(
 ): string[] {
   const { series } = simulation;
   const isSecret = series.base.system === SECRET;
+  const origin = series.base.heal === false ? "the start" : "the end of faults";
   const goal = isSecret ? "every robot knew every word" : "all robots converged";
   const perSecond = (count: number, noun: string): string =>
     `${formatThousands(Math.round((count * 1000) / Math.max(1, elapsedMs)))} ${noun}s/s`;
@@ -101,7 +104,7 @@ function reportLines(
       `${describeRuns(simulation, tally)} in ${formatSeconds(elapsedMs)}: ${speed.join(", ")}`,
     ]),
     ...(series.deployment === undefined
-      ? field("rounds", [roundsText(tally, goal)])
+      ? field("rounds", [roundsText(tally, `from ${origin} until ${goal}`)])
       : field("counters", counterLines(tally, stream))),
     ...field("messages", [
       formatThousands(tally.messages) +
@@ -115,7 +118,7 @@ function reportLines(
       : []),
     ...field("faults", faultLines(planOf(series), tally, stream)),
     ...field("trace", [tally.traceHash]),
-    ...field("violations", violationLines(tally, stream)),
+    ...field("violations", violationLines(series, tally, stream)),
     ...(failure === undefined
       ? []
       : [
@@ -156,13 +159,13 @@ function counterLines({ counters }: Tally, stream: NodeJS.WritableStream): strin
   return table([{ title: "name" }, { title: "total", right: true }], rows, stream);
 }
 
-function roundsText({ rounds, unconverged, runs }: Tally, goal: string): string {
+function roundsText({ rounds, unconverged, runs }: Tally, interval: string): string {
   if (runs === 0) return "none";
   if (rounds === undefined) return `did not converge`;
   const { median, p99, max } = rounds;
   const text = runs === 1 ? `${median}` : `median ${median}, p99 ${p99}, max ${max}`;
   const missing = unconverged > 0 ? `; ${pluralize(unconverged, "run")} did not converge` : "";
-  return `${text} from the end of faults until ${goal}${missing}`;
+  return `${text} ${interval}${missing}`;
 }
 
 function faultLines(
@@ -190,7 +193,14 @@ function faultLines(
   return table(columns, rows, stream);
 }
 
-function violationLines({ failures, found }: Tally, stream: NodeJS.WritableStream): string[] {
+function violationLines(
+  { base }: Simulation["series"],
+  tally: Tally,
+  stream: NodeJS.WritableStream,
+): string[] {
+  const { failures, found } = tally;
+  const reason = whySweepIsInconclusive(base, tally);
+  if (reason !== undefined) return [styled("yellow", `unknown: ${reason}`, stream)];
   if (failures === 0) return [styled("green", "none", stream)];
   const lines = found.map(({ seed, violation }) => `seed ${seed}: ${violationText(violation)}`);
   const more = failures - found.length;

@@ -41,6 +41,7 @@ export interface SimFlags
   readonly faults?: string;
   readonly swarm?: boolean;
   readonly faultMs?: number;
+  readonly heal?: boolean;
   readonly model: "engine" | "vector";
   readonly replay?: string;
   readonly shrink: boolean;
@@ -78,6 +79,7 @@ const SECRET_ONLY_FLAGS = new Set([
   "fanout",
   "quietMs",
   "model",
+  "heal",
 ]);
 
 /** Flags that have no effect on a traced run. */
@@ -248,6 +250,7 @@ function scenarioOf(flags: SimFlags, plan: FaultPlan): Scenario {
     quietMs,
     plan,
     faultsMs,
+    ...(flags.heal === false && { heal: false }),
   };
   return { ...scenario, convergenceRoundsMax: roundsAllowed(scenario) };
 }
@@ -262,6 +265,9 @@ function ruleEndMs({ afterMs = 0, untilMs }: Rule, defaultMs: number): number {
 
 /** @throws UserError (exit code 2) if a rule in the plan can never take effect. */
 function checkPlanFits({ plan, robots, faultsMs }: Scenario, flags: SimFlags): void {
+  if (flags.heal === false && flags.faultMs === undefined) {
+    throw usageError("cannot use --no-heal without a time limit: add --fault-ms");
+  }
   if (flags.faultMs !== undefined && faultsMs === 0) {
     throw usageError(
       "cannot use --fault-ms without faults: add --swarm, --faults, or a fault flag such as --loss",

@@ -8,11 +8,13 @@ import type { Command } from "commander";
 import { countSeeds, describeSeeds } from "../../coordinator/simulator/experiment/seeds.ts";
 import { scenarioOf } from "../../coordinator/simulator/experiment/series.ts";
 import { sweep, type SweepResult } from "../../coordinator/simulator/experiment/sweep.ts";
+import { NO_OPERATIONS } from "../../coordinator/simulator/world/system/invariant_checkers.ts";
 import { pluralize } from "../../robots/engine/format.ts";
 import { createProgressView, type ProgressView } from "../../coordinator/ui/terminal/progress.ts";
 import { commandLine } from "../shared/shared_options.ts";
 import { Interruption } from "../shared/signals.ts";
 import { saveFailure, type SavedFailure } from "./failure.ts";
+import { whySweepIsInconclusive } from "./inconclusive.ts";
 import { printReport } from "./report.ts";
 import type { SimFlags, Simulation } from "./request.ts";
 
@@ -38,7 +40,9 @@ export async function runSimulation(
     if (result.next !== undefined) printIncomplete(command, simulation, result, reason);
     if (interruption.exitCode !== undefined && result.next !== undefined)
       return interruption.exitCode;
-    return result.tally.failures > 0 || result.died !== undefined ? 1 : 0;
+    const { tally, died } = result;
+    const isInconclusive = whySweepIsInconclusive(simulation.series.base, tally) !== undefined;
+    return isInconclusive || tally.failures > 0 || died !== undefined ? 1 : 0;
   } finally {
     progress.close();
     interruption.dispose();
@@ -74,7 +78,8 @@ async function saveFirstFailure(
   options: Omit<Parameters<typeof saveFailure>[1], "progress">,
 ): Promise<SavedFailure | undefined> {
   const [first] = tally.found;
-  if (first === undefined) return undefined;
+  // A run without operations has nothing to shrink or replay.
+  if (first === undefined || first.violation.checker === NO_OPERATIONS) return undefined;
   const scenario = scenarioOf({ ...series, seed: first.seed }, 0);
   return saveFailure(scenario, { ...options, heapMb, progress });
 }

@@ -35,6 +35,7 @@ export function simulateRounds({ series, seedsText }: Simulation, flags: SimFlag
   const startMs = performance.now();
   const { rounds, messages, payloads, traceHash } = simulateVector(options);
   const elapsedMs = Math.round(performance.now() - startMs);
+  const exitCode = rounds === undefined ? 1 : 0;
   if (flags.json === true) {
     const figures = rounds === undefined ? null : { median: rounds, p99: rounds, max: rounds };
     const result = {
@@ -51,7 +52,7 @@ export function simulateRounds({ series, seedsText }: Simulation, flags: SimFlag
       payloads,
     };
     process.stdout.write(`${JSON.stringify(result)}\n`);
-    return 0;
+    return exitCode;
   }
   const text =
     rounds === undefined ? "never converged" : `converged after ${pluralize(rounds, "round")}`;
@@ -61,7 +62,7 @@ export function simulateRounds({ series, seedsText }: Simulation, flags: SimFlag
       `time        ${formatSeconds(elapsedMs)}\n` +
       `trace       ${traceHash}\n`,
   );
-  return 0;
+  return exitCode;
 }
 
 const MODEL_LIMITS =

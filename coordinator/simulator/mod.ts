@@ -5,8 +5,8 @@
  *
  * @example
  * ```ts
- * import { DEFAULT_SCENARIO, simulateSystem, swarmScenario, type System } from "./mod.ts";
- * const system: System<number, "write"> = {
+ * import { DEFAULT_SCENARIO, simulateSystem, swarmScenario, type System, type SystemNode } from "./mod.ts";
+ * const system: System<number, "write", SystemNode<number, "write"> & { max(): number }> = {
  *   create({ ids, random, after, send }) {
  *     let max = 0;
  *     const broadcast = (): void => {
@@ -18,8 +18,10 @@
  *     return { receive: merge, operate: () => merge(random()), max: () => max };
  *   },
  *   operation: () => "write",
- *   invariants: () => [],
- *   converged: () => true,
+ *   invariants: () => [
+ *     { name: "in_range", afterStep: ({ node }) => (node.max() < 1 ? undefined : "too large") },
+ *   ],
+ *   converged: (nodes) => new Set(nodes.map((node) => node.max())).size === 1,
  * };
  * const simulate = simulateSystem(system);
  * const base = { ...DEFAULT_SCENARIO, system: "maximum" };
@@ -31,7 +33,7 @@
  *
  * @module
  */
-export { InvalidValueError } from "../../robots/errors.ts";
+export { InvalidTypeError, InvalidValueError } from "../../robots/errors.ts";
 export type { Disk } from "../../robots/storage/disk_contract.ts";
 export type { FaultPlan, Rule } from "../../robots/faults/plan.ts";
 export type { Violation } from "./invariants/checker.ts";

@@ -21,7 +21,13 @@ import { LARGE_CLUSTER_NODES } from "./deployment_scenario.ts";
 import { nodeConfig } from "./node_config.ts";
 import { RunTrace } from "./run_trace.ts";
 import { connectSurvivors } from "./seed_graph.ts";
-import type { LifecycleEvent, RunningNode, Workload, WorkloadFactory } from "./workload.ts";
+import {
+  type LifecycleEvent,
+  OPERATIONS_COUNTER,
+  type RunningNode,
+  type Workload,
+  type WorkloadFactory,
+} from "./workload.ts";
 
 /** Time allowed for opening or closing once faults have ended, far beyond any protocol timeout. */
 const TRANSITION_MS_MAX = 120_000;
@@ -51,7 +57,7 @@ class DeploymentRun<App> {
   readonly #trace: RunTrace;
   readonly #nodes: readonly DeployedNode<App>[];
   readonly #workload: Workload<App>;
-  readonly #counters: Record<string, number> = {};
+  readonly #counters: Record<string, number> = { [OPERATIONS_COUNTER]: 0 };
   readonly #violations: Violation[] = [];
   readonly #failed = Promise.withResolvers<void>();
   /** Largest number of nodes that were open at the same time. */
@@ -199,6 +205,7 @@ class DeploymentRun<App> {
 
   #operate(node: RunningNode<App> | undefined, atMs: number): void {
     if (node?.process.isRunning !== true) return;
+    this.#count(OPERATIONS_COUNTER);
     void this.#workload.operate(node, seededRandom(`${this.#scenario.seed}:${node.index}:${atMs}`));
   }
 

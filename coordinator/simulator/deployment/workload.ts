@@ -10,6 +10,9 @@ import type { SimulatedCluster } from "../cluster/simulated_cluster.ts";
 import type { SimulatedProcess } from "../cluster/simulated_process.ts";
 import type { Deployment } from "../world/deployment.ts";
 
+/** Name of the counter that the runner increments for each call of `operate`. */
+export const OPERATIONS_COUNTER = "client operations";
+
 /** The configuration of a node, in the form that `Mesh.open` accepts. */
 export interface NodeOptions {
   readonly id: string;

@@ -28,8 +28,8 @@ const REPLACEMENT_HINT =
 export async function loadSimulator(url: string | undefined): Promise<SimulateAsync> {
   if (url === undefined) return simulate;
   const module = (await import(url)) as SimulatorModule;
-  if (module.simulate !== undefined) return module.simulate;
-  const run = simulateSystem(module.default!);
+  if (module.default === undefined) return module.simulate!;
+  const run = simulateSystem(module.default);
   return (scenario, options) =>
     runDeterministically(REPLACEMENT_HINT, () => run(scenario, options));
 }

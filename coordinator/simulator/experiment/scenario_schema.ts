@@ -90,6 +90,7 @@ export const scenarioSchema = z
       synchronous: z.boolean("true or false"),
       plan: planSchema,
       faultsMs: timeMs(0),
+      heal: z.boolean("true or false").exactOptional(),
       convergenceRoundsMax: integer(0, COUNT_MAX),
       skippedTicks: z.array(skippedTick, "an array").readonly().exactOptional(),
       deployment: deployment.exactOptional(),

@@ -46,6 +46,8 @@ export const EVENT = {
   reassert: 15,
   /** A node's timer fires. Argument: timer ID. */
   timer: 16,
+  /** No timed rule is left to start or end, in a run whose faults never heal. */
+  planSettled: 17,
 } as const;
 
 /**

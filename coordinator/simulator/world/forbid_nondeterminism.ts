@@ -125,8 +125,22 @@ function guardPlatform(): void {
   guard(nodeCrypto, "randomBytes", "randomBytes");
   guard(nodeCrypto, "randomInt", "randomInt");
   guard(process, "exit", "process.exit");
+  exemptConsole();
   // Make named ESM imports of built-in modules see the patched functions too.
   syncBuiltinESMExports();
+}
+
+/** Lets the console read the clock. Vitest timestamps each line, and drops the line if that throws. */
+function exemptConsole(): void {
+  for (const name of ["debug", "dir", "error", "info", "log", "warn"] as const) {
+    const original: (...args: unknown[]) => void = Reflect.get(console, name);
+    if (GUARDS.has(original)) continue;
+    const exempt = new Proxy(original, {
+      apply: (target, self, args) => allowNondeterminism(() => Reflect.apply(target, self, args)),
+    });
+    GUARDS.add(exempt);
+    Reflect.set(console, name, exempt);
+  }
 }
 
 function guard<Name extends string>(

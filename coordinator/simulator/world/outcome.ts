@@ -20,7 +20,7 @@ export interface SimulationOutcome {
   readonly virtualMs: number;
   /**
    * Number of gossip periods from the end of faults to convergence, or `undefined` if the nodes did
-   * not converge.
+   * not converge. Counted from the start if the faults never heal.
    */
   readonly rounds: number | undefined;
   /** Number of messages sent, including dropped ones. */

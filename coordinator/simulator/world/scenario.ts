@@ -85,6 +85,15 @@ export interface Scenario {
    * @default 0
    */
   readonly faultsMs: number;
+  /**
+   * Whether faults end at {@linkcode faultsMs}. If `false`, that time is the run's time limit
+   * instead: the run stops there, or earlier once the job and the plan's timed rules are finished.
+   * Convergence is then measured from the start and is not required. Applies only to the `secret`
+   * system.
+   *
+   * @default true
+   */
+  readonly heal?: boolean;
   /** Convergence deadline, in gossip periods after {@linkcode faultsMs}. @default 80 */
   readonly convergenceRoundsMax: number;
   /**

@@ -45,6 +45,7 @@ export class World<Summary, Update, View> implements WorldEffects<Summary, Updat
   readonly #robots: number;
   readonly #gossipUs: number;
   readonly #healUs: number;
+  readonly #neverHeals: boolean;
   readonly #delivery: InboxDelivery;
   readonly #publishing: Publishing | undefined;
   readonly #timers: NodeTimers;
@@ -61,6 +62,8 @@ export class World<Summary, Update, View> implements WorldEffects<Summary, Updat
   #nowUs = 0;
   #events = 0;
   #healed: boolean;
+  /** Whether a timed rule has yet to start or end. Tracked only if the faults never heal. */
+  #isPlanPending = false;
   #finished = false;
   #convergedUs: number | undefined;
   /** Stores the prefetch result so that the compiler cannot eliminate the loads. */
@@ -73,6 +76,7 @@ export class World<Summary, Update, View> implements WorldEffects<Summary, Updat
     this.#gossipUs = Math.round(scenario.gossipMs * 1000);
     this.#healUs = Math.round(scenario.faultsMs * 1000);
     this.#healed = this.#healUs === 0;
+    this.#neverHeals = scenario.heal === false && !this.#healed;
     this.#peers = new KeyedRandom(`${scenario.seed}:peers`);
     this.#ticks = new Int32Array(this.#robots);
     this.#skipped = new Set((scenario.skippedTicks ?? []).map(tickKey));
@@ -132,11 +136,11 @@ export class World<Summary, Update, View> implements WorldEffects<Summary, Updat
 
   /**
    * Convergence time in gossip periods. Measured from the end of the fault phase, or from the start
-   * of the run if `untilConverged` is set.
+   * of the run if `untilConverged` is set or the faults never heal.
    */
   get rounds(): number | undefined {
     if (this.#convergedUs === undefined) return undefined;
-    const fromUs = this.#options.untilConverged ? 0 : this.#healUs;
+    const fromUs = this.#options.untilConverged || this.#neverHeals ? 0 : this.#healUs;
     return Math.ceil(Math.max(0, this.#convergedUs - fromUs) / this.#gossipUs);
   }
 
@@ -156,6 +160,8 @@ export class World<Summary, Update, View> implements WorldEffects<Summary, Updat
         if (observer.failed) this.#finished = true;
       }
     }
+    // The final checks test liveness, which is guaranteed only after faults end.
+    if (this.#neverHeals && this.#nowUs >= this.#healUs && !observer.failed) return;
     observer.finish((robot) => this.processes.isAlive(robot));
   }
 
@@ -199,7 +205,7 @@ export class World<Summary, Update, View> implements WorldEffects<Summary, Updat
   }
 
   #start(): void {
-    const { wheel, scenario, faults } = this.#options;
+    const { wheel, faults } = this.#options;
     for (let robot = 0; robot < this.#robots; robot++) {
       const lateMs = this.#healed ? 0 : faults.lifecycle.lateStartMs(robot);
       if (lateMs > 0) wheel.schedule(Math.round(lateMs * 1000), EVENT.begin, robot, 0);
@@ -207,6 +213,20 @@ export class World<Summary, Update, View> implements WorldEffects<Summary, Updat
     }
     for (const [number, { atMs }] of faults.scheduled.entries()) {
       wheel.schedule(Math.round(atMs * 1000), EVENT.fault, number, 0);
+    }
+    this.#scheduleEnd();
+  }
+
+  #scheduleEnd(): void {
+    const { wheel, scenario } = this.#options;
+    if (this.#neverHeals) {
+      const changesMs = scenario.plan.rules.map(({ afterMs = 0, untilMs }) => untilMs ?? afterMs);
+      // Run for one more round, so that the last change can take effect.
+      const lastMs = Math.min(Math.max(0, ...changesMs) + scenario.gossipMs, scenario.faultsMs);
+      this.#isPlanPending = true;
+      wheel.schedule(Math.round(lastMs * 1000), EVENT.planSettled, 0, 0);
+      wheel.schedule(this.#healUs, EVENT.end, 0, 0);
+      return;
     }
     if (!this.#healed) wheel.schedule(this.#healUs, EVENT.heal, 0, 0);
     const timeoutUs = Math.max(scenario.convergenceRoundsMax, 1) * this.#gossipUs;
@@ -242,6 +262,10 @@ export class World<Summary, Update, View> implements WorldEffects<Summary, Updat
         return;
       case EVENT.heal:
         this.#heal();
+        return;
+      case EVENT.planSettled:
+        this.#isPlanPending = false;
+        this.#checkCompletion();
         return;
       case EVENT.end:
         this.#finished = true;
@@ -372,6 +396,7 @@ export class World<Summary, Update, View> implements WorldEffects<Summary, Updat
     this.#doneCount -= this.#done[robot]!;
     this.#complete[robot] = 0;
     this.#done[robot] = 0;
+    if (this.#neverHeals) this.#convergedUs = undefined;
     this.#publishing?.ended(robot);
   }
 
@@ -397,8 +422,10 @@ export class World<Summary, Update, View> implements WorldEffects<Summary, Updat
    */
   #checkCompletion(): void {
     const { untilConverged } = this.#options;
-    if (this.#completeCount < this.#robots || !(this.#healed || untilConverged)) return;
+    const isMeasuring = this.#healed || this.#neverHeals || untilConverged;
+    if (this.#completeCount < this.#robots || !isMeasuring) return;
     this.#convergedUs ??= this.#nowUs;
+    if (this.#isPlanPending) return;
     if (untilConverged) this.#finished = true;
     else if (this.#doneCount === this.#robots && this.#publishing?.announced !== false)
       this.#finished = true;

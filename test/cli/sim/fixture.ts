@@ -6,11 +6,11 @@
  */
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { onTestFinished, vi } from "vitest";
+import { onTestFinished } from "vitest";
 
 import { simCommand } from "../../../cli/sim/command.ts";
 import type { SimEnvironment } from "../../../cli/sim/request.ts";
-import { UserError } from "../../../robots/platform/user_error.ts";
+import { type CommandResult, runInProcess } from "../in_process.ts";
 import type { FaultPlan } from "../../../robots/faults/plan.ts";
 import { tempDirectory } from "../../support/hearsay.ts";
 import {
@@ -19,36 +19,12 @@ import {
   script,
 } from "../../coordinator/simulator/experiment/fake_simulator.ts";
 
-/** Output and exit code of a command. */
-export interface CommandResult {
-  readonly code: number;
-  readonly stdout: string;
-  readonly stderr: string;
-}
-
 /** Runs `hearsay sim ARGS` in this process. */
-export async function sim(
+export function sim(
   args: readonly string[],
   environment: SimEnvironment = {},
 ): Promise<CommandResult> {
-  const output = { stdout: "", stderr: "" };
-  const spies = (["stdout", "stderr"] as const).map((name) =>
-    vi.spyOn(process[name], "write").mockImplementation((text) => {
-      output[name] += text.toString();
-      return true;
-    }),
-  );
-  const before = process.exitCode;
-  try {
-    await simCommand(environment).exitOverride().parseAsync(args, { from: "user" });
-    return { ...output, code: Number(process.exitCode) };
-  } catch (error) {
-    if (!(error instanceof UserError)) throw error;
-    return { ...output, stderr: `${output.stderr}${error.message}\n`, code: error.exitCode };
-  } finally {
-    process.exitCode = before;
-    for (const spy of spies) spy.mockRestore();
-  }
+  return runInProcess(simCommand(environment), args);
 }
 
 export const fake: SimEnvironment = { simulator: FAKE_SIMULATOR };

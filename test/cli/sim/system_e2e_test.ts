@@ -31,7 +31,7 @@ test("passes when no faults are injected and reports the system's module path", 
 });
 
 test.each([
-  ["export default 7;", '"create" of the default export must be a function, got undefined'],
+  ["export default 7;", "the system must be an object, got 7"],
   ["export const x = 7;", "the module has no default export"],
   ["export default { create() {}, operation() {}, converged() {} };", 'property "invariants"'],
   ["throw new Error('no');", "import failed: Error: no"],
@@ -42,6 +42,39 @@ test.each([
   expect(result.code).toBe(2);
   expect(result.stderr).toContain(`cannot load system ${file}: `);
   expect(result.stderr).toContain(problem);
+});
+
+/** Writes a system module from the source code of a node's methods and an invariant's hooks. */
+function writeSystem(methods: string, hooks = "atEnd() {}"): string {
+  const file = join(enterTempDirectory(), "system.mjs");
+  writeFileSync(
+    file,
+    `export default {
+      create: ({ ids, send }) => ({ receive() {}, operate() { send(ids[0], 1); }, ${methods} }),
+      operation: () => "go",
+      invariants: () => [{ name: "holds", ${hooks} }],
+      converged: () => true,
+    };`,
+  );
+  return file;
+}
+
+test.each([
+  ["async operate() { await null; send(ids[0], 1); }", "operate() must be synchronous"],
+  ["async receive() { throw Error('broken'); }", "receive() must be synchronous"],
+])("fails a node with %s", async (methods, problem) => {
+  const result = await sim(["--system", writeSystem(methods), "--no-shrink"]);
+  expect(result).toMatchObject({ code: 1, stdout: expect.stringContaining(problem) });
+});
+
+test("rejects an invariant with a misspelled hook", async () => {
+  const result = await sim(["--system", writeSystem("", "check: () => 'broken'")]);
+  expect(result).toMatchObject({ code: 2, stderr: expect.stringContaining('property "check"') });
+});
+
+test("fails a run that is too short for an operation", async () => {
+  const result = await sim(["--system", writeSystem(""), "--robots", "2", "--fault-ms", "1"]);
+  expect(result).toMatchObject({ code: 1, stdout: expect.stringContaining("no_operations") });
 });
 
 test("rejects --words when simulating a custom system", async () => {

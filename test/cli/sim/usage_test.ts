@@ -10,6 +10,7 @@ describe("hearsay sim usage errors", () => {
     [["--report", "a.html", "--seeds", "1..3"], /cannot use --report with --seeds/],
     [["--report", "a.html", "--model", "vector"], /cannot use --report with --model vector/],
     [["--fault-ms", "10"], /cannot use --fault-ms without faults/],
+    [["--no-heal", "--loss", "0.1"], /cannot use --no-heal without a time limit/],
     [["--duplicate-count", "3"], /without --duplicate/],
     [["--gossip-ms", "60000", "--loss", "0.1"], /virtual time: the limit is 4,294 s/],
     [["--replay", "a", "--robots", "3"], /cannot use --robots with --replay/],

@@ -15,10 +15,14 @@ interface Outcome<Node> {
 
 const CONVERGENCE = "convergence";
 
+/** Checker name for a run that tested nothing because no client operation was executed. */
+export const NO_OPERATIONS = "no_operations";
+
 export class InvariantCheckers<Operation, Node> implements LifecycleListener<Operation, Node> {
   readonly checkers: readonly Checker<number, never>[];
   readonly #invariants: readonly (readonly [Invariant<Node, Operation>, Findings])[];
   readonly #contextOf: (index: number, node: Node) => InvariantContext<Node>;
+  #hasOperated = false;
 
   constructor(
     invariants: readonly Invariant<Node, Operation>[],
@@ -28,6 +32,7 @@ export class InvariantCheckers<Operation, Node> implements LifecycleListener<Ope
     this.#contextOf = contextOf;
     this.#invariants = invariants.map((each) => [each, new Findings(each.name)]);
     const convergence = new Findings(CONVERGENCE);
+    const activity = new Findings(NO_OPERATIONS);
     this.checkers = [
       Object.assign(convergence, {
         ended(_nodes: readonly number[], atMs: number): void {
@@ -43,10 +48,17 @@ export class InvariantCheckers<Operation, Node> implements LifecycleListener<Ope
           },
         }),
       ),
+      Object.assign(activity, {
+        ended: (_nodes: readonly number[], atMs: number): void => {
+          if (this.#hasOperated) return;
+          activity.report(atMs, -1, "no client operation ran; increase --fault-ms (faultsMs)");
+        },
+      }),
     ];
   }
 
   afterOperation(index: number, node: Node, operation: Operation, result: unknown): void {
+    this.#hasOperated = true;
     const context = this.#contextOf(index, node);
     for (const [invariant, findings] of this.#invariants)
       reportIfViolated(

@@ -7,9 +7,12 @@ import { InvalidValueError } from "../../../../robots/errors.ts";
 import type { RobotId } from "../../../../robots/engine/ids.ts";
 import { emptyDraft, type Message } from "../../../../robots/engine/message.ts";
 import type { Random } from "../../../../robots/engine/random.ts";
+import { InvariantViolation } from "../../../../robots/engine/replica.ts";
 import type { Effects } from "../../../../robots/engine/robot.ts";
 import type { Disk } from "../../../../robots/storage/disk_contract.ts";
 import type { Actor, WorldEffects } from "../population.ts";
+import { checkType } from "./check_fields.ts";
+import type { HookGuard } from "./hook_guard.ts";
 import type { System, SystemNode, SystemEnvironment } from "./system.ts";
 
 /** Wall-clock time at the start of every run: January 1, 2026. */
@@ -23,6 +26,7 @@ export interface LifecycleListener<Operation, Node> {
 
 export interface NodeInstanceOptions<M, Operation, Node extends SystemNode<M, Operation>> {
   readonly system: System<M, Operation, Node>;
+  readonly guard: HookGuard;
   readonly listener: LifecycleListener<Operation, Node>;
   readonly index: number;
   readonly generation: number;
@@ -32,7 +36,7 @@ export interface NodeInstanceOptions<M, Operation, Node extends SystemNode<M, Op
   /** Returns the virtual time since the start of the run, unaffected by clock faults. */
   readonly trueMs: () => number;
   /** Cluster-wide state. */
-  readonly group: { readonly healed: boolean; readonly converged: boolean };
+  readonly group: { admitOperation(): boolean; readonly converged: boolean };
 }
 
 /** Adapts a node to the {@linkcode Actor} interface. Its messages travel in the `update` field. */
@@ -59,15 +63,15 @@ export class NodeInstance<M, Operation, Node extends SystemNode<M, Operation>> i
   }
 
   /**
-   * Executes one client operation if the fault phase is still in progress. Otherwise, checks
+   * Executes one client operation if the cluster still admits operations. Otherwise, checks
    * whether the nodes have converged.
    */
   tick(nowMs: number, random: Random, effects: Effects<undefined, M>): void {
     this.#wallMs = nowMs;
-    const { system, listener, index, group } = this.#options;
-    if (!group.healed) {
+    const { system, guard, listener, index, group } = this.#options;
+    if (group.admitOperation()) {
       const operation = system.operation(random);
-      const result = this.node!.operate(operation);
+      const result = guard.call("operate()", () => this.node!.operate(operation));
       listener.afterOperation(index, this.node!, operation, result);
       this.#afterStep();
     } else if (!this.#isDone && group.converged) {
@@ -79,12 +83,19 @@ export class NodeInstance<M, Operation, Node extends SystemNode<M, Operation>> i
 
   receive({ from, update }: Message<undefined, M>, nowMs: number): void {
     this.#wallMs = nowMs;
-    this.node!.receive(update!, from);
+    try {
+      this.#options.guard.call("receive()", () => this.node!.receive(update!, from));
+    } catch (error) {
+      // The world would handle this class by restarting the node, which would hide the error.
+      throw error instanceof InvariantViolation
+        ? new Error(error.message, { cause: error })
+        : error;
+    }
     this.#afterStep();
   }
 
   #environment(effects: WorldEffects<undefined, M>): SystemEnvironment<M> {
-    const { ids, index, generation, disk, random, trueMs } = this.#options;
+    const { ids, index, generation, disk, random, trueMs, guard } = this.#options;
     return {
       id: ids[index]!,
       ids,
@@ -93,12 +104,14 @@ export class NodeInstance<M, Operation, Node extends SystemNode<M, Operation>> i
       random,
       nowMs: trueMs,
       wallMs: () => EPOCH_MS + this.#wallMs,
-      after: (delayMs, action) =>
-        effects.after(delayMs, (nowMs) => {
+      after: (delayMs, action) => {
+        checkType("the delay passed to after()", "a number", delayMs);
+        return effects.after(delayMs, (nowMs) => {
           this.#wallMs = nowMs;
-          action();
+          guard.call("a timer callback", action);
           this.#afterStep();
-        }),
+        });
+      },
       send: (to, message) => this.#send(to, message, effects),
     };
   }

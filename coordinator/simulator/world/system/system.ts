@@ -56,6 +56,7 @@ export interface InvariantContext<Node> {
 /**
  * A property checked during a run. Each hook returns `undefined` if the property holds, or a
  * one-line description of the violation. Hooks may keep their own state but must not modify nodes.
+ * An invariant needs at least one hook and must have no other public method.
  */
 export interface Invariant<Node, Operation> {
   /** Name shown in violation reports. */
@@ -76,19 +77,21 @@ export interface Invariant<Node, Operation> {
 export interface MessageCodec<Message> {
   /** Serializes a message. */
   readonly encode: (message: Message) => Uint8Array;
-  /** Deserializes a message, or returns `undefined` if the bytes are invalid. Must not throw. */
+  /** Deserializes the result of `encode`. Returning `undefined` fails the run. */
   readonly decode: (bytes: Uint8Array) => Message | undefined;
 }
 
 /**
- * Definition of a distributed system to simulate.
+ * Definition of a distributed system to simulate. Its functions, nodes, timer callbacks and
+ * invariants must be synchronous and must not create promises.
  *
  * @example A grow-only set that each node broadcasts every 100 ms.
  * ```ts
  * import { DEFAULT_SCENARIO } from "../scenario.ts";
  * import { simulateSystem } from "./simulate_system.ts";
- * import type { System } from "./system.ts";
- * const system: System<string[], string> = {
+ * import type { System, SystemNode } from "./system.ts";
+ * type SetNode = SystemNode<string[], string> & { elements: Set<string> };
+ * const system: System<string[], string, SetNode> = {
  *   create({ ids, after, send }) {
  *     const elements = new Set<string>();
  *     const broadcast = (): void => {
@@ -103,8 +106,11 @@ export interface MessageCodec<Message> {
  *     };
  *   },
  *   operation: (random) => `item ${Math.floor(random() * 100)}`,
- *   invariants: () => [],
- *   converged: () => true,
+ *   invariants: () => [{
+ *     name: "reads_own_write",
+ *     afterOperation: ({ node }, item) => (node.elements.has(item) ? undefined : `lost ${item}`),
+ *   }],
+ *   converged: (nodes) => new Set(nodes.map((node) => [...node.elements].sort().join())).size === 1,
  * };
  * const { violations } = simulateSystem(system)({ ...DEFAULT_SCENARIO, faultsMs: 1000 });
  * console.log(violations.length); // 0
@@ -122,7 +128,7 @@ export interface System<
    * ends.
    */
   operation(random: Random): Operation;
-  /** Creates fresh invariants for one run. */
+  /** Creates fresh invariants for one run. At least one is required. */
   invariants(): readonly Invariant<Node, Operation>[];
   /**
    * Returns whether all nodes have the same state. This must become true after faults and client

@@ -11,12 +11,14 @@ import { MemoryDisk } from "../../../../robots/storage/disk.ts";
 import type { Actor, Population } from "../population.ts";
 import type { Scenario } from "../scenario.ts";
 import type { MessageContent } from "../step.ts";
+import type { HookGuard } from "./hook_guard.ts";
 import type { System, SystemNode } from "./system.ts";
 import { type LifecycleListener, NodeInstance } from "./node_instance.ts";
 
 export interface SystemPopulationOptions<M, Operation, Node extends SystemNode<M, Operation>> {
   readonly system: System<M, Operation, Node>;
-  readonly scenario: Pick<Scenario, "robots" | "seed" | "faultsMs">;
+  readonly guard: HookGuard;
+  readonly scenario: Pick<Scenario, "robots" | "seed" | "faultsMs" | "gossipMs">;
   readonly listener: LifecycleListener<Operation, Node>;
   /** Returns the virtual time since the start of the run, unaffected by clock faults. */
   readonly trueMs: () => number;
@@ -35,9 +37,11 @@ export class SystemPopulation<
   readonly #disks: MemoryDisk[];
   readonly #startedUs: Float64Array;
   #healed: boolean;
+  /** Whether the fault phase is long enough for an operation, but none has run yet. */
+  #needsOperation: boolean;
 
   constructor(options: SystemPopulationOptions<M, Operation, Node>) {
-    const { robots, faultsMs } = options.scenario;
+    const { robots, faultsMs, gossipMs } = options.scenario;
     this.#options = options;
     this.ids = Array.from({ length: robots }, (_, index) => robotName(index));
     this.keys = Int32Array.from(this.ids, (id) => hash32(id));
@@ -46,15 +50,11 @@ export class SystemPopulation<
     this.#disks = this.ids.map(() => new MemoryDisk());
     this.#startedUs = new Float64Array(robots);
     this.#healed = faultsMs === 0;
+    this.#needsOperation = faultsMs >= gossipMs;
   }
 
   get size(): number {
     return this.ids.length;
-  }
-
-  /** Whether the simulator has stopped injecting faults and generating client operations. */
-  get healed(): boolean {
-    return this.#healed;
   }
 
   /** Nodes by index; `undefined` for a node that is down. */
@@ -68,16 +68,27 @@ export class SystemPopulation<
     return alive.length === this.size && this.#options.system.converged(alive);
   }
 
+  /**
+   * Decides whether the current tick executes a client operation. Operations end with the faults,
+   * but if the faults suppressed every tick, one runs afterward so that the run tests something.
+   */
+  admitOperation(): boolean {
+    const isAdmitted = !this.#healed || this.#needsOperation;
+    this.#needsOperation = false;
+    return isAdmitted;
+  }
+
   robot(index: number): Actor<undefined, M> | undefined {
     return this.#instances[index];
   }
 
   begin(index: number, nowUs: number): void {
-    const { system, scenario, listener, trueMs } = this.#options;
+    const { system, guard, scenario, listener, trueMs } = this.#options;
     const generation = (this.generations[index]! += 1);
     this.#startedUs[index] = nowUs;
     this.#instances[index] = new NodeInstance({
       system,
+      guard,
       listener,
       index,
       generation,
