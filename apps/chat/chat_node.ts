@@ -17,6 +17,7 @@ import { type ChatRecord, isEvent } from "./core/record.ts";
 import { type ChatView, viewOf, type ViewOptions } from "./core/view.ts";
 import { generationName } from "../../robots/crdt/generations.ts";
 import type { FaultPlan } from "../../robots/faults/plan.ts";
+import { pluralize } from "../../robots/engine/format.ts";
 import { newGeneration } from "../../robots/engine/generation.ts";
 import type { Mesh, MeshLogger } from "../../robots/mesh/mod.ts";
 import type { WaitOptions } from "../../robots/mesh/pending_operations.ts";
@@ -26,7 +27,7 @@ import { Persistence } from "./persistence.ts";
 import { Channel } from "./replication/channel.ts";
 import { EventReplicator } from "./replication/event_replicator.ts";
 import type { ChatTransport, OpenTransport } from "./transports.ts";
-import { BoundedQueue, type Handler, Worker } from "./worker.ts";
+import { BoundedQueue, type Handler, Worker, type WorkerControl } from "./worker.ts";
 
 export interface ChatNodeOptions {
   readonly open: OpenTransport;
@@ -84,6 +85,7 @@ export class ChatNode implements AsyncDisposable {
   readonly chat: Chat;
   readonly mesh: Mesh;
   readonly #transport: ChatTransport;
+  readonly #channel: Channel;
   readonly #options: ChatNodeOptions;
   readonly #platform: Platform;
   /** All events in arrival order. */
@@ -107,6 +109,7 @@ export class ChatNode implements AsyncDisposable {
     const { identity, author, transport, channel, archive, stored } = resources;
     this.mesh = channel.mesh;
     this.#transport = transport;
+    this.#channel = channel;
     this.#options = options;
     this.#platform = options.platform ?? NODE_PLATFORM;
     const { after, nowMs, wallMs } = this.#platform;
@@ -118,13 +121,13 @@ export class ChatNode implements AsyncDisposable {
       monotonicMs: nowMs,
       sign: (event) => identity.sign(event),
     });
-    const { onNotice: onError } = options;
+    const { onNotice } = options;
     this.#moderation = new Worker({
       name: "moderation",
       after,
       take: () => this.#commands.take(),
       createHandler: () => this.#moderate(),
-      onError,
+      onNotice,
       onGiveUp: refuse,
     });
     this.#intake = new Worker({
@@ -132,20 +135,20 @@ export class ChatNode implements AsyncDisposable {
       after,
       take: () => this.#moderated.take(),
       createHandler: () => (pending) => this.#execute(pending),
-      onError,
+      onNotice,
       onGiveUp: refuse,
     });
     this.#persistence =
-      archive && new Persistence({ archive, records: this.#records, after, onNotice: onError });
+      archive && new Persistence({ archive, records: this.#records, after, onNotice });
     this.#projections = new Worker({
       name: "projections",
       after,
       take: () => this.#events[this.#projectedCount],
       createHandler: () => this.#project(),
-      onError,
+      onNotice,
       onGiveUp: (event, reason) => {
         this.#projectedCount += 1;
-        onError(`cannot display event ${eventKey(event)}: ${reason}`);
+        onNotice(`cannot display event ${eventKey(event)}: ${reason}`);
       },
     });
     this.#names = new NameBindings(stored.filter((record) => record.kind === "binding"));
@@ -200,6 +203,7 @@ export class ChatNode implements AsyncDisposable {
     mesh.setProbePayload(() => chat.probePayload);
     mesh.on("probePayload", ({ id: from, bytes }) => {
       chat.receiveProbePayload(from, bytes);
+      node.#replicator.recordReport(from);
       options.onChange();
     });
     mesh.on("peer", options.onChange);
@@ -229,22 +233,34 @@ export class ChatNode implements AsyncDisposable {
   }
 
   view(options: Pick<ViewOptions, "order" | "until" | "last"> = {}): ChatView {
-    const reachable = this.mesh.peers.filter(
-      ({ status }) => status === "alive" || status === "suspect",
-    );
-    const reachableIds = new Set([this.mesh.id, ...reachable.map(({ id }) => id)]);
-    const isAlive = (id: string): boolean => reachableIds.has(id);
+    const reachable = new Set(this.#channel.peers);
     return viewOf(this.chat.conversation, {
       ...options,
       nowMs: this.#platform.nowMs(),
       nameOwners: this.#names.owners,
-      isAlive,
+      isAlive: (id) => id === this.mesh.id || reachable.has(id),
+      syncProblem: this.#findSyncProblem(reachable),
     });
   }
 
   /** Whether accepted events are on disk. It is false without `dir` and during a disk failure. */
   get isPersisting(): boolean {
     return this.#persistence?.isFailing === false;
+  }
+
+  /** The supervised workers. There is a persistence worker only if `dir` is set. */
+  get workers(): WorkerControl[] {
+    const all = [this.#moderation, this.#intake, this.#projections, this.#persistence?.worker];
+    return all.filter((worker) => worker !== undefined);
+  }
+
+  /** Fault injection: whether to drop incoming events. Heartbeats still arrive and reveal the gaps. */
+  get isDropping(): boolean {
+    return this.#replicator.isDropping;
+  }
+
+  set isDropping(isDropping: boolean) {
+    this.#replicator.isDropping = isDropping;
   }
 
   get faults(): FaultPlan {
@@ -265,6 +281,17 @@ export class ChatNode implements AsyncDisposable {
 
   [Symbol.asyncDispose](): Promise<void> {
     return this.close();
+  }
+
+  #findSyncProblem(reachable: ReadonlySet<string>): string | undefined {
+    if (this.#closedReason !== undefined || reachable.size === 0) return "no peer is reachable";
+    if (this.isDropping) return "not receiving";
+    if (this.#projections.isCrashed) return "not updating";
+    const { length } = this.mesh.peers.filter(
+      ({ id, status }) =>
+        reachable.has(id) && (status === "suspect" || !this.#replicator.hasReport(id)),
+    );
+    return length > 0 ? `waiting to sync with ${pluralize(length, "peer")}` : undefined;
   }
 
   #publish(event: ChatEvent): void {

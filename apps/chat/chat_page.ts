@@ -5,7 +5,6 @@
  */
 import { readFileSync } from "node:fs";
 import { type ChatEvent, displayTimeMs } from "./core/event.ts";
-import { pluralize } from "../../robots/engine/format.ts";
 import { LiveFeed } from "../../coordinator/ui/web/live_feed.ts";
 import { serveLive } from "../../coordinator/ui/web/live_server.ts";
 import type { ChatSnapshot, ChatRow, DeliveryStatus } from "./page_data.ts";
@@ -14,7 +13,7 @@ import type { ListenOptions, PageServer } from "../../coordinator/ui/web/http_se
 import { loadPageScript } from "../../coordinator/ui/web/page_script.ts";
 import { renderDocument } from "../../coordinator/ui/web/page.ts";
 import type { ChatNode } from "./chat_node.ts";
-import { contentOf, gapText, stateText } from "./screen.ts";
+import { completenessText, contentOf, gapText, stateText } from "./screen.ts";
 
 /**
  * Maximum number of rows in the message table. A longer table would be hard to read and slow to
@@ -57,7 +56,8 @@ export async function serveChat(node: ChatNode, options: ListenOptions): Promise
 }
 
 function snapshotOf(node: ChatNode): ChatSnapshot {
-  const { rows, participants, missing, isStable } = node.view();
+  const view = node.view();
+  const { rows, participants } = view;
   const all = [...participants].sort((a, b) => a.label.localeCompare(b.label, "en"));
   const deliveriesOf = ({ author, seq }: ChatEvent): DeliveryStatus[] =>
     all.map(({ missing: gaps }) => {
@@ -67,7 +67,7 @@ function snapshotOf(node: ChatNode): ChatSnapshot {
       );
       return isMissing ? "missing" : "received";
     });
-  const chatRows = rows.map((row): ChatRow => {
+  const chatRows = rows.slice(-ROWS_MAX).map((row): ChatRow => {
     if (row.kind === "gap")
       return { time: "", author: "", text: gapText(row), isStable: false, deliveries: [] };
     const { event, label: author, isStable: isRowStable } = row;
@@ -82,13 +82,9 @@ function snapshotOf(node: ChatNode): ChatSnapshot {
   });
   return {
     participants: all.map((each) => ({ label: each.label, state: stateText(each) })),
-    rows: chatRows.slice(-ROWS_MAX),
-    summary:
-      missing > 0
-        ? `${pluralize(missing, "message")} missing here`
-        : isStable
-          ? "No known gaps"
-          : "Recently updated",
+    rows: chatRows,
+    omittedCount: rows.length - chatRows.length,
+    summary: completenessText(view),
   };
 }
 
@@ -98,17 +94,19 @@ async function page(): Promise<string> {
     style: readFileSync(new URL("page.css", import.meta.url), "utf8"),
     script: await loadPageScript(new URL("client.ts", import.meta.url)),
     main: html`<main>
+      <h1 id="title">hearsay chat</h1>
       <p class="hint">
-        <strong id="title">hearsay chat</strong>
         <span id="status" role="status">Connecting…</span>
         <span id="summary" role="status"></span>
       </p>
-      <div class="wide">
+      <div id="transcript" role="region" aria-label="Messages" tabindex="0">
+        <p id="omitted" class="hint"></p>
         <table id="timelines">
           <thead></thead>
           <tbody></tbody>
         </table>
       </div>
+      <button id="latest" type="button" hidden>Paused: jump to latest</button>
     </main>`,
     data: [],
     allowed: "connect-src 'self'",

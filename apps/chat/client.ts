@@ -7,6 +7,9 @@ import { element, find } from "../../coordinator/ui/web/client/dom.ts";
 import { subscribeToEvents } from "../../coordinator/ui/web/client/server_events.ts";
 import type { ChatSnapshot, ChatRow } from "./page_data.ts";
 
+/** Distance from the end that still counts as the end, because scroll offsets are fractional. */
+const END_TOLERANCE_PX = 4;
+
 function renderRow({ time, author, text, isStable, deliveries }: ChatRow): HTMLElement {
   const row = element("tr", "", time === "" ? "lost" : isStable ? "" : "fresh");
   const cells = deliveries.map((status) => {
@@ -23,8 +26,7 @@ function renderRow({ time, author, text, isStable, deliveries }: ChatRow): HTMLE
   return row;
 }
 
-function render(data: string): void {
-  const { participants, rows, summary } = JSON.parse(data) as ChatSnapshot;
+function renderTable({ participants, rows, omittedCount }: ChatSnapshot): void {
   const headers = participants.map(({ label, state }) => {
     const header = element("th", label, "delivery");
     header.append(element("small", state));
@@ -36,7 +38,49 @@ function render(data: string): void {
   top.append(messagesHeader, ...headers);
   find("#timelines thead").replaceChildren(top);
   find("#timelines tbody").replaceChildren(...rows.map(renderRow));
-  find("#summary").textContent = summary;
+  find("#omitted").textContent =
+    omittedCount > 0
+      ? `Showing the latest ${rows.length} of ${rows.length + omittedCount} rows. The terminal chat has the full history.`
+      : "";
 }
 
-subscribeToEvents({ chat: render });
+/** Follows the latest message, and pauses the table while the reader has scrolled up. */
+function followChat(): void {
+  const [transcript, latest, summary] = [find("#transcript"), find("#latest"), find("#summary")];
+  let snapshot: ChatSnapshot | undefined;
+  let isFollowing = true;
+  const follow = (): void => {
+    latest.hidden = isFollowing;
+    if (!isFollowing || snapshot === undefined) return;
+    renderTable(snapshot);
+    transcript.scrollTop = transcript.scrollHeight;
+  };
+  transcript.addEventListener("scroll", () => {
+    const { scrollHeight, scrollTop, clientHeight } = transcript;
+    const isAtEnd = scrollHeight - scrollTop - clientHeight <= END_TOLERANCE_PX;
+    if (isAtEnd === isFollowing) return;
+    isFollowing = isAtEnd;
+    follow();
+  });
+  latest.addEventListener("click", () => {
+    isFollowing = true;
+    follow();
+    transcript.focus();
+  });
+  addEventListener("resize", follow);
+  subscribeToEvents({
+    chat(data) {
+      snapshot = JSON.parse(data) as ChatSnapshot;
+      summary.textContent = snapshot.summary;
+      follow();
+    },
+    open() {
+      summary.textContent = snapshot?.summary ?? "";
+    },
+    error() {
+      summary.textContent = "completeness unknown: the server is unreachable";
+    },
+  });
+}
+
+followChat();

@@ -8,6 +8,8 @@
 export interface ChatSnapshot {
   readonly participants: readonly { readonly label: string; readonly state: string }[];
   readonly rows: readonly ChatRow[];
+  /** Number of earlier rows that `rows` leaves out. */
+  readonly omittedCount: number;
   /** Status line showing whether any messages are missing. */
   readonly summary: string;
 }

@@ -8,7 +8,7 @@ import type { Cancel, Environment } from "../../robots/engine/environment.ts";
 import { pluralize } from "../../robots/engine/format.ts";
 import type { Archive } from "./archive.ts";
 import type { ChatRecord } from "./core/record.ts";
-import { Worker } from "./worker.ts";
+import { Worker, type WorkerControl } from "./worker.ts";
 
 export interface PersistenceOptions {
   readonly archive: Archive;
@@ -42,11 +42,15 @@ export class Persistence {
           ? records.length
           : undefined,
       createHandler: () => (count) => this.#persist(count),
-      onError: (line) => {
+      onNotice: (line) => {
         if (!this.#isFailing) onNotice(line);
       },
       onGiveUp: (_, reason) => this.#pause(reason),
     });
+  }
+
+  get worker(): WorkerControl {
+    return this.#worker;
   }
 
   /** Whether writing has failed and has not recovered yet. */

@@ -1,6 +1,5 @@
 /**
- * Pure functions that render a chat view as terminal lines and sanitize control characters in
- * untrusted text.
+ * Renders a chat view as terminal lines and sanitizes control characters in untrusted text.
  *
  * @module
  */
@@ -18,6 +17,7 @@ import {
   type TextStyle,
 } from "../../coordinator/ui/terminal/line.ts";
 import { headOf, padText, plainText } from "../../coordinator/ui/terminal/text.ts";
+import { Viewport } from "./viewport.ts";
 
 export interface ScreenOptions {
   readonly columns: number;
@@ -29,6 +29,8 @@ export interface ScreenOptions {
   readonly notes: readonly string[];
   /** Status lines for active faults, partitions and view settings. */
   readonly mode: readonly string[];
+  /** Scroll position of the transcript. @default the latest rows */
+  readonly viewport?: Viewport;
 }
 
 const LABEL_COLUMNS = 12;
@@ -41,7 +43,7 @@ const COLORS: readonly TextStyle[] = ["cyan", "magenta", "green", "blue"];
 
 /** Renders the whole screen except the input line. */
 export function screenOf(view: ChatView, options: ScreenOptions): TerminalLine[] {
-  const { columns, lines, glyphs, notes } = options;
+  const { columns, lines, glyphs, notes, viewport = new Viewport() } = options;
   const footer = [
     ...truncateNotes(Math.max(0, lines - 5), notes).map((note) => [
       span(` ${plainText(note)}`, "cyan"),
@@ -52,12 +54,12 @@ export function screenOf(view: ChatView, options: ScreenOptions): TerminalLine[]
   const colors = new Map(
     view.participants.map(({ id }, i) => [id, COLORS[i % COLORS.length]] as const),
   );
-  const visible: TerminalLine[] = [];
-  for (let i = view.rows.length - 1; i >= 0 && visible.length < height; i--)
-    visible.unshift(...rowLines(view.rows[i]!, colors, options));
-  const transcript = visible.slice(Math.max(0, visible.length - height));
+  const transcript = viewport.layout(view.rows, height, (row) => rowLines(row, colors, options));
+  const hint = viewport.isScrolled
+    ? [span(" scrolled up: PgDn for newer, Enter for latest", "cyan")]
+    : [];
   const rest = Array.from({ length: height - transcript.length }, () => []);
-  return [titleLine(view, options), [], ...transcript, ...rest, ...footer].map((line) =>
+  return [titleLine(view, options), hint, ...transcript, ...rest, ...footer].map((line) =>
     clipLine(line, columns, glyphs.ellipsis),
   );
 }
@@ -155,22 +157,34 @@ function wrap(text: string, columns: number): string[] {
   return lines;
 }
 
-function statusLines(
-  { missing, isStable, participants }: ChatView,
-  { self, mode, glyphs }: ScreenOptions,
-): TerminalLine[] {
+/** Formats what the node knows about the completeness of its history. */
+export function completenessText({
+  missing,
+  uncertainty,
+  isStable,
+}: Pick<ChatView, "missing" | "uncertainty" | "isStable">): string {
+  const count = `${pluralize(missing, "message")} missing here`;
+  if (uncertainty !== undefined) {
+    const reason = plainText(uncertainty);
+    return missing > 0
+      ? `incomplete: at least ${count} (${reason})`
+      : `completeness unknown: ${reason}`;
+  }
+  if (missing > 0) return `incomplete: ${count}`;
+  return isStable ? "stable: no known gaps" : "provisional: recently updated";
+}
+
+function statusLines(view: ChatView, { self, mode, glyphs }: ScreenOptions): TerminalLine[] {
+  const { missing, uncertainty, isStable, participants } = view;
   const behind = participants.filter(
     ({ id, status, missing: gaps = [] }) => id !== self && status === "online" && gaps.length > 0,
   );
   const names = behind.map(({ label }) => plainText(label));
   const subject = names.length > 2 ? `${names.length} others` : names.join(" and ");
-  const [text, style]: [string, TextStyle] =
-    missing > 0
-      ? [`incomplete: ${pluralize(missing, "message")} missing here`, "yellow"]
-      : isStable
-        ? ["stable: no known gaps", "green"]
-        : ["provisional: recently updated", "cyan"];
+  const style = missing > 0 || uncertainty !== undefined ? "yellow" : isStable ? "green" : "cyan";
   const lagText = `${subject} ${names.length === 1 ? "is" : "are"} behind`;
-  const status = [text, ...(names.length > 0 ? [lagText] : [])].join(glyphs.separator);
+  const status = [completenessText(view), ...(names.length > 0 ? [lagText] : [])].join(
+    glyphs.separator,
+  );
   return [[span(` ${status}`, style)], ...mode.map((each) => [span(` ${each}`, "red")])];
 }

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { createInterface, type Interface } from "node:readline";
+import { createInterface, type Interface, type Key } from "node:readline";
 import { Writable } from "node:stream";
 import { renderLine, type TerminalLine } from "../../coordinator/ui/terminal/line.ts";
 import { headOf, plainText, textWidth } from "../../coordinator/ui/terminal/text.ts";
@@ -33,6 +33,8 @@ export interface ChatTerminalOptions {
   /** Renders the screen at the given size. */
   readonly draw: (columns: number, lines: number) => readonly TerminalLine[];
   readonly onLine: (line: string) => void;
+  /** Called with -1 for Page Up and 1 for Page Down. */
+  readonly onScroll: (pages: number) => void;
 }
 
 export class ChatTerminal {
@@ -66,7 +68,11 @@ export class ChatTerminal {
     // Writes fail once the terminal window is closed; shut down instead of crashing.
     for (const stream of [this.#lines, process.stdout, process.stderr])
       stream.on("error", this.#close);
-    process.stdin.on("keypress", () => this.invalidate());
+    process.stdin.on("keypress", (_: unknown, { name }: Key) => {
+      if (name === "pageup") options.onScroll(-1);
+      if (name === "pagedown") options.onScroll(1);
+      this.invalidate();
+    });
     process.stdout.on("resize", this.#repaintAll);
     // Repaint everything after returning to the foreground.
     this.#lines.on("SIGCONT", this.#repaintAll);

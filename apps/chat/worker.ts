@@ -14,8 +14,8 @@ export interface WorkerOptions<Item> {
   readonly take: () => Item | undefined;
   /** Creates the item handler with fresh state. Called at startup and after each failure. */
   readonly createHandler: () => Handler<Item> | Promise<Handler<Item>>;
-  /** Called after each failed attempt. */
-  readonly onError: (reason: string) => void;
+  /** Receives a one-line notice after each failure, and after the restart that follows `crash()`. */
+  readonly onNotice: (line: string) => void;
   /** Called when an item has failed on every attempt. */
   readonly onGiveUp: (item: Item, reason: string) => void;
 }
@@ -37,13 +37,35 @@ const ITEMS_PER_YIELD = 500;
 /** Base retry delay. The actual delay is this value times the attempt number. */
 const RETRY_DELAY_MS = 100;
 
+/** Restart delay after an injected crash, long enough for a user to type a message meanwhile. */
+const CRASH_DELAY_MS = 5000;
+
+/** The part of a worker that a front end uses to inject and display crashes. */
+export type WorkerControl = Pick<Worker<unknown>, "name" | "isCrashed" | "crash">;
+
 export class Worker<Item> {
   readonly #options: WorkerOptions<Item>;
   #handler: Handler<Item> | undefined;
   #running: Promise<void> | undefined;
+  #isCrashed = false;
 
   constructor(options: WorkerOptions<Item>) {
     this.#options = options;
+  }
+
+  get name(): string {
+    return this.#options.name;
+  }
+
+  /** Whether the worker is waiting to restart after `crash()`. */
+  get isCrashed(): boolean {
+    return this.#isCrashed;
+  }
+
+  /** Injects a failure after the current item. Later items stay queued until the restart. */
+  crash(): void {
+    this.#isCrashed = true;
+    void this.wake();
   }
 
   /** Starts processing if idle. Resolves when no items remain. */
@@ -56,17 +78,32 @@ export class Worker<Item> {
     const { take, after } = this.#options;
     // Yield so that `wake` sets `#running` before this method can clear it.
     await Promise.resolve();
-    let count = 0;
-    for (let item = take(); item !== undefined; item = take()) {
+    for (let count = 1; ; count++) {
+      if (this.#isCrashed) await this.#restartAfterCrash();
+      const item = take();
+      if (item === undefined) break;
       await this.#handle(item);
-      count += 1;
       if (count % ITEMS_PER_YIELD === 0) await delay(after, 0);
     }
     this.#running = undefined;
   }
 
+  async #restartAfterCrash(): Promise<void> {
+    const { name, after, onNotice } = this.#options;
+    this.#fail("injected crash");
+    await delay(after, CRASH_DELAY_MS);
+    this.#isCrashed = false;
+    onNotice(`${name} worker restarted`);
+  }
+
+  /** Reports a failure and discards the handler, so that the next attempt starts with fresh state. */
+  #fail(reason: string): void {
+    this.#handler = undefined;
+    this.#options.onNotice(`${this.name} worker failed, restarting: ${reason}`);
+  }
+
   async #handle(item: Item): Promise<void> {
-    const { name, after, createHandler, onError, onGiveUp } = this.#options;
+    const { after, createHandler, onGiveUp } = this.#options;
     for (let attempt = 1; ; attempt++) {
       try {
         this.#handler ??= await createHandler();
@@ -74,8 +111,7 @@ export class Worker<Item> {
         return;
       } catch (error) {
         const reason = error instanceof Error ? error.message : String(error);
-        this.#handler = undefined;
-        onError(`${name} worker failed, restarting: ${reason}`);
+        this.#fail(reason);
         if (attempt === ATTEMPTS_MAX) {
           onGiveUp(item, reason);
           return;

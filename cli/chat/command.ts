@@ -9,6 +9,7 @@ import { UserError } from "../../robots/platform/user_error.ts";
 import { CommandOutput } from "../../apps/chat/command_output.ts";
 import { screenOf } from "../../apps/chat/screen.ts";
 import { ChatTerminal } from "../../apps/chat/terminal.ts";
+import { Viewport } from "../../apps/chat/viewport.ts";
 import { canRedraw, glyphsOf, hasColor } from "../../coordinator/ui/terminal/terminal.ts";
 import { type BotFlags, runBots } from "./bots.ts";
 import { chatLogCommand } from "./log.ts";
@@ -43,7 +44,7 @@ Examples (run each in its own terminal):
 Peers on one machine discover each other. Across machines, pass a bind address and a seed peer:
   hearsay chat --as carol --bind 10.0.0.3:7400 --peer 10.0.0.2:7400 --key-file key
 
-Type /help in the chat to list commands.`,
+Type /help in the chat to list commands. Page Up and Page Down scroll.`,
     )
     .hook("preSubcommand", rejectLeadingOptions)
     .action(runInteractive)
@@ -92,19 +93,23 @@ async function runInteractive(flags: ChatFlags): Promise<void> {
   const onChange = (): void => terminal?.invalidate();
   const node = await openChat(flags, { onNotice: (line) => show([line]), onChange });
   const shell = new ChatShell(node);
+  const viewport = new Viewport();
   const glyphs = glyphsOf(process.env);
   terminal = new ChatTerminal({
     color: hasColor(process.stdout, process.env),
     draw: (columns, lines) =>
-      screenOf(shell.view(lines), {
+      screenOf(shell.view(viewport.isScrolled ? Infinity : lines), {
         columns,
         lines,
         glyphs,
         self: node.mesh.id,
         notes: output.lines,
         mode: shell.mode,
+        viewport,
       }),
+    onScroll: (pages) => viewport.scroll(pages),
     onLine(line) {
+      viewport.scrollToEnd();
       if (line.trim() === "/quit") terminal!.close();
       else void shell.execute(line).then(show);
     },

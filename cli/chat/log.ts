@@ -4,14 +4,17 @@
  * @module
  */
 import { Command, Option } from "commander";
+import { byAuthor, countMissing, findGaps } from "../../apps/chat/core/authors.ts";
 import { readRecords } from "../../apps/chat/core/chat_journal.ts";
 import type { ChatEvent } from "../../apps/chat/core/event.ts";
 import { type NameBinding, NameBindings } from "../../apps/chat/core/name_bindings.ts";
 import { createLabeler, labelsOf, participants } from "../../apps/chat/core/participants.ts";
 import { searchFor } from "../../apps/chat/core/search.ts";
+import { completenessText } from "../../apps/chat/screen.ts";
 import { nodeOf } from "../../robots/crdt/generations.ts";
 import { printable } from "../../coordinator/ui/terminal/printable.ts";
 import { exitOnClosedPipe } from "../shared/signals.ts";
+import { printWarning } from "./open.ts";
 
 /** Formatter for local timestamps, such as `2026-03-01 17:05:09`. */
 const TIME_FORMAT = new Intl.DateTimeFormat("sv", { dateStyle: "short", timeStyle: "medium" });
@@ -49,6 +52,7 @@ export function chatLogCommand(): Command {
 function printLog(directory: string, { search = "", json = false }: Flags): void {
   exitOnClosedPipe();
   const all = participants.create();
+  const authors = byAuthor.create();
   const found: ChatEvent[] = [];
   const matches = searchFor(search);
   const bindings: NameBinding[] = [];
@@ -58,6 +62,7 @@ function printLog(directory: string, { search = "", json = false }: Flags): void
       continue;
     }
     participants.add(all, record);
+    byAuthor.add(authors, record);
     if (search === "" || matches(record)) found.push(record);
   }
   const labels = labelsOf(all, createLabeler(all, new NameBindings(bindings).owners));
@@ -67,6 +72,9 @@ function printLog(directory: string, { search = "", json = false }: Flags): void
       : formatLogLine(event, labels.get(nodeOf(event.author))!);
     process.stdout.write(`${line}\n`);
   }
+  const missing = countMissing(findGaps(authors));
+  const uncertainty = "saved history is not compared with peers";
+  printWarning(completenessText({ missing, uncertainty, isStable: false }));
 }
 
 /**

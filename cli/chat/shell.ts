@@ -15,7 +15,7 @@ import { pluralize, formatList, quote } from "../../robots/engine/format.ts";
 import { describeRule } from "../../robots/faults/describe.ts";
 import { UserError } from "../../robots/platform/user_error.ts";
 import type { ChatNode } from "../../apps/chat/chat_node.ts";
-import { gapText, presenceText } from "../../apps/chat/screen.ts";
+import { completenessText, gapText, presenceText } from "../../apps/chat/screen.ts";
 import { checkPlan } from "../../coordinator/run/nemesis/change_faults.ts";
 import { type FaultFlags, faultOptions, readPlan, rulesOf } from "../shared/fault_flags.ts";
 import { GOSSIP_MS } from "./open.ts";
@@ -37,8 +37,9 @@ export const CHAT_COMMANDS: Readonly<Record<string, ShellCommand>> = {
     usage: "/gaps",
     description: "list the gaps in your message history",
     execute(_, { node }) {
-      const gaps = node.view().rows.filter((row): row is GapRow => row.kind === "gap");
-      return gaps.length > 0 ? gaps.map(gapText) : ["no known gaps"];
+      const view = node.view();
+      const gaps = view.rows.filter((row): row is GapRow => row.kind === "gap");
+      return [...gaps.map(gapText), completenessText(view)];
     },
   },
   order: {
@@ -63,7 +64,7 @@ export const CHAT_COMMANDS: Readonly<Record<string, ShellCommand>> = {
   faults: {
     usage: "/faults loss 0.3",
     description:
-      'inject faults (loss, duplicate, delay-ms, corrupt or reorder); pass a file name to load a fault plan, or "none" to clear all faults',
+      'inject faults (loss, duplicate, delay-ms, corrupt or reorder); pass a file name to load a fault plan, or "none" to clear them',
     async execute(words, shell) {
       const [first] = words;
       if (first === undefined)
@@ -89,11 +90,31 @@ export const CHAT_COMMANDS: Readonly<Record<string, ShellCommand>> = {
       return [];
     },
   },
+  drop: {
+    usage: "/drop",
+    description: "drop incoming messages to create a gap",
+    execute(_, { node }) {
+      node.isDropping = true;
+      return [];
+    },
+  },
+  crash: {
+    usage: "/crash WORKER",
+    description: "crash a worker and watch it restart",
+    execute([name], { node: { workers } }) {
+      const worker = workers.find((each) => each.name === name);
+      if (worker === undefined)
+        return [`usage: /crash ${workers.map((each) => each.name).join("|")}`];
+      worker.crash();
+      return [];
+    },
+  },
   heal: {
     usage: "/heal",
     description: "clear all faults and partitions",
     execute(_, shell) {
       shell.node.setFaults({ rules: [] });
+      shell.node.isDropping = false;
       shell.node.mesh.partition([]);
       shell.partitioned = [];
       return [];
@@ -112,6 +133,7 @@ export const CHAT_COMMANDS: Readonly<Record<string, ShellCommand>> = {
         ({ usage, description }) => `${usage.padEnd(30)} ${description}`,
       ),
       `${"/quit".padEnd(30)} leave the chat`,
+      `${"PgUp, PgDn".padEnd(30)} scroll through the messages`,
     ],
   },
 };
@@ -146,7 +168,11 @@ export class ChatShell {
   }
 
   get faults(): readonly string[] {
-    return this.node.faults.rules.map(describeRule);
+    const { faults, isDropping } = this.node;
+    return [
+      ...faults.rules.map(describeRule),
+      ...(isDropping ? ["drop incoming messages until /heal"] : []),
+    ];
   }
 
   /** Status lines for changed display settings, active partitions and injected faults. */
@@ -160,6 +186,9 @@ export class ChatShell {
         ? []
         : [`partitioned from ${formatList(this.partitioned)}`]),
       ...this.faults,
+      ...this.node.workers
+        .filter(({ isCrashed }) => isCrashed)
+        .map(({ name }) => `${name} worker is down`),
     ];
   }
 

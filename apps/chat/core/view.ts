@@ -4,6 +4,7 @@
  * @module
  */
 import { nodeOf } from "../../../robots/crdt/generations.ts";
+import { formatList } from "../../../robots/engine/format.ts";
 import { countMissing, type Gap } from "./authors.ts";
 import { compareEvents, lowerBound } from "./causal_timeline.ts";
 import { type Conversation, UNKNOWN_AUTHOR } from "./conversation.ts";
@@ -40,7 +41,7 @@ export interface Presence {
   readonly id: string;
   readonly label: string;
   /**
-   * `away` means the participant left; `unreachable` means it stopped responding without leaving.
+   * `away` means the participant left; `unreachable` means it is partitioned or not responding.
    */
   readonly status: "online" | "away" | "unreachable";
   /**
@@ -55,9 +56,11 @@ export interface ChatView {
   readonly participants: readonly Presence[];
   /** Number of events missing locally. */
   readonly missing: number;
+  /** The reason that events could be missing undetected, such as `bob is unreachable`, if any. */
+  readonly uncertainty: string | undefined;
   /**
-   * Whether the view has settled: there are no known gaps, and no event has arrived in the last
-   * `QUIET_MS` milliseconds.
+   * Whether the view has settled: there are no known gaps, there is no uncertainty, and no event has
+   * arrived in the last `QUIET_MS` milliseconds.
    */
   readonly isStable: boolean;
 }
@@ -74,7 +77,12 @@ export interface ViewOptions {
   readonly nameOwners?: NameOwners;
   /** Returns whether a participant is reachable. */
   readonly isAlive: (id: string) => boolean;
+  /** The reason that the node is out of sync with its peers. @default none */
+  readonly syncProblem?: string | undefined;
 }
+
+/** More names than this would not fit in a status line. */
+const UNREACHABLE_NAMES_MAX = 2;
 
 export function viewOf(conversation: Conversation, options: ViewOptions): ChatView {
   const { order = "causal", until = Infinity, last = Infinity, nowMs, isAlive } = options;
@@ -104,22 +112,40 @@ export function viewOf(conversation: Conversation, options: ViewOptions): ChatVi
     event,
     isStable: lowerBound(conversation.now.timeline, event, compareEvents) < stableCount,
   }));
+  const presences = [...participants].map(([id, participant]): Presence => {
+    const status =
+      participant.last.kind === "left" ? "away" : isAlive(id) ? "online" : "unreachable";
+    const missing = conversation.missingAt(id, status === "unreachable");
+    return {
+      id,
+      label: labels.get(id)!,
+      status,
+      ...(missing !== undefined && { missing }),
+    };
+  });
+  // Completeness describes the present, even in a rewound view.
+  const uncertainty =
+    describeUnreachable(conversation.now.participants, options) ?? options.syncProblem;
   return {
     rows: isPast ? rows : withGaps(rows, gaps, labelOf),
-    participants: [...participants].map(([id, participant]) => {
-      const status =
-        participant.last.kind === "left" ? "away" : isAlive(id) ? "online" : "unreachable";
-      const missing = conversation.missingAt(id, status === "unreachable");
-      return {
-        id,
-        label: labels.get(id)!,
-        status,
-        ...(missing !== undefined && { missing }),
-      };
-    }),
+    participants: presences,
     missing: countMissing(gaps),
-    isStable: stableCount === conversation.events.length && gaps.length === 0,
+    uncertainty,
+    isStable:
+      stableCount === conversation.events.length && gaps.length === 0 && uncertainty === undefined,
   };
+}
+
+function describeUnreachable(
+  all: Participants,
+  { isAlive, nameOwners }: ViewOptions,
+): string | undefined {
+  const unreachable = new Map(
+    [...all].filter(([id, { last }]) => last.kind !== "left" && !isAlive(id)),
+  );
+  if (unreachable.size === 0) return undefined;
+  const labels = [...labelsOf(unreachable, createLabeler(all, nameOwners)).values()].sort();
+  return `${formatList(labels, UNREACHABLE_NAMES_MAX)} ${labels.length === 1 ? "is" : "are"} unreachable`;
 }
 
 function nameBefore(event: Named, participants: Participants): string | undefined {

@@ -40,6 +40,8 @@ export interface EventReplicatorOptions {
 }
 
 export class EventReplicator {
+  /** Fault injection: whether to ignore every incoming frame except acknowledgments. */
+  isDropping = false;
   readonly #options: EventReplicatorOptions;
   readonly #channel: Channel;
   readonly #timers: TimerGroup;
@@ -49,6 +51,8 @@ export class EventReplicator {
   readonly #pending = new PendingOperations();
   /** Each function resolves a pending operation if its condition holds. */
   readonly #waiters = new Set<() => void>();
+  /** Peers that have reported which events they have since they last became reachable. */
+  #reported = new Set<string>();
   #cancelContinuation: Cancel | undefined;
   #hasSynced = false;
   #isClosed = false;
@@ -68,6 +72,16 @@ export class EventReplicator {
       () => this.#onJoined(),
       () => {},
     );
+  }
+
+  /** Returns whether `peer` has reported which events it has since it last became reachable. */
+  hasReport(peer: string): boolean {
+    return this.#reported.has(peer);
+  }
+
+  /** Records that `peer` has reported its events, in a heartbeat or by a matching fingerprint. */
+  recordReport(peer: string): void {
+    this.#reported.add(peer);
   }
 
   /** Adds a local event and sends it to the peers. */
@@ -102,7 +116,9 @@ export class EventReplicator {
 
   #runRound(): void {
     this.#timers.after(ROUND_MS, () => this.#runRound());
-    const peer = this.#choose(this.#channel.peers);
+    const { peers } = this.#channel;
+    this.#reported = new Set(peers.filter((each) => this.hasReport(each)));
+    const peer = this.#choose(peers);
     if (peer !== undefined) {
       this.#broadcast.retransmit(peer);
       this.#open(peer);
@@ -125,7 +141,7 @@ export class EventReplicator {
   #receive(frame: Frame): void {
     const { kind, from, parts } = frame;
     const [first, second] = parts;
-    if (first === undefined) return;
+    if (first === undefined || (this.isDropping && kind !== "ack")) return;
     if (kind === "push") this.#broadcast.onPush(frame);
     else if (kind === "ack") this.#broadcast.onAck(frame);
     else if (kind === "sync") this.#reconcile(from, first);
@@ -136,12 +152,15 @@ export class EventReplicator {
 
   #onOpen(peer: string, token: Uint8Array, opening: Uint8Array): void {
     if (this.#channel.isCongested(peer)) return;
-    if (equalBytes(opening, this.#session.begin()[0]!)) this.#channel.send(peer, "equal", [token]);
-    else this.#reconcile(peer, opening);
+    if (equalBytes(opening, this.#session.begin()[0]!)) {
+      this.recordReport(peer);
+      this.#channel.send(peer, "equal", [token]);
+    } else this.#reconcile(peer, opening);
   }
 
   #onEqual(peer: string, token: Uint8Array): void {
     if (!this.#catchUp.onEqual(peer, token)) return;
+    this.recordReport(peer);
     this.#hasSynced = true;
     this.#openUnmatched();
   }

@@ -20,6 +20,7 @@ it("lists every command in /help and reports invalid input", () =>
       "/jump": "unknown command /jump; see /help",
       "/constructor": "unknown command /constructor; see /help",
       "/order up": "usage: /order causal|arrival|author",
+      "/crash": "usage: /crash moderation|intake|projections|persistence",
       "/rewind -1": "usage: /rewind N",
       "/partition bob": 'unknown participant "bob"; type /who to list participants',
       "/faults lose 0.3": 'unknown fault "lose"; expected a command such as /faults loss 0.3',
