@@ -8,7 +8,6 @@ import { setImmediate } from "node:timers/promises";
 import type { HttpBindings } from "@hono/node-server";
 import { RESPONSE_ALREADY_SENT } from "@hono/node-server/utils/response";
 import { type Context, Hono } from "hono";
-import { bodyLimit } from "hono/body-limit";
 import { formatThousands } from "../../robots/engine/format.ts";
 import type { MeshMap } from "../../robots/mesh/collections/mesh_map.ts";
 import type { Json } from "../../robots/mesh/values.ts";
@@ -23,14 +22,13 @@ import type { NodeState } from "./node_state.ts";
 import {
   parseCount,
   idInPath,
-  parseId,
   METADATA_BYTES_MAX,
-  coerceInteger,
   parameter,
   HttpError,
-  parseScore,
   parsePlayerUpdate,
+  readText,
 } from "./requests.ts";
+import { type BodyFields, parseSubmission, readBodyFields } from "./submission.ts";
 import type { WriteGuard } from "./write_guard.ts";
 
 export interface ApiDependencies {
@@ -108,17 +106,24 @@ export function scoresApi(dependencies: ApiDependencies, options: ApiOptions = {
 /** Adds `/update`, which submits a score. */
 function addUpdateRoutes(app: Hono, api: Api): void {
   const { board, guard, getUpdates } = api;
-  const update = (c: Context): Response | Promise<Response> => {
-    guard.check(c);
-    const id = parseId(parameter(c, "playerId"), "playerId");
-    const score = parseScore(coerceInteger(parameter(c, "score")));
+  const update = (c: Context, body: BodyFields): Response | Promise<Response> => {
+    const { id, score } = parseSubmission(c, body);
     board.write(admit(api, id), score);
     return respondWhenDurable(api, c, stateOf(board.get(id)!));
   };
-  app.post("/update", update);
+  app.post("/update", (c): Response | Promise<Response> => {
+    guard.check(c);
+    if (!hasBody(c)) return update(c, []);
+    return readBodyFields(c).then((body) => {
+      guard.checkOpen();
+      return update(c, body);
+    });
+  });
   app.get("/update", (c) => {
-    if (getUpdates && c.req.method === "GET") return update(c);
-    throw new HttpError(405, "this node accepts score updates only via POST");
+    if (!getUpdates || c.req.method !== "GET")
+      throw new HttpError(405, "this node accepts score updates only via POST");
+    guard.check(c);
+    return update(c, []);
   });
 }
 
@@ -295,16 +300,10 @@ function methodsOf({ routes }: Hono, path: string): readonly string[] {
   return [...new Set(matching.map(({ method }) => method))];
 }
 
-/** Reads a request body. Authorize the request first, so that strangers cannot fill memory. */
-async function readText(c: Context, maxSize: number): Promise<string> {
-  const enforceLimit = bodyLimit({
-    maxSize,
-    onError: () => {
-      throw new HttpError(413, `body must be at most ${formatThousands(maxSize)} bytes`);
-    },
-  });
-  await enforceLimit(c, () => Promise.resolve());
-  return c.req.text();
+/** Detects a body from the headers, so that a request without one does not pay for a stream. */
+function hasBody(c: Context): boolean {
+  const { headers } = (c.env as HttpBindings).incoming;
+  return Number(headers["content-length"]) > 0 || "transfer-encoding" in headers;
 }
 
 function streamOf(chunks: Iterable<string>): ReadableStream {

@@ -4,12 +4,13 @@
  * @module
  */
 import type { Context } from "hono";
+import { bodyLimit } from "hono/body-limit";
 import { formatThousands, quote } from "../../robots/engine/format.ts";
 import { isObject, parseJson } from "../../robots/engine/json.ts";
 import { encodeValue, type Json } from "../../robots/mesh/values.ts";
 import { isPlayerId } from "./core/player.ts";
 
-export type HttpErrorStatus = 400 | 401 | 403 | 404 | 405 | 409 | 413 | 429 | 503 | 507;
+export type HttpErrorStatus = 400 | 401 | 403 | 404 | 405 | 409 | 413 | 415 | 429 | 503 | 507;
 
 /** An error that is returned to the client with an HTTP status. */
 export class HttpError extends Error {
@@ -31,17 +32,19 @@ const INTEGER = /^-?\d{1,16}$/;
 
 /** Returns a query parameter, or `undefined` if it is absent. */
 export function parameter(c: Context, name: string): string | undefined {
-  checkEncoding(c);
+  checkEncoding(c.req.url, "URL");
   return c.req.query(name);
 }
 
 /** Returns the validated player id from the request path. */
 export function idInPath(c: Context): string {
-  checkEncoding(c);
+  checkEncoding(c.req.url, "URL");
   return parseId(c.req.param("id"), "player id");
 }
 
-export function parseId(text: string | undefined, name: string): string {
+export function parseId(text: unknown, name: string): string {
+  if (text !== undefined && typeof text !== "string")
+    throw new HttpError(400, `${name} must be a string, got ${preview(text)}`);
   const id = text?.trim();
   if (id !== undefined && isPlayerId(id)) return id;
   throw new HttpError(400, `${name} must be 1 to 128 printable characters, got ${preview(text)}`);
@@ -108,6 +111,18 @@ export function parsePlayerUpdate(text: string): PlayerUpdate {
   return { score: "score" in body ? parseScore(body["score"]) : undefined, metadata };
 }
 
+/** Reads a request body. Authorize the request first, so that strangers cannot fill memory. */
+export async function readText(c: Context, maxSize: number): Promise<string> {
+  const enforceLimit = bodyLimit({
+    maxSize,
+    onError: () => {
+      throw new HttpError(413, `body must be at most ${formatThousands(maxSize)} bytes`);
+    },
+  });
+  await enforceLimit(c, () => Promise.resolve());
+  return c.req.text();
+}
+
 function bytesOf(metadata: Json): number {
   try {
     return Buffer.byteLength(encodeValue(metadata));
@@ -117,7 +132,8 @@ function bytesOf(metadata: Json): number {
   }
 }
 
-function tryParseJson(text: string): unknown {
+/** Parses JSON, or returns `undefined` if it is malformed. */
+export function tryParseJson(text: string): unknown {
   try {
     return parseJson(text);
   } catch {
@@ -125,19 +141,20 @@ function tryParseJson(text: string): unknown {
   }
 }
 
-function preview(value: unknown): string {
+/** Quotes a value for an error message. */
+export function preview(value: unknown): string {
   return quote(value, 40);
 }
 
 /**
- * Rejects a URL with invalid percent-encoding. Hono would leave it undecoded, so the request would
+ * Rejects invalid percent-encoding. Parsers tolerate it, so the request would otherwise
  * refer to the wrong player.
  */
-function checkEncoding({ req }: Context): void {
-  if (!req.url.includes("%")) return;
+export function checkEncoding(text: string, name: string): void {
+  if (!text.includes("%")) return;
   try {
-    decodeURIComponent(req.url);
+    decodeURIComponent(text);
   } catch {
-    throw new HttpError(400, "URL must be percent-encoded UTF-8");
+    throw new HttpError(400, `${name} must be percent-encoded UTF-8`);
   }
 }

@@ -20,6 +20,7 @@ import { UserError } from "../../robots/platform/user_error.ts";
 import { connectHostOf, urlOf } from "../../robots/transport/http/gossip_url.ts";
 import { CONTENT_TYPE } from "../../robots/transport/http/http_transport.ts";
 import type { Transport } from "../../robots/transport/transport.ts";
+import { handleCors } from "./cors.ts";
 import { ProbingHttpTransport } from "./readiness.ts";
 import { ScoresService, type ScoresServiceOptions } from "./service.ts";
 import { warnOnConfigMismatch } from "./config_mismatch.ts";
@@ -83,7 +84,9 @@ export class ScoresServer {
       this.#sockets.add(socket);
       socket.once("close", () => this.#sockets.delete(socket));
     });
-    server.on("request", (request, response) => this.#listener(request, response));
+    server.on("request", (request, response) => {
+      if (!handleCors(options.cors ?? [], request, response)) this.#listener(request, response);
+    });
     this.#started = this.#start(id);
   }
 

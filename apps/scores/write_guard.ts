@@ -11,6 +11,8 @@ import { HttpError } from "./requests.ts";
 export interface WriteGuardOptions {
   /** Bearer token required for writes. @default no authentication */
   readonly token?: string;
+  /** Other origins whose pages may use the API, such as `https://game.example`. @default none */
+  readonly cors?: readonly string[];
   /** Maximum writes per second per client address. @default no limit */
   readonly writesPerSecond?: number;
 }
@@ -23,14 +25,16 @@ const ADDRESSES_MAX = 10_000;
 
 export class WriteGuard {
   readonly #token: Buffer | undefined;
+  readonly #allowedOrigins: readonly string[];
   readonly #writesPerSecond: number;
   /** Write counts in the current second, by client address. */
   readonly #writes = new Map<string, number>();
   #second = 0;
   #isClosed = false;
 
-  constructor({ token, writesPerSecond = Infinity }: WriteGuardOptions) {
+  constructor({ token, cors = [], writesPerSecond = Infinity }: WriteGuardOptions) {
     this.#token = token === undefined ? undefined : digestOf(token);
+    this.#allowedOrigins = cors;
     this.#writesPerSecond = writesPerSecond;
   }
 
@@ -38,10 +42,10 @@ export class WriteGuard {
   check(c: Context): void {
     this.checkOpen();
     const { headers } = (c.env as HttpBindings).incoming;
-    if (isCrossSite(headers))
+    if (isCrossSite(headers) && !this.#allowedOrigins.includes(headers.origin ?? ""))
       throw new HttpError(
         403,
-        "cross-site writes are not allowed; if your proxy rewrites the Host header, send Content-Type: application/json to pass the origin check",
+        "cross-site writes are not allowed unless --cors lists the origin; if your proxy rewrites the Host header, send Content-Type: application/json to pass the origin check",
       );
     if (this.#token !== undefined) {
       const given = /^Bearer (.*)$/i.exec(headers.authorization ?? "")?.[1];

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { Command, Option } from "commander";
+import { Command, InvalidArgumentError, Option } from "commander";
 import { isLoopback } from "../../robots/platform/host_check.ts";
 import { UserError } from "../../robots/platform/user_error.ts";
 import { SCORE_RULES } from "../../apps/scores/core/shared_scores.ts";
@@ -48,6 +48,14 @@ export function scoresCommand(): Command {
     .addOption(advertiseOption())
     .addOption(clusterOption())
     .addOption(allowedHostsOption())
+    .addOption(
+      new Option(
+        "--cors <origin>",
+        "allow pages from this origin, such as http://localhost:3000, to read and write scores (repeatable or comma-separated)",
+      )
+        .env("HEARSAY_CORS")
+        .argParser(addOrigins),
+    )
     .addOption(
       new Option("--interval-ms <ms>", "milliseconds between anti-entropy syncs with a peer")
         .argParser(integerInRange(10, INTERVAL_MS_MAX))
@@ -107,6 +115,7 @@ Examples (run each server in its own terminal):
   hearsay scores --id node3 --addr localhost:8083 --peers localhost:8081,localhost:8082
 
   curl "http://localhost:8081/update?playerId=alice&score=100"
+  curl "http://localhost:8081/update" -d playerId=bob -d score=90
   curl "http://localhost:8082/state"`,
     )
     .action(runServer);
@@ -136,6 +145,19 @@ async function runServer(flags: Flags): Promise<void> {
   } finally {
     removeHandlers();
   }
+}
+
+function addOrigins(text: string, previous: readonly string[] = []): readonly string[] {
+  return [...previous, ...text.split(",").filter(Boolean).map(parseOrigin)];
+}
+
+/** Normalizes an origin to the form that browsers send. A wildcard would disable the CSRF check. */
+function parseOrigin(text: string): string {
+  const url = URL.parse(text);
+  if (url !== null && url.href === `${url.origin}/` && !text.includes("*")) return url.origin;
+  throw new InvalidArgumentError(
+    "Expected an origin such as http://localhost:3000, without a path or wildcard.",
+  );
 }
 
 /** Warns if the node listens on a non-loopback address without a token. */

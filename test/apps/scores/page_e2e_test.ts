@@ -7,6 +7,7 @@ import type { Browser, Page } from "playwright-core";
 import { afterAll, beforeAll, expect, test } from "vitest";
 
 import { openWatched, startChromium } from "../../../tools/chromium.ts";
+import { expectAccessible } from "../../support/accessibility.ts";
 import { eventually } from "../../support/eventually.ts";
 import { tempDirectory } from "../../support/hearsay.ts";
 import { send, openCluster, openScores } from "../../support/scores_cluster.ts";
@@ -52,6 +53,7 @@ test("shows a score submitted on another node", async () => {
 
   await a!.close();
   await waitForText(first.page, "#state", "Disconnected from node1");
+  await expectAccessible(first.page);
   // A node that left gracefully is removed from the list.
   await eventually(async () => !(await second.page.textContent("#nodes"))!.includes("node1"));
   expect(await second.page.textContent("#state")).toBe("2 players, live from node2");
