@@ -8,34 +8,29 @@ import { resolve } from "node:path";
 import { Command, Help, Option } from "commander";
 import { RUNS_FROM_SOURCE } from "../../robots/platform/paths.ts";
 import { DELAY_MS_MAX, DUPLICATE_COPIES_MAX } from "../../robots/faults/plan.ts";
-import { pollUntil } from "../../robots/platform/deadline.ts";
-import { makeLogger } from "../../robots/platform/logger.ts";
 import { CHUNK_BYTES_MAX, SECRET_BYTES_MAX } from "../../robots/secret/split.ts";
 import type { RunName } from "../../robots/redis/keys.ts";
 import {
   checkRequirements,
   runRequirements,
 } from "../../coordinator/run/redis_server/requirements.ts";
-import { Run } from "../../coordinator/run/run.ts";
 import { HEALTHY_MS, killEveryMsMin } from "../../coordinator/run/policy/restart_policy.ts";
-import { checkOutput } from "../../coordinator/run/run_directory.ts";
+import {
+  checkOutput,
+  currentTimestamp,
+  repeatDirectoryName,
+} from "../../coordinator/run/run_directory.ts";
 import { DEFAULT_SECRET, type RunOptions } from "../../coordinator/run/options.ts";
 import { BULLMQ_PERIOD_MS_MIN } from "../../coordinator/run/bullmq/ticks.ts";
 import { UserError } from "../../robots/platform/user_error.ts";
 import type { RunWatcher } from "../../coordinator/run/observe/run_view.ts";
 import { makeWatcher } from "../../coordinator/run/observe/watcher.ts";
-import { printOutcome } from "../../coordinator/run/observe/outcome.ts";
 import { expandRanges } from "../../coordinator/run/nemesis/change_faults.ts";
 import { type FaultFlags, plannedFaults } from "../shared/fault_flags.ts";
-import { ownHolder } from "../../coordinator/run/host/lease_holder.ts";
 import { defaultChunkBytes } from "../../coordinator/run/shares.ts";
 import { discoverRobots } from "./discover.ts";
-import { NameLease } from "./name_lease.ts";
 import { readInput } from "../shared/read_input.ts";
-import { watchRun, type WatchedRun } from "../../coordinator/run/watch/watch_run.ts";
-import { controlOption } from "./watch.ts";
-import { allowedHostsOption, keepServingUntilSignal } from "../shared/serve.ts";
-import { onSignals } from "../shared/signals.ts";
+import { allowedHostsOption } from "../shared/serve.ts";
 import {
   commandLine,
   choiceOption,
@@ -49,6 +44,7 @@ import {
   booleanFromEnv,
 } from "../shared/shared_options.ts";
 import { PORT_MAX, rate, runName, integerInRange } from "../shared/values.ts";
+import { RunSession } from "./run_session.ts";
 import { RetryUntil } from "./retry_until.ts";
 import { checkMachine, ROBOTS_MAX, robotsPerProcessOption } from "./group_options.ts";
 
@@ -59,9 +55,6 @@ const DAY_MS = 86_400_000;
  * same time, which is slow on a busy machine.
  */
 const REDIS_STARTUP_TIMEOUT_MS = 30_000;
-
-/** How long `--watch` delays the run to give the user time to open the page. */
-const VIEWER_TIMEOUT_MS = 15_000;
 
 interface Flags
   extends
@@ -79,7 +72,6 @@ interface Flags
   readonly downloadRedis?: boolean;
   readonly again?: boolean;
   readonly watch?: number;
-  readonly control?: boolean;
   readonly allowedHosts?: readonly string[];
   readonly json?: boolean;
   readonly live: boolean;
@@ -203,7 +195,12 @@ export function runCommand(): Command {
       optionDescription: (option) =>
         new Help().optionDescription(option).replace(' (preset: "0")', ""),
     })
-    .addOption(controlOption().implies({ watch: 0 }))
+    .addOption(
+      new Option(
+        "--control",
+        "serve a web page on which you can inject faults, end the run and run it again; --quiet-ms and --timeout-ms then default to 24 hours, so no robot wins",
+      ).implies({ watch: 0, quietMs: DAY_MS, timeoutMs: DAY_MS }),
+    )
     .addOption(allowedHostsOption())
     .addOption(logLevelOption())
     .addHelpText(
@@ -218,7 +215,8 @@ Examples:
   hearsay run --redis redis://10.0.0.5 --hosted 0    coordinate only; other machines run the robots
 
 Every option --some-name can also be set with the environment variable HEARSAY_SOME_NAME.
-Exit codes: 0 (exactly one robot won and wrote the correct secret), 1 (failure), 2 (usage error).`,
+Exit codes: 0 (exactly one robot won and wrote the correct secret), 1 (failure), 2 (usage error).
+With --control, ending the run yourself is not a failure.`,
     )
     .action(perform);
 }
@@ -241,60 +239,36 @@ async function perform(flags: Flags, command: Command): Promise<void> {
   const checked = await resolveOptions({ ...flags, robots, again });
   const options = { ...checked, ...reproductionOptions(command, checked) };
   const json = flags.json === true || booleanFromEnv("HEARSAY_JSON");
-  const watcher = makeWatcher({
-    json,
-    live: flags.live && !booleanFromEnv("HEARSAY_NO_LIVE"),
-  });
-  const logger = makeLogger(options.logLevel, { run: options.run, host: options.hostName });
+  const live = flags.live && !booleanFromEnv("HEARSAY_NO_LIVE");
+  const createWatcher = (): RunWatcher => makeWatcher({ json, live });
+  const startupWatcher = createWatcher();
   if (options.out !== undefined) await checkOutput(options.out);
   const allowDownload =
     flags.downloadRedis === true || booleanFromEnv("HEARSAY_DOWNLOAD_REDIS") || RUNS_FROM_SOURCE;
   // With --again, retry until Redis is ready. Docker Compose uses this flag, and it starts Redis at
   // the same time as this command.
   const redis = await new RetryUntil(again ? REDIS_STARTUP_TIMEOUT_MS : 0, () => {}).untilDone(() =>
-    findRedisWith(options.redisUrl, (line) => watcher.note(line), allowDownload),
+    findRedisWith(options.redisUrl, (line) => startupWatcher.note(line), allowDownload),
   );
   if (redis === undefined) return;
-  let name: NameLease | undefined;
-  let page: WatchedRun | undefined;
   try {
     await checkRequirements(redis.url, runRequirements(options));
-    const holder = ownHolder(options.hostName);
-    name = await NameLease.acquire({ redisUrl: redis.url, run: options.run, holder, again });
-    const run = new Run({ options, redisUrl: redis.url, watcher, logger });
-    let isInterrupted = false;
-    const release = onSignals((signal) => {
-      isInterrupted = true;
-      run.interrupt(`interrupted by ${signal}`);
-    });
-    try {
-      await run.prepare(async (directory) => {
+    const { watch: port, allowedHosts } = flags;
+    const session = new RunSession({
+      options,
+      redisUrl: redis.url,
+      again,
+      json,
+      listen: port === undefined ? undefined : { port, host: "127.0.0.1", allowedHosts },
+      createWatcher,
+      announce: (watcher) => {
         watcher.note(`run ${options.run}, seed ${options.seed}, ${redis.source}`);
         for (const warning of redis.warnings) watcher.note(`warning: ${warning}`);
         warnOnFrequentKills(options);
-        page = await openPage(flags, directory, options.run, redis.url, watcher);
-        const { viewers = () => 1 } = page ?? {};
-        if (isInteractive())
-          await pollUntil(VIEWER_TIMEOUT_MS, async () => isInterrupted || viewers() > 0, Boolean);
-      });
-      const outcome = await run.perform();
-      printOutcome(outcome, { json, wallMs: performance.now() - started });
-      process.exitCode = outcome.problems.length === 0 ? 0 : 1;
-    } finally {
-      release();
-    }
-    if (page !== undefined && isInteractive() && !isInterrupted) {
-      // Release the run's name now so that it can be reused while the web page is still being
-      // served.
-      await name.release();
-      name = undefined;
-      const server = page;
-      page = undefined;
-      await keepServingUntilSignal(server, "Still serving the page");
-    }
+      },
+    });
+    process.exitCode = (await session.perform(started)) ? 0 : 1;
   } finally {
-    await page?.close();
-    await name?.release();
     await redis.stop();
   }
 }
@@ -306,32 +280,6 @@ async function countRobots(
 ): Promise<number> {
   if (discover === undefined || command.getOptionValueSource("robots") !== "default") return robots;
   return discoverRobots(discover, robotsPerProcess);
-}
-
-/** Returns whether the command is running in an interactive terminal. */
-function isInteractive(): boolean {
-  return process.stdout.isTTY;
-}
-
-async function openPage(
-  { watch: port, control = false, allowedHosts }: Flags,
-  directory: string,
-  run: RunName,
-  redisUrl: string,
-  watcher: RunWatcher,
-): Promise<WatchedRun | undefined> {
-  if (port === undefined) return undefined;
-  try {
-    const listen = { port, host: "127.0.0.1", allowedHosts };
-    const page = await watchRun({ run, redisUrl, ...listen, control, directory });
-    const waiting = isInteractive() ? ": waiting briefly for you to open the page" : "";
-    watcher.note(`live at ${page.url}${waiting}`);
-    return page;
-  } catch (error) {
-    // The web page is optional, so continue the run if it cannot be served.
-    watcher.note(`warning: ${(error as Error).message}`);
-    return undefined;
-  }
 }
 
 /**
@@ -408,8 +356,7 @@ async function resolveOptions(flags: Flags & { readonly again: boolean }): Promi
     waitForAll: flags.waitForAll === true || booleanFromEnv("HEARSAY_WAIT_FOR_ALL"),
     copies,
     hosted,
-    // Add a timestamp so that a repeated run does not overwrite earlier results.
-    directory: flags.again ? `${run}-${currentTimestamp()}` : undefined,
+    directory: flags.again ? repeatDirectoryName(run) : undefined,
     seed: flags.seed ?? randomBytes(4).toString("hex"),
     secret,
     chunkBytes: flags.chunkBytes ?? defaultChunkBytes(secret.length),
@@ -417,11 +364,6 @@ async function resolveOptions(flags: Flags & { readonly again: boolean }): Promi
     redisUrl: flags.redis,
     out: flags.out === undefined ? undefined : resolve(flags.out),
   };
-}
-
-/** Formats the current time for use in sortable names, such as `20261218T041733.123`. */
-function currentTimestamp(): string {
-  return new Date().toISOString().replaceAll(/[-:Z]/g, "");
 }
 
 async function readSecret({ secretFile, secret: text }: Flags): Promise<Uint8Array> {

@@ -5,7 +5,7 @@
  */
 import { isIPv6 } from "node:net";
 import { dirname } from "node:path";
-import { Command, Option } from "commander";
+import { Command } from "commander";
 import { isRunName, type RunName } from "../../robots/redis/keys.ts";
 import {
   newestRun,
@@ -60,7 +60,10 @@ export function watchCommand(): Command {
     .addOption(portOption())
     .addOption(addressOption())
     .addOption(allowedHostsOption())
-    .addOption(controlOption())
+    .option(
+      "--control",
+      "allow viewers of the web page to kill robots and change the injected faults",
+    )
     .addOption(keyFileOption())
     .addOption(clusterOption())
     .addOption(redisOption())
@@ -83,12 +86,6 @@ viewers need the token in the printed URL.`,
     )
     .action(perform);
 }
-
-export const controlOption = (): Option =>
-  new Option(
-    "--control",
-    "allow viewers of the web page to kill robots and change the injected faults",
-  );
 
 async function perform(target: string | undefined, flags: Flags, command: Command): Promise<void> {
   if (target !== undefined && MEMBER_ADDRESS_PATTERN.test(target)) return showMesh(target, flags);

@@ -10,7 +10,7 @@ import { EventReader } from "../../robots/redis/event_stream.ts";
 import { hasEnded, type RunState } from "../../robots/redis/run_config.ts";
 import type { HearsayEvent } from "../../robots/runtime/events.ts";
 import { Backlogs } from "./observe/backlogs.ts";
-import { explainTimeout } from "./observe/run_result.ts";
+import { explainTimeout, STOP_REASON } from "./observe/run_result.ts";
 import { RunTally } from "./observe/run_tally.ts";
 import { RejectionDetector } from "./rejection_detector.ts";
 import type { RunContext } from "./setup.ts";
@@ -73,7 +73,7 @@ export class RunMonitor {
     while (termination.interruption === undefined) {
       const { state, redisUnavailable } = await this.#poll();
       rejections.check(this.tally);
-      if (state === "stopped") interrupt("stopped before any robot won");
+      if (state === "stopped") interrupt(STOP_REASON);
       if (hasEnded(state)) {
         termination.state = state;
         break;

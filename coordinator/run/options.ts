@@ -23,6 +23,8 @@ export interface RunOptions extends Omit<RunConfig, "version" | "secret" | "copi
   readonly dir: string;
   readonly hostName: string;
   readonly logLevel: LogLevel;
+  /** Whether the user controls the run from its page. Stopping it is then not a failure. */
+  readonly control?: boolean;
   /** Command line that reproduces the run, shown in the report. It omits `--secret`. */
   readonly command?: string;
   /** Whether `--secret` was passed and therefore omitted from `command`. */

@@ -106,6 +106,16 @@ export async function checkOutput(path: string): Promise<void> {
   }
 }
 
+/** Returns a directory name with a timestamp, so that a repeated run keeps earlier results. */
+export function repeatDirectoryName(run: RunName): string {
+  return `${run}-${currentTimestamp()}`;
+}
+
+/** Formats the current time for use in sortable names, such as `20261218T041733.123`. */
+export function currentTimestamp(): string {
+  return new Date().toISOString().replaceAll(/[-:Z]/g, "");
+}
+
 /** Run metadata read from run.json. */
 export interface RecordedRun {
   readonly run: RunName;

@@ -52,6 +52,7 @@ export async function writeResults(
     robots: config.robots,
     secret: config.secret,
     startedAtMs,
+    expectsStop: options.control === true,
     ...(fileSha256 !== undefined && { fileSha256 }),
     ...(options.out !== undefined && { out: options.out }),
   };

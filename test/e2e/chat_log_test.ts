@@ -8,8 +8,8 @@ import { hearsay, tempDirectory } from "../support/hearsay.ts";
 const DIRECTORY = join(import.meta.dirname, "../apps/chat/core/golden/second");
 
 async function log(...args: readonly string[]): Promise<string> {
-  const { stdout, stderr } = await hearsay(["chat", "log", ...args], { env: { TZ: "UTC" } });
-  return stdout + stderr;
+  const { code, stdout, stderr } = await hearsay(["chat", "log", ...args], { env: { TZ: "UTC" } });
+  return code === 0 ? stdout : stderr;
 }
 
 it("prints and searches the journal, and reports errors on one line", async () => {
@@ -31,6 +31,18 @@ it("prints and searches the journal, and reports errors on one line", async () =
   expect(found).toMatchObject({ kind: "message", author: "ann.1", seq: 2, text: "שלום" });
   expect(await log("/nowhere")).toMatch(/^hearsay: cannot read \/nowhere: .*\n$/);
   expect(await log()).toBe("hearsay: missing required argument 'directory'\n");
+});
+
+it.each([
+  [1, "completeness unknown: saved history is not compared with peers"],
+  [3, "incomplete: at least 2 messages missing here"],
+])("reports completeness on stderr for a history that starts at event %i", async (seq, status) => {
+  const directory = tempDirectory();
+  const journal = await ChatJournal.open(directory);
+  const header = { seq, seen: {}, orderMs: 1, wallMs: 1, signature: "" };
+  journal.append({ kind: "joined", ...header, author: "ann.1", name: "ann" });
+  await journal.close();
+  expect((await hearsay(["chat", "log", directory])).stderr).toContain(status);
 });
 
 it("applies the stored name bindings and adds a key suffix to other contested names", async () => {

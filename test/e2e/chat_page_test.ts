@@ -5,6 +5,7 @@
 import { describe, expect, test } from "vitest";
 
 import { openWatched, startChromium } from "../../tools/chromium.ts";
+import { expectAccessible } from "../support/accessibility.ts";
 import { ChatUser } from "../support/chat_user.ts";
 import { eventually } from "../support/eventually.ts";
 import { freePorts } from "../support/free_ports.ts";
@@ -13,6 +14,8 @@ import { noPseudoTerminal } from "../support/pseudo_terminal.ts";
 
 /** Browser expression that returns the author and text of every table row. */
 const TRANSCRIPT = `[...document.querySelectorAll("#timelines tbody tr")].map((row) => [1, 2].map((i) => row.children[i].textContent))`;
+
+const SCROLL_TOP = `document.querySelector("#transcript").scrollTop`;
 
 describe.skipIf(noPseudoTerminal())("hearsay chat watch", () => {
   test("the page shows the same conversation as the terminal clients after network faults", async () => {
@@ -44,13 +47,13 @@ describe.skipIf(noPseudoTerminal())("hearsay chat watch", () => {
       await bob.waitFor("partitioned from all peers");
       for (const person of [alice, bob]) for (let i = 1; i <= 3; i++) person.type(`apart ${i}`);
       await eventually(async () => /bob(unreachable, )?missing [34]/.test((await headerText())!));
-      bob.type("/heal");
+      for (const person of [alice, bob]) person.type("/heal");
       await eventually(() => [alice, bob].every((person) => person.transcript.length === 9));
       await eventually(async () => (await page.evaluate<unknown[]>(TRANSCRIPT)).length === 9);
       await eventually(async () => /aliceonline.*bobonline/.test((await headerText())!));
       await Promise.all([alice, bob].map((person) => person.waitFor("stable: no known gaps")));
       await eventually(async () =>
-        (await page.textContent("#summary"))!.startsWith("No known gaps"),
+        (await page.textContent("#summary"))!.startsWith("stable: no known gaps"),
       );
       const transcript = (await page.evaluate<string[][]>(TRANSCRIPT)).map((cells) =>
         cells.join(" "),
@@ -58,6 +61,27 @@ describe.skipIf(noPseudoTerminal())("hearsay chat watch", () => {
       for (const person of [alice, bob])
         expect(person.transcript.map((line) => line.replaceAll(/ +/g, " "))).toEqual(transcript);
       expect(errors).toEqual([]);
+
+      await page.setViewportSize({ width: 390, height: 300 });
+      await eventually(() => page.evaluate<boolean>(`${SCROLL_TOP} > 0`));
+      // Retry, because an update that precedes the scroll event returns the table to its end.
+      await eventually(async () => {
+        await page.evaluate(`${SCROLL_TOP} = 0`);
+        return page.isVisible("#latest");
+      });
+      alice.type("while scrolled");
+      await bob.waitFor("while scrolled");
+      bob.type("/partition");
+      await eventually(
+        async () =>
+          (await page.textContent("#summary")) === "completeness unknown: bob is unreachable",
+      );
+      expect(await page.evaluate(SCROLL_TOP)).toBe(0);
+      await expectAccessible(page);
+      await page.click("#latest");
+      await eventually(async () =>
+        (await page.textContent("#timelines"))!.includes("while scrolled"),
+      );
     } finally {
       await browser.close();
     }

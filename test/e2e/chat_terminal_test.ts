@@ -45,6 +45,19 @@ describe.skipIf(noPseudoTerminal())("ChatTerminal", () => {
     },
   );
 
+  test("scrolls with Page Up and Page Down", async () => {
+    const alice = new ChatUser("--as", "alice", "--bind", "127.0.0.1:0");
+    await alice.waitFor("has joined");
+    for (let i = 1; i <= 50; i++) alice.type(`line ${i}`);
+    await alice.waitFor("alice        line 50");
+    alice.terminal.type("\u001b[5~");
+    await alice.waitFor("scrolled up");
+    await alice.waitFor("has joined");
+    alice.terminal.type("\u001b[6~");
+    await alice.waitFor("line 50");
+    expect(alice.transcript).not.toContain("alice        has joined");
+  });
+
   test("leaves the chat when the terminal is closed", async () => {
     const [one, two] = (await freePorts(2)).map((port) => `127.0.0.1:${port}`) as [string, string];
     const alice = new ChatUser("--as", "alice", "--bind", one, "--peer", two);

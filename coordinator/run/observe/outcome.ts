@@ -91,6 +91,7 @@ function headline({ result, problems }: RunOutcome, glyphs: Glyphs): TerminalLin
   if (problems.length > 0) {
     return [span(` ${glyphs.bad} the run failed`, "red")];
   }
+  if (result.file === null) return [span(` ${glyphs.good} the run was stopped`, "green")];
   return [
     span(` ${glyphs.good} ${plainText(result.winner ?? "")} reconstructed the secret`, "green"),
   ];

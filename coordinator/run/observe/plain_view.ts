@@ -49,6 +49,7 @@ export class PlainView implements RunWatcher {
     else if (kind === "winner") this.#line(view, `${robot} is the winner`);
     else if (kind === "hindered") this.#line(view, `${robot} ${event.reason}`);
     else if (kind === "written") this.#line(view, `${robot} wrote ${event.file?.path}`);
+    else if (kind === "died" && view.tally.isDown(robot)) this.#line(view, `${robot} is down`);
     else if (kind === "restarted")
       this.#line(view, `${robot} was restarted (generation ${event.generation})`);
     else if (kind === "invariant-violated") this.#line(view, `${robot}: ${event.reason}`);

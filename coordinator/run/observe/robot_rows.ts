@@ -19,6 +19,7 @@ export interface RobotRow {
   readonly restarts: number;
   readonly host: string;
   readonly started: boolean;
+  readonly down: boolean;
   readonly winner: boolean;
 }
 
@@ -48,6 +49,7 @@ export function robotRows({ tally, slots, config, backlogs }: RunView): RobotRow
       restarts: robot?.restarts ?? 0,
       host: plainText(robot?.host ?? ""),
       started: robot !== undefined,
+      down: tally.isDown(name),
       winner: winner === name,
     };
   });
@@ -175,6 +177,7 @@ function rowLine(row: RobotRow, layout: Layout): TerminalLine {
 }
 
 function mark(row: RobotRow, glyphs: Glyphs): TextSpan {
+  if (row.down) return span(`  ${glyphs.bad} down`, "red");
   if (row.winner) return span(`  ${glyphs.crown} winner`, "yellow");
   if (isComplete(row)) return span(`  ${glyphs.good}`, "green");
   return row.started ? span("") : span("  starting", "dim");

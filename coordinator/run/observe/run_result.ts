@@ -7,6 +7,9 @@ import { formatRobotCount } from "./progress_text.ts";
 import type { MessageCounts, RunTally } from "./run_tally.ts";
 import type { SecretManifest } from "../../../robots/redis/run_config.ts";
 
+/** The interruption that is recorded when the user stops a run. */
+export const STOP_REASON = "stopped before any robot won";
+
 /** The output of `hearsay run --json`. Times are in milliseconds since the run started. */
 export interface RunResult {
   readonly run: string;
@@ -46,6 +49,8 @@ export interface RunEnding {
   readonly endedAtMs: number;
   /** Why the run ended early, such as a timeout, signal or stop command. */
   readonly interruption?: string;
+  /** Whether the run was meant to continue until the user stopped it. @default false */
+  readonly expectsStop?: boolean;
   /** Number of times fault injection deleted the winner key. @default 0 */
   readonly deletedClaims?: number;
   /** The `--out` path. The file is written only if the winning robot runs on this machine. */
@@ -102,7 +107,8 @@ export function explainTimeout(tally: RunTally, timeoutMs: number): string {
 export function problemsOf(ending: RunEnding): string[] {
   const { tally, secret, interruption, fileSha256 } = ending;
   const problems: string[] = [];
-  if (interruption !== undefined) problems.push(interruption);
+  const isExpected = ending.expectsStop === true && interruption === STOP_REASON;
+  if (interruption !== undefined && !isExpected) problems.push(interruption);
   if (tally.claims > 1 + (ending.deletedClaims ?? 0)) problems.push(describeClaims(tally));
   const { written } = tally;
   if (written === undefined) {

@@ -102,7 +102,7 @@ export class RunTally {
   #incomplete: number;
   readonly #initialSlots: ReadonlySet<string>;
   readonly #layout: GroupLayout;
-  /** The latest generation of each process that is known to have died. */
+  /** The generation that died, for each process that is down. */
   readonly #deadGenerations = new Map<string, number>();
   readonly #lastSeqs = new Map<string, number>();
 
@@ -133,6 +133,11 @@ export class RunTally {
   /** Returns the state of the process that runs `robot`, if that process has reported an event. */
   processOf(robot: string): RobotTally | undefined {
     return this.robots.get(groupOf(this.#layout, robot));
+  }
+
+  /** Returns whether a process has died and no successor has reported its progress yet. */
+  isDown(slot: string): boolean {
+    return this.#deadGenerations.has(slot);
   }
 
   apply(event: HearsayEvent): void {
@@ -252,6 +257,7 @@ export class RunTally {
     // The last events of a process can arrive after its host has reported the death.
     if (this.#deadGenerations.get(event.robot) === generation)
       Object.assign(robot, { known: 0, complete: 0 });
+    else if (progress) this.#deadGenerations.delete(event.robot);
     this.#addToTotals(event.robot, robot, 1);
   }
 

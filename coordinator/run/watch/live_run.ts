@@ -83,9 +83,14 @@ export class LiveRun {
   end(outcome: string): void {
     if (this.#ending !== undefined) return;
     this.#ending = outcome;
-    clearInterval(this.#timer);
+    this.close();
     this.#flush(monotonicNowMs());
     this.#options.feed.publish("over", outcome);
+  }
+
+  /** Stops publishing without announcing an outcome. */
+  close(): void {
+    clearInterval(this.#timer);
   }
 
   #flush(untilMs: number): void {

@@ -56,6 +56,23 @@ describe("frame", () => {
     ]);
   });
 
+  test("marks a killed robot as down until its next generation reports progress", () => {
+    const view = viewOf({ known: [20, 20] });
+    const row = (): string | undefined => draw(view).find((line) => line.startsWith(" r1"));
+    view.tally.apply({ kind: "died", robot: "r1", generation: 1 });
+    expect(row()).toMatch(/ 0% .* down$/);
+    view.tally.apply({ kind: "restarted", robot: "r1", generation: 2 });
+    expect(row()).toMatch(/down$/);
+    view.tally.apply({
+      kind: "started",
+      robot: "r1",
+      generation: 2,
+      known: 5,
+      total: 20,
+    });
+    expect(row()).toMatch(/25% .* 1$/);
+  });
+
   test("outputs only ASCII in ASCII mode", () => {
     const text = draw(BUSY, { glyphs: ASCII }).join("\n");
     expect(text).toMatch(/^[\x20-\x7e\n]*$/);

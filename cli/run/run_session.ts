@@ -1,0 +1,148 @@
+/**
+ * The lifetime of `hearsay run`: one run, its optional web page, and the repeats requested there.
+ *
+ * @module
+ */
+import { ownHolder } from "../../coordinator/run/host/lease_holder.ts";
+import { printOutcome } from "../../coordinator/run/observe/outcome.ts";
+import { STOP_REASON } from "../../coordinator/run/observe/run_result.ts";
+import type { RunWatcher } from "../../coordinator/run/observe/run_view.ts";
+import type { RunOptions } from "../../coordinator/run/options.ts";
+import { Run } from "../../coordinator/run/run.ts";
+import { repeatDirectoryName } from "../../coordinator/run/run_directory.ts";
+import {
+  type SessionCommand,
+  type WatchedRun,
+  watchRun,
+} from "../../coordinator/run/watch/watch_run.ts";
+import type { ListenOptions } from "../../coordinator/ui/web/http_server.ts";
+import { pollUntil } from "../../robots/platform/deadline.ts";
+import { makeLogger } from "../../robots/platform/logger.ts";
+import { onSignals } from "../shared/signals.ts";
+import { NameLease } from "./name_lease.ts";
+
+/** How long `--watch` delays the run to give the user time to open the page. */
+const VIEWER_TIMEOUT_MS = 15_000;
+
+export interface RunSessionInputs {
+  readonly options: RunOptions;
+  readonly redisUrl: string;
+  /** Whether the first run replaces an earlier run with the same name. */
+  readonly again: boolean;
+  readonly json: boolean;
+  /** Address of the web page, or `undefined` to serve none. */
+  readonly listen: ListenOptions | undefined;
+  readonly createWatcher: () => RunWatcher;
+  /** Prints the introductory notes of a run once its name is reserved. */
+  readonly announce: (watcher: RunWatcher) => void;
+}
+
+export class RunSession {
+  readonly #inputs: RunSessionInputs;
+  #run: Run | undefined;
+  #page: WatchedRun | undefined;
+  #isInterrupted = false;
+  /** The page's latest command for the current run. */
+  #command: SessionCommand | undefined;
+  /** Resolves on a signal or a request to run again. */
+  #wakeup = Promise.withResolvers<void>();
+
+  constructor(inputs: RunSessionInputs) {
+    this.#inputs = inputs;
+  }
+
+  /**
+   * Performs the run and its repeats, and returns whether all of them were free of problems.
+   *
+   * @param startedAtMs Start of the command, on the `performance.now()` clock.
+   */
+  async perform(startedAtMs: number): Promise<boolean> {
+    const { options, again } = this.#inputs;
+    const removeHandlers = onSignals((signal) => this.#onSignal(signal));
+    try {
+      let isSuccess = await this.#performRun(options, again, startedAtMs);
+      while (await this.#waitForRepeat()) {
+        const repeat = { ...options, directory: repeatDirectoryName(options.run) };
+        if (!(await this.#performRun(repeat, true, performance.now()))) isSuccess = false;
+      }
+      return isSuccess;
+    } finally {
+      await this.#page?.close();
+      removeHandlers();
+    }
+  }
+
+  async #performRun(options: RunOptions, again: boolean, startedAtMs: number): Promise<boolean> {
+    const { redisUrl, json, createWatcher, announce } = this.#inputs;
+    const watcher = createWatcher();
+    const logger = makeLogger(options.logLevel, { run: options.run, host: options.hostName });
+    const run = new Run({ options, redisUrl, watcher, logger });
+    this.#run = run;
+    const holder = ownHolder(options.hostName);
+    const name = await NameLease.acquire({ redisUrl, run: options.run, holder, again });
+    try {
+      await run.prepare(async (directory) => {
+        announce(watcher);
+        if (this.#page === undefined) await this.#openPage(directory, watcher);
+        else {
+          this.#page.follow(directory);
+          this.#command = undefined;
+        }
+        if (options.control) {
+          watcher.note("with --control, no robot wins unless you set --quiet-ms (try 10000)");
+          watcher.note("end the run on the page, or press Ctrl-C to exit");
+        }
+      });
+      const outcome = await run.perform();
+      printOutcome(outcome, { json, wallMs: performance.now() - startedAtMs });
+      // The page must read the last events before a new run can replace them.
+      await this.#page?.unfollow();
+      return outcome.problems.length === 0;
+    } finally {
+      await name.release();
+    }
+  }
+
+  async #openPage(directory: string, watcher: RunWatcher): Promise<void> {
+    const { options, redisUrl, listen } = this.#inputs;
+    if (listen === undefined) return;
+    const { run, control = false } = options;
+    const onSessionCommand = (command: SessionCommand): void => this.#onCommand(command);
+    const pageOptions = { run, redisUrl, control, directory, ...listen };
+    try {
+      this.#page = await watchRun({ ...pageOptions, ...(control && { onSessionCommand }) });
+    } catch (error) {
+      // The web page is optional, so continue the run if it cannot be served.
+      return watcher.note(`warning: ${(error as Error).message}`);
+    }
+    const { url, viewers } = this.#page;
+    if (!process.stdout.isTTY) return watcher.note(`live at ${url}`);
+    watcher.note(`live at ${url}: waiting briefly for you to open the page`);
+    await pollUntil(VIEWER_TIMEOUT_MS, async () => this.#isInterrupted || viewers() > 0, Boolean);
+  }
+
+  /** Keeps serving the page if a user is present, and returns whether to run again. */
+  async #waitForRepeat(): Promise<boolean> {
+    const isAttended = process.stdout.isTTY || this.#command !== undefined;
+    if (this.#page === undefined || this.#isInterrupted || !isAttended) return false;
+    if (this.#command === "again") return true;
+    process.stderr.write(`Still serving the page at ${this.#page.url} until Ctrl-C\n`);
+    this.#wakeup = Promise.withResolvers();
+    await this.#wakeup.promise;
+    return !this.#isInterrupted;
+  }
+
+  #onCommand(command: SessionCommand): void {
+    // A double click must not stop the repeat that its first click is starting.
+    if (this.#command === "again") return;
+    this.#command = command;
+    this.#run?.interrupt(STOP_REASON);
+    if (command === "again") this.#wakeup.resolve();
+  }
+
+  #onSignal(signal: string): void {
+    this.#isInterrupted = true;
+    this.#run?.interrupt(this.#inputs.options.control ? STOP_REASON : `interrupted by ${signal}`);
+    this.#wakeup.resolve();
+  }
+}
