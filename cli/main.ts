@@ -16,6 +16,7 @@ const COMMANDS: Readonly<Record<string, () => Promise<Command>>> = {
   run: async () => (await import("./run/run.ts")).runCommand(),
   sim: async () => (await import("./sim/command.ts")).simCommand(),
   test: async () => (await import("./workbench/command.ts")).testCommand(),
+  check: async () => (await import("./check/command.ts")).checkCommand(),
   mesh: async () => (await import("./mesh/command.ts")).meshCommand(),
   scores: async () => (await import("./scores/command.ts")).scoresCommand(),
   chat: async () => (await import("./chat/command.ts")).chatCommand(),

@@ -13,7 +13,8 @@ import { failureReport } from "../../coordinator/workbench/report/failure_report
 import { Matrix } from "./matrix.ts";
 import { type GlomersFlags, resumeCommand, reportGlomers } from "./report.ts";
 import { Interruption } from "../shared/signals.ts";
-import { exitCodeOf, randomSeed } from "../workbench/run.ts";
+import { exitCodeOf } from "../shared/exit_code.ts";
+import { randomSeed } from "../workbench/run.ts";
 
 /** Runs the selected challenges, or prints their Maelstrom commands, and returns the exit code. */
 export async function runGlomers(flags: GlomersFlags): Promise<number> {

@@ -12,8 +12,7 @@ import {
   modelNamed,
 } from "../../coordinator/workbench/checkers/transactions/models.ts";
 import { UserError } from "../../robots/platform/user_error.ts";
-import { formatList } from "../../robots/engine/format.ts";
-import { findUnsupportedRule } from "../../coordinator/workbench/network/node_rules.ts";
+import { findFaultPlanProblem } from "../../coordinator/workbench/network/fault_plan_problem.ts";
 import { TEST_REPLAY, type TestReplay } from "../../coordinator/workbench/run/case_file.ts";
 import { parseExpectations } from "../../coordinator/workbench/expectation.ts";
 import {
@@ -23,7 +22,6 @@ import {
   type LatencyDistribution,
   type TestPlan,
 } from "../../coordinator/workbench/plan.ts";
-import { robotsInPlan } from "../../coordinator/run/nemesis/change_faults.ts";
 import { readPlan } from "../shared/fault_flags.ts";
 import { readReplay } from "../shared/read_input.ts";
 
@@ -107,11 +105,7 @@ export async function withFaultFile(
 ): Promise<TestPlan> {
   if (path === undefined) return plan;
   const faults = await readPlan(path);
-  const unknownNode = robotsInPlan(faults).find((name) => !plan.nodes.includes(name));
-  const problem =
-    unknownNode === undefined
-      ? findUnsupportedRule(faults, module !== undefined)
-      : `unknown node ${unknownNode} (nodes: ${formatList(plan.nodes)})`;
+  const problem = findFaultPlanProblem(faults, plan.nodes, module !== undefined);
   if (problem !== undefined)
     throw new UserError(`cannot use the fault plan ${path}: ${problem}`, 2);
   return { ...plan, faults: { ...faults, rules: [...plan.faults.rules, ...faults.rules] } };

@@ -10,12 +10,15 @@ import type { NodeProgram } from "../../robots/node/node.ts";
 import { pluralize } from "../../robots/engine/format.ts";
 import { createProgressView, type ProgressView } from "../../coordinator/ui/terminal/progress.ts";
 import { hasColor } from "../../coordinator/ui/terminal/terminal.ts";
+import { exitCodeOf } from "../shared/exit_code.ts";
 import type { Verdict } from "../../coordinator/workbench/checkers/history.ts";
+import { isCheckable } from "../../coordinator/workbench/checkers/transactions/models.ts";
 import { createMessageLookup, MessageLog } from "../../coordinator/workbench/record/message_log.ts";
 import { commandOf } from "../../coordinator/workbench/page/plan_flags.ts";
 import type { TestPlan } from "../../coordinator/workbench/plan.ts";
 import { shrink, type ShrunkCase } from "../../coordinator/workbench/run/shrink_case.ts";
 import { testInVirtualTime } from "../../coordinator/workbench/run/run_test.ts";
+import { UNTESTED } from "../../coordinator/workbench/report/coverage.ts";
 import { failureReport } from "../../coordinator/workbench/report/failure_report.ts";
 import type { MessageLookup } from "../../coordinator/workbench/report/failure_lines.ts";
 import { Interruption } from "../shared/signals.ts";
@@ -48,11 +51,6 @@ export async function performTest(flags: TestFlags, args: readonly string[]): Pr
   }
 }
 
-export function exitCodeOf(verdict: Verdict): number {
-  if (verdict === "unknown") return 2;
-  return verdict ? 0 : 1;
-}
-
 class TestCommand {
   readonly #flags: TestFlags;
   readonly #args: readonly string[];
@@ -78,6 +76,7 @@ class TestCommand {
     const seed = flags.seed ?? String(randomSeed());
     const plan = await withFaultFile(planOf(flags, this.#args, seed), flags);
     const target = await resolveTarget(flags);
+    warnAboutUncheckableModels(plan);
     return flags.runs === 1 ? this.#runSingle(target, plan) : this.#sweep(target, plan);
   }
 
@@ -178,8 +177,9 @@ class TestCommand {
     const { program } = target;
     const { valid, problems } = tested.outcome;
     // Skip shrinking if the test only missed an `--expect` threshold, because a smaller test would
-    // have different metrics.
-    const isFailure = valid !== true && problems[0]?.anomaly !== "expectation";
+    // have different metrics. A run that tested nothing has no failure to shrink.
+    const anomaly = problems[0]?.anomaly;
+    const isFailure = valid !== true && anomaly !== "expectation" && anomaly !== UNTESTED;
     if (!isFailure || program === undefined || !this.#flags.shrink || this.#signal.aborted)
       return undefined;
     const untilMs = performance.now() + SHRINK_TIMEOUT_MS;
@@ -229,6 +229,14 @@ export function randomSeed(): number {
 function seedForRun(seed: string, run: number): string {
   if (run === 0) return seed;
   return /^\d{1,15}$/.test(seed) ? String(Number(seed) + run) : `${seed}-${run}`;
+}
+
+/** Warns instead of failing, because Maelstrom accepts these models. */
+function warnAboutUncheckableModels({ consistencyModels }: TestPlan): void {
+  for (const model of consistencyModels.filter((each) => !isCheckable(each)))
+    process.stderr.write(
+      `hearsay: warning: --consistency-models ${model} checks almost nothing; for transactions, use an isolation level such as strict-serializable\n`,
+    );
 }
 
 function logLine(node: string, line: string): void {

@@ -8,6 +8,7 @@ import { stringifyJson } from "../../robots/engine/json.ts";
 import { type Verdict, worst } from "../../coordinator/workbench/checkers/history.ts";
 import { messagesPerOperation } from "../../coordinator/workbench/record/net_tally.ts";
 import type { TestOutcome } from "../../coordinator/workbench/record/record.ts";
+import { neverFired } from "../../coordinator/workbench/report/coverage.ts";
 import type { SingleRunResult } from "./single_run.ts";
 import { table } from "../../coordinator/ui/terminal/table.ts";
 
@@ -21,6 +22,8 @@ export interface SweepRow {
   /** Description of the first anomaly found. */
   readonly what: string | undefined;
   readonly directory: string | undefined;
+  /** Descriptions of the requested faults that never fired. */
+  readonly neverFired: readonly string[];
   /** Metric values, keyed by name. A value is `undefined` if the run did not measure it. */
   readonly figures: Readonly<Record<string, number | undefined>>;
 }
@@ -34,6 +37,7 @@ export function sweepRow({ tested: { outcome }, directory }: SingleRunResult): S
     anomaly: first?.anomaly,
     what: first?.what,
     directory,
+    neverFired: neverFired(outcome.record),
     figures: sweepMetrics(outcome),
   };
 }
@@ -61,6 +65,10 @@ export function reportSweep(
   const verdict = rows.length === 0 ? "unknown" : worst(rows.map(({ valid }) => valid));
   const passed = rows.filter(({ valid }) => valid === true).length;
   const spreads = spreadsOf(rows);
+  for (const fault of rows[0]?.neverFired ?? []) {
+    if (rows.every((row) => row.neverFired.includes(fault)))
+      process.stderr.write(`hearsay: note: this fault never fired: ${fault}\n`);
+  }
   if (json) {
     const failed = rows.filter(({ valid }) => valid !== true);
     const result = { "valid?": verdict, runs, done: rows.length, passed, figures: spreads, failed };

@@ -11,15 +11,13 @@ import { loadProgram } from "../../robots/node/load_program.ts";
 import { UserError } from "../../robots/platform/user_error.ts";
 import { runDeterministicallyAsync } from "../../coordinator/simulator/world/forbid_nondeterminism.ts";
 import { fileSink } from "../../coordinator/workbench/record/message_log.ts";
-import { processHost } from "../../coordinator/workbench/nodes/process_host.ts";
+import { testInRealTime } from "../../coordinator/workbench/run/real_time.ts";
 import {
-  runTest,
   type TestResult,
   type TestOptions,
   testInVirtualTime,
 } from "../../coordinator/workbench/run/run_test.ts";
 import { fileName } from "../../coordinator/workbench/store.ts";
-import { WallClock } from "../../coordinator/workbench/clock/wall_clock.ts";
 import type { NodeProgram } from "../../robots/node/node.ts";
 import { watchForHangs } from "./hang_watch.ts";
 import { printable } from "../../coordinator/ui/terminal/printable.ts";
@@ -104,17 +102,7 @@ function programTarget(bin: string): Target {
   return {
     name: bin,
     program: undefined,
-    async run(options) {
-      const clock = new WallClock();
-      try {
-        const { args } = options.plan;
-        const { log, logDirectory } = options;
-        const logOptions = logDirectory === undefined ? {} : { logDirectory };
-        return await runTest(options, clock, processHost({ clock, bin, args, log, ...logOptions }));
-      } finally {
-        clock.stop();
-      }
-    },
+    run: (options) => testInRealTime({ ...options, bin }),
   };
 }
 

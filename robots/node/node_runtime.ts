@@ -343,6 +343,8 @@ export class NodeRuntime implements Node {
     try {
       const result = action();
       if (result instanceof Promise) return result.then(onResult).catch(onError);
+      if (isGenerator(result))
+        throw new InvalidTypeError("cannot run a generator: use a plain or async function");
       onResult(result);
     } catch (error) {
       onError(error);
@@ -378,6 +380,12 @@ function malformedRequestError(text: string): RpcError {
 
 function invalidDurationError(name: string, minMs: number, actual: unknown): RangeError {
   return new InvalidValueError(`${name} must be at least ${minMs}, got ${String(actual)}`);
+}
+
+function isGenerator(value: unknown): boolean {
+  if (typeof value !== "object" || value === null || !(Symbol.toStringTag in value)) return false;
+  const tag = value[Symbol.toStringTag];
+  return tag === "Generator" || tag === "AsyncGenerator";
 }
 
 function isStringArray(value: unknown): value is string[] {

@@ -14,7 +14,7 @@ import { eventually } from "../support/eventually.ts";
 import { freePorts } from "../support/free_ports.ts";
 import { examplesOf, normalizeOutput, expectedOutputOf } from "../support/examples.ts";
 import { blocksOf } from "../support/markdown.ts";
-import { redisUrl } from "../support/redis.ts";
+import { redisUrl, startRedis } from "../support/redis.ts";
 import { copyProject, pack, ConsumerProject } from "../support/consumer_project.ts";
 
 const ROOT = join(import.meta.dirname, "../..");
@@ -140,6 +140,22 @@ describe.each(["current", ...NODE_VERSIONS])("on Node %s", (version) => {
   });
 });
 
+it("the vitest examples in docs/testing.md pass", async () => {
+  const work = consumer.fresh();
+  // Link the locked vitest, because a fresh installation could resolve to different dependencies.
+  work.write("node_modules/.keep", "");
+  symlinkSync(join(ROOT, "node_modules/vitest"), join(work.directory, "node_modules/vitest"));
+  for (const code of blocks("docs/testing.md", "ts")) work.write(exampleFileName(code)!, code);
+  work.write("counter.ts", readFileSync(join(ROOT, "docs/examples/counter.ts"), "utf8"));
+  const primary = await startRedis({ extraArgs: ["--repl-diskless-sync-delay", "0"] });
+  const replica = await startRedis({ extraArgs: ["--replicaof", "127.0.0.1", `${primary.port}`] });
+  const env = [`PRIMARY_URL=${primary.url}`, `REPLICA_URL=${replica.url}`, "NO_COLOR=1"];
+  const vitest = ["node", "node_modules/vitest/vitest.mjs", "run", "--testTimeout=120000"];
+  const { code, stdout, stderr } = await work.run("env", ...env, ...vitest);
+  expect(stdout + stderr).toContain("10 passed (10)");
+  expect(code).toBe(0);
+});
+
 it("creating the tarball does not delete unrelated files in the output directory", () => {
   expect(readFileSync(join(dirname(file), "notes.txt"), "utf8")).toBe("unrelated");
 });
@@ -236,6 +252,7 @@ describe("type declarations under strict compiler settings", () => {
       import { DEFAULT_SCENARIO, simulateSystem } from "hearsay/simulation";
       export { RedisStreamsTransport } from "hearsay/redis";
       export { HttpTransport } from "hearsay/http";
+      export { checkHistory, testNode } from "hearsay/testing";
       export { openUdpTransport } from "hearsay/udp";
       import { Mesh } from "hearsay/mesh";
       interface Flag { readonly on: boolean }
@@ -269,6 +286,7 @@ it.each([
   "hearsay/node",
   "hearsay/redis",
   "hearsay/simulation",
+  "hearsay/testing",
   "hearsay/udp",
 ])("importing %s loads no CLI, server or Redis dependency", async (entry) => {
   const work = consumer.fresh();

@@ -35,8 +35,7 @@ const PROBE_WAIT_MS = 5000;
  * a screenshot.
  */
 export async function captureRun(browser: Browser, directory: string, path: string): Promise<void> {
-  const flags =
-    "run --run demo --seed 4 --loss 0.1 --delay-ms 40 --quiet-ms 60000 --json --control";
+  const flags = "run --run demo --seed 4 --loss 0.1 --delay-ms 40 --json --control";
   const env = { ...process.env, HEARSAY_REDIS_PRIVATE: "1" };
   const run = spawn(process.execPath, [HEARSAY, ...flags.split(" "), "--dir", directory], { env });
   let stderr = "";

@@ -41,7 +41,7 @@ try {
   const pictures: readonly Picture[] = [
     {
       file: "playground.png",
-      url: `${PLAYGROUND}#lesson=4&robots=20&words=20&seed=4&cut=50-1000`,
+      url: `${PLAYGROUND}#lesson=4&robots=20&words=20&seed=4&cut=0-1000`,
       round: 5,
       height: 850,
     },
@@ -49,7 +49,7 @@ try {
       file: "thousand.jpg",
       url: `${PLAYGROUND}#robots=1000&seed=1`,
       round: 7,
-      height: 850,
+      height: 1080,
       isDark: true,
     },
     { file: "report.png", url: pathToFileURL(report).href, round: 3, height: 1678 },
@@ -59,7 +59,8 @@ try {
     const page = await browser.newPage({ viewport: { width: WIDTH, height }, colorScheme });
     await page.goto(url);
     await eventually(async () => (await page.textContent("#rings")) !== "");
-    if (url.startsWith(PLAYGROUND)) await page.click("#play");
+    // Stepping pauses playback, whether or not the page started it.
+    await page.click("#back");
     await page.evaluate("document.activeElement.blur()");
     await page.keyboard.press("Home");
     for (let i = 0; i < round; i++) await page.keyboard.press("PageDown");

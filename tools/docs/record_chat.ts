@@ -1,5 +1,5 @@
 /**
- * Records two chat clients on an unreliable network and saves the animation as docs/chat.svg. Run
+ * Records two chat clients during a gap, a partition and a worker crash as docs/chat.svg. Run
  * with `node tools/docs/record_chat.ts`. Requires `script` from util-linux.
  *
  * @module
@@ -16,21 +16,16 @@ import { type TerminalFrame, terminalSvg } from "./terminal_svg.ts";
 const TARGET = join(import.meta.dirname, "../../docs/chat.svg");
 const HEARSAY = join(import.meta.dirname, "../../bin/hearsay.mjs");
 
-const COLUMNS = 60;
-const ROWS = 20;
+const COLUMNS = 62;
+const ROWS = 16;
 const SPACE: Cell = { character: " ", style: "" };
 const LINE: Cell = { character: "|", style: "2" };
 
 /** Interval between screen captures. */
 const CAPTURE_INTERVAL_MS = 50;
 const LAST_FRAME_MS = 5000;
-const GAP_FRAME_MS_MIN = 1200;
-
-/**
- * Flags that make the network slow and lossy, so that the recording shows messages being lost and
- * recovered.
- */
-const FAULT_FLAGS = ["--loss", "0.5", "--duplicate", "0.2", "--delay-ms", "100"];
+/** Time for the viewer to read a status line. */
+const READING_MS = 2500;
 
 class ChatClient {
   readonly screen = new Screen(COLUMNS, ROWS);
@@ -38,7 +33,7 @@ class ChatClient {
   #read = 0;
 
   constructor(...args: readonly string[]) {
-    const command = [process.execPath, HEARSAY, "chat", ...args, ...FAULT_FLAGS];
+    const command = [process.execPath, HEARSAY, "chat", ...args];
     this.terminal = startInTerminal(command, { columns: COLUMNS, rows: ROWS });
   }
 
@@ -86,20 +81,22 @@ await alice.type("did you hear about gossip?");
 await bob.waitForText("about gossip?");
 await bob.type("no, tell me");
 await alice.waitForText("tell me");
-for (const line of ["it goes like this:", "everyone", "tells", "someone", "who tells", "others"]) {
-  alice.terminal.type(`${line}\r`);
-  await sleep(100);
-}
-await bob.waitForText("others");
-await sleep(1000);
+await bob.type("/drop");
+await alice.type("everyone tells someone");
+await alice.type("who tells others");
+await bob.waitForText("2 messages from alice are missing");
+await sleep(READING_MS);
+await bob.type("/heal");
+await bob.waitForText("who tells others");
 await bob.type("/partition");
 await bob.waitForText("partitioned from all peers");
 await alice.type("so in the end everyone knows");
 await alice.type("are you still there?");
 await bob.type("hello? alice?");
-await sleep(1500);
+await sleep(READING_MS);
 await bob.type("/heal");
 await Promise.all([bob.waitForText("still there?"), alice.waitForText("hello? alice?")]);
+await bob.type("/crash moderation");
 await bob.type("back online, all caught up");
 await alice.waitForText("all caught up");
 await Promise.all([alice, bob].map((client) => client.waitForText("stable: no known gaps")));
@@ -110,17 +107,9 @@ await Promise.all([alice.terminal.ended, bob.terminal.ended]);
 
 const frames: TerminalFrame[] = snapshots.map(({ rows, atMs }, i) => {
   const next = snapshots[i + 1];
-  const elapsedMs = next === undefined ? LAST_FRAME_MS : Math.round(next.atMs - atMs);
-  // Display a frame for longer if it contains the "missing here" placeholder, which would otherwise
-  // disappear too quickly to notice.
-  const showsGap = rows.some((row) => textOf(row).includes("missing here"));
-  return { rows, durationMs: showsGap ? Math.max(elapsedMs, GAP_FRAME_MS_MIN) : elapsedMs };
+  return { rows, durationMs: next === undefined ? LAST_FRAME_MS : Math.round(next.atMs - atMs) };
 });
-const title = "hearsay chat --as alice and hearsay chat --as bob (50% packet loss)";
+const title = "hearsay chat --as alice and hearsay chat --as bob";
 const svg = terminalSvg(frames, { title, columns: 2 * COLUMNS + 2, rows: ROWS });
 writeFileSync(TARGET, svg);
 console.log(`${TARGET}: ${frames.length} frames, ${svg.length} bytes`);
-
-function textOf(row: readonly Cell[]): string {
-  return row.map(({ character }) => character).join("");
-}

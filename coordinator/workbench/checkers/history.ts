@@ -31,6 +31,23 @@ export interface HistoryEvent {
   readonly error?: Json;
 }
 
+/** A history is malformed, or contains an operation that the model does not support. */
+export class InvalidHistoryError extends RangeError {
+  override readonly name = "InvalidHistoryError";
+  /** Stable identifier of this error. */
+  readonly code = "ERR_INVALID_HISTORY";
+  /** Index of the offending event in the history. */
+  readonly event: number;
+  /** Description of the problem, without its location. */
+  readonly reason: string;
+
+  constructor(event: number, reason: string) {
+    super(`invalid history at event ${event}: ${reason}`);
+    this.event = event;
+    this.reason = reason;
+  }
+}
+
 /** An invocation and its completion. */
 export interface Operation {
   readonly process: number;
@@ -97,7 +114,7 @@ export function operationsOf(history: readonly HistoryEvent[]): Operation[] {
     const pendingIndex = pending.get(client);
     if (type === "invoke") {
       if (pendingIndex !== undefined)
-        throw invalidHistory(at, `process ${client} already has a pending operation`);
+        throw new InvalidHistoryError(at, `process ${client} already has a pending operation`);
       pending.set(client, operations.length);
       operations.push({
         process: client,
@@ -114,7 +131,7 @@ export function operationsOf(history: readonly HistoryEvent[]): Operation[] {
       continue;
     }
     if (pendingIndex === undefined)
-      throw invalidHistory(at, `process ${client} has no pending operation to complete`);
+      throw new InvalidHistoryError(at, `process ${client} has no pending operation to complete`);
     pending.delete(client);
     const invocation = operations[pendingIndex]!;
     operations[pendingIndex] = {
@@ -127,8 +144,4 @@ export function operationsOf(history: readonly HistoryEvent[]): Operation[] {
     };
   }
   return operations;
-}
-
-function invalidHistory(at: number, problem: string): RangeError {
-  return new RangeError(`invalid history at event ${at}: ${problem}`);
 }

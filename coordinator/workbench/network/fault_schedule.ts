@@ -49,7 +49,8 @@ type ScheduleOptions = Pick<TestPlan, "nodes" | "nemesis" | "seed" | "timeLimitM
  * events is random, up to twice the `--nemesis-interval`.
  *
  * The first partition starts immediately, as in Maelstrom. The first kill or pause is delayed so
- * that the nodes have time to build up state.
+ * that the nodes have time to build up state. If that delay would reach the time limit, the fault
+ * occurs halfway through the test, so that no test passes without it.
  *
  * Each fault type has its own schedule. Two-way and one-way partitions count as one type, because
  * only one partition can be active at a time.
@@ -78,7 +79,9 @@ function alternateFaults(
   const random = seededRandom(`${seed}:nemesis:${stream}`);
   const pauseMs = (): number => 2 * nemesis.intervalMs * random();
   const faultEvents: FaultEvent[] = [];
-  for (let atMs = stream === "cut" ? 0 : pauseMs(); atMs < timeLimitMs; atMs += pauseMs()) {
+  const drawnMs = stream === "cut" ? 0 : pauseMs();
+  const firstMs = drawnMs < timeLimitMs ? drawnMs : timeLimitMs / 2;
+  for (let atMs = firstMs; atMs < timeLimitMs; atMs += pauseMs()) {
     const [fault, end] = pair(random);
     faultEvents.push({ ...fault, atNs: Math.round(atMs * NS_PER_MS) });
     atMs += pauseMs();

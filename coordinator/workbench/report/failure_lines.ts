@@ -7,8 +7,16 @@
  */
 import type { Json, Operation, Verdict } from "../checkers/history.ts";
 import { operationsOf } from "../checkers/history.ts";
-import { identityOf, isList } from "../checkers/json_values.ts";
 import type { MessageEvent, RunRecord, TestOutcome } from "../record/record.ts";
+import {
+  descriptionLines,
+  diagramEntry,
+  firstOfEach,
+  formatResult,
+  formatVerdict,
+  operationsAt,
+  summarizeRemaining,
+} from "./anomaly_text.ts";
 import { counterLines } from "./failure_counter.ts";
 import { pathOf } from "./failure_path.ts";
 import { pathLines } from "./failure_path_lines.ts";
@@ -70,24 +78,6 @@ export function reportLines(outcome: TestOutcome, options: ReportOptions = {}): 
   return lines;
 }
 
-/** Summarizes the remaining problems by anomaly type, such as `3 more lost, 1 duplicated`. */
-function summarizeRemaining(
-  problems: readonly Anomaly[],
-  shown: readonly Anomaly[],
-): string | undefined {
-  const counts = new Map<string, number>();
-  for (const problem of problems) {
-    const { anomaly, count = 1 } = problem;
-    if (!shown.includes(problem)) counts.set(anomaly, (counts.get(anomaly) ?? 0) + count);
-  }
-  if (counts.size === 0) return undefined;
-  const known = new Set(shown.map(({ anomaly }) => anomaly));
-  const parts = [...counts].map(
-    ([anomaly, count]) => `${count} ${known.has(anomaly) ? "more " : ""}${anomaly}`,
-  );
-  return parts.join(", ");
-}
-
 /**
  * Omits problems caused by a malformed response, because the response itself is already reported.
  */
@@ -98,19 +88,12 @@ function omitSecondaryProblems({ problems, record }: TestOutcome): Anomaly[] {
   });
 }
 
-function firstOfEach(problems: readonly Anomaly[]): Anomaly[] {
-  const seen = new Set<string>();
-  // Skip entries that only count omitted problems ("N more").
-  const cases = problems.filter(({ count }) => count === undefined);
-  return cases.filter(({ anomaly }) => !seen.has(anomaly) && seen.add(anomaly));
-}
-
 const asDetail = (text: string): ReportLine => ({ text, tone: "detail" });
 
 function verdictLine({ valid, record: { plan, abortReason } }: TestOutcome): ReportLine {
   const nodes = plan.nodes.length === 1 ? "1 node" : `${plan.nodes.length} nodes`;
   const what = `${plan.workload} on ${nodes}, seed ${clip(plan.seed)}, ${plan.judgement} mode`;
-  const verdict = valid === true ? "VALID" : valid === false ? "INVALID" : "UNKNOWN";
+  const verdict = formatVerdict(valid);
   const reason =
     valid === "unknown" && abortReason === undefined
       ? ": no violations found, but too little evidence to confirm correctness"
@@ -120,15 +103,6 @@ function verdictLine({ valid, record: { plan, abortReason } }: TestOutcome): Rep
 
 function toneOf(valid: Verdict): Tone {
   return valid === true ? "good" : valid === false ? "bad" : "unsure";
-}
-
-/** Splits a long description, such as a dependency cycle, into one line per clause. */
-function descriptionLines({ anomaly, what }: Anomaly): string[] {
-  const line = `  ${anomaly}: ${what}`;
-  if (line.length <= DIAGRAM_COLUMNS) return [line];
-  // Drop the trailing list of transaction positions, which the diagram already shows.
-  const [first = "", ...rest] = what.replace(/ \[T\d+: [^[\]]*\]$/, "").split(/(?<=;|(?<!\.)\.) /);
-  return [`  ${anomaly}: ${first}`, ...rest.map((part) => `    ${part}`)];
 }
 
 type ReportContext = TestOutcome & { readonly operations: readonly Operation[] };
@@ -185,48 +159,17 @@ function lastLinesOf(problem: Anomaly, { problems, record }: TestOutcome): strin
   return lines.slice(-LAST_LINES_SHOWN).map((line) => `| ${clip(line)}`);
 }
 
-/** Returns the distinct operations that a problem refers to, in the order it lists them. */
-function operationsAt({ events }: Anomaly, operations: readonly Operation[]): Operation[] {
-  const byEvent = new Map<number, Operation>();
-  for (const operation of operations) {
-    byEvent.set(operation.invokedAt, operation);
-    byEvent.set(operation.completedAt, operation);
-  }
-  const found = events.map((event) => byEvent.get(event));
-  return [...new Set(found)].filter((operation) => operation !== undefined);
-}
-
 function diagramLines(
   involved: readonly Operation[],
   { record, operations }: ReportContext,
 ): string[] {
-  const isTransactional = record.plan.workload.startsWith("txn-");
-  const entries = involved.map((operation) => {
-    // Use the same transaction names as the problem description: T0, T1 and so on, in invocation
-    // order.
-    const name = isTransactional ? `T${operations.indexOf(operation)}` : operation.f;
-    return { operation, text: `${name} ${valueOf(operation)}${outcomeSuffix(operation)}` };
-  });
+  const entries = involved.map((operation) => diagramEntry(operation, operations));
   const from = Math.min(...involved.map(({ invokedNs }) => invokedNs));
   const nodes = record.nodeOf;
   return [
     ...drawDiagram(entries, nodes, DIAGRAM_COLUMNS - 4),
     `starting at ${formatTimestamp(from)}`,
   ];
-}
-
-/** Formats an operation's value without JSON quotes to save space. */
-function valueOf({ f, argument, value, type }: Operation): string {
-  const known = type === "ok" ? value : argument;
-  if (f !== "txn" || !isList(known)) return clipJson(known).replaceAll('"', "");
-  const parts = known.map((part) =>
-    isList(part) ? part.map((each) => clipJson(each)).join(" ") : "",
-  );
-  return clip(parts.join(", ").replaceAll('"', ""));
-}
-
-function outcomeSuffix({ type }: Operation): string {
-  return type === "ok" ? "" : type === "fail" ? " failed" : " ?";
 }
 
 /**
@@ -247,11 +190,4 @@ function formatOperation(operation: Operation, { record }: ReportContext, traced
   const error = record.history[operation.completedAt]?.error;
   const reason = error === undefined ? "" : `: ${formatOperationError(error)}`;
   return `${formatTimestamp(invokedNs)}  ${client}: ${request} -> ${type}${duration}${result}${reason}`;
-}
-
-function formatResult(value: Json, traced?: Json): string {
-  if (traced === undefined || !isList(value)) return clipJson(value);
-  const identity = identityOf(traced);
-  const isPresent = value.some((each) => identityOf(each) === identity);
-  return `${value.length} ${value.length === 1 ? "value" : "values"} ${isPresent ? "with" : "without"} ${clipJson(traced)}`;
 }

@@ -51,7 +51,8 @@ export function drawDiagram(
   });
 }
 
-interface Bar {
+/** An operation drawn as `text`, starting at column `from`. */
+export interface Bar {
   readonly operation: Operation;
   readonly from: number;
   readonly text: string;
@@ -66,7 +67,8 @@ function fitBars(entries: readonly DiagramEntry[], columns: number): Bar[] {
   }
 }
 
-function barsOf(entries: readonly DiagramEntry[], textMax: number): Bar[] {
+/** Lays out one bar per entry, with labels of at most `textMax` characters. */
+export function barsOf(entries: readonly DiagramEntry[], textMax: number): Bar[] {
   const texts = entries.map(({ text }) => truncate(text, textMax));
   const starts = new Map(entries.map(({ operation }, index) => [operation.invokedAt, index]));
   const ends = new Map<number, number>();

@@ -6,10 +6,9 @@
 import { isRecord } from "../checkers/json_values.ts";
 import { describeRule } from "../../../robots/faults/describe.ts";
 import { formatExpectation } from "../expectation.ts";
-import { nemesisSchedule } from "../network/fault_schedule.ts";
 import { messagesPerOperation } from "../record/net_tally.ts";
 import type { TestOutcome } from "../record/record.ts";
-import type { NemesisKind, TestPlan } from "../plan.ts";
+import { idleNemeses } from "./coverage.ts";
 import { clip, formatMetric, formatLatency, formatLateResponse } from "../format.ts";
 import { formatThousands, percent } from "../../../robots/engine/format.ts";
 
@@ -101,9 +100,10 @@ function messages({ net, record }: TestOutcome): string {
   return `${each}${between}${arrived}; ${formatThousands(clients.sendCount)} with clients`;
 }
 
-function faults({ record: { plan, faultEvents, idleRules } }: TestOutcome): string | undefined {
+function faults({ record }: TestOutcome): string | undefined {
+  const { plan, faultEvents, idleRules } = record;
   const counts = new Map<string, number>();
-  for (const { f } of faultEvents)
+  for (const { f } of faultEvents.filter(({ cuts }) => cuts?.length !== 0))
     if (f === "cut" || f === "kill" || f === "pause") counts.set(f, (counts.get(f) ?? 0) + 1);
   const parts = [...counts].map(
     ([f, count]) => `${count} ${f === "cut" ? "partition" : f}${count === 1 ? "" : "s"}`,
@@ -111,24 +111,9 @@ function faults({ record: { plan, faultEvents, idleRules } }: TestOutcome): stri
   const idle = new Set(idleRules.map(describeRule));
   for (const rule of plan.faults.rules.map(describeRule))
     parts.push(`${rule}${idle.has(rule) ? " (never fired)" : ""}`);
-  const late = unscheduledFaults(plan).filter((kind) => !counts.has(FAULT_OF[kind]));
-  if (late.length > 0) {
-    const after = `the first ${late.join(", ")} was scheduled after the time limit (see --nemesis-interval)`;
-    parts.push(`${parts.length === 0 ? "none: " : ""}${after}`);
-  }
+  for (const kind of idleNemeses(record)) parts.push(`${kind} (never fired)`);
   return parts.length === 0 ? undefined : parts.join(", ");
 }
-
-/**
- * Returns the fault types that were requested with `--nemesis` but are not scheduled to occur
- * before the time limit.
- */
-function unscheduledFaults(plan: TestPlan): NemesisKind[] {
-  const planned = new Set(nemesisSchedule(plan).map(({ f }) => f));
-  return plan.nemesis.faults.filter((kind) => !planned.has(FAULT_OF[kind]));
-}
-
-const FAULT_OF = { partition: "cut", "one-way": "cut", kill: "kill", pause: "pause" } as const;
 
 function expected({ expectations }: TestOutcome): string | undefined {
   const met = expectations.filter((each) => each.met).slice(0, EXPECTATIONS_SHOWN);

@@ -12,6 +12,7 @@ import type { ExpectationResult } from "../expectation.ts";
 import { messagesPerOperation } from "../record/net_tally.ts";
 import type { NetCounts, NetStats, RunRecord, TestOutcome } from "../record/record.ts";
 import type { Anomaly } from "../workload.ts";
+import { neverFired } from "./coverage.ts";
 
 /** Maximum number of entries per list in results.json. The full lists remain in the run record. */
 const LISTED_MAX = 64;
@@ -46,6 +47,7 @@ export function resultsOf(outcome: Omit<TestOutcome, "results">, version: string
     expectations: expectations.map(expectationOf),
     latencies: latencies.map(latenciesOf),
     faults: faultEvents.map(({ atNs, f, what }) => ({ time: atNs, f, value: what })),
+    "never-fired": neverFired(record),
     crashes: crashes.slice(0, LISTED_MAX).map(({ node, atNs, how, lastLines }) => ({
       node,
       time: atNs,

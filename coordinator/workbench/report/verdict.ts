@@ -14,6 +14,7 @@ import type { Stats } from "../checkers/stats.ts";
 import { evaluate, formatExpectation } from "../expectation.ts";
 import type { ExpectationResult } from "../expectation.ts";
 import { isRecord } from "../checkers/json_values.ts";
+import { coverageProblems } from "./coverage.ts";
 import { metricsOf } from "./metrics.ts";
 import { formatBody } from "../clients/unmatched_responses.ts";
 import { INTERRUPTED } from "../record/record.ts";
@@ -35,7 +36,7 @@ const EVENTS_MAX = 4;
  *
  * Metrics are not checked for an aborted run. An interrupted run is `unknown` unless a node had
  * already failed. Malformed responses invalidate the run in strict mode. In compat mode, as in
- * Maelstrom, they only make the operation indeterminate.
+ * Maelstrom, they only make the operation indeterminate. A run that tested nothing is `unknown`.
  *
  * @param version The hearsay version to record in results.json.
  */
@@ -85,7 +86,9 @@ export function checkRun(
       ...expectationProblems(expectations),
     );
   }
-  const valid = worst(verdicts);
+  const untested = worst(verdicts) === true ? coverageProblems(record, unchecked) : [];
+  problems.push(...untested);
+  const valid = untested.length > 0 ? "unknown" : worst(verdicts);
   // List late and malformed responses near the top, because they usually cause the other problems
   // that clients see.
   if (valid !== true)

@@ -52,7 +52,7 @@ function counterOf(
     // As in Maelstrom, reads are not treated as idempotent: a read that times out is recorded as
     // indeterminate, and its client process is replaced.
     idempotent: [],
-    check: (history) => runChecker(() => checkHistory(history, judgement)),
+    check: (history) => runChecker(() => checkCounter(history, judgement)),
   };
 }
 
@@ -75,7 +75,11 @@ const KINDS: readonly CounterErrorKind[] = [
   "no-final-read",
 ];
 
-function checkHistory(history: readonly HistoryEvent[], judgement: CheckMode): WorkloadResult {
+/** Checks a history of `add` and `read` operations on an eventually consistent counter. */
+export function checkCounter(
+  history: readonly HistoryEvent[],
+  judgement: CheckMode,
+): WorkloadResult {
   const { valid, finalReads, acceptable, exact, errorCount, errors } = counter(history, judgement);
   const problems = KINDS.flatMap((kind) =>
     errors

@@ -12,13 +12,11 @@ import type { HistoryEvent, Json } from "../checkers/history.ts";
 import { isList } from "../checkers/json_values.ts";
 import { checkLinearizability } from "../checkers/linearizability/linearizability.ts";
 import type { KeyResult } from "../checkers/linearizability/linearizability.ts";
-import type { ReportedOperation } from "../checkers/linearizability/report.ts";
 import { casRegister } from "../checkers/register_model.ts";
 import type { TestPlan } from "../plan.ts";
 import type {
   Invocation,
   Client,
-  Anomaly,
   ClientProtocol,
   OperationGenerator,
   Worker,
@@ -26,7 +24,8 @@ import type {
   WorkloadResult,
 } from "../workload.ts";
 import { anything, validateResponse } from "./response_schema.ts";
-import { eventOf, runChecker, keyOf, limitProblems } from "./verdicts.ts";
+import { eventOf, runChecker, keyOf } from "./verdicts.ts";
+import { linearizabilityProblems } from "./linearizability_verdict.ts";
 
 /** Creates the `lin-kv` workload. */
 export function linKv(plan: TestPlan): Workload {
@@ -147,7 +146,7 @@ function check(history: readonly HistoryEvent[], { judgement }: TestPlan): Workl
   return {
     valid,
     results: { "valid?": valid, failures, results: Object.fromEntries(byKey) },
-    problems: [...nonlinearizable(results), ...undecided(results)],
+    problems: linearizabilityProblems(results),
   };
 }
 
@@ -155,7 +154,7 @@ function check(history: readonly HistoryEvent[], { judgement }: TestPlan): Workl
  * Rewrites key-does-not-exist errors as successful reads of null so that strict mode checks them.
  * Compat mode ignores failed operations.
  */
-function missingKeysAsNullReads(history: readonly HistoryEvent[]): readonly HistoryEvent[] {
+export function missingKeysAsNullReads(history: readonly HistoryEvent[]): readonly HistoryEvent[] {
   const absent = errorName(ERROR_CODES["key-does-not-exist"]);
   const events = [...history];
   const open = new Map<number, number>();
@@ -184,32 +183,4 @@ function resultOf(result: KeyResult, history: readonly HistoryEvent[]): Json {
     linearizable["explanation"] = failure.explanation;
   }
   return { "valid?": valid, linearizable };
-}
-
-function nonlinearizable(results: readonly KeyResult[]): Anomaly[] {
-  const anomaly = "nonlinearizable";
-  const all = results.flatMap(({ key, failure }): Anomaly[] => {
-    if (failure === undefined) return [];
-    const { operation, states, fitsAfter, fitsAfterLater, explanation } = failure;
-    const notes = [operation, fitsAfter, fitsAfterLater, ...states.map(({ leftBy }) => leftBy)];
-    const events = notes.flatMap((note) => (note === null ? [] : [positionOf(note)]));
-    return [{ anomaly, what: `key ${keyOf(key)}: ${explanation}`, events: inOrder(events) }];
-  });
-  return limitProblems(anomaly, all.length, all);
-}
-
-function undecided(results: readonly KeyResult[]): Anomaly[] {
-  const anomaly = "undecided";
-  const all = results.flatMap(({ key, reason }): Anomaly[] =>
-    reason === undefined ? [] : [{ anomaly, what: `key ${keyOf(key)}: ${reason}`, events: [] }],
-  );
-  return limitProblems(anomaly, all.length, all);
-}
-
-function positionOf({ completedAt, invokedAt }: ReportedOperation): number {
-  return completedAt ?? invokedAt;
-}
-
-function inOrder(events: readonly number[]): number[] {
-  return [...new Set(events)].toSorted((a, b) => a - b);
 }

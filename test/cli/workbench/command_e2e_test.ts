@@ -47,6 +47,19 @@ describe("hearsay test --module", () => {
     });
   });
 
+  it("warns about a consistency model that forbids almost nothing", async () => {
+    const flags = "-w txn-list-append --time-limit 2 --consistency-models linearizable".split(" ");
+    const { code, stderr } = await runTest(
+      ...flags,
+      "--seed",
+      "1",
+      "--module",
+      correctNode("txn_list_append"),
+    );
+    expect(stderr).toContain("linearizable checks almost nothing");
+    expect(code).toBe(0);
+  });
+
   it("reports data loss and produces a minimal test case", async () => {
     const { code, stdout, cwd } = await runTest(...LOSSY_BROADCAST, "--seed", "1");
     expect(code).toBe(1);

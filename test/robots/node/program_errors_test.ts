@@ -9,6 +9,22 @@ const bug = new Error("bug");
 const circular: Record<string, unknown> = {};
 circular["self"] = circular;
 
+describe.each([
+  ["a generator", function* () {} as never],
+  ["an async generator", async function* () {} as never],
+])("%s", (_kind, generator) => {
+  it.each<[string, (node: Node) => void]>([
+    ["program", generator],
+    ["handler", (node) => node.on("x", generator)],
+    ["timer", (node) => void node.every(1, generator)],
+  ])("is rejected as a %s", async (_role, program) => {
+    const harness = startInitializedNode(program);
+    harness.receive({ type: "x" });
+    await harness.advance(1);
+    expect(String(harness.errors)).toContain("cannot run a generator");
+  });
+});
+
 describe("uncaught program errors", () => {
   it.each<[string, (node: Node) => void | Promise<void>]>([
     [

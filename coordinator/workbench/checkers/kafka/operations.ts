@@ -4,7 +4,7 @@
  * @module
  */
 import { isNumber, type JsonNumber } from "../../../../robots/engine/json.ts";
-import { operationsOf } from "../history.ts";
+import { InvalidHistoryError, operationsOf } from "../history.ts";
 import type { Completion, HistoryEvent, Json } from "../history.ts";
 import { identityOf, isList, isRecord } from "../json_values.ts";
 
@@ -160,5 +160,5 @@ function parseOffsets(value: Json, at: number): Map<string, JsonNumber> {
 }
 
 function invalidHistory(at: number, expected: string): RangeError {
-  return new RangeError(`invalid history at event ${at}: expected ${expected}`);
+  return new InvalidHistoryError(at, `expected ${expected}`);
 }

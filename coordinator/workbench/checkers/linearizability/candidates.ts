@@ -6,17 +6,17 @@
  * @module
  */
 import { listAt } from "./feasibility.ts";
-import type { Machine } from "./model.ts";
+import type { RegisterMachine } from "./model.ts";
 import type { IndeterminateOperations } from "./indeterminate.ts";
 
 /** Finds indeterminate operations that could produce the state required by a pending operation. */
 export class Candidates {
-  readonly #machine: Machine;
+  readonly #machine: RegisterMachine;
   readonly #indeterminate: IndeterminateOperations;
   /** Maps each state to the kinds of indeterminate operation that produce it. */
   readonly #byResultingState = new Map<number, number[]>();
 
-  constructor(machine: Machine, indeterminate: IndeterminateOperations) {
+  constructor(machine: RegisterMachine, indeterminate: IndeterminateOperations) {
     this.#machine = machine;
     this.#indeterminate = indeterminate;
     for (const [kind, action] of indeterminate.actions.entries()) {

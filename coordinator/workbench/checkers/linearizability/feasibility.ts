@@ -3,7 +3,8 @@
  *
  * @module
  */
-import { IMPOSSIBLE, type Machine } from "./model.ts";
+import { IMPOSSIBLE } from "./machine.ts";
+import type { RegisterMachine } from "./model.ts";
 import type { TimedAction } from "./window.ts";
 
 /**
@@ -11,7 +12,7 @@ import type { TimedAction } from "./window.ts";
  * can run at any time and any number of times.
  */
 export function enablingActions(
-  machine: Machine,
+  machine: RegisterMachine,
   actions: Iterable<number>,
   target: number,
 ): Set<number> {
@@ -39,7 +40,7 @@ export function enablingActions(
  * or was overwritten before `front` began.
  */
 export function isInfeasible(
-  machine: Machine,
+  machine: RegisterMachine,
   actions: readonly TimedAction[],
   front: TimedAction,
 ): boolean {

@@ -63,6 +63,11 @@ export class IndeterminateOperations {
     return next !== undefined && next.invokedAt < beforeAt;
   }
 
+  /** Returns the kinds that have an unused operation invoked earlier than `beforeAt`. */
+  availableKinds(usage: number, beforeAt: number): number[] {
+    return [...this.actions.keys()].filter((kind) => this.isAvailable(usage, kind, beforeAt));
+  }
+
   /** Returns a copy of `usage` with the count for `kind` incremented. */
   use(usage: number, kind: number): number {
     const above: number[] = [];

@@ -9,9 +9,14 @@ import { stringifyJson } from "../../../../robots/engine/json.ts";
 import { type HistoryEvent, type Json, operationsOf, type Verdict, worst } from "../history.ts";
 import type { Operation } from "../history.ts";
 import { canonical, isList } from "../json_values.ts";
-import { Machine, type SequentialModel } from "./model.ts";
+import type { Machine } from "./machine.ts";
+import { toJson } from "./plain_data.ts";
+import { RegisterMachine, type SequentialModel } from "./model.ts";
 import { formatOperation, type Nonlinearizable, reportOperation, buildReport } from "./report.ts";
 import { type SearchResult, search, type SearchLimits } from "./search.ts";
+import { UserMachine } from "./user_machine.ts";
+import { type Model, partitionKey, validateModel } from "./user_model.ts";
+import type { TimedAction } from "./window.ts";
 
 /**
  * Maximum number of search states (configurations) stored per key. Each takes up to 100 bytes, and
@@ -21,6 +26,8 @@ const CONFIGURATIONS_MAX = 2_000_000;
 
 /** Maximum number of search steps per key. Reaching this limit takes about ten seconds. */
 const STEPS_MAX = 200_000_000;
+
+const DEFAULT_LIMITS: SearchLimits = { configurationsMax: CONFIGURATIONS_MAX, stepsMax: STEPS_MAX };
 
 export interface LinearizabilityOptions {
   readonly model: SequentialModel;
@@ -82,11 +89,38 @@ export function checkLinearizability(
   history: readonly HistoryEvent[],
   { model, keyed = false, limits = {} }: LinearizabilityOptions,
 ): LinearizabilityResult {
-  const bounds = { configurationsMax: CONFIGURATIONS_MAX, stepsMax: STEPS_MAX, ...limits };
-  const operations = operationsOf(history).filter(({ type }) => type !== "fail");
-  const results = [...partitionByKey(operations, keyed)].map((partition) =>
-    checkKey(partition, model, bounds),
+  const partitions = [...partitionByKey(possibleOperations(history), keyed)];
+  return combine(
+    partitions.map((partition) =>
+      checkRegister(partition, model, { ...DEFAULT_LIMITS, ...limits }),
+    ),
   );
+}
+
+/**
+ * Checks whether a history is linearizable with respect to a user-defined model.
+ *
+ * @throws InvalidTypeError or InvalidValueError if the model breaks the contract of {@linkcode Model}.
+ */
+export function checkUserModel(
+  history: readonly HistoryEvent[],
+  model: Model,
+): LinearizabilityResult {
+  validateModel(model);
+  const partitions = Map.groupBy(possibleOperations(history), ({ f, argument }) =>
+    partitionKey(model, f, argument),
+  );
+  return combine(
+    [...partitions].map(([key, operations]) => checkUserPartition({ key, operations }, model)),
+  );
+}
+
+/** Returns the operations that may have taken effect. */
+function possibleOperations(history: readonly HistoryEvent[]): Operation[] {
+  return operationsOf(history).filter(({ type }) => type !== "fail");
+}
+
+function combine(results: readonly KeyResult[]): LinearizabilityResult {
   return {
     valid: worst(results.map(({ valid }) => valid)),
     failures: results.filter(({ valid }) => valid === false).map(({ key }) => key),
@@ -94,12 +128,13 @@ export function checkLinearizability(
   };
 }
 
-/** The operations on one key, with the key stripped from their values. */
+/** The operations on one key. */
 interface Partition {
   readonly key: Json;
   readonly operations: Operation[];
 }
 
+/** Groups operations by key, and strips the key from their values. */
 function partitionByKey(operations: Operation[], keyed: boolean): Iterable<Partition> {
   if (!keyed) return [{ key: null, operations }];
   const parts = new Map<string, Partition>();
@@ -123,17 +158,41 @@ function keyAndValue({ invokedAt }: Operation, pair: Json): readonly [Json, Json
   return [pair[0]!, pair[1]!];
 }
 
-function checkKey(
+function checkRegister(
   { key, operations }: Partition,
   model: SequentialModel,
   limits: SearchLimits,
 ): KeyResult {
-  const machine = new Machine(model);
+  const machine = new RegisterMachine(model);
   const actions = operations.map(({ f, type, argument, value, invokedAt, completedAt }) => {
     const known = type === "ok";
     const action = machine.actionOf({ f, value: known ? value : argument, known });
     return { action, invokedAt, completedAt: known ? completedAt : Infinity };
   });
+  return checkKey({ key, operations }, machine, actions, limits);
+}
+
+function checkUserPartition({ key, operations }: Partition, model: Model): KeyResult {
+  const machine = new UserMachine(model);
+  const actions = operations.map(({ f, type, argument, value, invokedAt, completedAt }) => {
+    const known = type === "ok";
+    const action = machine.actionOf({ f, input: argument, output: known ? value : undefined });
+    return { action, invokedAt, completedAt: known ? completedAt : Infinity };
+  });
+  // Reports show one value per operation, but here the output does not imply the input.
+  const reported = operations.map((operation) => {
+    const input = toJson(operation.argument);
+    return { ...operation, argument: { input }, value: { input, output: toJson(operation.value) } };
+  });
+  return checkKey({ key, operations: reported }, machine, actions, DEFAULT_LIMITS);
+}
+
+function checkKey(
+  { key, operations }: Partition,
+  machine: Machine,
+  actions: readonly TimedAction[],
+  limits: SearchLimits,
+): KeyResult {
   const found = search(machine, actions, limits);
   const { kind, configurations, steps } = found;
   const counts = { operations: operations.length, configurations, steps };
@@ -156,6 +215,7 @@ function reasonOf(
   let limit = `${configurations} configurations`;
   if (kind === "steps") limit = `${steps} steps`;
   if (kind === "memory") limit += " (memory limit: too many concurrent operations)";
+  if (kind === "states") limit += " (memory limit: the model's states are too many or too large)";
   const progress = `gave up after ${limit}: linearized ${longest.order.length} of ${operations.length} operations`;
   return front === undefined
     ? progress

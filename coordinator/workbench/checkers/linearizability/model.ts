@@ -1,12 +1,12 @@
 /**
- * Defines models, which specify how an object behaves when operations run one at a time. `Machine`
- * maps a model's states and calls to small integers so that millions of search states fit in
- * memory.
+ * Register-like models, in which each call requires at most one state and produces at most one.
+ * Knowing both in advance lets the search prune far more than it can for a user-defined model.
  *
  * @module
  */
 import type { Json } from "../history.ts";
 import { canonical } from "../json_values.ts";
+import { type Effect, IMPOSSIBLE, type Machine } from "./machine.ts";
 
 /**
  * An operation passed to a model. Calls that serialize to the same JSON must have the same effect.
@@ -28,9 +28,6 @@ export interface Transition {
   readonly leaves?: Json;
 }
 
-/** Whether a call is read-only, an unconditional write or a conditional update. */
-export type Effect = "none" | "overwrite" | "update";
-
 /** Specifies an object's sequential behavior by mapping each call to a {@linkcode Transition}. */
 export interface SequentialModel {
   readonly init: Json;
@@ -42,20 +39,16 @@ export interface SequentialModel {
   transition(call: Call): Transition;
 }
 
-/** Returned by `Machine.step` for an action that is illegal in the given state. */
-export const IMPOSSIBLE = -1;
-
 /**
  * Wildcard state. Matches any state when used as a precondition. Leaves the state unchanged when
  * used as an action's result.
  */
 const ANY = -2;
 
-/**
- * Wraps a model and interns its states and calls as integers. An interned call is an "action".
- * State 0 is the initial state.
- */
-export class Machine {
+/** Wraps a register-like model and interns its states and calls as integers. */
+export class RegisterMachine implements Machine {
+  /** Always false, because the search creates no new states. */
+  readonly isFull = false;
   readonly #model: SequentialModel;
   readonly #states: Json[] = [];
   readonly #stateNumbers = new Map<string | number, number>();

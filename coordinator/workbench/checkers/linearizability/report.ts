@@ -7,8 +7,9 @@
 import { stringifyJson } from "../../../../robots/engine/json.ts";
 import type { Json, Operation } from "../history.ts";
 import { enablingActions } from "./feasibility.ts";
-import { IMPOSSIBLE, type Machine } from "./model.ts";
-import type { SearchResult } from "./search.ts";
+import { IMPOSSIBLE, type Machine } from "./machine.ts";
+import { RegisterMachine } from "./model.ts";
+import { ENDS_MAX, type SearchResult } from "./search.ts";
 import type { TimedAction } from "./window.ts";
 
 /** An operation as shown in a report, including its zero-based position in the history. */
@@ -81,11 +82,14 @@ export function buildReport(
     const isOpen = actions[index]!.invokedAt < completedAt && index !== front;
     return isOpen && actions[index]!.completedAt > completedAt && !linearized.has(index);
   });
-  const enabling = enablingActions(
-    machine,
-    actions.filter((_, index) => index !== front).map(({ action }) => action),
-    actions[front]!.action,
-  );
+  const enabling =
+    machine instanceof RegisterMachine
+      ? enablingActions(
+          machine,
+          actions.filter((_, index) => index !== front).map(({ action }) => action),
+          actions[front]!.action,
+        )
+      : new Set<number>();
   const enablers = [...actions.keys()].filter(
     (index) => index !== front && enabling.has(actions[index]!.action),
   );
@@ -101,6 +105,10 @@ export function buildReport(
     placed: longest.order.length,
     lastPlaced: longest.order.slice(-LISTED_MAX).map(reportAt),
   };
+  if (!(machine instanceof RegisterMachine)) {
+    const isComplete = isExhausted && ends.length < ENDS_MAX;
+    return { ...details, explanation: summarize(details, isComplete, "after") };
+  }
   const isLegalInitially = machine.step(0, actions[front]!.action) !== IMPOSSIBLE;
   return { ...details, explanation: explain(details, isExhausted, isLegalInitially) };
 }
@@ -124,13 +132,23 @@ export function formatOperation(operation: ReportedOperation): string {
 
 type FailureDetails = Omit<Nonlinearizable, "explanation">;
 
-function explain(details: FailureDetails, isExhausted: boolean, isLegalInitially: boolean): string {
-  const { operation, states, fitsAfter, fitsAfterLater } = details;
+/** Describes the operation that cannot be linearized and the states in which it was tried. */
+function summarize(
+  { operation, states }: FailureDetails,
+  isComplete: boolean,
+  relation: "after" | "written by",
+): string {
   const possibleStates = states.map(({ state, leftBy }) => {
-    return `${stringifyJson(state)} (${leftBy === null ? "initial state" : `written by ${formatOperation(leftBy)}`})`;
+    return `${stringifyJson(state)} (${leftBy === null ? "initial state" : `${relation} ${formatOperation(leftBy)}`})`;
   });
-  const lead = isExhausted ? "the state must be" : "the state could be";
-  const summary = `${formatOperation(operation)} cannot be linearized: ${lead} ${possibleStates.join(" or ")}.`;
+  const lead = isComplete ? "the state must be" : "the state could be";
+  return `${formatOperation(operation)} cannot be linearized: ${lead} ${possibleStates.join(" or ")}.`;
+}
+
+/** Explains a register's failure, including the origin of the state that the operation requires. */
+function explain(details: FailureDetails, isExhausted: boolean, isLegalInitially: boolean): string {
+  const { fitsAfter, fitsAfterLater } = details;
+  const summary = summarize(details, isExhausted, "written by");
   if (fitsAfter !== null) {
     return `${summary} The last operation that could produce the required state is ${formatOperation(fitsAfter)}.`;
   }

@@ -13,12 +13,14 @@
  *   operations.
  * - An indeterminate operation is linearized only where a completed operation can observe it.
  *
+ * The first and last rules apply only to register-like models, whose effects are known in advance.
  * The size of a configuration depends on the concurrency, not on the length of the history.
  *
  * @module
  */
 import { isInfeasible } from "./feasibility.ts";
-import { IMPOSSIBLE, type Machine } from "./model.ts";
+import { IMPOSSIBLE, type Machine } from "./machine.ts";
+import { RegisterMachine } from "./model.ts";
 import { NONE_USED, IndeterminateOperations } from "./indeterminate.ts";
 import { Candidates } from "./candidates.ts";
 import { Rows } from "./rows.ts";
@@ -41,7 +43,7 @@ export interface SearchResult {
    * Outcome of the search: `linearized` if a linearization exists, or `stuck` if none does. Any
    * other value names the limit that stopped the search.
    */
-  readonly kind: "linearized" | "stuck" | "configurations" | "steps" | "memory";
+  readonly kind: "linearized" | "stuck" | "configurations" | "steps" | "memory" | "states";
   /**
    * The full linearization, if one was found. Otherwise, the longest of the partial linearizations
    * that got furthest through the history.
@@ -67,7 +69,8 @@ export interface SearchResult {
   readonly steps: number;
 }
 
-const ENDS_MAX = 8;
+/** Maximum number of final states in a result, which keeps reports readable. */
+export const ENDS_MAX = 8;
 
 /**
  * Extra search steps (about 1 ms) to run after the history is proved invalid. They collect details
@@ -110,7 +113,7 @@ class Search {
   readonly #actionOf: Int32Array;
   /** Read-only flag for each operation, in completion order. */
   readonly #isReadOnly: Uint8Array;
-  readonly #candidates: Candidates;
+  readonly #candidates: Candidates | undefined;
 
   /**
    * The current configuration: the next operation to linearize (the front), the model state and a
@@ -173,7 +176,8 @@ class Search {
       machine.effectOf(action) === "none" ? 1 : 0,
     );
     this.#indeterminate = new IndeterminateOperations(indeterminateWrites(machine, actions));
-    this.#candidates = new Candidates(machine, this.#indeterminate);
+    this.#candidates =
+      machine instanceof RegisterMachine ? new Candidates(machine, this.#indeterminate) : undefined;
     this.#row = new Int32Array(MASK_OFFSET + Math.ceil(slots / 32));
     this.#rows = new Rows(this.#row.length);
     this.#listHeads = new Int32Array(ranks.length).fill(NONE);
@@ -215,6 +219,7 @@ class Search {
    * backtracking cannot help and the search can end early.
    */
   #checkFeasibility(): void {
+    if (!(this.#machine instanceof RegisterMachine)) return;
     if (this.#checkedFront === this.#furthest || this.#steps < this.#nextCheckStep) return;
     this.#checkedFront = this.#furthest;
     // Each check scans all actions, so back off exponentially.
@@ -258,7 +263,10 @@ class Search {
     this.#load(from);
     const frontAt = this.#frontAt();
     const usage = this.#usageOf[from]!;
-    for (const kind of this.#candidates.of(this.#pendingActions(), frontAt)) {
+    const kinds =
+      this.#candidates?.of(this.#pendingActions(), frontAt) ??
+      this.#indeterminate.availableKinds(usage, frontAt);
+    for (const kind of kinds) {
       if (this.#kind !== undefined) return;
       this.#load(from);
       const before = this.#row[1]!;
@@ -371,6 +379,7 @@ class Search {
     if (configuration + 1 >= this.#limits.configurationsMax) this.#kind = "configurations";
     else if (this.#steps >= this.#stepsMax) this.#kind = "steps";
     else if ((row + 1) * this.#row.length >= WORDS_MAX) this.#kind = "memory";
+    else if (this.#machine.isFull) this.#kind = "states";
     return this.#kind === undefined ? configuration : NONE;
   }
 

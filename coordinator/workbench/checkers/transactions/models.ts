@@ -155,6 +155,14 @@ export function forbiddenBy(models: Iterable<ConsistencyModel>): Set<string> {
   return allImplying(forbidden);
 }
 
+/**
+ * Returns whether `model` forbids an anomaly beyond those that are never allowed. Some models in
+ * Elle's hierarchy do not, so almost any history satisfies them.
+ */
+export function isCheckable(model: ConsistencyModel): boolean {
+  return forbiddenBy([model]).size > forbiddenBy([]).size;
+}
+
 /** Returns the models that `anomalies` rule out. */
 export function ruledOutBy(anomalies: Iterable<string>): Set<ConsistencyModel> {
   const seen = allImplied(anomalies);

@@ -5,7 +5,7 @@
  * @module
  */
 import { type JsonNumber, stringifyJson } from "../../../../robots/engine/json.ts";
-import { operationsOf } from "../history.ts";
+import { InvalidHistoryError, operationsOf } from "../history.ts";
 import type { HistoryEvent, Json, Operation } from "../history.ts";
 
 /** Sentinel for a missing index. */
@@ -207,10 +207,8 @@ function listOf(value: Json, operation: Operation): readonly Json[] | null {
   return value;
 }
 
-function invalidHistory(operation: Operation, problem: string): RangeError {
-  const { invokedAt, value } = operation;
-  return new RangeError(
-    `invalid history at event ${invokedAt} (process ${operation.process}): ${problem}, ` +
-      `got ${stringifyJson(value)}`,
-  );
+function invalidHistory(operation: Operation, problem: string): InvalidHistoryError {
+  const { type, invokedAt, completedAt, argument, value } = operation;
+  const [at, given] = type === "ok" ? [completedAt, value] : [invokedAt, argument];
+  return new InvalidHistoryError(at, `${problem}, got ${stringifyJson(given)}`);
 }

@@ -19,17 +19,12 @@ test("omits availability when there were no operations", () => {
   expect(row("operations", recordOf())).toBe("none");
 });
 
-test("suggests --nemesis-interval when faults are scheduled past the time limit", () => {
+test("marks nemesis faults that never fired", () => {
   const nemesis = { faults: ["pause", "kill"] as const, intervalMs: 1e9 };
   const short = recordOf({ plan: { nemesis, timeLimitMs: 1000 } });
-  const after = "was scheduled after the time limit (see --nemesis-interval)";
-  expect(row("faults", short)).toBe(`none: the first pause, kill ${after}`);
-  const cut = { atNs: 1, f: "pause" as const, what: "x" };
-  expect(row("faults", { ...short, faultEvents: [cut] })).toBe(`1 pause, the first kill ${after}`);
-  // A fault may be missing because shrinking removed it. The report must not blame the time limit
-  // in that case.
-  const long = recordOf({ plan: { nemesis: { ...nemesis, intervalMs: 10 }, timeLimitMs: 1000 } });
-  expect(row("faults", long)).toBeUndefined();
+  expect(row("faults", short)).toBe("pause (never fired), kill (never fired)");
+  const pause = { atNs: 1, f: "pause" as const, what: "x" };
+  expect(row("faults", { ...short, faultEvents: [pause] })).toBe("1 pause, kill (never fired)");
 });
 
 test("marks fault rules that were never triggered", () => {

@@ -11,14 +11,12 @@ import {
   enablingActions,
 } from "../../../../../coordinator/workbench/checkers/linearizability/feasibility.ts";
 import { canonical } from "../../../../../coordinator/workbench/checkers/json_values.ts";
-import {
-  IMPOSSIBLE,
-  Machine,
-} from "../../../../../coordinator/workbench/checkers/linearizability/model.ts";
+import { RegisterMachine } from "../../../../../coordinator/workbench/checkers/linearizability/model.ts";
 import {
   NONE_USED,
   IndeterminateOperations,
 } from "../../../../../coordinator/workbench/checkers/linearizability/indeterminate.ts";
+import { IMPOSSIBLE } from "../../../../../coordinator/workbench/checkers/linearizability/machine.ts";
 import { Candidates } from "../../../../../coordinator/workbench/checkers/linearizability/candidates.ts";
 import { Rows } from "../../../../../coordinator/workbench/checkers/linearizability/rows.ts";
 import { search } from "../../../../../coordinator/workbench/checkers/linearizability/search.ts";
@@ -115,7 +113,7 @@ test("isSubset() compares sets of indeterminate operations by their count per ac
 });
 
 test("search returns a legal linearization that respects real-time order", () => {
-  const machine = new Machine(casRegister());
+  const machine = new RegisterMachine(casRegister());
   const write = machine.actionOf({ f: "write", value: 1, known: true });
   const cas = machine.actionOf({ f: "cas", value: [1, 2], known: false });
   const read = machine.actionOf({ f: "read", value: 2, known: true });
@@ -131,7 +129,7 @@ test("search returns a legal linearization that respects real-time order", () =>
 });
 
 test("enablingActions() finds the writes that could explain a read", () => {
-  const machine = new Machine(casRegister());
+  const machine = new RegisterMachine(casRegister());
   const actionOf = (f: string, value: number | [number, number]) =>
     machine.actionOf({ f, value, known: true });
   const actions = [actionOf("cas", [2, 3]), actionOf("cas", [1, 2]), actionOf("write", 1)];
@@ -139,7 +137,7 @@ test("enablingActions() finds the writes that could explain a read", () => {
   expect(enablingActions(machine, actions, actionOf("read", 4))).toEqual(new Set());
 });
 
-test("Machine makes the same state transitions as the model that it wraps", () => {
+test("RegisterMachine makes the same state transitions as the model that it wraps", () => {
   const anyValue = fc.option(fc.nat(2));
   const anyCall = fc.oneof(
     fc.record({ f: fc.constantFrom("read", "write"), value: anyValue, known: fc.boolean() }),
@@ -152,7 +150,7 @@ test("Machine makes the same state transitions as the model that it wraps", () =
   for (const model of [casRegister("compat"), casRegister("strict")]) {
     fc.assert(
       fc.property(fc.array(anyCall, { maxLength: 12 }), (calls) => {
-        const machine = new Machine(model);
+        const machine = new RegisterMachine(model);
         let state = 0;
         for (const call of calls) {
           const action = machine.actionOf(call);
@@ -175,7 +173,7 @@ test("if isInfeasible() flags an operation, brute-force search confirms that the
   let infeasible = 0;
   fc.assert(
     fc.property(anyHistory(true), (history) => {
-      const machine = new Machine(model);
+      const machine = new RegisterMachine(model);
       const operations = operationsOf(history).filter(({ type }) => type !== "fail");
       const actions = operations.map(({ f, type, argument, value, invokedAt, completedAt }) => {
         const known = type === "ok";
@@ -194,7 +192,7 @@ test("if isInfeasible() flags an operation, brute-force search confirms that the
 });
 
 test("isInfeasible rejects a read only if its value was definitely overwritten", () => {
-  const machine = new Machine(casRegister());
+  const machine = new RegisterMachine(casRegister());
   const actionOf = (f: string, value: number) => machine.actionOf({ f, value, known: true });
   const read = { action: actionOf("read", 1), invokedAt: 6, completedAt: 9 };
   const isStale = (completedAt: number, from: number): boolean => {
@@ -209,7 +207,7 @@ test("isInfeasible rejects a read only if its value was definitely overwritten",
 });
 
 test("Candidates.of() returns only the indeterminate operations relevant to a pending read", () => {
-  const machine = new Machine(casRegister());
+  const machine = new RegisterMachine(casRegister());
   const actionOf = (f: string, value: number | [number, number]) =>
     machine.actionOf({ f, value, known: f !== "cas" });
   const actions = [actionOf("cas", [2, 3]), actionOf("write", 2), actionOf("write", 5)];

@@ -1,0 +1,11 @@
+/**
+ * Exit codes of the commands that check histories.
+ *
+ * @module
+ */
+import type { Verdict } from "../../coordinator/workbench/checkers/history.ts";
+
+export function exitCodeOf(verdict: Verdict): number {
+  if (verdict === "unknown") return 2;
+  return verdict ? 0 : 1;
+}

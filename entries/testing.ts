@@ -1,0 +1,1 @@
+export * from "../coordinator/testing/mod.ts";

@@ -1,0 +1,41 @@
+/** Compares `hearsay check` with the recorded verdicts of Jepsen's checkers. */
+import { toEDNStringFromSimpleObject } from "edn-data";
+import { expect, it } from "vitest";
+import { loadCases } from "../../coordinator/workbench/checkers/oracle.ts";
+import { runs } from "../../support/runs.ts";
+import { check } from "./fixture.ts";
+
+interface Results {
+  readonly valid?: boolean | string;
+  readonly "valid?"?: boolean | string;
+  readonly serializable?: Results;
+  readonly results?: Results;
+}
+
+function verdictOf(recorded: Results): boolean | string | undefined {
+  const nested = recorded.results ?? recorded.serializable;
+  return nested === undefined ? (recorded.valid ?? recorded["valid?"]) : verdictOf(nested);
+}
+
+it.each([
+  ["lin_register", "cas-register"],
+  ["set_full", "set-full"],
+  ["counter", "counter"],
+  ["kafka", "kafka"],
+  ["txn_list_append", "list-append -c serializable"],
+  ["txn_rw_register", "rw-register -c serializable"],
+])("gives the recorded verdicts of %s as JSONL and as EDN", async (name, args) => {
+  const cases = loadCases<Results>(name)
+    .filter((each) => verdictOf(each) !== "error")
+    .slice(0, runs(40, 450));
+  for (const format of [JSON.stringify, toEDNStringFromSimpleObject] as ((
+    event: unknown,
+  ) => string)[]) {
+    const sources = cases.map(({ history }) => history.map((event) => format(event)).join("\n"));
+    const { stdout, stderr } = await check(`${args} --json`, ...sources);
+    expect(stderr).toBe("");
+    expect(JSON.parse(stdout)).toMatchObject({
+      files: cases.map((each) => ({ valid: verdictOf(each) })),
+    });
+  }
+});
