@@ -133,7 +133,7 @@ function guardPlatform(): void {
 /** Lets the console read the clock. Vitest timestamps each line, and drops the line if that throws. */
 function exemptConsole(): void {
   for (const name of ["debug", "dir", "error", "info", "log", "warn"] as const) {
-    const original: (...args: unknown[]) => void = Reflect.get(console, name);
+    const original: (...args: never[]) => void = Reflect.get(console, name);
     if (GUARDS.has(original)) continue;
     const exempt = new Proxy(original, {
       apply: (target, self, args) => allowNondeterminism(() => Reflect.apply(target, self, args)),
