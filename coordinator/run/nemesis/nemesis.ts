@@ -58,6 +58,8 @@ export class Nemeses {
 
   /** Passes an event to the fault injector. Call this for every event of the run. */
   onEvent(event: HearsayEvent): void {
+    // After a failover, the winner must stay up for several seconds before it can end the run.
+    if (event.kind === "written") this.#stopKilling?.();
     this.#budget.onEvent(event);
     this.#faults.onEvent(event);
   }
