@@ -98,6 +98,7 @@ describe("docker-compose.yml", () => {
       "no-live",
       "watch",
       "control",
+      "allowed-hosts",
       "download-redis",
     ];
     const settings = runCommand()

@@ -45,7 +45,7 @@ const LINES = [
   /^ \d+ robots? · push-pull /,
   /^ waiting for \d+ of \d+ robots to start$/,
   /^ robot knows +words +inbox +restarts$/,
-  /^ r\d+ +[▏▎▍▌▋▊▉█]*░* +\d+% +\d+\/\d+ +\d* +\d+( {2}(✓|♛ winner|starting))?$/,
+  /^ r\d+ +[▏▎▍▌▋▊▉█]*░* +\d+% +\d+\/\d+ +\d* +\d+( {2}(✓|♛ winner|✗ down|starting))?$/,
   /^ knowledge {2}[▁▂▃▄▅▆▇█]+ {2}\d+ of \d+ robots know every word(, all after \d+\.\d s)?$/,
   /^ messages {3}\d/,
   /^ (faults {4}| {10}) ×[\d,]+ +\S/,

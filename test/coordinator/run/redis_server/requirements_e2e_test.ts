@@ -7,7 +7,7 @@ import { KEY_PERMISSIONS } from "../../../../robots/redis/keys.ts";
 import { checkRequirements } from "../../../../coordinator/run/redis_server/requirements.ts";
 import { RedisRejectedError } from "../../../../robots/redis/errors.ts";
 import { eventually } from "../../../support/eventually.ts";
-import { freshRun, redisUrl, startRedis } from "../../../support/redis.ts";
+import { freshRun, startRedis } from "../../../support/redis.ts";
 
 const run = freshRun();
 const KEYS = Object.values(KEY_PERMISSIONS);
@@ -114,7 +114,8 @@ test("detects that Redis is out of memory even when INFO is denied", async () =>
 });
 
 test("rejects a read-only replica and names its primary", async () => {
-  const { port } = new URL(redisUrl);
+  // Replicating the shared server would make the runs of other tests wait for a replica.
+  const port = String((await startRedis()).port);
   const { url } = await startRedis({ extraArgs: ["--replicaof", "127.0.0.1", port] });
   expect(await failureReason(url)).toBe(
     `the server is a read-only replica; use its primary, 127.0.0.1:${port}`,
