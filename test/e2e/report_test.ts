@@ -30,7 +30,9 @@ it("the live page and the report both show the result of a run with injected fau
     const ending = `${won}; the full report is in ${report}`;
     await eventually(async () => (await live.page.textContent("#status")) === ending);
     await eventually(async () =>
-      /^\d of 6 know all 7 words/.test((await live.page.textContent("#rings"))!),
+      /^\d of 6 know all 7 words(1 in \d+ messages drawn)?$/.test(
+        (await live.page.textContent("#rings"))!,
+      ),
     );
     const { messages, restarts } = result;
     expect(await live.page.textContent("#figures")).toBe(
