@@ -15,7 +15,7 @@ interface Position {
 }
 
 export class Viewport {
-  /** The top line, or `undefined` while following the latest row. */
+  /** First visible line, or `undefined` if the view scrolls automatically to new messages. */
   #anchor: (Position & { readonly event: ChatEvent | undefined }) | undefined;
   /** Pages to scroll at the next layout, when the page height is known. */
   #pendingPages = 0;

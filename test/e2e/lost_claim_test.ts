@@ -48,7 +48,7 @@ test("one robot writes if the primary fails before the claim is confirmed", () =
     await expectOneWinner(run);
   }));
 
-// Depends on the grace period, which a loaded machine can miss.
+// Runs only in test:long, because a busy machine may not reconnect within FAILOVER_GRACE_MS.
 test.runIf(inject("isLong"))(
   "one robot writes if the winner ends the run on the old primary and exits",
   () =>

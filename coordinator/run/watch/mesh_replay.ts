@@ -11,7 +11,7 @@ import type { MeshView } from "./mesh_monitor.ts";
 
 export class MeshReplay {
   readonly #live: LiveRun;
-  /** Offset of the local clock from the mesh clock, estimated from the fastest event. */
+  /** Local time minus mesh time, estimated from the event that arrived with the least delay. */
   #offsetMs = Infinity;
   #reportingIds: ReadonlySet<string> = new Set();
 

@@ -20,7 +20,7 @@ import { pick } from "./updates.ts";
 /** An address that is reserved for documentation (RFC 5737), so no simulated host has it. */
 const SOURCE_IP = "192.0.2.1";
 
-/** Duration of a race, which is long enough for an undefended route to move. */
+/** How long the attacker sends copies of datagrams. Long enough to hijack an unprotected route. */
 const RACE_MS = 1000;
 
 /** Delivers random bytes in a valid envelope, sometimes from source port 0. */

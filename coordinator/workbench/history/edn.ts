@@ -8,7 +8,7 @@ import { parseEDNString } from "edn-data";
 import { type Json, stringifyJson } from "../../../robots/engine/json.ts";
 import { canonical, compareJson } from "../checkers/json_values.ts";
 
-/** Parses the tokens of one balanced form. @throws Error if a string or a map is malformed. */
+/** Parses the tokens of one complete EDN value. @throws Error if a string or a map is malformed. */
 export function parseEdn(tokens: readonly string[]): Json {
   const text = tokens.map(normalizeToken).join(" ");
   return toJson(

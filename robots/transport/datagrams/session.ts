@@ -33,7 +33,7 @@ export function tokenOf(datagram: Uint8Array): number {
 export interface SessionOptions {
   readonly key: ClusterKey;
   readonly keys: TransportKeys;
-  /** The token in incoming datagrams. */
+  /** Locally assigned session ID, which the peer includes in every datagram that it sends. */
   readonly token: number;
   readonly peer: Identity;
   /** Whether the local node initiated the handshake. */
