@@ -114,12 +114,9 @@ async function runInteractive(flags: ChatFlags): Promise<void> {
       else void shell.execute(line).then(show);
     },
   });
-  const removeHandlers = onSignals(() => terminal.close());
+  // The handlers stay installed, so that closing the terminal cannot cut the shutdown short.
+  onSignals(() => terminal.close());
   await terminal.ended;
-  // Closing the terminal window can send SIGHUP more than once. Ignore the signal so that the
-  // process can finish leaving the chat.
-  process.on("SIGHUP", () => {});
-  removeHandlers();
   await leaveChat([node]);
 }
 

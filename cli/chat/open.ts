@@ -135,17 +135,22 @@ export function printWarning(line: string): void {
 export async function leaveChat(nodes: readonly ChatNode[]): Promise<void> {
   await Promise.all(nodes.map((node) => node.execute({ kind: "leave" })));
   const signal = AbortSignal.timeout(RESPONSE_TIMEOUT_MS);
-  const confirmed = nodes.map(async (node) => {
-    const { chat, mesh } = node;
-    if (mesh.status().alive > 0) await node.flush({ signal });
-    else if (hasUndeliveredMessage(chat, mesh.id)) throw new Error("no peer is reachable");
-  });
-  const results = await Promise.allSettled(confirmed);
-  if (results.some(({ status }) => status === "rejected")) {
+  const delivered = await Promise.all(nodes.map((node) => deliverMessages(node, signal)));
+  if (delivered.includes(false)) {
     printWarning("no peer acknowledged the last message");
     process.exitCode = 1;
   }
   await Promise.all(nodes.map((node) => node.close()));
+}
+
+/** Waits for acknowledgments and returns whether all of the node's messages have reached a peer. */
+async function deliverMessages(node: ChatNode, signal: AbortSignal): Promise<boolean> {
+  if (node.mesh.status().alive > 0) {
+    const [{ status }] = await Promise.allSettled([node.flush({ signal })]);
+    if (status === "fulfilled") return true;
+  }
+  // If the last peer leaves at the same time, only the leave event may be unacknowledged.
+  return !hasUndeliveredMessage(node.chat, node.mesh.id);
 }
 
 /** Returns true if no peer has confirmed receiving this participant's latest message. */

@@ -114,9 +114,9 @@ async function runNode(words: readonly string[], flags: Flags): Promise<void> {
   if (!isInteractive(flags)) await joined;
   if (hasNameConflict) return;
   prompt = new Prompt(mesh, flags);
-  const removeSignalHandlers = onSignals(() => prompt?.close());
+  // The handlers stay installed, so that closing the terminal cannot cut the final flush short.
+  onSignals(() => prompt?.close());
   await prompt.ended;
-  removeSignalHandlers();
   prompt = undefined;
   if (!hasNameConflict && hasWritten && (joined !== undefined || mesh.status().alive > 0))
     await flushWrites(mesh);
@@ -185,6 +185,9 @@ class Prompt {
     });
     this.ended = new Promise((resolve) => this.#lines.on("close", resolve));
     this.#lines.on("line", (line) => this.#execute(line));
+    // Terminal I/O fails once the window is closed. That must not prevent the final flush.
+    if (this.#isInteractive)
+      for (const stream of [this.#lines, process.stderr]) stream.on("error", () => {});
     mesh.on("peer", ({ kind, id }) => this.#print([`${id} has ${kind}`], { peer: id, kind }));
     if (this.#isInteractive)
       this.#print(

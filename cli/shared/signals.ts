@@ -20,19 +20,24 @@ const exit = process.exit.bind(process);
 /**
  * Installs signal handlers that call `interrupt` on the first termination signal and exit
  * immediately on the second. Returns a function that removes the handlers.
+ *
+ * SIGHUP interrupts but does not count toward the immediate exit. Closing a terminal can send it
+ * several times, along with a SIGTERM from the launcher when the parent process exits.
  */
 export function onSignals(interrupt: (signal: string) => void): () => void {
   const signals = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
+  let isInterrupted = false;
   let firstMs: number | undefined;
   const listener = (signal: NodeJS.Signals): void => {
     // Use `process.uptime()`, because `hearsay test` replaces the global `performance` object.
     const nowMs = process.uptime() * 1000;
-    if (firstMs === undefined) {
-      firstMs = nowMs;
-      interrupt(signal);
-    } else if (nowMs - firstMs > DEBOUNCE_MS) {
-      exit(1);
+    if (signal !== "SIGHUP") {
+      firstMs ??= nowMs;
+      if (nowMs - firstMs > DEBOUNCE_MS) exit(1);
     }
+    if (isInterrupted) return;
+    isInterrupted = true;
+    interrupt(signal);
   };
   for (const signal of signals) process.on(signal, listener);
   return () => {

@@ -1,0 +1,24 @@
+/** Tests that `hearsay mesh` shuts down gracefully when its terminal is closed. */
+import { join } from "node:path";
+import { expect, onTestFinished, test } from "vitest";
+
+import { Mesh } from "../../../robots/mesh/mod.ts";
+import { eventually } from "../../support/eventually.ts";
+import { noPseudoTerminal, startInTerminal } from "../../support/pseudo_terminal.ts";
+
+const SHIM = join(import.meta.dirname, "../../../bin/hearsay.mjs");
+
+test.skipIf(noPseudoTerminal())("leaves the mesh when the terminal is closed", async () => {
+  await using peer = await Mesh.open({ id: "peer" });
+  const events: string[] = [];
+  peer.on("peer", ({ kind }) => events.push(kind));
+  const command = [process.execPath, SHIM, "mesh", "a", "0", "--peers", peer.status().address!];
+  const terminal = startInTerminal(command, { columns: 80, rows: 24 });
+  onTestFinished(() => terminal.kill());
+  await eventually(() => terminal.chunks.some(({ text }) => text.includes("a> ")));
+  terminal.type("set x 1\r");
+  await eventually(() => peer.get("x") !== undefined && peer.status().alive === 1);
+  terminal.kill();
+  await eventually(() => peer.status().alive === 0);
+  expect(events.at(-1)).toBe("left");
+});
