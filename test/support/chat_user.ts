@@ -17,18 +17,21 @@ const ROWS = 40;
 export class ChatUser {
   readonly terminal: PseudoTerminal;
   readonly #screen = new Screen(COLUMNS, ROWS);
+  #frame: readonly string[] = [];
   #read = 0;
 
   constructor(...args: readonly string[]) {
     const command = [process.execPath, SHIM, "chat", ...args];
     this.terminal = startInTerminal(command, { columns: COLUMNS, rows: ROWS });
     onTestFinished(() => this.terminal.kill());
+    this.#screen.onUpdate = () => (this.#frame = this.#screen.lines);
   }
 
+  /** The last complete frame. A frame can arrive in several chunks, which would mix old and new rows. */
   get lines(): readonly string[] {
     const { chunks } = this.terminal;
     for (; this.#read < chunks.length; this.#read++) this.#screen.write(chunks[this.#read]!.text);
-    return this.#screen.lines;
+    return this.#frame;
   }
 
   /** The conversation on screen, without timestamps. */
