@@ -214,7 +214,10 @@ export class NodeProcess {
     if (this.#isClosed) return;
     if (stream === "stdin") this.#unwritten = "";
     this.#setTimer(CLOSE_GRACE_MS, () => {
-      if (!this.#hasExited) this.#report("", 0, `node closed its ${stream} while still running`);
+      // After an event loop stall, the timer fires before a pending exit event is handled.
+      setImmediate(() => {
+        if (!this.#hasExited) this.#report("", 0, `node closed its ${stream} while still running`);
+      });
     });
   }
 
@@ -272,7 +275,8 @@ export class NodeProcess {
 /** Waits for a promise for at most `ms` milliseconds. */
 async function waitAtMost(ms: number, pending: Promise<void>): Promise<void> {
   const { promise, resolve } = Promise.withResolvers<void>();
-  const limit = setTimeout(resolve, ms);
+  // Handle pending I/O before giving up, in case the event loop stalled for the whole time.
+  const limit = setTimeout(() => setImmediate(resolve), ms);
   await Promise.race([pending, promise]);
   clearTimeout(limit);
 }

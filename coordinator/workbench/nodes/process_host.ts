@@ -149,7 +149,7 @@ class ProcessHost implements NodeHost {
     await killMarked(this.#mark);
     await Promise.all(exited);
     await rm(this.#disks, { recursive: true, force: true, maxRetries: 3 });
-    this.#watchdog.stop();
+    await this.#watchdog.stop();
     await Promise.all([...this.#logs.values()].map((log) => log.close()));
   }
 

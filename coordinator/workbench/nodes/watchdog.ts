@@ -40,6 +40,7 @@ done
 
 export class Watchdog {
   readonly #shell: ChildProcess;
+  readonly #closed: Promise<unknown>;
 
   /**
    * @param mark The watchdog kills processes whose `HEARSAY_NODE` environment variable starts with
@@ -53,6 +54,7 @@ export class Watchdog {
     // If no shell is available, run without a watchdog.
     this.#shell.on("error", () => {});
     this.#shell.stdin?.on("error", () => {});
+    this.#closed = new Promise((resolve) => void this.#shell.once("close", resolve));
     this.#shell.unref();
   }
 
@@ -66,10 +68,12 @@ export class Watchdog {
     this.#send(`- ${group}`);
   }
 
-  /** Stops the watchdog without killing any processes. */
-  stop(): void {
+  /** Stops the watchdog without killing any processes, and waits for it to exit. */
+  async stop(): Promise<void> {
     this.#send("over");
     this.#shell.stdin?.end();
+    this.#shell.ref();
+    await this.#closed;
   }
 
   #send(line: string): void {

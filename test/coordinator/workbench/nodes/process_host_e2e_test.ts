@@ -331,7 +331,7 @@ describe("runaway programs", () => {
       const node = start(mode);
       await eventually(() => node.has("init_ok"));
       await node.host.stop();
-      expect(orphans().filter((each) => !each.includes("read -r word group"))).toEqual([]);
+      expect(orphans()).toEqual([]);
     },
   );
 
