@@ -27,15 +27,15 @@ export async function runBots(count: number, flags: BotFlags): Promise<void> {
         onChange: () => {},
       }),
     );
+  // Install the handlers before inviting the user to press Ctrl-C.
+  const interrupted = new Promise((resolve) => void onSignals(resolve));
   process.stdout.write(`${pluralize(count, "bot")} running; press Ctrl-C to stop\n`);
   let sent = 0;
   const timer = setInterval(() => {
     sent += 1;
     void sendMessage(bots[randomBelow(Math.random, count)]!, sent);
   }, 1000 / flags.rate);
-  await new Promise<void>((resolve) => {
-    onSignals(() => resolve());
-  });
+  await interrupted;
   clearInterval(timer);
   await leaveChat(bots);
   process.stdout.write(`${pluralize(sent, "message")} sent\n`);
