@@ -142,6 +142,7 @@ describe.each(NODES)("hearsay on %s", (_name, node) => {
     await eventually(() => lines.length === 3);
     child.kill("SIGTERM");
     expect(await end(child)).toBe(7);
+    await eventually(() => child.stdout.readableEnded);
     expect(lines).toEqual(["SIGINT", "SIGHUP", "SIGINT", "SIGTERM"]);
     expect(isAlive(pid)).toBe(false);
   });

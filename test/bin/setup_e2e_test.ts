@@ -167,9 +167,11 @@ describe("setup", () => {
     lock(root, { dep: { version: "2.0.0" } });
     const env = environment(root, "hangs");
     const killed = spawn(process.execPath, [join(root, "bin/setup.mjs")], { env });
-    await eventually(() => existsSync(join(root, "hanging")));
+    // The file is empty at first, and killing PID 0 would kill the test runner's process group.
+    const pidFile = join(root, "hanging");
+    await eventually(() => existsSync(pidFile) && statSync(pidFile).size > 0);
     killed.kill("SIGKILL");
-    process.kill(Number(readFileSync(join(root, "hanging"), "utf8")), "SIGKILL");
+    process.kill(Number(readFileSync(pidFile, "utf8")), "SIGKILL");
     // Reverting the lockfile must not make the partial installation look complete.
     lock(root, { dep: { version: "1.0.0" } });
     expect(setUp(root, "works").status).toBe(0);

@@ -108,11 +108,14 @@ export function faultConformance(open: () => Promise<Harness>): void {
     const kinds: FaultKind[] = ["lost", "duplicated", "delayed", "reordered", "rejected"];
     expect(kinds.filter((kind) => count(kind) === 0)).toEqual([]);
     await expectCount(b, MESSAGE_COUNT - count("lost") - count("rejected") + count("duplicated"));
+    const isReordered = (): boolean => {
+      const firsts = [...new Set(b.texts())];
+      return sent.filter((text) => firsts.includes(text)).some((text, i) => text !== firsts[i]);
+    };
+    // On a lossy transport, only the first messages may have arrived, and those are still in order.
+    if (!harness.lossless) await eventually(isReordered);
     expect(sent).toEqual(expect.arrayContaining(b.texts()));
-    const firsts = [...new Set(b.texts())];
-    expect(firsts, "messages should be reordered").not.toEqual(
-      sent.filter((text) => firsts.includes(text)),
-    );
+    expect(isReordered(), "messages should be reordered").toBe(true);
   });
 
   test("a delay rule holds messages for at least delayMs", async () => {

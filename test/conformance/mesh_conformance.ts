@@ -6,7 +6,7 @@
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { robotId } from "../../robots/engine/ids.ts";
 import { Mesh, MeshObserver } from "../../robots/mesh/mod.ts";
-import { eventually } from "../support/eventually.ts";
+import { BOUNDED_MS, eventually } from "../support/eventually.ts";
 import type { Harness } from "./harness.ts";
 
 /** Fast probes, so that failures are detected within a second or two. */
@@ -72,7 +72,8 @@ export function meshConformance(open: () => Promise<Harness>): void {
     restarted.counter("visits").add();
     const expected = JSON.stringify([{ a: "was here", c: "is away" }, 4]);
     await eventually(() => [a, b, restarted].every((mesh) => contentOf(mesh) === expected));
-    expect(restarted.status().alive).toBe(2);
+    // All the data can arrive from one peer before the other is known to be alive.
+    await expect.poll(() => restarted.status().alive, { timeout: BOUNDED_MS }).toBe(2);
     for (const event of ["a wrote", "a merged", "b failed", "b returned"])
       await eventually(() => seen.has(event));
   });

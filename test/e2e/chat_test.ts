@@ -70,7 +70,13 @@ describe.skipIf(noPseudoTerminal())("hearsay chat in pseudo-terminals", () => {
     await alice.waitFor("bot3");
     const carol = await hearsay(["chat", "say", "lunch is ready", "--as", "carol", ...other]);
     expect(carol).toEqual({ code: 0, stdout: "", stderr: "" });
-    await alice.waitFor("lunch is ready");
+    // Search all output, because the bots may have scrolled the message away before Carol exited.
+    await eventually(() =>
+      alice.terminal.chunks
+        .map(({ text }) => text)
+        .join("")
+        .includes("lunch is ready"),
+    );
     const invalid = await hearsay(["chat", "say", "you \u202e", "--as", "carol", ...other]);
     expect(invalid.code).toBe(1);
     expect(invalid.stderr).toMatch(/^hearsay: message must .*\n$/);

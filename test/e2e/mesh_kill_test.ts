@@ -6,6 +6,7 @@ import { expect, onTestFinished, test } from "vitest";
 
 import { Mesh, type MeshOptions } from "../../robots/mesh/mod.ts";
 import { eventually } from "../support/eventually.ts";
+import { freePorts } from "../support/free_ports.ts";
 import { tempDirectory } from "../support/hearsay.ts";
 import { waitFor } from "../support/mesh_command.ts";
 import { runs } from "../support/runs.ts";
@@ -56,14 +57,12 @@ class Counter {
 }
 
 test("persistent nodes lose no acknowledged writes when killed repeatedly", async () => {
-  const seeds = await Promise.all(["a", "b", "c"].map((id) => Mesh.open({ id })));
-  const all = seeds.map((seed) => ({ id: seed.id, address: seed.status().address }));
-  await Promise.all(seeds.map((seed) => seed.close()));
+  const ports = await freePorts(3);
   const directory = tempDirectory();
-  const options = all.map(({ id, address }) => ({
+  const options = ["a", "b", "c"].map((id, i) => ({
     id,
-    bind: Number(address.split(":")[1]),
-    peers: all.map((each) => each.address).filter((each) => each !== address),
+    bind: ports[i]!,
+    peers: ports.toSpliced(i, 1).map((port) => `127.0.0.1:${port}`),
     dir: join(directory, id),
   }));
   const counters = options.map((each) => new Counter(each));

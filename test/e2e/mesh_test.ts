@@ -22,6 +22,9 @@ const WRITE_PHASE_MS = inject("isLong") ? 60_000 : 2000;
 /** Interval between writes on each node. */
 const WRITE_EVERY_MS = 5;
 
+/** Minimum number of writes per node, in case a stall takes up the whole write phase. */
+const WRITES_MIN = 50;
+
 const KEY_COUNT = 30;
 
 test("three nodes converge under 30% packet loss", async () => {
@@ -83,7 +86,7 @@ async function writeUntil(
 ): Promise<Entries> {
   const random = seededRandom(node.id);
   const own = new Map<string, number>();
-  for (let count = 1; performance.now() < endMs; count++) {
+  for (let count = 1; count <= WRITES_MIN || performance.now() < endMs; count++) {
     const owner = random() < 0.5 ? "all" : node.id;
     const key = `${owner}/${randomBelow(random, KEY_COUNT)}`;
     const isDeletion = random() < 0.3;

@@ -14,23 +14,25 @@ import { robotId } from "../../robots/engine/ids.ts";
 import { encodeMessage } from "../../robots/runtime/envelope.ts";
 import type { HearsayEvent } from "../../robots/runtime/events.ts";
 import { secretCodec } from "../../robots/secret/codec.ts";
+import { blockWinnerKey } from "../support/blocked_run.ts";
 import { BOUNDED_MS, eventually } from "../support/eventually.ts";
 import { tempDirectory, onSharedRedis, resultOf, startHearsay } from "../support/hearsay.ts";
 import { freshRun, redisUrl } from "../support/redis.ts";
 
 const victim = robotId("r1");
 
-/** Starts a four-robot run with a long quiet period and waits until the robots are reporting. */
+/** Starts a four-robot run that cannot end before `unblock` is called, and waits for its reports. */
 async function startRun() {
   const run = freshRun();
   const directory = tempDirectory();
   const args = ["--robots", "4", "--quiet-ms", "4000", "--json"];
+  const unblock = await blockWinnerKey(run);
   const running = startHearsay(["run", ...onSharedRedis(run, directory), ...args]);
   const redis = connect(redisUrl);
   await whenReady(redis, BOUNDED_MS);
   const store = new RunStore(redis, run);
   await eventually(async () => (await redis.xlen(store.keys.events)) > 20);
-  return { run, directory, running, redis, store };
+  return { run, directory, running, redis, store, unblock };
 }
 
 async function eventsOf(directory: string, run: string): Promise<HearsayEvent[]> {
@@ -47,7 +49,7 @@ async function readQuarantine(redis: RedisClient, key: string): Promise<Record<s
 }
 
 test("garbage in an inbox is counted and quarantined, and the run completes", async () => {
-  const { running, redis, store } = await startRun();
+  const { running, redis, store, unblock } = await startRun();
   const inbox = store.keys.inbox(victim);
   const { Batch } = wire.v1;
   const tooMany = Batch.encode({
@@ -61,6 +63,8 @@ test("garbage in an inbox is counted and quarantined, and the run completes", as
     ["body", Buffer.from(tooMany)],
   ];
   for (const fields of garbage) await redis.xadd(inbox, "*", ...fields);
+  await eventually(async () => (await redis.xlen(store.keys.quarantine)) >= garbage.length);
+  await unblock();
   const done = await running.finished;
   const result = resultOf(done);
   expect(done.code, done.stderr).toBe(0);
@@ -73,9 +77,11 @@ test("garbage in an inbox is counted and quarantined, and the run completes", as
 });
 
 test("robots ignore an invalid fault plan written directly to Redis", async () => {
-  const { running, redis, store } = await startRun();
+  const { running, redis, store, unblock } = await startRun();
   const plan = JSON.stringify({ rules: [{ kind: "loss", rate: 1, from: "r1" }, null] });
   await redis.hset(store.keys.faults, { version: "by hand", plan });
+  await eventually(() => running.stderr().includes("plan-refused"));
+  await unblock();
   const done = await running.finished;
   expect(done.code, done.stderr).toBe(0);
   expect(resultOf(done)).toMatchObject({ restarts: 0, violations: 0, claims: 1 });
@@ -84,7 +90,7 @@ test("robots ignore an invalid fault plan written directly to Redis", async () =
 });
 
 test("a robot quarantines a conflicting forged update and restarts once", async () => {
-  const { run, directory, running, redis, store } = await startRun();
+  const { run, directory, running, redis, store, unblock } = await startRun();
   const { config } = (await store.describe())!;
   const codec = secretCodec(config.secret.wordCount);
   const known = codec.decodeUpdate((await store.shares([victim])).get(victim)!)![0]!;
@@ -101,6 +107,8 @@ test("a robot quarantines a conflicting forged update and restarts once", async 
   };
   const body = wire.v1.Batch.encode({ envelopes: [encodeMessage(forged, codec)] }).finish();
   await redis.xadd(store.keys.inbox(victim), "*", "from", "mallory", "body", Buffer.from(body));
+  await eventually(() => running.stderr().includes(`${victim} was restarted`));
+  await unblock();
   const done = await running.finished;
   const result = resultOf(done);
   expect(result).toMatchObject({ violations: 1, restarts: 1, claims: 1 });

@@ -3,6 +3,7 @@
  * outages, the run must produce the correct file.
  */
 import { createHash } from "node:crypto";
+import { watch } from "node:fs";
 import { readdir, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
@@ -198,34 +199,47 @@ test("every kind of fault rule fires in a real run, and the result is correct", 
 });
 
 test("the winner recovers from crashes during the claim and the file write", async () => {
+  const crashAtWrite: Rule = { kind: "crash-at-write", times: 1 };
   const run = await startRun([
     { kind: "crash-at-claim", times: 1 },
-    { kind: "crash-at-write", times: 1 },
+    crashAtWrite,
+    // A losing claim could use up the crash, so only r1 may claim until it has crashed.
+    { kind: "store-outage", everyMs: 100, forMs: 100, robots: ["r2", "r3", "r4"] },
+    { kind: "write-error", rate: 1 },
   ]);
-  let partialFiles: readonly string[] = [];
-  const sawPartialFile = eventually(async () => {
-    const names: string[] = await readdir(join(run.dir, run.run)).catch(() => []);
-    partialFiles = names.filter((name) => name.endsWith(".tmp"));
-    return partialFiles.length > 0 && !names.includes("secret.txt");
+  const store = await waitForRobots(run.run);
+  await eventually(async () => {
+    const { state, generation } = (await store.rosterEntry(robotId("r1")))!;
+    return state === "restarting" || generation > 1;
   });
+  // The partial file exists only until the winner restarts, so polling could miss it.
+  const files = new Set<string>();
+  const watcher = watch(join(run.dir, run.run), (_, file) => {
+    if (file?.includes("secret.txt")) files.add(file);
+  });
+  onTestFinished(() => watcher.close());
+  await store.setFaults({ rules: [crashAtWrite] });
   const { result, events, fired } = await waitForSuccess(run);
-  await sawPartialFile;
-  expect(fired).toEqual([1, 1]);
-  const [atClaim, atWrite] = events.filter(({ kind }) => kind === "faulted");
+  await eventually(() => files.has("secret.txt"));
+  expect(fired.slice(0, 2)).toEqual([1, 1]);
+  const [atClaim, atWrite] = events.filter(
+    ({ kind, reason }) => kind === "faulted" && reason!.startsWith("kill"),
+  );
   // The winner key stays set across the crashes, so no other robot can win.
   expect(result).toMatchObject({ winner: atClaim!.robot, claims: 1, restarts: 2 });
   expect(atWrite).toMatchObject({
     robot: atClaim!.robot,
     generation: (atClaim!.generation ?? 0) + 1,
   });
-  expect(partialFiles).toEqual([expect.stringContaining(`.secret.txt.${atWrite!.robot}.`)]);
+  const partialFile: unknown = expect.stringContaining(`.secret.txt.${atWrite!.robot}.`);
+  expect([...files]).toEqual([partialFile, partialFile, "secret.txt"]);
 });
 
 test("a crash-amnesia rule deletes a robot's words but never the last copy of a word", async () => {
   // Keep the winner from writing the output file until every robot has crashed several times.
   const run = await startRun([
     { kind: "crash-amnesia", everyMs: 250, downMs: 50, untilMs: 4000 },
-    { kind: "write-error", rate: 1, untilMs: 5500 },
+    { kind: "write-error", rate: 1 },
   ]);
   const store = await waitForRobots(run.run);
   const { config, startedAtMs } = (await store.describe())!;
@@ -241,6 +255,7 @@ test("a crash-amnesia rule deletes a robot's words but never the last copy of a 
   // Simulate Redis data loss, which makes every process write its state back to Redis.
   await store.redis.hdel(store.keys.run, "epoch");
   await eventually(async () => (await store.describe())?.epoch !== undefined);
+  await store.setFaults({ rules: [] });
   const { result } = await waitForSuccess(run);
   expect(await holders()).toEqual(left);
   expect(new Set(await words()).size).toBe(config.secret.wordCount);

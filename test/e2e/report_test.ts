@@ -5,6 +5,8 @@ import { expect, it } from "vitest";
 
 import { openWatched, startChromium } from "../../tools/chromium.ts";
 import { pluralize, formatThousands } from "../../robots/engine/format.ts";
+import type { RunName } from "../../robots/redis/keys.ts";
+import { blockWinnerKey } from "../support/blocked_run.ts";
 import { eventually } from "../support/eventually.ts";
 import { tempDirectory, onSharedRedis, resultOf, startHearsay } from "../support/hearsay.ts";
 
@@ -18,12 +20,15 @@ it("the live page and the report both show the result of a run with injected fau
   const env = { HEARSAY_COPIES: "3" };
   const browser = await startChromium();
   try {
-    // Open the tab first, because the run could end before the browser has started.
+    // The server exits with the run, so no robot may win before the page has connected.
+    const unblock = await blockWinnerKey("page" as RunName);
     const live = await openWatched(browser);
     const run = startHearsay([...args, "--faults", JSON.stringify(plan)], { env });
     const address = /live at (\S+)/;
     await eventually(() => address.test(run.stderr()) || run.process.exitCode !== null);
     await live.page.goto(address.exec(run.stderr())![1]!);
+    await eventually(async () => /restarts?$/.test((await live.page.textContent("#figures"))!));
+    await unblock();
     const result = resultOf(await run.finished);
     const won = `${result.winner} won`;
     const report = join(dir, "page/report.html");

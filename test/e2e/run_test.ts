@@ -3,12 +3,12 @@ import { createHash, randomBytes } from "node:crypto";
 import { existsSync } from "node:fs";
 import { mkdir, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { describe, expect, onTestFinished, test } from "vitest";
+import { describe, expect, test } from "vitest";
 
-import { connect, whenReady } from "../../robots/redis/connect.ts";
 import { runKeys } from "../../robots/redis/keys.ts";
-import { freshRun, redisUrl } from "../support/redis.ts";
-import { BOUNDED_MS, eventually } from "../support/eventually.ts";
+import { blockWinnerKey } from "../support/blocked_run.ts";
+import { freshRun } from "../support/redis.ts";
+import { eventually } from "../support/eventually.ts";
 import {
   tempDirectory,
   hearsay,
@@ -119,11 +119,13 @@ describe("hearsay run", () => {
     const dir = tempDirectory();
     const out = join(dir, "copy.txt");
     const args = ["--out", out, "--robots", "3", "--quiet-ms", "1000", "--timeout-ms", "12000"];
+    const unblock = await blockWinnerKey(run);
     const running = startHearsay(["run", ...onSharedRedis(run, dir), ...args, "--json"]);
     const record = join(dir, run, "run.json");
     await eventually(() => existsSync(record));
     // Make the path unwritable after the startup check has passed.
     await mkdir(out);
+    await unblock();
     const done = await running.finished;
     const { winner, file } = resultOf(done);
     expect({ code: done.code, file }).toEqual({ code: 1, file: null });
@@ -138,14 +140,9 @@ describe("hearsay run", () => {
     const run = freshRun();
     const dir = tempDirectory();
     const args = ["--robots", "3", "--quiet-ms", "1000", "--timeout-ms", "12000", "--json"];
-    const running = startHearsay(["run", ...onSharedRedis(run, dir), ...args]);
-    const redis = connect(redisUrl);
-    onTestFinished(() => redis.disconnect());
-    await whenReady(redis, BOUNDED_MS);
     const key = runKeys(run).winner;
-    await eventually(() => existsSync(join(dir, run, "run.json")));
-    await redis.set(key, "junk");
-    const done = await running.finished;
+    await blockWinnerKey(run);
+    const done = await hearsay(["run", ...onSharedRedis(run, dir), ...args]);
     expect(resultOf(done).winner).toBeNull();
     const last = done.stderr.trim().split("\n").at(-1);
     expect(last).toMatch(/r\d cannot claim: /);

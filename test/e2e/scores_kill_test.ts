@@ -4,6 +4,7 @@
  */
 import { expect, test } from "vitest";
 
+import { eventually } from "../support/eventually.ts";
 import { tempDirectory } from "../support/hearsay.ts";
 import { runs } from "../support/runs.ts";
 import { freePorts } from "../support/free_ports.ts";
@@ -41,6 +42,8 @@ test(`loses no acknowledged score across ${KILLS} kills`, async () => {
 
 test("warns when listening on a public address without authentication", async () => {
   const node = await startScores(["--addr", "0.0.0.0:0"]);
+  // The two pipes can be read in either order.
+  await eventually(() => node.stderr().includes("\n"));
   expect(node.stderr()).toBe(
     "hearsay: any client that can reach 0.0.0.0:0 can change scores: set --token-file and --key-file\n",
   );

@@ -14,6 +14,7 @@ import { eventually } from "../../support/eventually.ts";
 import { tempDirectory, startHearsay } from "../../support/hearsay.ts";
 import { redisUrl } from "../../support/redis.ts";
 import { makeRun } from "../fixture.ts";
+import { gatedSleep } from "../../support/gated_sleep.ts";
 
 test.runIf(process.platform === "linux")(
   "a standalone robot pauses on request, resumes and reports the fault",
@@ -21,7 +22,10 @@ test.runIf(process.platform === "linux")(
     const { run, store } = await makeRun({ config: { quietMs: 60_000 } });
     const r1 = robotId("r1");
     const locationArgs = ["--redis", redisUrl, "--dir", tempDirectory()];
-    const running = startHearsay(["robot", run, "--robot", r1, ...locationArgs]);
+    const sleep = gatedSleep();
+    const running = startHearsay(["robot", run, "--robot", r1, ...locationArgs], {
+      env: sleep.env,
+    });
     const faults = async () => {
       const rows = await store.redis.xrangeBuffer(store.keys.events, "-", "+");
       const events = rows.map((row) => eventOf(new StreamEntry(...row)));
@@ -34,6 +38,7 @@ test.runIf(process.platform === "linux")(
     const target = { robot: r1, forMs: 400 } as const;
     await sendControl(store.redis, store.keys, { command: "pause", reason: "stop r1", ...target });
     await eventually(isStopped);
+    sleep.open();
     await eventually(async () => !(await isStopped()));
     expect(await faults()).toMatchObject([
       { robot: r1, generation: 1, count: 1, reason: "stop r1" },

@@ -278,7 +278,8 @@ describe("hearsay test --bin", () => {
     const script = "#!/bin/sh\necho $$ > pid\nsleep 1000 &\necho $! > child\nexec sleep 1000\n";
     writeFileSync(join(cwd, "node.sh"), script.replaceAll("> ", `> ${cwd}/`), { mode: 0o755 });
     const running = startHearsay(["test", ...ECHO, "--bin", "./node.sh"], { cwd });
-    await eventually(() => existsSync(join(cwd, "child")));
+    const pidFile = join(cwd, "child");
+    await eventually(() => existsSync(pidFile) && readFileSync(pidFile, "utf8").endsWith("\n"));
     const pids = ["pid", "child"].map((name) => Number(readFileSync(join(cwd, name), "utf8")));
     running.process.kill("SIGINT");
     const { code, stdout } = await running.finished;

@@ -129,8 +129,9 @@ describe("ClusterClock", () => {
   });
 });
 
+/** Waits for pending deliveries. Immediates run in order, whereas a timer could overtake them. */
 function settled(): Promise<void> {
-  return new Promise((resolve) => setTimeout(resolve, 5));
+  return new Promise((resolve) => setImmediate(resolve));
 }
 
 async function pair() {

@@ -1,24 +1,13 @@
 /** Tests that an observer receives every member's events without affecting the mesh. */
-import { expect, onTestFinished, test } from "vitest";
+import { expect, test } from "vitest";
 
 import {
   type HearsayEvent,
-  Mesh,
   MeshObserver,
   type MeshObserverOptions,
-  type MeshOptions,
 } from "../../../robots/mesh/mod.ts";
 import { OBSERVER_LEASE_MS } from "../../../robots/mesh/observers.ts";
-import { eventually } from "../../support/eventually.ts";
-import { simulateMesh } from "../../support/simulated_mesh.ts";
-
-const FAST_PROBES = { probeIntervalMs: 100, probeTimeoutMs: 50 };
-
-async function open(id: string, options: Partial<MeshOptions> = {}): Promise<Mesh> {
-  const mesh = await Mesh.open({ id, ...FAST_PROBES, ...options });
-  onTestFinished(() => mesh.close());
-  return mesh;
-}
+import { type MeshSimulation, simulateMesh } from "../../support/simulated_mesh.ts";
 
 interface Watcher {
   readonly observer: MeshObserver;
@@ -30,12 +19,21 @@ interface Watcher {
   readonly saw: (robot: string, kind: string, subject?: string) => boolean;
 }
 
-async function watch(mesh: Mesh, options: Partial<MeshObserverOptions> = {}): Promise<Watcher> {
+/** Opens an observer that connects through node `a`. */
+async function watch(
+  sim: MeshSimulation,
+  options: Partial<MeshObserverOptions> = {},
+): Promise<Watcher> {
   const events: HearsayEvent[] = [];
-  const peers = [mesh.status().address];
   const event = (each: HearsayEvent): void => void events.push(each);
-  const observer = await MeshObserver.open({ peers, event, ...options });
-  onTestFinished(() => observer.close());
+  const observer = await MeshObserver.open({
+    bind: sim.address("page"),
+    peers: [sim.address("a")],
+    insecure: true,
+    platform: sim.host("page").spawn().platform,
+    event,
+    ...options,
+  });
   const saw = (robot: string, kind: string, subject?: string): boolean =>
     events.some((each) => {
       const subjects = [...(each.keys ?? []), ...(each.peers ?? [])];
@@ -48,49 +46,51 @@ async function watch(mesh: Mesh, options: Partial<MeshObserverOptions> = {}): Pr
   return { observer, events, saw };
 }
 
-test("an observer receives events for the writes, messages, joins and failures of every member", async () => {
-  const keys = ["a strong test passphrase"];
-  const a = await open("a", { keys });
-  const b = await open("b", { keys, peers: [a.status().address] });
-  await eventually(() => a.status().alive === 1);
-  const { observer, events, saw } = await watch(a, { keys });
-  await eventually(() => saw("a", "started") && saw("b", "started"));
-  a.set("message", "hello");
-  b.counter("votes").add();
-  await eventually(() => saw("a", "wrote", "message") && saw("b", "merged", "message"));
-  await eventually(() => saw("a", "merged", "votes"));
-  const sent = new Set(
-    events.flatMap(({ kind, messageIds }) => (kind === "sent" ? messageIds! : [])),
-  );
-  const received = events.filter(({ kind }) => kind === "received");
-  expect(received.some(({ messageIds }) => messageIds!.some((id) => sent.has(id)))).toBe(true);
-  const latest = (id: string) => events.findLast((each) => each.robot === id && each.state);
-  await eventually(() => latest("a")!.known === latest("b")!.known);
-  const c = await open("c", { keys, peers: [b.status().address] });
-  await eventually(() => saw("a", "joined", "c") && saw("c", "started"));
-  c.partition(["a", "b"]);
-  await c.close();
-  await eventually(() => saw("a", "failed", "c") && saw("b", "failed", "c"));
-  expect(observer.members.map(({ id, status }) => `${id} ${status}`).sort()).toEqual([
-    "a alive",
-    "b alive",
-    "c dead",
-  ]);
-});
+test("an observer receives events for the writes, messages, joins and failures of every member", () =>
+  simulateMesh(async (sim) => {
+    const keys = ["a strong test passphrase"];
+    const a = await sim.open("a", { keys });
+    const b = await sim.open("b", { keys, seeds: ["a"] });
+    await sim.until(() => a.status().alive === 1);
+    const { observer, events, saw } = await watch(sim, { keys });
+    await sim.until(() => saw("a", "started") && saw("b", "started"));
+    a.set("message", "hello");
+    b.counter("votes").add();
+    await sim.until(() => saw("a", "wrote", "message") && saw("b", "merged", "message"));
+    await sim.until(() => saw("a", "merged", "votes"));
+    const sent = new Set(
+      events.flatMap(({ kind, messageIds }) => (kind === "sent" ? messageIds! : [])),
+    );
+    const received = events.filter(({ kind }) => kind === "received");
+    expect(received.some(({ messageIds }) => messageIds!.some((id) => sent.has(id)))).toBe(true);
+    const latest = (id: string) => events.findLast((each) => each.robot === id && each.state);
+    await sim.until(() => latest("a")!.known === latest("b")!.known);
+    const c = await sim.open("c", { keys, seeds: ["b"] });
+    await sim.until(() => saw("a", "joined", "c") && saw("c", "started"));
+    c.partition(["a", "b"]);
+    await c.close();
+    await sim.until(() => saw("a", "failed", "c") && saw("b", "failed", "c"));
+    expect(observer.members.map(({ id, status }) => `${id} ${status}`).sort()).toEqual([
+      "a alive",
+      "b alive",
+      "c dead",
+    ]);
+  }));
 
-test("an observer is not a member and does not count as a replica for flush()", async () => {
-  const a = await open("a");
-  const { observer, saw } = await watch(a);
-  await eventually(() => saw("a", "started"));
-  expect([a.peers, a.status().alive, a.status().observers]).toEqual([[], 0, [observer.id]]);
-  a.set("x", 1);
-  let isFlushed = false;
-  const flushed = a.flush().then(() => (isFlushed = true));
-  await eventually(() => saw("a", "wrote", "x"));
-  expect(isFlushed).toBe(false);
-  await open("b", { peers: [a.status().address] });
-  await flushed;
-});
+test("an observer is not a member and does not count as a replica for flush()", () =>
+  simulateMesh(async (sim) => {
+    const a = await sim.open("a");
+    const { observer, saw } = await watch(sim);
+    await sim.until(() => saw("a", "started"));
+    expect([a.peers, a.status().alive, a.status().observers]).toEqual([[], 0, [observer.id]]);
+    a.set("x", 1);
+    let isFlushed = false;
+    const flushed = a.flush().then(() => (isFlushed = true));
+    await sim.until(() => saw("a", "wrote", "x"));
+    expect(isFlushed).toBe(false);
+    await sim.open("b", { seeds: ["a"] });
+    await flushed;
+  }));
 
 test("the subscription of a killed observer expires", () =>
   simulateMesh(async (sim) => {

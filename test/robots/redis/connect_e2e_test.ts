@@ -1,8 +1,9 @@
+import { once } from "node:events";
 import { readFileSync } from "node:fs";
 import { connect as connectTcp, createServer, type AddressInfo, type Socket } from "node:net";
 import { createServer as createTlsServer } from "node:tls";
 import type { RedisClient } from "../../../robots/redis/client.ts";
-import { describe, expect, it, onTestFinished } from "vitest";
+import { describe, expect, it, onTestFinished, vi } from "vitest";
 
 import { close, connect, type ConnectOptions, whenReady } from "../../../robots/redis/connect.ts";
 import { probe } from "../../../coordinator/run/redis_server/probe.ts";
@@ -29,6 +30,18 @@ async function captureFailure(promise: Promise<unknown>): Promise<{ error: Error
     return { error: error as Error, ms: performance.now() - beforeMs };
   }
   throw new Error("expected the promise to reject");
+}
+
+/** Calls `whenReady` and fires its timer after the first connection error, however late that is. */
+async function timeOutAfterError(redis: RedisClient): Promise<void> {
+  const setTimer = vi.spyOn(globalThis, "setTimeout");
+  const ready = whenReady(redis, READY_MS);
+  const [onTimeout, delayMs] = setTimer.mock.lastCall!;
+  setTimer.mockRestore();
+  expect(delayMs).toBe(READY_MS);
+  await once(redis, "error");
+  onTimeout();
+  return ready;
 }
 
 /** Starts a TCP proxy to Redis that can drop replies and close connections. */
@@ -98,6 +111,8 @@ describe("connect (commands role)", () => {
     expect(error.message).toBe("Command timed out");
     expect(ms).toBeGreaterThan(150);
     expect(ms).toBeLessThan(BOUNDED_MS);
+    // The resumed server may need more than 200 ms to be scheduled.
+    Object.assign(redis.options, { commandTimeout: BOUNDED_MS });
     expect(await redis.ping()).toBe("PONG");
   });
 
@@ -168,7 +183,7 @@ describe("whenReady", () => {
   it("on timeout, rejects with the most recent connection error", async () => {
     const redis = connect("redis://127.0.0.1:1");
     onTestFinished(() => redis.disconnect());
-    const { error, ms } = await captureFailure(whenReady(redis, 200));
+    const { error, ms } = await captureFailure(timeOutAfterError(redis));
     expect(error.message).toMatch("ECONNREFUSED");
     expect(ms).toBeLessThan(BOUNDED_MS);
   });
@@ -256,11 +271,13 @@ describe("rediss://", () => {
 
     const untrusted = connect(url, { env: {} });
     onTestFinished(() => untrusted.disconnect());
-    expect((await captureFailure(whenReady(untrusted, 500))).error.message).toMatch("self-signed");
+    expect((await captureFailure(timeOutAfterError(untrusted))).error.message).toMatch(
+      "self-signed",
+    );
 
     const anonymous = connect(url, { env: { HEARSAY_REDIS_CA: cert } });
     onTestFinished(() => anonymous.disconnect());
-    const { error } = await captureFailure(whenReady(anonymous, 500));
+    const { error } = await captureFailure(timeOutAfterError(anonymous));
     expect(error.message).toMatch(/certificate required|ECONNRESET|handshake/i);
   });
 

@@ -9,12 +9,16 @@ import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { pauseUntilClosed } from "../../../../coordinator/run/host/pause.ts";
 import { eventually } from "../../../support/eventually.ts";
+import { gatedSleep } from "../../../support/gated_sleep.ts";
 
 const linux = process.platform === "linux";
 const PAUSE = join(import.meta.dirname, "../../../../coordinator/run/host/pause.ts");
 
-function start(code: string) {
-  const child = spawn(process.execPath, ["--input-type=module", "-e", code], { stdio: "ignore" });
+function start(code: string, env: Record<string, string> = {}) {
+  const child = spawn(process.execPath, ["--input-type=module", "-e", code], {
+    stdio: "ignore",
+    env: { ...process.env, ...env },
+  });
   onTestFinished(() => void child.kill("SIGKILL"));
   return { child, pid: child.pid! };
 }
@@ -66,12 +70,15 @@ test.runIf(linux)("resumes a process if the process that paused it is killed", a
 });
 
 test.runIf(linux)("pauseSelf() resumes the process after the given time", async () => {
+  const sleep = gatedSleep();
   const { pid } = start(
     `import { pauseSelf } from ${JSON.stringify(PAUSE)};
      pauseSelf(300);
      setInterval(() => {}, 1000);`,
+    sleep.env,
   );
   await eventually(() => isStopped(pid));
+  sleep.open();
   await eventually(async () => !(await isStopped(pid)));
   expect(await stateOf(pid)).not.toBe("");
 });

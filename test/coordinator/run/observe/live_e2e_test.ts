@@ -88,7 +88,7 @@ describe.skipIf(noPseudoTerminal())("hearsay run on a terminal", () => {
     const dir = tempDirectory();
     const run = freshRun();
     const terminal = start([...onSharedRedis(run, dir), "--robots", "2", "--quiet-ms", "60000"]);
-    await eventually(() => printed(terminal).includes("2 of 2 robots"));
+    await eventually(() => printed(terminal).includes("2 of 2 robots know every word"));
     expect(replay(terminal).screen.cursorVisible).toBe(false);
     terminal.type("\u0003");
     expect(await terminal.ended).toBe(1);
