@@ -12,7 +12,7 @@ test.skipIf(noPseudoTerminal())("leaves the mesh when the terminal is closed", a
   await using peer = await Mesh.open({ id: "peer" });
   const events: string[] = [];
   peer.on("peer", ({ kind }) => events.push(kind));
-  const command = [process.execPath, SHIM, "mesh", "a", "0", "--peers", peer.status().address!];
+  const command = [process.execPath, SHIM, "mesh", "a", "0", "--peers", peer.status().address];
   const terminal = startInTerminal(command, { columns: 80, rows: 24 });
   onTestFinished(() => terminal.kill());
   await eventually(() => terminal.chunks.some(({ text }) => text.includes("a> ")));
