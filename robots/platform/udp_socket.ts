@@ -4,8 +4,9 @@
  * @module
  */
 import { createSocket } from "node:dgram";
+import { lookup } from "node:dns";
 import { once } from "node:events";
-import { isIPv4, isIPv6 } from "node:net";
+import { isIP, isIPv4, isIPv6 } from "node:net";
 import { isLoopbackIp, reachableHost, wildcardAliases } from "./reachable_host.ts";
 
 /** A bound UDP socket. */
@@ -40,11 +41,18 @@ export async function bindUdp(host: string, port: number): Promise<UdpSocket> {
     type: isIPv6(host) ? "udp6" : "udp4",
     recvBufferSize: BUFFER_BYTES,
     sendBufferSize: BUFFER_BYTES,
+    // The default lookup defers every datagram to the next tick, even for an IP address.
+    lookup: (name, options, callback) => {
+      const family = isIP(name);
+      if (family === 0) lookup(name, options, callback);
+      else callback(null, name, family);
+    },
   });
   try {
+    const listening = once(socket, "listening");
     // Without `exclusive`, node:cluster workers share a socket and get each other's datagrams.
     socket.bind({ port, address: host, exclusive: true });
-    await once(socket, "listening");
+    await listening;
   } catch (error) {
     socket.close();
     throw error;
@@ -66,7 +74,7 @@ export async function bindUdp(host: string, port: number): Promise<UdpSocket> {
     },
     send(datagram, toHost, toPort) {
       const ip = isDualStack && isIPv4(toHost) ? IPV4_MAPPED_PREFIX + toHost : toHost;
-      socket.send(datagram, toPort, ip, () => {});
+      socket.send(datagram, toPort, ip);
     },
     async close() {
       socket.close();

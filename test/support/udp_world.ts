@@ -10,7 +10,7 @@ import { type FaultPlan, NO_FAULTS } from "../../robots/faults/plan.ts";
 import type { Transport } from "../../robots/transport/transport.ts";
 import { Endpoint, type PeerInfo } from "../../robots/transport/datagrams/endpoint.ts";
 import { Keyring } from "../../robots/transport/datagrams/keyring.ts";
-import { RETRY_DEFAULTS, type RetryOptions } from "../../robots/transport/datagrams/congestion.ts";
+import { RETRY_DEFAULTS, type RetryOptions } from "../../robots/transport/datagrams/round_trip.ts";
 import { DATAGRAM_BYTES_MAX } from "../../robots/transport/datagrams/segment.ts";
 import { ManualTimers } from "./timers.ts";
 

@@ -1,114 +1,226 @@
 /**
- * Retransmission timeouts (RFC 6298) and congestion control (RFC 5681), with a minimum window that
- * keeps lossy links usable.
+ * Congestion control. Bulk data is paced at the measured delivery rate, after BBR (Cardwell et al.,
+ * "BBR: Congestion-Based Congestion Control", 2016), so random packet loss does not slow it down.
+ * There are two differences from BBR:
+ *
+ * - A small loss-based window (RFC 5681) is exempt from pacing. Short bursts are not delayed, and a
+ *   busy event loop, which distorts the measurements, cannot throttle the link.
+ * - Heavy loss, or loss together with queueing delay, lowers the rate and caps the data in flight.
+ *   Otherwise, transfers would keep a short queue full and crowd out the failure detector's probes.
  *
  * @module
  */
+import { ACK_DELAY_MS, type RoundTripEstimator } from "./round_trip.ts";
+import { CONTENT_BYTES_MAX, DATAGRAM_BYTES_MAX } from "./segment.ts";
 
-/** Retransmission settings. */
-export interface RetryOptions {
-  /** Initial timeout in milliseconds, used until the first RTT sample. @default 100 */
-  readonly firstTimeoutMs?: number;
-  /** Maximum timeout in milliseconds. The timeout doubles with each retry. @default 8000 */
-  readonly timeoutMsMax?: number;
-  /**
-   * Minimum timeout in milliseconds. The lower bound allows for scheduling delays on a busy peer.
-   *
-   * @default 20 (100 for HTTP)
-   */
-  readonly timeoutMsMin?: number;
-  /** Number of retries without any response before a peer is considered unreachable. @default 8 */
-  readonly retriesMax?: number;
+/** Initial and maximum unpaced window, in full datagrams. Node reads 32 per event loop turn. */
+const UNPACED_WINDOW_MAX = 32;
+
+/** Minimum unpaced window after loss without queueing delay, which is probably random. */
+const UNPACED_WINDOW_LOSSY = 16;
+
+/** Minimum unpaced window under congestion. */
+const UNPACED_WINDOW_MIN = 2;
+
+/** Pacing gain that doubles the rate every round, until the path is full. */
+const STARTUP_GAIN = 2 / Math.LN2;
+
+/** Number of rounds without growth after which the path is considered full. */
+const STARTUP_ROUNDS = 3;
+
+/** Pacing gains of consecutive rounds: probe for bandwidth, drain the queue, then cruise. */
+const GAIN_CYCLE = [1.5, 0.6, 1, 1, 1, 1];
+const DRAIN_PHASE = 1;
+
+/** Minimum ratio that counts as growth of the rate or the RTT, as opposed to noise. */
+const GROWTH_MIN = 1.2;
+
+/** Limit on data in flight, as a multiple of the bandwidth-delay product. */
+const WINDOW_GAIN = 2;
+
+/** Average loss rate that is tolerated despite queueing delay, which a busy peer also causes. */
+const LIGHT_LOSS_RATE = 0.04;
+
+/** Approximate number of segments that the average loss rate covers. */
+const LOSS_AVERAGE_SEGMENTS = 128;
+
+/** Loss rate of a round that indicates congestion even without queueing delay. */
+const HEAVY_LOSS_RATE = 0.15;
+
+/** Factor by which the cap on data in flight rises in each round without congestion. */
+const CEILING_GROWTH = 1.1;
+
+/** Sending time that may go out as one burst when a full window opens or new data arrives. */
+const BURST_MS = 4;
+
+/** One transmission of a segment, and the delivery counters at that time. */
+export interface Transmission {
+  /** Position among the link's transmissions, starting at 1. */
+  readonly order: number;
+  /** Size including an allowance for headers. */
+  readonly bytes: number;
+  readonly sentAtMs: number;
+  readonly deliveredBytes: number;
+  readonly deliveredAtMs: number;
 }
 
-export const RETRY_DEFAULTS: Required<RetryOptions> = {
-  firstTimeoutMs: 100,
-  timeoutMsMax: 8000,
-  timeoutMsMin: 20,
-  retriesMax: 8,
-};
-
-/** Initial congestion window, in datagrams. */
-const WINDOW_INITIAL = 32;
-
-/** Minimum congestion window, so that random packet loss cannot stall the link. */
-const WINDOW_MIN = 16;
-
-/** Multiplicative decrease factor applied to the congestion window after a loss. */
-const WINDOW_DECREASE_FACTOR = 0.7;
-
-/**
- * Number of consecutive ambiguous acknowledgments that doubles the timeout. Karn's algorithm would
- * double it after each one, which stalls a link with random packet loss.
- */
-const AMBIGUOUS_ACKS_PER_BACKOFF = 16;
-
-/** Limit on the timeout that a slow handshake imposes (RFC 6298, section 5.7). */
-const HANDSHAKE_MS_MAX = 3000;
+/** Measurements of a round, which ends when a segment sent during it is acknowledged. */
+interface Round {
+  /** Order of the last transmission before the round. */
+  readonly afterOrder: number;
+  /** Highest delivery rate. */
+  bytesPerMs: number;
+  roundTripMsMin: number;
+  deliveredBytes: number;
+  lostBytes: number;
+  isApplicationLimited: boolean;
+}
 
 export class CongestionControl {
-  readonly #retry: Required<RetryOptions>;
-  #smoothedMs = 0;
-  #variationMs = 0;
-  #handshakeMs = 0;
-  #ambiguousAcks = 0;
-  #window = WINDOW_INITIAL;
-  #threshold = Infinity;
+  readonly #roundTrip: RoundTripEstimator;
+  #order = 0;
+  #inFlightBytes = 0;
+  #deliveredBytes = 0;
+  #deliveredAtMs = 0;
+  #round = newRound(0);
+  #previousRoundBytes = 0;
+  /** Delivery rates of the rounds of the last gain cycle, in bytes per millisecond. */
+  #recentRates: number[] = [];
+  /** Estimated bandwidth: the highest recent delivery rate. */
+  #bytesPerMs = 0;
+  #isStartup = true;
+  /** Number of rounds since the rate last grew. */
+  #phase = 0;
+  #unpacedWindow = UNPACED_WINDOW_MAX;
+  /** Cap on data in flight, set to what the path delivered in the last congested round. */
+  #ceilingBytes = Infinity;
+  #pacedAtMs = -Infinity;
+  /** Whether only pacing delays the next transmission. */
+  #isWaitingForTimer = false;
+  #averageLossRate = 0;
 
-  constructor(retry: Required<RetryOptions>) {
-    this.#retry = retry;
+  constructor(roundTrip: RoundTripEstimator) {
+    this.#roundTrip = roundTrip;
   }
 
-  /** Maximum number of datagrams in flight. */
-  get window(): number {
-    return this.#window;
+  /** Earliest time of the next transmission, or infinity while too much data is in flight. */
+  get sendAtMs(): number {
+    if (this.#inFlightBytes < this.#unpacedWindow * DATAGRAM_BYTES_MAX) return -Infinity;
+    return this.#isWindowOpen ? this.#pacedAtMs : Infinity;
   }
 
-  /** Returns the retransmission timeout after `tries` unacknowledged attempts. */
-  timeoutMs(tries: number): number {
-    const { firstTimeoutMs, timeoutMsMin, timeoutMsMax } = this.#retry;
-    const measuredMs = this.#smoothedMs + Math.max(1, 4 * this.#variationMs);
-    const baseMs = this.#smoothedMs === 0 ? firstTimeoutMs : Math.max(timeoutMsMin, measuredMs);
-    const backoff = Math.floor(this.#ambiguousAcks / AMBIGUOUS_ACKS_PER_BACKOFF);
-    const delayMs = baseMs * 2 ** Math.max(tries, backoff);
-    return Math.min(timeoutMsMax, Math.max(delayMs, this.#handshakeMs));
+  onSent(contentBytes: number, nowMs: number): Transmission {
+    const bytes = contentBytes + DATAGRAM_BYTES_MAX - CONTENT_BYTES_MAX;
+    // Exclude idle time from the delivery rate.
+    if (this.#inFlightBytes === 0) this.#deliveredAtMs = nowMs;
+    this.#inFlightBytes += bytes;
+    if (this.#bytesPerMs > 0) this.#pace(bytes, nowMs);
+    return {
+      order: ++this.#order,
+      bytes,
+      sentAtMs: nowMs,
+      deliveredBytes: this.#deliveredBytes,
+      deliveredAtMs: this.#deliveredAtMs,
+    };
   }
 
-  /** Records the duration of a handshake, which is the minimum timeout until the next RTT sample. */
-  recordHandshake(durationMs: number): void {
-    this.#handshakeMs = Math.min(durationMs, HANDSHAKE_MS_MAX);
+  onDelivered({ bytes }: Transmission, nowMs: number): void {
+    this.#inFlightBytes -= bytes;
+    this.#deliveredBytes += bytes;
+    this.#round.deliveredBytes += bytes;
+    this.#averageLossRate -= this.#averageLossRate / LOSS_AVERAGE_SEGMENTS;
+    this.#deliveredAtMs = nowMs;
   }
 
-  /**
-   * Records an acknowledgment of retransmitted segments only. If the round trip has outgrown the
-   * timeout, every segment is retransmitted, so no sample arrives until the timeout backs off.
-   */
-  recordAmbiguousAck(): void {
-    this.#ambiguousAcks += 1;
+  onLost({ bytes }: Transmission): void {
+    this.#inFlightBytes -= bytes;
+    this.#round.lostBytes += bytes;
+    this.#averageLossRate += (1 - this.#averageLossRate) / LOSS_AVERAGE_SEGMENTS;
   }
 
-  /** Records a round-trip time sample from a segment that was not retransmitted. */
-  recordRoundTrip(roundTripMs: number): void {
-    this.#ambiguousAcks = 0;
-    this.#handshakeMs = 0;
-    const tripMs = Math.max(roundTripMs, Number.MIN_VALUE);
-    if (this.#smoothedMs === 0) {
-      this.#smoothedMs = tripMs;
-      this.#variationMs = tripMs / 2;
-      return;
-    }
-    this.#variationMs += (Math.abs(this.#smoothedMs - tripMs) - this.#variationMs) / 4;
-    this.#smoothedMs += (tripMs - this.#smoothedMs) / 8;
+  /** Records that the sender has given up on all data in flight. */
+  onAbandoned(): void {
+    this.#inFlightBytes = 0;
   }
 
-  /** Grows the congestion window. `count` is the number of newly acknowledged datagrams. */
-  grow(count: number): void {
-    this.#window += this.#window < this.#threshold ? count : count / this.#window;
+  /** Records that the sender ran out of data, so a low rate says nothing about the path. */
+  onApplicationLimited(): void {
+    this.#round.isApplicationLimited = true;
+    this.#isWaitingForTimer = false;
   }
 
-  /** Shrinks the window after a loss. Call at most once per round trip. */
-  shrink(): void {
-    this.#window = Math.max(WINDOW_MIN, this.#window * WINDOW_DECREASE_FACTOR);
-    this.#threshold = this.#window;
+  /** Samples the delivery rate. Call it once per acknowledgment, with its latest transmission. */
+  measure(latest: Transmission, nowMs: number): void {
+    const round = this.#round;
+    const elapsedMs = Math.max(1, nowMs - latest.deliveredAtMs);
+    const bytesPerMs = (this.#deliveredBytes - latest.deliveredBytes) / elapsedMs;
+    this.#bytesPerMs = Math.max(this.#bytesPerMs, bytesPerMs);
+    round.bytesPerMs = Math.max(round.bytesPerMs, bytesPerMs);
+    round.roundTripMsMin = Math.min(round.roundTripMsMin, this.#roundTrip.latestMs);
+    if (latest.order > round.afterOrder) this.#endRound(round);
   }
+
+  get #isWindowOpen(): boolean {
+    const pathBytes = this.#bytesPerMs * (this.#roundTrip.minimumMs + ACK_DELAY_MS);
+    const gain = this.#isStartup ? STARTUP_GAIN : WINDOW_GAIN;
+    return this.#inFlightBytes < Math.min(gain * pathBytes, this.#ceilingBytes);
+  }
+
+  #pace(bytes: number, nowMs: number): void {
+    const gain = this.#isStartup ? STARTUP_GAIN : GAIN_CYCLE[this.#phase % GAIN_CYCLE.length]!;
+    // Make up for a late timer. Otherwise, a busy sender would measure an ever lower rate.
+    const earliestMs = this.#isWaitingForTimer ? -Infinity : nowMs - BURST_MS;
+    const startMs = Math.min(nowMs, Math.max(this.#pacedAtMs, earliestMs));
+    this.#pacedAtMs = startMs + bytes / (gain * this.#bytesPerMs);
+    this.#isWaitingForTimer = this.#isWindowOpen;
+  }
+
+  #endRound(round: Round): void {
+    // Losses are detected a round late, when the sender may have little left in flight.
+    const deliveredBytes = Math.max(round.deliveredBytes, this.#previousRoundBytes);
+    const lossRate = round.lostBytes / (round.lostBytes + deliveredBytes);
+    const hasQueue = round.roundTripMsMin > GROWTH_MIN * this.#roundTrip.minimumMs + ACK_DELAY_MS;
+    const hasLoss = lossRate > 0 && this.#averageLossRate > LIGHT_LOSS_RATE;
+    const isCongested = hasLoss && (hasQueue || lossRate > HEAVY_LOSS_RATE);
+    this.#resizeUnpacedWindow(hasLoss, hasQueue);
+    this.#ceilingBytes = isCongested ? deliveredBytes : this.#ceilingBytes * CEILING_GROWTH;
+    if (isCongested) this.#backOff(round.bytesPerMs);
+    else if (!round.isApplicationLimited) this.#advancePhase(round.bytesPerMs);
+    this.#previousRoundBytes = round.deliveredBytes;
+    this.#round = newRound(this.#order);
+  }
+
+  #resizeUnpacedWindow(hasLoss: boolean, hasQueue: boolean): void {
+    const window = this.#unpacedWindow;
+    const grown = Math.min(UNPACED_WINDOW_MAX, window + (hasQueue ? 1 / window : 1));
+    const floor = hasQueue ? UNPACED_WINDOW_MIN : Math.min(grown, UNPACED_WINDOW_LOSSY);
+    this.#unpacedWindow = hasLoss ? Math.max(floor, window / 2) : grown;
+  }
+
+  /** Discards the earlier, higher rates and drains the queue. */
+  #backOff(bytesPerMs: number): void {
+    this.#recentRates = [bytesPerMs];
+    this.#bytesPerMs = bytesPerMs;
+    this.#isStartup = false;
+    this.#phase = DRAIN_PHASE;
+  }
+
+  #advancePhase(bytesPerMs: number): void {
+    const hasGrown = bytesPerMs > GROWTH_MIN * Math.max(...this.#recentRates);
+    this.#recentRates = [...this.#recentRates, bytesPerMs].slice(-GAIN_CYCLE.length);
+    this.#bytesPerMs = Math.max(...this.#recentRates);
+    this.#phase = hasGrown ? 0 : this.#phase + 1;
+    if (this.#isStartup && this.#phase === STARTUP_ROUNDS) this.#backOff(this.#bytesPerMs);
+  }
+}
+
+function newRound(afterOrder: number): Round {
+  return {
+    afterOrder,
+    bytesPerMs: 0,
+    roundTripMsMin: Infinity,
+    deliveredBytes: 0,
+    lostBytes: 0,
+    isApplicationLimited: false,
+  };
 }

@@ -30,7 +30,7 @@ import { type ClusterSecret, Keyring } from "./keyring.ts";
 import type { TransportStats } from "./stats.ts";
 import type { Link } from "./link.ts";
 import type { Rejection } from "./rejection.ts";
-import { RETRY_DEFAULTS, type RetryOptions } from "./congestion.ts";
+import { RETRY_DEFAULTS, type RetryOptions } from "./round_trip.ts";
 
 /** The underlying channel that carries datagrams. It may drop, duplicate and reorder them. */
 export interface DatagramMedium extends Transport {

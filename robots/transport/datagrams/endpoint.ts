@@ -6,6 +6,7 @@
  */
 import type { RobotId } from "../../engine/ids.ts";
 import type { TransportHandlers } from "../transport.ts";
+import { Compressor } from "./compressor.ts";
 import type { HandshakeOptions } from "./handshake_options.ts";
 import type { Initiator } from "./initiator.ts";
 import { Link } from "./link.ts";
@@ -65,6 +66,7 @@ export class Endpoint {
   readonly #options: EndpointOptions;
   readonly #layer: SessionLayer;
   readonly #initiator: Initiator;
+  readonly #compressor = new Compressor();
   readonly #peers = new Map<RobotId, Peer>();
   /**
    * Initial sequence number for new links. It is raised when a peer is removed, so that a later
@@ -269,6 +271,7 @@ export class Endpoint {
     const link = new Link({
       environment,
       retry,
+      compressor: this.#compressor,
       first: this.#initialSeq,
       transmit: (content) => {
         const [session] = peer.sessions;

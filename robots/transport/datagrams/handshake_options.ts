@@ -5,7 +5,7 @@
  */
 import type { Environment } from "../../engine/environment.ts";
 import type { RobotId } from "../../engine/ids.ts";
-import type { RetryOptions } from "./congestion.ts";
+import type { RetryOptions } from "./round_trip.ts";
 import type { Keyring } from "./keyring.ts";
 import type { Rejection } from "./rejection.ts";
 

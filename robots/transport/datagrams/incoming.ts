@@ -28,12 +28,13 @@ export class Incoming {
   /**
    * Delivers any messages that `segment` completes, ignoring duplicates.
    *
-   * @returns Whether the segment arrived in order. If not, it should be acknowledged immediately.
+   * @returns False if the segment is a duplicate, or opens or fills a gap. It should then be
+   *   acknowledged immediately.
    */
   receive(segment: NumberedSegment): boolean {
     // The sender will not retransmit segments with sequence numbers below `first`.
     this.#seen.advanceTo(segment.first);
-    const isNext = segment.seq === this.#seen.floor;
+    const isNext = segment.seq === this.#seen.end;
     if (!this.#seen.add(segment.seq)) return false;
     this.#seen.advanceToGap();
     if (segment.kind === PACKED) this.unpack(segment.content);

@@ -6,10 +6,11 @@
  */
 import { ByteReader, ByteWriter } from "../../crdt/bytes.ts";
 import type { Cancel, Environment } from "../../engine/environment.ts";
+import type { Compressor } from "./compressor.ts";
 import { Incoming } from "./incoming.ts";
 import { Outgoing } from "./outgoing.ts";
 import { PathMtu } from "./path_mtu.ts";
-import type { RetryOptions } from "./congestion.ts";
+import { ACK_DELAY_MS, type RetryOptions } from "./round_trip.ts";
 import {
   CONTENT_BYTES_MAX,
   DATAGRAM_BODY_BYTES_MAX,
@@ -17,9 +18,7 @@ import {
   readSegment,
   writeSegment,
 } from "./segment.ts";
-
-/** How long to delay an acknowledgment in the hope of piggybacking it on outgoing data. */
-const ACK_DELAY_MS = 5;
+import { SendQueue } from "./send_queue.ts";
 
 /**
  * Number of unacknowledged segments that triggers an immediate acknowledgment, so the sender does
@@ -45,9 +44,10 @@ const UNRESPONSIVE_AFTER_ATTEMPTS = 5;
 export interface LinkOptions {
   readonly environment: Environment;
   readonly retry: Required<RetryOptions>;
+  readonly compressor: Compressor;
   /** Initial sequence number. */
   readonly first: number;
-  /** Sends `content` to the peer in one datagram. */
+  /** Sends `content` to the peer in one datagram. The buffer is reused after the call. */
   readonly transmit: (content: Uint8Array) => void;
   readonly deliver: (message: Uint8Array) => void;
   /** Called repeatedly while the peer is unresponsive. */
@@ -58,7 +58,9 @@ export interface LinkOptions {
 export class Link {
   readonly outgoing: Outgoing;
   readonly #options: LinkOptions;
+  readonly #queue: SendQueue;
   readonly #path: PathMtu;
+  readonly #datagram = new ByteWriter(DATAGRAM_BODY_BYTES_MAX);
   #incoming: Incoming;
   #isOpen = false;
   #isUnreachable = false;
@@ -72,14 +74,15 @@ export class Link {
   constructor(options: LinkOptions) {
     this.#options = options;
     this.#path = new PathMtu(options.transmit);
-    this.outgoing = new Outgoing(options.retry, options.first);
+    this.#queue = new SendQueue(options.compressor);
+    this.outgoing = new Outgoing(this.#queue, options.retry, options.first);
     this.#incoming = new Incoming(options.deliver);
   }
 
   /** Queues a copy of `message`. Returns false if the send queue is full. */
   send(message: Uint8Array): boolean {
-    const isQueued = this.outgoing.add(message);
-    this.#wakeBy(this.#options.environment.nowMs());
+    const isQueued = this.#queue.add(message);
+    this.#wakeBy(this.outgoing.dueAtMs);
     return isQueued;
   }
 
@@ -90,7 +93,7 @@ export class Link {
   sendUnreliable(message: Uint8Array): boolean {
     if (!this.#isOpen || message.length >= CONTENT_BYTES_MAX) return false;
     // Without acknowledgments, a path that drops large datagrams would go unnoticed.
-    this.#path.sendSliced(this.#startDatagram().fixed(UNRELIABLE, 1).bytes(message).finish());
+    this.#path.sendSliced(this.#startDatagram().fixed(UNRELIABLE, 1).bytes(message).view(0));
     return true;
   }
 
@@ -104,13 +107,13 @@ export class Link {
     this.#isOpen = true;
     this.#isUnreachable = false;
     this.outgoing.onPeerActivity(nowMs);
-    if (mustSend && !this.outgoing.isWaiting) this.outgoing.addEmpty();
+    if (mustSend && this.#queue.isEmpty) this.#queue.addEmpty();
     this.#wakeBy(nowMs);
   }
 
   /** Sends an empty segment, which the peer must acknowledge. */
   ping(): void {
-    this.outgoing.addEmpty();
+    this.#queue.addEmpty();
     this.#wakeBy(this.#options.environment.nowMs());
   }
 
@@ -147,7 +150,7 @@ export class Link {
       this.#receiveAcks(reader, nowMs);
       if (reader.remaining > 0 && !isClosing) this.#receiveSegment(reader, nowMs);
     }
-    this.#wakeBy(this.outgoing.isWaiting ? nowMs : this.outgoing.overdueAtMs);
+    this.#wakeBy(this.outgoing.dueAtMs);
   }
 
   /** Sends queued segments and any delayed acknowledgment immediately. */
@@ -182,7 +185,7 @@ export class Link {
   /** Closes the link, sending a final acknowledgment so that the peer does not retransmit. */
   close(): void {
     if (this.#isOpen && this.#unacknowledgedCount > 0)
-      this.#options.transmit(this.#startDatagram().finish());
+      this.#options.transmit(this.#startDatagram().view(0));
     this.#isOpen = false;
     this.#wakeAtMs = Infinity;
     this.#cancelWake();
@@ -194,7 +197,7 @@ export class Link {
   }
 
   get #hasBackpressure(): boolean {
-    return this.outgoing.waitingBytes > HIGH_WATER_MARK_BYTES && !this.#isUnresponsive;
+    return this.#queue.bytes > HIGH_WATER_MARK_BYTES && !this.#isUnresponsive;
   }
 
   #release(): void {
@@ -233,23 +236,23 @@ export class Link {
     const nowMs = this.#options.environment.nowMs();
     let sent = 0;
     for (; sent < BURST_MAX; sent++) {
-      const segment = this.outgoing.take(nowMs);
-      if (segment === undefined) break;
+      const next = this.outgoing.take(nowMs);
+      if (next === undefined) break;
       const content = this.#startDatagram();
-      writeSegment(content, segment, segment.seq, this.outgoing.first);
-      this.#path.send(content.finish(), segment.isRetransmitted, nowMs);
-      if (segment.isRetransmitted) this.#options.onRetransmit();
+      writeSegment(content, next.segment, next.seq, this.outgoing.first);
+      this.#path.send(content.view(0), next.isRetransmitted, nowMs);
+      if (next.isRetransmitted) this.#options.onRetransmit();
     }
-    if (this.#ackAtMs <= nowMs) this.#options.transmit(this.#startDatagram().finish());
+    if (this.#ackAtMs <= nowMs) this.#options.transmit(this.#startDatagram().view(0));
     if (this.outgoing.failedAttempts >= UNRESPONSIVE_AFTER_ATTEMPTS) this.#options.onUnresponsive();
     if (!this.#hasBackpressure) this.#release();
-    const nextMs = Math.min(this.outgoing.overdueAtMs, this.#ackAtMs);
+    const nextMs = Math.min(this.outgoing.dueAtMs, this.#ackAtMs);
     this.#wakeBy(sent === BURST_MAX ? nowMs + BURST_PAUSE_MS : nextMs);
   };
 
   /** Starts a new datagram and piggybacks any pending acknowledgments. */
   #startDatagram(): ByteWriter {
-    const content = new ByteWriter(DATAGRAM_BODY_BYTES_MAX);
+    const content = this.#datagram.clear();
     if (this.#unacknowledgedCount === 0) return content.number(0);
     this.#unacknowledgedCount = 0;
     this.#ackAtMs = Infinity;
@@ -259,9 +262,11 @@ export class Link {
 
   #wakeBy(atMs: number): void {
     if (!this.#isOpen || atMs >= this.#wakeAtMs) return;
-    this.#cancelWake();
-    this.#wakeAtMs = atMs;
     const { nowMs, after } = this.#options.environment;
-    this.#cancelWake = after(Math.max(0, atMs - nowMs()), this.#pump);
+    const delayMs = Math.max(0, atMs - nowMs());
+    this.#cancelWake();
+    // An immediate wake-up is never rescheduled.
+    this.#wakeAtMs = delayMs === 0 ? -Infinity : atMs;
+    this.#cancelWake = after(delayMs, this.#pump);
   }
 }

@@ -1,97 +1,75 @@
 /**
- * The sending side of a link: queued and in-flight segments. Decides what to send or retransmit
- * next. The caller owns the timers.
+ * The sending side of a link. Decides what to send or retransmit next; the caller owns the timers.
+ *
+ * Loss detection follows RACK-TLP (RFC 8985): a segment is lost if it is late and a segment sent
+ * after it has been acknowledged. A timeout alone may only mean that the peer is busy, so it
+ * retransmits just the newest segments as probes. Their acknowledgment reveals what is missing.
  *
  * @module
  */
-import { constants, zstdCompressSync } from "node:zlib";
-import { ByteWriter, numberBytes } from "../../crdt/bytes.ts";
-import { CongestionControl, type RetryOptions } from "./congestion.ts";
+import { CongestionControl, type Transmission } from "./congestion.ts";
 import { REPLAY_WINDOW_SIZE } from "./replay_window.ts";
-import { CONTENT_BYTES_MAX, ZSTD, PACKED, PART, type Segment } from "./segment.ts";
+import { type RetryOptions, RoundTripEstimator } from "./round_trip.ts";
+import type { QueuedSegment, SendQueue } from "./send_queue.ts";
 
-/**
- * Maximum size of each peer's send queue: about 30 maximum-size messages. Messages are dropped when
- * the queue is full.
- */
-const WAITING_BYTES_MAX = 4 * 1024 * 1024;
+/** Bounds of the time allowed for reordering, in round trips. The minimum is also the increment. */
+const REORDER_TRIPS_MIN = 0.25;
+const REORDER_TRIPS_MAX = 2;
 
-/**
- * Fast retransmit threshold. A segment is presumed lost when the highest acknowledged transmission
- * is at least this far ahead of it. The margin tolerates reordering.
- */
-const FAST_RETRANSMIT_THRESHOLD = 3;
+/** Factor by which each real loss shortens the time allowed for reordering. */
+const REORDER_DECAY = 0.95;
 
-/** After this many unanswered transmissions, only the oldest segment is retransmitted. */
-const PAUSE_AFTER_ATTEMPTS = 4;
+/** Additional time allowed for reordering, which covers the granularity of timers. */
+const REORDER_MS = 2;
 
-/**
- * Cap on the compression backoff: the number of messages sent uncompressed after compression
- * repeatedly fails to save space.
- */
-const COMPRESSION_SKIPS_MAX = 63;
+/** Maximum number of probes per timeout. Several keep a lossy link from backing off too far. */
+const PROBES_MAX = 3;
 
-/** zstd level 1 is about ten times faster than deflate and produces smaller output. */
-const ZSTD_OPTIONS = { params: { [constants.ZSTD_c_compressionLevel]: 1 } };
+/** After this many consecutive timeouts, any datagram from the peer triggers an immediate probe. */
+const OUTAGE_AFTER_ATTEMPTS = 4;
 
-/** A segment and its transmission state. */
-interface TrackedSegment extends Segment {
-  /** Number of messages that start in this segment. */
-  readonly messages: number;
-  seq: number;
-  /**
-   * Value of the link's transmission counter when this segment was last sent. The counter starts at
-   * 1.
-   */
-  order: number;
-  sentAtMs: number;
-  /** Retransmission deadline. */
-  dueAtMs: number;
+/** A segment that has been sent but not acknowledged. */
+interface SentSegment {
+  readonly segment: QueuedSegment;
+  readonly seq: number;
+  /** The latest transmission, not counting probes. */
+  transmission: Transmission;
   isRetransmitted: boolean;
-  /**
-   * Number of times this segment has been sent since the peer last responded. Each response
-   * increments `Outgoing.#epoch`, so the count is valid only while `epoch` matches it.
-   */
-  tries: number;
-  /** Number of retransmissions for which peer activity had reset `tries`. */
-  retriesDespiteActivity: number;
-  epoch: number;
 }
 
 export class Outgoing {
+  readonly #queue: SendQueue;
+  readonly #roundTrip: RoundTripEstimator;
   readonly #congestion: CongestionControl;
-  /** In-flight segments, keyed and ordered by sequence number. */
-  readonly #inFlight = new Map<number, TrackedSegment>();
-  #waiting: TrackedSegment[] = [];
-  #waitingBytes = 0;
-  /** Small messages being packed into the next segment. */
-  #batch = new ByteWriter(CONTENT_BYTES_MAX);
-  #batchMessages = 0;
+  /** Keyed and ordered by sequence number. Each segment is also in `#inFlight` or `#lost`. */
+  readonly #unacknowledged = new Map<number, SentSegment>();
+  /** Ordered by time of transmission. */
+  readonly #inFlight = new Set<SentSegment>();
+  readonly #lost = new Set<SentSegment>();
+  #probes: SentSegment[] = [];
   #first: number;
   #next: number;
-  #order = 0;
-  /**
-   * Value of the transmission counter when the congestion window last shrank. Losses of earlier
-   * transmissions are ignored, so that one burst of losses shrinks the window only once.
-   */
-  #orderAtLastShrink = 0;
-  #overdueAtMs = Infinity;
+  /** Order of the latest transmission that is known to have arrived. */
+  #deliveredOrder = 0;
+  #reorderTrips = REORDER_TRIPS_MIN;
+  #lossAtMs = Infinity;
+  #timeoutAtMs = Infinity;
+  #timeoutsSinceAck = 0;
   #failedAttempts = 0;
-  /** Incremented whenever a datagram arrives from the peer. */
-  #epoch = 0;
-  #compressionSkips = 0;
-  #lastSkipCount = 0;
+  #hasPeerResponded = false;
 
   /** @param first Initial sequence number. */
-  constructor(retry: Required<RetryOptions>, first: number) {
-    this.#congestion = new CongestionControl(retry);
+  constructor(queue: SendQueue, retry: Required<RetryOptions>, first: number) {
+    this.#queue = queue;
+    this.#roundTrip = new RoundTripEstimator(retry);
+    this.#congestion = new CongestionControl(this.#roundTrip);
     this.#first = first;
     this.#next = first;
   }
 
   /** Adapts the retransmission timeout to the duration of a handshake. */
   recordHandshake(durationMs: number): void {
-    this.#congestion.recordHandshake(durationMs);
+    this.#roundTrip.recordHandshake(durationMs);
   }
 
   /** Lowest sequence number that may still be retransmitted. */
@@ -104,67 +82,34 @@ export class Outgoing {
     return this.#next;
   }
 
-  /** Time of the next retransmission. */
-  get overdueAtMs(): number {
-    return this.#overdueAtMs;
+  /** Time at which to call {@linkcode take} again. It may be in the past. */
+  get dueAtMs(): number {
+    if (this.#probes.length > 0) return -Infinity;
+    const sendAtMs = this.#hasSendable ? this.#congestion.sendAtMs : Infinity;
+    return Math.min(sendAtMs, this.#lossAtMs, this.#timeoutAtMs);
   }
 
-  /** Highest per-segment timeout count since the peer last responded. */
+  /** Number of consecutive timeouts during which the peer has sent nothing. */
   get failedAttempts(): number {
     return this.#failedAttempts;
   }
 
-  /** Number of queued bytes not yet sent. */
-  get waitingBytes(): number {
-    return this.#waitingBytes + this.#batch.length;
-  }
-
-  /** Whether any data is queued for its first transmission. */
-  get isWaiting(): boolean {
-    return this.#waiting.length > 0 || this.#batchMessages > 0;
-  }
-
-  /** Whether nothing is queued or in flight. */
+  /** Whether nothing is queued or unacknowledged. */
   get isEmpty(): boolean {
-    return this.#inFlight.size === 0 && !this.isWaiting;
+    return this.#unacknowledged.size === 0 && this.#queue.isEmpty;
   }
 
-  /** Queues a copy of `message`. Returns false if the queue is full. */
-  add(message: Uint8Array): boolean {
-    const bytes = numberBytes(message.length) + message.length;
-    if (this.waitingBytes + bytes > WAITING_BYTES_MAX) return false;
-    if (this.#batch.length + bytes > CONTENT_BYTES_MAX) this.#finishBatch();
-    if (bytes > CONTENT_BYTES_MAX) {
-      this.#split(message);
-    } else {
-      this.#batch.bytes(message);
-      this.#batchMessages += 1;
-    }
-    return true;
-  }
-
-  /** Queues an empty segment, which the peer must acknowledge like any other. */
-  addEmpty(): void {
-    this.#enqueue({ kind: PACKED, index: 0, count: 1, content: new Uint8Array() }, 0);
-  }
-
-  /**
-   * Returns the next segment to send: retransmissions first, then new segments if the window
-   * allows.
-   */
-  take(nowMs: number): TrackedSegment | undefined {
-    const overdue = nowMs >= this.#overdueAtMs ? this.#findOverdue(nowMs) : undefined;
-    if (overdue !== undefined) return this.#markSent(overdue, nowMs);
-    if (this.#waiting.length === 0) this.#finishBatch();
-    const isWindowOpen =
-      this.#inFlight.size < this.#congestion.window &&
-      this.#next - this.#first < REPLAY_WINDOW_SIZE;
-    const segment = isWindowOpen ? this.#waiting.shift() : undefined;
-    if (segment === undefined) return undefined;
-    this.#waitingBytes -= segment.content.length;
-    segment.seq = this.#next++;
-    this.#inFlight.set(segment.seq, segment);
-    return this.#markSent(segment, nowMs);
+  /** Returns a segment that may be sent now: probes first, then lost segments, then new ones. */
+  take(nowMs: number): SentSegment | undefined {
+    if (nowMs >= this.#lossAtMs) this.#detectLosses(nowMs);
+    if (nowMs >= this.#timeoutAtMs) this.#onTimeout(nowMs);
+    if (this.#probes.length > 0) return this.#probes.shift();
+    if (!this.#hasSendable || nowMs < this.#congestion.sendAtMs) return undefined;
+    const sent = this.#takeLost(nowMs) ?? this.#takeQueued(nowMs);
+    this.#inFlight.add(sent);
+    if (this.#inFlight.size === 1) this.#restartTimeout(nowMs);
+    if (!this.#hasSendable) this.#congestion.onApplicationLimited();
+    return sent;
   }
 
   /**
@@ -173,41 +118,32 @@ export class Outgoing {
    */
   onAck(floor: number, bits: Uint8Array, nowMs: number): void {
     const end = floor + 8 * bits.length;
-    const inFlight = this.#inFlight.size;
-    let latest: TrackedSegment | undefined;
-    for (const segment of this.#inFlight.values()) {
-      if (segment.seq >= end) break;
-      const bit = segment.seq - floor;
+    const countBefore = this.#unacknowledged.size;
+    let latest: SentSegment | undefined;
+    for (const sent of this.#unacknowledged.values()) {
+      if (sent.seq >= end) break;
+      const bit = sent.seq - floor;
       if (bit >= 0 && (bits[bit >>> 3]! & (1 << (bit & 7))) === 0) continue;
-      this.#inFlight.delete(segment.seq);
-      // Karn's algorithm: do not sample the round-trip time of retransmitted segments.
-      if (!segment.isRetransmitted && segment.order > (latest?.order ?? 0)) latest = segment;
+      const isLatest = sent.transmission.order > (latest?.transmission.order ?? 0);
+      if (this.#acknowledge(sent, nowMs) && isLatest) latest = sent;
     }
-    const arrived = inFlight - this.#inFlight.size;
-    if (arrived > 0 && inFlight >= this.#congestion.window / 2) this.#congestion.grow(arrived);
-    while (this.#first < this.#next && !this.#inFlight.has(this.#first)) this.#first += 1;
-    if (latest === undefined) {
-      if (arrived > 0) this.#congestion.recordAmbiguousAck();
-      return;
-    }
-    this.#congestion.recordRoundTrip(nowMs - latest.sentAtMs);
-    for (const segment of this.#inFlight.values()) {
-      if (segment.seq >= end) break;
-      if (segment.order <= latest.order - FAST_RETRANSMIT_THRESHOLD)
-        this.#retransmitNow(segment, nowMs);
-    }
+    if (this.#unacknowledged.size === countBefore) return;
+    while (this.#first < this.#next && !this.#unacknowledged.has(this.#first)) this.#first += 1;
+    if (latest !== undefined) this.#measure(latest, nowMs);
+    this.#probes = [];
+    this.#timeoutsSinceAck = 0;
+    this.#restartTimeout(nowMs);
+    this.#detectLosses(nowMs);
   }
 
-  /**
-   * Records that the peer has responded. If it had been unresponsive, all in-flight segments are
-   * retransmitted immediately.
-   */
+  /** Records that the peer has responded. If that ends an outage, sending resumes immediately. */
   onPeerActivity(nowMs: number): void {
-    if (this.#failedAttempts >= PAUSE_AFTER_ATTEMPTS) {
-      for (const segment of this.#inFlight.values()) this.#retransmitNow(segment, nowMs);
+    if (this.#failedAttempts >= OUTAGE_AFTER_ATTEMPTS) {
+      this.#timeoutAtMs = nowMs;
+      this.#timeoutsSinceAck -= this.#failedAttempts;
     }
     this.#failedAttempts = 0;
-    this.#epoch += 1;
+    this.#hasPeerResponded = true;
   }
 
   /**
@@ -217,114 +153,98 @@ export class Outgoing {
    * @returns The number of messages that may have been lost.
    */
   drop(scope: "sent" | "all"): number {
-    if (scope === "all") this.#finishBatch();
-    // Also drop the remaining fragments of a partially sent message.
-    const rest = this.#waiting.findIndex(({ index }) => scope === "sent" && index === 0);
-    const unsent = this.#waiting.splice(0, rest < 0 ? Infinity : rest);
-    for (const { content } of unsent) this.#waitingBytes -= content.length;
-    let messages = 0;
-    for (const segment of [...this.#inFlight.values(), ...unsent]) messages += segment.messages;
+    this.#queue.dropPartialMessage();
+    let messages = scope === "all" ? this.#queue.clear() : 0;
+    for (const { segment } of this.#unacknowledged.values()) messages += segment.messages;
+    this.#unacknowledged.clear();
     this.#inFlight.clear();
+    this.#lost.clear();
+    this.#probes = [];
+    this.#congestion.onAbandoned();
     this.#first = this.#next;
-    this.#overdueAtMs = Infinity;
+    this.#lossAtMs = Infinity;
+    this.#timeoutAtMs = Infinity;
+    this.#timeoutsSinceAck = 0;
     this.#failedAttempts = 0;
     return messages;
   }
 
-  /** Returns the oldest segment that is due for retransmission. */
-  #findOverdue(nowMs: number): TrackedSegment | undefined {
-    let nextMs = Infinity;
-    for (const segment of this.#inFlight.values()) {
-      const isPaused = segment.epoch === this.#epoch && segment.tries >= PAUSE_AFTER_ATTEMPTS;
-      if (isPaused && segment.seq !== this.#first) continue;
-      if (segment.dueAtMs <= nowMs) return segment;
-      nextMs = Math.min(nextMs, segment.dueAtMs);
-    }
-    this.#overdueAtMs = nextMs;
-    return undefined;
+  /** Whether a segment is waiting for which the peer's receive window has room. */
+  get #hasSendable(): boolean {
+    if (this.#lost.size > 0) return true;
+    return !this.#queue.isEmpty && this.#next - this.#first < REPLAY_WINDOW_SIZE;
   }
 
-  #markSent(segment: TrackedSegment, nowMs: number): TrackedSegment {
-    if (segment.order > 0) {
-      segment.isRetransmitted = true;
-      if (segment.epoch === this.#epoch)
-        this.#failedAttempts = Math.max(this.#failedAttempts, segment.tries);
-      if (segment.order > this.#orderAtLastShrink) {
-        this.#orderAtLastShrink = this.#order;
-        this.#congestion.shrink();
-      }
+  #takeLost(nowMs: number): SentSegment | undefined {
+    const [sent] = this.#lost;
+    if (sent === undefined) return undefined;
+    this.#lost.delete(sent);
+    sent.transmission = this.#congestion.onSent(sent.segment.content.length, nowMs);
+    sent.isRetransmitted = true;
+    return sent;
+  }
+
+  #takeQueued(nowMs: number): SentSegment {
+    const segment = this.#queue.take();
+    const transmission = this.#congestion.onSent(segment.content.length, nowMs);
+    const sent = { segment, seq: this.#next++, transmission, isRetransmitted: false };
+    this.#unacknowledged.set(sent.seq, sent);
+    return sent;
+  }
+
+  /** Releases a segment. Returns false if it had been declared lost but was only delayed. */
+  #acknowledge(sent: SentSegment, nowMs: number): boolean {
+    const { seq, transmission, isRetransmitted } = sent;
+    this.#unacknowledged.delete(seq);
+    if (this.#inFlight.delete(sent)) this.#congestion.onDelivered(transmission, nowMs);
+    const isForEarlierCopy =
+      isRetransmitted && nowMs - transmission.sentAtMs < this.#roundTrip.minimumMs;
+    if (this.#lost.delete(sent) || isForEarlierCopy) {
+      this.#reorderTrips = Math.min(REORDER_TRIPS_MAX, this.#reorderTrips + REORDER_TRIPS_MIN);
+      return false;
     }
-    if (segment.epoch !== this.#epoch) {
-      if (segment.isRetransmitted) segment.retriesDespiteActivity += 1;
-      segment.tries = 0;
+    if (isRetransmitted)
+      this.#reorderTrips = Math.max(REORDER_TRIPS_MIN, this.#reorderTrips * REORDER_DECAY);
+    return true;
+  }
+
+  /** Updates the estimates from the most recently sent segment of an acknowledgment. */
+  #measure({ transmission, isRetransmitted }: SentSegment, nowMs: number): void {
+    this.#deliveredOrder = Math.max(this.#deliveredOrder, transmission.order);
+    // Karn's algorithm: do not sample the round-trip time of retransmitted segments.
+    if (isRetransmitted) this.#roundTrip.recordAmbiguousAck();
+    else this.#roundTrip.recordSample(nowMs - transmission.sentAtMs, nowMs);
+    this.#congestion.measure(transmission, nowMs);
+  }
+
+  #detectLosses(nowMs: number): void {
+    const delayMs = this.#roundTrip.currentMs * (1 + this.#reorderTrips) + REORDER_MS;
+    for (const sent of this.#inFlight) {
+      const { order, sentAtMs } = sent.transmission;
+      this.#lossAtMs = order < this.#deliveredOrder ? sentAtMs + delayMs : Infinity;
+      if (nowMs < this.#lossAtMs) return;
+      this.#inFlight.delete(sent);
+      this.#lost.add(sent);
+      this.#congestion.onLost(sent.transmission);
     }
-    segment.epoch = this.#epoch;
-    segment.order = this.#order += 1;
-    segment.sentAtMs = nowMs;
+    this.#lossAtMs = Infinity;
+    this.#timeoutAtMs = Infinity;
+  }
+
+  #onTimeout(nowMs: number): void {
+    this.#timeoutsSinceAck += 1;
+    if (!this.#hasPeerResponded) this.#failedAttempts += 1;
+    this.#probes = [...this.#inFlight].slice(-Math.min(this.#timeoutsSinceAck, PROBES_MAX));
+    for (const probe of this.#probes) probe.isRetransmitted = true;
+    this.#restartTimeout(nowMs);
+  }
+
+  #restartTimeout(nowMs: number): void {
     // Back off slowly even if the peer is active. Otherwise, two overloaded peers would keep each
     // other retransmitting at the highest rate.
-    const backoff = segment.tries + Math.floor(segment.retriesDespiteActivity / 2);
-    segment.dueAtMs = nowMs + this.#congestion.timeoutMs(backoff);
-    segment.tries += 1;
-    this.#overdueAtMs = Math.min(this.#overdueAtMs, segment.dueAtMs);
-    return segment;
+    const timeoutsDespiteActivity = this.#timeoutsSinceAck - this.#failedAttempts;
+    const backoff = this.#failedAttempts + Math.floor(timeoutsDespiteActivity / 2);
+    this.#timeoutAtMs = nowMs + this.#roundTrip.timeoutMs(backoff);
+    this.#hasPeerResponded = false;
   }
-
-  #retransmitNow(segment: TrackedSegment, nowMs: number): void {
-    segment.dueAtMs = Math.min(segment.dueAtMs, nowMs);
-    this.#overdueAtMs = Math.min(this.#overdueAtMs, nowMs);
-  }
-
-  #finishBatch(): void {
-    if (this.#batchMessages === 0) return;
-    const content = this.#batch.finish();
-    this.#enqueue({ kind: PACKED, index: 0, count: 1, content }, this.#batchMessages);
-    this.#batch = new ByteWriter(CONTENT_BYTES_MAX);
-    this.#batchMessages = 0;
-  }
-
-  #split(message: Uint8Array): void {
-    const compressed = this.#tryCompress(message);
-    const kind = compressed === undefined ? PART : ZSTD;
-    const bytes = compressed ?? new Uint8Array(message);
-    const count = countParts(bytes);
-    for (let index = 0; index < count; index++) {
-      const start = index * CONTENT_BYTES_MAX;
-      const content = bytes.subarray(start, start + CONTENT_BYTES_MAX);
-      this.#enqueue({ kind, index, count, content }, index === 0 ? 1 : 0);
-    }
-  }
-
-  #enqueue(segment: Segment, messages: number): void {
-    const times = { order: 0, sentAtMs: 0, dueAtMs: 0 };
-    const history = {
-      seq: 0,
-      isRetransmitted: false,
-      tries: 0,
-      retriesDespiteActivity: 0,
-      epoch: 0,
-    };
-    this.#waiting.push({ ...segment, messages, ...times, ...history });
-    this.#waitingBytes += segment.content.length;
-  }
-
-  /**
-   * Compresses `message` if that reduces the number of datagrams. Backs off while the data is
-   * incompressible.
-   */
-  #tryCompress(message: Uint8Array): Uint8Array | undefined {
-    this.#compressionSkips -= 1;
-    if (this.#compressionSkips > 0) return undefined;
-    const compressed = zstdCompressSync(message, ZSTD_OPTIONS);
-    const savesDatagram = countParts(compressed) < countParts(message);
-    this.#lastSkipCount = savesDatagram
-      ? 0
-      : Math.min(COMPRESSION_SKIPS_MAX, 2 * this.#lastSkipCount + 1);
-    this.#compressionSkips = this.#lastSkipCount;
-    return savesDatagram ? compressed : undefined;
-  }
-}
-
-function countParts(bytes: Uint8Array): number {
-  return Math.ceil(bytes.length / CONTENT_BYTES_MAX);
 }

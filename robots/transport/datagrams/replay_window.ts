@@ -22,6 +22,11 @@ export class ReplayWindow {
     return this.#floor;
   }
 
+  /** The sequence number after the highest one received. */
+  get end(): number {
+    return this.#end;
+  }
+
   /** Marks `seq` as seen. Returns false if it is a duplicate or outside the window. */
   add(seq: number): boolean {
     if (seq < this.#floor || seq >= this.#floor + REPLAY_WINDOW_SIZE) return false;

@@ -7,6 +7,7 @@
  */
 import { createCipheriv, createDecipheriv, createHmac, hkdfSync } from "node:crypto";
 import { crc32 } from "node:zlib";
+import { ByteReader } from "../../crdt/bytes.ts";
 
 export const KEY_BYTES = 32;
 export const NONCE_BYTES = 12;
@@ -49,7 +50,7 @@ export class Seal {
     const trailer = datagram.subarray(end);
     if (!this.#isEncrypted) {
       const sum = crc32(datagram.subarray(0, end), this.#checksumSeed);
-      return Buffer.from(trailer).readUInt32LE() === sum ? body : undefined;
+      return new ByteReader(trailer).fixed() === sum ? body : undefined;
     }
     const decipher = createDecipheriv("aes-256-gcm", this.#key, nonce, {
       authTagLength: TAG_BYTES,

@@ -52,6 +52,9 @@ export class Session {
   readonly #sealing: Seal;
   readonly #opening: Seal;
   readonly #seen = new ReplayWindow();
+  /** Scratch buffers, which avoid allocations for each datagram. */
+  readonly #head = Buffer.alloc(DATA_HEAD_BYTES);
+  readonly #nonce = Buffer.alloc(NONCE_BYTES);
   #sent = 0;
 
   constructor({ key, keys, token, peer, isInitiator, startedAtMs }: SessionOptions) {
@@ -66,18 +69,18 @@ export class Session {
 
   /** Wraps `body` in a data datagram for the peer. */
   seal(body: Uint8Array): Uint8Array {
-    const head = Buffer.allocUnsafe(DATA_HEAD_BYTES);
+    const head = this.#head;
     head[0] = DATA;
     head.writeUInt32LE(this.peer.token, 1);
     head.writeUIntBE(this.#sent++, SEQ_OFFSET, SEQ_BYTES);
-    return this.#sealing.seal(head, nonceOf(head), body);
+    return this.#sealing.seal(head, this.#nonceOf(head), body);
   }
 
   /** Returns the content of a datagram. A duplicate is authentic and within the replay window. */
   open(datagram: Uint8Array): Uint8Array | "duplicate" | "invalid" {
     if (datagram.length < DATA_HEAD_BYTES) return "invalid";
-    const nonce = nonceOf(datagram);
-    const seq = Buffer.from(nonce.buffer).readUIntBE(NONCE_BYTES - SEQ_BYTES, SEQ_BYTES);
+    const nonce = this.#nonceOf(datagram);
+    const seq = nonce.readUIntBE(NONCE_BYTES - SEQ_BYTES, SEQ_BYTES);
     if (seq < this.#seen.floor) return "invalid";
     const body = this.#opening.open(datagram, DATA_HEAD_BYTES, nonce);
     if (body === undefined) return "invalid";
@@ -85,11 +88,11 @@ export class Session {
       this.#seen.advanceTo(seq - REPLAY_WINDOW_SIZE + 1);
     return this.#seen.add(seq) ? body : "duplicate";
   }
-}
 
-/** Builds the nonce by zero-padding the datagram's sequence number. */
-function nonceOf(datagram: Uint8Array): Uint8Array {
-  const nonce = new Uint8Array(NONCE_BYTES);
-  nonce.set(datagram.subarray(SEQ_OFFSET, DATA_HEAD_BYTES), NONCE_BYTES - SEQ_BYTES);
-  return nonce;
+  /** Returns the datagram's zero-padded sequence number. It is valid until the next call. */
+  #nonceOf(datagram: Uint8Array): Buffer {
+    for (let i = 0; i < SEQ_BYTES; i++)
+      this.#nonce[NONCE_BYTES - SEQ_BYTES + i] = datagram[SEQ_OFFSET + i]!;
+    return this.#nonce;
+  }
 }

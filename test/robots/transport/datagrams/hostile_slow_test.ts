@@ -13,7 +13,7 @@ import {
   PART,
   writeSegment,
 } from "../../../../robots/transport/datagrams/segment.ts";
-import { RETRY_DEFAULTS } from "../../../../robots/transport/datagrams/congestion.ts";
+import { RETRY_DEFAULTS } from "../../../../robots/transport/datagrams/round_trip.ts";
 import { Keyring } from "../../../../robots/transport/datagrams/keyring.ts";
 import type { Session } from "../../../../robots/transport/datagrams/session.ts";
 import { SessionLayer } from "../../../../robots/transport/datagrams/session_layer.ts";

@@ -13,7 +13,7 @@ import { robotId } from "../../../../robots/engine/ids.ts";
 import { randomBelow } from "../../../../robots/engine/random.ts";
 import { Endpoint } from "../../../../robots/transport/datagrams/endpoint.ts";
 import { Keyring } from "../../../../robots/transport/datagrams/keyring.ts";
-import { RETRY_DEFAULTS } from "../../../../robots/transport/datagrams/congestion.ts";
+import { RETRY_DEFAULTS } from "../../../../robots/transport/datagrams/round_trip.ts";
 import { runs } from "../../../support/runs.ts";
 
 /** Time by which all retransmissions have finished. Faults end after 1.5 s. */
