@@ -101,8 +101,6 @@ async function runNode(words: readonly string[], flags: Flags): Promise<void> {
     throw listenProblem(error, formatAddress(node.bind));
   });
   mesh.on("error", ({ message }) => reportError(message));
-  let hasWritten = false;
-  mesh.on("change", ({ origin }) => (hasWritten ||= origin === mesh.id));
   let hasNameConflict = false;
   mesh.on("nameConflict", ({ message }) => {
     reportError(message);
@@ -117,6 +115,7 @@ async function runNode(words: readonly string[], flags: Flags): Promise<void> {
   // The handlers stay installed, so that closing the terminal cannot cut the final flush short.
   onSignals(() => prompt?.close());
   await prompt.ended;
+  const { hasWritten } = prompt;
   prompt = undefined;
   if (!hasNameConflict && hasWritten && (joined !== undefined || mesh.status().alive > 0))
     await flushWrites(mesh);
@@ -164,6 +163,8 @@ function reportError(problem: string): void {
 /** The read-eval-print loop. Events are printed above the line being edited. */
 class Prompt {
   readonly ended: Promise<void>;
+  /** Whether a command has changed a key. */
+  hasWritten = false;
   readonly #mesh: Mesh;
   readonly #json: boolean;
   readonly #keyFile: string | undefined;
@@ -211,12 +212,15 @@ class Prompt {
       this.close();
       return;
     }
+    // Listen only during the command, because an expiry also has this node as its origin.
+    const unsubscribe = this.#mesh.on("change", () => (this.hasWritten = true));
     const result = executeLine(line, {
       mesh: this.#mesh,
       partition: (ids) => this.#mesh.partition(ids),
       watch: (isOn) => this.#watch(isOn),
       keyFile: this.#keyFile,
     });
+    unsubscribe();
     if (result?.isError === true && !this.#isInteractive) process.exitCode = 1;
     if (result !== undefined) this.#print(result.lines, result.data);
     else if (process.stdin.isTTY) this.#lines.prompt();

@@ -20,6 +20,9 @@ const EMPTY = new Uint8Array(0);
 /** Maximum LEB128 length of an integer up to 2^53 - 1. */
 const NUMBER_BYTES_MAX = 8;
 
+/** Place value of the last byte of the longest varint. */
+const LAST_BYTE_UNIT = 2 ** (7 * (NUMBER_BYTES_MAX - 1));
+
 /**
  * ASCII strings shorter than this are converted in JavaScript, which is faster than calling
  * TextEncoder or TextDecoder.
@@ -43,9 +46,16 @@ function writeAscii(text: string, bytes: Uint8Array, at: number): boolean {
   return true;
 }
 
-function isAscii(bytes: Uint8Array): boolean {
-  for (let i = 0; i < bytes.length; i++) if (bytes[i]! >= 0x80) return false;
-  return true;
+/** Decodes `length` bytes at offset `at`, or returns `undefined` if they are not all ASCII. */
+function readAscii(bytes: Uint8Array, at: number, length: number): string | undefined {
+  // Spreading a plain array is several times faster than spreading a view of the bytes.
+  const codes = Array<number>(length);
+  for (let i = 0; i < length; i++) {
+    const code = bytes[at + i]!;
+    if (code >= 0x80) return undefined;
+    codes[i] = code;
+  }
+  return String.fromCharCode(...codes);
 }
 
 export function equalBytes(a: Uint8Array, b: Uint8Array): boolean {
@@ -104,7 +114,7 @@ export class ByteWriter {
     this.#reserve(NUMBER_BYTES_MAX);
     let rest = value;
     while (rest >= 0x80) {
-      this.#bytes[this.#length++] = (rest % 0x80) + 0x80;
+      this.#bytes[this.#length++] = (rest & 0x7f) | 0x80;
       rest = Math.floor(rest / 0x80);
     }
     this.#bytes[this.#length++] = rest;
@@ -209,7 +219,7 @@ export class ByteReader {
         if ((byte === 0 && unit > 1) || !Number.isSafeInteger(value)) break;
         return value;
       }
-      if (unit >= 2 ** (7 * (NUMBER_BYTES_MAX - 1))) break;
+      if (unit >= LAST_BYTE_UNIT) break;
     }
     this.#ok = false;
     return 0;
@@ -231,11 +241,15 @@ export class ByteReader {
   }
 
   text(): string {
-    const bytes = this.bytes();
-    if (bytes.length < SHORT_STRING_LENGTH && isAscii(bytes))
-      return Reflect.apply(String.fromCharCode, undefined, bytes);
+    const length = this.count();
+    const ascii =
+      length < SHORT_STRING_LENGTH ? readAscii(this.#bytes, this.#offset, length) : undefined;
+    if (ascii !== undefined) {
+      this.#offset += length;
+      return ascii;
+    }
     try {
-      return decoder.decode(bytes);
+      return decoder.decode(this.raw(length));
     } catch {
       this.#ok = false;
       return "";

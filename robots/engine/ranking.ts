@@ -83,6 +83,18 @@ export class Ranking<T> {
     return block === undefined ? before : before + this.#indexIn(block, item, weight);
   }
 
+  /** Returns the number of items whose weight is at most `weight`. */
+  countUpTo(weight: number): number {
+    this.#flush();
+    const countIn = ({ weights }: Block<T>): number =>
+      binarySearch(weights.length, (i) => weights[i]! > weight);
+    const at = countIn(this.#lastItems);
+    if (at === this.#blocks.length) return this.#size;
+    let count = countIn(this.#blocks[at]!);
+    for (let i = 0; i < at; i++) count += this.#blocks[i]!.items.length;
+    return count;
+  }
+
   /** Yields the items in order, starting at `rank`. */
   *from(rank: number): Generator<T> {
     this.#flush();

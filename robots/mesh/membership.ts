@@ -102,6 +102,8 @@ const SYNC_INTERVAL_MS = 30_000;
 const SYNC_SCALING_THRESHOLD = 32;
 /** Number of members that a node notifies directly when it leaves or changes its generation. */
 const ANNOUNCE_FANOUT = 6;
+/** Number of members notified directly of a new suspicion. Limits the burst in a large mesh. */
+const SUSPICION_FANOUT = 64;
 
 /** The member list and failure detector of one node. */
 export class Membership {
@@ -148,7 +150,7 @@ export class Membership {
       ping: (to, seq) => this.#send(to, PING, seq, "", this.#pickSuspectFor(to)),
       pingRequest: (helper, target, seq) => this.#send(helper, PING_REQ, seq, target),
       helpers: (target) => this.sample(INDIRECT_PROBE_COUNT, (each) => each.id !== target),
-      failed: (id) => this.#suspect(id),
+      failed: (id, isHealthy) => this.#suspect(id, isHealthy),
     });
     this.#schedule(randomBelow(environment.random, probeIntervalMs), () => this.#probe());
     this.#schedule(this.#syncMs(), () => this.#syncWithAny());
@@ -319,7 +321,18 @@ export class Membership {
     // The newer record supersedes any pending suspicion.
     this.#suspicions.clear(id);
     const kind = eventOf(current, update);
+    if (kind === "joined" && this.size === 2) this.#repeatFirstSync(id);
     if (kind !== undefined) this.#effects.changed(kind, update);
+  }
+
+  /**
+   * Fetches the first peer's member list again. If many nodes join at once, the first copy lacks the
+   * later ones, and gossip carries only a few dozen records per message.
+   */
+  #repeatFirstSync(id: string): void {
+    this.#schedule(this.#probeIntervalMs, () => {
+      if (this.size > SYNC_SCALING_THRESHOLD && this.#table.isLive(id)) this.syncWith(id);
+    });
   }
 
   #onReaped(member: Member): void {
@@ -401,10 +414,17 @@ export class Membership {
     return ids[(ids.indexOf(this.self.id) + 1 + turn) % ids.length];
   }
 
-  #suspect(id: string): void {
+  #suspect(id: string, isHealthy: boolean): void {
     const member = this.#table.get(id);
     if (member === undefined || !isLive(member)) return;
-    this.#merge({ ...member, status: "suspect", accuser: this.self.id });
+    const suspect: Member = { ...member, status: "suspect", accuser: this.self.id };
+    // Each member times a suspicion itself, so every gossip round would add to the detection time.
+    // A busy or overloaded mesh relies on gossip alone, which batches updates.
+    if (member.status === "alive" && isHealthy && this.#disseminator.isIdle) {
+      const others = this.sample(SUSPICION_FANOUT, (each) => each.id !== id);
+      for (const recipient of [member, ...others]) this.#sendRecord(recipient.id, suspect);
+    }
+    this.#merge(suspect);
   }
 
   #declareDead(id: string): void {

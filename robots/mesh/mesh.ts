@@ -113,6 +113,8 @@ export class Mesh implements AsyncDisposable {
    * Starts a node and begins joining `options.peers`, or starts a new mesh if there are none. Does
    * not wait for the initial sync; see {@linkcode Mesh.joined}.
    *
+   * Time complexity: O(n log n) for n entries in `dir` or `previous`.
+   *
    * @param previous A mesh that closed after a name conflict. The new node takes over its state.
    * @throws InvalidTypeError if an option has the wrong type.
    * @throws InvalidValueError if an option is unknown, malformed or out of range, or if a seed can
@@ -155,6 +157,8 @@ export class Mesh implements AsyncDisposable {
    * time if it has synced with a peer that has joined and has data. If it reaches no peer at all,
    * it starts a new mesh only if `peers` is empty or includes this node, and otherwise waits.
    *
+   * Time complexity: O(1), plus the wait for the initial sync.
+   *
    * @throws MeshClosedError if the mesh is closed first.
    */
   joined(options: WaitOptions = {}): Promise<void> {
@@ -169,6 +173,8 @@ export class Mesh implements AsyncDisposable {
    * Adds seeds to a running node, and resolves once one of them is a live member or all of them
    * turn out to be this node. The two meshes then merge their data in the background. Like `peers`,
    * the addresses are listed in `status().seeds` and are retried even if this call fails.
+   *
+   * Time complexity: O(s) for s seeds, plus the wait.
    *
    * @param addresses Seeds in the same format as the `peers` option.
    * @throws InvalidValueError if an address is malformed or can never be reached from this node.
@@ -188,7 +194,11 @@ export class Mesh implements AsyncDisposable {
     });
   }
 
-  /** All other known members. Those that have failed or left are listed until they are reaped. */
+  /**
+   * All other known members. Those that have failed or left are listed until they are reaped.
+   *
+   * Time complexity: O(m) for m members.
+   */
   get peers(): readonly MeshPeer[] {
     return this.#core.membership.members
       .filter(({ id }) => id !== this.id)
@@ -204,6 +214,8 @@ export class Mesh implements AsyncDisposable {
    * The encryption keyring. To rotate keys without downtime, `add` the new key on every node, then
    * `use` it on every node, then `remove` the old key on every node.
    *
+   * Time complexity: O(1).
+   *
    * @throws InvalidTypeError if the transport does not support encryption.
    */
   get keyring(): Keyring {
@@ -212,7 +224,11 @@ export class Mesh implements AsyncDisposable {
     throw new InvalidTypeError("cannot access keyring: the transport does not support encryption");
   }
 
-  /** Returns a snapshot of this node's view of the mesh. */
+  /**
+   * Returns a snapshot of this node's view of the mesh.
+   *
+   * Time complexity: O(m log m) for m members.
+   */
   status(): MeshStatus {
     const { membership, observers, clock, replica, blocked } = this.#core;
     return {
@@ -225,6 +241,7 @@ export class Mesh implements AsyncDisposable {
       skewedNodes: clock.skewedNodes,
       clockSkewMs: Math.round(clock.time.skewMs),
       storage: replica.status,
+      backlog: this.#core.replicator.backlog,
       partitionedFrom: blocked === "all" ? this.peers.map(({ id }) => id) : [...blocked],
     };
   }
@@ -232,6 +249,8 @@ export class Mesh implements AsyncDisposable {
   /**
    * Returns this node's metrics in the Prometheus text format (see docs/monitoring.md). The cost
    * does not depend on the number of keys.
+   *
+   * Time complexity: O(m) for m members.
    */
   metrics(): string {
     return formatMeshMetrics([{ metrics: this.#core.metrics }]);
@@ -240,6 +259,8 @@ export class Mesh implements AsyncDisposable {
   /**
    * Removes a failed or departed member from this node's member list without waiting for
    * `reapTimeoutMs`. Its durable writes are not affected, and it can rejoin at any time.
+   *
+   * Time complexity: O(m) for m members, plus the removal of the member's ephemeral keys.
    *
    * @returns Whether the member was listed.
    * @throws InvalidValueError if the member is alive.
@@ -251,24 +272,34 @@ export class Mesh implements AsyncDisposable {
     return membership.remove(id);
   }
 
-  /** Returns the time on the clock shared by all members, in milliseconds since the Unix epoch. */
+  /**
+   * Returns the time on the clock shared by all members, in milliseconds since the Unix epoch.
+   *
+   * Time complexity: O(1).
+   */
   nowMs(): number {
     return this.#core.clock.nowMs();
   }
 
-  /** Returns the value of `key` in the local replica, or `undefined` if it is absent. */
+  /**
+   * Returns the value of `key` in the local replica, or `undefined` if it is absent.
+   *
+   * Time complexity: O(1).
+   */
   get(key: string): Value | undefined {
     return this.#map.get(key);
   }
 
   /**
    * Sets `key` to a JSON value or bytes (at most 100 KiB). The write applies locally at once and
-   * replicates in the background; the last write wins.
+   * replicates in the background; the last write wins. Pass `ttlMs` to make the key expire.
+   *
+   * Time complexity: O(log n) for n keys.
    *
    * @throws InvalidTypeError if the key is not a string, or the value is neither JSON nor a
    *   Uint8Array.
-   * @throws InvalidValueError if the value is too large, or the key is too long or not valid
-   *   Unicode.
+   * @throws InvalidValueError if the value is too large, the key is too long or not valid Unicode,
+   *   or an option is unknown or invalid.
    * @throws MeshClosedError if the mesh is closed.
    */
   set(key: string, value: MeshInput, options?: SetOptions): void {
@@ -279,6 +310,8 @@ export class Mesh implements AsyncDisposable {
    * Deletes `key` and returns whether a value was removed. A concurrent write on another node
    * survives the delete, and so does another node's ephemeral value.
    *
+   * Time complexity: O(log n) for n keys.
+   *
    * @throws MeshClosedError if the key exists and the mesh is closed.
    */
   delete(key: string): boolean {
@@ -288,6 +321,8 @@ export class Mesh implements AsyncDisposable {
   /**
    * Iterates over the entries in ascending key order. If `prefix` is given, only keys that start
    * with it are included.
+   *
+   * Time complexity: O(log n + k) to read k of n entries.
    */
   entries(options?: EntriesOptions): IterableIterator<[string, Value]> {
     return this.#map.entries(options);
@@ -296,6 +331,8 @@ export class Mesh implements AsyncDisposable {
   /**
    * Iterates over future local and remote changes to the default map until the mesh is closed. A
    * slow consumer receives only the latest change to each key.
+   *
+   * Time complexity: O(1) per change, regardless of the backlog.
    */
   changes(): AsyncIterableIterator<Change> {
     const queue = new ChangeQueue<Change>(() => void this.#changeQueues.delete(queue));
@@ -307,6 +344,8 @@ export class Mesh implements AsyncDisposable {
   /**
    * Adds a listener for one of the {@linkcode MeshEvents} and returns an unsubscribe function.
    *
+   * Time complexity: O(1) per event.
+   *
    * @throws InvalidTypeError if the event is unknown or the listener is not a function.
    */
   on<K extends keyof MeshEvents>(event: K, listener: (payload: MeshEvents[K]) => void): () => void {
@@ -315,6 +354,8 @@ export class Mesh implements AsyncDisposable {
 
   /**
    * Returns the map called `name`. All nodes must use the same merge rule for it.
+   *
+   * Time complexity: O(1).
    *
    * @param options `merge` selects how concurrent writes combine: `last` (the default) keeps the
    *   last write, `max` keeps the largest number, and `sum` adds them up. A custom function must be
@@ -326,9 +367,16 @@ export class Mesh implements AsyncDisposable {
   /**
    * Returns the map called `name`. Writes to the same key are merged by taking their maximum or
    * sum.
+   *
+   * Time complexity: O(1). The first call for a `sum` map takes O(c log c) to index its c stored
+   * contributions.
    */
   map(name: string, options: { readonly merge: "max" | "sum" }): MergedMap<number>;
-  /** Returns the map called `name`, which combines values with a custom merge function. */
+  /**
+   * Returns the map called `name`, which combines values with a custom merge function.
+   *
+   * Time complexity: O(1).
+   */
   map<V extends JsonInput>(name: string, options: { readonly merge: Merge<V> }): MergedMap<V>;
   map<V extends JsonInput>(
     name: string,
@@ -341,6 +389,8 @@ export class Mesh implements AsyncDisposable {
   /**
    * Returns the counter called `name`.
    *
+   * Time complexity: O(1). The first call takes O(w) to read the counter's w contributions.
+   *
    * @throws InvalidValueError if `name` contains a NUL character.
    */
   counter(name: string): MeshCounter {
@@ -350,6 +400,8 @@ export class Mesh implements AsyncDisposable {
   /**
    * Returns the set called `name`. Its elements are JSON values.
    *
+   * Time complexity: O(1).
+   *
    * @throws InvalidValueError if `name` contains a NUL character.
    */
   valueSet<V extends JsonInput = Json>(name: string): MeshSet<V> {
@@ -358,6 +410,8 @@ export class Mesh implements AsyncDisposable {
 
   /**
    * Returns the append-only log called `name`.
+   *
+   * Time complexity: O(log n) for n entries.
    *
    * @throws InvalidValueError if `name` contains a NUL character.
    */
@@ -369,6 +423,8 @@ export class Mesh implements AsyncDisposable {
    * Resolves once everything that this node has written or received so far would survive its crash.
    * With `dir`, the data is on this node's disk. Without `dir`, at least one peer has the data, on
    * disk if that peer has `dir`. The promise stays pending until such a peer is reachable.
+   *
+   * Time complexity: O(m + g) for m members and g generations that have written, plus the wait.
    *
    * @throws MeshClosedError if the mesh is closed first.
    * @throws Error with a system code such as `ENOSPC` if the journal cannot be written.
@@ -388,6 +444,8 @@ export class Mesh implements AsyncDisposable {
    * live peer remains. Call it before shutting down a node that may hold the only copy. A node that
    * has just started first waits up to `seedTimeoutMs` for its seeds.
    *
+   * Time complexity: O(m + g) for m members and g generations that have written, plus the wait.
+   *
    * @throws MeshClosedError if the mesh is closed first.
    */
   drain(options: WaitOptions = {}): Promise<void> {
@@ -405,8 +463,27 @@ export class Mesh implements AsyncDisposable {
   }
 
   /**
+   * Sends the pending writes, yields to the event loop, and resolves once both backlogs in
+   * `status().backlog` are at most 256 KiB. Await it after each batch of a bulk write to keep
+   * replication lag and memory bounded. It does not wait for a failed disk, a failed peer or a peer
+   * that has made no progress for 10 seconds. For durability, see {@linkcode Mesh.flush}.
+   *
+   * Time complexity: O(m) for m members, plus the wait.
+   *
+   * @throws MeshClosedError if the mesh is closed first.
+   */
+  writable(options: WaitOptions = {}): Promise<void> {
+    return this.#pending.run("write", options, (resolve) => {
+      this.#checkOpen("write");
+      return this.#core.replicator.whenWritable(resolve);
+    });
+  }
+
+  /**
    * Piggybacks application data on every ping and ack. Peers receive it within seconds as a
    * `probePayload` event.
+   *
+   * Time complexity: O(1).
    *
    * @param getPayload Returns at most 300 bytes, so that the probe still fits in one datagram.
    */
@@ -417,6 +494,8 @@ export class Mesh implements AsyncDisposable {
   /**
    * Simulates a network partition by dropping all messages to and from the given members. Each call
    * replaces the previous one; pass `[]` to heal.
+   *
+   * Time complexity: O(k) for k IDs.
    *
    * @param ids Node IDs, or `"all"` for all current and future members.
    * @throws InvalidTypeError if `ids` is neither an array of strings nor `"all"`.
@@ -429,6 +508,9 @@ export class Mesh implements AsyncDisposable {
 
   /**
    * Leaves the mesh and closes the transport and journal. Safe to call more than once.
+   *
+   * Time complexity: O(m) for m members, plus the wait for pending writes and any journal
+   * compaction.
    *
    * @throws Error with a system code such as `ENOSPC` if the journal cannot be written.
    */

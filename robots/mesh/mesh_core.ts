@@ -34,6 +34,12 @@ import { TimerGroup } from "./timer_group.ts";
 /** Randomness in a writer name. A collision among a million names has a probability of 1e-10. */
 const WRITER_NAME_BYTES = 9;
 
+/** Direct pushes cost no more bytes in total than a tree, and no peer can delay another. */
+const FANOUT_DEFAULT = 64;
+
+/** Limit per peer on messages that the transport has not handed off. It may have none of its own. */
+const SEND_BACKLOG_BYTES_MAX = 8 * 1024 * 1024;
+
 /** The resources that `Mesh.open()` acquires for a node. */
 export interface MeshResources {
   readonly platform: Platform;
@@ -75,13 +81,13 @@ export class MeshCore {
   readonly #timers: TimerGroup;
   readonly #addressVerifier: AddressVerifier;
   readonly #lag = new LagMeter(() => this.clock.nowMs());
-  readonly #backlog = new SendBacklog();
+  readonly #backlog = new SendBacklog(SEND_BACKLOG_BYTES_MAX);
   readonly #nameConflicts = new NameConflictDetector();
   #isClosed = false;
 
   /** @throws StorageCorruptError or StorageVersionError if the journal cannot be replayed. */
   constructor(options: NodeOptions, resources: MeshResources, effects: MeshCoreEffects) {
-    const { id, dir = "", fanout = 4, syncIntervalMs = 500 } = options;
+    const { id, dir = "", fanout = FANOUT_DEFAULT, syncIntervalMs = 500 } = options;
     const { platform, transport, journal, generation } = resources;
     this.#options = options;
     this.#platform = platform;
@@ -117,7 +123,6 @@ export class MeshCore {
       observers: this.observers,
       lag: this.#lag,
       send: (to, frame, unreliable) => this.#send(to, REPLICATION, frame, unreliable),
-      isCongested: (peer) => this.#backlog.isCongested(peer),
       onMerged: (origin) => this.store.publish(origin),
       onJoined: () => effects.onJoined(),
       onDiskError: (error) => effects.onDiskError(error),
@@ -128,7 +133,10 @@ export class MeshCore {
       this.#timers.cancelAll();
       throw error;
     }
-    this.store = new MeshStore(id, this.replica, {
+    this.store = new MeshStore(id, this.replica, environment, {
+      nowMs: () => this.clock.nowMs(),
+      onEvict: (removals) => this.replicator.journal?.appendEviction(removals),
+      compact: () => this.replicator.journal?.compact(),
       onWrite: () => this.replicator.commitSoon(),
       onChange: (keys, origin) => this.observers.changed(keys, origin),
     });
@@ -144,14 +152,15 @@ export class MeshCore {
   }
 
   get metrics(): MeshMetrics {
-    const { journal } = this.replicator;
+    const { journal, backlog } = this.replicator;
     return {
       members: countByStatus(this.membership.members),
       keys: this.replica.index.size,
       tombstones: this.replica.status.tombstones,
+      peerBacklogBytes: backlog.peerBytes,
       ...this.#lag.totals,
       ...this.#transport.stats?.(),
-      ...(journal && { diskErrors: journal.errorCount }),
+      ...(journal && { diskErrors: journal.errorCount, diskBacklogBytes: backlog.diskBytes }),
     };
   }
 
@@ -186,7 +195,7 @@ export class MeshCore {
       { id: this.#options.id, generation, address: this.#transport.address ?? "" },
       environment,
       {
-        send: (to, message, unreliable) => this.#send(to, MEMBERSHIP, message, unreliable),
+        send: (to, message, unreliable) => this.#send([to], MEMBERSHIP, message, unreliable),
         changed: (kind, member) => this.#onMemberChange(kind, member),
         superseded: (newer) => this.#onSuperseded(newer),
         reaped: ({ id }) => this.#transport.removePeer?.(id as RobotId),
@@ -244,15 +253,19 @@ export class MeshCore {
       state: () => this.replica,
       metrics: () => this.metrics,
       onSubscribe: (observer) => this.membership.removeSeed(observer),
-      send: (to, report, unreliable = false) => this.#send(to, REPORT, report, unreliable),
+      send: (to, report, unreliable = false) => this.#send([to], REPORT, report, unreliable),
     });
   }
 
-  #send(to: string, type: number, body: Uint8Array, unreliable: boolean): void {
-    if (this.#isClosed || this.blocked === "all" || this.blocked.has(to)) return;
-    const sent = this.#transport.send(to as RobotId, withType(type, body), { unreliable });
-    // Treat a send error as packet loss, which every protocol tolerates.
-    this.#backlog.track(to, body.length, sent);
+  #send(recipients: readonly string[], type: number, body: Uint8Array, unreliable: boolean): void {
+    if (this.#isClosed || this.blocked === "all") return;
+    const message = withType(type, body);
+    for (const to of recipients) {
+      if (this.blocked.has(to) || this.#backlog.isCongested(to)) continue;
+      const sent = this.#transport.send(to as RobotId, message, { unreliable });
+      // Treat a send error as packet loss, which every protocol tolerates.
+      this.#backlog.track(to, message.length, sent);
+    }
   }
 
   #receive(message: Uint8Array): void {

@@ -35,9 +35,10 @@ export interface MeshOptions extends UdpOptions, MembershipOptions {
    */
   readonly syncIntervalMs?: number;
   /**
-   * Number of members that each node pushes or forwards a write to, from 1 to 1000.
+   * Number of members that each node pushes or forwards a write to, from 1 to 1000. With more
+   * peers than that, writes travel down a tree. Lower it if a writer's uplink is the bottleneck.
    *
-   * @default 4
+   * @default 64
    */
   readonly fanout?: number;
   /**

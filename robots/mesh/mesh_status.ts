@@ -8,6 +8,7 @@ import type { SeedStatus } from "./discovery/seed_status.ts";
 import type { NameConflictError } from "./errors.ts";
 import type { MemberStatus } from "./member.ts";
 import type { MemberEventKind } from "./membership.ts";
+import type { Backlog } from "./replication/backpressure.ts";
 import type { StorageStatus } from "./replication/mesh_replica.ts";
 
 /** Another member of the mesh, as seen by this node. */
@@ -48,6 +49,8 @@ export interface MeshStatus {
   readonly clockSkewMs: number;
   /** Size of the local replica. */
   readonly storage: StorageStatus;
+  /** Changes that have not reached a peer or the disk yet. */
+  readonly backlog: Backlog;
   /** IDs of the members blocked by `Mesh.partition()`. */
   readonly partitionedFrom: readonly string[];
 }

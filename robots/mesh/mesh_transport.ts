@@ -11,7 +11,7 @@ import type { FaultPlan } from "../faults/plan.ts";
 import { NODE_PLATFORM, type Platform } from "../platform/platform.ts";
 import type { AddressRecord } from "../transport/datagrams/address_records.ts";
 import type { ClusterSecret, Keyring } from "../transport/datagrams/keyring.ts";
-import type { RetryOptions } from "../transport/datagrams/congestion.ts";
+import type { RetryOptions } from "../transport/datagrams/round_trip.ts";
 import type { Rejection } from "../transport/datagrams/rejection.ts";
 import type { TransportStats } from "../transport/datagrams/stats.ts";
 import type { Transport } from "../transport/transport.ts";
@@ -19,7 +19,7 @@ import { openUdpTransport } from "../transport/udp/udp_transport.ts";
 import type { MeshLogger } from "./discovery/diagnostics.ts";
 
 export type { ClusterSecret, Keyring } from "../transport/datagrams/keyring.ts";
-export type { RetryOptions } from "../transport/datagrams/congestion.ts";
+export type { RetryOptions } from "../transport/datagrams/round_trip.ts";
 
 /** Identity of a peer that completed a handshake. */
 export interface MeshPeerInfo {

@@ -24,6 +24,10 @@ export interface MeshMetrics {
   readonly lagSumMs: number;
   /** Number of batches of new durable values received since the initial sync. */
   readonly lagCount: number;
+  /** Bytes that the slowest live peer has yet to acknowledge. */
+  readonly peerBacklogBytes: number;
+  /** Bytes that are being written to the journal. Absent without `dir`. */
+  readonly diskBacklogBytes?: number;
   /** Number of failed attempts to write the journal. Absent without `dir`. */
   readonly diskErrors?: number;
   /** Bytes sent. Absent, like the next three counters, if the transport has no `stats()`. */
@@ -64,6 +68,8 @@ const DEFINITIONS: readonly Definition[] = [
       { suffix: "_count", value: lagCount },
     ],
   ],
+  ["peer_backlog_bytes", "gauge", "Backlog of the slowest live peer.", scalar("peerBacklogBytes")],
+  ["disk_backlog_bytes", "gauge", "Backlog of the journal.", scalar("diskBacklogBytes")],
   ["sent_bytes_total", "counter", "Bytes sent.", scalar("sentBytes")],
   ["received_bytes_total", "counter", "Bytes received.", scalar("receivedBytes")],
   ["retransmissions_total", "counter", "Retransmitted datagrams.", scalar("retransmissions")],

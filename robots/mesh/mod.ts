@@ -22,11 +22,18 @@ export type {
   Sibling,
 } from "./collections/mesh_map.ts";
 export type { MeshSet } from "./collections/mesh_set.ts";
+export type { Backlog } from "./replication/backpressure.ts";
 export type { StorageStatus } from "./replication/mesh_replica.ts";
 export type { WaitOptions } from "./pending_operations.ts";
 export type { ClusterSecret, Keyring, MeshTransport, RetryOptions } from "./mesh_transport.ts";
 export type { MemberEventKind } from "./membership.ts";
-export type { Merge, MergedMap, MergeRule, MeshCounter } from "./collections/merged_map.ts";
+export type {
+  AddOptions,
+  Merge,
+  MergedMap,
+  MergeRule,
+  MeshCounter,
+} from "./collections/merged_map.ts";
 export type { MeshOptions } from "./mesh_options.ts";
 export type { MeshMetrics } from "./metrics.ts";
 export type { NodeSample } from "./node_sample.ts";

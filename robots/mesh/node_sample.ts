@@ -2,7 +2,7 @@
  * The periodic summary that a member sends to its observers.
  *
  * ```text
- * sample   id, digest, versions, member counts, keys, tombstones, lag sum, lag count,
+ * sample   id, digest, versions, member counts, keys, tombstones, lag sum, lag count, peer backlog,
  *          optional counters (0 if absent, otherwise the value plus 1)
  * ```
  *
@@ -37,6 +37,7 @@ const OPTIONAL_COUNTERS = [
   "receivedBytes",
   "retransmissions",
   "rejectedDatagrams",
+  "diskBacklogBytes",
 ] as const;
 
 /** Durable writer names are random base64, so this prefix divides them into 4,096 groups. */
@@ -62,7 +63,7 @@ export function writeSample(
   writeVersions(writer.text(id).number(digest), versions);
   for (const status of MEMBER_STATUSES) writer.number(metrics.members[status]);
   writer.number(metrics.keys).number(metrics.tombstones);
-  writer.number(metrics.lagSumMs).number(metrics.lagCount);
+  writer.number(metrics.lagSumMs).number(metrics.lagCount).number(metrics.peerBacklogBytes);
   for (const field of OPTIONAL_COUNTERS) writer.number((metrics[field] ?? -1) + 1);
 }
 
@@ -73,6 +74,7 @@ export function readSample(reader: ByteReader): NodeSample {
   for (const status of MEMBER_STATUSES) members[status] = reader.number();
   const [keys, tombstones] = [reader.number(), reader.number()];
   const [lagSumMs, lagCount] = [reader.number(), reader.number()];
+  const peerBacklogBytes = reader.number();
   const counters: Partial<Record<ScalarMetric, number>> = {};
   for (const field of OPTIONAL_COUNTERS) {
     const encoded = reader.number();
@@ -82,6 +84,6 @@ export function readSample(reader: ByteReader): NodeSample {
     id,
     digest,
     versions,
-    metrics: { ...counters, members, keys, tombstones, lagSumMs, lagCount },
+    metrics: { ...counters, members, keys, tombstones, lagSumMs, lagCount, peerBacklogBytes },
   };
 }

@@ -1,6 +1,6 @@
 /**
- * Tracks the promises returned by `joined()`, `flush()` and `drain()`, so that they can be aborted
- * and are rejected when the mesh closes.
+ * Tracks the promises returned by `joined()`, `flush()`, `drain()` and `writable()`, so that they
+ * can be aborted and are rejected when the mesh closes.
  *
  * @module
  */
@@ -9,7 +9,7 @@ import { InvalidTypeError } from "../errors.ts";
 import { MeshClosedError } from "./errors.ts";
 import { checkOptionTypes, describeType } from "./values.ts";
 
-/** Options for `Mesh.joined()`, `Mesh.flush()` and `Mesh.drain()`. */
+/** Options for `Mesh.joined()`, `Mesh.flush()`, `Mesh.drain()` and `Mesh.writable()`. */
 export interface WaitOptions {
   /**
    * Stops waiting and rejects with the signal's reason. Replication continues, and writes are not

@@ -37,8 +37,13 @@ export interface ProbeEffects {
   /** Asks the member `helper` to probe `target` on this node's behalf. */
   pingRequest(helper: string, target: string, seq: number): void;
   helpers(target: string): readonly { readonly id: string }[];
-  /** Called when both the direct and the indirect probes of a member have timed out. */
-  failed(id: string): void;
+  /**
+   * Called when both the direct and the indirect probes of a member have timed out.
+   *
+   * @param isHealthy Whether this node and the network appear healthy: earlier probes were answered
+   *   in time, and every helper sent a nack.
+   */
+  failed(id: string, isHealthy: boolean): void;
 }
 
 interface Probe {
@@ -86,7 +91,7 @@ export class Probes {
       // Penalize the local health score once per unanswered indirect probe request. If the relaying
       // peers are also unreachable, the problem is probably local.
       health.worsen(Math.max(1, probe.helpers));
-      this.#effects.failed(id);
+      this.#effects.failed(id, factor === 1 && probe.helpers === 0);
     });
   }
 

@@ -4,14 +4,19 @@
  * @module
  */
 
-/** A peer with a larger backlog is congested. */
-const BACKLOG_BYTES_MAX = 64 * 1024;
+const BYTES_MAX_DEFAULT = 64 * 1024;
 
 export class SendBacklog {
   readonly #bytesByPeer = new Map<string, number>();
+  readonly #bytesMax: number;
+
+  /** @param bytesMax A peer with a larger backlog is congested. */
+  constructor(bytesMax: number = BYTES_MAX_DEFAULT) {
+    this.#bytesMax = bytesMax;
+  }
 
   isCongested(peer: string): boolean {
-    return (this.#bytesByPeer.get(peer) ?? 0) > BACKLOG_BYTES_MAX;
+    return (this.#bytesByPeer.get(peer) ?? 0) > this.#bytesMax;
   }
 
   /** Counts a message until `sent` settles. Ignores a rejection. */

@@ -201,9 +201,19 @@ function findNonJson(value: unknown): string | undefined {
   if (value === null || "toJSON" in value) return undefined;
   if (Array.isArray(value)) return findFirstNonJson(value);
   const prototype: unknown = Object.getPrototypeOf(value);
-  if (prototype !== null && Object.getPrototypeOf(prototype) !== null)
+  if (
+    prototype !== Object.prototype &&
+    prototype !== null &&
+    Object.getPrototypeOf(prototype) !== null
+  )
     return `a ${value.constructor.name}`;
-  return findFirstNonJson(Object.values(value).filter((field) => field !== undefined));
+  for (const name in value) {
+    const field: unknown = value[name as keyof object];
+    const nonJson =
+      field !== undefined && Object.hasOwn(value, name) ? findNonJson(field) : undefined;
+    if (nonJson !== undefined) return nonJson;
+  }
+  return undefined;
 }
 
 function findFirstNonJson(values: readonly unknown[]): string | undefined {

@@ -3,21 +3,33 @@
  *
  * @module
  */
-import { ByteWriter } from "../crdt/bytes.ts";
+import { ByteWriter, numberBytes } from "../crdt/bytes.ts";
 import { FRAME_BYTES } from "./record_file.ts";
 
+/** The records of one frame. They are copied only when it is written, so queuing is cheap. */
+interface Batch {
+  readonly records: Uint8Array[];
+  sizeBytes: number;
+  isSealed: boolean;
+}
+
 export class FrameQueue {
-  readonly #sealed: Uint8Array[] = [];
-  #sealedBytes = 0;
-  #batch = new ByteWriter();
+  readonly #batches: Batch[] = [];
+  #sizeBytes = 0;
 
   get sizeBytes(): number {
-    return this.#sealedBytes + this.#batch.length;
+    return this.#sizeBytes;
   }
 
+  /** Queues a record, which must not be modified afterward. */
   push(record: Uint8Array): void {
-    this.#batch.bytes(record);
-    if (this.#batch.length >= FRAME_BYTES) this.#seal();
+    let batch = this.#batches.at(-1);
+    if (batch === undefined || batch.isSealed || batch.sizeBytes >= FRAME_BYTES)
+      this.#batches.push((batch = { records: [], sizeBytes: 0, isSealed: false }));
+    const sizeBytes = numberBytes(record.length) + record.length;
+    batch.records.push(record);
+    batch.sizeBytes += sizeBytes;
+    this.#sizeBytes += sizeBytes;
   }
 
   /**
@@ -26,19 +38,15 @@ export class FrameQueue {
    */
   async drain(write: (body: Uint8Array) => Promise<void>): Promise<void> {
     for (let remainingBytes = this.sizeBytes; remainingBytes > 0;) {
+      const batch = this.#batches[0]!;
       // Seal as late as possible, so that failed retries do not produce many small frames.
-      if (this.#sealed.length === 0) this.#seal();
-      const body = this.#sealed[0]!;
-      await write(body);
-      this.#sealed.shift();
-      this.#sealedBytes -= body.length;
-      remainingBytes -= body.length;
+      batch.isSealed = true;
+      const body = new ByteWriter(batch.sizeBytes);
+      for (const record of batch.records) body.bytes(record);
+      await write(body.view(0));
+      this.#batches.shift();
+      this.#sizeBytes -= batch.sizeBytes;
+      remainingBytes -= batch.sizeBytes;
     }
-  }
-
-  #seal(): void {
-    this.#sealed.push(this.#batch.finish());
-    this.#sealedBytes += this.#batch.length;
-    this.#batch = new ByteWriter();
   }
 }

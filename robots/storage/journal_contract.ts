@@ -11,7 +11,10 @@ export interface Journal {
    * first append. They are views into large buffers, so copy any that you retain.
    */
   readonly records: Iterable<Uint8Array>;
-  /** Queues a record for writing. The queue is unbounded, so a fast writer must flush regularly. */
+  /**
+   * Queues a record for writing without copying it, so the caller must not modify it afterward. The
+   * queue is unbounded, so a fast writer must flush regularly.
+   */
   append(record: Uint8Array): void;
   /**
    * Resolves once all previously appended records are durable. Rejects with the system error if a

@@ -10,6 +10,7 @@
  * item      1, first removed sequence number, number of further removed ones
  *           2, ID of the node that wrote the following entries
  *           3 (text value) or 4 (binary value), sequence number, time, key, value
+ *           5, deadline and retention time of the next entry
  * ```
  *
  * @module
@@ -21,12 +22,22 @@ import type { VersionVector } from "../version_vector.ts";
 /** A stored value. Strings stay unencoded because they use less memory than byte arrays. */
 export type EntryValue = string | Uint8Array;
 
+/** The end of an entry's lifetime. */
+export interface Expiry {
+  /** Time from which reads omit the entry, as an integer. It is the same on every replica. */
+  readonly deadlineMs: number;
+  /** Remaining time for which a replica must store the entry, whatever its wall clock shows. */
+  readonly retentionMs: number;
+}
+
 /** An immutable write. The pair `(writer, seq)` is its dot, which identifies it globally. */
 export interface Entry extends HlcTimestamp {
   readonly writer: string;
   readonly seq: number;
   readonly key: string;
   readonly value: EntryValue;
+  /** Absent if the entry is permanent. Its holder may substitute an expiry that counts down. */
+  expiry?: Expiry;
 }
 
 /** An inclusive range of sequence numbers. */
@@ -39,8 +50,8 @@ export interface DeltaSection {
   readonly requires: number;
   /** Merging advances the receiver's context to this sequence number. 0 leaves it unchanged. */
   readonly seq: number;
-  /** Dots that were overwritten or deleted, in ascending order. */
-  readonly removed: readonly SeqRange[];
+  /** Dots that were overwritten or deleted, in ascending order. May be iterated repeatedly. */
+  readonly removed: Iterable<SeqRange>;
   /** New entries, in ascending order of sequence number. */
   readonly entries: readonly Entry[];
 }
@@ -57,11 +68,15 @@ const NAME_LENGTH_MAX = 256;
 /** Limit on an encoded key and value. A larger entry could be received but not sent on. */
 const ENTRY_BYTES_MAX = 125 * 1024;
 
+/** Limit on a received retention time, so that arithmetic on it stays within safe integers. */
+const RETENTION_MS_MAX = 2 ** 48;
+
 const END = 0;
 const REMOVED = 1;
 const NODE = 2;
 const TEXT_ENTRY = 3;
 const BYTES_ENTRY = 4;
+const EXPIRY = 5;
 
 /** Returns a delta without changes that a replica can merge only once it has seen `context`. */
 export function requirement(context: VersionVector): Delta {
@@ -126,7 +141,9 @@ function writeHeader(page: ByteWriter, { writer, requires, seq }: DeltaSection):
 }
 
 function writeEntry(page: ByteWriter, entry: Entry): void {
-  const { seq, key, value } = entry;
+  const { seq, key, value, expiry } = entry;
+  if (expiry !== undefined)
+    page.number(EXPIRY).number(expiry.deadlineMs).number(Math.ceil(expiry.retentionMs));
   writeTime(page.number(typeof value === "string" ? TEXT_ENTRY : BYTES_ENTRY).number(seq), entry);
   if (typeof value === "string") page.text(key).text(value);
   else page.text(key).bytes(value);
@@ -169,8 +186,10 @@ export class DeltaDecoder {
 function readItems(reader: ByteReader, section: GrowingSection): void {
   const { writer, removed, entries } = section;
   let node = "";
+  let expiry: Expiry | undefined;
   for (let kind = reader.number(); kind !== END; kind = reader.number()) {
     if (kind === NODE) node = readName(reader);
+    else if (kind === EXPIRY) expiry = readExpiry(reader);
     else if (kind === REMOVED) {
       const first = reader.number();
       const last = first + reader.number();
@@ -186,9 +205,16 @@ function readItems(reader: ByteReader, section: GrowingSection): void {
       const isInOrder = seq > (entries.at(-1)?.seq ?? section.requires) && seq <= section.seq;
       const isTooLarge = remainingBefore - reader.remaining > ENTRY_BYTES_MAX;
       if (kind > BYTES_ENTRY || !isInOrder || isTooLarge) reader.fail();
-      entries.push({ era, wallMs, counter, node, writer, seq, key, value });
+      const entry: Entry = { era, wallMs, counter, node, writer, seq, key, value };
+      if (expiry !== undefined) entry.expiry = expiry;
+      entries.push(entry);
+      expiry = undefined;
     }
   }
+}
+
+function readExpiry(reader: ByteReader): Expiry {
+  return { deadlineMs: reader.number(), retentionMs: Math.min(reader.number(), RETENTION_MS_MAX) };
 }
 
 function readName(reader: ByteReader): string {

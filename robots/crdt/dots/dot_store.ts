@@ -15,13 +15,17 @@
 import type { HlcTimestamp } from "../hybrid_logical_clock.ts";
 import { type VersionVector, versionOf } from "../version_vector.ts";
 import { CausalContext } from "./causal_context.ts";
-import type { Delta, DeltaSection, Entry, EntryValue, SeqRange } from "./delta.ts";
+import type { Delta, DeltaSection, Entry, EntryValue, Expiry, SeqRange } from "./delta.ts";
 import { KeyIndex } from "./key_index.ts";
-import { addRemoval, type Removals, Tombstones } from "./tombstones.ts";
+import { Pacer } from "./pacer.ts";
+import { addRemoval, type AppliedSection, type Removals, Tombstones } from "./tombstones.ts";
 import { findGaps, mergeRanges, rangesInclude, WriterEntries } from "./writer_entries.ts";
 
-/** Number of entries that a merge adds or removes between pauses, which takes about 10 ms. */
-const ENTRIES_PER_STEP = 4096;
+export interface WriteOptions {
+  readonly expiry?: Expiry | undefined;
+  /** Selects the entries that the write replaces. The others remain as siblings. @default all */
+  readonly replaces?: (sibling: Entry) => boolean;
+}
 
 /**
  * One replica of the map.
@@ -49,6 +53,7 @@ export class DotStore {
   readonly tombstones = new Tombstones();
   readonly #byWriter = new Map<string, WriterEntries>();
   readonly #heads = new Map<string, number>();
+  readonly #pacer = new Pacer();
   #uncommittedRemovals: Removals = new Map();
   #lastSeq = 0;
   #size = 0;
@@ -72,19 +77,39 @@ export class DotStore {
     return this.#heads;
   }
 
-  /** Writes a value that replaces all of this store's entries for `key`. */
-  set(key: string, value: EntryValue, { era, wallMs, counter, node }: HlcTimestamp): void {
-    this.#removeSiblings(key);
+  /** Writes a value that replaces this store's entries for `key`. */
+  set(
+    key: string,
+    value: EntryValue,
+    { era, wallMs, counter, node }: HlcTimestamp,
+    options?: WriteOptions,
+  ): void {
     const { writer } = this;
-    this.#add({ era, wallMs, counter, node, writer, seq: ++this.#lastSeq, key, value });
+    const entry: Entry = { era, wallMs, counter, node, writer, seq: ++this.#lastSeq, key, value };
+    if (options?.expiry !== undefined) entry.expiry = options.expiry;
+    this.#add(
+      entry,
+      (sibling) => (options?.replaces?.(sibling) ?? true) && this.#unlinkLocally(sibling),
+    );
   }
 
   /** Removes this store's entries for `key` and returns whether there were any. */
   delete(key: string): boolean {
-    if (!this.#removeSiblings(key)) return false;
+    const sizeBefore = this.#size;
+    if (sizeBefore > 0) this.index.update(key, (sibling) => this.#unlinkLocally(sibling));
+    if (this.#size === sizeBefore) return false;
     // A delete uses up a dot, so that contexts show which replicas have applied it.
     this.#lastSeq += 1;
     return true;
+  }
+
+  /**
+   * Applies a section's removals without replicating them. Peers may later take the entries for
+   * deleted ones, so they must have expired.
+   */
+  evict({ writer, removed }: DeltaSection): void {
+    for (const range of removed)
+      for (const entry of this.#entriesIn(writer, range)) this.#remove(entry);
   }
 
   /** Returns the local changes since the last commit. The delta is empty if there are none. */
@@ -93,7 +118,7 @@ export class DotStore {
     if (this.#lastSeq === committedSeq) return [];
     const removals = this.#uncommittedRemovals;
     const writers = new Set([this.writer, ...this.#heads.keys(), ...removals.keys()]);
-    const delta = Array.from(writers, (writer): DeltaSection => {
+    const delta = Array.from(writers, (writer): AppliedSection => {
       const removed = mergeRanges(removals.get(writer) ?? []);
       if (writer !== this.writer)
         return { writer, requires: versionOf(this.#heads, writer), seq: 0, removed, entries: [] };
@@ -122,7 +147,7 @@ export class DotStore {
       if (requires < seq) {
         const entries = this.#entriesIn(writer, [requires + 1, seq]);
         delta.push({ writer, requires, seq, removed, entries });
-      } else if (removed.length > 0)
+      } else if (Iterator.from(removed).some(() => true))
         delta.push({ writer, requires: 0, seq: 0, removed, entries: [] });
     }
     return delta;
@@ -150,28 +175,13 @@ export class DotStore {
    */
   *mergeInSteps(delta: Delta): Generator<void, void> {
     if (!this.isNew(delta)) return;
-    const unseen = delta.map((section) => this.#unseenPart(section));
-    // Advance first, so that a commit during a pause depends on the entire delta.
+    const unseen: AppliedSection[] = [];
+    for (const section of delta) unseen.push(yield* this.#unseenPart(section));
+    // Advance before changing entries, so that a commit during a pause depends on the entire delta.
     this.#advance(unseen);
-    const removals = new Map(unseen.map(({ writer, removed }) => [writer, removed]));
-    const added = unseen.map(({ entries }) => entries);
-    // A key's old entries are removed together with the arrival of its last new entry. Removing them
-    // earlier could expose an outdated sibling, and removing them later would show a false conflict.
-    const lastByKey = new Map<string, Entry>();
-    yield* forEachInSteps(added, (entry) => {
-      if (this.index.get(entry.key).length > 0) lastByKey.set(entry.key, entry);
-    });
-    yield* forEachInSteps(added, (entry) => {
-      if (lastByKey.get(entry.key) === entry) {
-        for (const sibling of this.index.get(entry.key))
-          if (rangesInclude(removals.get(sibling.writer) ?? [], sibling.seq)) this.#remove(sibling);
-      }
-      this.#add(entry);
-    });
-    const deleted = unseen.flatMap(({ writer, removed }) =>
-      removed.map((range) => this.#entriesIn(writer, range)),
-    );
-    yield* forEachInSteps(deleted, (entry) => this.#remove(entry));
+    yield* this.#addEntries(unseen);
+    yield* this.#applyRemovals(unseen);
+    if (this.#pacer.endMerge()) yield;
   }
 
   /** Removes all entries from the index and returns them. The store must not be used afterward. */
@@ -182,21 +192,57 @@ export class DotStore {
   }
 
   /** Filters out the entries and removals that this replica has already applied. */
-  #unseenPart({ writer, requires, seq, removed, entries }: DeltaSection): DeltaSection {
+  *#unseenPart(section: DeltaSection): Generator<void, AppliedSection> {
+    const { writer, requires, seq } = section;
     const seenSeq = this.context.get(writer);
-    return {
-      writer,
-      requires,
-      seq: seq > seenSeq ? seq : 0,
-      removed: removed.filter(
-        (range) => range[1] > seenSeq || this.#entriesIn(writer, range).length > 0,
+    const removed: SeqRange[] = [];
+    for (const range of section.removed) {
+      if (range[1] > seenSeq || this.#entriesIn(writer, range).length > 0) removed.push(range);
+      if (this.#pacer.shouldPause()) yield;
+    }
+    const start = section.entries.findIndex((entry) => entry.seq > seenSeq);
+    const entries = start === -1 ? [] : section.entries.slice(start);
+    return { writer, requires, seq: seq > seenSeq ? seq : 0, removed, entries };
+  }
+
+  /**
+   * Adds a delta's entries. A key's old entries are removed together with the arrival of its last
+   * new entry. Removing them earlier could expose an outdated sibling, and removing them later would
+   * show a false conflict.
+   */
+  *#addEntries(delta: readonly AppliedSection[]): Generator<void, void> {
+    const removals = new Map(delta.map(({ writer, removed }) => [writer, removed]));
+    const lastByKey = new Map<string, Entry>();
+    if (this.#size > 0 && delta.some(({ removed }) => removed.length > 0)) {
+      yield* forEachEntry(delta, this.#pacer, (entry) => {
+        if (this.index.get(entry.key).length > 0) lastByKey.set(entry.key, entry);
+      });
+    }
+    yield* forEachEntry(delta, this.#pacer, (entry) =>
+      this.#add(
+        entry,
+        (sibling) =>
+          lastByKey.get(entry.key) === entry &&
+          rangesInclude(removals.get(sibling.writer) ?? [], sibling.seq) &&
+          this.#unlink(sibling),
       ),
-      entries: entries.filter((entry) => entry.seq > seenSeq),
-    };
+    );
+  }
+
+  *#applyRemovals(delta: Delta): Generator<void, void> {
+    for (const { writer, removed } of delta) {
+      for (const range of removed) {
+        for (const entry of this.#entriesIn(writer, range)) {
+          this.#remove(entry);
+          if (this.#pacer.shouldPause()) yield;
+        }
+        if (this.#pacer.shouldPause()) yield;
+      }
+    }
   }
 
   /** Adds a delta's dots to the context. They replace the heads that the delta depends on. */
-  #advance(delta: Delta): void {
+  #advance(delta: readonly AppliedSection[]): void {
     for (const { writer, requires, seq } of delta) {
       if (requires >= versionOf(this.#heads, writer)) this.#heads.delete(writer);
       if (seq === 0) continue;
@@ -206,49 +252,54 @@ export class DotStore {
     this.tombstones.record(delta, this.#size + this.context.versions.size);
   }
 
-  #removeSiblings(key: string): boolean {
-    const sizeBefore = this.#size;
-    for (const entry of this.index.get(key)) {
-      const { writer, seq } = entry;
-      // Other replicas cannot have an uncommitted entry, so its removal need not be replicated.
-      if (this.#remove(entry) && seq <= this.context.get(writer))
-        addRemoval(this.#uncommittedRemovals, writer, [seq, seq]);
-    }
-    return this.#size < sizeBefore;
-  }
-
   #entriesIn(writer: string, range: SeqRange): Entry[] {
     return this.#byWriter.get(writer)?.within(range) ?? [];
   }
 
-  #add(entry: Entry): void {
+  /** Adds an entry. It replaces the siblings that `unlink` has unlinked. */
+  #add(entry: Entry, unlink: (sibling: Entry) => boolean): void {
     const entries = this.#byWriter.get(entry.writer) ?? new WriterEntries();
-    if (entries.size === 0) this.#byWriter.set(entry.writer, entries);
+    if (entries.isEmpty) this.#byWriter.set(entry.writer, entries);
     entries.append(entry);
-    this.index.add(entry);
     this.#size += 1;
+    this.index.update(entry.key, unlink, entry);
   }
 
   /** Removes an entry. Returns false if it is not in this store. */
   #remove(entry: Entry): boolean {
+    if (!this.#unlink(entry)) return false;
+    this.index.update(entry.key, (sibling) => sibling === entry);
+    return true;
+  }
+
+  /** Like `#remove`, but leaves updating the key index to the caller. */
+  #unlink(entry: Entry): boolean {
     const entries = this.#byWriter.get(entry.writer);
     if (entries === undefined || !entries.remove(entry)) return false;
-    if (entries.size === 0) this.#byWriter.delete(entry.writer);
-    this.index.remove(entry);
+    if (entries.isEmpty) this.#byWriter.delete(entry.writer);
     this.#size -= 1;
+    return true;
+  }
+
+  /** Like `#unlink`, but also records the removal for the next commit. */
+  #unlinkLocally(entry: Entry): boolean {
+    if (!this.#unlink(entry)) return false;
+    const { writer, seq } = entry;
+    // Other replicas cannot have an uncommitted entry, so its removal need not be replicated.
+    if (seq <= this.context.get(writer)) addRemoval(this.#uncommittedRemovals, writer, [seq, seq]);
     return true;
   }
 }
 
-function* forEachInSteps(
-  groups: readonly (readonly Entry[])[],
+function* forEachEntry(
+  delta: Delta,
+  pacer: Pacer,
   visit: (entry: Entry) => void,
 ): Generator<void, void> {
-  let count = 0;
-  for (const entries of groups) {
+  for (const { entries } of delta) {
     for (const entry of entries) {
       visit(entry);
-      if (++count % ENTRIES_PER_STEP === 0) yield;
+      if (pacer.shouldPause()) yield;
     }
   }
 }

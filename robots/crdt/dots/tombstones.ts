@@ -6,7 +6,7 @@
  * @module
  */
 import { exceedsVersions, type VersionVector, versionOf } from "../version_vector.ts";
-import type { Delta, SeqRange } from "./delta.ts";
+import type { DeltaSection, SeqRange } from "./delta.ts";
 
 /** Limit on the retained ranges and version numbers, which use about 100 bytes each. */
 const SIZE_MAX = 16_384;
@@ -17,11 +17,17 @@ const SIZE_BASE = 256;
 /** Removed ranges of sequence numbers, keyed by writer. */
 export type Removals = Map<string, SeqRange[]>;
 
+/** A section whose removals have been collected in an array. */
+export interface AppliedSection extends DeltaSection {
+  readonly removed: readonly SeqRange[];
+}
+
 /** The removals of one delta. */
 interface Batch {
   /** A replica that has seen these dots has also applied the removals. */
   readonly cause: readonly (readonly [writer: string, seq: number])[];
-  readonly removed: readonly (readonly [writer: string, range: SeqRange])[];
+  readonly removed: readonly (readonly [writer: string, ranges: readonly SeqRange[]])[];
+  readonly rangeCount: number;
 }
 
 /** Adds a range to `removals`. */
@@ -37,10 +43,11 @@ export class Tombstones {
   /** A replica that has seen these dots does not need any of the dropped tombstones. */
   readonly #horizon = new Map<string, number>();
   #size = 0;
+  #count = 0;
 
   /** Number of retained ranges. */
   get count(): number {
-    return this.#batches.reduce((sum, { removed }) => sum + removed.length, 0);
+    return this.#count;
   }
 
   /**
@@ -49,16 +56,18 @@ export class Tombstones {
    * @param gapsMax Upper bound on the length of the complete list of removed ranges. Retaining many
    *   more tombstones than that would not make a sync cheaper.
    */
-  record(delta: Delta, gapsMax: number): void {
-    const removed = delta.flatMap((section) =>
-      section.removed.map((range) => [section.writer, range] as const),
-    );
-    if (removed.length === 0) return;
+  record(delta: readonly AppliedSection[], gapsMax: number): void {
+    const rangeCount = delta.reduce((sum, { removed }) => sum + removed.length, 0);
+    if (rangeCount === 0) return;
+    const removed = delta
+      .filter((section) => section.removed.length > 0)
+      .map((section) => [section.writer, section.removed] as const);
     const cause = delta
       .filter(({ seq }) => seq > 0)
       .map(({ writer, seq }) => [writer, seq] as const);
-    this.#batches.push({ cause, removed });
-    this.#size += cause.length + removed.length;
+    this.#batches.push({ cause, removed, rangeCount });
+    this.#size += cause.length + rangeCount;
+    this.#count += rangeCount;
     const sizeMax = Math.min(SIZE_MAX, SIZE_BASE + 4 * gapsMax);
     if (this.#size > sizeMax) this.trim(sizeMax / 2);
   }
@@ -67,8 +76,9 @@ export class Tombstones {
   trim(size: number): void {
     let dropped = 0;
     for (; this.#size > size; dropped++) {
-      const { cause, removed } = this.#batches[dropped]!;
-      this.#size -= cause.length + removed.length;
+      const { cause, rangeCount } = this.#batches[dropped]!;
+      this.#size -= cause.length + rangeCount;
+      this.#count -= rangeCount;
       for (const [writer, seq] of cause)
         this.#horizon.set(writer, Math.max(seq, versionOf(this.#horizon, writer)));
     }
@@ -84,7 +94,8 @@ export class Tombstones {
     const missed: Removals = new Map();
     for (const { cause, removed } of this.#batches) {
       if (cause.every(([writer, seq]) => seq <= versionOf(context, writer))) continue;
-      for (const [writer, range] of removed) addRemoval(missed, writer, range);
+      for (const [writer, ranges] of removed)
+        for (const range of ranges) addRemoval(missed, writer, range);
     }
     return missed;
   }

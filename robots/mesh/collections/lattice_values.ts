@@ -1,6 +1,8 @@
 /**
  * Storage for maps with an idempotent merge rule, such as `max`. A read merges the siblings of a
  * key, and a write replaces them with the merged value, so no state is kept per writer.
+ * The exception is a writer's expiring contribution. It stays a separate sibling, because merging it
+ * with others would change the lifetime of their values.
  *
  * @module
  */
@@ -41,19 +43,31 @@ export class LatticeValues<V extends JsonInput> implements MergedValues<V> {
     return this.#mergeSiblings(this.#store.siblings(this.#prefix + key));
   }
 
-  add(key: string, value: V): void {
-    const [current, added] = [this.get(key), this.#lattice.copy(value)];
+  add(key: string, value: V, ttlMs?: number): void {
+    const newExpiry = this.#store.expiryAfter(ttlMs);
+    const siblings = this.#store.siblings(this.#prefix + key);
+    const replaced =
+      newExpiry === undefined
+        ? siblings.filter(({ expiry }) => expiry === undefined)
+        : siblings
+            .filter(({ expiry, writer }) => expiry && writer === this.#store.writer)
+            .slice(0, 1);
+    const [current, added] = [this.#mergeSiblings(replaced), this.#lattice.copy(value)];
     // Serialize first, because the merge function may modify its arguments.
     const before = serialize(current);
     const merged = current === undefined ? added : this.#lattice.merge(current, added);
-    if (canonicalJson(merged) !== before) this.#store.set(this.#prefix + key, merged);
+    if (canonicalJson(merged) === before) return;
+    this.#store.set(this.#prefix + key, merged, {
+      expiry: replaced[0]?.expiry ?? newExpiry,
+      replaces: (sibling) => replaced.includes(sibling),
+    });
   }
 
   delete(key: string): void {
-    this.#store.delete(this.#prefix + key);
+    this.#store.deleteIfPresent(this.#prefix + key);
   }
 
-  keys(prefix: string): string[] {
+  keys(prefix: string): Iterable<string> {
     return this.#store.keys(this.#prefix, prefix);
   }
 

@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { rejectTtl } from "../expiry/ttl.ts";
 import type { Emitter } from "../listeners.ts";
 import { checkOptionTypes, checkString, type JsonInput } from "../values.ts";
 import type { Change, EntriesOptions } from "./mesh_map.ts";
@@ -16,15 +17,27 @@ export type Merge<V extends JsonInput> = (a: V, b: V) => V;
  */
 export type MergeRule<V extends JsonInput> = "max" | "sum" | Merge<V>;
 
+/** Options for a merged map's `add()`. */
+export interface AddOptions {
+  /**
+   * Time to live in milliseconds, greater than 0 and at most 2^47. This node's additions to the key
+   * that have a TTL form one contribution, which expires at the deadline of the first of them. The
+   * next addition after an expiry, delete or restart starts a new contribution. Other nodes'
+   * contributions and additions without a TTL are not affected.
+   *
+   * @default no expiry
+   */
+  readonly ttlMs?: number | undefined;
+}
+
 /** The storage behind a {@linkcode MergedMap}, which depends on the merge rule. */
 export interface MergedValues<V extends JsonInput> {
   readonly changes: Emitter<[Change<V>]>;
   get(key: string): V | undefined;
-  add(key: string, value: V): void;
-  /** Deletes a key, which must exist. */
+  add(key: string, value: V, ttlMs?: number): void;
   delete(key: string): void;
-  /** Returns the sorted keys that start with `prefix`. */
-  keys(prefix: string): string[];
+  /** Iterates over the sorted keys that start with `prefix`. */
+  keys(prefix: string): Iterable<string>;
 }
 
 /** A replicated map that combines values with a {@linkcode MergeRule}. Create one with `Mesh.map()`. */
@@ -36,42 +49,59 @@ export class MergedMap<V extends JsonInput> {
     this.#values = values;
   }
 
-  /** Returns the merged value of `key`, or `undefined` if it is absent. */
+  /**
+   * Returns the merged value of `key`, or `undefined` if it is absent.
+   *
+   * Time complexity: O(w) for w contributions to the key.
+   */
   get(key: string): V | undefined {
     return this.#values.get(checkString("key", key));
   }
 
-  /** Returns whether `key` exists in the local replica. */
+  /**
+   * Returns whether `key` exists in the local replica.
+   *
+   * Time complexity: O(w) for w contributions to the key.
+   */
   has(key: string): boolean {
     return this.get(key) !== undefined;
   }
 
   /**
    * Merges `value` into the current value of `key`. With `max` or a custom rule, nothing is written
-   * if the merged value does not change.
+   * if the merged value does not change. Expiring contributions are merged separately; see
+   * {@linkcode AddOptions.ttlMs}.
+   *
+   * Time complexity: O(log n + w) for n keys and w contributions to the key.
    *
    * @throws InvalidTypeError if the key is not a string or the value has the wrong type.
-   * @throws InvalidValueError if a number is not finite, or the key or result is too large.
+   * @throws InvalidValueError if a number is not finite, the key or result is too large, or an
+   *   option is unknown or invalid.
    * @throws MeshClosedError if the mesh is closed.
    */
-  add(key: string, value: V): void {
-    this.#values.add(checkString("key", key), value);
+  add(key: string, value: V, options?: AddOptions): void {
+    checkOptionTypes(options, { ttlMs: "number" });
+    this.#values.add(checkString("key", key), value, options?.ttlMs);
   }
 
   /**
    * Deletes `key` and returns whether it existed. Concurrent additions survive. With `sum`, only
    * the concurrent amounts remain. With other rules, the adding node's merged value remains.
    *
+   * Time complexity: O(log n + w) for n keys and w contributions to the key.
+   *
    * @throws MeshClosedError if the key exists and the mesh is closed.
    */
   delete(key: string): boolean {
     const exists = this.has(key);
-    if (exists) this.#values.delete(key);
+    this.#values.delete(key);
     return exists;
   }
 
   /**
    * Iterates over the entries in ascending key order.
+   *
+   * Time complexity: O(log n + kw) to read k of n entries with w contributions each.
    *
    * @throws InvalidValueError if an option is unknown.
    */
@@ -80,7 +110,11 @@ export class MergedMap<V extends JsonInput> {
     return this.#entries(options?.prefix ?? "");
   }
 
-  /** Adds a listener for local and remote changes and returns an unsubscribe function. */
+  /**
+   * Adds a listener for local and remote changes and returns an unsubscribe function.
+   *
+   * Time complexity: O(w) per event, for w contributions.
+   */
   onChange(listener: (change: Change<V>) => void): () => void {
     return this.#values.changes.add(listener);
   }
@@ -102,7 +136,11 @@ export class MeshCounter {
     this.#sums = sums;
   }
 
-  /** Sum of all additions known to this node, initially 0. */
+  /**
+   * Sum of all additions known to this node, initially 0.
+   *
+   * Time complexity: O(w) for w contributions, one per generation that has added to the counter.
+   */
   get value(): number {
     return this.#sums.get("") ?? 0;
   }
@@ -110,16 +148,24 @@ export class MeshCounter {
   /**
    * Adds to the counter.
    *
+   * Time complexity: O(1).
+   *
    * @param delta Amount to add; may be negative. Defaults to 1.
    * @throws InvalidTypeError if `delta` is not a number.
    * @throws InvalidValueError if `delta` is not finite.
    * @throws MeshClosedError if the mesh is closed.
    */
-  add(delta = 1): void {
+  add(delta?: number): void;
+  add(delta = 1, options?: unknown): void {
+    rejectTtl("a counter", options);
     this.#sums.add("", delta);
   }
 
-  /** Adds a listener for local and remote changes and returns an unsubscribe function. */
+  /**
+   * Adds a listener for local and remote changes and returns an unsubscribe function.
+   *
+   * Time complexity: O(w) per event, for w contributions.
+   */
   onChange(listener: (value: number, origin: string) => void): () => void {
     return this.#sums.changes.add(({ value = 0, origin }) => listener(value, origin));
   }

@@ -11,6 +11,7 @@
 import { quote } from "../../engine/format.ts";
 import { hash32 } from "../../engine/random.ts";
 import { InvalidValueError } from "../../errors.ts";
+import { rejectTtl } from "../expiry/ttl.ts";
 import { Emitter } from "../listeners.ts";
 import type { MeshStore } from "../mesh_store.ts";
 import {
@@ -22,6 +23,7 @@ import {
   prefixOf,
   type Value,
 } from "../values.ts";
+import { ArrivalOrder } from "./arrival_order.ts";
 
 const RADIX = 36;
 const TIME_DIGITS = 11;
@@ -58,8 +60,7 @@ export class MeshLog<V extends MeshInput = Value> {
   readonly #prefix: string;
   readonly #nowMs: () => number;
   readonly #appends: Emitter<[LogEntry<V>]>;
-  /** Entry IDs in the order in which they reached this node. */
-  readonly #arrivals: string[];
+  readonly #arrivals: ArrivalOrder;
   /** Distinguishes this log's cursors from those of other logs, nodes and generations. */
   readonly #cursorScope: string;
   #highestId: string;
@@ -71,8 +72,8 @@ export class MeshLog<V extends MeshInput = Value> {
     this.#nowMs = nowMs;
     this.#cursorScope = store.writer + hash32(name).toString(RADIX);
     this.#appends = new Emitter(store.events);
-    this.#arrivals = store.keys(this.#prefix);
-    this.#highestId = this.#arrivals.at(-1) ?? "";
+    this.#arrivals = new ArrivalOrder(store.keys(this.#prefix), store.count(this.#prefix));
+    this.#highestId = store.lastKey(this.#prefix) ?? "";
     store.watch(this.#prefix, (changes) => {
       const added = changes.filter(({ before }) => before.length === 0).map(({ key }) => key);
       for (const id of added.sort()) this.#onArrival(id);
@@ -82,11 +83,15 @@ export class MeshLog<V extends MeshInput = Value> {
   /**
    * Appends `value` after all locally known entries and returns its cursor.
    *
+   * Time complexity: O(log n) for n entries.
+   *
    * @throws InvalidTypeError if the value is neither JSON nor a Uint8Array.
    * @throws InvalidValueError if the value exceeds 100 KiB.
    * @throws MeshClosedError if the mesh is closed.
    */
-  append(value: InputOf<V>): string {
+  append(value: InputOf<V>): string;
+  append(value: InputOf<V>, options?: unknown): string {
+    rejectTtl("a log", options);
     const cursor = this.#cursorAt(this.#arrivals.length + 1);
     this.#store.set(this.#prefix + this.#nextId(), value);
     return cursor;
@@ -97,6 +102,8 @@ export class MeshLog<V extends MeshInput = Value> {
    * node. With `after`, they are in local arrival order, so an entry that arrives late is not
    * skipped.
    *
+   * Time complexity: O(log n + k) to read k of n entries.
+   *
    * @throws InvalidValueError if `after` is not a cursor or an option is unknown.
    */
   entries(options?: LogEntriesOptions): Generator<LogEntry<V>> {
@@ -105,7 +112,11 @@ export class MeshLog<V extends MeshInput = Value> {
     return this.#inArrivalOrder(this.#parseCursor(options.after));
   }
 
-  /** Adds a listener for new entries, in arrival order, and returns an unsubscribe function. */
+  /**
+   * Adds a listener for new entries, in arrival order, and returns an unsubscribe function.
+   *
+   * Time complexity: O(1) per event.
+   */
   onAppend(listener: (entry: LogEntry<V>) => void): () => void {
     return this.#appends.add(listener);
   }
@@ -119,7 +130,7 @@ export class MeshLog<V extends MeshInput = Value> {
 
   *#inArrivalOrder(start: number): Generator<LogEntry<V>> {
     for (let index = start, end = this.#arrivals.length; index < end; index++) {
-      const entry = this.#read(this.#arrivals[index]!, index + 1);
+      const entry = this.#read(this.#arrivals.at(index), index + 1);
       if (entry !== undefined) yield entry;
     }
   }
@@ -129,7 +140,7 @@ export class MeshLog<V extends MeshInput = Value> {
     let position = 0;
     for (const id of this.#store.keys(this.#prefix)) {
       // The cursor stops before the first arrival that has not been yielded yet.
-      while (position < end && this.#arrivals[position]! <= id) position += 1;
+      while (position < end && this.#arrivals.at(position) <= id) position += 1;
       const entry = this.#read(id, position);
       if (entry !== undefined) yield entry;
     }

@@ -4,6 +4,7 @@
  *
  * @module
  */
+import { rejectTtl } from "../expiry/ttl.ts";
 import { Emitter } from "../listeners.ts";
 import type { MeshStore, StoredChange } from "../mesh_store.ts";
 import {
@@ -21,11 +22,11 @@ import {
 export interface Change<V extends MeshInput = Value> {
   /** The key that changed. */
   readonly key: string;
-  /** The new value, or `undefined` if the key was removed. */
+  /** The new value, or `undefined` if the key was deleted or has expired. */
   readonly value: V | undefined;
   /**
    * ID of the node that made the change. If this node missed a deletion and learned of it through
-   * anti-entropy, this is the peer that reported it.
+   * anti-entropy, this is the peer that reported it. If the key has expired, this is the local node.
    */
   readonly origin: string;
 }
@@ -47,6 +48,14 @@ export interface SetOptions {
    * @default false
    */
   readonly ephemeral?: boolean | undefined;
+  /**
+   * Time to live in milliseconds, greater than 0 and at most 2^47. The value expires on every node
+   * when `Mesh.nowMs()` has advanced by this much, which emits a change. The next `set()` replaces
+   * the deadline together with the value. Cannot be combined with `ephemeral`.
+   *
+   * @default no expiry
+   */
+  readonly ttlMs?: number | undefined;
 }
 
 /** Options for a map's `entries()`. */
@@ -87,22 +96,38 @@ export class MeshMap<V extends MeshInput = Value> {
     });
   }
 
-  /** Number of keys in the map. */
+  /**
+   * Number of keys in the map.
+   *
+   * Time complexity: O(1), or O(log n) if n keys have a TTL.
+   */
   get size(): number {
     return this.#store.count(this.#prefix);
   }
 
-  /** Returns the value of `key` in the local replica, or `undefined` if it is absent. */
+  /**
+   * Returns the value of `key` in the local replica, or `undefined` if it is absent.
+   *
+   * Time complexity: O(1).
+   */
   get(key: string): V | undefined {
     return this.#store.get(this.#storedKey(key)) as V | undefined;
   }
 
-  /** Returns whether `key` exists in the local replica. */
+  /**
+   * Returns whether `key` exists in the local replica.
+   *
+   * Time complexity: O(1).
+   */
   has(key: string): boolean {
     return this.#store.siblings(this.#storedKey(key)).length > 0;
   }
 
-  /** Returns the ID of the node that wrote the value of `key`, or an empty string if it is absent. */
+  /**
+   * Returns the ID of the node that wrote the value of `key`, or an empty string if it is absent.
+   *
+   * Time complexity: O(1).
+   */
   writerOf(key: string): string {
     return this.#store.siblings(this.#storedKey(key))[0]?.node ?? "";
   }
@@ -110,6 +135,8 @@ export class MeshMap<V extends MeshInput = Value> {
   /**
    * Returns all concurrent writes to `key`, newest first, so that the caller can resolve a conflict
    * by its own rule. {@linkcode get} returns the first one.
+   *
+   * Time complexity: O(k) for k concurrent writes.
    */
   siblings(key: string): Sibling<V>[] {
     return this.#store
@@ -121,29 +148,38 @@ export class MeshMap<V extends MeshInput = Value> {
   /**
    * Sets `key` to a JSON value or bytes (at most 100 KiB).
    *
+   * Time complexity: O(log n) for n keys.
+   *
    * @throws InvalidTypeError if the key is not a string, or the value is neither JSON nor a
    *   Uint8Array.
    * @throws InvalidValueError if the value is too large, the key is too long or not valid Unicode,
-   *   or an option is unknown.
+   *   or an option is unknown or invalid.
    * @throws MeshClosedError if the mesh is closed.
    */
   set(key: string, value: InputOf<V>, options?: SetOptions): void {
-    checkOptionTypes(options, { ephemeral: "boolean" });
-    this.#store.set(this.#storedKey(key), value, options?.ephemeral);
+    checkOptionTypes(options, { ephemeral: "boolean", ttlMs: "number" });
+    const ephemeral = options?.ephemeral;
+    if (ephemeral) rejectTtl("an ephemeral key", options);
+    const expiry = this.#store.expiryAfter(options?.ttlMs);
+    this.#store.set(this.#storedKey(key), value, { ephemeral, expiry });
   }
 
   /**
    * Deletes `key` and returns whether a value was removed. An ephemeral value can be deleted only
    * by the node that set it.
    *
+   * Time complexity: O(log n) for n keys.
+   *
    * @throws MeshClosedError if the key exists and the mesh is closed.
    */
   delete(key: string): boolean {
-    return this.has(key) && this.#store.delete(this.#prefix + key);
+    return this.#store.deleteIfPresent(this.#storedKey(key));
   }
 
   /**
    * Iterates over the entries in ascending key order.
+   *
+   * Time complexity: O(log n + k) to read k of n entries.
    *
    * @throws InvalidValueError if an option is unknown.
    */
@@ -152,7 +188,11 @@ export class MeshMap<V extends MeshInput = Value> {
     return this.#store.entries(this.#prefix, options?.prefix) as IterableIterator<[string, V]>;
   }
 
-  /** Adds a listener for local and remote changes and returns an unsubscribe function. */
+  /**
+   * Adds a listener for local and remote changes and returns an unsubscribe function.
+   *
+   * Time complexity: O(1) per event.
+   */
   onChange(listener: (change: Change<V>) => void): () => void {
     return this.#changes.add(listener);
   }
@@ -160,6 +200,8 @@ export class MeshMap<V extends MeshInput = Value> {
   /**
    * Adds a listener that is called whenever the {@linkcode siblings} of a key change, even if the
    * newest one does not. Returns an unsubscribe function.
+   *
+   * Time complexity: O(1) per event.
    */
   onSiblingsChange(listener: (key: string) => void): () => void {
     return this.#siblingChanges.add(listener);

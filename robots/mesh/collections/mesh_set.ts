@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { rejectTtl } from "../expiry/ttl.ts";
 import { Emitter } from "../listeners.ts";
 import type { MeshStore } from "../mesh_store.ts";
 import {
@@ -41,16 +42,22 @@ export class MeshSet<V extends JsonInput = Json> {
   /**
    * Adds `value`. Adding it again emits no event, but protects it from concurrent deletes.
    *
+   * Time complexity: O(log n) for n values.
+   *
    * @throws InvalidTypeError if the value is not JSON.
    * @throws InvalidValueError if its encoding exceeds the key limit of 8,000 characters.
    * @throws MeshClosedError if the mesh is closed.
    */
-  add(value: InputOf<V>): void {
+  add(value: InputOf<V>): void;
+  add(value: InputOf<V>, options?: unknown): void {
+    rejectTtl("a set", options);
     this.#store.set(this.#prefix + canonicalJson(value), true);
   }
 
   /**
    * Deletes `value` and returns whether it was present.
+   *
+   * Time complexity: O(log n) for n values.
    *
    * @throws InvalidTypeError if the value is not JSON.
    * @throws MeshClosedError if the mesh is closed.
@@ -62,13 +69,19 @@ export class MeshSet<V extends JsonInput = Json> {
   /**
    * Returns whether `value` is present in the local replica.
    *
+   * Time complexity: O(1).
+   *
    * @throws InvalidTypeError if the value is not JSON.
    */
   has(value: InputOf<V>): boolean {
     return this.#store.siblings(this.#prefix + canonicalJson(value)).length > 0;
   }
 
-  /** Iterates over the values, ordered by their JSON encoding. */
+  /**
+   * Iterates over the values, ordered by their JSON encoding.
+   *
+   * Time complexity: O(log n + k) to read k of n values.
+   */
   *values(): Generator<V> {
     for (const [key] of this.#store.entries(this.#prefix)) {
       const value = decodeValue(key);
@@ -76,7 +89,11 @@ export class MeshSet<V extends JsonInput = Json> {
     }
   }
 
-  /** Adds a listener for local and remote changes and returns an unsubscribe function. */
+  /**
+   * Adds a listener for local and remote changes and returns an unsubscribe function.
+   *
+   * Time complexity: O(1) per event.
+   */
   onChange(listener: (value: V, isPresent: boolean, origin: string) => void): () => void {
     return this.#changes.add(listener);
   }

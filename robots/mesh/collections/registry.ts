@@ -107,11 +107,14 @@ export class CollectionRegistry {
       let isReported = false;
       const check = (): void => {
         if (isReported || this.#store.count(prefix) === 0) return;
+        const [entry] = this.#store
+          .keys(prefix)
+          .flatMap((key) => this.#store.siblings(prefix + key));
+        if (entry === undefined) return;
         isReported = true;
-        const { node } = this.#store.siblings(prefix + this.#store.keys(prefix)[0])[0]!;
         this.#onError(
           new MergeRuleConflictError(
-            `node ${node} wrote to map ${quote(name)} with merge rule "${rule}", but this node uses "${localRule}" and cannot read those entries`,
+            `node ${entry.node} wrote to map ${quote(name)} with merge rule "${rule}", but this node uses "${localRule}" and cannot read those entries`,
           ),
         );
       };

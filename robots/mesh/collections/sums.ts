@@ -2,6 +2,9 @@
  * Storage for counters and `sum` maps. Each writer's contribution to a key is stored under that key
  * followed by the writer's name, so concurrent additions never overwrite each other.
  *
+ * An expiring contribution uses a one-time writer name, so it never merges with versions or
+ * baselines of an earlier one. Its baselines inherit its deadline and are evicted with it.
+ *
  * @module
  */
 import {
@@ -15,9 +18,13 @@ import {
 } from "../../crdt/dots/contribution.ts";
 import { Emitter } from "../listeners.ts";
 import type { MeshStore, StoredChange } from "../mesh_store.ts";
+import { SortedKeys } from "../sorted_keys.ts";
 import { checkFinite, decodeValue, SEPARATOR } from "../values.ts";
 import type { MergedValues } from "./merged_map.ts";
 import type { Change } from "./mesh_map.ts";
+
+/** Separates a writer's name from the serial number of its expiring contribution. */
+const SERIAL_SEPARATOR = "#";
 
 export class Sums implements MergedValues<number> {
   readonly changes: Emitter<[Change<number>]>;
@@ -25,8 +32,13 @@ export class Sums implements MergedValues<number> {
   readonly #prefix: string;
   /** For each key, the amount that each writer has added since the key was last deleted. */
   readonly #amounts = new Map<string, Map<string, number>>();
+  /** The keys of `#amounts`. The store also lists deleted keys, and each key once per writer. */
+  readonly #keys = new SortedKeys();
   /** Keys whose writers have to be sorted before their amounts are added up. */
   readonly #unsorted = new Set<string>();
+  /** Reported sums that already omit an expired contribution that is still in `#amounts`. */
+  readonly #reportedEarly = new Map<string, number | undefined>();
+  #lastSerial = 0;
 
   constructor(store: MeshStore, prefix: string) {
     this.changes = new Emitter(store.events);
@@ -37,6 +49,36 @@ export class Sums implements MergedValues<number> {
   }
 
   get(key: string): number | undefined {
+    return this.#sum(key, (writer) => !this.#hasExpired(key, writer));
+  }
+
+  add(key: string, amount: number, ttlMs?: number): void {
+    const newExpiry = this.#store.expiryAfter(ttlMs);
+    const writer = newExpiry === undefined ? this.#store.writer : this.#expiringWriter(key);
+    const storedKey = this.#storedKey(key, writer);
+    const expiry = newExpiry && (this.#store.publishedSiblings(storedKey)[0]?.expiry ?? newExpiry);
+    const contribution = increment(this.#read(storedKey), checkFinite("value", amount));
+    checkFinite("the sum", amountOf(contribution));
+    this.#store.set(storedKey, contribution, { expiry });
+  }
+
+  delete(key: string): void {
+    if (this.get(key) === undefined) return;
+    const storedKeys = [...this.#amounts.get(key)!.keys()].map((writer) =>
+      this.#storedKey(key, writer),
+    );
+    this.#store.replaceAll(storedKeys.map((each) => [each, reset(this.#read(each))]));
+  }
+
+  *keys(prefix: string): Iterable<string> {
+    for (const key of this.#keys.from(prefix)) {
+      if (!key.startsWith(prefix)) return;
+      yield key;
+    }
+  }
+
+  /** Adds up the cached amounts of the selected writers, or returns `undefined` if there are none. */
+  #sum(key: string, includes: (writer: string) => boolean = () => true): number | undefined {
     let amounts = this.#amounts.get(key);
     if (amounts === undefined) return undefined;
     // Floating-point addition is not associative, so all nodes must add in the same order.
@@ -44,29 +86,23 @@ export class Sums implements MergedValues<number> {
       amounts = new Map([...amounts].sort(([a], [b]) => (a < b ? -1 : 1)));
       this.#amounts.set(key, amounts);
     }
-    let sum = 0;
-    for (const amount of amounts.values()) sum += amount;
+    let sum: number | undefined;
+    for (const [writer, amount] of amounts) if (includes(writer)) sum = (sum ?? 0) + amount;
     return sum;
   }
 
-  add(key: string, amount: number): void {
-    const storedKey = this.#storedKey(key, this.#store.writer);
-    const contribution = increment(this.#read(storedKey), checkFinite("value", amount));
-    checkFinite("the sum", amountOf(contribution));
-    this.#store.set(storedKey, contribution);
+  /** Returns whether a contribution is past its deadline, which the cache reflects only later. */
+  #hasExpired(key: string, writer: string): boolean {
+    if (!writer.includes(SERIAL_SEPARATOR)) return false;
+    return this.#store.siblings(this.#storedKey(key, writer)).length === 0;
   }
 
-  delete(key: string): void {
-    const storedKeys = [...this.#amounts.get(key)!.keys()].map((writer) =>
-      this.#storedKey(key, writer),
-    );
-    this.#store.replaceAll(storedKeys.map((each) => [each, reset(this.#read(each))]));
-  }
-
-  keys(prefix: string): string[] {
-    const keys = new Set(this.#store.keys(this.#prefix, prefix).map((key) => splitKey(key)[0]));
-    // The stored keys match and sort differently if an application key contains the separator.
-    return [...keys].filter((key) => key.startsWith(prefix)).sort();
+  /** Returns the writer name of this node's current expiring contribution, or a new name. */
+  #expiringWriter(key: string): string {
+    const start = this.#store.writer + SERIAL_SEPARATOR;
+    for (const writer of this.#amounts.get(key)?.keys() ?? [])
+      if (writer.startsWith(start) && !this.#hasExpired(key, writer)) return writer;
+    return start + String(++this.#lastSerial);
   }
 
   #onChanges(changes: readonly StoredChange[]): void {
@@ -74,13 +110,19 @@ export class Sums implements MergedValues<number> {
     for (const change of changes) {
       const [key, writer] = splitKey(change.key);
       if (this.changes.hasListeners && !before.has(key))
-        before.set(key, { key, value: this.get(key), origin: change.origin });
+        before.set(key, { key, value: this.#lastReported(key), origin: change.origin });
+      this.#reportedEarly.delete(key);
       this.#refresh(key, writer);
     }
-    for (const previous of before.values()) {
-      const value = this.get(previous.key);
+    for (const [key, previous] of before) {
+      const value = this.get(key);
+      if (value !== this.#sum(key)) this.#reportedEarly.set(key, value);
       if (value !== previous.value) this.changes.emit({ ...previous, value });
     }
+  }
+
+  #lastReported(key: string): number | undefined {
+    return this.#reportedEarly.has(key) ? this.#reportedEarly.get(key) : this.#sum(key);
   }
 
   /** Updates the cached amount of one writer. */
@@ -90,14 +132,17 @@ export class Sums implements MergedValues<number> {
     if (amounts.size > 0 && !amounts.has(writer)) this.#unsorted.add(key);
     if (amount === undefined) amounts.delete(writer);
     else amounts.set(writer, amount);
-    if (amounts.size > 0) this.#amounts.set(key, amounts);
-    else this.#amounts.delete(key);
+    if (amounts.size === 0) this.#unsorted.delete(key);
+    if (amounts.size > 0 && !this.#amounts.has(key)) {
+      this.#amounts.set(key, amounts);
+      this.#keys.add(key);
+    } else if (amounts.size === 0 && this.#amounts.delete(key)) this.#keys.delete(key);
   }
 
   /** Reads a contribution. It has siblings if it was reset and incremented concurrently. */
   #read(storedKey: string): Contribution {
     const merged = this.#store
-      .siblings(storedKey)
+      .publishedSiblings(storedKey)
       .map(({ value }): unknown => decodeValue(value))
       .filter(isContribution)
       .reduce(mergeContributions, NO_CONTRIBUTION);

@@ -1,43 +1,46 @@
 /**
  * Detects missed changes by comparing digests with peers (Demers et al. 1987). A digest has a fixed
- * size, so idle traffic does not grow with the causal context.
+ * size, so idle traffic does not grow with the causal context. A peer whose digest differs is asked
+ * for its heads, and gap repair pulls whatever they show to be missing.
  *
  * @module
  */
 import type { Environment } from "../../engine/environment.ts";
-import type { SyncScheduler } from "./sync_scheduler.ts";
 
 /** Rounds stop after this long without a change. Probes also carry digests, and never stop. */
 const IDLE_AFTER_MS = 5000;
 
-/** Time allowed for pushes that are still in flight before a differing digest causes a pull. */
-const IN_FLIGHT_MS = 50;
+/** Time allowed for the local digest to catch up before the peer is asked for its heads. */
+const SETTLE_MS = 50;
+
+/** Digests rarely match during concurrent writes, so requests back off to this many intervals. */
+const BACKOFF_MAX = 4;
 
 /** Number of past local digests to remember. */
 const HISTORY_MAX = 256;
 
+export interface AntiEntropyEffects {
+  /** Sends the local digest to a random peer. */
+  startRound(): void;
+  requestHeads(peer: string): void;
+}
+
 export class AntiEntropy {
   readonly #environment: Environment;
-  readonly #scheduler: SyncScheduler;
   readonly #intervalMs: number;
-  readonly #startRound: () => void;
+  readonly #effects: AntiEntropyEffects;
   /** Recent local digests. A peer that reports one of them has nothing new. */
   readonly #history = new Set<number>();
   #changedAtMs = -Infinity;
-  #pulledAtMs = -Infinity;
+  #requestedAtMs = -Infinity;
+  #backoff = 1;
+  #isRequestScheduled = false;
   #isRoundScheduled = false;
 
-  /** @param startRound Sends the local digest to a random peer. */
-  constructor(
-    environment: Environment,
-    scheduler: SyncScheduler,
-    intervalMs: number,
-    startRound: () => void,
-  ) {
+  constructor(environment: Environment, intervalMs: number, effects: AntiEntropyEffects) {
     this.#environment = environment;
-    this.#scheduler = scheduler;
     this.#intervalMs = intervalMs;
-    this.#startRound = startRound;
+    this.#effects = effects;
   }
 
   /** Time since the local state last changed, in milliseconds. */
@@ -60,18 +63,29 @@ export class AntiEntropy {
     this.onLocalDigest(digest);
   }
 
-  /** Schedules a pull if a peer's digest suggests that it has changes that this node is missing. */
+  /** Requests a peer's heads if its digest suggests that this node is missing changes. */
   onPeerDigest(peer: string, digest: number): void {
-    if (digest === 0 || this.#history.has(digest)) return;
-    const { nowMs } = this.#environment;
-    this.#scheduler.schedule("digest", {
-      // Digests rarely match during concurrent writes, so pull at most once per interval.
-      delayMs: Math.max(IN_FLIGHT_MS, this.#pulledAtMs + this.#intervalMs - nowMs()),
-      choosePeer: () => {
-        if (this.#history.has(digest)) return undefined;
-        this.#pulledAtMs = nowMs();
-        return peer;
-      },
+    if (this.#history.has(digest)) this.resetBackoff();
+    else if (digest !== 0) this.#scheduleRequest(peer, digest);
+  }
+
+  /** Returns to one request per interval. Call it when changes have turned out to be missing. */
+  resetBackoff(): void {
+    this.#backoff = 1;
+  }
+
+  #scheduleRequest(peer: string, digest: number): void {
+    if (this.#isRequestScheduled) return;
+    this.#isRequestScheduled = true;
+    const { nowMs, after } = this.#environment;
+    const dueAtMs = this.#requestedAtMs + this.#backoff * this.#intervalMs;
+    after(Math.max(SETTLE_MS, dueAtMs - nowMs()), () => {
+      this.#isRequestScheduled = false;
+      if (this.#history.has(digest)) return;
+      this.#requestedAtMs = nowMs();
+      if (this.idleMs > this.#intervalMs) this.resetBackoff();
+      else this.#backoff = Math.min(BACKOFF_MAX, this.#backoff + 1);
+      this.#effects.requestHeads(peer);
     });
   }
 
@@ -80,7 +94,7 @@ export class AntiEntropy {
     this.#isRoundScheduled = true;
     this.#environment.after(this.#intervalMs * (0.5 + this.#environment.random()), () => {
       this.#isRoundScheduled = false;
-      this.#startRound();
+      this.#effects.startRound();
       if (this.idleMs < IDLE_AFTER_MS) this.#scheduleRound();
     });
   }

@@ -6,8 +6,17 @@
 import { type Delta, DeltaDecoder, type Page } from "../../crdt/dots/delta.ts";
 import type { Cancel, Environment } from "../../engine/environment.ts";
 
-/** Number of pages requested ahead. It fills the transport's send queue without overflowing it. */
-export const WINDOW_PAGES = 8;
+/** Initial and minimum number of pages requested ahead. */
+const WINDOW_PAGES_MIN = 8;
+
+/** Maximum number of pages requested ahead. They fit in the transport's send queue. */
+export const WINDOW_PAGES_MAX = 32;
+
+/**
+ * The window holds as many pages as arrived during this period. That keeps a fast link busy, and
+ * limits how long other messages queue behind pages on a slow one.
+ */
+const WINDOW_MS = 2000;
 
 /** A transfer is abandoned after this long without progress. */
 export const TRANSFER_TIMEOUT_MS = 20_000;
@@ -24,31 +33,37 @@ const RETRY_MS_MAX = 4000;
 /** Maximum number of pages that may arrive ahead of a missing page. */
 const REORDER_PAGES_MAX = 32;
 
+/** A delta and the pages that it was decoded from, which are journaled and forwarded unchanged. */
+export interface ReceivedDelta {
+  readonly delta: Delta;
+  readonly pages: readonly Page[];
+}
+
 /** Decodes pages that may arrive out of order or more than once. */
 export class Reassembly {
   readonly #decoder = new DeltaDecoder();
   readonly #early = new Map<number, Page>();
-  #nextIndex = 0;
+  readonly #decoded: Page[] = [];
 
   /** Index of the first missing page. */
   get nextIndex(): number {
-    return this.#nextIndex;
+    return this.#decoded.length;
   }
 
   has(index: number): boolean {
-    return index < this.#nextIndex || this.#early.has(index);
+    return index < this.nextIndex || this.#early.has(index);
   }
 
   /** Adds a page and returns the delta if it is now complete. */
-  add(index: number, page: Page): Delta | "incomplete" | "malformed" {
-    if (this.has(index) || index > this.#nextIndex + REORDER_PAGES_MAX) return "incomplete";
-    // Copy a page that has to wait, because the transport may reuse its buffer.
-    const isNext = index === this.#nextIndex;
-    this.#early.set(index, isNext ? page : { ...page, bytes: new Uint8Array(page.bytes) });
-    for (let next; (next = this.#early.get(this.#nextIndex));) {
-      this.#early.delete(this.#nextIndex++);
+  add(index: number, page: Page): ReceivedDelta | "incomplete" | "malformed" {
+    if (this.has(index) || index > this.nextIndex + REORDER_PAGES_MAX) return "incomplete";
+    // Copy the page, because the transport may reuse its buffer.
+    this.#early.set(index, { ...page, bytes: Buffer.from(page.bytes) });
+    for (let next; (next = this.#early.get(this.nextIndex));) {
+      this.#early.delete(this.nextIndex);
+      this.#decoded.push(next);
       if (!this.#decoder.add(next.bytes)) return "malformed";
-      if (next.isLast) return this.#decoder.delta;
+      if (next.isLast) return { delta: this.#decoder.delta, pages: this.#decoded };
     }
     return "incomplete";
   }
@@ -57,7 +72,7 @@ export class Reassembly {
 export interface DownloadEffects {
   fetch(index: number): void;
   /** Called once, with `undefined` if the download failed. */
-  onEnd(delta: Delta | undefined): void;
+  onEnd(received: ReceivedDelta | undefined): void;
 }
 
 /** Fetches the pages of an offered message with a sliding window, and retries lost pages. */
@@ -67,6 +82,8 @@ export class Download {
   readonly #pages = new Reassembly();
   #requestedCount = 0;
   #highestIndex = 0;
+  /** Arrival times of the pages that determine the window. */
+  #arrivalsMs: number[] = [];
   /** Moving average of the time between two pages. */
   #intervalMs = 0;
   #timeoutMs = TRANSFER_TIMEOUT_MS;
@@ -87,6 +104,9 @@ export class Download {
     if (index >= this.#requestedCount) return;
     this.#cancelRetry();
     this.#highestIndex = Math.max(this.#highestIndex, index);
+    this.#arrivalsMs = [...this.#arrivalsMs, nowMs]
+      .filter((atMs) => nowMs - atMs < WINDOW_MS)
+      .slice(-WINDOW_PAGES_MAX);
     const result = this.#pages.add(index, page);
     if (result === "incomplete") this.#fillWindow();
     else this.#effects.onEnd(result === "malformed" ? undefined : result);
@@ -101,7 +121,8 @@ export class Download {
   }
 
   #fillWindow(): void {
-    while (this.#requestedCount < this.#pages.nextIndex + WINDOW_PAGES)
+    const windowPages = Math.max(WINDOW_PAGES_MIN, this.#arrivalsMs.length);
+    while (this.#requestedCount < this.#pages.nextIndex + windowPages)
       this.#effects.fetch(this.#requestedCount++);
     this.#scheduleRetry(0);
   }

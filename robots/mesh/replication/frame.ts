@@ -34,6 +34,12 @@ export type Header =
   /** Requests a reply once the recipient has stored everything that the delta requires. */
   | { readonly kind: "confirm"; readonly requestId: number }
   | { readonly kind: "confirmReply"; readonly requestId: number }
+  /** Requests a reply once the recipient has merged what the delta requires; see `SendWindow`. */
+  | { readonly kind: "checkpoint" | "checkpointReply"; readonly offset: number }
+  /** Requests an immediate reply; see `Barrier`. */
+  | { readonly kind: "barrier" | "barrierReply"; readonly requestId: number }
+  /** Requests a reply whose delta requires everything that the recipient has seen. */
+  | { readonly kind: "heads" | "headsReply" }
   /** Reports the digest of the sender's context. The recipient replies if its own differs. */
   | { readonly kind: "digest" | "digestReply"; readonly digest: number };
 
@@ -45,6 +51,12 @@ const HEADER_KINDS = [
   "confirmReply",
   "digest",
   "digestReply",
+  "checkpoint",
+  "checkpointReply",
+  "barrier",
+  "barrierReply",
+  "heads",
+  "headsReply",
 ] as const;
 
 /** An `offer` announces a large message. The recipient requests each page with a `fetch`. */
@@ -92,7 +104,9 @@ export function decodeFrame(bytes: Uint8Array): Frame | undefined {
 function writeHeader(writer: ByteWriter, header: Header): void {
   writer.number(HEADER_KINDS.indexOf(header.kind));
   if (header.kind === "push") writer.text(header.root);
-  else writer.number("digest" in header ? header.digest : header.requestId);
+  else if ("digest" in header) writer.number(header.digest);
+  else if ("offset" in header) writer.number(header.offset);
+  else if ("requestId" in header) writer.number(header.requestId);
   if (header.kind !== "pullReply") return;
   const { phase, hasData, roster } = header.status;
   writer.number(JOIN_PHASES.indexOf(phase)).number(Number(hasData)).fixed(roster);
@@ -105,6 +119,8 @@ function readHeader(reader: ByteReader): Header | undefined {
     return isRobotId(root) ? { kind, root } : undefined;
   }
   if (kind === "digest" || kind === "digestReply") return { kind, digest: reader.number() };
+  if (kind === "checkpoint" || kind === "checkpointReply") return { kind, offset: reader.number() };
+  if (kind === "heads" || kind === "headsReply") return { kind };
   const requestId = reader.number();
   if (kind !== "pullReply") return kind && { kind, requestId };
   const phase = JOIN_PHASES[reader.number()];

@@ -7,7 +7,7 @@
  */
 import { combineDigests } from "../../crdt/dots/causal_context.ts";
 import type { Delta, DeltaSection, EntryValue } from "../../crdt/dots/delta.ts";
-import { DotStore } from "../../crdt/dots/dot_store.ts";
+import { DotStore, type WriteOptions } from "../../crdt/dots/dot_store.ts";
 import { KeyIndex } from "../../crdt/dots/key_index.ts";
 import { HybridLogicalClock, isAhead } from "../../crdt/hybrid_logical_clock.ts";
 import type { VersionVector } from "../../crdt/version_vector.ts";
@@ -17,7 +17,10 @@ const EPHEMERAL_PREFIX = "~";
 
 /** The size of a node's replica. */
 export interface StorageStatus {
-  /** Number of values in all collections, including concurrent writes and counter contributions. */
+  /**
+   * Number of values in all collections, including concurrent writes, counter contributions and
+   * expired values that have not been evicted yet.
+   */
   readonly entries: number;
   /** Number of records of recent removals. They are dropped after a minute without changes. */
   readonly tombstones: number;
@@ -36,6 +39,10 @@ export interface MeshReplicaOptions {
   readonly nowMs: () => number;
   /** Returns whether the member with the given generation name is alive. */
   readonly isAlive: (owner: string) => boolean;
+}
+
+export interface ReplicaWriteOptions extends WriteOptions {
+  readonly ephemeral?: boolean | undefined;
 }
 
 /** Returns whether an entry or a section of a delta is ephemeral. */
@@ -75,6 +82,11 @@ export class MeshReplica {
     return new Map([...this.durable.heads, ...this.#localEphemeral.heads]);
   }
 
+  /** Like {@linkcode heads}, but also covers the ephemeral entries of other members. */
+  get allHeads(): VersionVector {
+    return new Map(this.#stores.flatMap(({ heads }) => [...heads]));
+  }
+
   /** A hash of {@linkcode context}. Replicas with equal digests have equal entries. */
   get digest(): number {
     return this.#stores.reduce((sum, { context }) => combineDigests(sum, context.digest), 0);
@@ -94,16 +106,22 @@ export class MeshReplica {
   }
 
   /** Writes a value that replaces the key's durable entries and this node's ephemeral entry. */
-  set(key: string, value: EntryValue, ephemeral: boolean): void {
+  set(key: string, value: EntryValue, options?: ReplicaWriteOptions): void {
+    const ephemeral = options?.ephemeral;
     const stamp = this.#clock.next(this.#options.nowMs());
     (ephemeral ? this.durable : this.#localEphemeral).delete(key);
-    (ephemeral ? this.#localEphemeral : this.durable).set(key, value, stamp);
+    (ephemeral ? this.#localEphemeral : this.durable).set(key, value, stamp, options);
   }
 
   /** Removes the key's durable entries and this node's ephemeral entry, if there are any. */
   delete(key: string): boolean {
     const wasDurable = this.durable.delete(key);
     return this.#localEphemeral.delete(key) || wasDurable;
+  }
+
+  /** See {@linkcode DotStore.evict}. */
+  evict(removals: Delta): void {
+    for (const section of removals) this.#storeFor(section)?.evict(section);
   }
 
   /** See {@linkcode DotStore.commit}. */

@@ -36,15 +36,20 @@ export class Partners {
   }
 
   /**
-   * Returns the peers to which this node forwards a commit made by `root`. The members form a tree
+   * Returns the peers to which `parent` forwards a commit made by `root`. The members form a tree
    * in ID order, starting at the root and wrapping around, so each receives the commit once. A
    * child always comes later in that order, which rules out cycles even if member lists differ.
    */
-  childrenFor(root: string): string[] {
+  childrenFor(root: string, parent: string = this.#membership.self.id): string[] {
     const ids = this.#liveIds;
+    if (parent !== root && ids.length <= this.#fanout) return [];
     const order = [root, ...ids.filter((id) => id > root), ...ids.filter((id) => id < root)];
-    const first = order.indexOf(this.#membership.self.id) * this.#fanout + 1;
+    const first = order.indexOf(parent) * this.#fanout + 1;
     return order.slice(first, first + this.#fanout);
+  }
+
+  isSuspect(peer: string): boolean {
+    return this.#membership.memberOf(peer)?.status === "suspect";
   }
 
   get #liveIds(): readonly string[] {

@@ -1,7 +1,7 @@
 /**
  * Persists a replica as the sequence of deltas that it committed or merged. A delta holds entries,
  * removals and context together, and an incomplete delta is ignored on replay. The restored context
- * therefore always matches the restored entries.
+ * therefore always matches the restored entries. A delta without dots records an eviction.
  *
  * ```text
  * record   format version, flags (1: first page of a delta, 2: last page), page
@@ -10,13 +10,14 @@
  * @module
  */
 import { ByteWriter } from "../../crdt/bytes.ts";
-import { type Delta, DeltaDecoder, encodeDelta } from "../../crdt/dots/delta.ts";
+import { type Delta, DeltaDecoder, encodeDelta, type Page } from "../../crdt/dots/delta.ts";
 import type { Environment } from "../../engine/environment.ts";
 import { StorageCorruptError, StorageVersionError } from "../../storage/errors.ts";
 import type { Journal } from "../../storage/journal_contract.ts";
-import type { MeshReplica } from "./mesh_replica.ts";
+import { durablePart, type MeshReplica } from "./mesh_replica.ts";
 
-const FORMAT_VERSION = 1;
+/** Version 2 added expiry. Every record of version 1 is also valid in version 2. */
+const FORMAT_VERSION = 2;
 const FIRST_PAGE = 1;
 const LAST_PAGE = 2;
 
@@ -33,14 +34,21 @@ export interface ReplicaJournalEffects {
   entryCount(): number;
   /** Completes any merge, commits local changes and returns the entire durable state. */
   snapshot(): Delta;
+  /** Called when the backlog has shrunk. */
+  onWritten(): void;
   /** Called when writing starts to fail, but not for the retries. */
   onError(error: Error): void;
 }
 
 /** Encodes a delta as journal records, lazily. */
-export function* encodeRecords(delta: Delta): Generator<Uint8Array, void> {
+export function encodeRecords(delta: Delta): Generator<Uint8Array, void> {
+  return toRecords(encodeDelta(delta));
+}
+
+/** Converts the pages of one delta to journal records, lazily. */
+export function* toRecords(pages: Iterable<Page>): Generator<Uint8Array, void> {
   let flags = FIRST_PAGE;
-  for (const { bytes, isLast } of encodeDelta(delta)) {
+  for (const { bytes, isLast } of pages) {
     const record = new ByteWriter(bytes.length + 2).fixed(FORMAT_VERSION, 1);
     yield record
       .fixed(isLast ? flags | LAST_PAGE : flags, 1)
@@ -55,6 +63,7 @@ export class ReplicaJournal {
   readonly #environment: Environment;
   readonly #effects: ReplicaJournalEffects;
   #appendedBytes = 0;
+  #backlogBytes = 0;
   #snapshotBytes = 0;
   #snapshotEntries = 0;
   #rewriting: Promise<void> | undefined;
@@ -66,6 +75,11 @@ export class ReplicaJournal {
     this.#journal = journal;
     this.#environment = environment;
     this.#effects = effects;
+  }
+
+  /** Size of the records that are being written. It excludes those held back by a disk error. */
+  get backlogBytes(): number {
+    return this.#backlogBytes;
   }
 
   /** Number of failed attempts to write: one when the disk starts to fail, and one per retry. */
@@ -85,14 +99,16 @@ export class ReplicaJournal {
     let [totalBytes, totalEntries] = [0, 0];
     for (const record of this.#journal.records) {
       const [version, flags = 0] = record;
-      if (version !== FORMAT_VERSION) throw unknownVersionError(directory, version);
+      if (version !== 1 && version !== FORMAT_VERSION)
+        throw unknownVersionError(directory, version);
       if (flags & FIRST_PAGE) decoder = new DeltaDecoder();
       if (!decoder?.add(record.subarray(2))) throw invalidRecordError(directory);
       totalBytes += record.length;
       if (!(flags & LAST_PAGE)) continue;
       const { delta } = decoder;
       if (!replica.canMerge(delta)) throw invalidRecordError(directory);
-      Array.from(replica.mergeInSteps(delta));
+      if (delta.every(({ seq }) => seq === 0)) replica.evict(delta);
+      else Array.from(replica.mergeInSteps(delta));
       for (const { entries } of delta) totalEntries += entries.length;
       decoder = undefined;
     }
@@ -104,12 +120,50 @@ export class ReplicaJournal {
 
   /** Appends all records of one delta. They are synced to disk in the background. */
   append(records: Iterable<Uint8Array>): void {
+    let sizeBytes = 0;
     for (const record of records) {
       this.#journal.append(record);
-      this.#appendedBytes += record.length;
+      sizeBytes += record.length;
     }
+    this.#appendedBytes += sizeBytes;
     if (this.#isFailing) return;
-    this.#journal.flush().then(
+    this.#backlogBytes += sizeBytes;
+    void this.#journal
+      .flush()
+      .then(
+        () => this.#compactIfLarge(),
+        (error: Error) => this.#onFailure(error),
+      )
+      .finally(() => {
+        this.#backlogBytes -= sizeBytes;
+        this.#effects.onWritten();
+      });
+  }
+
+  /**
+   * Appends the records of a delta that is about to be merged. If it holds most of the state, as
+   * after a join, it counts as the latest snapshot, because compaction would only write it again.
+   */
+  appendReceived(records: readonly Uint8Array[], delta: Delta): void {
+    this.append(records);
+    const entryCount = delta.reduce((sum, { entries }) => sum + entries.length, 0);
+    if (entryCount <= 2 * this.#effects.entryCount() || this.#rewriting !== undefined) return;
+    const sizeBytes = records.reduce((sum, { length }) => sum + length, 0);
+    this.#appendedBytes += this.#snapshotBytes - sizeBytes;
+    this.#snapshotBytes = sizeBytes;
+    this.#snapshotEntries = entryCount;
+  }
+
+  /** Records that expired entries were evicted, so that a restart does not restore them. */
+  appendEviction(removals: Delta): void {
+    this.append(encodeRecords(durablePart(removals)));
+  }
+
+  /** Replaces the journal with a snapshot in the background, unless a merge is in progress. */
+  compact(): void {
+    if (this.#isClosed || this.#effects.isMerging()) return;
+    this.#rewrite().then(
+      // Most of the snapshot's entries may have been removed while it was being written.
       () => this.#compactIfLarge(),
       (error: Error) => this.#onFailure(error),
     );
@@ -141,8 +195,7 @@ export class ReplicaJournal {
     const liveShare = Math.min(1, (this.#effects.entryCount() + 1) / (this.#snapshotEntries + 1));
     const limitBytes = COMPACTION_THRESHOLD_BYTES + 3 * liveShare * this.#snapshotBytes;
     const isLarge = this.#snapshotBytes + this.#appendedBytes > limitBytes;
-    if (isLarge && !this.#effects.isMerging())
-      this.#rewrite().catch((error: Error) => this.#onFailure(error));
+    if (isLarge) this.compact();
   }
 
   #rewrite(): Promise<void> {
@@ -184,7 +237,7 @@ export class ReplicaJournal {
 
 function unknownVersionError(directory: string, version: number | undefined): Error {
   return new StorageVersionError(
-    `cannot open ${directory}: record format version ${version} is not supported (expected ${FORMAT_VERSION}); use the release of hearsay that wrote it`,
+    `cannot open ${directory}: record format version ${version} is not supported (expected 1 or ${FORMAT_VERSION}); use the release of hearsay that wrote it`,
   );
 }
 

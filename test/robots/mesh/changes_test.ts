@@ -1,5 +1,5 @@
 /** Tests the change queue behind `Mesh.changes()`. */
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 
 import { ChangeQueue } from "../../../robots/mesh/changes.ts";
 
@@ -23,4 +23,20 @@ test("reads a large backlog in order, including a key that changes again meanwhi
   expect((await queue.next()).value).toEqual({ key: "1" });
   queue.add({ key: "new" });
   expect((await queue.next()).value).toEqual({ key: "new" });
+});
+
+test("coalesces changes to a key without deleting from a Map, which is slow if repeated", () => {
+  const queue = new ChangeQueue<{ readonly key: string }>(() => {});
+  const deletes = vi.spyOn(Map.prototype, "delete");
+  for (let i = 0; i < 100; i++) queue.add({ key: "hot" });
+  const count = deletes.mock.calls.length;
+  deletes.mockRestore();
+  expect(count).toBe(0);
+});
+
+test("moves a key that changes again from any position to the end", async () => {
+  const queue = new ChangeQueue<{ readonly key: string }>(() => {});
+  for (const key of "aabcdbbad") queue.add({ key });
+  const results = await Promise.all(Array.from({ length: 4 }, () => queue.next()));
+  expect(results.map(({ value }) => value?.key).join("")).toBe("cbad");
 });

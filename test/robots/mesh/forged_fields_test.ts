@@ -1,6 +1,6 @@
 /** Regression tests for extreme fields from an authenticated peer. test/fuzz searches for more. */
 import { expect, test } from "vitest";
-import { encodeDelta, type Entry } from "../../../robots/crdt/dots/delta.ts";
+import { encodeDelta, type Entry, type Expiry } from "../../../robots/crdt/dots/delta.ts";
 import { robotId } from "../../../robots/engine/ids.ts";
 import { InvalidValueError } from "../../../robots/errors.ts";
 import type { Member } from "../../../robots/mesh/member.ts";
@@ -54,7 +54,12 @@ async function openVictim(sim: MeshSimulation) {
     );
     return record!;
   };
-  const push = (key: string, value: string, writer = `w${sim.nowMs()}`): Promise<void> => {
+  const push = (
+    key: string,
+    value: string,
+    writer = `w${sim.nowMs()}`,
+    expiry?: Expiry,
+  ): Promise<void> => {
     const entry: Entry = {
       era: 0,
       wallMs: 1,
@@ -64,6 +69,7 @@ async function openVictim(sim: MeshSimulation) {
       seq: 1,
       key,
       value,
+      ...(expiry && { expiry }),
     };
     const pages = [
       ...encodeDelta([{ writer, requires: 0, seq: 1, removed: [], entries: [entry] }]),
@@ -126,6 +132,21 @@ test("collections skip values that are malformed, infinite or nested too deeply"
     expect(mesh.map("max", { merge: "max" }).get("k")).toBe(1);
     expect([...mesh.log("log").entries()]).toMatchObject([{ value: 1 }]);
     expect([...mesh.valueSet("set").values()]).toEqual([1]);
+  }));
+
+test("extreme deadlines and retention times are tolerated in every collection", () =>
+  simulateMesh(async (sim) => {
+    const { mesh, push } = await openVictim(sim);
+    const [map, log, set] = [mesh.map(""), mesh.log("log"), mesh.valueSet("set")];
+    for (const deadlineMs of [0, Number.MAX_SAFE_INTEGER]) {
+      for (const retentionMs of [0, Number.MAX_SAFE_INTEGER]) {
+        for (const prefix of ["m\0", "llog\0", "sset\0"])
+          await push(prefix + Math.round(sim.nowMs()), "1", undefined, { deadlineMs, retentionMs });
+      }
+    }
+    await sim.sleep(2000);
+    expect([map.size, [...log.entries()].length, [...set.values()].length]).toEqual([1, 1, 1]);
+    expect(mesh.status().storage.entries).toBe(6);
   }));
 
 test("an entry that is too large to send on is rejected", () =>

@@ -4,6 +4,7 @@
  *
  * golden/v1 holds a snapshot followed by deltas. Nodes `a` (two generations) and `b` wrote it, with
  * overwrites, deletes, concurrent writes, a reset sum and an ephemeral key.
+ * golden/v2 adds entries with the longest possible TTL, and the eviction of an expired one.
  */
 import { cpSync } from "node:fs";
 import { join } from "node:path";
@@ -40,4 +41,13 @@ test("a version 1 directory restores every collection type and accepts new write
     expect(mesh.counter("visits").value).toBe(visits);
     mesh.counter("visits").add();
   }
+});
+
+test("a version 2 directory restores expiring entries but not evicted ones", async () => {
+  const dir = tempDirectory();
+  cpSync(join(import.meta.dirname, "golden/v2"), dir, { recursive: true });
+  await using mesh = await Mesh.open({ id: "a", dir });
+  expect(Object.fromEntries(mesh.entries())).toEqual({ permanent: 1, expiring: 2 });
+  expect(mesh.map("hits", { merge: "sum" }).get("ann")).toBe(3);
+  expect(mesh.status().storage.entries).toBe(3);
 });

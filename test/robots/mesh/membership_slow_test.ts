@@ -5,7 +5,7 @@
 import { expect, test } from "vitest";
 
 import { seededRandom } from "../../../robots/engine/random.ts";
-import type { Mesh } from "../../../robots/mesh/mod.ts";
+import type { MemberStatus, Mesh } from "../../../robots/mesh/mod.ts";
 import { runs, seeds } from "../../support/runs.ts";
 import { type MeshSimulation, simulateMesh } from "../../support/simulated_mesh.ts";
 import { areConnected, recordEvents } from "./membership_helpers.ts";
@@ -70,6 +70,25 @@ test.each([
     );
   }
 });
+
+test.each([20, 50])(
+  "all of %i members suspect a crashed one at once, and give it the full timeout",
+  (count) =>
+    simulateMesh(async (sim) => {
+      const [crashed, ...survivors] = await startMesh(sim, count);
+      await sim.sleep(10_000);
+      const countSeeing = (status: MemberStatus): number =>
+        survivors.filter(({ peers }) => peers.some((peer) => peer.status === status)).length;
+      const failures = survivors.map(recordEvents);
+      sim.kill(crashed!.id);
+      await sim.until(() => countSeeing("suspect") > 0);
+      // This is also memberlist's minimum timeout.
+      await sim.sleep(4000 * Math.log10(count) - 100);
+      expect(failures.flat()).toEqual([]);
+      await sim.sleep(200);
+      expect(countSeeing("dead")).toBe(count - 1);
+    }),
+);
 
 test.each([runs(50, 1000)])("%i nodes that join at once discover each other within 10 s", (count) =>
   simulateMesh(async (sim) => {

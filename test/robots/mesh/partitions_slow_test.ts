@@ -97,6 +97,7 @@ test.each([
       await churn(sim, a, "before", DEATHS);
       sim.drop(({ from, to }) => from[0] !== to[0]);
       await Promise.all([churn(sim, a, "a", DEATHS), churn(sim, b, "b", DEATHS)]);
+      await sim.until(() => a.status().alive + b.status().alive === 0);
       sim.heal();
       await sim.sleep(healMsMax);
       expect(areConnected([a, b])).toBe(true);

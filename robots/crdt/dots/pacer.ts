@@ -1,0 +1,32 @@
+/**
+ * Decides when merging pauses, so that it does not block the event loop.
+ *
+ * @module
+ */
+
+/** Number of entries or ranges that are processed between pauses, which takes about 10 ms. */
+const ITEMS_PER_STEP = 2048;
+
+/** Pauses within a large merge, and after a series of small ones. A small merge is never split. */
+export class Pacer {
+  #itemsInMerge = 0;
+  #itemsSincePause = 0;
+
+  /** Counts one processed item and returns whether to pause. */
+  shouldPause(): boolean {
+    this.#itemsSincePause += 1;
+    return ++this.#itemsInMerge >= ITEMS_PER_STEP && this.#endStepIfFull();
+  }
+
+  /** Marks the end of a merge and returns whether to pause before the next one. */
+  endMerge(): boolean {
+    this.#itemsInMerge = 0;
+    return this.#endStepIfFull();
+  }
+
+  #endStepIfFull(): boolean {
+    if (this.#itemsSincePause < ITEMS_PER_STEP) return false;
+    this.#itemsSincePause = 0;
+    return true;
+  }
+}

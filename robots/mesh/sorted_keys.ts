@@ -1,0 +1,135 @@
+/**
+ * A sorted set of strings, stored in a copy-on-write B+ tree. An iterator shares the tree's nodes,
+ * so it sees a snapshot without copying any keys. Nodes are freed when empty instead of being
+ * merged (Johnson and Shasha 1993, "B-trees with Inserts and Deletes").
+ *
+ * @module
+ */
+
+/** Larger nodes make updates slower; smaller nodes use more memory. */
+const NODE_KEYS_MAX = 64;
+
+interface TreeNode {
+  /** The keys of a leaf. In a branch, `keys[i]` is a lower bound for `children[i]`, if `i > 0`. */
+  readonly keys: string[];
+  readonly children: TreeNode[] | undefined;
+  /** The tree's version when the node was created. Older nodes may be in use by an iterator. */
+  readonly version: number;
+}
+
+/** Adding a key, deleting a key and starting an iteration take O(log n) time. */
+export class SortedKeys {
+  #root: TreeNode;
+  #version = 0;
+  #size: number;
+
+  /** @param keys Distinct keys in any order. Passing them here is faster than adding each one. */
+  constructor(keys: readonly string[] = []) {
+    let level = chunksOf(keys.toSorted()).map((chunk) => this.#createNode(chunk, undefined));
+    while (level.length > 1) {
+      level = chunksOf(level).map((children) => {
+        const bounds = children.map((child) => child.keys[0]!);
+        return this.#createNode(bounds, children);
+      });
+    }
+    this.#root = level[0] ?? emptyLeaf();
+    this.#size = keys.length;
+  }
+
+  get size(): number {
+    return this.#size;
+  }
+
+  /** The key that sorts last, or `undefined` if the set is empty. */
+  get last(): string | undefined {
+    let node = this.#root;
+    while (node.children !== undefined) node = node.children.at(-1)!;
+    return node.keys.at(-1);
+  }
+
+  /** Adds `key`, which must be absent. */
+  add(key: string): void {
+    const root = this.#writable(this.#root);
+    const right = this.#insert(root, key);
+    this.#root = right ? this.#createNode(["", right.keys[0]!], [root, right]) : root;
+    this.#size += 1;
+  }
+
+  /** Deletes `key`, which must be present. */
+  delete(key: string): void {
+    this.#root = this.#writable(this.#root);
+    this.#remove(this.#root, key);
+    if (--this.#size === 0) this.#root = emptyLeaf();
+  }
+
+  /** Iterates over the keys that do not sort before `first`. Later changes do not affect it. */
+  from(first: string): Generator<string, void> {
+    this.#version += 1;
+    return keysFrom(this.#root, first);
+  }
+
+  /** Inserts a key below `node`. Returns the node's new right sibling if it had to be split. */
+  #insert(node: TreeNode, key: string): TreeNode | undefined {
+    const { keys, children } = node;
+    const index = floorIndex(node, key);
+    if (children === undefined) keys.splice(index + 1, 0, key);
+    else {
+      const right = this.#insert((children[index] = this.#writable(children[index]!)), key);
+      if (right === undefined) return undefined;
+      keys.splice(index + 1, 0, right.keys[0]!);
+      children.splice(index + 1, 0, right);
+    }
+    if (keys.length <= NODE_KEYS_MAX) return undefined;
+    return this.#createNode(keys.splice(NODE_KEYS_MAX / 2), children?.splice(NODE_KEYS_MAX / 2));
+  }
+
+  #remove(node: TreeNode, key: string): void {
+    const { keys, children } = node;
+    const index = floorIndex(node, key);
+    if (children !== undefined) {
+      const child = (children[index] = this.#writable(children[index]!));
+      this.#remove(child, key);
+      if (child.keys.length > 0) return;
+      children.splice(index, 1);
+    }
+    keys.splice(index, 1);
+  }
+
+  /** Returns `node`, or a copy of it if an iterator may be reading it. */
+  #writable(node: TreeNode): TreeNode {
+    if (node.version === this.#version) return node;
+    return this.#createNode(node.keys.slice(), node.children?.slice());
+  }
+
+  #createNode(keys: string[], children: TreeNode[] | undefined): TreeNode {
+    return { keys, children, version: this.#version };
+  }
+}
+
+function chunksOf<T>(items: readonly T[]): T[][] {
+  return Array.from({ length: Math.ceil(items.length / NODE_KEYS_MAX) }, (_, i) =>
+    items.slice(i * NODE_KEYS_MAX, (i + 1) * NODE_KEYS_MAX),
+  );
+}
+
+function emptyLeaf(): TreeNode {
+  return { keys: [], children: undefined, version: 0 };
+}
+
+/** Returns the index of the child that covers `key`, or of a leaf's last key up to `key`, or -1. */
+function floorIndex({ keys, children }: TreeNode, key: string): number {
+  let low = children === undefined ? 0 : 1;
+  for (let high = keys.length; low < high;) {
+    const middle = (low + high) >>> 1;
+    if (key < keys[middle]!) high = middle;
+    else low = middle + 1;
+  }
+  return low - 1;
+}
+
+function* keysFrom(node: TreeNode, first: string): Generator<string, void> {
+  const { keys, children } = node;
+  const index = floorIndex(node, first);
+  if (children === undefined) yield* keys.slice(keys[index] === first ? index : index + 1);
+  else for (const child of children.slice(index)) yield* keysFrom(child, first);
+}
