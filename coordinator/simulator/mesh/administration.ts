@@ -1,6 +1,6 @@
 /**
  * Administrative tasks on a mesh that has converged: monitoring, key rotation, manual partitions,
- * starting a node twice by mistake, reusing an address, and recovering from disk and power failures.
+ * starting a node twice by mistake, reusing an address, and surviving disk, power and clock faults.
  *
  * @module
  */
@@ -10,6 +10,7 @@ import { KEY_BYTES } from "../../../robots/transport/datagrams/seal.ts";
 import type { NodeOptions, WorkloadContext } from "../deployment/workload.ts";
 import { errorOf } from "./api_checks.ts";
 import type { MeshClient } from "./client.ts";
+import { checkFastClock } from "./fast_clock.ts";
 import { pick } from "./updates.ts";
 
 /** Time allowed for each expected effect. */
@@ -51,6 +52,8 @@ export class Administration {
     if (!insecure) await this.#rotateKey();
     if (isChosen()) await this.#openOnFullDisk();
     if (isChosen()) await this.#cutPowerAfterFlush();
+    if (isChosen())
+      await checkFastClock([this.#newHost(), this.#newHost(), this.#newHost()], this.#context);
   }
 
   get #others(): readonly Mesh[] {

@@ -29,10 +29,12 @@ export async function checkInvalidCalls({ mesh, fail }: MeshClient): Promise<voi
     set: () => mesh.set("key", 1, options),
     entries: () => mesh.entries(options),
     map: () => mesh.map("hot", options),
+    "MergedMap.add": () => mesh.map("max", { merge: "max" }).add("key", 1, options),
     "MergedMap.entries": () => mesh.map("max", { merge: "max" }).entries(options),
     "MeshLog.entries": () => mesh.log("log").entries(options),
     joined: () => mesh.joined(options),
     flush: () => mesh.flush(options),
+    writable: () => mesh.writable(options),
     drain: () => mesh.drain(options),
   };
   for (const [name, call] of Object.entries(calls))

@@ -133,9 +133,9 @@ export class FinalPhase {
   async #checkIdle(): Promise<void> {
     const { oracle, reapTimeoutMs } = this.#options;
     const clients = this.#survivors;
-    await this.#eventually(clients, (client, fail) =>
-      checkStorage(client, clients, oracle.history, fail),
-    );
+    await this.#eventually(clients, (client, fail) => checkStorage(client, clients, oracle, fail));
+    for (const { expiringWrites } of oracle.expiringKeys)
+      this.#context.count("expiry: memory freed", expiringWrites);
     if (reapTimeoutMs < SETTLE_MS) await this.#eventually(clients, checkReaped);
     await this.#converge(clients);
     const bytesSent = (): number =>

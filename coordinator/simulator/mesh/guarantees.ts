@@ -35,7 +35,7 @@ export type Guarantee =
   | "merge_rule_conflict"
   /** `joined()` waits for the data of a peer that has joined, or of every reachable seed. */
   | "joined_has_data"
-  /** `joined()`, `flush()` and `drain()` complete despite continuous writes or departed writers. */
+  /** Every waiting method completes despite continuous writes or departed writers. */
   | "prompt_completion"
   /** An aborted wait rejects immediately with the signal's reason. */
   | "abort_signal"
@@ -47,6 +47,14 @@ export type Guarantee =
   | "listener_order"
   /** An ephemeral value is visible exactly while its owner is alive and has not removed it. */
   | "ephemeral_keys"
+  /** A write is visible until its deadline, also after a restart. */
+  | "no_early_expiry"
+  /** A write is absent from its deadline on. A contribution keeps its first deadline. */
+  | "no_late_expiry"
+  /** Listeners receive a change when a write expires. */
+  | "expiry_event"
+  /** One fast clock does not move expiry on the other nodes by more than the skew bound. */
+  | "expiry_clock_skew"
   /** Nodes report clock offsets. A correct majority sets the mesh time and names skewed nodes. */
   | "clock_skew"
   /** A full disk is reported, and writing resumes once there is space. */

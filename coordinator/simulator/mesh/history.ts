@@ -18,7 +18,7 @@ export interface Transaction {
   readonly seen: VersionVector;
 }
 
-interface Write {
+export interface Write {
   readonly transaction: Transaction;
   readonly value: number;
   readonly removedBy: Transaction[];
@@ -196,14 +196,15 @@ class CollectionModel {
 }
 
 /** Counts one contribution per writer, plus one baseline for each client that has reset it. */
-function countContributions(writes: readonly Write[]): number {
+export function countContributions(writes: readonly Write[]): number {
   const pairs = writes.flatMap(({ transaction, removedBy }) =>
     [transaction, ...removedBy].map(({ writer }) => `${transaction.writer} ${writer}`),
   );
   return new Set(pairs).size;
 }
 
-function includes(seen: VersionVector, { writer, seq }: Transaction): boolean {
+/** Returns whether a node has seen a transaction. */
+export function includes(seen: VersionVector, { writer, seq }: Transaction): boolean {
   return seq <= versionOf(seen, writer);
 }
 

@@ -19,6 +19,7 @@ import { Administration } from "./administration.ts";
 import { removeMember } from "./api_checks.ts";
 import { MeshClient } from "./client.ts";
 import { ONLY_KEY } from "./collections.ts";
+import { ExpiryClient } from "./expiry_client.ts";
 import { FinalPhase } from "./final_phase.ts";
 import { COLLECTION_NAMES } from "./history.ts";
 import { MeshOracle, WAIT_METHODS } from "./oracle.ts";
@@ -33,6 +34,9 @@ export const simulate = simulateDeployment<MeshClient>((context) => new MeshWork
 /** Time that a node waits for `drain()` before an orderly shutdown. */
 const DRAIN_TIMEOUT_MS = 300;
 
+/** Upper bound on the virtual duration of one event loop turn. */
+const TURN_MS = 2;
+
 /** The bulk map is too large to check after every operation. */
 const SMALL_COLLECTIONS = COLLECTION_NAMES.filter((name) => name !== "bulk");
 
@@ -46,8 +50,10 @@ class MeshWorkload implements Workload<MeshClient> {
   /** Whether every generation increments the counter at once, before it has synced with a peer. */
   readonly #countsStarts: boolean;
   readonly #areClocksCorrect: boolean;
+  readonly #usesExpiry: boolean;
   /** The most recent client of each node. */
   readonly #latest = new Map<number, MeshClient>();
+  readonly #expiryClients = new Map<number, ExpiryClient>();
 
   constructor(context: WorkloadContext<MeshClient>) {
     const { random, deployment } = context;
@@ -56,12 +62,13 @@ class MeshWorkload implements Workload<MeshClient> {
     this.#updates = new UpdateGenerator(random, deployment.nodes.length);
     this.#tuning = {
       reapTimeoutMs: pick([2000, 15_000, 600_000], random),
-      fanout: pick([1, 2, 4, 4], random),
+      fanout: pick([1, 2, 4, 64], random),
     };
     this.#flushProbability = pick([0.1, 0.3, 0.8], random);
     this.#drainsBeforeClose = random() < 0.5;
     this.#countsStarts = random() < 0.4;
     this.#areClocksCorrect = nodesWithStep(deployment, "set-clock").length === 0;
+    this.#usesExpiry = random() < 0.5;
   }
 
   async open(
@@ -80,6 +87,11 @@ class MeshWorkload implements Workload<MeshClient> {
     });
     this.#latest.set(index, client);
     this.#oracle.onOpen(client, seeds);
+    if (this.#usesExpiry)
+      this.#expiryClients.set(
+        index,
+        new ExpiryClient(client, this.#oracle.expiringKeys, this.#context),
+      );
     if (this.#countsStarts) client.write("counter", ONLY_KEY, 1);
     watchTraffic(client, this.#context.cluster);
     return client;
@@ -90,14 +102,16 @@ class MeshWorkload implements Workload<MeshClient> {
     await this.#oracle.close(app);
   }
 
-  async operate({ app }: RunningNode<MeshClient>, random: Random): Promise<void> {
+  async operate({ app, index }: RunningNode<MeshClient>, random: Random): Promise<void> {
     for (let count = randomBelow(random, 4); count > 0; count--) this.#updates.apply(app, random);
+    this.#expiryClients.get(index)?.update(random);
     const { peers } = app.mesh;
     if (random() < 0.1 && peers.length > 0) removeMember(app, pick(peers, random));
     if (random() < 0.05) receiveStrayDatagram(app, random);
     if (random() < 0.02) raceDatagrams(app, this.#context.cluster);
     app.checkReads(["hot", pick(SMALL_COLLECTIONS, random)]);
     if (this.#areClocksCorrect) checkNewestWins(app, (value) => this.#updates.writtenAtMs(value));
+    if (random() < 0.5) void this.#waitUntilWritable(app);
     const abortAfterMs = random() < 0.25 ? pick([0, 5, 500], random) : undefined;
     if (random() < this.#flushProbability) await this.#oracle.wait(app, "flush", abortAfterMs);
     else if (random() < 0.2) await this.#oracle.wait(app, pick(WAIT_METHODS, random), abortAfterMs);
@@ -105,6 +119,7 @@ class MeshWorkload implements Workload<MeshClient> {
 
   onEvent(event: LifecycleEvent): void {
     this.#oracle.onEvent(event);
+    if (event.kind === "resumed") this.#expiryClients.get(event.node)?.allowCatchUp();
   }
 
   async check(nodes: readonly RunningNode<MeshClient>[]): Promise<void> {
@@ -117,5 +132,13 @@ class MeshWorkload implements Workload<MeshClient> {
       open: (node, seeds) => this.open(node, seeds),
     }).run();
     await new Administration(survivors, this.#context).run();
+  }
+
+  /** Waits as a bulk writer would. The final phase reports a call that never settles. */
+  async #waitUntilWritable(client: MeshClient): Promise<void> {
+    const { cluster, count } = this.#context;
+    const startedAtMs = cluster.nowMs();
+    if (!(await this.#oracle.wait(client, "writable"))) return;
+    count(cluster.nowMs() - startedAtMs > TURN_MS ? "writable after a wait" : "writable at once");
   }
 }

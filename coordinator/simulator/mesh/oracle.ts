@@ -1,6 +1,6 @@
 /**
- * Checks the promises that involve several nodes: those of `joined()`, `flush()`, `drain()` and
- * `close()`. It sees only the public API and the fault plan.
+ * Checks the promises that involve several nodes: those of `joined()`, `flush()`, `drain()`,
+ * `writable()` and `close()`. It sees only the public API and the fault plan.
  *
  * @module
  */
@@ -14,10 +14,11 @@ import type { LifecycleEvent, WorkloadContext } from "../deployment/workload.ts"
 import type { MeshClient } from "./client.ts";
 import { DiskErrorMonitor } from "./disk_errors.ts";
 import { DurabilityLedger } from "./durability.ts";
+import { ExpiringKey, EXPIRY_RULES } from "./expiry_model.ts";
 import { findMissing, History } from "./history.ts";
 import { checkJoin } from "./join_rule.ts";
 
-export const WAIT_METHODS = ["flush", "drain", "joined"] as const;
+export const WAIT_METHODS = ["flush", "drain", "joined", "writable"] as const;
 
 type WaitMethod = (typeof WAIT_METHODS)[number];
 
@@ -31,6 +32,9 @@ interface Wait {
 
 export class MeshOracle {
   readonly history = new History();
+  readonly expiringKeys = EXPIRY_RULES.flatMap((rule) =>
+    ["a", "ü/b"].map((key) => new ExpiringKey(rule, key)),
+  );
   readonly #context: WorkloadContext<MeshClient>;
   readonly #ledger: DurabilityLedger;
   /** The clients of all generations, including those that have exited. */
@@ -93,7 +97,7 @@ export class MeshOracle {
   async wait(client: MeshClient, method: WaitMethod, abortAfterMs?: number): Promise<boolean> {
     const [target, peers] = [client.observe(), this.#trackPeers(client)];
     if (!(await this.#call({ client, method }, abortAfterMs))) return false;
-    if (method === "joined" || target.size === 0) return true;
+    if (method === "joined" || method === "writable" || target.size === 0) return true;
     const isLocal = method === "flush" && hasDir(client);
     const holders = isLocal
       ? [client]

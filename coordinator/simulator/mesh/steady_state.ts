@@ -6,7 +6,8 @@
 import { isDeepStrictEqual } from "node:util";
 import { HOT_KEYS, type MeshClient } from "./client.ts";
 import type { Fail } from "./guarantees.ts";
-import { COLLECTION_NAMES, findMissing, type History } from "./history.ts";
+import { COLLECTION_NAMES, findMissing } from "./history.ts";
+import type { MeshOracle } from "./oracle.ts";
 
 /** The documented offset from which a clock counts as skewed. */
 const SKEW_THRESHOLD_MS = 1000;
@@ -94,7 +95,7 @@ export function checkClocks(client: MeshClient, all: readonly MeshClient[], fail
 export function checkStorage(
   client: MeshClient,
   all: readonly MeshClient[],
-  history: History,
+  { history, expiringKeys }: MeshOracle,
   fail: Fail,
 ): void {
   const { entries, tombstones, generations } = client.mesh.status().storage;
@@ -104,6 +105,7 @@ export function checkStorage(
     fail("bounded_storage", `stores ${generations} generations, but only ${seen.size} wrote`);
   const entriesMax = [
     ...COLLECTION_NAMES.map((name) => history.model(name).entriesMax(seen)),
+    ...expiringKeys.map((key) => key.entriesMax(seen)),
     ...all.map(({ ephemeral }) => ephemeral.size),
   ].reduce((a, b) => a + b, client.markers.size);
   if (entries > entriesMax)

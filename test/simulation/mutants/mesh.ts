@@ -17,8 +17,8 @@ const REPLICATION_BUGS: readonly Mutant[] = [
   {
     name: "counter-folds-generations",
     file: "robots/mesh/collections/sums.ts",
-    find: "add(key: string, amount: number): void {",
-    replace: `add(key: string, amount: number): void {
+    find: "add(key: string, amount: number, ttlMs?: number): void {",
+    replace: `add(key: string, amount: number, ttlMs?: number): void {
       if (key === "" && this.#amounts.get(key)?.has(this.#store.writer) === false) {
         amount += this.get(key)!;
         this.delete(key);
@@ -28,7 +28,7 @@ const REPLICATION_BUGS: readonly Mutant[] = [
   {
     name: "removals-not-persisted",
     file: "robots/mesh/replication/replicator.ts",
-    find: "of encodeRecords(durable))",
+    find: "of recordsOf(delta, pages))",
     replace: "of encodeRecords(durable.map((section) => ({ ...section, removed: [] }))))",
     description: "journals a peer's delta without its removals",
   },
@@ -81,11 +81,11 @@ const REGRESSIONS: readonly Mutant[] = [
   {
     name: "delete-not-journaled",
     file: "robots/mesh/replication/replicator.ts",
-    find: "this.journal?.append(encodeRecords(durable));",
-    replace: `this.journal?.append(encodeRecords(
-      durable.some(({ entries }) => entries.length > 0)
-        ? durable
-        : durable.map((section) => ({ ...section, removed: [] })),
+    find: "this.journal?.append(recordsOf(delta, pages));",
+    replace: `this.journal?.append(recordsOf(
+      durablePart(delta).some(({ entries }) => entries.length > 0)
+        ? delta
+        : delta.map((section) => ({ ...section, removed: [] })),
     ));`,
     description: "journals a commit that only deletes without its removals",
   },
@@ -137,8 +137,8 @@ const BROKEN_GUARANTEES: readonly Mutant[] = [
   {
     name: "confirm-before-stored",
     file: "robots/mesh/replication/replicator.ts",
-    find: "if (this.journal === undefined) reply();",
-    replace: "if (true) reply();",
+    find: "if (this.journal === undefined) return reply();",
+    replace: "if (true) return reply();",
     description: "confirms a flush before the data is on disk",
   },
   {
@@ -151,8 +151,8 @@ const BROKEN_GUARANTEES: readonly Mutant[] = [
   {
     name: "cursor-skips-late-entries",
     file: "robots/mesh/collections/mesh_log.ts",
-    find: "this.#read(this.#arrivals[index]!,",
-    replace: "this.#read(this.#arrivals.toSorted()[index]!,",
+    find: "this.#read(this.#arrivals.at(index),",
+    replace: "this.#read([...this.#store.keys(this.#prefix)][index]!,",
     description: "applies a cursor to the log order instead of the arrival order",
   },
   {
@@ -214,4 +214,64 @@ const BROKEN_GUARANTEES: readonly Mutant[] = [
   },
 ];
 
-export const MESH_MUTANTS = [...REPLICATION_BUGS, ...REGRESSIONS, ...BROKEN_GUARANTEES];
+/** One bug for each promise of `ttlMs`. */
+const EXPIRY_BUGS: readonly Mutant[] = [
+  {
+    name: "expires-early",
+    file: "robots/mesh/expiry/ttl.ts",
+    find: "Math.ceil(nowMs + ttlMs)",
+    replace: "Math.ceil(nowMs + 0.9 * ttlMs)",
+    description: "sets a deadline that is 10% early",
+  },
+  {
+    name: "expiry-without-event",
+    file: "robots/mesh/expiry/expiry_sweeper.ts",
+    find: "this.#index.outdatedKeys(limit)",
+    replace: "[]",
+    description: "notifies listeners only when it evicts an expired entry",
+  },
+  {
+    name: "expired-never-evicted",
+    file: "robots/mesh/expiry/ttl.ts",
+    find: "ttlMs + GRACE_MS",
+    replace: "TTL_MS_MAX",
+    description: "hides expired entries but keeps them in memory",
+  },
+  {
+    name: "restart-forgets-deadlines",
+    file: "robots/mesh/mesh_store.ts",
+    find: "keysWhere(hasExpiry)",
+    replace: "keysWhere(() => false)",
+    description: "does not expire the entries that it loads from disk",
+  },
+  {
+    name: "expiry-revives-old-value",
+    file: "robots/mesh/mesh_store.ts",
+    find: "encodeValue(value), options)",
+    replace:
+      "encodeValue(value), { replaces: (old) => !options?.expiry || hasExpiry(old), ...options })",
+    description: "an expiring write only hides the permanent value that it has observed",
+  },
+  {
+    name: "addition-extends-deadline",
+    file: "robots/mesh/collections/sums.ts",
+    find: "this.#store.set(storedKey, contribution, { expiry })",
+    replace: "this.#store.set(storedKey, contribution, { expiry: newExpiry })",
+    description: "every addition to a sum restarts the TTL of its contribution",
+  },
+  {
+    name: "evicts-by-mesh-time",
+    file: "robots/mesh/expiry/expiry_index.ts",
+    find: "evictable(limit: number): Entry[] {",
+    replace: `evictable(limit: number): Entry[] {
+      if (this.#hidden.countDue(this.#meshMs() - 5000) > 0) return this.#hidden.due(Infinity, limit);`,
+    description: "a node with a fast clock evicts entries, which its peers take for deletes",
+  },
+];
+
+export const MESH_MUTANTS = [
+  ...REPLICATION_BUGS,
+  ...REGRESSIONS,
+  ...BROKEN_GUARANTEES,
+  ...EXPIRY_BUGS,
+];

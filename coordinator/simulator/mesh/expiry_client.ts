@@ -1,0 +1,161 @@
+/**
+ * Writes expiring entries on one mesh generation, and polls its reads and change events to compare
+ * them with the reference model.
+ *
+ * @module
+ */
+import { type Random, randomBelow } from "../../../robots/engine/random.ts";
+import type { MergedMap, MeshMap } from "../../../robots/mesh/mod.ts";
+import type { WorkloadContext } from "../deployment/workload.ts";
+import type { MeshClient } from "./client.ts";
+import { type ExpiringKey, EXPIRY_RULES, type ExpiryRule, type View } from "./expiry_model.ts";
+import type { Write } from "./history.ts";
+import { Mirror } from "./subscribers.ts";
+import { pick } from "./updates.ts";
+
+/** From shorter than a network delay to longer than most outages. `undefined` never expires. */
+const TTLS_MS = [undefined, 5, 500, 3000, 3000, 15_000, 40_000];
+
+/** Large enough that values rarely repeat. */
+const VALUE_MAX = 1_000_000;
+
+const POLL_INTERVAL_MS = 250;
+
+/** The documented time within which events and sums follow a step of mesh time. */
+const CLOCK_STEP_LAG_MS = 1000;
+
+/** Time allowed between a deadline and its change event. */
+const EVENT_LAG_MS = 10;
+
+/** Smaller differences between two times are rounding errors. */
+const EPSILON_MS = 0.01;
+
+type ExpiringMap = MeshMap<number> | MergedMap<number>;
+
+export class ExpiryClient {
+  readonly #client: MeshClient;
+  readonly #keys: readonly ExpiringKey[];
+  readonly #context: WorkloadContext<MeshClient>;
+  readonly #maps: Readonly<Record<ExpiryRule, ExpiringMap>>;
+  readonly #mirrors: readonly Mirror[];
+  /** The writes that each counter includes, so that polling does not inflate it. */
+  readonly #counted = new Map<string, Set<Write>>();
+  /** Offset of mesh time from true time. */
+  #offsetMs: number;
+  /** True time by which the node must have caught up with its last clock step or pause. */
+  #steadyFromMs = 0;
+
+  /** Checks what the node has loaded from disk, and polls until it closes. */
+  constructor(
+    client: MeshClient,
+    keys: readonly ExpiringKey[],
+    context: WorkloadContext<MeshClient>,
+  ) {
+    const { mesh } = client;
+    this.#client = client;
+    this.#keys = keys;
+    this.#context = context;
+    this.#maps = {
+      last: mesh.map<number>("expiring last"),
+      sum: mesh.map("expiring sum", { merge: "sum" }),
+      max: mesh.map("expiring max", { merge: "max" }),
+    };
+    this.#mirrors = EXPIRY_RULES.map((rule) => mirrorOf(`expiring ${rule}`, this.#maps[rule]));
+    this.#offsetMs = mesh.nowMs() - context.cluster.nowMs();
+    this.#checkReads(this.#view(), "expiry after a restart");
+    this.#poll();
+  }
+
+  /** Writes or deletes a random key, unless the model could not predict the effect. */
+  update(random: Random): void {
+    const client = this.#client;
+    if (client.isMerging()) return;
+    const view = this.#view();
+    const model = pick(this.#predictableKeys(view), random);
+    if (random() < 0.15) this.#delete(model, view);
+    else if (model.canWrite(client.writer, view))
+      this.#write(model, view, 1 + randomBelow(random, VALUE_MAX), pick(TTLS_MS, random));
+  }
+
+  /** Allows time for overdue timers. Call it when the process resumes from a pause. */
+  allowCatchUp(): void {
+    this.#steadyFromMs = this.#context.cluster.nowMs() + CLOCK_STEP_LAG_MS + EVENT_LAG_MS;
+  }
+
+  #write(model: ExpiringKey, view: View, value: number, ttlMs: number | undefined): void {
+    const { rule, key } = model;
+    const map = this.#maps[rule];
+    this.#client.transact("write", (transaction) => {
+      this.#client.note(`writes ${value} to expiring ${rule}/${key} with ttlMs ${ttlMs}`);
+      model.write(transaction, view, value, ttlMs);
+      if ("add" in map) map.add(key, value, { ttlMs });
+      else map.set(key, value, { ttlMs });
+    });
+  }
+
+  #delete(model: ExpiringKey, view: View): void {
+    this.#client.transact("delete", (transaction) => {
+      this.#client.note(`deletes expiring ${model.rule}/${model.key}`);
+      model.delete(transaction, view);
+      this.#maps[model.rule].delete(model.key);
+    });
+  }
+
+  #poll(): void {
+    const { isClosing, node } = this.#client;
+    if (isClosing || node.process.hasExited) return;
+    this.#context.cluster.after(POLL_INTERVAL_MS, () => this.#poll());
+    if (!node.process.isRunning || this.#client.isMerging()) return;
+    const view = this.#view();
+    this.#checkReads(view, "expiry");
+    this.#checkEvents(view);
+  }
+
+  #checkReads(view: View, counterPrefix: string): void {
+    for (const model of this.#predictableKeys(view)) {
+      model.checkRead(view, read(this.#maps[model.rule], model.key), this.#client.fail);
+      for (const [write, description] of model.casesOf(view))
+        this.#countOnce(`${counterPrefix}: ${description}`, write);
+    }
+  }
+
+  #checkEvents({ meshMs, trueMs }: View): void {
+    const hasExpiredWithin = (durationMs: number): boolean =>
+      this.#keys.some((model) => model.hasDeadlineBetween(meshMs - durationMs, meshMs));
+    if (trueMs < this.#steadyFromMs || hasExpiredWithin(EVENT_LAG_MS)) return;
+    for (const mirror of this.#mirrors)
+      mirror.check((_, message) => this.#client.fail("expiry_event", message));
+    if (hasExpiredWithin(POLL_INTERVAL_MS))
+      this.#context.count("expiry: events checked after a deadline");
+  }
+
+  /** Returns the node's current view, and records whether its mesh time has stepped. */
+  #view(): View {
+    const [meshMs, trueMs] = [this.#client.mesh.nowMs(), this.#context.cluster.nowMs()];
+    if (Math.abs(meshMs - trueMs - this.#offsetMs) > EPSILON_MS) this.allowCatchUp();
+    this.#offsetMs = meshMs - trueMs;
+    return { seen: this.#client.observe(), meshMs, trueMs };
+  }
+
+  #predictableKeys({ trueMs }: View): ExpiringKey[] {
+    return this.#keys.filter(({ rule }) => rule !== "sum" || trueMs >= this.#steadyFromMs);
+  }
+
+  #countOnce(name: string, write: Write): void {
+    const writes = this.#counted.get(name) ?? new Set();
+    if (!writes.has(write)) this.#context.count(name);
+    this.#counted.set(name, writes.add(write));
+  }
+}
+
+function read(map: ExpiringMap, key: string): number[] {
+  if ("siblings" in map) return map.siblings(key).map(({ value }) => value);
+  return [map.get(key)].filter((value) => value !== undefined);
+}
+
+function mirrorOf(name: string, map: ExpiringMap): Mirror {
+  return new Mirror(name, {
+    entries: () => map.entries(),
+    watch: (listener) => map.onChange(({ key, value }) => listener(key, value)),
+  });
+}
