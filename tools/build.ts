@@ -7,6 +7,7 @@
 import { execFileSync } from "node:child_process";
 import { cpSync, globSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { bundleMesh } from "./bundle_mesh.ts";
 import { ROOT, withPublicImports } from "./entries.ts";
 
 const DIST = join(ROOT, "dist");
@@ -29,6 +30,7 @@ for (const path of globSync("**/*.{js,d.ts}", { cwd: DIST })) {
   writeFileSync(file, text.replaceAll(TS_EXTENSIONS, ".js"));
 }
 for (const path of globSync(ASSETS, { cwd: ROOT })) cpSync(join(ROOT, path), join(DIST, path));
+await bundleMesh(DIST);
 runScript("tools/bundle_pages.ts", DIST);
 
 function runScript(...args: string[]): void {

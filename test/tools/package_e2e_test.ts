@@ -3,7 +3,15 @@
  * examples. The long test suite repeats these tests on every supported runtime.
  */
 import { execFileSync } from "node:child_process";
-import { existsSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import {
+  existsSync,
+  mkdtempSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  symlinkSync,
+  writeFileSync,
+} from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { afterAll, beforeAll, describe, expect, inject, it } from "vitest";
@@ -73,6 +81,24 @@ async function runProgram(code: string, work: ConsumerProject, ...runtime: [stri
   const [command, ...args] = runtime;
   const { stdout, stderr } = await work.run(command, ...args, "program.ts");
   return normalizeOutput(stdout + stderr);
+}
+
+/** Returns the URLs of the modules that importing an entry point loads. */
+async function modulesLoadedBy(entry: string): Promise<string[]> {
+  const work = consumer.fresh();
+  work.write(
+    "program.js",
+    `import { registerHooks } from "node:module";
+       registerHooks({
+         load(url, context, next) {
+           console.log(url);
+           return next(url, context);
+         },
+       });
+       await import("${entry}");`,
+  );
+  const { stdout } = await work.run("node", "program.js");
+  return stdout.trim().split("\n");
 }
 
 /** Type-checks a program and returns the compiler's diagnostics. */
@@ -289,20 +315,24 @@ it.each([
   "hearsay/testing",
   "hearsay/udp",
 ])("importing %s loads no CLI, server or Redis dependency", async (entry) => {
-  const work = consumer.fresh();
-  work.write(
-    "program.js",
-    `import { registerHooks } from "node:module";
-       registerHooks({
-         load(url, context, next) {
-           console.log(url);
-           return next(url, context);
-         },
-       });
-       await import("${entry}");`,
-  );
-  const { stdout } = await work.run("node", "program.js");
-  const loaded = stdout.trim().split("\n");
+  const loaded = await modulesLoadedBy(entry);
   expect(loaded.some((url) => url.includes("node_modules/hearsay/"))).toBe(true);
   expect(loaded.filter((url) => HEAVY_DEPENDENCIES.test(url))).toEqual([]);
+});
+
+it("importing hearsay/mesh loads at most 8 files and 550 kB", async () => {
+  const files = (await modulesLoadedBy("hearsay/mesh")).filter((url) => url.startsWith("file:"));
+  expect(files.length).toBeLessThanOrEqual(8);
+  expect(files.reduce((sum, url) => sum + statSync(new URL(url)).size, 0)).toBeLessThan(550_000);
+});
+
+it("bundled classes are shared by entry points and require(), and have source maps", async () => {
+  const code = `import { createRequire } from "node:module";
+    import { InvalidValueError } from "hearsay";
+    const { Mesh } = createRequire(import.meta.url)("hearsay/mesh");
+    const error = await Mesh.open({ unknown: true }).catch((error) => error);
+    console.log(error instanceof InvalidValueError, error.stack);`;
+  expect(await runProgram(code, consumer.fresh(), "node", "--enable-source-maps")).toMatch(
+    /^true .*Mesh\.open \(\S+robots\/mesh\/mesh\.ts:/s,
+  );
 });

@@ -1,0 +1,87 @@
+/**
+ * Bundles the modules behind `hearsay/mesh` into a few chunks, because Node takes longer to locate
+ * and link that many small files than to run them.
+ *
+ * Each bundled module is replaced by a file that re-exports from its chunk. The rest of the package
+ * imports those files, so every class exists once and `instanceof` works across entry points.
+ *
+ * @module
+ */
+import { copyFileSync } from "node:fs";
+import { join, relative } from "node:path";
+import { build, type InputOptions } from "rolldown";
+import { ENTRY_SOURCES, ROOT } from "./entries.ts";
+
+/** Dependencies that are included in the chunks, with their licenses. */
+const INLINED_PACKAGES = ["protobufjs", "pure-rand"];
+
+/** Matches the project's own modules, by their path from the root. */
+const SOURCE_PATH = /^(robots|proto)\b/;
+
+const INPUT_OPTIONS: InputOptions = {
+  cwd: ROOT,
+  platform: "node",
+  // protobufjs loads this optional package for 64-bit integers, which no message has.
+  resolve: { alias: { long: false } },
+};
+
+/**
+ * Writes the bundle under `outRoot`, in the layout of the source tree, and returns the path of its
+ * entry point. The code is not minified and has source maps.
+ */
+export async function bundleMesh(outRoot: string): Promise<string> {
+  const [mesh, main, node] = await Promise.all([
+    modulesOf("./mesh"),
+    modulesOf("."),
+    modulesOf("./node"),
+  ]);
+  // A module goes into the first chunk that matches, so `hearsay` and `hearsay/node` load no more
+  // code than they import.
+  const groups = [
+    { name: "common", test: (path: string) => main.has(path) && node.has(path) },
+    { name: "main", test: (path: string) => main.has(path) },
+    { name: "node", test: (path: string) => node.has(path) },
+    { name: "mesh" },
+  ];
+  const sources = [...mesh].filter((path) => SOURCE_PATH.test(relative(ROOT, path)));
+  await build({
+    ...INPUT_OPTIONS,
+    input: Object.fromEntries(sources.map((path) => [outputName(path), path])),
+    preserveEntrySignatures: "strict",
+    output: {
+      dir: outRoot,
+      entryFileNames: "[name]",
+      chunkFileNames: "chunks/[name].js",
+      codeSplitting: { groups },
+      minifyInternalExports: false,
+      comments: false,
+      sourcemap: true,
+    },
+  });
+  for (const name of INLINED_PACKAGES)
+    copyFileSync(
+      join(ROOT, "node_modules", name, "LICENSE"),
+      join(outRoot, `chunks/${name}.LICENSE`),
+    );
+  return join(outRoot, outputName(sourceOf("./mesh")));
+}
+
+/** Returns the paths of the modules that an entry point loads. */
+async function modulesOf(entry: string): Promise<Set<string>> {
+  const paths: string[] = [];
+  await build({
+    ...INPUT_OPTIONS,
+    input: sourceOf(entry),
+    plugins: [{ name: "list-modules", moduleParsed: ({ id }) => void paths.push(id) }],
+    write: false,
+  });
+  return new Set(paths.sort());
+}
+
+function sourceOf(entry: string): string {
+  return join(ROOT, ENTRY_SOURCES[entry]!);
+}
+
+function outputName(path: string): string {
+  return relative(ROOT, path).replace(/\.ts$/, ".js");
+}
