@@ -21,6 +21,7 @@ export interface BenchContext {
 }
 
 export interface Benchmark {
+  /** Either `NAME` or `GROUP:PART`. On the command line, a group selects all of its parts. */
   readonly name: string;
   /** One-line description for `--help`. */
   readonly description: string;
@@ -60,11 +61,18 @@ export interface Row {
   readonly range?: readonly [number, number];
   /** Performance target that `value` must meet. Omitted for results that are only informational. */
   readonly target?: Target;
+  /**
+   * Whether bench/README.md lists this row. If a benchmark marks none, its first row with a target
+   * is listed. Missed targets are always listed.
+   */
+  readonly isHeadline?: boolean;
+  /** Reason why the result cannot be measured on this machine. */
+  readonly skipReason?: string;
 }
 
-/** Returns whether a benchmark result meets its target, or `undefined` if it has no target. */
-export function meetsTarget({ value, target }: Row): boolean | undefined {
-  if (target === undefined) return undefined;
+/** Returns whether a result meets its target, or `undefined` if it has none or was skipped. */
+export function meetsTarget({ value, target, skipReason }: Row): boolean | undefined {
+  if (target === undefined || skipReason !== undefined) return undefined;
   return target.direction === "at least" ? value >= target.limit : value <= target.limit;
 }
 

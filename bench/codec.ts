@@ -2,6 +2,9 @@
  * Compares the speed of the robots' message codec with JSON, and measures the size of summary
  * messages.
  *
+ * Rates are per CPU second. The targets cover only the wire codec, because the checksum and
+ * validation cost the same for both.
+ *
  * @module
  */
 import { deepStrictEqual } from "node:assert";

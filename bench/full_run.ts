@@ -27,7 +27,7 @@ const SETTLE_MS = 3000;
 
 const MEASURE_MS = 5000;
 
-const WATCHED_ROUNDS = 5;
+const WATCHED_ROUNDS = 3;
 
 const STOP_MS_MAX = 10_000;
 

@@ -6,6 +6,9 @@
  * compete for two cores, and OS scheduling would dominate the result. Latency between separate
  * processes is also reported, as half the round-trip time.
  *
+ * The ratio depends on the cost of waking a process. Where PING takes 20 us, even bare `XADD` to
+ * `XREAD` misses the target.
+ *
  * @module
  */
 import type { RedisClient } from "../robots/redis/client.ts";

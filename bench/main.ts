@@ -5,10 +5,10 @@
  * @module
  */
 import { cpus } from "node:os";
-import { join } from "node:path";
 import { parseArgs } from "node:util";
-import { findRedis } from "../coordinator/run/redis_server/find.ts";
+import { withDeadline } from "../robots/platform/deadline.ts";
 import { UserError } from "../robots/platform/user_error.ts";
+import { PageDirectory } from "../tools/docs/page_command.ts";
 import { type Benchmark, type BenchContext, meetsTarget, type Row } from "./benchmark.ts";
 import { chat } from "./chat.ts";
 import { checkers } from "./checkers.ts";
@@ -17,8 +17,11 @@ import { hop } from "./hop.ts";
 import { journal } from "./journal.ts";
 import { pages } from "./pages.ts";
 import { failureDetection } from "./failure_detection.ts";
-import { mesh } from "./mesh.ts";
-import { meshSize } from "./mesh_size.ts";
+import { MESH_BENCHMARKS } from "./mesh/mod.ts";
+import { killChildren } from "./peer.ts";
+import { rateLimit } from "./rate_limit.ts";
+import { updateReadme } from "./readme.ts";
+import { startRedis } from "./redis_server.ts";
 import { report } from "./report.ts";
 import { reconcile } from "./reconcile.ts";
 import { scale } from "./scale.ts";
@@ -31,6 +34,7 @@ import { udp } from "./udp.ts";
 import { workbench } from "./workbench.ts";
 
 const BENCHMARKS: readonly Benchmark[] = [
+  ...MESH_BENCHMARKS,
   transport,
   hop,
   udp,
@@ -44,24 +48,26 @@ const BENCHMARKS: readonly Benchmark[] = [
   checkers,
   journal,
   pages,
-  mesh,
-  meshSize,
   failureDetection,
+  rateLimit,
   scores,
   chat,
 ];
 
-/** Overall timeout. A full run takes about 25 minutes. */
-const BENCH_TIMEOUT_MS = 3_600_000;
+const NAMES = BENCHMARKS.map(({ name }) => name);
+
+/** Timeout for one benchmark. The longest takes about half of it. */
+const BENCHMARK_TIMEOUT_MS = 600_000;
 
 const HELP = `npm run bench [-- [--json] [--quick] [NAME …]]
 
-Measures hearsay against baselines in the same run. A full run takes about 25 minutes.
+Measures hearsay against baselines in the same run. A full run takes about 30 minutes.
+Each benchmark updates its rows in bench/README.md. The name "mesh" selects all mesh parts.
 
-${BENCHMARKS.map(({ name, description }) => `  ${name.padEnd(12)}${description}`).join("\n")}
+${BENCHMARKS.map(({ name, description }) => `  ${name.padEnd(17)}${description}`).join("\n")}
 
   --json      print one JSON object instead of tables
-  --quick     run fewer, shorter rounds (smoke test)
+  --quick     run fewer, shorter rounds and update no documents (smoke test)
   --help      show this help
 
 Exit codes: 0 completed (even if a target is missed), 1 measurement failed, 2 usage error.
@@ -74,7 +80,16 @@ interface Options {
   readonly help: boolean;
 }
 
+interface Result {
+  readonly name: string;
+  readonly rows: readonly Row[];
+  /** The error message, if the benchmark failed. */
+  readonly error?: string;
+}
+
 process.exitCode = await main(process.argv.slice(2));
+// A failed benchmark may have left sockets or timers open.
+if (process.exitCode !== 0) process.stdout.write("", () => process.exit());
 
 async function main(args: string[]): Promise<number> {
   try {
@@ -102,30 +117,25 @@ function parseOptions(args: string[]): Options {
     throw new UserError((error as Error).message.split("\n")[0]!, 2);
   }
   const { values, positionals } = parsed;
-  const known = BENCHMARKS.map(({ name }) => name);
-  for (const name of positionals) {
-    if (known.includes(name)) continue;
-    throw new UserError(`unknown benchmark ${name}: expected one of ${known.join(", ")}`, 2);
+  for (const selector of positionals) {
+    if (NAMES.some((name) => matches(name, selector))) continue;
+    throw new UserError(`unknown benchmark ${selector}: expected one of ${NAMES.join(", ")}`, 2);
   }
   const isSelected = (name: string): boolean =>
-    positionals.length === 0 || positionals.includes(name);
+    positionals.length === 0 || positionals.some((selector) => matches(name, selector));
   return { ...values, benchmarks: BENCHMARKS.filter(({ name }) => isSelected(name)) };
 }
 
+function matches(name: string, selector: string): boolean {
+  return name === selector || name.startsWith(`${selector}:`);
+}
+
 async function measure({ benchmarks, json, quick }: Options): Promise<void> {
-  const limit = setTimeout(() => {
-    process.stderr.write(`bench: timed out after ${BENCH_TIMEOUT_MS / 1000} s\n`);
-    process.exit(1);
-  }, BENCH_TIMEOUT_MS).unref();
   // Exit explicitly so that the "exit" handlers run and kill all child processes.
   for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"]) process.on(signal, () => process.exit(1));
-  const redis = await findRedis({
-    env: { ...process.env, HEARSAY_REDIS_PRIVATE: "1", HEARSAY_REDIS: "", REDIS_URL: "" },
-    cacheDir: join(import.meta.dirname, "..", ".cache"),
-    log: (line) => process.stderr.write(`${line}\n`),
-  });
+  const redis = await startRedis();
   const machine = describeMachine(redis.info.version);
-  const results: { name: string; rows: Row[] }[] = [];
+  const results: Result[] = [];
   try {
     if (!json)
       process.stdout.write(`${machine}${quick ? ", quick mode: results are not reliable" : ""}\n`);
@@ -139,28 +149,61 @@ async function measure({ benchmarks, json, quick }: Options): Promise<void> {
         quick,
         progress,
       };
-      const rows = await benchmark.run(context);
-      progress("");
-      results.push({ name, rows });
-      if (!json) process.stdout.write(`\n${report(name, rows)}\n`);
+      const startMs = performance.now();
+      const result = await runOne(benchmark, context);
+      const title = `${name} (${Math.round((performance.now() - startMs) / 1000)} s)`;
+      results.push(result);
+      if (result.error !== undefined) {
+        process.stderr.write(`\n${title} failed: ${result.error}\n`);
+        continue;
+      }
+      if (!json) process.stdout.write(`\n${report(title, result.rows)}\n`);
+      if (!quick) saveResult(result, machine);
     }
   } finally {
-    clearTimeout(limit);
     await redis.stop();
   }
   if (json) process.stdout.write(`${JSON.stringify(asJson(machine, quick, results))}\n`);
+  const failed = results.filter(({ error }) => error !== undefined).map(({ name }) => name);
+  if (failed.length > 0) throw new Error(`${failed.join(", ")} failed`);
+}
+
+/** Runs a benchmark and returns any failure as a value, so that the remaining ones still run. */
+async function runOne(benchmark: Benchmark, context: BenchContext): Promise<Result> {
+  const { name } = benchmark;
+  const { promise: crash, reject } = Promise.withResolvers<never>();
+  process.on("uncaughtException", reject);
+  try {
+    const running = Promise.race([benchmark.run(context), crash]);
+    return { name, rows: await withDeadline(running, BENCHMARK_TIMEOUT_MS, name) };
+  } catch (error) {
+    return { name, rows: [], error: String(error) };
+  } finally {
+    process.off("uncaughtException", reject);
+    killChildren();
+    context.progress("");
+  }
+}
+
+function saveResult({ name, rows }: Result, machine: string): void {
+  new PageDirectory(import.meta.dirname).update("README.md", (page) =>
+    updateReadme(page, NAMES, { name, rows, machine, date: today() }),
+  );
+}
+
+function today(): string {
+  return new Date().toISOString().slice(0, 10);
 }
 
 function describeMachine(redisVersion: string): string {
   const cores = cpus();
-  const date = new Date().toISOString().slice(0, 10);
   const model = cores[0]?.model ?? "unknown";
-  return `${date}, ${cores.length} cores (${model}), Node ${process.versions.node}, Redis ${redisVersion}`;
+  return `${today()}, ${cores.length} cores (${model}), Node ${process.versions.node}, Redis ${redisVersion}`;
 }
 
-function asJson(machine: string, quick: boolean, results: { name: string; rows: Row[] }[]): object {
-  const benchmarks = results.map(({ name, rows }) => ({
-    name,
+function asJson(machine: string, quick: boolean, results: readonly Result[]): object {
+  const benchmarks = results.map(({ rows, ...result }) => ({
+    ...result,
     rows: rows.map((row) => ({ ...row, reached: meetsTarget(row) ?? null })),
   }));
   return { machine, quick, benchmarks };

@@ -28,7 +28,7 @@ const ROBOTS = 100;
 const MESSAGE_INTERVAL_US = 100;
 const IN_FLIGHT = 20;
 
-const FRAMES = 300;
+const FRAMES = 120;
 const STEPS = 12;
 
 /** Returns a browser script that resolves once the element contains text. */

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { type ChildProcess, fork } from "node:child_process";
+import { type ChildProcess, spawn } from "node:child_process";
 import { join } from "node:path";
 import { withDeadline } from "../robots/platform/deadline.ts";
 
@@ -13,9 +13,19 @@ const REQUEST_TIMEOUT_MS = 60_000;
 /** Running child processes, to be killed on exit. */
 const children = new Set<ChildProcess>();
 
-process.on("exit", () => {
+process.on("exit", killChildren);
+
+/** Registers `child` with {@linkcode killChildren} and returns it. */
+export function track<Child extends ChildProcess>(child: Child): Child {
+  children.add(child);
+  child.once("exit", () => children.delete(child));
+  return child;
+}
+
+/** Kills all tracked processes, such as those that a failed benchmark left behind. */
+export function killChildren(): void {
   for (const child of children) child.kill("SIGKILL");
-});
+}
 
 /** The parent's handle to a child process. */
 export class Peer {
@@ -26,20 +36,23 @@ export class Peer {
   /**
    * @param file A script in this directory that calls {@linkcode serve}.
    * @param settings Passed to the script as a single JSON argument.
+   * @param launcher Prefix for the command line, such as `nsenter` and its options.
    */
-  constructor(file: string, settings: object, env: NodeJS.ProcessEnv = {}) {
-    this.#process = fork(join(import.meta.dirname, file), [JSON.stringify(settings)], {
+  constructor(
+    file: string,
+    settings: object,
+    env: NodeJS.ProcessEnv = {},
+    launcher: readonly string[] = [],
+  ) {
+    const script = [join(import.meta.dirname, file), JSON.stringify(settings)];
+    const [command, ...args] = [...launcher, process.execPath, ...process.execArgv, ...script];
+    this.#process = spawn(command!, args, {
       env: { ...process.env, ...env },
+      stdio: ["inherit", "inherit", "inherit", "ipc"],
     });
     this.pid = this.#process.pid ?? 0;
-    this.#process.setMaxListeners(0);
-    children.add(this.#process);
-    this.#exited = new Promise((resolve) => {
-      this.#process.once("exit", () => {
-        children.delete(this.#process);
-        resolve();
-      });
-    });
+    track(this.#process).setMaxListeners(0);
+    this.#exited = new Promise((resolve) => this.#process.once("exit", () => resolve()));
   }
 
   /** Sends a request and waits for the reply. Only one request may be pending at a time. */
@@ -47,7 +60,7 @@ export class Peer {
     const { promise, resolve, reject } = Promise.withResolvers<Reply>();
     this.#process.once("message", (reply) => resolve(reply as Reply));
     void this.#exited.then(() => reject(new Error(`benchmark process ${this.pid} exited`)));
-    this.#process.send(request);
+    this.send(request);
     return withDeadline(promise, timeoutMs, `requesting ${JSON.stringify(request)}`);
   }
 

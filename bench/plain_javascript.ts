@@ -24,8 +24,6 @@ const IMPORT = /(from\s+"|import\(")(\.{1,2}\/[^"]*)\.ts"/g;
 export interface PlainProgram {
   /** Path of the robot entry point. */
   readonly path: string;
-  /** Temporary directory that contains the sources compiled to plain JavaScript. */
-  readonly directory: string;
   readonly remove: () => void;
 }
 
@@ -44,7 +42,7 @@ export function writePlainJavascript(): PlainProgram {
   write(join(directory, wire), readFileSync(join(ROOT, wire), "utf8"));
   write(join(directory, "package.json"), '{ "type": "module" }\n');
   symlinkSync(join(ROOT, "node_modules"), join(directory, "node_modules"));
-  return { path: join(directory, "robots/main.js"), directory, remove };
+  return { path: join(directory, "robots/main.js"), remove };
 }
 
 function write(path: string, content: string): void {

@@ -2,6 +2,9 @@
  * Benchmarks set reconciliation. Compares each strategy's bytes and round trips with the
  * theoretical minimum for 64-bit IDs, and measures the encoding time of the rateless IBLT (RIBLT).
  *
+ * Rows count all bytes except the missing entries. When 10% of the entries differ, RIBLT cannot
+ * send 10x less than a Merkle tree, because that would be below the minimum.
+ *
  * @module
  */
 import { NumberedEntries } from "../tools/reconciliation/numbered_entries.ts";

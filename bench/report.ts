@@ -7,7 +7,7 @@ import { table } from "../coordinator/ui/terminal/table.ts";
 import { markdownTable } from "../tools/docs/markdown_parts.ts";
 import { meetsTarget, type Row } from "./benchmark.ts";
 
-const COLUMNS = ["ours", "baseline", "value", "target", ""];
+export const COLUMNS = ["ours", "baseline", "value", "target", ""];
 
 export function report(name: string, rows: readonly Row[]): string {
   const columns = [name, ...COLUMNS].map((title) => ({ title }));
@@ -18,17 +18,25 @@ export function markdownReport(name: string, rows: readonly Row[]): string {
   return markdownTable([name, ...COLUMNS], rows.map(cells));
 }
 
-function cells(row: Row): string[] {
-  const { label, ours, baseline, value, target, range } = row;
+/** Formats a number with thousands separators and at most `digits` significant digits. */
+export function figure(value: number, digits = 3): string {
+  return value.toLocaleString("en-US", { maximumSignificantDigits: digits });
+}
+
+/** Returns the label of `row`, followed by one cell for each of the {@linkcode COLUMNS}. */
+export function cells(row: Row): string[] {
+  const { label, ours, baseline, value, target, range, skipReason } = row;
   const spread = range && ` (${formatNumber(range[0])}–${valueWithUnit(row, range[1])})`;
   const reached = meetsTarget(row);
   const sign = target?.direction === "at least" ? ">=" : "<=";
+  const limit = target === undefined ? "–" : `${sign} ${valueWithUnit(row, target.limit)}`;
+  if (skipReason !== undefined) return [label, "–", "–", "–", limit, `skipped: ${skipReason}`];
   return [
     label,
     ours,
     baseline || "–",
     `${valueWithUnit(row, value)}${spread ?? ""}`,
-    target === undefined ? "–" : `${sign} ${valueWithUnit(row, target.limit)}`,
+    limit,
     reached === undefined ? "" : reached ? "reached" : "MISSED",
   ];
 }

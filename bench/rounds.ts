@@ -7,23 +7,25 @@
 import { median, range } from "../tools/statistics.ts";
 
 /** Takes one measurement of an implementation, in a unit chosen by the benchmark. */
-export type Measure = () => number | Promise<number>;
+export type Measure<Sample = number> = () => Sample | Promise<Sample>;
 
-export type Rounds<Name extends string> = Readonly<Record<Name, readonly number[]>>;
+export type Rounds<Name extends string, Sample = number> = Readonly<
+  Record<Name, readonly Sample[]>
+>;
 
 /**
  * Runs a warm-up round and then measures each implementation once per round, in a fixed order.
  *
  * @param count Number of rounds, excluding the warm-up.
  */
-export async function interleave<Name extends string>(
+export async function interleave<Name extends string, Sample = number>(
   count: number,
-  contenders: Readonly<Record<Name, Measure>>,
-): Promise<Rounds<Name>> {
+  contenders: Readonly<Record<Name, Measure<Sample>>>,
+): Promise<Rounds<Name, Sample>> {
   const names = Object.keys(contenders) as Name[];
-  const samples = Object.fromEntries(names.map((name) => [name, [] as number[]])) as Record<
+  const samples = Object.fromEntries(names.map((name) => [name, [] as Sample[]])) as Record<
     Name,
-    number[]
+    Sample[]
   >;
   for (let round = 0; round <= count; round++) {
     for (const name of names) {

@@ -6,6 +6,7 @@
 import { join } from "node:path";
 import { PageDirectory } from "../tools/docs/page_command.ts";
 import { atLeast, atMost, type BenchContext, type Benchmark, type Row } from "./benchmark.ts";
+import { figure } from "./report.ts";
 import {
   measureHeap,
   measureRun,
@@ -14,7 +15,7 @@ import {
   type ScaleResults,
   type TickCost,
 } from "./scale_measures.ts";
-import { describeShards, figure, writeScalePage } from "./scale_page.ts";
+import { describeShards, writeScalePage } from "./scale_page.ts";
 
 const FULL_PLAN = {
   robots: [100, 1000, 3000, 10_000],

@@ -5,10 +5,10 @@
  */
 import { markdownTable, replaceGeneratedSection } from "../tools/docs/markdown_parts.ts";
 import type { PageDirectory } from "../tools/docs/page_command.ts";
-import { type Axis, type Panel, plotSvg } from "../tools/docs/plot.ts";
-import { range } from "../tools/statistics.ts";
+import { type Panel, plotSvg } from "../tools/docs/plot.ts";
+import { linearAxis } from "./axes.ts";
 import type { Row } from "./benchmark.ts";
-import { markdownReport } from "./report.ts";
+import { figure, markdownReport } from "./report.ts";
 import type { RunCost, ScaleResults, TickCost } from "./scale_measures.ts";
 
 interface Metric {
@@ -45,8 +45,6 @@ const TABLE_METRICS: readonly Metric[] = [
 /** The estimate is for this many robots at the default gossip rate. */
 const ESTIMATE = { robots: 1e6, ticksPerSecond: 1e7 };
 
-const AXIS_INTERVALS_MAX = 6;
-
 /** Writes the charts and replaces the generated sections of the page. */
 export function writeScalePage(
   directory: PageDirectory,
@@ -78,11 +76,6 @@ export function describeShards(shards: number): string {
   return shards === 1 ? "one Redis" : `${shards} shards`;
 }
 
-/** Formats a number with thousands separators and at most `digits` significant digits. */
-export function figure(value: number, digits = 3): string {
-  return value.toLocaleString("en-US", { maximumSignificantDigits: digits });
-}
-
 function chart(runs: readonly RunCost[], metrics: readonly Metric[]): string {
   const byShards = Map.groupBy(runs, ({ shards }) => shards);
   const robots = runs.map((run) => run.robots);
@@ -105,16 +98,6 @@ function chart(runs: readonly RunCost[], metrics: readonly Metric[]): string {
 
 function chartTitle(metrics: readonly Metric[]): string {
   return `${metrics.map(({ title }) => title).join(" and ")} by number of robots and shards`;
-}
-
-/** Returns an axis that starts at zero and covers `values` in round steps. */
-function linearAxis(label: string, values: readonly number[]): Axis {
-  const [, largest] = range(values);
-  const stepMin = largest / AXIS_INTERVALS_MAX;
-  const magnitude = 10 ** Math.floor(Math.log10(stepMin));
-  const step = magnitude * ([1, 2, 5].find((factor) => factor * magnitude >= stepMin) ?? 10);
-  const ticks = Array.from({ length: Math.ceil(largest / step) + 1 }, (_, i) => i * step);
-  return { label, min: 0, max: ticks.at(-1)!, ticks, tickFormat: (tick) => figure(tick) };
 }
 
 function runTable(runs: readonly RunCost[]): string {

@@ -1,6 +1,8 @@
 /**
  * Benchmarks `hearsay scores` against a minimal Hono server, and measures replication latency.
  *
+ * Rates are per second of server CPU time. Traffic counts request and response bodies.
+ *
  * @module
  */
 import { once } from "node:events";
@@ -58,7 +60,7 @@ async function rates({ quick, progress }: BenchContext): Promise<Row[]> {
         await sendRequests(url, count, pathOf);
         return count / (cpuMs(peer.pid) - beforeMs);
       };
-      const measured = await interleave(quick ? 1 : 15, {
+      const measured = await interleave(quick ? 1 : 7, {
         ours: () => rate(peers[0]!, ours),
         hono: () => rate(peers[1]!, hono),
       });

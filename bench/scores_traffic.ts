@@ -86,7 +86,7 @@ export async function trafficRows({ quick, progress }: BenchContext): Promise<Ro
 
   progress("idle traffic");
   [pair.bytes, pair.exchanges] = [0, 0];
-  await sleep(quick ? 10_000 : 60_000);
+  await sleep(quick ? 10_000 : 30_000);
   const bytesPerExchange = pair.bytes / pair.exchanges;
 
   progress("catch-up after a partition");

@@ -3,6 +3,9 @@
  * arrays. Also measures a simulation of a million robots, the vectorized model, and randomized
  * (swarm) testing with all checkers enabled.
  *
+ * Events are ticks and deliveries, and rates include setup. The simulator restores and stores a
+ * real robot for each event, whereas an update in the baseline is two integers.
+ *
  * @module
  */
 import { atLeast, atMost, type BenchContext, type Benchmark, type Row } from "./benchmark.ts";

@@ -3,6 +3,9 @@
  * injection layer with no faults enabled. The baseline writes 64-byte entries directly with
  * ioredis.
  *
+ * Both sides use two processes and the same send window. The baseline uses auto-pipelining and has
+ * no inbox limit or trimming.
+ *
  * @module
  */
 import { atLeast, type BenchContext, type Benchmark, type Row } from "./benchmark.ts";

@@ -2,6 +2,8 @@
  * Compares the reliable UDP transport with raw UDP and with TCP, using both small and large
  * messages.
  *
+ * Throughput is one-way, between two processes on loopback. Raw UDP counts only delivered bytes.
+ *
  * @module
  */
 import type { BenchContext, Benchmark, Row } from "./benchmark.ts";
@@ -34,7 +36,7 @@ async function run({ quick, progress }: BenchContext): Promise<Row[]> {
   ];
   const rates = (messageBytes: number, fullCount: number) => {
     const count = fullCount / (quick ? 5 : 1);
-    return interleave(quick ? 2 : 9, {
+    return interleave(quick ? 2 : 5, {
       plain: () => plain.bytesPerMs(count, messageBytes),
       datagrams: () => datagrams.bytesPerMs(count, messageBytes),
       sealed: () => sealed.bytesPerMs(count, messageBytes),

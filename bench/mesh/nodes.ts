@@ -1,0 +1,74 @@
+/**
+ * Measures the traffic and latency of single writes at 5, 20 and 50 nodes. The nodes take turns to
+ * write 100-byte values, 20 per second in total. The byte counts include all background traffic,
+ * such as the mesh's failure detection. In large clusters, latency is mostly time spent waiting for
+ * a core.
+ *
+ * @module
+ */
+import { sleep } from "../../robots/platform/deadline.ts";
+import { median } from "../../tools/statistics.ts";
+import { atMost } from "../benchmark.ts";
+import { Cluster, type Contender, CONTENDERS } from "./cluster.ts";
+import type { Pace } from "./node_main.ts";
+import { documented } from "./page.ts";
+import { compare, compareAll } from "./rows.ts";
+
+const FULL_PLAN = { sizes: [5, 20, 50], writes: 100, settleMs: 3000 };
+const QUICK_PLAN = { sizes: [3, 8], writes: 24, settleMs: 1000 };
+
+const PACE: Pace = { kind: "single", intervalMs: 50 };
+
+interface WriteCost {
+  readonly kilobytes: number;
+  readonly latencyMs: number;
+}
+
+export const nodes = documented(
+  "mesh:nodes",
+  "cost of a write at 5, 20 and 50 nodes vs. Yjs and Redis",
+  async ({ quick, progress }) => {
+    const plan = quick ? QUICK_PLAN : FULL_PLAN;
+    const { sizes } = plan;
+    const costs = new Map<Contender, WriteCost[]>();
+    for (const name of CONTENDERS) {
+      progress(name);
+      costs.set(name, await measure(name, plan));
+    }
+    const rows = sizes.flatMap((size, i) => {
+      const traffic = (name: Contender): number => costs.get(name)![i]!.kilobytes;
+      const label = `bytes per write, ${size} nodes`;
+      const target = i === 0 ? undefined : atMost(1.5);
+      return size === sizes.at(-1)
+        ? compareAll(label, "kB", traffic, { Redis: target })
+        : [compare(label, "kB", traffic("mesh"), ["Redis", traffic("Redis")], target)];
+    });
+    const values = (field: keyof WriteCost): number[][] =>
+      CONTENDERS.map((name) => costs.get(name)!.map((cost) => cost[field]));
+    const metrics = [
+      { title: "Traffic per write", unit: "kB", values: values("kilobytes") },
+      { title: "Write visible everywhere, median", unit: "ms", values: values("latencyMs") },
+    ];
+    const file = "mesh-nodes.svg";
+    return { rows, sweeps: [{ file, variable: "nodes", sizes, contenders: CONTENDERS, metrics }] };
+  },
+);
+
+/** Grows one cluster through all sizes. */
+async function measure(
+  name: Contender,
+  { sizes, writes, settleMs }: typeof FULL_PLAN,
+): Promise<WriteCost[]> {
+  const cluster = await Cluster.start(name, 0);
+  const costs: WriteCost[] = [];
+  for (const size of sizes) {
+    await cluster.grow(size);
+    // Exclude the one-time costs of joining: handshakes and membership gossip.
+    await cluster.replicate(cluster.newKeys(size), PACE);
+    if (name.endsWith("mesh")) await sleep(settleMs);
+    const { sentBytes, lagsMs } = await cluster.replicate(cluster.newKeys(writes), PACE);
+    costs.push({ kilobytes: sentBytes / writes / 1000, latencyMs: median(lagsMs) });
+  }
+  await cluster.stop();
+  return costs;
+}

@@ -1,0 +1,102 @@
+/**
+ * A cluster of Serf agents with the default LAN profile and no encryption. Membership is read from
+ * the agents' logs, because RPC calls would count as traffic.
+ *
+ * @module
+ */
+import { type ChildProcess, spawn, spawnSync } from "node:child_process";
+import { EventEmitter, once } from "node:events";
+import { createInterface } from "node:readline";
+import { findFreePort } from "../../coordinator/run/redis_server/private_server.ts";
+import { withDeadline } from "../../robots/platform/deadline.ts";
+import { track } from "../peer.ts";
+import { Network } from "./network.ts";
+
+/** An agent that misses a rumor catches up at its next full sync, within a minute at 50 nodes. */
+const TIMEOUT_MS = 120_000;
+
+export function isSerfInstalled(): boolean {
+  return spawnSync("serf", ["version"]).error === undefined;
+}
+
+export class SerfCluster {
+  readonly network: Network;
+  readonly #agents: Agent[] = [];
+  #spawnCount = 0;
+
+  private constructor(network: Network) {
+    this.network = network;
+  }
+
+  static async start(size: number): Promise<SerfCluster> {
+    const cluster = new SerfCluster(await Network.open());
+    await cluster.grow(size);
+    return cluster;
+  }
+
+  /** Adds agents until there are `size`, and waits until they all know each other. */
+  async grow(size: number): Promise<void> {
+    while (this.#agents.length < size) {
+      const id = `n${this.#spawnCount++}`;
+      // A port that is free on the machine may be taken in the namespace, so vary the IP as well.
+      const address = `127.0.1.${this.#spawnCount}:${await findFreePort()}`;
+      // Joining through every agent avoids a wait for the next full sync if a rumor is missed.
+      const seeds = this.#agents.map((agent) => agent.address);
+      this.#agents.push(new Agent(id, address, seeds, this.network));
+      await this.#until(`${id} to join`, (members) => members.has(id));
+    }
+  }
+
+  /** Kills the oldest agent after the first, and waits until all others have declared it dead. */
+  async crashOne(): Promise<void> {
+    const victim = this.#agents.splice(1, 1)[0]!;
+    victim.kill();
+    await this.#until(`${victim.id} to fail`, (members) => !members.has(victim.id));
+  }
+
+  stop(): void {
+    for (const agent of this.#agents) agent.kill();
+    this.network.close();
+  }
+
+  async #until(event: string, condition: Condition): Promise<void> {
+    const all = Promise.all(this.#agents.map((agent) => agent.until(condition)));
+    await withDeadline(all, TIMEOUT_MS, `waiting for Serf agent ${event}`);
+  }
+}
+
+type Condition = (liveMembers: ReadonlySet<string>) => boolean;
+
+class Agent {
+  readonly id: string;
+  readonly address: string;
+  readonly #process: ChildProcess;
+  readonly #members = new Set<string>();
+  readonly #events = new EventEmitter();
+
+  constructor(id: string, address: string, seeds: readonly string[], network: Network) {
+    this.id = id;
+    this.address = address;
+    const options = [`-node=${id}`, `-bind=${address}`, "-rpc-addr=127.0.0.1:0"];
+    const joins = seeds.map((seed) => `-join=${seed}`);
+    const [command, ...args] = [...network.launcher, "serf", "agent", ...options, ...joins];
+    this.#process = track(spawn(command!, args, { stdio: ["ignore", "pipe", "inherit"] }));
+    createInterface(this.#process.stdout!).on("line", (line) => this.#onLogLine(line));
+  }
+
+  async until(condition: Condition): Promise<void> {
+    while (!condition(this.#members)) await once(this.#events, "change");
+  }
+
+  kill(): void {
+    this.#process.kill("SIGKILL");
+  }
+
+  #onLogLine(line: string): void {
+    const [, event, id] = /EventMember(Join|Failed): (\S+)/.exec(line) ?? [];
+    if (id === undefined) return;
+    if (event === "Join") this.#members.add(id);
+    else this.#members.delete(id);
+    this.#events.emit("change");
+  }
+}

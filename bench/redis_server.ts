@@ -1,0 +1,16 @@
+/**
+ * Starts Redis for the benchmarks.
+ *
+ * @module
+ */
+import { join } from "node:path";
+import { findRedis, type FoundRedis } from "../coordinator/run/redis_server/find.ts";
+
+/** Starts a private server that exits with this process, even if another one is configured. */
+export function startRedis(): Promise<FoundRedis> {
+  return findRedis({
+    env: { ...process.env, HEARSAY_REDIS_PRIVATE: "1", HEARSAY_REDIS: "", REDIS_URL: "" },
+    cacheDir: join(import.meta.dirname, "..", ".cache"),
+    log: (line) => process.stderr.write(`${line}\n`),
+  });
+}
