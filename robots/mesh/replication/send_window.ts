@@ -91,7 +91,7 @@ export class SendWindow {
     if (offset <= this.#ackedOffset || offset > this.#checkpointOffset) return;
     this.#ackedOffset = offset;
     this.#startOffset = Math.max(this.#startOffset, offset);
-    this.onProgress();
+    this.#progressAtMs = this.#environment.nowMs();
     if (this.backlogBytes === 0) this.#cancelRetry();
     else if (offset === this.#checkpointOffset) this.#sendCheckpoint();
     this.#effects.onChange();
@@ -102,9 +102,12 @@ export class SendWindow {
     this.#startOffset = this.#endOffset;
   }
 
-  /** Records that the peer is catching up. */
+  /**
+   * Records that the peer is catching up. Only an acknowledgment ends a stall, because a peer whose
+   * disk hangs keeps fetching data and would otherwise block the writers again and again.
+   */
   onProgress(): void {
-    this.#progressAtMs = this.#environment.nowMs();
+    if (!this.isStalled) this.#progressAtMs = this.#environment.nowMs();
   }
 
   close(): void {

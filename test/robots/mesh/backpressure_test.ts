@@ -103,6 +103,19 @@ test("writable() does not wait for a failed disk", () =>
     ).toBeLessThan(100);
   }));
 
+test("writable() waits only once for a peer that still fetches data but whose disk hangs", () =>
+  simulateMesh(async (sim) => {
+    const [a] = await sim.openAll(["a", "b"], { dir: DIR });
+    slowDownDisk(sim, "b", 600_000);
+    const startMs = sim.nowMs();
+    for (let key = 0; key < 100; key++) {
+      a.set(String(key), noise(key, VALUE_BYTES));
+      await a.writable();
+      await sim.sleep(20);
+    }
+    expect(sim.nowMs() - startMs).toBeLessThan(15_000);
+  }));
+
 test("writable() rejects when it is aborted or the mesh closes", () =>
   simulateMesh(async (sim) => {
     const [a] = await sim.openAll(["a", "b"]);
