@@ -6,8 +6,11 @@
  */
 import { TRANSFER_TIMEOUT_MS } from "./download.ts";
 
-/** Enough for one transfer with each direct peer at the default fanout. */
-const TRANSFERS_MAX = 64;
+/**
+ * Every member may transfer at once, whatever the fanout, and a dropped download stalls until it
+ * times out. This count is therefore generous, and the limit on bytes protects memory.
+ */
+const TRANSFERS_MAX = 1024;
 
 export class TransferTable<T extends { readonly sizeBytes: number }> {
   readonly #nowMs: () => number;

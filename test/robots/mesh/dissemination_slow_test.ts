@@ -5,7 +5,7 @@ import type { Mesh } from "../../../robots/mesh/mod.ts";
 import { Channel } from "../../../robots/mesh/replication/channel.ts";
 import { modelPath } from "../../support/bulk_transfer.ts";
 import { type MeshSimulation, simulateMesh } from "../../support/simulated_mesh.ts";
-import { repeat } from "./scenarios.ts";
+import { fill, isPendingAfter, repeat } from "./scenarios.ts";
 import { countTraffic, noise, openCluster, spreadMs } from "./traffic_helpers.ts";
 
 /** Traffic per subscriber for a 100-byte value with a Redis hash and pub/sub. */
@@ -113,4 +113,19 @@ test("overwrites do not pile up for a suspected peer", () =>
     const traffic = countTraffic(sim);
     await spreadMs(sim, a, [b], "last");
     expect(traffic()).toBeLessThan(15_000);
+  }));
+
+test("80 nodes that download from one seed at the same time do not time out", () =>
+  simulateMesh(async (sim) => {
+    const seed = await sim.open("seed");
+    await seed.joined();
+    fill(seed, 40, 1000);
+    // Traffic between the newcomers would only slow the test down.
+    sim.drop(({ from, to }) => from !== "seed" && to !== "seed");
+    const nodes = await Promise.all(
+      Array.from({ length: 80 }, (_, index) => sim.open(`n${index}`, { seeds: ["seed"] })),
+    );
+    const joined = Promise.all(nodes.map((node) => node.joined()));
+    expect(await isPendingAfter(sim, 2000, joined)).toBe(false);
+    expect(nodes.map((node) => node.status().keyCount)).toEqual(nodes.map(() => 40));
   }));
