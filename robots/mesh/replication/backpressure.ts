@@ -18,18 +18,22 @@ export interface Backlog {
 
 export class Backpressure {
   readonly #environment: Environment;
-  readonly #backlogBytes: () => number;
-  readonly #waiting = new Set<() => void>();
+  /** The backlogs that each writer waits for, oldest writer first. */
+  readonly #waiting = new Map<() => void, readonly (() => number)[]>();
 
-  constructor(environment: Environment, backlogBytes: () => number) {
+  constructor(environment: Environment) {
     this.#environment = environment;
-    this.#backlogBytes = backlogBytes;
   }
 
-  /** Calls `onWritable` once the backlog is low, but not before the event loop has turned. */
-  wait(onWritable: () => void): Cancel {
+  /**
+   * Calls `onWritable` once all `backlogs` are low, but not before the event loop has turned.
+   *
+   * @param backlogs Each returns a size in bytes. It must exclude later writes, or a writer that
+   *   never waits could block this one forever.
+   */
+  wait(backlogs: readonly (() => number)[], onWritable: () => void): Cancel {
     const cancelTurn = this.#environment.after(0, () => {
-      this.#waiting.add(onWritable);
+      this.#waiting.set(onWritable, backlogs);
       this.update();
     });
     return () => {
@@ -38,10 +42,13 @@ export class Backpressure {
     };
   }
 
-  /** Releases the writers if the backlog is low. Call it whenever the backlog may have shrunk. */
+  /** Releases the writers whose backlogs are low. Call it whenever a backlog may have shrunk. */
   update(): void {
-    if (this.#waiting.size === 0 || this.#backlogBytes() > HIGH_WATER_MARK_BYTES) return;
-    for (const onWritable of this.#waiting) onWritable();
-    this.#waiting.clear();
+    for (const [onWritable, backlogs] of this.#waiting) {
+      // Later writers wait for at least the same data.
+      if (backlogs.some((sizeBytes) => sizeBytes() > HIGH_WATER_MARK_BYTES)) return;
+      this.#waiting.delete(onWritable);
+      onWritable();
+    }
   }
 }

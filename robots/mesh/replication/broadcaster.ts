@@ -16,7 +16,7 @@ const PUSH_PAGES_MAX = 32;
 export interface BroadcasterEffects {
   push(peers: readonly string[], root: string, pages: readonly Page[]): void;
   sendCheckpoint(peer: string, offset: number): void;
-  /** Called when {@linkcode Broadcaster.awaitedBytes} may have shrunk. */
+  /** Called when a backlog may have shrunk or a peer may have stalled. */
   onBacklogChange(): void;
 }
 
@@ -34,12 +34,12 @@ export class Broadcaster {
 
   /** The largest backlog of any peer. */
   get backlogBytes(): number {
-    return largestBacklog(this.#windows.values());
+    return Math.max(0, ...Array.from(this.#windows.values(), ({ backlogBytes }) => backlogBytes));
   }
 
-  /** The largest backlog of any peer that is making progress. */
-  get awaitedBytes(): number {
-    return largestBacklog(this.#windows.values().filter(({ isStalled }) => !isStalled));
+  /** Calls {@linkcode SendWindow.trackBacklog} for each peer. */
+  trackBacklogs(): (() => number)[] {
+    return Array.from(this.#windows.values(), (window) => window.trackBacklog());
   }
 
   windowOf(peer: string): SendWindow | undefined {
@@ -81,8 +81,4 @@ export class Broadcaster {
     this.#windows.set(peer, window);
     return window;
   }
-}
-
-function largestBacklog(windows: Iterable<SendWindow>): number {
-  return Math.max(0, ...Array.from(windows, ({ backlogBytes }) => backlogBytes));
 }

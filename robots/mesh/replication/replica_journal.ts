@@ -64,6 +64,8 @@ export class ReplicaJournal {
   readonly #effects: ReplicaJournalEffects;
   #appendedBytes = 0;
   #backlogBytes = 0;
+  /** Total size of the records that have left the backlog. */
+  #settledBytes = 0;
   #snapshotBytes = 0;
   #snapshotEntries = 0;
   #rewriting: Promise<void> | undefined;
@@ -85,6 +87,12 @@ export class ReplicaJournal {
   /** Number of failed attempts to write: one when the disk starts to fail, and one per retry. */
   get errorCount(): number {
     return this.#errorCount;
+  }
+
+  /** Returns a function that reports how much of the current backlog is still being written. */
+  trackBacklog(): () => number {
+    const endBytes = this.#settledBytes + this.#backlogBytes;
+    return () => endBytes - this.#settledBytes;
   }
 
   /**
@@ -136,6 +144,7 @@ export class ReplicaJournal {
       )
       .finally(() => {
         this.#backlogBytes -= sizeBytes;
+        this.#settledBytes += sizeBytes;
         this.#effects.onWritten();
       });
   }

@@ -109,9 +109,7 @@ export class Replicator {
     });
     this.#confirmations = this.#createConfirmations();
     this.#broadcaster = this.#createBroadcaster();
-    this.#backpressure = new Backpressure(environment, () =>
-      Math.max(this.#broadcaster.awaitedBytes, this.#diskBytes),
-    );
+    this.#backpressure = new Backpressure(environment);
     this.#commitTimer = new CommitTimer(environment, () =>
       this.#isDiskBehind ? this.commitSoon() : this.commit(),
     );
@@ -152,10 +150,12 @@ export class Replicator {
     return this.#confirmations.request(heads, onConfirmed);
   }
 
-  /** Commits, and calls `onWritable` in a later turn once the backlog is low. */
+  /** Commits, and calls `onWritable` in a later turn once the backlog so far is low. */
   whenWritable(onWritable: () => void): Cancel {
     this.commit();
-    return this.#backpressure.wait(onWritable);
+    const backlogs = this.#broadcaster.trackBacklogs();
+    if (this.journal !== undefined) backlogs.push(this.journal.trackBacklog());
+    return this.#backpressure.wait(backlogs, onWritable);
   }
 
   /** Returns the entire durable state. */

@@ -69,6 +69,12 @@ export class SendWindow {
     return this.backlogBytes > 0 && this.#environment.nowMs() - this.#progressAtMs >= STALL_MS;
   }
 
+  /** Returns a function that reports how much of the current backlog writers still wait for. */
+  trackBacklog(): () => number {
+    const offset = this.#dueOffset;
+    return () => (this.isStalled ? 0 : offset - this.#ackedOffset);
+  }
+
   /** Narrows the window for as long as the failure detector suspects the peer. */
   setSuspect(isSuspect: boolean): void {
     this.#suspectedAtOffset = isSuspect
@@ -111,6 +117,7 @@ export class SendWindow {
   }
 
   close(): void {
+    this.#ackedOffset = this.#dueOffset;
     this.#cancelRetry();
   }
 

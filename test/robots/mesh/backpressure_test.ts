@@ -4,7 +4,7 @@ import { expect, test, vi } from "vitest";
 import { type Mesh, MeshClosedError } from "../../../robots/mesh/mod.ts";
 import { modelPath } from "../../support/bulk_transfer.ts";
 import { type MeshSimulation, simulateMesh } from "../../support/simulated_mesh.ts";
-import { DIR, durationMs, isPendingAfter } from "./scenarios.ts";
+import { DIR, durationMs, isPendingAfter, repeat } from "./scenarios.ts";
 import { countTraffic, noise, spreadMs } from "./traffic_helpers.ts";
 
 const VALUE_BYTES = 20_000;
@@ -115,6 +115,19 @@ test("writable() waits only once for a peer that still fetches data but whose di
     }
     expect(sim.nowMs() - startMs).toBeLessThan(15_000);
   }));
+
+test.each(["link", "disk"])("writable() is not delayed by later writes to a slow %s", (kind) =>
+  simulateMesh(async (sim) => {
+    if (kind === "link") modelPath(sim, { roundTripMs: 20, megabitsPerSecond: 4 });
+    const [a] = await sim.openAll(["a", "sink"], kind === "disk" ? { dir: DIR } : {});
+    if (kind === "disk") slowDownDisk(sim, "a", 200);
+    let count = 0;
+    repeat(sim, 10, () => a.set(`key${count++ % 20}`, noise(count, VALUE_BYTES)));
+    await sim.sleep(1000);
+    expect(await isPendingAfter(sim, 10, a.writable())).toBe(true);
+    expect(await isPendingAfter(sim, 4000, a.writable())).toBe(false);
+  }),
+);
 
 test("writable() rejects when it is aborted or the mesh closes", () =>
   simulateMesh(async (sim) => {
