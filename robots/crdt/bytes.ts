@@ -23,11 +23,11 @@ const NUMBER_BYTES_MAX = 8;
 /** Place value of the last byte of the longest varint. */
 const LAST_BYTE_UNIT = 2 ** (7 * (NUMBER_BYTES_MAX - 1));
 
-/**
- * ASCII strings shorter than this are converted in JavaScript, which is faster than calling
- * TextEncoder or TextDecoder.
- */
+/** ASCII strings shorter than this are encoded in JavaScript, which is faster than TextEncoder. */
 const SHORT_STRING_LENGTH = 0x80;
+
+/** The same limit for decoding. It is lower because TextDecoder has less overhead per call. */
+const SHORT_DECODE_BYTES = 48;
 
 /** Encodes `text` as UTF-8. Lone surrogates become U+FFFD. */
 export function utf8(text: string): Uint8Array {
@@ -243,7 +243,7 @@ export class ByteReader {
   text(): string {
     const length = this.count();
     const ascii =
-      length < SHORT_STRING_LENGTH ? readAscii(this.#bytes, this.#offset, length) : undefined;
+      length < SHORT_DECODE_BYTES ? readAscii(this.#bytes, this.#offset, length) : undefined;
     if (ascii !== undefined) {
       this.#offset += length;
       return ascii;

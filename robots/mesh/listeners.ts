@@ -16,7 +16,8 @@ export class EventQueue {
 
   /** Calls `deliver` after all earlier events, which is immediately unless the queue is held. */
   add(deliver: () => void): void {
-    this.hold(() => this.#deliveries.push(deliver));
+    if (this.#isHeld) this.#deliveries.push(deliver);
+    else this.hold(() => this.#deliveries.push(deliver));
   }
 
   /** Runs `action`, and delivers the events that it adds only afterward. */

@@ -546,7 +546,8 @@ export class Mesh implements AsyncDisposable {
       if (change === undefined) continue;
       onChange.emit(change);
       for (const queue of this.#changeQueues) queue.add(change);
-      if (stored.after.filter((entry) => !isEphemeral(entry)).length > 1) onConflict.emit(change);
+      if (onConflict.hasListeners && stored.after.filter((entry) => !isEphemeral(entry)).length > 1)
+        onConflict.emit(change);
     }
   }
 

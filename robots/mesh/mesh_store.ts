@@ -217,8 +217,10 @@ export class MeshStore {
     this.#unpublished = new Map();
     const byCollection = new Map<string, StoredChange[]>();
     let hasExpiringKeys = false;
+    let prefix: string | undefined;
     for (const [key, previous] of unpublished) {
-      const prefix = collectionOf(key);
+      // Reusing the previous string avoids hashing the same prefix again for every key.
+      if (prefix === undefined || !key.startsWith(prefix)) prefix = collectionOf(key);
       const current = this.#replica.index.get(key);
       let before = previous;
       let after = current;
