@@ -206,7 +206,7 @@ export class Membership {
     if (this.#disseminator.isIdle) this.syncWith(id);
   }
 
-  /** Pings a node that is not a live member, so that it rejoins if it is running. */
+  /** Pings a node outside the probe schedule. If it is not a live member but is running, it rejoins. */
   ping(id: string): void {
     this.#send(id, PING, 0, "", this.memberOf(id));
   }

@@ -151,7 +151,8 @@ export class Mesh implements AsyncDisposable {
   }
 
   /**
-   * Resolves once this node has received the existing data. Reads before then may miss it.
+   * Resolves once this node has received the existing data and mesh time. Reads before then may miss
+   * data, and deadlines follow the local wall clock.
    *
    * The node syncs with every seed that responds within `seedTimeoutMs`, or within a tenth of that
    * time if it has synced with a peer that has joined and has data. If it reaches no peer at all,

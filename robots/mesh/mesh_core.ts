@@ -316,6 +316,7 @@ export class MeshCore {
     const payload = decodeProbePayload(bytes);
     if (payload === undefined) return;
     this.clock.observe(id, payload.time);
+    this.replicator.initialSync.onClockReport(id);
     this.replicator.antiEntropy.onPeerDigest(id, payload.digest);
     // If the member lists differ, only the node with the lower hash starts the exchange.
     if (payload.roster > this.membership.roster) this.membership.onRosterMismatch(id);

@@ -1,7 +1,8 @@
 /**
  * Decides when a node has joined the mesh. The node pulls from every seed that responds. Other
  * newcomers prove nothing, so unless some peer has joined and has data, the node also pulls from
- * the other members and waits for silent seeds to time out.
+ * the other members and waits for silent seeds to time out. Each peer must also report its clock,
+ * because reads and writes with a TTL are wrong until the node has adopted mesh time.
  *
  * @module
  */
@@ -32,6 +33,7 @@ interface PeerProgress {
   unanswered: number;
   /** The peer's phase at the time of its conclusive reply, if it has sent one. */
   syncedPhase?: JoinStatus["phase"];
+  hasReportedClock?: boolean;
 }
 
 export class InitialSync {
@@ -79,11 +81,20 @@ export class InitialSync {
     this.update();
   }
 
+  /** Records that a ping or ack has delivered a peer's mesh time. */
+  onClockReport(peer: string): void {
+    if (this.#hasJoined) return;
+    const progress = this.#progressOf(peer);
+    progress.hasReportedClock = true;
+    if (progress.syncedPhase !== undefined) this.update();
+  }
+
   #startPull(): string | undefined {
     const [peer] = this.#hasJoined ? [] : this.#remainingPeers();
     if (peer === undefined) return undefined;
     this.#progressOf(peer).pulls += 1;
     this.#progressOf(peer).unanswered += 1;
+    if (!this.#progressOf(peer).hasReportedClock) this.#options.membership.ping(peer);
     return peer;
   }
 
@@ -92,12 +103,17 @@ export class InitialSync {
     const { partners, seeds } = this.#options;
     const liveSeeds = seeds.liveIds;
     const haveSeedsJoined =
-      liveSeeds.length > 0 &&
-      liveSeeds.every((id) => this.#progressOf(id).syncedPhase === "joined");
+      liveSeeds.length > 0 && liveSeeds.every((id) => this.#completedPhaseOf(id) === "joined");
     if (haveSeedsJoined) return [];
     return [...new Set([...liveSeeds, ...(this.#hasSource ? [] : partners.livePeers)])]
-      .filter((id) => this.#progressOf(id).syncedPhase === undefined)
+      .filter((id) => this.#completedPhaseOf(id) === undefined)
       .sort((a, b) => this.#progressOf(a).pulls - this.#progressOf(b).pulls);
+  }
+
+  /** Returns a peer's `syncedPhase`, provided that it has also reported its clock. */
+  #completedPhaseOf(peer: string): JoinStatus["phase"] | undefined {
+    const { syncedPhase, hasReportedClock } = this.#progressOf(peer);
+    return hasReportedClock ? syncedPhase : undefined;
   }
 
   #isComplete(): boolean {

@@ -115,6 +115,27 @@ describe("keys", () => {
 });
 
 describe("wrong clocks", () => {
+  test.each([DAY_MS, -DAY_MS])(
+    "a node that is off by %i ms uses mesh time once it has joined, even if a datagram is lost",
+    async (skewMs) => {
+      for (let lostIndex = 0; lostIndex < 16; lostIndex++)
+        await simulateMesh(async (sim) => {
+          const [a] = await sim.openAll(["a", "b", "c"]);
+          await sim.sleep(2000);
+          a.set("cached", 1, { ttlMs: 60_000 });
+          await sim.sleep(100);
+          sim.host("d").clockSkewMs = skewMs;
+          let index = 0;
+          sim.drop(({ to }) => to === "d" && index++ === lostIndex);
+          const d = await sim.open("d", { seeds: ["a"] });
+          await d.joined();
+          expect(d.get("cached")).toBe(1);
+          d.set("written", 2, { ttlMs: 60_000 });
+          await sim.until(() => a.get("written") === 2, 5000);
+        });
+    },
+  );
+
   test("a founder that restarts a day ahead hides keys only until it is outvoted", () =>
     simulateMesh(async (sim) => {
       const first = await sim.open("a", DURABLE);
