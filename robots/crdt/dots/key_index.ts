@@ -4,6 +4,7 @@
  * @module
  */
 import { compareStamps } from "../hybrid_logical_clock.ts";
+import { ChurnMap } from "./churn_map.ts";
 import type { Entry } from "./delta.ts";
 
 const NO_ENTRIES: readonly Entry[] = [];
@@ -15,7 +16,7 @@ const NO_ENTRIES: readonly Entry[] = [];
 const SHARD_COUNT = 32;
 
 /** Most keys have a single entry, which is stored without an array to save memory. */
-type Shard = Map<string, Entry | Entry[]>;
+type Shard = ChurnMap<string, Entry | Entry[]>;
 
 /** Maps each key to its siblings: the concurrent writes that no later write has replaced. */
 export class KeyIndex {
@@ -30,7 +31,7 @@ export class KeyIndex {
 
   /** Iterates over the keys in no particular order. */
   *keys(): Iterable<string> {
-    for (const shard of this.#shards) yield* shard?.keys() ?? [];
+    for (const shard of this.#shards) for (const [key] of shard ?? []) yield key;
   }
 
   /** Iterates over the keys that have a sibling that satisfies `predicate`. */
@@ -46,7 +47,7 @@ export class KeyIndex {
 
   /** Calls `shouldRemove` once per sibling of `key`, removes those it selects, and adds `added`. */
   update(key: string, shouldRemove: (sibling: Entry) => boolean, added?: Entry): void {
-    const shard: Shard = (this.#shards[shardOf(key)] ??= new Map());
+    const shard: Shard = (this.#shards[shardOf(key)] ??= new ChurnMap());
     const before = toSiblings(shard.get(key));
     const after = added ? [added] : [];
     for (const sibling of before) if (!shouldRemove(sibling)) after.push(sibling);

@@ -7,6 +7,7 @@
  *
  * @module
  */
+import { ChurnMap } from "../../crdt/dots/churn_map.ts";
 import {
   amountOf,
   type Contribution,
@@ -31,7 +32,7 @@ export class Sums implements MergedValues<number> {
   readonly #store: MeshStore;
   readonly #prefix: string;
   /** For each key, the amount that each writer has added since the key was last deleted. */
-  readonly #amounts = new Map<string, Map<string, number>>();
+  readonly #amounts = new ChurnMap<string, Map<string, number>>();
   /** The keys of `#amounts`. The store also lists deleted keys, and each key once per writer. */
   readonly #keys = new SortedKeys();
   /** Keys whose writers have to be sorted before their amounts are added up. */

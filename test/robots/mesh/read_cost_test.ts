@@ -84,6 +84,34 @@ test("listing a sum map does not visit its deleted keys", () =>
     expectNoScans([() => expect([...sums.entries()]).toEqual([["k999", 2]])]);
   }));
 
+// V8 keeps a deleted key in its hash bucket until the Map is rehashed, so every real deletion
+// lengthens the chain that the next lookup of that key has to walk.
+test("a key that is repeatedly written and deleted does not fill a hash bucket", () =>
+  simulateMesh(async (sim) => {
+    const mesh = await sim.open("a");
+    const sums = mesh.map("sum", { merge: "sum" });
+    for (let i = 0; i < 20 * SIZE; i++) sums.add(`k${i}`, 1);
+    const deletions = vi.spyOn(Map.prototype, "delete");
+    for (let i = 0; i < 100; i++) {
+      mesh.set("lock", i);
+      mesh.delete("lock");
+      sums.add("lock", 1);
+      sums.delete("lock");
+    }
+    const sizes = deletions.mock.calls.map(([key], i) =>
+      typeof key === "string" && key.endsWith("lock")
+        ? (deletions.mock.contexts[i] as Map<string, unknown>).size
+        : 0,
+    );
+    deletions.mockRestore();
+    expect(sizes.filter((size) => size > 100).length).toBeLessThan(10);
+    expect([mesh.get("lock"), sums.get("lock"), mesh.status().keyCount]).toEqual([
+      undefined,
+      undefined,
+      0,
+    ]);
+  }));
+
 test("opening a replicated map, set or log does not scan it", () =>
   simulateMesh(async (sim) => {
     const [a, b] = await sim.openAll(["a", "b"]);
