@@ -99,7 +99,8 @@ export class MeshMap<V extends MeshInput = Value> {
   /**
    * Number of keys in the map.
    *
-   * Time complexity: O(1), or O(log n) if n keys have a TTL.
+   * Time complexity: O(1), or O(log n) if n keys have a TTL, plus one step per 100 or so expired
+   * keys that have not been evicted yet.
    */
   get size(): number {
     return this.#store.count(this.#prefix);
