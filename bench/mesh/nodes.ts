@@ -2,7 +2,7 @@
  * Measures the traffic and latency of single writes at 5, 20 and 50 nodes. The nodes take turns to
  * write 100-byte values, 20 per second in total. The byte counts include all background traffic,
  * such as the mesh's failure detection. In large clusters, latency is mostly time spent waiting for
- * a core.
+ * a core, and a busy moment causes retransmissions, so each size is measured in several rounds.
  *
  * @module
  */
@@ -14,14 +14,15 @@ import type { Pace } from "./node_main.ts";
 import { documented } from "./page.ts";
 import { compare, compareAll } from "./rows.ts";
 
-const FULL_PLAN = { sizes: [5, 20, 50], writes: 100, settleMs: 3000 };
-const QUICK_PLAN = { sizes: [3, 8], writes: 24, settleMs: 1000 };
+const FULL_PLAN = { sizes: [5, 20, 50], rounds: 3, writes: 100, settleMs: 3000 };
+const QUICK_PLAN = { sizes: [3, 8], rounds: 1, writes: 24, settleMs: 1000 };
 
 const PACE: Pace = { kind: "single", intervalMs: 50 };
 
+/** One sample per round. */
 interface WriteCost {
-  readonly kilobytes: number;
-  readonly latencyMs: number;
+  readonly kilobytes: number[];
+  readonly latencyMs: number[];
 }
 
 export const nodes = documented(
@@ -36,7 +37,7 @@ export const nodes = documented(
       costs.set(name, await measure(name, plan));
     }
     const rows = sizes.flatMap((size, i) => {
-      const traffic = (name: Contender): number => costs.get(name)![i]!.kilobytes;
+      const traffic = (name: Contender): number[] => costs.get(name)![i]!.kilobytes;
       const label = `bytes per write, ${size} nodes`;
       const target = i === 0 ? undefined : atMost(1.5);
       return size === sizes.at(-1)
@@ -44,7 +45,7 @@ export const nodes = documented(
         : [compare(label, "kB", traffic("mesh"), ["Redis", traffic("Redis")], target)];
     });
     const values = (field: keyof WriteCost): number[][] =>
-      CONTENDERS.map((name) => costs.get(name)!.map((cost) => cost[field]));
+      CONTENDERS.map((name) => costs.get(name)!.map((cost) => median(cost[field])));
     const metrics = [
       { title: "Traffic per write", unit: "kB", values: values("kilobytes") },
       { title: "Write visible everywhere, median", unit: "ms", values: values("latencyMs") },
@@ -57,7 +58,7 @@ export const nodes = documented(
 /** Grows one cluster through all sizes. */
 async function measure(
   name: Contender,
-  { sizes, writes, settleMs }: typeof FULL_PLAN,
+  { sizes, rounds, writes, settleMs }: typeof FULL_PLAN,
 ): Promise<WriteCost[]> {
   const cluster = await Cluster.start(name, 0);
   const costs: WriteCost[] = [];
@@ -66,8 +67,13 @@ async function measure(
     // Exclude the one-time costs of joining: handshakes and membership gossip.
     await cluster.replicate(cluster.newKeys(size), PACE);
     if (name.endsWith("mesh")) await sleep(settleMs);
-    const { sentBytes, lagsMs } = await cluster.replicate(cluster.newKeys(writes), PACE);
-    costs.push({ kilobytes: sentBytes / writes / 1000, latencyMs: median(lagsMs) });
+    const cost: WriteCost = { kilobytes: [], latencyMs: [] };
+    for (let round = 0; round < rounds; round++) {
+      const { sentBytes, lagsMs } = await cluster.replicate(cluster.newKeys(writes), PACE);
+      cost.kilobytes.push(sentBytes / writes / 1000);
+      cost.latencyMs.push(median(lagsMs));
+    }
+    costs.push(cost);
   }
   await cluster.stop();
   return costs;

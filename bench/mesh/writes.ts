@@ -16,7 +16,7 @@ import { compare, compareAll } from "./rows.ts";
 
 const NODE_COUNT = 5;
 
-const FULL_PLAN = { rounds: 3, bulkWrites: 30_000, singleWrites: 50, overloadWrites: 200_000 };
+const FULL_PLAN = { rounds: 7, bulkWrites: 30_000, singleWrites: 50, overloadWrites: 200_000 };
 const QUICK_PLAN = { rounds: 1, bulkWrites: 5000, singleWrites: 25, overloadWrites: 10_000 };
 
 /** Slow enough that each write has arrived before the next one is made. */
