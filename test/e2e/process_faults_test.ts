@@ -175,11 +175,15 @@ const EVERY_KIND: readonly Rule[] = [
 /** Maximum factor by which the fault schedule is stretched on a slow machine. */
 const STRETCH_MAX = 16;
 
-/** Returns a copy of `rule` with its start and end times multiplied by `factor`. */
+/**
+ * Returns a copy of `rule` with its start and end times multiplied by `factor`. Crashes also become
+ * less frequent, or a robot that starts slowly would never get to send a message.
+ */
 function stretch(rule: Rule, factor: number): Rule {
   const { afterMs, untilMs } = rule;
   return {
     ...rule,
+    ...("downMs" in rule && "everyMs" in rule ? { everyMs: rule.everyMs * factor } : {}),
     ...(afterMs === undefined ? {} : { afterMs: afterMs * factor }),
     ...(untilMs === undefined ? {} : { untilMs: untilMs * factor }),
   };

@@ -24,8 +24,8 @@ const ROOT = join(import.meta.dirname, "../..");
 const INHERITED_VARIABLES =
   /^(npm_(?!config_registry)|HEARSAY_|REDIS_URL$|VITEST|NODE_OPTIONS$|FORCE_COLOR$)/;
 
-/** Timeout for one command. */
-const COMMAND_TIMEOUT_MS = 300_000;
+/** Guards against hangs. An install from a git URL takes over five minutes on a busy machine. */
+const COMMAND_TIMEOUT_MS = 540_000;
 
 export interface CommandResult {
   readonly code: number;
