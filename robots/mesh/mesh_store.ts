@@ -240,8 +240,8 @@ export class MeshStore {
     }
     if (hasExpiringKeys) this.#sweeper.schedule();
     this.events.hold(() => {
-      for (const [prefix, changes] of byCollection)
-        for (const watcher of this.#watchers.get(prefix)!) watcher(changes);
+      for (const [collection, changes] of byCollection)
+        for (const watcher of this.#watchers.get(collection)!) watcher(changes);
     });
   }
 
