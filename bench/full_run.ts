@@ -19,8 +19,8 @@ import { median } from "../tools/statistics.ts";
 const ROOT = join(import.meta.dirname, "..");
 const DAY_MS = 86_400_000;
 
-/** Timeout for starting 100 robots on a busy machine. */
-const START_TIMEOUT_MS = 60_000;
+/** Timeout for starting 100 robots. The running ones can saturate two cores and slow the rest. */
+const START_TIMEOUT_MS = 240_000;
 
 /** Time allowed for convergence after the last robot starts. */
 const SETTLE_MS = 3000;

@@ -30,6 +30,9 @@ export interface Program {
 /** Robot startup timeout. It allows for 100 robots starting on one machine. */
 const START_TIMEOUT_MS = 30_000;
 
+/** At the default of 100 ms, the running robots can saturate two cores before the last one starts. */
+const GOSSIP_MS = 500;
+
 const DAY_MS = 86_400_000;
 
 const slotName = (index: number): RobotId => robotId(`r${index + 1}`);
@@ -58,7 +61,7 @@ export class RobotPool {
     const store = new RunStore(this.#commands, this.#run);
     const secret = { wordCount: robots, bytes: robots, sha256: "never compared" };
     const common = { version: "bench", seed: "bench", robots, copies: 1, fanout: 1 };
-    const times = { gossipMs: 100, quietMs: DAY_MS, timeoutMs: DAY_MS, inboxMax: 1024 };
+    const times = { gossipMs: GOSSIP_MS, quietMs: DAY_MS, timeoutMs: DAY_MS, inboxMax: 1024 };
     const modes = { exchange: "push-pull", ticks: "timer" } as const;
     await store.create({ ...common, ...times, ...modes, secret });
     await store.setFaults(NO_FAULTS);
