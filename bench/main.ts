@@ -61,7 +61,7 @@ const BENCHMARK_TIMEOUT_MS = 600_000;
 
 const HELP = `npm run bench [-- [--json] [--quick] [NAME …]]
 
-Measures hearsay against baselines in the same run. A full run takes about 30 minutes.
+Measures hearsay against baselines in the same run. A full run takes about 50 minutes.
 Each benchmark updates its rows in bench/README.md. The name "mesh" selects all mesh parts.
 
 ${BENCHMARKS.map(({ name, description }) => `  ${name.padEnd(17)}${description}`).join("\n")}
