@@ -6,6 +6,7 @@
  *
  * @module
  */
+import type { Environment } from "../../engine/environment.ts";
 import type { Membership } from "../membership.ts";
 import type { Seeds } from "../discovery/seeds.ts";
 import type { JoinStatus } from "./frame.ts";
@@ -19,6 +20,7 @@ const RETRY_MS = 200;
 const UNANSWERED_MAX = 10;
 
 export interface InitialSyncOptions {
+  readonly environment: Environment;
   readonly membership: Membership;
   readonly partners: Partners;
   readonly seeds: Seeds;
@@ -42,6 +44,7 @@ export class InitialSync {
   /** Whether this node has synced with a peer that has joined and has data. */
   #hasSource = false;
   #hasJoined = false;
+  #isUpdateScheduled = false;
 
   constructor(options: InitialSyncOptions) {
     this.#options = options;
@@ -52,7 +55,20 @@ export class InitialSync {
     return this.#options.seeds.isPending ? "discovering" : "syncing";
   }
 
-  /** Takes the next step. Call it whenever the members or the seeds change. */
+  /**
+   * Takes the next step after the current membership message, which may list many more members.
+   * Each step scans the member list, so all changes in one message share a step.
+   */
+  onMemberChange(): void {
+    if (this.#hasJoined || this.#isUpdateScheduled) return;
+    this.#isUpdateScheduled = true;
+    this.#options.environment.after(0, () => {
+      this.#isUpdateScheduled = false;
+      this.update();
+    });
+  }
+
+  /** Takes the next step. Call it whenever the seeds change. */
   update(): void {
     if (this.#hasJoined) return;
     const [next] = this.#remainingPeers();

@@ -180,8 +180,7 @@ export class Replicator {
       this.#replica.dropOrphanedEntries();
     }
     this.antiEntropy.reset(this.#replica.digest);
-    // Wait for the rest of the membership message, which may list more members.
-    this.#options.environment.after(0, () => this.initialSync.update());
+    this.initialSync.onMemberChange();
   }
 
   /** Commits the remaining local changes and discards unprocessed messages. */

@@ -180,3 +180,15 @@ test.each([
     expect(await keysOnJoin(sim, "a", ["isolated", "source"])).toBe(KEY_COUNT);
   }),
 );
+
+test("a newcomer does not schedule a join step for each member that it discovers", () =>
+  simulateMesh(async (sim) => {
+    const ids = Array.from({ length: 30 }, (_, i) => `n${i}`);
+    await sim.openAll(ids, { seeds: ["n0"] });
+    const newcomer = await sim.open("newcomer", { seeds: ["n0"] });
+    // Each step scans the member list, so one step per member would take quadratic time.
+    const pendingTimers: number[] = [];
+    newcomer.on("peer", () => pendingTimers.push(sim.process("newcomer").usage.timers));
+    await sim.until(() => pendingTimers.length === ids.length);
+    expect(Math.max(...pendingTimers)).toBeLessThan(ids.length);
+  }));
