@@ -158,8 +158,8 @@ const BROKEN_GUARANTEES: readonly Mutant[] = [
   {
     name: "listeners-reentered",
     file: "robots/mesh/listeners.ts",
-    find: "this.hold(() => this.#deliveries.push(deliver));",
-    replace: "deliver();",
+    find: "add(deliver: () => void): void {",
+    replace: "add(deliver: () => void): void { return deliver();",
     description: "delivers a listener's write before the change that caused it",
   },
   {
