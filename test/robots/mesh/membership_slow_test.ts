@@ -90,7 +90,9 @@ test.each([20, 50])(
     }),
 );
 
-test.each([runs(50, 1000)])("%i nodes that join at once discover each other within 10 s", (count) =>
+// All nodes share one heap, and each holds about 5 kB per member. 1,000 nodes would exceed Node's
+// default heap limit.
+test.each([runs(50, 500)])("%i nodes that join at once discover each other within 10 s", (count) =>
   simulateMesh(async (sim) => {
     expect(areConnected(await startMesh(sim, count))).toBe(true);
   }),
