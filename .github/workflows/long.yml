@@ -12,7 +12,7 @@ jobs:
   test:
     name: All tests with full seed ranges
     runs-on: ubuntu-latest
-    timeout-minutes: 90
+    timeout-minutes: 240
     steps:
       - uses: actions/checkout@v6
         with:
