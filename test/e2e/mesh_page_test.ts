@@ -1,12 +1,13 @@
 /** Tests the example programs in docs/mesh.md and docs/deployment.md. */
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 
 import { Mesh } from "../../robots/mesh/mod.ts";
 import { freePorts } from "../support/free_ports.ts";
+import { tempDirectory } from "../support/hearsay.ts";
 import { waitFor } from "../support/mesh_command.ts";
 import { blocksOf } from "../support/markdown.ts";
 
@@ -44,6 +45,16 @@ class ExampleProgram {
     const child = spawn(process.execPath, [this.#name, ...args.map(String)], options);
     onTestFinished(() => void child.kill("SIGKILL"));
     return child;
+  }
+
+  /** Returns the entries that the program has persisted in its data directory `name`. */
+  async persistedEntries(name: string): Promise<unknown> {
+    const dir = tempDirectory();
+    cpSync(join(this.#directory, name), dir, { recursive: true });
+    const mesh = await Mesh.open({ id: "bridge", dir });
+    const entries = Object.fromEntries(mesh.entries({ prefix: "public/" }));
+    await mesh.close();
+    return entries;
   }
 }
 
@@ -141,10 +152,14 @@ test("bridge.mjs syncs keys between two meshes and catches up on deletions after
   const bridge = program.start([], keys);
   const shared = { "public/hours": { from: 9, to: 17 }, "public/offer": "tea" };
   await waitFor(async () => expect(both()).toEqual([{ ...shared, secret: 1 }, shared]));
+  for (const name of ["office", "shop"])
+    await waitFor(async () => expect(await program.persistedEntries(name)).toEqual(shared));
   bridge.kill("SIGKILL");
   await once(bridge, "close");
   shop.delete("public/offer");
-  program.start([], keys);
+  // The shop's deletion must not be missed while the other mesh is still opening.
+  const preload = new URL("slow_office.ts", import.meta.url);
+  program.start([], { ...keys, NODE_OPTIONS: `--import=${preload.href}` });
   const rest = { "public/hours": { from: 9, to: 17 } };
   await waitFor(async () => expect(both()).toEqual([{ ...rest, secret: 1 }, rest]));
 });
