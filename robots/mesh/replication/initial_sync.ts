@@ -56,8 +56,8 @@ export class InitialSync {
   }
 
   /**
-   * Takes the next step after the current membership message, which may list many more members.
-   * Each step scans the member list, so all changes in one message share a step.
+   * Schedules one {@linkcode update} for all changes in the current membership message. An update
+   * scans the member list, so one per changed member would take quadratic time.
    */
   onMemberChange(): void {
     if (this.#hasJoined || this.#isUpdateScheduled) return;
@@ -68,7 +68,7 @@ export class InitialSync {
     });
   }
 
-  /** Takes the next step. Call it whenever the seeds change. */
+  /** Completes the join or schedules the next pull. Call it whenever the seeds change. */
   update(): void {
     if (this.#hasJoined) return;
     const [next] = this.#remainingPeers();

@@ -181,12 +181,13 @@ test.each([
   }),
 );
 
-test("a newcomer does not schedule a join step for each member that it discovers", () =>
+test("a newcomer does not start a timer for each member that it discovers", () =>
   simulateMesh(async (sim) => {
     const ids = Array.from({ length: 30 }, (_, i) => `n${i}`);
     await sim.openAll(ids, { seeds: ["n0"] });
     const newcomer = await sim.open("newcomer", { seeds: ["n0"] });
-    // Each step scans the member list, so one step per member would take quadratic time.
+    // Each check of the join progress runs from a timer and scans the member list, so one timer
+    // per member would mean quadratic work.
     const pendingTimers: number[] = [];
     newcomer.on("peer", () => pendingTimers.push(sim.process("newcomer").usage.timers));
     await sim.until(() => pendingTimers.length === ids.length);
