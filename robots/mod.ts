@@ -40,8 +40,13 @@
  */
 export { AppendLog } from "./crdt/append_log.ts";
 export { Bitset } from "./crdt/bitset.ts";
-export { type Entries, encodeState, type JoinOutcome, joinState } from "./crdt/entries.ts";
-export { stateDigest } from "./crdt/entry_id.ts";
+export {
+  type Entries,
+  encodeState,
+  type JoinOutcome,
+  joinState,
+  stateDigest,
+} from "./crdt/entries.ts";
 export { type EventId, EventLog, type LoggedEvent } from "./crdt/event_log.ts";
 export { GCounter } from "./crdt/g_counter.ts";
 export { GSet } from "./crdt/g_set.ts";

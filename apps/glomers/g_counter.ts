@@ -11,7 +11,7 @@
  */
 import { GCounter } from "../../robots/crdt/g_counter.ts";
 import type { Node } from "../../robots/node/node.ts";
-import { startGossip } from "../../robots/gossip/gossip.ts";
+import { startGossip } from "../../robots/gossip/start_gossip.ts";
 import { gossipOptions } from "../../robots/gossip/options.ts";
 import { generationName } from "../../robots/gossip/generation_name.ts";
 

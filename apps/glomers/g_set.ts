@@ -11,7 +11,7 @@
 import { GSet } from "../../robots/crdt/g_set.ts";
 import { parseJson, stringifyJson } from "../../robots/engine/json.ts";
 import type { Node } from "../../robots/node/node.ts";
-import { startGossip } from "../../robots/gossip/gossip.ts";
+import { startGossip } from "../../robots/gossip/start_gossip.ts";
 import { gossipOptions } from "../../robots/gossip/options.ts";
 
 export default (node: Node): void => {

@@ -9,6 +9,7 @@
  * @module
  */
 import { ByteReader, ByteWriter, equalBytes } from "./bytes.ts";
+import { entryId, hexOf } from "./entry_id.ts";
 import type { VersionVector } from "./version_vector.ts";
 
 /** Result of joining or checking an entry. Only `added` changes the state. */
@@ -171,4 +172,26 @@ export function joinAll(
 
 export function equalStates(a: Entries, b: Entries): boolean {
   return equalBytes(encodeState(a), encodeState(b));
+}
+
+/**
+ * Returns the XOR of all entry hashes as 16 hex digits. Equal states have equal digests, and the
+ * empty state has digest 0. The digest is not cryptographically secure.
+ *
+ * @example
+ * ```ts
+ * import { stateDigest } from "./entries.ts";
+ * import { GSet } from "./g_set.ts";
+ * console.log(stateDigest(new GSet())); // 0000000000000000
+ * ```
+ */
+export function stateDigest(state: Entries): string {
+  let high = 0;
+  let low = 0;
+  for (const key of state.keys()) {
+    const id = entryId(state.entry(key)!);
+    high ^= id.high;
+    low ^= id.low;
+  }
+  return hexOf({ high: high >>> 0, low: low >>> 0 });
 }

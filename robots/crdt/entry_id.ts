@@ -9,7 +9,6 @@
  * @module
  */
 import type { ByteReader, ByteWriter } from "./bytes.ts";
-import type { Entries } from "./entries.ts";
 
 /** A 64-bit ID, stored as two unsigned halves because JavaScript has no fast 64-bit integer. */
 export interface EntryId {
@@ -64,26 +63,4 @@ export function readId(reader: ByteReader): EntryId {
 
 export function hexOf({ high, low }: EntryId): string {
   return high.toString(16).padStart(8, "0") + low.toString(16).padStart(8, "0");
-}
-
-/**
- * Returns the XOR of all entry hashes as 16 hex digits. Equal states have equal digests, and the
- * empty state has digest 0. The digest is not cryptographically secure.
- *
- * @example
- * ```ts
- * import { stateDigest } from "./entry_id.ts";
- * import { GSet } from "./g_set.ts";
- * console.log(stateDigest(new GSet())); // 0000000000000000
- * ```
- */
-export function stateDigest(state: Entries): string {
-  let high = 0;
-  let low = 0;
-  for (const key of state.keys()) {
-    const id = entryId(state.entry(key)!);
-    high ^= id.high;
-    low ^= id.low;
-  }
-  return hexOf({ high: high >>> 0, low: low >>> 0 });
 }

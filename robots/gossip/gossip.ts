@@ -1,7 +1,7 @@
 /**
- * Replicates a CRDT over node messages or any transport until all nodes converge. New entries are
- * pushed to peers after a short delay. Once per period, each node also runs anti-entropy with a
- * random peer to recover entries lost to drops or partitions.
+ * Replicates a CRDT over any transport until all nodes converge. New entries are pushed to peers
+ * after a short delay. Once per period, each node also runs anti-entropy with a random peer to
+ * recover entries lost to drops or partitions.
  *
  * **Cost.** An idle cluster of n nodes sends n sync requests per period, which need no response: 10
  * messages per second for five nodes at 500 ms. Writes cost one message per peer per batch, where a
@@ -17,16 +17,12 @@ import { Robot } from "../engine/robot.ts";
 import { Roster } from "../engine/roster.ts";
 import { SYNC_CODEC } from "../engine/state_replica.ts";
 import type { Cancel, Environment } from "../engine/environment.ts";
-import type { Node } from "../node/node.ts";
 import type { StrategyName } from "../reconcile/strategy.ts";
 import { Driver } from "../runtime/driver.ts";
 import { EventBuffer } from "../runtime/events.ts";
-import { DiskJournal } from "../storage/disk_journal.ts";
 import type { Journal } from "../storage/journal_contract.ts";
 import { rejectKeys, type Transport } from "../transport/transport.ts";
-import { ClusterClock } from "./cluster_clock.ts";
 import { GossipReplica } from "./gossip_replica.ts";
-import { NodeTransport, RobotNames } from "./node_transport.ts";
 
 /**
  * Default anti-entropy interval. At this interval, five nodes usually converge within half a second
@@ -112,30 +108,12 @@ export interface Gossip {
 }
 
 /**
- * Replicates `state` across the cluster that `node` belongs to. No other code may call `watch()` on
- * the state. If the data type identifies writers by name, the node must use a new name after each
- * restart (see generation_name.ts).
+ * Replicates `state` over the environment's transport. No other code may call `watch()` on the
+ * state.
  *
  * @throws InvalidValueError if an option is invalid or the strategy does not support this data
  *   type.
  */
-export function startGossip(node: Node, state: Entries, options: GossipOptions = {}): Gossip {
-  const clock = new ClusterClock(() => node.now());
-  const names = new RobotNames(node.ids);
-  const environment = {
-    transport: new NodeTransport(node, names, clock),
-    robots: names.robots,
-    nowMs: () => clock.now(),
-    random: () => node.random(),
-    after: node.after.bind(node),
-    every: node.every.bind(node),
-    log: node.log.bind(node),
-    ...(options.isPersistent && { journal: new DiskJournal(node.disk, "entries") }),
-  };
-  return gossipOver(environment, state, options);
-}
-
-/** Like {@linkcode startGossip}, but over any transport. */
 export function gossipOver(
   environment: GossipEnvironment,
   state: Entries,

@@ -7,8 +7,7 @@
 import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { equalBytes } from "../../robots/crdt/bytes.ts";
-import { type Entries, encodeState, joinState } from "../../robots/crdt/entries.ts";
-import { stateDigest } from "../../robots/crdt/entry_id.ts";
+import { type Entries, encodeState, joinState, stateDigest } from "../../robots/crdt/entries.ts";
 import { type Random, randomBelow, seededRandom } from "../../robots/engine/random.ts";
 import {
   Group,

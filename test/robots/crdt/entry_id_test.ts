@@ -5,7 +5,8 @@
  */
 import { expect, test } from "vitest";
 import { utf8 } from "../../../robots/crdt/bytes.ts";
-import { entryId, hexOf, mix32, stateDigest } from "../../../robots/crdt/entry_id.ts";
+import { entryId, hexOf, mix32 } from "../../../robots/crdt/entry_id.ts";
+import { stateDigest } from "../../../robots/crdt/entries.ts";
 import { GSet } from "../../../robots/crdt/g_set.ts";
 import { randomBelow, seededRandom } from "../../../robots/engine/random.ts";
 

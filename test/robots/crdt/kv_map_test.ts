@@ -5,8 +5,7 @@
  */
 import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { encodeState, joinState } from "../../../robots/crdt/entries.ts";
-import { stateDigest } from "../../../robots/crdt/entry_id.ts";
+import { encodeState, joinState, stateDigest } from "../../../robots/crdt/entries.ts";
 import { KvMap } from "../../../robots/crdt/kv_map.ts";
 import { hex } from "../../support/crdt_histories.ts";
 import { testCrdtLaws } from "../../support/crdt_laws.ts";

@@ -6,8 +6,7 @@
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { ByteWriter } from "../../../robots/crdt/bytes.ts";
-import { encodeState, joinState } from "../../../robots/crdt/entries.ts";
-import { stateDigest } from "../../../robots/crdt/entry_id.ts";
+import { encodeState, joinState, stateDigest } from "../../../robots/crdt/entries.ts";
 import {
   compareStamps,
   COUNTER_MAX,

@@ -6,8 +6,7 @@
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { ByteWriter } from "../../../robots/crdt/bytes.ts";
-import { encodeState, joinState } from "../../../robots/crdt/entries.ts";
-import { stateDigest } from "../../../robots/crdt/entry_id.ts";
+import { encodeState, joinState, stateDigest } from "../../../robots/crdt/entries.ts";
 import { COUNT_MAX, PnCounter } from "../../../robots/crdt/pn_counter.ts";
 import { InvalidValueError } from "../../../robots/errors.ts";
 import { fromHex, hex } from "../../support/crdt_histories.ts";

@@ -5,8 +5,7 @@
  * bounded number of rounds.
  */
 import { describe, expect, test } from "vitest";
-import { encodeState } from "../../../robots/crdt/entries.ts";
-import { stateDigest } from "../../../robots/crdt/entry_id.ts";
+import { encodeState, stateDigest } from "../../../robots/crdt/entries.ts";
 import { type Random, randomBelow, seededRandom, shuffle } from "../../../robots/engine/random.ts";
 import { Reconcilable } from "../../../robots/reconcile/reconcilable.ts";
 import { strategyOf } from "../../../robots/reconcile/strategies.ts";
