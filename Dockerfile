@@ -9,6 +9,7 @@ COPY LICENSE ./
 COPY proto proto
 COPY robots robots
 COPY coordinator coordinator
+COPY lib lib
 COPY apps apps
 COPY cli cli
 COPY entries entries

@@ -5,10 +5,10 @@
  * @module
  */
 import { close, connect, whenReady } from "../robots/redis/connect.ts";
-import type { RobotId } from "../robots/engine/ids.ts";
-import { FaultyTransport } from "../robots/faults/faulty_transport.ts";
+import type { RobotId } from "../lib/ids.ts";
+import { FaultyTransport } from "../lib/faults/faulty_transport.ts";
 import { RedisStreamsTransport } from "../robots/transport/redis/redis_streams.ts";
-import type { Transport } from "../robots/transport/transport.ts";
+import type { Transport } from "../lib/transport/transport.ts";
 
 /**
  * Maximum number of entries in an inbox. It is high enough that no messages are rejected during a

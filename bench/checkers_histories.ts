@@ -4,7 +4,7 @@
  * @module
  */
 import type { Completion, HistoryEvent, Json } from "../coordinator/workbench/checkers/history.ts";
-import { type Random, randomBelow, seededRandom } from "../robots/engine/random.ts";
+import { type Random, randomBelow, seededRandom } from "../lib/random.ts";
 
 const CLIENT_COUNT = 10;
 

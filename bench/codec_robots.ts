@@ -6,7 +6,7 @@
  */
 import { crc32 } from "node:zlib";
 import { Bitset } from "../robots/crdt/bitset.ts";
-import { isRobotId } from "../robots/engine/ids.ts";
+import { isRobotId } from "../lib/ids.ts";
 import type { Message } from "../robots/engine/message.ts";
 import { decodeMessage, encodeMessage } from "../robots/runtime/envelope.ts";
 import { secretCodec } from "../robots/secret/codec.ts";

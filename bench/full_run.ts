@@ -10,7 +10,7 @@ import { join } from "node:path";
 import { close, connect, whenReady } from "../robots/redis/connect.ts";
 import { runKeys, type RunName } from "../robots/redis/keys.ts";
 import { RunStore } from "../robots/redis/run_store.ts";
-import { sleep } from "../robots/platform/deadline.ts";
+import { sleep } from "../lib/platform/deadline.ts";
 import { watchRun } from "../coordinator/run/watch/watch_run.ts";
 import { atMost, type BenchContext, type Row } from "./benchmark.ts";
 import { CpuMeter } from "./proc.ts";

@@ -13,10 +13,10 @@
  */
 import type { RedisClient } from "../robots/redis/client.ts";
 import { connect, whenReady } from "../robots/redis/connect.ts";
-import { messageId } from "../robots/engine/ids.ts";
+import { messageId } from "../lib/ids.ts";
 import { decodeMessage, encodeMessage } from "../robots/runtime/envelope.ts";
-import { withDeadline } from "../robots/platform/deadline.ts";
-import type { Transport, TransportHandlers } from "../robots/transport/transport.ts";
+import { withDeadline } from "../lib/platform/deadline.ts";
+import type { Transport, TransportHandlers } from "../lib/transport/transport.ts";
 import { openTransport } from "./bench_transport.ts";
 import { atMost, type BenchContext, type Benchmark, type Row } from "./benchmark.ts";
 import { bytesCodec, PAYLOAD_BYTES, payloadMessage, RECEIVER, SENDER } from "./payload.ts";

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { messageId } from "../robots/engine/ids.ts";
+import { messageId } from "../lib/ids.ts";
 import { decodeMessage, encodeMessage } from "../robots/runtime/envelope.ts";
 import { openTransport } from "./bench_transport.ts";
 import { bytesCodec, RECEIVER, SENDER } from "./payload.ts";

@@ -13,7 +13,7 @@ import {
   rmSync,
 } from "node:fs";
 import { join } from "node:path";
-import { openJournal } from "../robots/storage/journal.ts";
+import { openJournal } from "../lib/storage/journal.ts";
 import type { BenchContext, Benchmark, Row } from "./benchmark.ts";
 import { interleave, ratio } from "./rounds.ts";
 import { cpuMs, inThousands, perSecond, wallMs } from "./timing.ts";

@@ -6,8 +6,8 @@
  */
 import { cpus } from "node:os";
 import { parseArgs } from "node:util";
-import { withDeadline } from "../robots/platform/deadline.ts";
-import { UserError } from "../robots/platform/user_error.ts";
+import { withDeadline } from "../lib/platform/deadline.ts";
+import { UserError } from "../lib/platform/user_error.ts";
 import { PageDirectory } from "../tools/docs/page_command.ts";
 import { type Benchmark, type BenchContext, meetsTarget, type Row } from "./benchmark.ts";
 import { chat } from "./chat.ts";

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { robotId } from "../robots/engine/ids.ts";
+import { robotId } from "../lib/ids.ts";
 import type { Message } from "../robots/engine/message.ts";
 import type { ReplicaCodec } from "../robots/engine/replica.ts";
 

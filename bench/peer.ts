@@ -5,7 +5,7 @@
  */
 import { type ChildProcess, spawn } from "node:child_process";
 import { join } from "node:path";
-import { withDeadline } from "../robots/platform/deadline.ts";
+import { withDeadline } from "../lib/platform/deadline.ts";
 
 /** Default request timeout, long enough for a busy machine. */
 const REQUEST_TIMEOUT_MS = 60_000;

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { sleep } from "../robots/platform/deadline.ts";
+import { sleep } from "../lib/platform/deadline.ts";
 
 const POLL_MS = 100;
 

@@ -16,11 +16,11 @@ import {
   type ChildSettings,
   SETTINGS_VARIABLE,
 } from "../robots/process/host_protocol.ts";
-import { NO_FAULTS } from "../robots/faults/plan.ts";
-import { type RobotId, robotId } from "../robots/engine/ids.ts";
-import { monotonicNowMs } from "../robots/platform/clock.ts";
+import { NO_FAULTS } from "../lib/faults/plan.ts";
+import { type RobotId, robotId } from "../lib/ids.ts";
+import { monotonicNowMs } from "../lib/platform/clock.ts";
 import { encodeUpdate } from "../robots/secret/codec.ts";
-import { withDeadline } from "../robots/platform/deadline.ts";
+import { withDeadline } from "../lib/platform/deadline.ts";
 
 export interface Program {
   readonly args: readonly string[];

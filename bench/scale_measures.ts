@@ -3,8 +3,8 @@
  *
  * @module
  */
-import { monotonicNowMs } from "../robots/platform/clock.ts";
-import { sleep } from "../robots/platform/deadline.ts";
+import { monotonicNowMs } from "../lib/platform/clock.ts";
+import { sleep } from "../lib/platform/deadline.ts";
 import { median, sum } from "../tools/statistics.ts";
 import { cpuMs, exitedChildrenCpuMs, machineCpuMs, peakRssBytes } from "./proc.ts";
 import { type Layout, ScaleRun } from "./scale_run.ts";

@@ -7,9 +7,9 @@
  */
 import { once } from "node:events";
 import { ScoresServer } from "../apps/scores/server.ts";
-import { FaultyTransport } from "../robots/faults/faulty_transport.ts";
-import { withDeadline } from "../robots/platform/deadline.ts";
-import type { Transport } from "../robots/transport/transport.ts";
+import { FaultyTransport } from "../lib/faults/faulty_transport.ts";
+import { withDeadline } from "../lib/platform/deadline.ts";
+import type { Transport } from "../lib/transport/transport.ts";
 import { atLeast, atMost, type BenchContext, type Benchmark, type Row } from "./benchmark.ts";
 import { sendRequests } from "./http_load.ts";
 import { Peer } from "./peer.ts";

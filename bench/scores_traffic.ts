@@ -7,10 +7,10 @@ import { subscribe, unsubscribe } from "node:diagnostics_channel";
 import { ScoresServer } from "../apps/scores/server.ts";
 import { encodeDelta } from "../robots/crdt/dots/delta.ts";
 import { DotStore } from "../robots/crdt/dots/dot_store.ts";
-import { HybridLogicalClock } from "../robots/crdt/hybrid_logical_clock.ts";
+import { HybridLogicalClock } from "../lib/hybrid_logical_clock.ts";
 import { encodeValue } from "../robots/mesh/values.ts";
-import { sleep } from "../robots/platform/deadline.ts";
-import type { Transport } from "../robots/transport/transport.ts";
+import { sleep } from "../lib/platform/deadline.ts";
+import type { Transport } from "../lib/transport/transport.ts";
 import { atMost, type BenchContext, type Row } from "./benchmark.ts";
 
 const PLAYERS = 100_000;

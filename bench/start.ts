@@ -7,7 +7,7 @@
 import { join } from "node:path";
 import { RobotBundle } from "../coordinator/run/host/robot_bundle.ts";
 import { robotProgram } from "../coordinator/run/host/robot_program.ts";
-import { sleep } from "../robots/platform/deadline.ts";
+import { sleep } from "../lib/platform/deadline.ts";
 import { atMost, type BenchContext, type Benchmark, type Row } from "./benchmark.ts";
 import { writePlainJavascript } from "./plain_javascript.ts";
 import { pssMb } from "./proc.ts";

@@ -9,8 +9,8 @@
  */
 import { TickRelay } from "../coordinator/run/host/tick_relay.ts";
 import { Ticks } from "../coordinator/run/bullmq/ticks.ts";
-import { makeLogger } from "../robots/platform/logger.ts";
-import { sleep } from "../robots/platform/deadline.ts";
+import { makeLogger } from "../lib/platform/logger.ts";
+import { sleep } from "../lib/platform/deadline.ts";
 import { atMost, type BenchContext, type Benchmark, type Row } from "./benchmark.ts";
 import { Peer } from "./peer.ts";
 import { CpuMeter } from "./proc.ts";

@@ -4,8 +4,8 @@
  * @module
  */
 import { Redis } from "ioredis";
-import { messageId } from "../robots/engine/ids.ts";
-import { monotonicNowMs } from "../robots/platform/clock.ts";
+import { messageId } from "../lib/ids.ts";
+import { monotonicNowMs } from "../lib/platform/clock.ts";
 import { decodeMessage, encodeMessage } from "../robots/runtime/envelope.ts";
 import { openTransport } from "./bench_transport.ts";
 import { bytesCodec, PAYLOAD_BYTES, payloadMessage, RECEIVER, SENDER } from "./payload.ts";

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { monotonicNowMs } from "../robots/platform/clock.ts";
+import { monotonicNowMs } from "../lib/platform/clock.ts";
 import { serve, peerSettings } from "./peer.ts";
 import { contender, type ContenderName, sendAll } from "./transport_contender.ts";
 

@@ -4,8 +4,8 @@
  * @module
  */
 import { randomBytes } from "node:crypto";
-import { monotonicNowMs } from "../robots/platform/clock.ts";
-import { sleep } from "../robots/platform/deadline.ts";
+import { monotonicNowMs } from "../lib/platform/clock.ts";
+import { sleep } from "../lib/platform/deadline.ts";
 import { serve, peerSettings } from "./peer.ts";
 import { listen, connectSender, type UdpContenderName } from "./udp_contender.ts";
 

@@ -9,7 +9,7 @@ import { once } from "node:events";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Message } from "../robots/node/message.ts";
-import { withDeadline } from "../robots/platform/deadline.ts";
+import { withDeadline } from "../lib/platform/deadline.ts";
 import type { Envelope, NetworkJournal } from "../coordinator/workbench/network/envelope.ts";
 import type { NodeHost } from "../coordinator/workbench/nodes/node_host.ts";
 import { Network } from "../coordinator/workbench/network/network.ts";

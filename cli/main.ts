@@ -5,8 +5,8 @@
  */
 import { Command, CommanderError } from "commander";
 import { rejectionReason } from "../robots/redis/errors.ts";
-import { UserError } from "../robots/platform/user_error.ts";
-import { VERSION } from "../robots/platform/version.ts";
+import { UserError } from "../lib/platform/user_error.ts";
+import { VERSION } from "../lib/platform/version.ts";
 import { printable } from "../coordinator/ui/terminal/printable.ts";
 
 /**

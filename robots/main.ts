@@ -3,8 +3,8 @@
  *
  * @module
  */
-import { makeLogger } from "./platform/logger.ts";
-import { retryFor } from "./platform/deadline.ts";
+import { makeLogger } from "../lib/platform/logger.ts";
+import { retryFor } from "../lib/platform/deadline.ts";
 import { close, connect, whenReady } from "./redis/connect.ts";
 import { RunStore } from "./redis/run_store.ts";
 import { RobotGroup } from "./process/robot_group.ts";

@@ -54,7 +54,7 @@ export {
   compareStamps,
   HybridLogicalClock,
   type HlcTimestamp,
-} from "./crdt/hybrid_logical_clock.ts";
+} from "../lib/hybrid_logical_clock.ts";
 export { type KvHistory, KvMap } from "./crdt/kv_map.ts";
 export type { KvValue } from "./crdt/kv_write.ts";
 export { LwwMap } from "./crdt/lww_map.ts";
@@ -62,11 +62,11 @@ export { LwwRegister } from "./crdt/lww_register.ts";
 export { PnCounter } from "./crdt/pn_counter.ts";
 export { TxnRegister } from "./crdt/txn_register.ts";
 export { compareClocks, mergeClocks, tick, type VectorClock } from "./crdt/vector_clock.ts";
-export { compareVersions, mergeVersions, type VersionVector } from "./crdt/version_vector.ts";
+export { compareVersions, mergeVersions, type VersionVector } from "../lib/version_vector.ts";
 export { WriteOnceMap } from "./crdt/write_once_map.ts";
-export { type MessageId, messageId, type Origin, type RobotId, robotId } from "./engine/ids.ts";
+export { type MessageId, messageId, type Origin, type RobotId, robotId } from "../lib/ids.ts";
 export { emptyDraft, type Message } from "./engine/message.ts";
-export { hash32, KeyedRandom, type Random, seededRandom } from "./engine/random.ts";
+export { hash32, KeyedRandom, type Random, seededRandom } from "../lib/random.ts";
 export {
   InvariantViolation,
   type MergeOutcome,
@@ -77,8 +77,8 @@ export {
 export { type Effects, type Exchange, Robot, type RobotEvent } from "./engine/robot.ts";
 export { Roster } from "./engine/roster.ts";
 export { SYNC_CODEC, StateReplica } from "./engine/state_replica.ts";
-export { FaultyTransport, type Timers } from "./faults/faulty_transport.ts";
-export type { FaultPlan, Rule } from "./faults/plan.ts";
+export { FaultyTransport, type Timers } from "../lib/faults/faulty_transport.ts";
+export type { FaultPlan, Rule } from "../lib/faults/plan.ts";
 export type { Gossip, GossipOptions } from "./gossip/gossip.ts";
 export { replicate, type ReplicateOptions } from "./gossip/replicate.ts";
 export type { StrategyChoice } from "./reconcile/choose.ts";
@@ -87,14 +87,14 @@ export { Reconcilable } from "./reconcile/reconcilable.ts";
 export { STRATEGY_NAMES, type StrategyName } from "./reconcile/strategy.ts";
 export { Driver } from "./runtime/driver.ts";
 export { decodeMessage, encodeMessage } from "./runtime/envelope.ts";
-export { EventBuffer, type HearsayEvent } from "./runtime/events.ts";
+export { EventBuffer, type HearsayEvent } from "../lib/events.ts";
 export { secretCodec } from "./secret/codec.ts";
 export { SecretReplica } from "./secret/secret_replica.ts";
-export { MemoryNetwork } from "./transport/memory_network.ts";
+export { MemoryNetwork } from "../lib/transport/memory_network.ts";
 export {
   MESSAGE_BYTES_MAX,
   type Transport,
   TransportClosedError,
   type TransportHandlers,
-} from "./transport/transport.ts";
-export { InvalidTypeError, InvalidValueError } from "./errors.ts";
+} from "../lib/transport/transport.ts";
+export { InvalidTypeError, InvalidValueError } from "../lib/errors.ts";

@@ -8,7 +8,7 @@ import { dirname, join } from "node:path";
 import { promisify } from "node:util";
 import { beforeAll, describe, expect, it } from "vitest";
 
-import { describeRule } from "../robots/faults/describe.ts";
+import { describeRule } from "../lib/faults/describe.ts";
 import { examplePlan } from "./support/example_plan.ts";
 import { examplesOf, normalizeOutput } from "./support/examples.ts";
 import { tempDirectory } from "./support/hearsay.ts";
@@ -65,7 +65,7 @@ describe.each(pages)("%s", (page) => {
   it("every source path mentioned in the docs exists", () => {
     const paths =
       text.match(
-        /(?<=`)(?:apps|bench|bin|cli|coordinator|proto|robots|test|tools)\/[\w./]*(?=`)/g,
+        /(?<=`)(?:apps|bench|bin|cli|coordinator|lib|proto|robots|test|tools)\/[\w./]*(?=`)/g,
       ) ?? [];
     expect(paths.filter((path) => !existsSync(join(ROOT, path)))).toEqual([]);
   });
@@ -77,7 +77,9 @@ describe.each(pages)("%s", (page) => {
   });
 
   it("every environment variable mentioned in the docs is used by the code or a Compose file", () => {
-    const sources = globSync(["{robots,coordinator,apps,cli}/**/*.ts", "bin/*.mjs"], { cwd: ROOT })
+    const sources = globSync(["{robots,coordinator,lib,apps,cli}/**/*.ts", "bin/*.mjs"], {
+      cwd: ROOT,
+    })
       .map(read)
       .join();
     const compose = read("docker-compose.yml") + read("docker-compose.remote.yml");
@@ -142,7 +144,7 @@ describe("CLI documentation", () => {
 });
 
 describe("examples in doc comments", () => {
-  const sources = globSync("{robots,coordinator,apps,cli}/**/*.ts", { cwd: ROOT });
+  const sources = globSync("{robots,coordinator,lib,apps,cli}/**/*.ts", { cwd: ROOT });
   const examples = sources.flatMap((path) =>
     examplesOf(join(ROOT, path), read(path)).map((example) => [path, example] as const),
   );

@@ -11,8 +11,8 @@ import { type Browser, type BrowserContextOptions, chromium, type Page } from "p
 
 import { libraryDirectories } from "../coordinator/run/redis_server/binary.ts";
 import { unpackProgram } from "../coordinator/run/redis_server/debian_packages.ts";
-import { findOnPath, isExecutable } from "../robots/platform/executable.ts";
-import { writeAtomically } from "../robots/storage/write_atomically.ts";
+import { findOnPath, isExecutable } from "../lib/platform/executable.ts";
+import { writeAtomically } from "../lib/storage/write_atomically.ts";
 
 const CACHE_DIR = join(import.meta.dirname, "../.cache");
 const PROGRAM = "usr/lib/chromium/chromium-headless-shell";

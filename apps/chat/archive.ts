@@ -8,7 +8,7 @@ import { ChatJournal } from "./core/chat_journal.ts";
 import { eventKey } from "./core/event.ts";
 import type { Identity } from "./core/identity.ts";
 import { type ChatRecord, isEvent } from "./core/record.ts";
-import { NODE_PLATFORM, type Platform } from "../../robots/platform/platform.ts";
+import { NODE_PLATFORM, type Platform } from "../../lib/platform/platform.ts";
 import { loadIdentity } from "./identity_file.ts";
 
 export class Archive {

@@ -18,9 +18,9 @@ import type {
   Workload,
   WorkloadContext,
 } from "../../coordinator/simulator/deployment/workload.ts";
-import { nodeOf } from "../../robots/crdt/generations.ts";
-import { robotName } from "../../robots/engine/ids.ts";
-import { type Random, randomBelow } from "../../robots/engine/random.ts";
+import { nodeOf } from "../../lib/generation_name.ts";
+import { robotName } from "../../lib/ids.ts";
+import { type Random, randomBelow } from "../../lib/random.ts";
 import { KEY_BYTES } from "../../robots/transport/datagrams/seal.ts";
 import {
   checkCausalOrder,

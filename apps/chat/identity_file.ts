@@ -4,9 +4,9 @@
  * @module
  */
 import { dirname, join } from "node:path";
-import { type FileSystem, hasErrorCode } from "../../robots/platform/file_system.ts";
-import type { Platform } from "../../robots/platform/platform.ts";
-import { StorageCorruptError, StorageUnavailableError } from "../../robots/storage/errors.ts";
+import { type FileSystem, hasErrorCode } from "../../lib/platform/file_system.ts";
+import type { Platform } from "../../lib/platform/platform.ts";
+import { StorageCorruptError, StorageUnavailableError } from "../../lib/storage/errors.ts";
 import { Identity } from "./core/identity.ts";
 
 /** File name of the private key. */

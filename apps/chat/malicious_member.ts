@@ -4,8 +4,8 @@
  *
  * @module
  */
-import { generationName } from "../../robots/crdt/generations.ts";
-import type { Platform } from "../../robots/platform/platform.ts";
+import { generationName } from "../../lib/generation_name.ts";
+import type { Platform } from "../../lib/platform/platform.ts";
 import { type ChatEvent, eventKey, type Joined } from "./core/event.ts";
 import { encodeEntry, HASH_BYTES } from "./core/event_set.ts";
 import { Identity } from "./core/identity.ts";

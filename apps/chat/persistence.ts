@@ -4,8 +4,8 @@
  *
  * @module
  */
-import type { Cancel, Environment } from "../../robots/engine/environment.ts";
-import { pluralize } from "../../robots/engine/format.ts";
+import type { Cancel, Environment } from "../../lib/environment.ts";
+import { pluralize } from "../../lib/format.ts";
 import type { Archive } from "./archive.ts";
 import type { ChatRecord } from "./core/record.ts";
 import { Worker, type WorkerControl } from "./worker.ts";

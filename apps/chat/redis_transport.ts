@@ -4,8 +4,8 @@
  *
  * @module
  */
-import { type RobotId, robotId } from "../../robots/engine/ids.ts";
-import { FaultyTransport } from "../../robots/faults/faulty_transport.ts";
+import { type RobotId, robotId } from "../../lib/ids.ts";
+import { FaultyTransport } from "../../lib/faults/faulty_transport.ts";
 import { RedisStreamsTransport } from "../../robots/transport/redis/redis_streams.ts";
 import { close, connect, whenReady } from "../../robots/redis/connect.ts";
 import { type RunName, runKeys } from "../../robots/redis/keys.ts";

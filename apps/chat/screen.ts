@@ -6,8 +6,8 @@
 import { countMissing } from "./core/authors.ts";
 import { type ChatEvent, displayTimeMs } from "./core/event.ts";
 import type { ChatView, Presence, Row } from "./core/view.ts";
-import { nodeOf } from "../../robots/crdt/generations.ts";
-import { pluralize } from "../../robots/engine/format.ts";
+import { nodeOf } from "../../lib/generation_name.ts";
+import { pluralize } from "../../lib/format.ts";
 import type { Glyphs } from "../../coordinator/ui/terminal/glyphs.ts";
 import {
   clipLine,

@@ -3,11 +3,11 @@
  *
  * @module
  */
-import { FaultyTransport } from "../../robots/faults/faulty_transport.ts";
+import { FaultyTransport } from "../../lib/faults/faulty_transport.ts";
 import type { MeshTransport } from "../../robots/mesh/mesh_transport.ts";
-import { NODE_PLATFORM } from "../../robots/platform/platform.ts";
+import { NODE_PLATFORM } from "../../lib/platform/platform.ts";
 import type { ClusterSecret } from "../../robots/transport/datagrams/keyring.ts";
-import type { Transport } from "../../robots/transport/transport.ts";
+import type { Transport } from "../../lib/transport/transport.ts";
 import { openUdpTransport } from "../../robots/transport/udp/udp_transport.ts";
 
 export interface ChatTransport {

@@ -7,7 +7,7 @@
 import { readFileSync } from "node:fs";
 import { type ModerationVerdict, Moderator } from "./core/moderation/moderator.ts";
 import { readWords } from "./core/moderation/words.ts";
-import { UserError } from "../../robots/platform/user_error.ts";
+import { UserError } from "../../lib/platform/user_error.ts";
 
 /**
  * How often to check whether the word list file has changed. Polling is cheap and works regardless

@@ -4,8 +4,8 @@
  *
  * @module
  */
-import type { Environment } from "../../robots/engine/environment.ts";
-import { delay } from "../../robots/platform/deadline.ts";
+import type { Environment } from "../../lib/environment.ts";
+import { delay } from "../../lib/platform/deadline.ts";
 
 export interface WorkerOptions<Item> {
   readonly name: string;

@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { after } from "../../robots/platform/clock.ts";
+import { after } from "../../lib/platform/clock.ts";
 import { stateChunks } from "./core/json_state.ts";
 import type { Scoreboard } from "./core/scoreboard.ts";
 import { ADDRESS_HEADER } from "../../robots/transport/http/body.ts";

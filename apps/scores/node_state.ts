@@ -8,7 +8,7 @@ import type { Mesh } from "../../robots/mesh/mesh.ts";
 import type { Json } from "../../robots/mesh/values.ts";
 import type { Scoreboard } from "./core/scoreboard.ts";
 import { HttpError } from "./requests.ts";
-import { formatMetric, samplesBy } from "../../robots/platform/prometheus.ts";
+import { formatMetric, samplesBy } from "../../lib/platform/prometheus.ts";
 
 const PERSIST_ERROR = "cannot persist writes: disk full or unavailable";
 

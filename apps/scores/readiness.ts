@@ -8,7 +8,7 @@ import { once } from "node:events";
 import { connect, isIP } from "node:net";
 import { setImmediate, setTimeout as sleep } from "node:timers/promises";
 import type { Mesh } from "../../robots/mesh/mesh.ts";
-import { NODE_PLATFORM } from "../../robots/platform/platform.ts";
+import { NODE_PLATFORM } from "../../lib/platform/platform.ts";
 import { HttpTransport } from "../../robots/transport/http/http_transport.ts";
 import { connectHostOf, urlOf } from "../../robots/transport/http/gossip_url.ts";
 

@@ -5,8 +5,8 @@
  */
 import type { Context } from "hono";
 import { bodyLimit } from "hono/body-limit";
-import { formatThousands, quote } from "../../robots/engine/format.ts";
-import { isObject, parseJson } from "../../robots/engine/json.ts";
+import { formatThousands, quote } from "../../lib/format.ts";
+import { isObject, parseJson } from "../../lib/json.ts";
 import { encodeValue, type Json } from "../../robots/mesh/values.ts";
 import { isPlayerId } from "./core/player.ts";
 

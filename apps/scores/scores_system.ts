@@ -19,8 +19,8 @@ import type {
   Workload,
   WorkloadContext,
 } from "../../coordinator/simulator/deployment/workload.ts";
-import { stringifyJson } from "../../robots/engine/json.ts";
-import { type Random, randomBelow } from "../../robots/engine/random.ts";
+import { stringifyJson } from "../../lib/json.ts";
+import { type Random, randomBelow } from "../../lib/random.ts";
 import type { MeshSet } from "../../robots/mesh/collections/mesh_set.ts";
 import { Mesh } from "../../robots/mesh/mesh.ts";
 import { SCORE_RULES, type ScoreRule } from "./core/shared_scores.ts";

@@ -4,7 +4,7 @@
  * @module
  */
 import type { Context } from "hono";
-import { isObject } from "../../robots/engine/json.ts";
+import { isObject } from "../../lib/json.ts";
 import {
   checkEncoding,
   coerceInteger,

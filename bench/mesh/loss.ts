@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { sleep } from "../../robots/platform/deadline.ts";
+import { sleep } from "../../lib/platform/deadline.ts";
 import { median, quantile } from "../../tools/statistics.ts";
 import { atMost } from "../benchmark.ts";
 import { Cluster } from "./cluster.ts";

@@ -6,7 +6,7 @@
  */
 import { flushCompileCache } from "node:module";
 import { setImmediate } from "node:timers/promises";
-import { sleep } from "../../robots/platform/deadline.ts";
+import { sleep } from "../../lib/platform/deadline.ts";
 import { serve } from "../peer.ts";
 import { cpuMs as processCpuMs } from "../proc.ts";
 import { cpuMs } from "../timing.ts";

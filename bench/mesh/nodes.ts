@@ -6,7 +6,7 @@
  *
  * @module
  */
-import { sleep } from "../../robots/platform/deadline.ts";
+import { sleep } from "../../lib/platform/deadline.ts";
 import { median } from "../../tools/statistics.ts";
 import { atMost } from "../benchmark.ts";
 import { Cluster, type Contender, CONTENDERS } from "./cluster.ts";

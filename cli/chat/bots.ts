@@ -4,8 +4,8 @@
  * @module
  */
 import { join } from "node:path";
-import { pluralize } from "../../robots/engine/format.ts";
-import { randomBelow } from "../../robots/engine/random.ts";
+import { pluralize } from "../../lib/format.ts";
+import { randomBelow } from "../../lib/random.ts";
 import type { ChatNode } from "../../apps/chat/chat_node.ts";
 import { type ChatFlags, printWarning, leaveChat, openChat } from "./open.ts";
 import { onSignals } from "../shared/signals.ts";

@@ -4,8 +4,8 @@
  * @module
  */
 import { Command, Option } from "commander";
-import { monotonicNowMs } from "../../robots/platform/clock.ts";
-import { UserError } from "../../robots/platform/user_error.ts";
+import { monotonicNowMs } from "../../lib/platform/clock.ts";
+import { UserError } from "../../lib/platform/user_error.ts";
 import { CommandOutput } from "../../apps/chat/command_output.ts";
 import { screenOf } from "../../apps/chat/screen.ts";
 import { ChatTerminal } from "../../apps/chat/terminal.ts";

@@ -11,7 +11,7 @@ import { type NameBinding, NameBindings } from "../../apps/chat/core/name_bindin
 import { createLabeler, labelsOf, participants } from "../../apps/chat/core/participants.ts";
 import { searchFor } from "../../apps/chat/core/search.ts";
 import { completenessText } from "../../apps/chat/screen.ts";
-import { nodeOf } from "../../robots/crdt/generations.ts";
+import { nodeOf } from "../../lib/generation_name.ts";
 import { printable } from "../../coordinator/ui/terminal/printable.ts";
 import { exitOnClosedPipe } from "../shared/signals.ts";
 import { printWarning } from "./open.ts";

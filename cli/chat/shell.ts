@@ -11,9 +11,9 @@ import {
   type Presence,
   type Row,
 } from "../../apps/chat/core/view.ts";
-import { pluralize, formatList, quote } from "../../robots/engine/format.ts";
-import { describeRule } from "../../robots/faults/describe.ts";
-import { UserError } from "../../robots/platform/user_error.ts";
+import { pluralize, formatList, quote } from "../../lib/format.ts";
+import { describeRule } from "../../lib/faults/describe.ts";
+import { UserError } from "../../lib/platform/user_error.ts";
 import type { ChatNode } from "../../apps/chat/chat_node.ts";
 import { completenessText, gapText, presenceText } from "../../apps/chat/screen.ts";
 import { checkPlan } from "../../coordinator/run/nemesis/change_faults.ts";

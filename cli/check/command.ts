@@ -5,7 +5,7 @@
  */
 import { Command, InvalidArgumentError, Option } from "commander";
 import { HISTORY_MODELS } from "../../coordinator/workbench/history/options.ts";
-import { type Json, parseJson } from "../../robots/engine/json.ts";
+import { type Json, parseJson } from "../../lib/json.ts";
 import { jsonOption } from "../shared/shared_options.ts";
 import type { CheckFlags } from "./run.ts";
 

@@ -31,9 +31,9 @@ import {
 } from "../../coordinator/workbench/history/report.ts";
 import { HistorySyntaxError } from "../../coordinator/workbench/history/scanner.ts";
 import { formatVerdict } from "../../coordinator/workbench/report/anomaly_text.ts";
-import { type Json, stringifyJson } from "../../robots/engine/json.ts";
-import { InvalidValueError } from "../../robots/errors.ts";
-import { UserError } from "../../robots/platform/user_error.ts";
+import { type Json, stringifyJson } from "../../lib/json.ts";
+import { InvalidValueError } from "../../lib/errors.ts";
+import { UserError } from "../../lib/platform/user_error.ts";
 import { exitCodeOf } from "../shared/exit_code.ts";
 import { readInput } from "../shared/read_input.ts";
 

@@ -5,7 +5,7 @@
  */
 import { Console } from "node:console";
 import { join } from "node:path";
-import { PACKAGE_ROOT } from "../../robots/platform/paths.ts";
+import { PACKAGE_ROOT } from "../../lib/platform/paths.ts";
 import type { NamedProgram } from "../../apps/glomers/programs.ts";
 import { faultsOf } from "../../coordinator/workbench/challenges/fault_scenario.ts";
 import type { Challenge } from "../../coordinator/workbench/challenges/challenge.ts";

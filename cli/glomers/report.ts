@@ -11,7 +11,7 @@ import {
   worstFigures,
 } from "../../coordinator/workbench/challenges/challenge_result.ts";
 import type { Challenge } from "../../coordinator/workbench/challenges/challenge.ts";
-import { pluralize, percent } from "../../robots/engine/format.ts";
+import { pluralize, percent } from "../../lib/format.ts";
 import { clip, formatMetric, formatLatency } from "../../coordinator/workbench/format.ts";
 import type { RowRequest } from "./plan.ts";
 import {

@@ -4,7 +4,7 @@
  * @module
  */
 import { isIPv6 } from "node:net";
-import { UserError } from "../../robots/platform/user_error.ts";
+import { UserError } from "../../lib/platform/user_error.ts";
 import { nodeId } from "../shared/mesh_flags.ts";
 import {
   address,

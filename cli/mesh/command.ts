@@ -5,10 +5,10 @@
  */
 import { createInterface, type Interface } from "node:readline";
 import { Command, Option } from "commander";
-import { stringifyJson } from "../../robots/engine/json.ts";
+import { stringifyJson } from "../../lib/json.ts";
 import { Mesh } from "../../robots/mesh/mesh.ts";
 import type { MeshOptions } from "../../robots/mesh/mesh_options.ts";
-import { UserError } from "../../robots/platform/user_error.ts";
+import { UserError } from "../../lib/platform/user_error.ts";
 import { listenProblem } from "../shared/listen_problem.ts";
 import {
   advertiseOption,

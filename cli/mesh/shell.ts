@@ -5,9 +5,9 @@
  */
 import type { Mesh, MeshPeer, SeedStatus } from "../../robots/mesh/mod.ts";
 import type { Json, Value } from "../../robots/mesh/values.ts";
-import { parseJson, stringifyJson } from "../../robots/engine/json.ts";
-import { pluralize, formatList, quote } from "../../robots/engine/format.ts";
-import { UserError } from "../../robots/platform/user_error.ts";
+import { parseJson, stringifyJson } from "../../lib/json.ts";
+import { pluralize, formatList, quote } from "../../lib/format.ts";
+import { UserError } from "../../lib/platform/user_error.ts";
 import { readKeys } from "../shared/key_file.ts";
 import { withFlagNames } from "../shared/mesh_logger.ts";
 

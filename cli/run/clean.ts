@@ -3,16 +3,16 @@
  *
  * @module
  */
-import { ownCommand } from "../../robots/platform/own_command.ts";
+import { ownCommand } from "../../lib/platform/own_command.ts";
 import { type Command, Option } from "commander";
 import { execEach } from "../../robots/redis/pipeline.ts";
 import { scanRunKeys } from "../../robots/redis/run_keyspace.ts";
-import { sleep } from "../../robots/platform/deadline.ts";
+import { sleep } from "../../lib/platform/deadline.ts";
 import type { RunName } from "../../robots/redis/keys.ts";
 import { RENEW_MS } from "../../coordinator/run/host/leases.ts";
 import type { RunStore } from "../../robots/redis/run_store.ts";
 import { hasEnded } from "../../robots/redis/run_config.ts";
-import { UserError } from "../../robots/platform/user_error.ts";
+import { UserError } from "../../lib/platform/user_error.ts";
 import { commandOnRun, type RunFlags, unknownRun, withStore } from "./open_run.ts";
 import { jsonOption } from "../shared/shared_options.ts";
 import { endRun } from "./stop.ts";

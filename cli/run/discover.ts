@@ -5,7 +5,7 @@
  * @module
  */
 import { lookup } from "node:dns/promises";
-import { UserError } from "../../robots/platform/user_error.ts";
+import { UserError } from "../../lib/platform/user_error.ts";
 import { ROBOTS_MAX } from "./group_options.ts";
 
 /**

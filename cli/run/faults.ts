@@ -4,10 +4,10 @@
  * @module
  */
 import { Argument, type Command, Option } from "commander";
-import { describeRule } from "../../robots/faults/describe.ts";
-import { type FaultPlan, NO_FAULTS, type Rule } from "../../robots/faults/plan.ts";
+import { describeRule } from "../../lib/faults/describe.ts";
+import { type FaultPlan, NO_FAULTS, type Rule } from "../../lib/faults/plan.ts";
 import type { RunName } from "../../robots/redis/keys.ts";
-import { UserError } from "../../robots/platform/user_error.ts";
+import { UserError } from "../../lib/platform/user_error.ts";
 import {
   changeFaults,
   checkPlan,

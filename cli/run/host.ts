@@ -4,11 +4,11 @@
  * @module
  */
 import { Argument, Command, Option } from "commander";
-import { type LogLevel, makeLogger } from "../../robots/platform/logger.ts";
+import { type LogLevel, makeLogger } from "../../lib/platform/logger.ts";
 import { Host } from "../../coordinator/run/host/host.ts";
 import type { RunName } from "../../robots/redis/keys.ts";
 import { checkRequirements, CONNECTIONS } from "../../coordinator/run/redis_server/requirements.ts";
-import { UserError } from "../../robots/platform/user_error.ts";
+import { UserError } from "../../lib/platform/user_error.ts";
 import { onSignals } from "../shared/signals.ts";
 import {
   dirOption,

@@ -4,9 +4,9 @@
  * @module
  */
 import { type Command, Option } from "commander";
-import type { RobotId } from "../../robots/engine/ids.ts";
+import type { RobotId } from "../../lib/ids.ts";
 import { secretCodec } from "../../robots/secret/codec.ts";
-import { sleep } from "../../robots/platform/deadline.ts";
+import { sleep } from "../../lib/platform/deadline.ts";
 import { StreamFollower } from "../../robots/redis/stream_follower.ts";
 import { groupOf } from "../../robots/redis/robot_groups.ts";
 import type { RunName } from "../../robots/redis/keys.ts";

@@ -6,10 +6,10 @@
  * @module
  */
 import { hearsay } from "../../proto/gen/hearsay.js";
-import { messageId } from "../../robots/engine/ids.ts";
+import { messageId } from "../../lib/ids.ts";
 import type { ReplicaCodec } from "../../robots/engine/replica.ts";
 import { decodeMessage } from "../../robots/runtime/envelope.ts";
-import type { HearsayEvent } from "../../robots/runtime/events.ts";
+import type { HearsayEvent } from "../../lib/events.ts";
 import type { SecretSummary, SecretUpdate } from "../../robots/secret/secret_replica.ts";
 import type { StreamEntry } from "../../robots/transport/redis/stream_entry.ts";
 import { textOrHex } from "../../coordinator/ui/terminal/printable.ts";

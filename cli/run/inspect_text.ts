@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { pluralize } from "../../robots/engine/format.ts";
+import { pluralize } from "../../lib/format.ts";
 import { hexdump, printable, ranges, showValue } from "../../coordinator/ui/terminal/printable.ts";
 import type { PlainEvent, PlainMessage, StreamRecord } from "./inspect_records.ts";
 

@@ -5,14 +5,14 @@
  */
 import { hostname } from "node:os";
 import { Argument, type Command } from "commander";
-import type { RobotId } from "../../robots/engine/ids.ts";
-import { pollUntil } from "../../robots/platform/deadline.ts";
+import type { RobotId } from "../../lib/ids.ts";
+import { pollUntil } from "../../lib/platform/deadline.ts";
 import { sendControl } from "../../coordinator/run/host/control.ts";
 import type { RunName } from "../../robots/redis/keys.ts";
 import { LEASE_MS, Leases } from "../../coordinator/run/host/leases.ts";
 import type { RunStore } from "../../robots/redis/run_store.ts";
 import { hasEnded, type RosterEntry } from "../../robots/redis/run_config.ts";
-import { UserError } from "../../robots/platform/user_error.ts";
+import { UserError } from "../../lib/platform/user_error.ts";
 import { isDeadLocalProcess } from "../../coordinator/run/host/lease_holder.ts";
 import { checkRobotOrGroup } from "../../coordinator/run/nemesis/change_faults.ts";
 import { commandOnRun, type OpenRun, type RunFlags, withRun } from "./open_run.ts";

@@ -4,15 +4,15 @@
  *
  * @module
  */
-import { ownCommand } from "../../robots/platform/own_command.ts";
+import { ownCommand } from "../../lib/platform/own_command.ts";
 import type { RedisClient } from "../../robots/redis/client.ts";
-import { robotId } from "../../robots/engine/ids.ts";
-import { pollUntil } from "../../robots/platform/deadline.ts";
+import { robotId } from "../../lib/ids.ts";
+import { pollUntil } from "../../lib/platform/deadline.ts";
 import { close, connect, whenReady } from "../../robots/redis/connect.ts";
 import type { RunName } from "../../robots/redis/keys.ts";
 import { LEASE_MS, Leases, RENEW_MS } from "../../coordinator/run/host/leases.ts";
 import { RunStore } from "../../robots/redis/run_store.ts";
-import { UserError } from "../../robots/platform/user_error.ts";
+import { UserError } from "../../lib/platform/user_error.ts";
 import { removeKeys } from "./clean.ts";
 import { endRun } from "./stop.ts";
 import { describeHolders, waitForLeases } from "./wait_for_leases.ts";

@@ -9,7 +9,7 @@ import { close, connect, whenReady } from "../../robots/redis/connect.ts";
 import type { FoundRedis } from "../../coordinator/run/redis_server/find.ts";
 import type { RunName } from "../../robots/redis/keys.ts";
 import { type RunDescription, RunStore } from "../../robots/redis/run_store.ts";
-import { UserError } from "../../robots/platform/user_error.ts";
+import { UserError } from "../../lib/platform/user_error.ts";
 import { dirOption, redisOfRun, redisOption } from "../shared/shared_options.ts";
 import { runName } from "../shared/values.ts";
 

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { UserError } from "../../robots/platform/user_error.ts";
+import { UserError } from "../../lib/platform/user_error.ts";
 
 /**
  * Delay between attempts. It is fairly long to keep CPU usage low, since many robots on one machine

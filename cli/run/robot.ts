@@ -4,8 +4,8 @@
  * @module
  */
 import { type Command, Option } from "commander";
-import type { RobotId } from "../../robots/engine/ids.ts";
-import { type LogLevel, makeLogger } from "../../robots/platform/logger.ts";
+import type { RobotId } from "../../lib/ids.ts";
+import { type LogLevel, makeLogger } from "../../lib/platform/logger.ts";
 import { close, connect, whenReady } from "../../robots/redis/connect.ts";
 import type { FoundRedis } from "../../coordinator/run/redis_server/find.ts";
 import type { RunName } from "../../robots/redis/keys.ts";
@@ -15,7 +15,7 @@ import { RunStore } from "../../robots/redis/run_store.ts";
 import { EXIT_PANIC } from "../../robots/process/host_protocol.ts";
 import type { GroupEnd } from "../../robots/process/robot_group.ts";
 import { hasEnded } from "../../robots/redis/run_config.ts";
-import { UserError } from "../../robots/platform/user_error.ts";
+import { UserError } from "../../lib/platform/user_error.ts";
 import { ownHolder } from "../../coordinator/run/host/lease_holder.ts";
 import { StandaloneRobot } from "../../coordinator/run/host/standalone_robot.ts";
 import { checkRobotOrGroup } from "../../coordinator/run/nemesis/change_faults.ts";

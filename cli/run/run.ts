@@ -6,8 +6,8 @@
 import { randomBytes } from "node:crypto";
 import { resolve } from "node:path";
 import { Command, Help, Option } from "commander";
-import { RUNS_FROM_SOURCE } from "../../robots/platform/paths.ts";
-import { DELAY_MS_MAX, DUPLICATE_COPIES_MAX } from "../../robots/faults/plan.ts";
+import { RUNS_FROM_SOURCE } from "../../lib/platform/paths.ts";
+import { DELAY_MS_MAX, DUPLICATE_COPIES_MAX } from "../../lib/faults/plan.ts";
 import { CHUNK_BYTES_MAX, SECRET_BYTES_MAX } from "../../robots/secret/split.ts";
 import type { RunName } from "../../robots/redis/keys.ts";
 import {
@@ -22,7 +22,7 @@ import {
 } from "../../coordinator/run/run_directory.ts";
 import { DEFAULT_SECRET, type RunOptions } from "../../coordinator/run/options.ts";
 import { BULLMQ_PERIOD_MS_MIN } from "../../coordinator/run/bullmq/ticks.ts";
-import { UserError } from "../../robots/platform/user_error.ts";
+import { UserError } from "../../lib/platform/user_error.ts";
 import type { RunWatcher } from "../../coordinator/run/observe/run_view.ts";
 import { makeWatcher } from "../../coordinator/run/observe/watcher.ts";
 import { expandRanges } from "../../coordinator/run/nemesis/change_faults.ts";

@@ -16,8 +16,8 @@ import {
   watchRun,
 } from "../../coordinator/run/watch/watch_run.ts";
 import type { ListenOptions } from "../../coordinator/ui/web/http_server.ts";
-import { pollUntil } from "../../robots/platform/deadline.ts";
-import { makeLogger } from "../../robots/platform/logger.ts";
+import { pollUntil } from "../../lib/platform/deadline.ts";
+import { makeLogger } from "../../lib/platform/logger.ts";
 import { onSignals } from "../shared/signals.ts";
 import { NameLease } from "./name_lease.ts";
 

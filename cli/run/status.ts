@@ -3,10 +3,10 @@
  *
  * @module
  */
-import { ownCommand } from "../../robots/platform/own_command.ts";
+import { ownCommand } from "../../lib/platform/own_command.ts";
 import type { Command } from "commander";
-import { formatList, formatThousands, pluralize } from "../../robots/engine/format.ts";
-import { monotonicNowMs } from "../../robots/platform/clock.ts";
+import { formatList, formatThousands, pluralize } from "../../lib/format.ts";
+import { monotonicNowMs } from "../../lib/platform/clock.ts";
 import { hasEnded } from "../../robots/redis/run_config.ts";
 import { formatSeconds } from "../../coordinator/run/observe/footer.ts";
 import { printable } from "../../coordinator/ui/terminal/printable.ts";

@@ -3,9 +3,9 @@
  *
  * @module
  */
-import type { RobotId } from "../../robots/engine/ids.ts";
-import { describeRule } from "../../robots/faults/describe.ts";
-import { monotonicNowMs } from "../../robots/platform/clock.ts";
+import type { RobotId } from "../../lib/ids.ts";
+import { describeRule } from "../../lib/faults/describe.ts";
+import { monotonicNowMs } from "../../lib/platform/clock.ts";
 import { inboxSizes } from "../../coordinator/run/observe/backlogs.ts";
 import { RunTally } from "../../coordinator/run/observe/run_tally.ts";
 import { Leases } from "../../coordinator/run/host/leases.ts";

@@ -4,13 +4,13 @@
  * @module
  */
 import type { Command } from "commander";
-import type { RobotId } from "../../robots/engine/ids.ts";
+import type { RobotId } from "../../lib/ids.ts";
 import type { RunName } from "../../robots/redis/keys.ts";
 import { groupSize } from "../../robots/redis/robot_groups.ts";
 import { expireRunKeys } from "../../robots/redis/run_keyspace.ts";
 import type { RunStore } from "../../robots/redis/run_store.ts";
 import { hasEnded, type RunState } from "../../robots/redis/run_config.ts";
-import { UserError } from "../../robots/platform/user_error.ts";
+import { UserError } from "../../lib/platform/user_error.ts";
 import { commandOnRun, type RunFlags, withRun } from "./open_run.ts";
 import { jsonOption } from "../shared/shared_options.ts";
 import {

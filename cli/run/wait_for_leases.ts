@@ -3,10 +3,10 @@
  *
  * @module
  */
-import { pollUntil } from "../../robots/platform/deadline.ts";
+import { pollUntil } from "../../lib/platform/deadline.ts";
 import { LEASE_MS, Leases } from "../../coordinator/run/host/leases.ts";
 import type { RunStore } from "../../robots/redis/run_store.ts";
-import type { RobotId } from "../../robots/engine/ids.ts";
+import type { RobotId } from "../../lib/ids.ts";
 import { sortRobots } from "../../coordinator/run/host/robot_order.ts";
 
 /**

@@ -17,9 +17,9 @@ import type { ListenOptions } from "../../coordinator/ui/web/http_server.ts";
 import { serveReport } from "../../coordinator/run/watch/serve_report.ts";
 import { watchMesh } from "../../coordinator/run/watch/watch_mesh.ts";
 import { watchRun } from "../../coordinator/run/watch/watch_run.ts";
-import { InvalidValueError } from "../../robots/errors.ts";
-import { isLoopback } from "../../robots/platform/host_check.ts";
-import { UserError } from "../../robots/platform/user_error.ts";
+import { InvalidValueError } from "../../lib/errors.ts";
+import { isLoopback } from "../../lib/platform/host_check.ts";
+import { UserError } from "../../lib/platform/user_error.ts";
 import {
   type ClusterFlags,
   clusterOption,

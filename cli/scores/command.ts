@@ -4,8 +4,8 @@
  * @module
  */
 import { Command, InvalidArgumentError, Option } from "commander";
-import { isLoopback } from "../../robots/platform/host_check.ts";
-import { UserError } from "../../robots/platform/user_error.ts";
+import { isLoopback } from "../../lib/platform/host_check.ts";
+import { UserError } from "../../lib/platform/user_error.ts";
 import { SCORE_RULES } from "../../apps/scores/core/shared_scores.ts";
 import { type ScoresOptions, ScoresServer } from "../../apps/scores/server.ts";
 import { readToken } from "../shared/key_file.ts";

@@ -9,9 +9,9 @@ import {
   DUPLICATE_COPIES_MAX,
   type FaultPlan,
   type Rule,
-} from "../../robots/faults/plan.ts";
-import { networkRules } from "../../robots/faults/network_rules.ts";
-import { UserError } from "../../robots/platform/user_error.ts";
+} from "../../lib/faults/plan.ts";
+import { networkRules } from "../../lib/faults/network_rules.ts";
+import { UserError } from "../../lib/platform/user_error.ts";
 import { checkPlan } from "../../coordinator/run/nemesis/change_faults.ts";
 import { readInput } from "./read_input.ts";
 import { rate, integerInRange } from "./values.ts";

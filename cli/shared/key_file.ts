@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { UserError } from "../../robots/platform/user_error.ts";
+import { UserError } from "../../lib/platform/user_error.ts";
 import {
   parseSecrets,
   PASSPHRASE_LENGTH_MIN,

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { UserError } from "../../robots/platform/user_error.ts";
+import { UserError } from "../../lib/platform/user_error.ts";
 import { KeyRequiredError } from "../../robots/transport/datagrams/datagram_transport.ts";
 import { withFlagNames } from "./mesh_logger.ts";
 

@@ -4,7 +4,7 @@
  * @module
  */
 import { InvalidArgumentError, Option } from "commander";
-import { isRobotId } from "../../robots/engine/ids.ts";
+import { isRobotId } from "../../lib/ids.ts";
 import { readKeys } from "./key_file.ts";
 import { address } from "./values.ts";
 

@@ -8,7 +8,7 @@ import {
   parseReplay,
   type ReplayFormat,
 } from "../../coordinator/simulator/experiment/replay_file.ts";
-import { UserError } from "../../robots/platform/user_error.ts";
+import { UserError } from "../../lib/platform/user_error.ts";
 
 const REASONS: Record<string, string> = {
   ENOENT: "no such file",

@@ -5,7 +5,7 @@
  */
 import { isIPv6 } from "node:net";
 import { InvalidArgumentError } from "commander";
-import { isRobotId, type RobotId } from "../../robots/engine/ids.ts";
+import { isRobotId, type RobotId } from "../../lib/ids.ts";
 import { isRunName, type RunName } from "../../robots/redis/keys.ts";
 
 const DECIMAL = /^[+-]?(\d+\.?\d*|\.\d+)(e[+-]?\d+)?$/i;

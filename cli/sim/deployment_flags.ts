@@ -10,8 +10,8 @@ import {
   isDatagramRule,
 } from "../../coordinator/simulator/deployment/deployment_scenario.ts";
 import type { Scenario } from "../../coordinator/simulator/world/scenario.ts";
-import { describeRule } from "../../robots/faults/describe.ts";
-import { UserError } from "../../robots/platform/user_error.ts";
+import { describeRule } from "../../lib/faults/describe.ts";
+import { UserError } from "../../lib/platform/user_error.ts";
 
 /** Maximum cluster size. Every pair of nodes has a session, so memory grows quadratically. */
 const NODES_MAX = 200;

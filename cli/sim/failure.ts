@@ -21,7 +21,7 @@ import {
   type SimThreadOptions,
   WorkerExitError,
 } from "../../coordinator/simulator/experiment/sim_thread.ts";
-import { pluralize } from "../../robots/engine/format.ts";
+import { pluralize } from "../../lib/format.ts";
 import type { ProgressView } from "../../coordinator/ui/terminal/progress.ts";
 import { nodesWithStep } from "../../coordinator/simulator/world/deployment.ts";
 import type { Scenario } from "../../coordinator/simulator/world/scenario.ts";

@@ -7,7 +7,7 @@ import { OPERATIONS_COUNTER } from "../../coordinator/simulator/deployment/workl
 import { Tally } from "../../coordinator/simulator/experiment/tally.ts";
 import type { SimulationOutcome } from "../../coordinator/simulator/world/outcome.ts";
 import type { Scenario } from "../../coordinator/simulator/world/scenario.ts";
-import { pluralize } from "../../robots/engine/format.ts";
+import { pluralize } from "../../lib/format.ts";
 
 /** Returns why a sweep is inconclusive, or `undefined` if it passed or found a violation. */
 export function whySweepIsInconclusive({ heal }: Scenario, tally: Tally): string | undefined {

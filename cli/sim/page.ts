@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { formatThousands } from "../../robots/engine/format.ts";
+import { formatThousands } from "../../lib/format.ts";
 import { writeReplay } from "../../coordinator/simulator/experiment/replay_file.ts";
 import { buildRunMetadata } from "../../coordinator/ui/recording/run_metadata.ts";
 import { RunRecording } from "../../coordinator/simulator/experiment/run_recording.ts";

@@ -16,8 +16,8 @@ import { type SimulateAsync, trialAsync } from "../../coordinator/simulator/expe
 import type { SimulationOutcome } from "../../coordinator/simulator/world/outcome.ts";
 import type { Scenario } from "../../coordinator/simulator/world/scenario.ts";
 import type { SimulationStep } from "../../coordinator/simulator/world/step.ts";
-import { UserError } from "../../robots/platform/user_error.ts";
-import { VERSION } from "../../robots/platform/version.ts";
+import { UserError } from "../../lib/platform/user_error.ts";
+import { VERSION } from "../../lib/platform/version.ts";
 import { exitOnClosedPipe } from "../shared/signals.ts";
 import { readReplay } from "../shared/read_input.ts";
 import { describeSize } from "./failure.ts";

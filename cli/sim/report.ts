@@ -3,17 +3,17 @@
  *
  * @module
  */
-import { ownCommand } from "../../robots/platform/own_command.ts";
-import { describeRule } from "../../robots/faults/describe.ts";
-import type { FaultPlan } from "../../robots/faults/plan.ts";
+import { ownCommand } from "../../lib/platform/own_command.ts";
+import { describeRule } from "../../lib/faults/describe.ts";
+import type { FaultPlan } from "../../lib/faults/plan.ts";
 import type { Violation } from "../../coordinator/simulator/invariants/checker.ts";
 import { countSeeds } from "../../coordinator/simulator/experiment/seeds.ts";
-import { robotName } from "../../robots/engine/ids.ts";
+import { robotName } from "../../lib/ids.ts";
 import { scenarioOf } from "../../coordinator/simulator/experiment/series.ts";
 import type { SweepResult } from "../../coordinator/simulator/experiment/sweep.ts";
 import type { RuleCount, Tally } from "../../coordinator/simulator/experiment/tally.ts";
 import { formatSeconds } from "../../coordinator/run/observe/footer.ts";
-import { pluralize, formatThousands } from "../../robots/engine/format.ts";
+import { pluralize, formatThousands } from "../../lib/format.ts";
 import { type SavedFailure, describeSize } from "./failure.ts";
 import { whySweepIsInconclusive } from "./inconclusive.ts";
 import type { Simulation } from "./request.ts";

@@ -6,9 +6,9 @@
 import { availableParallelism, totalmem } from "node:os";
 import { resolve } from "node:path";
 import type { Command } from "commander";
-import { DELAY_MS_MAX, type FaultPlan, type Rule } from "../../robots/faults/plan.ts";
+import { DELAY_MS_MAX, type FaultPlan, type Rule } from "../../lib/faults/plan.ts";
 import type { StrategyName } from "../../robots/reconcile/strategy.ts";
-import { robotName } from "../../robots/engine/ids.ts";
+import { robotName } from "../../lib/ids.ts";
 import {
   bytesNeeded,
   endMsMax,
@@ -16,10 +16,10 @@ import {
 } from "../../coordinator/simulator/experiment/limits.ts";
 import { describeSeeds, type SeedRange } from "../../coordinator/simulator/experiment/seeds.ts";
 import type { Series } from "../../coordinator/simulator/experiment/series.ts";
-import { formatThousands } from "../../robots/engine/format.ts";
+import { formatThousands } from "../../lib/format.ts";
 import { DEFAULT_SCENARIO, type Scenario } from "../../coordinator/simulator/world/scenario.ts";
 import { type Adjustable, roundsAllowed } from "../../coordinator/simulator/world/swarm.ts";
-import { UserError } from "../../robots/platform/user_error.ts";
+import { UserError } from "../../lib/platform/user_error.ts";
 import { checkOutput } from "../../coordinator/run/run_directory.ts";
 import { robotsInPlan } from "../../coordinator/run/nemesis/change_faults.ts";
 import { type FaultFlags, givenFlags, plannedFaults, rulesOf } from "../shared/fault_flags.ts";

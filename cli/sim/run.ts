@@ -9,7 +9,7 @@ import { countSeeds, describeSeeds } from "../../coordinator/simulator/experimen
 import { scenarioOf } from "../../coordinator/simulator/experiment/series.ts";
 import { sweep, type SweepResult } from "../../coordinator/simulator/experiment/sweep.ts";
 import { NO_OPERATIONS } from "../../coordinator/simulator/world/system/invariant_checkers.ts";
-import { pluralize } from "../../robots/engine/format.ts";
+import { pluralize } from "../../lib/format.ts";
 import { createProgressView, type ProgressView } from "../../coordinator/ui/terminal/progress.ts";
 import { commandLine } from "../shared/shared_options.ts";
 import { Interruption } from "../shared/signals.ts";

@@ -5,8 +5,8 @@
  */
 import { relative, resolve, sep } from "node:path";
 import { pathToFileURL } from "node:url";
-import { importDefault } from "../../robots/platform/import_default.ts";
-import { UserError } from "../../robots/platform/user_error.ts";
+import { importDefault } from "../../lib/platform/import_default.ts";
+import { UserError } from "../../lib/platform/user_error.ts";
 import { validateSystem } from "../../coordinator/simulator/world/system/check_system.ts";
 import { DEFAULT_SCENARIO } from "../../coordinator/simulator/world/scenario.ts";
 

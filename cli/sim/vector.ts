@@ -3,14 +3,14 @@
  *
  * @module
  */
-import type { FaultPlan } from "../../robots/faults/plan.ts";
+import type { FaultPlan } from "../../lib/faults/plan.ts";
 import { formatSeconds } from "../../coordinator/run/observe/footer.ts";
-import { pluralize, formatThousands } from "../../robots/engine/format.ts";
+import { pluralize, formatThousands } from "../../lib/format.ts";
 import {
   simulateVector,
   type VectorOptions,
 } from "../../coordinator/simulator/world/secret/vector.ts";
-import { UserError } from "../../robots/platform/user_error.ts";
+import { UserError } from "../../lib/platform/user_error.ts";
 import type { SimFlags, Simulation } from "./request.ts";
 
 /**

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { stringifyJson } from "../../robots/engine/json.ts";
+import { stringifyJson } from "../../lib/json.ts";
 import { NS_PER_S } from "../../coordinator/clock/clock.ts";
 import type { Envelope, NetworkJournal } from "../../coordinator/workbench/network/envelope.ts";
 import { printable } from "../../coordinator/ui/terminal/printable.ts";

@@ -8,7 +8,7 @@ import { Console } from "node:console";
 import { Command } from "commander";
 import { type NamedProgram, PROGRAMS } from "../../apps/glomers/programs.ts";
 import type { NodeProgram } from "../../robots/node/node.ts";
-import { UserError } from "../../robots/platform/user_error.ts";
+import { UserError } from "../../lib/platform/user_error.ts";
 
 /** Built-in programs, keyed by name. Each is loaded on demand. */
 export type NamedPrograms = Readonly<Record<string, NamedProgram>>;

@@ -11,7 +11,7 @@ import {
   MODELS,
   modelNamed,
 } from "../../coordinator/workbench/checkers/transactions/models.ts";
-import { UserError } from "../../robots/platform/user_error.ts";
+import { UserError } from "../../lib/platform/user_error.ts";
 import { findFaultPlanProblem } from "../../coordinator/workbench/network/fault_plan_problem.ts";
 import { TEST_REPLAY, type TestReplay } from "../../coordinator/workbench/run/case_file.ts";
 import { parseExpectations } from "../../coordinator/workbench/expectation.ts";

@@ -4,10 +4,10 @@
  *
  * @module
  */
-import { ownCommand } from "../../robots/platform/own_command.ts";
-import { stringifyJson } from "../../robots/engine/json.ts";
+import { ownCommand } from "../../lib/platform/own_command.ts";
+import { stringifyJson } from "../../lib/json.ts";
 import type { NodeProgram } from "../../robots/node/node.ts";
-import { pluralize } from "../../robots/engine/format.ts";
+import { pluralize } from "../../lib/format.ts";
 import { createProgressView, type ProgressView } from "../../coordinator/ui/terminal/progress.ts";
 import { hasColor } from "../../coordinator/ui/terminal/terminal.ts";
 import { exitCodeOf } from "../shared/exit_code.ts";

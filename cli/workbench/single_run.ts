@@ -7,7 +7,7 @@
  */
 import { join, relative } from "node:path";
 import { mkdir } from "node:fs/promises";
-import { stringifyJson } from "../../robots/engine/json.ts";
+import { stringifyJson } from "../../lib/json.ts";
 import { NS_PER_S } from "../../coordinator/clock/clock.ts";
 import { replayText, writeReplay } from "../../coordinator/simulator/experiment/replay_file.ts";
 import { TEST_REPLAY } from "../../coordinator/workbench/run/case_file.ts";

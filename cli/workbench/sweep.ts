@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { stringifyJson } from "../../robots/engine/json.ts";
+import { stringifyJson } from "../../lib/json.ts";
 import { type Verdict, worst } from "../../coordinator/workbench/checkers/history.ts";
 import { messagesPerOperation } from "../../coordinator/workbench/record/net_tally.ts";
 import type { TestOutcome } from "../../coordinator/workbench/record/record.ts";

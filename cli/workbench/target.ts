@@ -8,7 +8,7 @@ import { Console } from "node:console";
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { loadProgram } from "../../robots/node/load_program.ts";
-import { UserError } from "../../robots/platform/user_error.ts";
+import { UserError } from "../../lib/platform/user_error.ts";
 import { runDeterministicallyAsync } from "../../coordinator/simulator/world/forbid_nondeterminism.ts";
 import { fileSink } from "../../coordinator/workbench/record/message_log.ts";
 import { testInRealTime } from "../../coordinator/workbench/run/real_time.ts";

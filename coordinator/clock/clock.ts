@@ -5,7 +5,7 @@
  * @module
  */
 
-import type { Cancel } from "../../robots/engine/environment.ts";
+import type { Cancel } from "../../lib/environment.ts";
 
 export type { Cancel };
 

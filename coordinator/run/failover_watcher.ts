@@ -5,8 +5,8 @@
  *
  * @module
  */
-import { monotonicNowMs } from "../../robots/platform/clock.ts";
-import type { Logger } from "../../robots/platform/logger.ts";
+import { monotonicNowMs } from "../../lib/platform/clock.ts";
+import type { Logger } from "../../lib/platform/logger.ts";
 import {
   PROMOTION_HOLD_MS,
   Replication,

@@ -4,11 +4,11 @@
  *
  * @module
  */
-import { monotonicNowMs } from "../../robots/platform/clock.ts";
-import { sleep } from "../../robots/platform/deadline.ts";
+import { monotonicNowMs } from "../../lib/platform/clock.ts";
+import { sleep } from "../../lib/platform/deadline.ts";
 import { EventReader } from "../../robots/redis/event_stream.ts";
 import { hasEnded, type RunState } from "../../robots/redis/run_config.ts";
-import type { HearsayEvent } from "../../robots/runtime/events.ts";
+import type { HearsayEvent } from "../../lib/events.ts";
 import { Backlogs } from "./observe/backlogs.ts";
 import { explainTimeout, STOP_REASON } from "./observe/run_result.ts";
 import { RunTally } from "./observe/run_tally.ts";

@@ -3,8 +3,8 @@
  *
  * @module
  */
-import type { FaultPlan } from "../../robots/faults/plan.ts";
-import type { LogLevel } from "../../robots/platform/logger.ts";
+import type { FaultPlan } from "../../lib/faults/plan.ts";
+import type { LogLevel } from "../../lib/platform/logger.ts";
 import type { RunName } from "../../robots/redis/keys.ts";
 import type { RunConfig } from "../../robots/redis/run_config.ts";
 

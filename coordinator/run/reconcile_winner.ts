@@ -4,9 +4,9 @@
  *
  * @module
  */
-import { robotId } from "../../robots/engine/ids.ts";
-import { monotonicNowMs } from "../../robots/platform/clock.ts";
-import { retryFor } from "../../robots/platform/deadline.ts";
+import { robotId } from "../../lib/ids.ts";
+import { monotonicNowMs } from "../../lib/platform/clock.ts";
+import { retryFor } from "../../lib/platform/deadline.ts";
 import { FAILOVER_GRACE_MS } from "../../robots/redis/replication.ts";
 import type { RunStore } from "../../robots/redis/run_store.ts";
 import { claimWinner, readWinner } from "../../robots/redis/winner_key.ts";

@@ -4,8 +4,8 @@
  *
  * @module
  */
-import { monotonicNowMs } from "../../robots/platform/clock.ts";
-import { sleep } from "../../robots/platform/deadline.ts";
+import { monotonicNowMs } from "../../lib/platform/clock.ts";
+import { sleep } from "../../lib/platform/deadline.ts";
 import type { RunTally } from "./observe/run_tally.ts";
 import type { RunName } from "../../robots/redis/keys.ts";
 import { checkRequirements } from "./redis_server/requirements.ts";

@@ -3,9 +3,9 @@
  *
  * @module
  */
-import { pluralize, formatThousands } from "../../robots/engine/format.ts";
-import { familyOf } from "../../robots/faults/plan.ts";
-import type { HearsayEvent } from "../../robots/runtime/events.ts";
+import { pluralize, formatThousands } from "../../lib/format.ts";
+import { familyOf } from "../../lib/faults/plan.ts";
+import type { HearsayEvent } from "../../lib/events.ts";
 import { buildRealRunMetadata } from "../ui/recording/run_metadata.ts";
 import { EventRecording } from "../ui/recording/event_recording.ts";
 import { shellQuote } from "../ui/terminal/printable.ts";

@@ -7,12 +7,12 @@
 import { createWriteStream, type WriteStream } from "node:fs";
 import { access, constants, mkdir, readdir, readFile, rm, stat, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
-import { makeDirectories } from "../../robots/platform/make_directories.ts";
-import { removeTemporaryFiles } from "../../robots/storage/write_atomically.ts";
-import type { HearsayEvent } from "../../robots/runtime/events.ts";
+import { makeDirectories } from "../../lib/platform/make_directories.ts";
+import { removeTemporaryFiles } from "../../lib/storage/write_atomically.ts";
+import type { HearsayEvent } from "../../lib/events.ts";
 import { isRunName, type RunName } from "../../robots/redis/keys.ts";
 import { resultDirectory } from "../../robots/redis/result_directory.ts";
-import { UserError } from "../../robots/platform/user_error.ts";
+import { UserError } from "../../lib/platform/user_error.ts";
 
 export class RunDirectory {
   readonly path: string;

@@ -6,11 +6,11 @@
  */
 import { join } from "node:path";
 import type { RedisClient } from "../../robots/redis/client.ts";
-import type { RobotId } from "../../robots/engine/ids.ts";
-import { describeRule } from "../../robots/faults/describe.ts";
-import { retryFor } from "../../robots/platform/deadline.ts";
-import type { Logger } from "../../robots/platform/logger.ts";
-import { UserError } from "../../robots/platform/user_error.ts";
+import type { RobotId } from "../../lib/ids.ts";
+import { describeRule } from "../../lib/faults/describe.ts";
+import { retryFor } from "../../lib/platform/deadline.ts";
+import type { Logger } from "../../lib/platform/logger.ts";
+import { UserError } from "../../lib/platform/user_error.ts";
 import { close, connect, whenReady } from "../../robots/redis/connect.ts";
 import { groupNames } from "../../robots/redis/robot_groups.ts";
 import type { RunConfig } from "../../robots/redis/run_config.ts";

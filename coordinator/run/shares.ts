@@ -3,17 +3,17 @@
  *
  * @module
  */
-import type { RobotId } from "../../robots/engine/ids.ts";
-import { seededRandom } from "../../robots/engine/random.ts";
+import type { RobotId } from "../../lib/ids.ts";
+import { seededRandom } from "../../lib/random.ts";
 import { encodeUpdate } from "../../robots/secret/codec.ts";
 import { distributeShares } from "../../robots/secret/distribute.ts";
 import { splitChunks, splitWords, WORDS_MAX } from "../../robots/secret/split.ts";
-import { robotName } from "../../robots/engine/ids.ts";
+import { robotName } from "../../lib/ids.ts";
 import type { RunConfig } from "../../robots/redis/run_config.ts";
 import type { RunOptions } from "./options.ts";
-import { UserError } from "../../robots/platform/user_error.ts";
-import { VERSION } from "../../robots/platform/version.ts";
-import { sha256 } from "../../robots/storage/write_atomically.ts";
+import { UserError } from "../../lib/platform/user_error.ts";
+import { VERSION } from "../../lib/platform/version.ts";
+import { sha256 } from "../../lib/storage/write_atomically.ts";
 
 /** Size above which a secret is split into chunks, because the overhead per word would dominate. */
 const WORD_SPLIT_BYTES_MAX = 64 * 1024;

@@ -4,11 +4,11 @@
  * @module
  */
 import { readFile } from "node:fs/promises";
-import { withDeadline } from "../../robots/platform/deadline.ts";
+import { withDeadline } from "../../lib/platform/deadline.ts";
 import { close } from "../../robots/redis/connect.ts";
 import { expireRunKeys } from "../../robots/redis/run_keyspace.ts";
 import type { RunStore } from "../../robots/redis/run_store.ts";
-import { sha256 } from "../../robots/storage/write_atomically.ts";
+import { sha256 } from "../../lib/storage/write_atomically.ts";
 import type { Termination } from "./monitor.ts";
 import { problemsOf, resultOf, type RunEnding } from "./observe/run_result.ts";
 import type { RunTally } from "./observe/run_tally.ts";

@@ -33,9 +33,9 @@
  *
  * @module
  */
-export { InvalidTypeError, InvalidValueError } from "../../robots/errors.ts";
-export type { Disk } from "../../robots/storage/disk_contract.ts";
-export type { FaultPlan, Rule } from "../../robots/faults/plan.ts";
+export { InvalidTypeError, InvalidValueError } from "../../lib/errors.ts";
+export type { Disk } from "../../lib/storage/disk_contract.ts";
+export type { FaultPlan, Rule } from "../../lib/faults/plan.ts";
 export type { Violation } from "./invariants/checker.ts";
 export type { SimulationOutcome } from "./world/outcome.ts";
 export { DEFAULT_SCENARIO, type Scenario } from "./world/scenario.ts";

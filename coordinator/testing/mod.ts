@@ -17,7 +17,7 @@
  *
  * @module
  */
-export { InvalidTypeError, InvalidValueError } from "../../robots/errors.ts";
+export { InvalidTypeError, InvalidValueError } from "../../lib/errors.ts";
 export type { Model, ModelOperation } from "../workbench/checkers/linearizability/user_model.ts";
 export {
   type Anomaly,

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import type { FaultPlan } from "../../robots/faults/plan.ts";
+import type { FaultPlan } from "../../lib/faults/plan.ts";
 import type { ConsistencyModel } from "../workbench/checkers/transactions/models.ts";
 import type { NemesisKind, WorkloadName } from "../workbench/plan.ts";
 

@@ -4,8 +4,8 @@
  * @module
  */
 import { z } from "zod";
-import { InvalidValueError } from "../../robots/errors.ts";
-import { locateIssue, planSchema } from "../../robots/faults/plan_schema.ts";
+import { InvalidValueError } from "../../lib/errors.ts";
+import { locateIssue, planSchema } from "../../lib/faults/plan_schema.ts";
 import { isCheckable, MODELS } from "../workbench/checkers/transactions/models.ts";
 import { findFaultPlanProblem } from "../workbench/network/fault_plan_problem.ts";
 import { DEFAULT_PLAN, FAULT_KINDS, type TestPlan, WORKLOADS } from "../workbench/plan.ts";

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { InvalidTypeError } from "../../robots/errors.ts";
+import { InvalidTypeError } from "../../lib/errors.ts";
 import type { NodeProgram } from "../../robots/node/node.ts";
 import type { HistoryEvent, Verdict } from "../workbench/checkers/history.ts";
 import { failureReport } from "../workbench/report/failure_report.ts";

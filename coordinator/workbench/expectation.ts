@@ -4,8 +4,8 @@
  *
  * @module
  */
-import { stringifyJson } from "../../robots/engine/json.ts";
-import { UserError } from "../../robots/platform/user_error.ts";
+import { stringifyJson } from "../../lib/json.ts";
+import { UserError } from "../../lib/platform/user_error.ts";
 
 export type Comparison = "<" | "<=" | ">" | ">=" | "=";
 

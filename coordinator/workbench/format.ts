@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { stringifyJson } from "../../robots/engine/json.ts";
+import { stringifyJson } from "../../lib/json.ts";
 import { ERROR_CODES } from "../../robots/node/message.ts";
 import type { Json } from "./checkers/history.ts";
 import { isList } from "./checkers/json_values.ts";

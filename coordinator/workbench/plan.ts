@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { type FaultPlan, NO_FAULTS, type Rule } from "../../robots/faults/plan.ts";
+import { type FaultPlan, NO_FAULTS, type Rule } from "../../lib/faults/plan.ts";
 import type { CheckMode } from "./checkers/history.ts";
 import type { ConsistencyModel } from "./checkers/transactions/models.ts";
 import type { Expectation } from "./expectation.ts";

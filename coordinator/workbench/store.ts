@@ -8,10 +8,10 @@
 import { createWriteStream, type WriteStream } from "node:fs";
 import { mkdir, readdir, readFile, rename, stat, symlink, writeFile } from "node:fs/promises";
 import { dirname, join, relative, resolve } from "node:path";
-import { parseJson } from "../../robots/engine/json.ts";
-import { makeDirectories } from "../../robots/platform/make_directories.ts";
+import { parseJson } from "../../lib/json.ts";
+import { makeDirectories } from "../../lib/platform/make_directories.ts";
 import type { Verdict } from "./checkers/history.ts";
-import { UserError } from "../../robots/platform/user_error.ts";
+import { UserError } from "../../lib/platform/user_error.ts";
 import type { TestPlan } from "./plan.ts";
 
 /** Maximum number of runs that can start in the same millisecond with the same seed. */

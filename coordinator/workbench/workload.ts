@@ -7,7 +7,7 @@
 import type { Body } from "../../robots/node/message.ts";
 import type { Content } from "../../robots/node/node.ts";
 import type { HistoryEvent, Json, Verdict } from "./checkers/history.ts";
-import type { Random } from "../../robots/engine/random.ts";
+import type { Random } from "../../lib/random.ts";
 import type { TestPlan, WorkloadName } from "./plan.ts";
 
 /** An operation for a client to perform. */

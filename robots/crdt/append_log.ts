@@ -10,8 +10,8 @@
  *
  * @module
  */
-import { InvalidValueError } from "../errors.ts";
-import { type ByteReader, type ByteWriter, equalBytes } from "./bytes.ts";
+import { InvalidValueError } from "../../lib/errors.ts";
+import { type ByteReader, type ByteWriter, equalBytes } from "../../lib/bytes.ts";
 import type { JoinOutcome } from "./entries.ts";
 import { EntryMap, type JoinResult } from "./entry_map.ts";
 import { VersionIndex } from "./version_index.ts";

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { InvalidValueError } from "../errors.ts";
+import { InvalidValueError } from "../../lib/errors.ts";
 
 const WORD_BITS = 32;
 

@@ -7,7 +7,7 @@
  *
  * @module
  */
-import { type VersionVector, versionOf } from "./version_vector.ts";
+import { type VersionVector, versionOf } from "../../lib/version_vector.ts";
 
 export interface Ordered {
   readonly author: string;

@@ -6,7 +6,7 @@
  * @module
  */
 import type { VersionRun, Versioned, Versions } from "./entries.ts";
-import { type VersionVector, versionOf } from "./version_vector.ts";
+import { type VersionVector, versionOf } from "../../lib/version_vector.ts";
 
 export class CountVersions implements Versions {
   readonly #counts: () => VersionVector;

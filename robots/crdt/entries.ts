@@ -8,9 +8,9 @@
  *
  * @module
  */
-import { ByteReader, ByteWriter, equalBytes } from "./bytes.ts";
-import { entryId, hexOf } from "./entry_id.ts";
-import type { VersionVector } from "./version_vector.ts";
+import { ByteReader, ByteWriter, equalBytes } from "../../lib/bytes.ts";
+import { entryId, hexOf } from "../../lib/entry_id.ts";
+import type { VersionVector } from "../../lib/version_vector.ts";
 
 /** Result of joining or checking an entry. Only `added` changes the state. */
 export type JoinOutcome =

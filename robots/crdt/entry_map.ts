@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { ByteReader, ByteWriter, equalBytes } from "./bytes.ts";
+import { ByteReader, ByteWriter, equalBytes } from "../../lib/bytes.ts";
 import type { Entries, EntryWatcher, JoinOutcome } from "./entries.ts";
 
 /**

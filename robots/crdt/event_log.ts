@@ -12,14 +12,19 @@
  *
  * @module
  */
-import { InvalidValueError } from "../errors.ts";
-import { type ByteReader, type ByteWriter, equalBytes } from "./bytes.ts";
+import { InvalidValueError } from "../../lib/errors.ts";
+import { type ByteReader, type ByteWriter, equalBytes } from "../../lib/bytes.ts";
 import { CausalOrder } from "./causal_order.ts";
 import type { VersionRun } from "./entries.ts";
 import { EntryMap, type JoinResult } from "./entry_map.ts";
 import { VersionIndex } from "./version_index.ts";
 import { numberedKey, parseNumberedKey } from "./ordered_number.ts";
-import { readVersions, type VersionVector, versionOf, writeVersions } from "./version_vector.ts";
+import {
+  readVersions,
+  type VersionVector,
+  versionOf,
+  writeVersions,
+} from "../../lib/version_vector.ts";
 
 /** Unique identifier of an event in an {@linkcode EventLog}. */
 export interface EventId {

@@ -7,8 +7,8 @@
  *
  * @module
  */
-import { InvalidValueError } from "../errors.ts";
-import type { ByteReader, ByteWriter } from "./bytes.ts";
+import { InvalidValueError } from "../../lib/errors.ts";
+import type { ByteReader, ByteWriter } from "../../lib/bytes.ts";
 import { CountVersions } from "./count_versions.ts";
 import type { Versions } from "./entries.ts";
 import { EntryMap, type JoinResult } from "./entry_map.ts";

@@ -10,10 +10,10 @@
  *
  * @module
  */
-import type { ByteReader, ByteWriter } from "./bytes.ts";
+import type { ByteReader, ByteWriter } from "../../lib/bytes.ts";
 import { EntryMap, type JoinResult } from "./entry_map.ts";
 import { SupersedingVersionIndex } from "./version_index.ts";
-import { HybridLogicalClock, isAhead, type HlcTimestamp } from "./hybrid_logical_clock.ts";
+import { HybridLogicalClock, isAhead, type HlcTimestamp } from "../../lib/hybrid_logical_clock.ts";
 import {
   clockOf,
   isCoveredBy,
@@ -26,7 +26,7 @@ import {
   writeKvWrite,
 } from "./kv_write.ts";
 import { mergeClocks, type VectorClock } from "./vector_clock.ts";
-import { exceedsVersions } from "./version_vector.ts";
+import { exceedsVersions } from "../../lib/version_vector.ts";
 
 /** Metadata of the winning write to a key. */
 export interface KvHistory {

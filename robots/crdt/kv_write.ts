@@ -7,10 +7,15 @@
  *
  * @module
  */
-import { type ByteReader, type ByteWriter, compareBytes } from "./bytes.ts";
-import { compareStamps, readStamp, type HlcTimestamp, writeStamp } from "./hybrid_logical_clock.ts";
+import { type ByteReader, type ByteWriter, compareBytes } from "../../lib/bytes.ts";
+import {
+  compareStamps,
+  readStamp,
+  type HlcTimestamp,
+  writeStamp,
+} from "../../lib/hybrid_logical_clock.ts";
 import { mergeClocks, readClock, type VectorClock, writeClock } from "./vector_clock.ts";
-import { exceedsVersions } from "./version_vector.ts";
+import { exceedsVersions } from "../../lib/version_vector.ts";
 
 /**
  * A value in a `KvMap`. Strings are stored unencoded, because a short string uses a fifth of the

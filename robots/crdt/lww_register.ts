@@ -7,8 +7,8 @@
  *
  * @module
  */
-import type { ByteReader, ByteWriter } from "./bytes.ts";
-import { readStamp, type HlcTimestamp, writeStamp } from "./hybrid_logical_clock.ts";
+import type { ByteReader, ByteWriter } from "../../lib/bytes.ts";
+import { readStamp, type HlcTimestamp, writeStamp } from "../../lib/hybrid_logical_clock.ts";
 import { type Stamped, StampedMap } from "./stamped_map.ts";
 
 const KEY = "";

@@ -5,14 +5,14 @@
  *
  * @module
  */
-import { compareBytes } from "./bytes.ts";
+import { compareBytes } from "../../lib/bytes.ts";
 import { EntryMap, type JoinResult } from "./entry_map.ts";
 import {
   compareStamps,
   HybridLogicalClock,
   isAhead,
   type HlcTimestamp,
-} from "./hybrid_logical_clock.ts";
+} from "../../lib/hybrid_logical_clock.ts";
 
 export interface Stamped {
   readonly stamp: HlcTimestamp;

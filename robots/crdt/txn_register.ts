@@ -15,8 +15,8 @@
  *
  * @module
  */
-import { InvalidValueError } from "../errors.ts";
-import { type ByteReader, type ByteWriter, equalBytes } from "./bytes.ts";
+import { InvalidValueError } from "../../lib/errors.ts";
+import { type ByteReader, type ByteWriter, equalBytes } from "../../lib/bytes.ts";
 import { EntryMap, type JoinResult } from "./entry_map.ts";
 import { SupersedingVersionIndex } from "./version_index.ts";
 import {
@@ -26,7 +26,7 @@ import {
   readTime,
   type HlcTimestamp,
   writeTime,
-} from "./hybrid_logical_clock.ts";
+} from "../../lib/hybrid_logical_clock.ts";
 import { numberedKey, parseNumberedKey } from "./ordered_number.ts";
 
 interface Transaction {

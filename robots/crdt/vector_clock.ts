@@ -6,7 +6,7 @@
  *
  * @module
  */
-import { InvalidValueError } from "../errors.ts";
+import { InvalidValueError } from "../../lib/errors.ts";
 import {
   compareVersions,
   mergeVersions,
@@ -14,7 +14,7 @@ import {
   type VectorOrder,
   versionOf,
   writeVersions,
-} from "./version_vector.ts";
+} from "../../lib/version_vector.ts";
 
 /**
  * Per-node count of the writes in a value's causal history. Absent nodes count as 0, and zeros are

@@ -5,9 +5,9 @@
  *
  * @module
  */
-import { InvalidValueError } from "../errors.ts";
+import { InvalidValueError } from "../../lib/errors.ts";
 import type { VersionRun, Versioned, Versions } from "./entries.ts";
-import { type VersionVector, versionOf } from "./version_vector.ts";
+import { type VersionVector, versionOf } from "../../lib/version_vector.ts";
 
 interface OriginIndex {
   readonly keys: Map<number, string>;

@@ -5,9 +5,9 @@
  *
  * @module
  */
-import { InvalidValueError } from "../errors.ts";
+import { InvalidValueError } from "../../lib/errors.ts";
 import { Bitset } from "./bitset.ts";
-import { equalBytes } from "./bytes.ts";
+import { equalBytes } from "../../lib/bytes.ts";
 
 /** A value and its index. Do not modify it after passing it to a map. */
 export interface IndexedValue {

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import type { Origin, RobotId } from "./ids.ts";
+import type { Origin, RobotId } from "../../lib/ids.ts";
 
 /** One gossip message: a summary, an update, or both. */
 export interface Message<Summary, Update> extends Origin {

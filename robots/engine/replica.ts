@@ -4,7 +4,7 @@
  *
  * @module
  */
-import type { MessageId, Origin, RobotId } from "./ids.ts";
+import type { MessageId, Origin, RobotId } from "../../lib/ids.ts";
 
 /**
  * Result of {@linkcode Replica.merge}.

@@ -18,12 +18,12 @@
  *
  * @module
  */
-import type { RobotId } from "./ids.ts";
+import type { RobotId } from "../../lib/ids.ts";
 import { afterReceiving, LAMPORT_START, tickLamport } from "./lamport.ts";
 import type { Draft, Message } from "./message.ts";
-import { samplePeers } from "./peer_sampling.ts";
+import { samplePeers } from "../../lib/peer_sampling.ts";
 import { Quiescence } from "./quiescence.ts";
-import { type Random, randomBelow } from "./random.ts";
+import { type Random, randomBelow } from "../../lib/random.ts";
 import type { Replica } from "./replica.ts";
 import { Roster } from "./roster.ts";
 

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import type { RobotId } from "./ids.ts";
+import type { RobotId } from "../../lib/ids.ts";
 
 /** An immutable list of robot IDs with constant-time lookup by position or ID. */
 export class Roster {

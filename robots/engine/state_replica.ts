@@ -7,7 +7,7 @@
 import type { Entries } from "../crdt/entries.ts";
 import { SyncSessions, type SyncOptions } from "../reconcile/sync_sessions.ts";
 import { Reconcilable } from "../reconcile/reconcilable.ts";
-import type { Origin, RobotId } from "./ids.ts";
+import type { Origin, RobotId } from "../../lib/ids.ts";
 import type { MergeOutcome, Progress, Replica, ReplicaCodec } from "./replica.ts";
 
 /** A `Replica` that synchronizes any CRDT using any reconciliation strategy. */

@@ -7,11 +7,11 @@
  *
  * @module
  */
-import { ByteReader, ByteWriter } from "../crdt/bytes.ts";
+import { ByteReader, ByteWriter } from "../../lib/bytes.ts";
 import type { Reconcilable } from "../reconcile/reconcilable.ts";
 import { readEntries, writeEntries } from "../reconcile/entry_transfer.ts";
-import { StorageCorruptError } from "../storage/errors.ts";
-import type { Journal } from "../storage/journal_contract.ts";
+import { StorageCorruptError } from "../../lib/storage/errors.ts";
+import type { Journal } from "../../lib/storage/journal_contract.ts";
 
 /**
  * The journal is compacted once it has grown by this many bytes plus twice the size of the last

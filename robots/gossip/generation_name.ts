@@ -5,7 +5,7 @@
  *
  * @module
  */
-import { randomBelow } from "../engine/random.ts";
+import { randomBelow } from "../../lib/random.ts";
 import type { Node } from "../node/node.ts";
 
 const RADIX = 36;

@@ -9,19 +9,19 @@
  *
  * @module
  */
-import { InvalidValueError } from "../errors.ts";
+import { InvalidValueError } from "../../lib/errors.ts";
 import type { Entries } from "../crdt/entries.ts";
-import type { RobotId } from "../engine/ids.ts";
-import { randomBelow } from "../engine/random.ts";
+import type { RobotId } from "../../lib/ids.ts";
+import { randomBelow } from "../../lib/random.ts";
 import { Robot } from "../engine/robot.ts";
 import { Roster } from "../engine/roster.ts";
 import { SYNC_CODEC } from "../engine/state_replica.ts";
-import type { Cancel, Environment } from "../engine/environment.ts";
+import type { Cancel, Environment } from "../../lib/environment.ts";
 import type { StrategyName } from "../reconcile/strategy.ts";
 import { Driver } from "../runtime/driver.ts";
-import { EventBuffer } from "../runtime/events.ts";
-import type { Journal } from "../storage/journal_contract.ts";
-import { rejectKeys, type Transport } from "../transport/transport.ts";
+import { EventBuffer } from "../../lib/events.ts";
+import type { Journal } from "../../lib/storage/journal_contract.ts";
+import { rejectKeys, type Transport } from "../../lib/transport/transport.ts";
 import { GossipReplica } from "./gossip_replica.ts";
 
 /**

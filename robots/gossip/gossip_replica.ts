@@ -9,14 +9,14 @@
  * @module
  */
 import type { Entries } from "../crdt/entries.ts";
-import type { Origin, RobotId } from "../engine/ids.ts";
+import type { Origin, RobotId } from "../../lib/ids.ts";
 import type { MergeOutcome } from "../engine/replica.ts";
 import { StateReplica } from "../engine/state_replica.ts";
-import type { Journal } from "../storage/journal_contract.ts";
+import type { Journal } from "../../lib/storage/journal_contract.ts";
 import type { SyncOptions } from "../reconcile/sync_sessions.ts";
 import { BURST_MESSAGES_MAX, STRATEGY_CODES } from "../reconcile/strategy.ts";
 import { entryMessages, isOpening } from "../reconcile/entry_transfer.ts";
-import { MESSAGE_BYTES_MAX } from "../transport/transport.ts";
+import { MESSAGE_BYTES_MAX } from "../../lib/transport/transport.ts";
 import { EntryJournal } from "./entry_journal.ts";
 
 /** Bytes reserved in each message for the gossip envelope. */

@@ -8,9 +8,9 @@
  *
  * @module
  */
-import { InvalidValueError } from "../errors.ts";
-import { isRobotId, type RobotId, robotId } from "../engine/ids.ts";
-import { stringifyJson } from "../engine/json.ts";
+import { InvalidValueError } from "../../lib/errors.ts";
+import { isRobotId, type RobotId, robotId } from "../../lib/ids.ts";
+import { stringifyJson } from "../../lib/json.ts";
 import type { Message } from "../node/message.ts";
 import type { Node } from "../node/node.ts";
 import {
@@ -19,7 +19,7 @@ import {
   type Transport,
   TransportClosedError,
   type TransportHandlers,
-} from "../transport/transport.ts";
+} from "../../lib/transport/transport.ts";
 import type { ClusterClock } from "./cluster_clock.ts";
 
 const GOSSIP_TYPE = "gossip";

@@ -4,9 +4,9 @@
  * @module
  */
 import type { Entries } from "../crdt/entries.ts";
-import { robotId } from "../engine/ids.ts";
-import { REAL_TIME } from "../platform/clock.ts";
-import type { Transport } from "../transport/transport.ts";
+import { robotId } from "../../lib/ids.ts";
+import { REAL_TIME } from "../../lib/platform/clock.ts";
+import type { Transport } from "../../lib/transport/transport.ts";
 import { type Gossip, type GossipOptions, gossipOver } from "./gossip.ts";
 
 /** Options for {@linkcode replicate}. */
@@ -29,7 +29,7 @@ export interface ReplicateOptions extends Omit<GossipOptions, "isPersistent"> {
  * @example
  * ```ts
  * import { GSet } from "../crdt/g_set.ts";
- * import { MemoryNetwork } from "../transport/memory_network.ts";
+ * import { MemoryNetwork } from "../../lib/transport/memory_network.ts";
  * import { replicate } from "./replicate.ts";
  * const network = new MemoryNetwork();
  * const [local, remote] = [new GSet(), new GSet()];

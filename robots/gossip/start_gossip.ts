@@ -5,7 +5,7 @@
  */
 import type { Entries } from "../crdt/entries.ts";
 import type { Node } from "../node/node.ts";
-import { DiskJournal } from "../storage/disk_journal.ts";
+import { DiskJournal } from "../../lib/storage/disk_journal.ts";
 import { ClusterClock } from "./cluster_clock.ts";
 import { type Gossip, type GossipOptions, gossipOver } from "./gossip.ts";
 import { NodeTransport, RobotNames } from "./node_transport.ts";

@@ -4,7 +4,7 @@
  *
  * @module
  */
-import type { Environment } from "../engine/environment.ts";
+import type { Environment } from "../../lib/environment.ts";
 import { type Member, sampleMembers } from "./member.ts";
 import type { MemberTable } from "./member_table.ts";
 import { Rumors } from "./rumors.ts";

@@ -8,10 +8,10 @@
  *
  * @module
  */
-import type { ByteReader, ByteWriter } from "../crdt/bytes.ts";
-import { isRobotId } from "../engine/ids.ts";
-import { samplePeers } from "../engine/peer_sampling.ts";
-import type { Random } from "../engine/random.ts";
+import type { ByteReader, ByteWriter } from "../../lib/bytes.ts";
+import { isRobotId } from "../../lib/ids.ts";
+import { samplePeers } from "../../lib/peer_sampling.ts";
+import type { Random } from "../../lib/random.ts";
 
 /**
  * Member statuses in ascending order of precedence. Only the member itself can refute its status,

@@ -3,8 +3,8 @@
  *
  * @module
  */
-import { generationName } from "../crdt/generations.ts";
-import { hash32 } from "../engine/random.ts";
+import { generationName } from "../../lib/generation_name.ts";
+import { hash32 } from "../../lib/random.ts";
 import { isLive, type Member } from "./member.ts";
 
 /** Size limit of the member list, which must fit in one message. */

@@ -8,8 +8,8 @@
  *
  * @module
  */
-import { randomBelow } from "../engine/random.ts";
-import type { Environment } from "../engine/environment.ts";
+import { randomBelow } from "../../lib/random.ts";
+import type { Environment } from "../../lib/environment.ts";
 import { Disseminator } from "./disseminator.ts";
 import {
   compareMembers,

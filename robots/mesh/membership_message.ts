@@ -7,7 +7,7 @@
  *
  * @module
  */
-import { ByteReader, ByteWriter } from "../crdt/bytes.ts";
+import { ByteReader, ByteWriter } from "../../lib/bytes.ts";
 import { type Member, readMember, writeMember } from "./member.ts";
 
 /** Message kind that probes whether the recipient is alive. */

@@ -3,13 +3,13 @@
  *
  * @module
  */
-import { generationName } from "../crdt/generations.ts";
-import { quote } from "../engine/format.ts";
-import { newGeneration } from "../engine/generation.ts";
-import { InvalidTypeError, InvalidValueError } from "../errors.ts";
-import { NODE_PLATFORM } from "../platform/platform.ts";
-import { openJournal } from "../storage/journal.ts";
-import type { Journal } from "../storage/journal_contract.ts";
+import { generationName } from "../../lib/generation_name.ts";
+import { quote } from "../../lib/format.ts";
+import { newGeneration } from "../../lib/generation.ts";
+import { InvalidTypeError, InvalidValueError } from "../../lib/errors.ts";
+import { NODE_PLATFORM } from "../../lib/platform/platform.ts";
+import { openJournal } from "../../lib/storage/journal.ts";
+import type { Journal } from "../../lib/storage/journal_contract.ts";
 import { ChangeQueue } from "./changes.ts";
 import type { Merge, MergedMap, MergeRule, MeshCounter } from "./collections/merged_map.ts";
 import type { MeshLog } from "./collections/mesh_log.ts";

@@ -5,12 +5,12 @@
  *
  * @module
  */
-import { generationName, nodeOf } from "../crdt/generations.ts";
-import type { Environment } from "../engine/environment.ts";
-import { newGeneration, wireGenerationOf } from "../engine/generation.ts";
-import { type RobotId, robotId } from "../engine/ids.ts";
-import type { Platform } from "../platform/platform.ts";
-import type { Journal } from "../storage/journal_contract.ts";
+import { generationName, nodeOf } from "../../lib/generation_name.ts";
+import type { Environment } from "../../lib/environment.ts";
+import { newGeneration, wireGenerationOf } from "../../lib/generation.ts";
+import { type RobotId, robotId } from "../../lib/ids.ts";
+import type { Platform } from "../../lib/platform/platform.ts";
+import type { Journal } from "../../lib/storage/journal_contract.ts";
 import { AddressVerifier } from "./discovery/address_verifier.ts";
 import { Diagnostics } from "./discovery/diagnostics.ts";
 import { SEED_TIMEOUT_MS_DEFAULT, Seeds } from "./discovery/seeds.ts";

@@ -3,10 +3,10 @@
  *
  * @module
  */
-import { ByteWriter } from "../crdt/bytes.ts";
-import type { RobotId } from "../engine/ids.ts";
-import { NODE_PLATFORM } from "../platform/platform.ts";
-import type { HearsayEvent } from "../runtime/events.ts";
+import { ByteWriter } from "../../lib/bytes.ts";
+import type { RobotId } from "../../lib/ids.ts";
+import { NODE_PLATFORM } from "../../lib/platform/platform.ts";
+import type { HearsayEvent } from "../../lib/events.ts";
 import { Diagnostics } from "./discovery/diagnostics.ts";
 import type { SeedStatus } from "./discovery/seed_status.ts";
 import { SEED_TIMEOUT_MS_DEFAULT, Seeds } from "./discovery/seeds.ts";
@@ -24,7 +24,7 @@ import { OBSERVER_LEASE_MS } from "./observers.ts";
 import { TimerGroup } from "./timer_group.ts";
 import { decodeReport } from "./report.ts";
 
-export type { HearsayEvent } from "../runtime/events.ts";
+export type { HearsayEvent } from "../../lib/events.ts";
 
 /** Options for {@linkcode MeshObserver.open}. */
 export interface MeshObserverOptions extends Omit<UdpOptions, "id"> {

@@ -3,10 +3,10 @@
  *
  * @module
  */
-import { InvalidTypeError, InvalidValueError } from "../errors.ts";
-import { quote } from "../engine/format.ts";
-import { isRobotId } from "../engine/ids.ts";
-import { NODE_PLATFORM } from "../platform/platform.ts";
+import { InvalidTypeError, InvalidValueError } from "../../lib/errors.ts";
+import { quote } from "../../lib/format.ts";
+import { isRobotId } from "../../lib/ids.ts";
+import { NODE_PLATFORM } from "../../lib/platform/platform.ts";
 import type { MembershipOptions } from "./membership.ts";
 import type { MeshTransport, UdpOptions } from "./mesh_transport.ts";
 import { checkArray, checkOptionTypes, checkString, describeType } from "./values.ts";

@@ -6,7 +6,7 @@
  */
 import type { Delta, Entry, Expiry } from "../crdt/dots/delta.ts";
 import { removalOf } from "../crdt/dots/writer_entries.ts";
-import type { Environment } from "../engine/environment.ts";
+import type { Environment } from "../../lib/environment.ts";
 import { MeshClosedError } from "./errors.ts";
 import { ExpiryIndex, hasExpiry, withoutHidden } from "./expiry/expiry_index.ts";
 import { ExpirySweeper } from "./expiry/expiry_sweeper.ts";

@@ -3,18 +3,18 @@
  *
  * @module
  */
-import { InvalidValueError } from "../errors.ts";
-import { quote } from "../engine/format.ts";
-import { type RobotId, robotId } from "../engine/ids.ts";
-import { FaultyTransport } from "../faults/faulty_transport.ts";
-import type { FaultPlan } from "../faults/plan.ts";
-import { NODE_PLATFORM, type Platform } from "../platform/platform.ts";
+import { InvalidValueError } from "../../lib/errors.ts";
+import { quote } from "../../lib/format.ts";
+import { type RobotId, robotId } from "../../lib/ids.ts";
+import { FaultyTransport } from "../../lib/faults/faulty_transport.ts";
+import type { FaultPlan } from "../../lib/faults/plan.ts";
+import { NODE_PLATFORM, type Platform } from "../../lib/platform/platform.ts";
 import type { AddressRecord } from "../transport/datagrams/address_records.ts";
 import type { ClusterSecret, Keyring } from "../transport/datagrams/keyring.ts";
 import type { RetryOptions } from "../transport/datagrams/round_trip.ts";
 import type { Rejection } from "../transport/datagrams/rejection.ts";
 import type { TransportStats } from "../transport/datagrams/stats.ts";
-import type { Transport } from "../transport/transport.ts";
+import type { Transport } from "../../lib/transport/transport.ts";
 import { openUdpTransport } from "../transport/udp/udp_transport.ts";
 import type { MeshLogger } from "./discovery/diagnostics.ts";
 

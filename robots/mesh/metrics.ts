@@ -9,7 +9,7 @@ import {
   type MetricType,
   type Sample,
   samplesBy,
-} from "../platform/prometheus.ts";
+} from "../../lib/platform/prometheus.ts";
 import type { Member, MemberStatus } from "./member.ts";
 
 /** The metrics of one node. Totals count from the start of the node. */

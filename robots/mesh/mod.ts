@@ -39,15 +39,15 @@ export type { MeshMetrics } from "./metrics.ts";
 export type { NodeSample } from "./node_sample.ts";
 export type { MemberStatus } from "./member.ts";
 export type { InputOf, Json, JsonInput, Value, MeshInput } from "./values.ts";
-export type { Platform } from "../platform/platform.ts";
+export type { Platform } from "../../lib/platform/platform.ts";
 export type { MeshLogger } from "./discovery/diagnostics.ts";
 export type { SeedError, SeedStatus } from "./discovery/seed_status.ts";
 export { JoinError, MergeRuleConflictError, MeshClosedError, NameConflictError } from "./errors.ts";
-export { InvalidTypeError, InvalidValueError } from "../errors.ts";
+export { InvalidTypeError, InvalidValueError } from "../../lib/errors.ts";
 export {
   StorageCorruptError,
   StorageLockedError,
   StorageUnavailableError,
   StorageVersionError,
-} from "../storage/errors.ts";
+} from "../../lib/storage/errors.ts";
 export { KeyRequiredError } from "../transport/datagrams/datagram_transport.ts";

@@ -5,7 +5,7 @@
  *
  * @module
  */
-import { nodeOf } from "../crdt/generations.ts";
+import { nodeOf } from "../../lib/generation_name.ts";
 
 /** How long a node counts as a newcomer after its first contact with another member. */
 const NEWCOMER_PERIOD_MS = 5000;

@@ -8,13 +8,13 @@
  *
  * @module
  */
-import type { ByteReader, ByteWriter } from "../crdt/bytes.ts";
+import type { ByteReader, ByteWriter } from "../../lib/bytes.ts";
 import {
   readVersions,
   type VersionVector,
   versionOf,
   writeVersions,
-} from "../crdt/version_vector.ts";
+} from "../../lib/version_vector.ts";
 import { MEMBER_STATUSES } from "./member.ts";
 import { countByStatus, type MeshMetrics, type ScalarMetric } from "./metrics.ts";
 import { isEphemeral } from "./replication/mesh_replica.ts";

@@ -4,9 +4,9 @@
  *
  * @module
  */
-import { ByteReader } from "../crdt/bytes.ts";
-import { isRobotId, messageId, type Origin, type RobotId } from "../engine/ids.ts";
-import { EventBuffer, type EventKind, type Occurrence } from "../runtime/events.ts";
+import { ByteReader } from "../../lib/bytes.ts";
+import { isRobotId, messageId, type Origin, type RobotId } from "../../lib/ids.ts";
+import { EventBuffer, type EventKind, type Occurrence } from "../../lib/events.ts";
 import type { Member } from "./member.ts";
 import type { MemberEventKind } from "./membership.ts";
 import type { MeshMetrics } from "./metrics.ts";

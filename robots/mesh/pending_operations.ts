@@ -4,8 +4,8 @@
  *
  * @module
  */
-import type { Cancel } from "../engine/environment.ts";
-import { InvalidTypeError } from "../errors.ts";
+import type { Cancel } from "../../lib/environment.ts";
+import { InvalidTypeError } from "../../lib/errors.ts";
 import { MeshClosedError } from "./errors.ts";
 import { checkOptionTypes, describeType } from "./values.ts";
 

@@ -9,7 +9,7 @@
  *
  * @module
  */
-import { ByteReader, ByteWriter } from "../crdt/bytes.ts";
+import { ByteReader, ByteWriter } from "../../lib/bytes.ts";
 import type { MeshTime } from "./mesh_clock.ts";
 
 export interface ProbePayload {

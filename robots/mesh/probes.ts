@@ -4,7 +4,7 @@
  *
  * @module
  */
-import type { Environment } from "../engine/environment.ts";
+import type { Environment } from "../../lib/environment.ts";
 import { RoundTrips } from "./round_trips.ts";
 
 /** Maximum local health score. Probe timeouts are multiplied by `score + 1`. */

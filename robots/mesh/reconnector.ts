@@ -8,8 +8,8 @@
  *
  * @module
  */
-import type { Environment } from "../engine/environment.ts";
-import { type Random, randomBelow } from "../engine/random.ts";
+import type { Environment } from "../../lib/environment.ts";
+import { type Random, randomBelow } from "../../lib/random.ts";
 import type { Member } from "./member.ts";
 import type { MemberTable } from "./member_table.ts";
 

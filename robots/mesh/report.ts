@@ -8,8 +8,8 @@
  *
  * @module
  */
-import { ByteReader, ByteWriter } from "../crdt/bytes.ts";
-import { decodeEvent, encodeEvent, type HearsayEvent } from "../runtime/events.ts";
+import { ByteReader, ByteWriter } from "../../lib/bytes.ts";
+import { decodeEvent, encodeEvent, type HearsayEvent } from "../../lib/events.ts";
 import { type Member, readMember, writeMember } from "./member.ts";
 import { type NodeSample, readSample, writeSample } from "./node_sample.ts";
 

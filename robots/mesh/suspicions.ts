@@ -5,7 +5,7 @@
  *
  * @module
  */
-import type { Cancel, Environment } from "../engine/environment.ts";
+import type { Cancel, Environment } from "../../lib/environment.ts";
 
 /** Number of confirmations needed to reduce the suspicion timeout to its minimum. */
 const CONFIRMATIONS = 3;

@@ -8,11 +8,11 @@
  *
  * @module
  */
-import { InvalidTypeError, InvalidValueError } from "../errors.ts";
-import { utf8 } from "../crdt/bytes.ts";
+import { InvalidTypeError, InvalidValueError } from "../../lib/errors.ts";
+import { utf8 } from "../../lib/bytes.ts";
 import type { EntryValue } from "../crdt/dots/delta.ts";
-import { quote } from "../engine/format.ts";
-import { isObject, parseJson, stringifyJson } from "../engine/json.ts";
+import { quote } from "../../lib/format.ts";
+import { isObject, parseJson, stringifyJson } from "../../lib/json.ts";
 
 /** A JSON value. Integers beyond 2^53 are represented as `bigint`. */
 export type Json =

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { stringifyJson } from "../engine/json.ts";
+import { stringifyJson } from "../../lib/json.ts";
 import type { Body } from "./message.ts";
 import { isRpcError, RpcError } from "./message.ts";
 import type { Content, KeyValue } from "./node.ts";

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { type ImportedDefault, importDefault } from "../platform/import_default.ts";
+import { type ImportedDefault, importDefault } from "../../lib/platform/import_default.ts";
 import type { NodeProgram } from "./node.ts";
 
 export type LoadedProgram =

@@ -5,7 +5,7 @@
  * @module
  */
 
-import type { JsonNumber } from "../engine/json.ts";
+import type { JsonNumber } from "../../lib/json.ts";
 
 /** Application-defined fields of a message body. */
 export interface Fields {

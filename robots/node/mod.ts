@@ -49,7 +49,7 @@
  *
  * @module
  */
-export { type Json, type JsonNumber, parseJson, stringifyJson } from "../engine/json.ts";
+export { type Json, type JsonNumber, parseJson, stringifyJson } from "../../lib/json.ts";
 export { NodeRuntime, type NodeEnvironment } from "./node_runtime.ts";
 export {
   type Body,
@@ -70,11 +70,11 @@ export type {
   Node,
   NodeProgram,
 } from "./node.ts";
-export type { Disk, DiskRecord } from "../storage/disk_contract.ts";
+export type { Disk, DiskRecord } from "../../lib/storage/disk_contract.ts";
 export {
   StorageCorruptError,
   StorageUnavailableError,
   StorageVersionError,
-} from "../storage/errors.ts";
-export { InvalidTypeError, InvalidValueError } from "../errors.ts";
+} from "../../lib/storage/errors.ts";
+export { InvalidTypeError, InvalidValueError } from "../../lib/errors.ts";
 export { runOnStdio, type StdioOptions } from "./stdio.ts";

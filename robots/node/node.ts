@@ -5,10 +5,10 @@
  *
  * @module
  */
-import type { JsonNumber } from "../engine/json.ts";
+import type { JsonNumber } from "../../lib/json.ts";
 import type { Body, ErrorName, Fields, Message, RpcError } from "./message.ts";
-import type { Cancel } from "../engine/environment.ts";
-import type { Disk } from "../storage/disk_contract.ts";
+import type { Cancel } from "../../lib/environment.ts";
+import type { Disk } from "../../lib/storage/disk_contract.ts";
 
 export type { Cancel };
 

@@ -3,15 +3,15 @@
  *
  * @module
  */
-import { InvalidTypeError, InvalidValueError } from "../errors.ts";
-import { MemoryDisk } from "../storage/disk.ts";
-import { isNumber, stringifyJson } from "../engine/json.ts";
-import type { Environment } from "../engine/environment.ts";
+import { InvalidTypeError, InvalidValueError } from "../../lib/errors.ts";
+import { MemoryDisk } from "../../lib/storage/disk.ts";
+import { isNumber, stringifyJson } from "../../lib/json.ts";
+import type { Environment } from "../../lib/environment.ts";
 import { keyValue, timestamp } from "./key_value.ts";
 import type { Body, ErrorName, Fields, Message } from "./message.ts";
 import { isRpcError, RpcError } from "./message.ts";
 import type { Cancel, Content, Handler, KeyValue, Node, NodeProgram } from "./node.ts";
-import type { Disk } from "../storage/disk_contract.ts";
+import type { Disk } from "../../lib/storage/disk_contract.ts";
 import { Requests } from "./requests.ts";
 
 /** Default RPC timeout. It is long enough for a busy network with 100 ms of latency per hop. */

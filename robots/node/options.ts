@@ -4,7 +4,7 @@
  * @module
  */
 import { parseArgs } from "node:util";
-import { stringifyJson } from "../engine/json.ts";
+import { stringifyJson } from "../../lib/json.ts";
 import { HelpRequested, OptionsError } from "./options_error.ts";
 
 /** The definition of a command-line option. */

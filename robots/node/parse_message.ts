@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { isObject, parseJson } from "../engine/json.ts";
+import { isObject, parseJson } from "../../lib/json.ts";
 import type { Message } from "./message.ts";
 
 export type ParsedMessage =

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import type { JsonNumber } from "../engine/json.ts";
+import type { JsonNumber } from "../../lib/json.ts";
 import type { Body } from "./message.ts";
 import { ERROR_CODES, RpcError } from "./message.ts";
 import type { Cancel } from "./node.ts";

@@ -5,9 +5,9 @@
  * @module
  */
 import type { Readable, Writable } from "node:stream";
-import { UserError } from "../platform/user_error.ts";
-import { DISK_VARIABLE, FileDisk } from "../storage/file_disk.ts";
-import { stringifyJson } from "../engine/json.ts";
+import { UserError } from "../../lib/platform/user_error.ts";
+import { DISK_VARIABLE, FileDisk } from "../../lib/storage/file_disk.ts";
+import { stringifyJson } from "../../lib/json.ts";
 import { LineReader } from "./line_reader.ts";
 import { LineWriter } from "./line_writer.ts";
 import { NodeRuntime } from "./node_runtime.ts";

@@ -3,8 +3,8 @@
  *
  * @module
  */
-import { describeRule } from "../faults/describe.ts";
-import { type FaultPlan, isProcessRule, isStoreRule, NO_FAULTS } from "../faults/plan.ts";
+import { describeRule } from "../../lib/faults/describe.ts";
+import { type FaultPlan, isProcessRule, isStoreRule, NO_FAULTS } from "../../lib/faults/plan.ts";
 import type { GroupContext } from "./context.ts";
 import type { GroupFaults } from "./injected_faults.ts";
 import { membersOf } from "../redis/robot_groups.ts";

@@ -5,8 +5,8 @@
  *
  * @module
  */
-import { monotonicNowMs } from "../platform/clock.ts";
-import { sleep } from "../platform/deadline.ts";
+import { monotonicNowMs } from "../../lib/platform/clock.ts";
+import { sleep } from "../../lib/platform/deadline.ts";
 import {
   FAILOVER_GRACE_MS,
   PROMOTION_HOLD_MS,

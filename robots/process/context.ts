@@ -3,8 +3,8 @@
  *
  * @module
  */
-import type { RobotId } from "../engine/ids.ts";
-import type { Logger } from "../platform/logger.ts";
+import type { RobotId } from "../../lib/ids.ts";
+import type { Logger } from "../../lib/platform/logger.ts";
 import type { RunDescription, RunStore } from "../redis/run_store.ts";
 import type { EventReporter, RobotReporter } from "./event_reporter.ts";
 

@@ -4,14 +4,14 @@
  *
  * @module
  */
-import type { RobotId } from "../engine/ids.ts";
-import { monotonicNowMs } from "../platform/clock.ts";
+import type { RobotId } from "../../lib/ids.ts";
+import { monotonicNowMs } from "../../lib/platform/clock.ts";
 import {
   EventBuffer,
   type EventKind,
   type HearsayEvent,
   type Occurrence,
-} from "../runtime/events.ts";
+} from "../../lib/events.ts";
 import { appendEvents } from "../redis/event_stream.ts";
 import { groupSize } from "../redis/robot_groups.ts";
 import type { RunStore } from "../redis/run_store.ts";

@@ -4,7 +4,7 @@
  *
  * @module
  */
-import type { RobotId } from "../engine/ids.ts";
+import type { RobotId } from "../../lib/ids.ts";
 import { CompletionBarrier } from "../redis/completion_barrier.ts";
 import { groupSize } from "../redis/robot_groups.ts";
 import { readWinner } from "../redis/winner_key.ts";

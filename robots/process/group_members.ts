@@ -7,9 +7,9 @@
  * @module
  */
 import { setImmediate as nextTurn } from "node:timers/promises";
-import type { RobotId } from "../engine/ids.ts";
+import type { RobotId } from "../../lib/ids.ts";
 import { Roster } from "../engine/roster.ts";
-import { monotonicNowMs } from "../platform/clock.ts";
+import { monotonicNowMs } from "../../lib/platform/clock.ts";
 import { membersOf } from "../redis/robot_groups.ts";
 import { secretCodec } from "../secret/codec.ts";
 import type { GroupContext } from "./context.ts";

@@ -4,14 +4,18 @@
  *
  * @module
  */
-import type { RobotId } from "../engine/ids.ts";
-import { describeRule } from "../faults/describe.ts";
-import { type Fault, FaultyTransport, HELD_MESSAGES_MAX } from "../faults/faulty_transport.ts";
-import type { FaultPlan } from "../faults/plan.ts";
+import type { RobotId } from "../../lib/ids.ts";
+import { describeRule } from "../../lib/faults/describe.ts";
+import {
+  type Fault,
+  FaultyTransport,
+  HELD_MESSAGES_MAX,
+} from "../../lib/faults/faulty_transport.ts";
+import type { FaultPlan } from "../../lib/faults/plan.ts";
 import type { RedisClient } from "../redis/client.ts";
 import { groupOf, groupSize } from "../redis/robot_groups.ts";
 import { RedisStreamsTransport } from "../transport/redis/redis_streams.ts";
-import type { MessageSource, Transport, TransportHandlers } from "../transport/transport.ts";
+import type { MessageSource, Transport, TransportHandlers } from "../../lib/transport/transport.ts";
 import type { GroupContext } from "./context.ts";
 import { Quarantine } from "./quarantine.ts";
 

@@ -3,8 +3,8 @@
  *
  * @module
  */
-import type { RobotId } from "../engine/ids.ts";
-import type { LogLevel } from "../platform/logger.ts";
+import type { RobotId } from "../../lib/ids.ts";
+import type { LogLevel } from "../../lib/platform/logger.ts";
 import type { RunName } from "../redis/keys.ts";
 
 /**

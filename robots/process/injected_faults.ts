@@ -6,15 +6,15 @@
  * @module
  */
 import type { RedisClient } from "../redis/client.ts";
-import type { RobotId } from "../engine/ids.ts";
+import type { RobotId } from "../../lib/ids.ts";
 import { Roster } from "../engine/roster.ts";
-import { FaultyClocks } from "../faults/faulty_clocks.ts";
-import { LifecycleFaults } from "../faults/lifecycle_faults.ts";
-import type { FaultPlan } from "../faults/plan.ts";
-import { StoreFaults } from "../faults/store_faults.ts";
-import { TickFaults } from "../faults/tick_faults.ts";
-import { monotonicNowMs } from "../platform/clock.ts";
-import { sleep } from "../platform/deadline.ts";
+import { FaultyClocks } from "../../lib/faults/faulty_clocks.ts";
+import { LifecycleFaults } from "../../lib/faults/lifecycle_faults.ts";
+import type { FaultPlan } from "../../lib/faults/plan.ts";
+import { StoreFaults } from "../../lib/faults/store_faults.ts";
+import { TickFaults } from "../../lib/faults/tick_faults.ts";
+import { monotonicNowMs } from "../../lib/platform/clock.ts";
+import { sleep } from "../../lib/platform/deadline.ts";
 import type { ClaimOutcome } from "../secret/winner_protocol.ts";
 import type { RunKeys } from "../redis/keys.ts";
 import type { PublishingFaults } from "./publish_result.ts";

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import type { Transport } from "../transport/transport.ts";
+import type { Transport } from "../../lib/transport/transport.ts";
 
 export interface SlowInputsOptions {
   /** Returns the delay for the next input, in milliseconds. Called once per input. */

@@ -7,15 +7,15 @@
  * @module
  */
 import { join } from "node:path";
-import { monotonicNowMs } from "../platform/clock.ts";
-import { sleep } from "../platform/deadline.ts";
+import { monotonicNowMs } from "../../lib/platform/clock.ts";
+import { sleep } from "../../lib/platform/deadline.ts";
 import { Replication } from "../redis/replication.ts";
 import { resultDirectory } from "../redis/result_directory.ts";
 import { type Claim, type ClaimOutcome, PublishingSteps } from "../secret/winner_protocol.ts";
 import { claimWinner } from "../redis/winner_key.ts";
 import { ClaimGuard, type GuardedClaim } from "./claim_guard.ts";
 import type { InstanceContext } from "./context.ts";
-import { sha256, writeAtomically } from "../storage/write_atomically.ts";
+import { sha256, writeAtomically } from "../../lib/storage/write_atomically.ts";
 
 const RETRY_MS = 200;
 

@@ -4,7 +4,7 @@
  * @module
  */
 import type { InvariantViolation } from "../engine/replica.ts";
-import type { MessageSource } from "../transport/transport.ts";
+import type { MessageSource } from "../../lib/transport/transport.ts";
 import { quarantine } from "../redis/event_stream.ts";
 import type { InstanceContext } from "./context.ts";
 

@@ -5,9 +5,9 @@
  *
  * @module
  */
-import type { RobotId } from "../engine/ids.ts";
-import { monotonicNowMs } from "../platform/clock.ts";
-import type { Logger } from "../platform/logger.ts";
+import type { RobotId } from "../../lib/ids.ts";
+import { monotonicNowMs } from "../../lib/platform/clock.ts";
+import type { Logger } from "../../lib/platform/logger.ts";
 import type { RedisClient } from "../redis/client.ts";
 import { groupSize, membersOf } from "../redis/robot_groups.ts";
 import { robotsInOrder, slotNames } from "../redis/robot_names.ts";

@@ -3,13 +3,13 @@
  *
  * @module
  */
-import type { RobotId } from "../engine/ids.ts";
-import { seededRandom } from "../engine/random.ts";
+import type { RobotId } from "../../lib/ids.ts";
+import { seededRandom } from "../../lib/random.ts";
 import type { InvariantViolation, ReplicaCodec } from "../engine/replica.ts";
 import { Robot } from "../engine/robot.ts";
 import type { Roster } from "../engine/roster.ts";
-import { monotonicNowMs } from "../platform/clock.ts";
-import { retryFor } from "../platform/deadline.ts";
+import { monotonicNowMs } from "../../lib/platform/clock.ts";
+import { retryFor } from "../../lib/platform/deadline.ts";
 import { Driver } from "../runtime/driver.ts";
 import {
   SecretReplica,
@@ -17,7 +17,7 @@ import {
   type SecretUpdate,
   type Word,
 } from "../secret/secret_replica.ts";
-import type { MessageSource, Transport } from "../transport/transport.ts";
+import type { MessageSource, Transport } from "../../lib/transport/transport.ts";
 import type { InstanceContext } from "./context.ts";
 import type { GroupFaults, RobotFaults } from "./injected_faults.ts";
 import { SlowInputs, withInputDelay } from "./input_delay.ts";

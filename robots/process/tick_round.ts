@@ -4,7 +4,7 @@
  * @module
  */
 import { setImmediate as nextTurn } from "node:timers/promises";
-import { sleep } from "../platform/deadline.ts";
+import { sleep } from "../../lib/platform/deadline.ts";
 
 /**
  * Robots ticked per turn of the event loop. Incoming messages are handled between turns, so an

@@ -10,10 +10,10 @@
  *
  * @module
  */
-import type { ByteReader } from "../crdt/bytes.ts";
+import type { ByteReader } from "../../lib/bytes.ts";
 import { BaseSession } from "./base_session.ts";
 import { type StrategyChoice, chooseStrategy } from "./choose.ts";
-import { type EntryId, equalIds, readId, writeId } from "../crdt/entry_id.ts";
+import { type EntryId, equalIds, readId, writeId } from "../../lib/entry_id.ts";
 import type { Reconcilable } from "./reconcilable.ts";
 import {
   type ReceiveResult,

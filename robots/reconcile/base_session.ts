@@ -3,7 +3,7 @@
  *
  * @module
  */
-import type { ByteReader } from "../crdt/bytes.ts";
+import type { ByteReader } from "../../lib/bytes.ts";
 import { receiveMessage } from "./entry_transfer.ts";
 import type { Reconcilable } from "./reconcilable.ts";
 import type { Limits, ReceiveResult, SyncSession } from "./strategy.ts";

@@ -9,7 +9,7 @@
  *
  * @module
  */
-import type { ByteWriter } from "../crdt/bytes.ts";
+import type { ByteWriter } from "../../lib/bytes.ts";
 import type { EntryIndex, SlotWatcher } from "./entry_index.ts";
 import { checksum, CHECKSUM_BYTES, symbolAfter } from "./symbol_mapping.ts";
 

@@ -47,15 +47,15 @@
  *
  * @module
  */
-import { InvalidTypeError } from "../errors.ts";
-import type { ByteReader } from "../crdt/bytes.ts";
+import { InvalidTypeError } from "../../lib/errors.ts";
+import type { ByteReader } from "../../lib/bytes.ts";
 import type { Versions } from "../crdt/entries.ts";
 import {
   exceedsVersions,
   mergeVersions,
   type VersionVector,
   versionOf,
-} from "../crdt/version_vector.ts";
+} from "../../lib/version_vector.ts";
 import { BaseSession } from "./base_session.ts";
 import { buildResponse, findMissingLocally } from "./delta_response.ts";
 import { originFits, readClaims, textBytes, type VersionClaim, writePart } from "./delta_part.ts";

@@ -12,7 +12,7 @@
  *
  * @module
  */
-import { type ByteReader, type ByteWriter, numberBytes, utf8 } from "../crdt/bytes.ts";
+import { type ByteReader, type ByteWriter, numberBytes, utf8 } from "../../lib/bytes.ts";
 import { writeEntries } from "./entry_transfer.ts";
 
 export interface VersionClaim {

@@ -15,9 +15,9 @@
  *
  * @module
  */
-import { type ByteReader, type ByteWriter, numberBytes } from "../crdt/bytes.ts";
+import { type ByteReader, type ByteWriter, numberBytes } from "../../lib/bytes.ts";
 import type { VersionRun } from "../crdt/entries.ts";
-import { type VersionVector, versionOf } from "../crdt/version_vector.ts";
+import { type VersionVector, versionOf } from "../../lib/version_vector.ts";
 import { originFits, textBytes } from "./delta_part.ts";
 
 const ALL = 0;

@@ -10,9 +10,9 @@
  *
  * @module
  */
-import { numberBytes } from "../crdt/bytes.ts";
+import { numberBytes } from "../../lib/bytes.ts";
 import type { Entries, VersionRun, Versions } from "../crdt/entries.ts";
-import { type VersionVector, versionOf } from "../crdt/version_vector.ts";
+import { type VersionVector, versionOf } from "../../lib/version_vector.ts";
 import type { DeltaQuery, DottedVersionVector } from "./delta_query.ts";
 import { type DeltaPart, originFits, PartPacker, textBytes } from "./delta_part.ts";
 

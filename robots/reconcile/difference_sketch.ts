@@ -10,7 +10,7 @@
  *
  * @module
  */
-import type { ByteReader, ByteWriter } from "../crdt/bytes.ts";
+import type { ByteReader, ByteWriter } from "../../lib/bytes.ts";
 import type { EntryIndex, SlotWatcher } from "./entry_index.ts";
 
 /**

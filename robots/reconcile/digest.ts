@@ -19,8 +19,8 @@
  *
  * @module
  */
-import type { ByteReader } from "../crdt/bytes.ts";
-import { mix32 } from "../crdt/entry_id.ts";
+import type { ByteReader } from "../../lib/bytes.ts";
+import { mix32 } from "../../lib/entry_id.ts";
 import { BaseSession } from "./base_session.ts";
 import { comparePage, findRequested, listShortIds, type PageLimits } from "./digest_ids.ts";
 import { END } from "./id_range.ts";

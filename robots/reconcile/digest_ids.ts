@@ -14,8 +14,8 @@
  *
  * @module
  */
-import { type ByteReader, ByteWriter, numberBytes } from "../crdt/bytes.ts";
-import { type EntryId, equalIds } from "../crdt/entry_id.ts";
+import { type ByteReader, ByteWriter, numberBytes } from "../../lib/bytes.ts";
+import { type EntryId, equalIds } from "../../lib/entry_id.ts";
 import { compareIds, END, ID_BYTES, type IdRange, truncateId } from "./id_range.ts";
 import type { Reconcilable } from "./reconcilable.ts";
 

@@ -6,7 +6,7 @@
  *
  * @module
  */
-import { type EntryId, entryId } from "../crdt/entry_id.ts";
+import { type EntryId, entryId } from "../../lib/entry_id.ts";
 import type { Entries, EntryWatcher } from "../crdt/entries.ts";
 
 /**

@@ -12,7 +12,7 @@
  *
  * @module
  */
-import { ByteReader, ByteWriter, numberBytes } from "../crdt/bytes.ts";
+import { ByteReader, ByteWriter, numberBytes } from "../../lib/bytes.ts";
 import type { MergeResult, Reconcilable } from "./reconcilable.ts";
 import type { ReceiveResult, Limits, RefusalReason } from "./strategy.ts";
 

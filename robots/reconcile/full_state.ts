@@ -15,7 +15,7 @@
  *
  * @module
  */
-import { type ByteReader, numberBytes } from "../crdt/bytes.ts";
+import { type ByteReader, numberBytes } from "../../lib/bytes.ts";
 import { BaseSession } from "./base_session.ts";
 import { equalDigests, readDigest, writeDigest } from "./state_digest.ts";
 import { type ReceiveResult, STRATEGY_CODES, type Strategy } from "./strategy.ts";

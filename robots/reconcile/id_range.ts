@@ -4,8 +4,8 @@
  *
  * @module
  */
-import type { ByteReader, ByteWriter } from "../crdt/bytes.ts";
-import type { EntryId } from "../crdt/entry_id.ts";
+import type { ByteReader, ByteWriter } from "../../lib/bytes.ts";
+import type { EntryId } from "../../lib/entry_id.ts";
 
 /** The half-open ID range [from, to). */
 export interface IdRange {

@@ -5,7 +5,7 @@
  *
  * @module
  */
-import { type EntryId, mix32 } from "../crdt/entry_id.ts";
+import { type EntryId, mix32 } from "../../lib/entry_id.ts";
 import type { EntryIndex, SlotWatcher } from "./entry_index.ts";
 import { compareIds, END, type IdRange } from "./id_range.ts";
 

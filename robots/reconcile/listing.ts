@@ -5,8 +5,8 @@
  *
  * @module
  */
-import { ByteWriter } from "../crdt/bytes.ts";
-import { type EntryId, equalIds, mix32 } from "../crdt/entry_id.ts";
+import { ByteWriter } from "../../lib/bytes.ts";
+import { type EntryId, equalIds, mix32 } from "../../lib/entry_id.ts";
 import { compareIds, type IdRange } from "./id_range.ts";
 import type { Reconcilable } from "./reconcilable.ts";
 import type { ReceiveResult, Limits } from "./strategy.ts";

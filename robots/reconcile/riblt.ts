@@ -17,8 +17,8 @@
  *
  * @module
  */
-import type { ByteReader } from "../crdt/bytes.ts";
-import { type EntryId, equalIds, readId, writeId } from "../crdt/entry_id.ts";
+import type { ByteReader } from "../../lib/bytes.ts";
+import { type EntryId, equalIds, readId, writeId } from "../../lib/entry_id.ts";
 import { BaseSession } from "./base_session.ts";
 import { SYMBOL_BYTES, SYMBOLS_MAX } from "./coded_symbols.ts";
 import { readSketch } from "./difference_sketch.ts";

@@ -23,8 +23,8 @@
  *
  * @module
  */
-import type { ByteReader } from "../crdt/bytes.ts";
-import type { EntryId } from "../crdt/entry_id.ts";
+import type { ByteReader } from "../../lib/bytes.ts";
+import type { EntryId } from "../../lib/entry_id.ts";
 import {
   type CodedSymbols,
   emptySymbols,

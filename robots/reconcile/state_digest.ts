@@ -8,8 +8,8 @@
  *
  * @module
  */
-import type { ByteReader, ByteWriter } from "../crdt/bytes.ts";
-import { type EntryId, equalIds, readId, writeId } from "../crdt/entry_id.ts";
+import type { ByteReader, ByteWriter } from "../../lib/bytes.ts";
+import { type EntryId, equalIds, readId, writeId } from "../../lib/entry_id.ts";
 
 /** Summary of a state. `EntryIndex` satisfies this interface. */
 export interface StateDigest {

@@ -14,7 +14,7 @@
  *
  * @module
  */
-import { mix32 } from "../crdt/entry_id.ts";
+import { mix32 } from "../../lib/entry_id.ts";
 
 /** Size of the checksum that identifies symbols containing a single ID. See riblt_decoder.ts. */
 export const CHECKSUM_BYTES = 2;

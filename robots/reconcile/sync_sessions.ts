@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { InvalidValueError } from "../errors.ts";
+import { InvalidValueError } from "../../lib/errors.ts";
 import type { AutoSession } from "./auto.ts";
 import type { StrategyChoice } from "./choose.ts";
 import type { Reconcilable } from "./reconcilable.ts";

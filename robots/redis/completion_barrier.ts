@@ -3,7 +3,7 @@
  *
  * @module
  */
-import type { RobotId } from "../engine/ids.ts";
+import type { RobotId } from "../../lib/ids.ts";
 import { execEach } from "./pipeline.ts";
 import { groupNames } from "./robot_groups.ts";
 import type { RunConfig } from "./run_config.ts";

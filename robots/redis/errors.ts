@@ -6,7 +6,7 @@
  */
 import { connect } from "node:net";
 
-import { UserError } from "../platform/user_error.ts";
+import { UserError } from "../../lib/platform/user_error.ts";
 
 /** The oldest Redis version that supports XAUTOCLAIM and exclusive stream ranges. */
 export const REDIS_VERSION_MIN = "6.2";

@@ -4,10 +4,10 @@
  * @module
  */
 import { onPrimaryChange, primaryOf, type RedisClient } from "./client.ts";
-import { decodeEvent, encodeEvent, type HearsayEvent } from "../runtime/events.ts";
-import type { RobotId } from "../engine/ids.ts";
+import { decodeEvent, encodeEvent, type HearsayEvent } from "../../lib/events.ts";
+import type { RobotId } from "../../lib/ids.ts";
 import type { StreamEntry } from "../transport/redis/stream_entry.ts";
-import { monotonicNowMs } from "../platform/clock.ts";
+import { monotonicNowMs } from "../../lib/platform/clock.ts";
 import { execAll } from "./pipeline.ts";
 import type { RunKeys } from "./keys.ts";
 import { fetchRedisOffsetMs, entryTimeMs } from "./redis_clock.ts";

@@ -5,7 +5,7 @@
  *
  * @module
  */
-import type { RobotId } from "../engine/ids.ts";
+import type { RobotId } from "../../lib/ids.ts";
 import { groupSize } from "./robot_groups.ts";
 
 declare const brand: unique symbol;

@@ -7,7 +7,7 @@
  * @module
  */
 import type { Redis } from "ioredis";
-import { monotonicNowMs } from "../platform/clock.ts";
+import { monotonicNowMs } from "../../lib/platform/clock.ts";
 
 /**
  * Returns how far the local clock ({@linkcode monotonicNowMs}) is ahead of the Redis clock,

@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { type RobotId, robotName } from "../engine/ids.ts";
+import { type RobotId, robotName } from "../../lib/ids.ts";
 import type { RunConfig } from "./run_config.ts";
 
 /** Maximum group size. A group runs on one core, so a larger one would skip most of its ticks. */

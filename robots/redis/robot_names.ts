@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { type RobotId, robotName } from "../engine/ids.ts";
+import { type RobotId, robotName } from "../../lib/ids.ts";
 
 export function slotNames(robots: number): RobotId[] {
   return Array.from({ length: robots }, (_, i) => robotName(i));

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { retryFor } from "../platform/deadline.ts";
+import { retryFor } from "../../lib/platform/deadline.ts";
 import { primaries, type RedisClient } from "./client.ts";
 import type { RunKeys } from "./keys.ts";
 import { execEach } from "./pipeline.ts";

@@ -6,11 +6,11 @@
  */
 import { randomUUID } from "node:crypto";
 import { primaryOf, type RedisClient } from "./client.ts";
-import { isRobotId, type RobotId } from "../engine/ids.ts";
-import { describeRule } from "../faults/describe.ts";
-import { familyOf, type FaultPlan, NO_FAULTS } from "../faults/plan.ts";
-import { FaultInjector } from "../faults/fault_injector.ts";
-import { monotonicNowMs } from "../platform/clock.ts";
+import { isRobotId, type RobotId } from "../../lib/ids.ts";
+import { describeRule } from "../../lib/faults/describe.ts";
+import { familyOf, type FaultPlan, NO_FAULTS } from "../../lib/faults/plan.ts";
+import { FaultInjector } from "../../lib/faults/fault_injector.ts";
+import { monotonicNowMs } from "../../lib/platform/clock.ts";
 import { appendEvents } from "./event_stream.ts";
 import type { RosterEntry, RunConfig, RunState } from "./run_config.ts";
 import {
@@ -19,7 +19,7 @@ import {
   encodeRosterEntry,
   encodeRunConfig,
 } from "./stored_json.ts";
-import { sleep } from "../platform/deadline.ts";
+import { sleep } from "../../lib/platform/deadline.ts";
 import { execAll } from "./pipeline.ts";
 import { type RunKeys, runKeys, type RunName } from "./keys.ts";
 import { fetchRedisOffsetMs, redisOffsetMs } from "./redis_clock.ts";

@@ -4,7 +4,7 @@
  * @module
  */
 import { isDeepStrictEqual } from "node:util";
-import { isRobotId, type RobotId } from "../engine/ids.ts";
+import { isRobotId, type RobotId } from "../../lib/ids.ts";
 
 /** A group belongs to a run if it was assigned a share of the secret or has registered. */
 const SOURCES = ["assigned", "registered"] as const;

@@ -6,7 +6,7 @@
  *
  * @module
  */
-import { isRobotId } from "../engine/ids.ts";
+import { isRobotId } from "../../lib/ids.ts";
 import type { Claim } from "../secret/winner_protocol.ts";
 import type { RosterEntry, RunConfig } from "./run_config.ts";
 

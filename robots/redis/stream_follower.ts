@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { sleep } from "../platform/deadline.ts";
+import { sleep } from "../../lib/platform/deadline.ts";
 import type { StreamEntry } from "../transport/redis/stream_entry.ts";
 import { hashSlot, type RedisClient } from "./client.ts";
 import { close, connect, whenReady } from "./connect.ts";

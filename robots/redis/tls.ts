@@ -6,7 +6,7 @@
 import { readFileSync } from "node:fs";
 import type { ConnectionOptions } from "node:tls";
 
-import { UserError } from "../platform/user_error.ts";
+import { UserError } from "../../lib/platform/user_error.ts";
 
 /** Environment variables for the CA certificate, client certificate and client key paths (PEM). */
 const VARIABLES = {

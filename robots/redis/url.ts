@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { UserError } from "../platform/user_error.ts";
+import { UserError } from "../../lib/platform/user_error.ts";
 
 export interface Endpoint {
   readonly host: string;

@@ -8,7 +8,7 @@ import type { RedisClient } from "./client.ts";
 import { type Claim, type ClaimOutcome, resolveRejectedClaim } from "../secret/winner_protocol.ts";
 import type { RunKeys } from "./keys.ts";
 import { decodeClaim, encodeClaim } from "./stored_json.ts";
-import { UserError } from "../platform/user_error.ts";
+import { UserError } from "../../lib/platform/user_error.ts";
 
 /** Maximum number of characters of an invalid value to quote in an error message. */
 const QUOTED_LENGTH_MAX = 40;

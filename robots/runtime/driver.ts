@@ -6,13 +6,13 @@
  * @module
  */
 import { emptyDraft, type Message } from "../engine/message.ts";
-import type { Random } from "../engine/random.ts";
+import type { Random } from "../../lib/random.ts";
 import { InvariantViolation, type ReplicaCodec } from "../engine/replica.ts";
 import type { Effects, Robot, RobotEvent } from "../engine/robot.ts";
-import type { LossReason, MessageSource, Transport } from "../transport/transport.ts";
-import { messageId, type RobotId } from "../engine/ids.ts";
+import type { LossReason, MessageSource, Transport } from "../../lib/transport/transport.ts";
+import { messageId, type RobotId } from "../../lib/ids.ts";
 import { decodeMessage, encodeMessage, kindOf } from "./envelope.ts";
-import type { EventBuffer } from "./events.ts";
+import type { EventBuffer } from "../../lib/events.ts";
 
 /** Options for {@linkcode Driver}. */
 export interface DriverOptions<Summary, Update> {

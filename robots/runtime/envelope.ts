@@ -4,11 +4,11 @@
  * @module
  */
 import { hearsay } from "../../proto/gen/hearsay.js";
-import { isRobotId } from "../engine/ids.ts";
+import { isRobotId } from "../../lib/ids.ts";
 import type { Message } from "../engine/message.ts";
 import type { ReplicaCodec } from "../engine/replica.ts";
-import { MESSAGE_BYTES_MAX } from "../transport/transport.ts";
-import { checksumOf } from "./checksum.ts";
+import { MESSAGE_BYTES_MAX } from "../../lib/transport/transport.ts";
+import { checksumOf } from "../../lib/checksum.ts";
 
 const { Envelope } = hearsay.v1;
 

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { type Random, randomBelow, shuffle } from "../engine/random.ts";
+import { type Random, randomBelow, shuffle } from "../../lib/random.ts";
 
 /**
  * Assigns each word to `copies` distinct robots for redundancy. The first copy of each word is

@@ -5,7 +5,7 @@
  */
 import type { Bitset } from "../crdt/bitset.ts";
 import { type IndexedValue, WriteOnceMap } from "../crdt/write_once_map.ts";
-import { messageId, type Origin, type RobotId } from "../engine/ids.ts";
+import { messageId, type Origin, type RobotId } from "../../lib/ids.ts";
 import {
   InvariantViolation,
   type MergeOutcome,

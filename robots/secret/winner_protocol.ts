@@ -9,7 +9,7 @@
  *
  * @module
  */
-import type { RobotId } from "../engine/ids.ts";
+import type { RobotId } from "../../lib/ids.ts";
 
 /** The value stored in the winner key. */
 export interface Claim {

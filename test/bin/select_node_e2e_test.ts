@@ -17,7 +17,7 @@ import {
 import { join } from "node:path";
 import { beforeEach, expect, it } from "vitest";
 
-import { findOnPath } from "../../robots/platform/executable.ts";
+import { findOnPath } from "../../lib/platform/executable.ts";
 import { tempDirectory } from "../support/hearsay.ts";
 
 const CONDA = 'while [ "$1" != --prefix ]; do shift; done; cp -R "$FIXTURE/package" "$2"';

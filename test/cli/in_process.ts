@@ -5,7 +5,7 @@
  */
 import type { Command } from "commander";
 import { vi } from "vitest";
-import { UserError } from "../../robots/platform/user_error.ts";
+import { UserError } from "../../lib/platform/user_error.ts";
 
 /** Output and exit code of a command. */
 export interface CommandResult {

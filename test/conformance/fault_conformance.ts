@@ -5,10 +5,10 @@
  * @module
  */
 import { afterEach, beforeEach, expect, test } from "vitest";
-import type { RobotId } from "../../robots/engine/ids.ts";
-import type { FaultKind } from "../../robots/faults/fault.ts";
-import { FaultyTransport } from "../../robots/faults/faulty_transport.ts";
-import type { FaultPlan, Rule } from "../../robots/faults/plan.ts";
+import type { RobotId } from "../../lib/ids.ts";
+import type { FaultKind } from "../../lib/faults/fault.ts";
+import { FaultyTransport } from "../../lib/faults/faulty_transport.ts";
+import type { FaultPlan, Rule } from "../../lib/faults/plan.ts";
 import { eventually } from "../support/eventually.ts";
 import {
   type Harness,

@@ -3,9 +3,9 @@
  *
  * @module
  */
-import { type RobotId, robotId } from "../../robots/engine/ids.ts";
+import { type RobotId, robotId } from "../../lib/ids.ts";
 import type { DatagramTransport } from "../../robots/transport/datagrams/datagram_transport.ts";
-import type { LossReason, MessageSource, Transport } from "../../robots/transport/transport.ts";
+import type { LossReason, MessageSource, Transport } from "../../lib/transport/transport.ts";
 
 /** A network of transports, created fresh for each test. */
 export interface Harness {

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { INBOX_MAX_DEFAULT, MemoryNetwork } from "../../robots/transport/memory_network.ts";
+import { INBOX_MAX_DEFAULT, MemoryNetwork } from "../../lib/transport/memory_network.ts";
 import { transportConformance } from "./transport_conformance.ts";
 
 transportConformance("memory network", async () => {

@@ -4,7 +4,7 @@
  * @module
  */
 import { afterEach, beforeEach, expect, test } from "vitest";
-import { robotId } from "../../robots/engine/ids.ts";
+import { robotId } from "../../lib/ids.ts";
 import { Mesh, MeshObserver } from "../../robots/mesh/mod.ts";
 import { BOUNDED_MS, eventually } from "../support/eventually.ts";
 import type { Harness } from "./harness.ts";

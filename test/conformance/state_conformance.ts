@@ -7,16 +7,16 @@
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { encodeState } from "../../robots/crdt/entries.ts";
 import { KvMap } from "../../robots/crdt/kv_map.ts";
-import { robotId } from "../../robots/engine/ids.ts";
-import { seededRandom } from "../../robots/engine/random.ts";
+import { robotId } from "../../lib/ids.ts";
+import { seededRandom } from "../../lib/random.ts";
 import { Robot } from "../../robots/engine/robot.ts";
 import { Roster } from "../../robots/engine/roster.ts";
 import { SYNC_CODEC, StateReplica } from "../../robots/engine/state_replica.ts";
-import { FaultyTransport } from "../../robots/faults/faulty_transport.ts";
-import type { FaultPlan } from "../../robots/faults/plan.ts";
+import { FaultyTransport } from "../../lib/faults/faulty_transport.ts";
+import type { FaultPlan } from "../../lib/faults/plan.ts";
 import { STRATEGY_NAMES, type StrategyName } from "../../robots/reconcile/strategy.ts";
 import { Driver } from "../../robots/runtime/driver.ts";
-import { EventBuffer } from "../../robots/runtime/events.ts";
+import { EventBuffer } from "../../lib/events.ts";
 import { eventually } from "../support/eventually.ts";
 import type { Harness } from "./harness.ts";
 

@@ -5,11 +5,11 @@
  * @module
  */
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
-import { robotId } from "../../robots/engine/ids.ts";
-import { randomBelow, seededRandom } from "../../robots/engine/random.ts";
-import { FaultyTransport } from "../../robots/faults/faulty_transport.ts";
-import type { FaultPlan } from "../../robots/faults/plan.ts";
-import { MESSAGE_BYTES_MAX, TransportClosedError } from "../../robots/transport/transport.ts";
+import { robotId } from "../../lib/ids.ts";
+import { randomBelow, seededRandom } from "../../lib/random.ts";
+import { FaultyTransport } from "../../lib/faults/faulty_transport.ts";
+import type { FaultPlan } from "../../lib/faults/plan.ts";
+import { MESSAGE_BYTES_MAX, TransportClosedError } from "../../lib/transport/transport.ts";
 import { eventually } from "../support/eventually.ts";
 import {
   type Harness,

@@ -6,13 +6,13 @@
 import { expect, test } from "vitest";
 import { sendControl } from "../../coordinator/run/host/control.ts";
 import { hearsay as wire } from "../../proto/gen/hearsay.js";
-import { robotId } from "../../robots/engine/ids.ts";
+import { robotId } from "../../lib/ids.ts";
 import { EventReader } from "../../robots/redis/event_stream.ts";
 import { claimWinner } from "../../robots/redis/winner_key.ts";
 import { encodeMessage } from "../../robots/runtime/envelope.ts";
-import type { HearsayEvent } from "../../robots/runtime/events.ts";
+import type { HearsayEvent } from "../../lib/events.ts";
 import { secretCodec } from "../../robots/secret/codec.ts";
-import { sha256 } from "../../robots/storage/write_atomically.ts";
+import { sha256 } from "../../lib/storage/write_atomically.ts";
 import { command, message, openStore, r1, r2, r3, SECRET, WORDS } from "../cli/fixture.ts";
 import { BLOCK_CLAIMS, unblockClaims } from "../support/blocked_run.ts";
 import { eventually } from "../support/eventually.ts";

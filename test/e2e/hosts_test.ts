@@ -7,8 +7,8 @@ import type { RunStatus } from "../../cli/run/status_snapshot.ts";
 import { connect, whenReady } from "../../robots/redis/connect.ts";
 import { sendControl } from "../../coordinator/run/host/control.ts";
 import { RunStore } from "../../robots/redis/run_store.ts";
-import type { RobotId } from "../../robots/engine/ids.ts";
-import type { FaultPlan } from "../../robots/faults/plan.ts";
+import type { RobotId } from "../../lib/ids.ts";
+import type { FaultPlan } from "../../lib/faults/plan.ts";
 import { BOUNDED_MS, eventually } from "../support/eventually.ts";
 import {
   tempDirectory,

@@ -6,7 +6,7 @@ import { expect, test } from "vitest";
 
 import { connect } from "../../robots/redis/connect.ts";
 import { RunStore } from "../../robots/redis/run_store.ts";
-import { robotId } from "../../robots/engine/ids.ts";
+import { robotId } from "../../lib/ids.ts";
 import { BLOCK_CLAIMS, unblockClaims } from "../support/blocked_run.ts";
 import { eventually } from "../support/eventually.ts";
 import {

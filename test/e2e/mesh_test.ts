@@ -4,8 +4,8 @@
  */
 import { expect, inject, test } from "vitest";
 
-import { randomBelow, seededRandom } from "../../robots/engine/random.ts";
-import { sleep } from "../../robots/platform/deadline.ts";
+import { randomBelow, seededRandom } from "../../lib/random.ts";
+import { sleep } from "../../lib/platform/deadline.ts";
 import {
   waitForConvergence,
   type Entries,

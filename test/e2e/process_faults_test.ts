@@ -11,9 +11,9 @@ import { expect, onTestFinished, test } from "vitest";
 import { connect, whenReady } from "../../robots/redis/connect.ts";
 import type { RunName } from "../../robots/redis/keys.ts";
 import { RunStore } from "../../robots/redis/run_store.ts";
-import { robotId } from "../../robots/engine/ids.ts";
-import { type Rule, RULE_KINDS } from "../../robots/faults/plan.ts";
-import type { HearsayEvent } from "../../robots/runtime/events.ts";
+import { robotId } from "../../lib/ids.ts";
+import { type Rule, RULE_KINDS } from "../../lib/faults/plan.ts";
+import type { HearsayEvent } from "../../lib/events.ts";
 import { secretCodec } from "../../robots/secret/codec.ts";
 import { BOUNDED_MS, eventually } from "../support/eventually.ts";
 import {

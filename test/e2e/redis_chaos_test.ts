@@ -4,7 +4,7 @@
  */
 import { describe, expect, inject, onTestFinished, test } from "vitest";
 
-import { sleep } from "../../robots/platform/deadline.ts";
+import { sleep } from "../../lib/platform/deadline.ts";
 import type { RedisClient } from "../../robots/redis/client.ts";
 import { close, connect } from "../../robots/redis/connect.ts";
 import { runKeys } from "../../robots/redis/keys.ts";

@@ -4,7 +4,7 @@ import { pathToFileURL } from "node:url";
 import { expect, it } from "vitest";
 
 import { openWatched, startChromium } from "../../tools/chromium.ts";
-import { pluralize, formatThousands } from "../../robots/engine/format.ts";
+import { pluralize, formatThousands } from "../../lib/format.ts";
 import type { RunName } from "../../robots/redis/keys.ts";
 import { blockWinnerKey } from "../support/blocked_run.ts";
 import { eventually } from "../support/eventually.ts";

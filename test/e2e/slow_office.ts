@@ -4,7 +4,7 @@
  * @module
  */
 import { Mesh } from "../../robots/mesh/mod.ts";
-import { sleep } from "../../robots/platform/deadline.ts";
+import { sleep } from "../../lib/platform/deadline.ts";
 
 const DELAY_MS = 2000;
 

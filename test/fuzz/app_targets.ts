@@ -17,7 +17,7 @@ import { warnOnConfigMismatch } from "../../apps/scores/config_mismatch.ts";
 import { SCORE_RULES } from "../../apps/scores/core/shared_scores.ts";
 import { ScoresService } from "../../apps/scores/service.ts";
 import { ASCII } from "../../coordinator/ui/terminal/glyphs.ts";
-import { generationName } from "../../robots/crdt/generations.ts";
+import { generationName } from "../../lib/generation_name.ts";
 import type { Mesh } from "../../robots/mesh/mod.ts";
 import type { MeshSimulation } from "../support/simulated_mesh.ts";
 import type { Target } from "./episode.ts";

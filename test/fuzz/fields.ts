@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { ByteReader, ByteWriter } from "../../robots/crdt/bytes.ts";
+import { ByteReader, ByteWriter } from "../../lib/bytes.ts";
 
 const READ_METHODS = ["number", "text", "bytes", "fixed", "raw"] as const;
 

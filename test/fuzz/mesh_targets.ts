@@ -5,7 +5,7 @@
  */
 import { expect } from "vitest";
 import type { Entry } from "../../robots/crdt/dots/delta.ts";
-import { stringifyJson } from "../../robots/engine/json.ts";
+import { stringifyJson } from "../../lib/json.ts";
 import { MeshObserver } from "../../robots/mesh/mesh_observer.ts";
 import { Mesh } from "../../robots/mesh/mod.ts";
 import { collectionOf } from "../../robots/mesh/values.ts";

@@ -3,9 +3,9 @@
  *
  * @module
  */
-import { ByteReader, ByteWriter } from "../../robots/crdt/bytes.ts";
-import { type Random, randomBelow, seededRandom } from "../../robots/engine/random.ts";
-import { flipBits, pad, randomize, truncate } from "../../robots/faults/corruption.ts";
+import { ByteReader, ByteWriter } from "../../lib/bytes.ts";
+import { type Random, randomBelow, seededRandom } from "../../lib/random.ts";
+import { flipBits, pad, randomize, truncate } from "../../lib/faults/corruption.ts";
 import { type Field, replaceFields, type Sample } from "./fields.ts";
 
 const INTEGERS = [0, 1, 2, 7, 8, 16, 31, 32, 48, 52, 53].flatMap((bits) => [

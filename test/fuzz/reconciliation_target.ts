@@ -3,18 +3,18 @@
  *
  * @module
  */
-import { ByteWriter } from "../../robots/crdt/bytes.ts";
+import { ByteWriter } from "../../lib/bytes.ts";
 import type { Entries } from "../../robots/crdt/entries.ts";
 import { EventLog } from "../../robots/crdt/event_log.ts";
 import { KvMap } from "../../robots/crdt/kv_map.ts";
 import { PnCounter } from "../../robots/crdt/pn_counter.ts";
-import { robotId } from "../../robots/engine/ids.ts";
-import { seededRandom } from "../../robots/engine/random.ts";
-import { InvalidValueError } from "../../robots/errors.ts";
+import { robotId } from "../../lib/ids.ts";
+import { seededRandom } from "../../lib/random.ts";
+import { InvalidValueError } from "../../lib/errors.ts";
 import { gossipOver } from "../../robots/gossip/gossip.ts";
 import { STRATEGY_NAMES, type StrategyName } from "../../robots/reconcile/strategy.ts";
-import { checksumOf } from "../../robots/runtime/checksum.ts";
-import type { TransportHandlers } from "../../robots/transport/transport.ts";
+import { checksumOf } from "../../lib/checksum.ts";
+import type { TransportHandlers } from "../../lib/transport/transport.ts";
 import { createMemoryNetwork } from "../robots/mesh/membership_helpers.ts";
 import type { MeshSimulation } from "../support/simulated_mesh.ts";
 import type { Target } from "./episode.ts";

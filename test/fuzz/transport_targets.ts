@@ -4,15 +4,15 @@
  * @module
  */
 import { expect, vi } from "vitest";
-import { ByteReader, ByteWriter } from "../../robots/crdt/bytes.ts";
-import { seededRandom } from "../../robots/engine/random.ts";
-import { randomize } from "../../robots/faults/corruption.ts";
+import { ByteReader, ByteWriter } from "../../lib/bytes.ts";
+import { seededRandom } from "../../lib/random.ts";
+import { randomize } from "../../lib/faults/corruption.ts";
 import type { DatagramTransport } from "../../robots/transport/datagrams/datagram_transport.ts";
 import { Link } from "../../robots/transport/datagrams/link.ts";
 import { pack, unpack } from "../../robots/transport/http/body.ts";
 import { HttpTransport } from "../../robots/transport/http/http_transport.ts";
 import { gossipHeaders } from "../../robots/transport/http/signature.ts";
-import type { Transport } from "../../robots/transport/transport.ts";
+import type { Transport } from "../../lib/transport/transport.ts";
 import { openUdpTransport } from "../../robots/transport/udp/udp_transport.ts";
 import type { MeshSimulation } from "../support/simulated_mesh.ts";
 import type { Target } from "./episode.ts";

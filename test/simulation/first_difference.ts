@@ -3,7 +3,7 @@
  *
  * @module
  */
-import type { FaultPlan } from "../../robots/faults/plan.ts";
+import type { FaultPlan } from "../../lib/faults/plan.ts";
 import type { SimulationOutcome } from "../../coordinator/simulator/world/outcome.ts";
 import type { Scenario } from "../../coordinator/simulator/world/scenario.ts";
 import type { SimulationStep } from "../../coordinator/simulator/world/step.ts";

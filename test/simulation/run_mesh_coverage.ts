@@ -20,15 +20,15 @@ const TARGET_PERCENT = 90;
 const COMPONENTS = [
   "robots/mesh",
   "robots/crdt/dots",
-  "robots/storage",
+  "lib/storage",
   "robots/transport/{datagrams,udp}",
 ];
 
 /** Storage for workbench nodes and for the secret's output file, which the mesh never imports. */
 const EXCLUDED = [
-  "robots/storage/disk_journal.ts",
-  "robots/storage/file_disk.ts",
-  "robots/storage/write_atomically.ts",
+  "lib/storage/disk_journal.ts",
+  "lib/storage/file_disk.ts",
+  "lib/storage/write_atomically.ts",
 ];
 
 const { values } = parseArgs({

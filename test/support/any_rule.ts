@@ -5,7 +5,7 @@
  * @module
  */
 import * as fc from "fast-check";
-import type { PartitionRule, MessageRule, RuleKind } from "../../robots/faults/plan.ts";
+import type { PartitionRule, MessageRule, RuleKind } from "../../lib/faults/plan.ts";
 import type { TestMessage } from "./fault_outcomes.ts";
 
 export const ROBOTS: readonly string[] = ["a", "b", "c"];

@@ -13,7 +13,7 @@ import { LwwMap } from "../../robots/crdt/lww_map.ts";
 import { LwwRegister } from "../../robots/crdt/lww_register.ts";
 import { PnCounter } from "../../robots/crdt/pn_counter.ts";
 import { TxnRegister } from "../../robots/crdt/txn_register.ts";
-import { type Random, randomBelow } from "../../robots/engine/random.ts";
+import { type Random, randomBelow } from "../../lib/random.ts";
 
 export interface AnyType {
   readonly name: string;

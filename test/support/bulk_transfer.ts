@@ -4,7 +4,7 @@
  * @module
  */
 import { randomBytes } from "node:crypto";
-import { seededRandom } from "../../robots/engine/random.ts";
+import { seededRandom } from "../../lib/random.ts";
 import { openUdpTransport } from "../../robots/transport/udp/udp_transport.ts";
 import { type MeshSimulation, simulateMesh } from "./simulated_mesh.ts";
 

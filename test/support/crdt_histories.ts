@@ -5,15 +5,15 @@
  * @module
  */
 import * as fc from "fast-check";
-import { ByteWriter, equalBytes } from "../../robots/crdt/bytes.ts";
+import { ByteWriter, equalBytes } from "../../lib/bytes.ts";
 import {
   type Entries,
   type EntryWatcher,
   encodeState,
   joinState,
 } from "../../robots/crdt/entries.ts";
-import { exceedsVersions, type VersionVector } from "../../robots/crdt/version_vector.ts";
-import { seededRandom, shuffle } from "../../robots/engine/random.ts";
+import { exceedsVersions, type VersionVector } from "../../lib/version_vector.ts";
+import { seededRandom, shuffle } from "../../lib/random.ts";
 
 /** A function that applies one local operation to a replica at time `nowMs`. */
 export type Operation<S> = (state: S, nowMs: number) => void;

@@ -6,9 +6,9 @@
  */
 import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { equalBytes } from "../../robots/crdt/bytes.ts";
+import { equalBytes } from "../../lib/bytes.ts";
 import { type Entries, encodeState, joinState, stateDigest } from "../../robots/crdt/entries.ts";
-import { type Random, randomBelow, seededRandom } from "../../robots/engine/random.ts";
+import { type Random, randomBelow, seededRandom } from "../../lib/random.ts";
 import {
   Group,
   hex,

@@ -3,9 +3,9 @@
  *
  * @module
  */
-import type { RobotId } from "../../robots/engine/ids.ts";
+import type { RobotId } from "../../lib/ids.ts";
 import { emptyDraft, type Message } from "../../robots/engine/message.ts";
-import type { Random } from "../../robots/engine/random.ts";
+import type { Random } from "../../lib/random.ts";
 import type { Effects, Robot, RobotEvent } from "../../robots/engine/robot.ts";
 
 /** A recorded call to `Effects`. */

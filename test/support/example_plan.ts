@@ -3,12 +3,7 @@
  *
  * @module
  */
-import {
-  type FaultPlan,
-  type Rule,
-  RULE_DEFINITIONS,
-  RULE_KINDS,
-} from "../../robots/faults/plan.ts";
+import { type FaultPlan, type Rule, RULE_DEFINITIONS, RULE_KINDS } from "../../lib/faults/plan.ts";
 
 /** The robots of the plan, in order. */
 export const EXAMPLE_ROBOTS: readonly string[] = ["r1", "r2", "r3", "r4", "r5"];

@@ -3,12 +3,8 @@
  *
  * @module
  */
-import type { FaultPlan, Rule } from "../../robots/faults/plan.ts";
-import {
-  type Copy,
-  type MessageOutcome,
-  FaultInjector,
-} from "../../robots/faults/fault_injector.ts";
+import type { FaultPlan, Rule } from "../../lib/faults/plan.ts";
+import { type Copy, type MessageOutcome, FaultInjector } from "../../lib/faults/fault_injector.ts";
 
 /** The payload of every test message. */
 export const BYTES = Uint8Array.from({ length: 32 }, (_, i) => i);

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { ByteWriter } from "../../robots/crdt/bytes.ts";
+import { ByteWriter } from "../../lib/bytes.ts";
 
 /** Encodes a write to the key "x" without validating it. */
 export function forgedWrite(

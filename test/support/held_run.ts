@@ -13,7 +13,7 @@ import { close, connect, whenReady } from "../../robots/redis/connect.ts";
 import type { RunKeys } from "../../robots/redis/keys.ts";
 import { RunStore } from "../../robots/redis/run_store.ts";
 import { readWinner } from "../../robots/redis/winner_key.ts";
-import type { EventKind } from "../../robots/runtime/events.ts";
+import type { EventKind } from "../../lib/events.ts";
 import { BOUNDED_MS } from "./eventually.ts";
 import { resultOf, type Running, startHearsay, tempDirectory } from "./hearsay.ts";
 import { freshRun } from "./redis.ts";

@@ -4,7 +4,7 @@
  *
  * @module
  */
-import type { ByteReader, ByteWriter } from "../../robots/crdt/bytes.ts";
+import type { ByteReader, ByteWriter } from "../../lib/bytes.ts";
 import { EntryMap, type JoinResult } from "../../robots/crdt/entry_map.ts";
 
 export class Highest extends EntryMap<number> {

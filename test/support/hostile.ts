@@ -5,8 +5,8 @@
  */
 import { setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
-import { type Random, randomBelow } from "../../robots/engine/random.ts";
-import { flipBits, randomize, pad, truncate } from "../../robots/faults/corruption.ts";
+import { type Random, randomBelow } from "../../lib/random.ts";
+import { flipBits, randomize, pad, truncate } from "../../lib/faults/corruption.ts";
 
 setFlagsFromString("--expose-gc");
 const collectGarbage = runInNewContext("gc") as () => void;

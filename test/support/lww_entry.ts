@@ -3,8 +3,8 @@
  *
  * @module
  */
-import { ByteWriter } from "../../robots/crdt/bytes.ts";
-import { type HlcTimestamp, writeStamp } from "../../robots/crdt/hybrid_logical_clock.ts";
+import { ByteWriter } from "../../lib/bytes.ts";
+import { type HlcTimestamp, writeStamp } from "../../lib/hybrid_logical_clock.ts";
 
 /** Encodes a write to `key`, or a deletion if `value` is omitted. */
 export function lwwEntry(

@@ -5,10 +5,10 @@
  */
 import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { equalBytes } from "../../robots/crdt/bytes.ts";
+import { equalBytes } from "../../lib/bytes.ts";
 import { encodeState, equalStates } from "../../robots/crdt/entries.ts";
 import { GSet } from "../../robots/crdt/g_set.ts";
-import { seededRandom } from "../../robots/engine/random.ts";
+import { seededRandom } from "../../lib/random.ts";
 import type { IdRange } from "../../robots/reconcile/id_range.ts";
 import { type IdSum, IdTrie } from "../../robots/reconcile/id_trie.ts";
 import { Reconcilable } from "../../robots/reconcile/reconcilable.ts";

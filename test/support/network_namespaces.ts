@@ -8,8 +8,8 @@ import { execFileSync, spawnSync } from "node:child_process";
 import { randomUUID } from "node:crypto";
 import { onTestFinished } from "vitest";
 
-import { findOnPath } from "../../robots/platform/executable.ts";
-import { signalProcess } from "../../robots/platform/signal_process.ts";
+import { findOnPath } from "../../lib/platform/executable.ts";
+import { signalProcess } from "../../lib/platform/signal_process.ts";
 
 const DROP_ALL = `table inet partition {
   chain input { type filter hook input priority 0; policy drop; }

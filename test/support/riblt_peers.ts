@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { equalIds } from "../../robots/crdt/entry_id.ts";
+import { equalIds } from "../../lib/entry_id.ts";
 import { GSet } from "../../robots/crdt/g_set.ts";
 import { Reconcilable } from "../../robots/reconcile/reconcilable.ts";
 import { riblt } from "../../robots/reconcile/riblt.ts";

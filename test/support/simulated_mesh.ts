@@ -10,7 +10,7 @@ import {
 import type { SimulatedHost } from "../../coordinator/simulator/cluster/simulated_host.ts";
 import type { Datagram } from "../../coordinator/simulator/cluster/simulated_network.ts";
 import type { SimulatedProcess } from "../../coordinator/simulator/cluster/simulated_process.ts";
-import type { Cancel } from "../../robots/engine/environment.ts";
+import type { Cancel } from "../../lib/environment.ts";
 import { Mesh, type MeshOptions } from "../../robots/mesh/mod.ts";
 
 const PORT = 7946;

@@ -3,8 +3,8 @@
  *
  * @module
  */
-import type { Random } from "../../robots/engine/random.ts";
-import { randomBelow } from "../../robots/engine/random.ts";
+import type { Random } from "../../lib/random.ts";
+import { randomBelow } from "../../lib/random.ts";
 import type { ReceiveResult, SyncSession } from "../../robots/reconcile/strategy.ts";
 
 /** Per-message fault probabilities. All default to 0. */

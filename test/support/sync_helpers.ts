@@ -4,9 +4,9 @@
  * @module
  */
 import { expect } from "vitest";
-import { equalBytes } from "../../robots/crdt/bytes.ts";
+import { equalBytes } from "../../lib/bytes.ts";
 import { encodeState, equalStates } from "../../robots/crdt/entries.ts";
-import { randomBelow, type Random } from "../../robots/engine/random.ts";
+import { randomBelow, type Random } from "../../lib/random.ts";
 import type { Reconcilable } from "../../robots/reconcile/reconcilable.ts";
 import type { StateDigest } from "../../robots/reconcile/state_digest.ts";
 import type {

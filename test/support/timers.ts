@@ -3,7 +3,7 @@
  *
  * @module
  */
-import type { Timers } from "../../robots/faults/faulty_transport.ts";
+import type { Timers } from "../../lib/faults/faulty_transport.ts";
 
 interface Timer {
   readonly atMs: number;

@@ -3,11 +3,11 @@
  *
  * @module
  */
-import { type RobotId, robotId } from "../../robots/engine/ids.ts";
-import { randomBelow, seededRandom } from "../../robots/engine/random.ts";
-import { FaultyTransport } from "../../robots/faults/faulty_transport.ts";
-import { type FaultPlan, NO_FAULTS } from "../../robots/faults/plan.ts";
-import type { Transport } from "../../robots/transport/transport.ts";
+import { type RobotId, robotId } from "../../lib/ids.ts";
+import { randomBelow, seededRandom } from "../../lib/random.ts";
+import { FaultyTransport } from "../../lib/faults/faulty_transport.ts";
+import { type FaultPlan, NO_FAULTS } from "../../lib/faults/plan.ts";
+import type { Transport } from "../../lib/transport/transport.ts";
 import { Endpoint, type PeerInfo } from "../../robots/transport/datagrams/endpoint.ts";
 import { Keyring } from "../../robots/transport/datagrams/keyring.ts";
 import { RETRY_DEFAULTS, type RetryOptions } from "../../robots/transport/datagrams/round_trip.ts";

@@ -15,8 +15,8 @@ import { LiveFeed } from "../../coordinator/ui/web/live_feed.ts";
 import { LiveRun } from "../../coordinator/run/watch/live_run.ts";
 import { serveRun } from "../../coordinator/run/watch/live_page.ts";
 import { Moderator } from "../../apps/chat/core/moderation/moderator.ts";
-import { monotonicNowMs } from "../../robots/platform/clock.ts";
-import { sleep } from "../../robots/platform/deadline.ts";
+import { monotonicNowMs } from "../../lib/platform/clock.ts";
+import { sleep } from "../../lib/platform/deadline.ts";
 import { eventually } from "../../test/support/eventually.ts";
 import { freePorts } from "../../test/support/free_ports.ts";
 

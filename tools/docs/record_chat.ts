@@ -6,7 +6,7 @@
  */
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { sleep } from "../../robots/platform/deadline.ts";
+import { sleep } from "../../lib/platform/deadline.ts";
 import { eventually } from "../../test/support/eventually.ts";
 import { freePorts } from "../../test/support/free_ports.ts";
 import { startInTerminal, type PseudoTerminal } from "../../test/support/pseudo_terminal.ts";

@@ -7,7 +7,7 @@
  *
  * @module
  */
-import { ByteReader, ByteWriter, equalBytes } from "../../robots/crdt/bytes.ts";
+import { ByteReader, ByteWriter, equalBytes } from "../../lib/bytes.ts";
 import type {
   Entries,
   EntryWatcher,
@@ -16,8 +16,8 @@ import type {
   VersionRun,
   Versions,
 } from "../../robots/crdt/entries.ts";
-import { mix32 } from "../../robots/crdt/entry_id.ts";
-import { type VersionVector, versionOf } from "../../robots/crdt/version_vector.ts";
+import { mix32 } from "../../lib/entry_id.ts";
+import { type VersionVector, versionOf } from "../../lib/version_vector.ts";
 
 const CONTENT_BYTES = 32;
 /** Versions are zero-padded to this width so that keys sort numerically. */

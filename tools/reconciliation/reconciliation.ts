@@ -4,7 +4,7 @@
  *
  * @module
  */
-import type { VersionVector } from "../../robots/crdt/version_vector.ts";
+import type { VersionVector } from "../../lib/version_vector.ts";
 import { Reconcilable } from "../../robots/reconcile/reconcilable.ts";
 import { strategyOf } from "../../robots/reconcile/strategies.ts";
 import type { Limits, SyncSession, StrategyName } from "../../robots/reconcile/strategy.ts";

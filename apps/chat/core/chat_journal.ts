@@ -5,11 +5,11 @@
  */
 import { existsSync } from "node:fs";
 import { join } from "node:path";
-import { NODE_FILE_SYSTEM } from "../../../robots/platform/file_system.ts";
-import { UserError } from "../../../robots/platform/user_error.ts";
-import { FileDisk } from "../../../robots/storage/file_disk.ts";
-import { openJournal } from "../../../robots/storage/journal.ts";
-import type { Journal } from "../../../robots/storage/journal_contract.ts";
+import { NODE_FILE_SYSTEM } from "../../../lib/platform/file_system.ts";
+import { UserError } from "../../../lib/platform/user_error.ts";
+import { FileDisk } from "../../../lib/storage/file_disk.ts";
+import { openJournal } from "../../../lib/storage/journal.ts";
+import type { Journal } from "../../../lib/storage/journal_contract.ts";
 import type { ChatEvent } from "./event.ts";
 import { type ChatRecord, decodeRecord, encodeRecord, isEvent } from "./record.ts";
 

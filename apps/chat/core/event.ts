@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { isObject } from "../../../robots/engine/json.ts";
+import { isObject } from "../../../lib/json.ts";
 
 /** Maps each author to a sequence number. */
 export type Heads = Readonly<Record<string, number>>;

@@ -13,7 +13,7 @@
  * @module
  */
 import { createHash } from "node:crypto";
-import { equalBytes } from "../../../robots/crdt/bytes.ts";
+import { equalBytes } from "../../../lib/bytes.ts";
 import type { Entries, EntryWatcher, JoinOutcome } from "../../../robots/crdt/entries.ts";
 import { type ChatEvent, DEPENDENCIES_MAX } from "./event.ts";
 import { verifyEvent } from "./identity.ts";

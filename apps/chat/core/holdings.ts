@@ -8,8 +8,8 @@
  *
  * @module
  */
-import { ByteReader, ByteWriter } from "../../../robots/crdt/bytes.ts";
-import { hash32 } from "../../../robots/engine/random.ts";
+import { ByteReader, ByteWriter } from "../../../lib/bytes.ts";
+import { hash32 } from "../../../lib/random.ts";
 import { type Authors, type Gap, lastPlausibleSeq } from "./authors.ts";
 import { compareEvents } from "./causal_timeline.ts";
 

@@ -5,9 +5,9 @@
  * @module
  */
 import { createPrivateKey, createPublicKey, type KeyObject, sign, verify } from "node:crypto";
-import { nodeOf } from "../../../robots/crdt/generations.ts";
-import { isRobotId } from "../../../robots/engine/ids.ts";
-import { NODE_PLATFORM } from "../../../robots/platform/platform.ts";
+import { nodeOf } from "../../../lib/generation_name.ts";
+import { isRobotId } from "../../../lib/ids.ts";
+import { NODE_PLATFORM } from "../../../lib/platform/platform.ts";
 import { type ChatEvent, signedText } from "./event.ts";
 
 /** The PKCS #8 encoding of an Ed25519 private key, up to its seed (RFC 8410, section 7). */

@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { nodeOf } from "../../../robots/crdt/generations.ts";
+import { nodeOf } from "../../../lib/generation_name.ts";
 import type { ChatEvent } from "./event.ts";
 import { skeletonOf } from "./text_rules.ts";
 

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { nodeOf } from "../../../robots/crdt/generations.ts";
+import { nodeOf } from "../../../lib/generation_name.ts";
 import { compareEvents, insert } from "./causal_timeline.ts";
 import type { ChatEvent, Joined, Named } from "./event.ts";
 import type { NameOwners } from "./name_bindings.ts";

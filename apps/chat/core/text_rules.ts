@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { utf8 } from "../../../robots/crdt/bytes.ts";
+import { utf8 } from "../../../lib/bytes.ts";
 import { foldText } from "./confusables.ts";
 
 /** Maximum message size. It is bounded because every message is replicated to every participant. */

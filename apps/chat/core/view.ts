@@ -3,8 +3,8 @@
  *
  * @module
  */
-import { nodeOf } from "../../../robots/crdt/generations.ts";
-import { formatList } from "../../../robots/engine/format.ts";
+import { nodeOf } from "../../../lib/generation_name.ts";
+import { formatList } from "../../../lib/format.ts";
 import { countMissing, type Gap } from "./authors.ts";
 import { compareEvents, lowerBound } from "./causal_timeline.ts";
 import { type Conversation, UNKNOWN_AUTHOR } from "./conversation.ts";

@@ -4,8 +4,8 @@
  *
  * @module
  */
-import { utf8 } from "../../../robots/crdt/bytes.ts";
-import type { Environment } from "../../../robots/engine/environment.ts";
+import { utf8 } from "../../../lib/bytes.ts";
+import type { Environment } from "../../../lib/environment.ts";
 import type { EventSet } from "../core/event_set.ts";
 import type { Channel } from "./channel.ts";
 import type { Frame } from "./frame.ts";

@@ -5,8 +5,8 @@
  * @module
  */
 import { createHmac } from "node:crypto";
-import { equalBytes } from "../../../robots/crdt/bytes.ts";
-import type { Platform } from "../../../robots/platform/platform.ts";
+import { equalBytes } from "../../../lib/bytes.ts";
+import type { Platform } from "../../../lib/platform/platform.ts";
 
 /** How long a node that has just started waits for members that never report the same events. */
 const MATCH_TIMEOUT_MS = 30_000;

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import type { RobotId } from "../../../robots/engine/ids.ts";
+import type { RobotId } from "../../../lib/ids.ts";
 import { Mesh } from "../../../robots/mesh/mesh.ts";
 import type { MeshOptions } from "../../../robots/mesh/mesh_options.ts";
 import type { MeshTransport } from "../../../robots/mesh/mesh_transport.ts";

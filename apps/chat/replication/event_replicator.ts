@@ -5,13 +5,13 @@
  *
  * @module
  */
-import { equalBytes } from "../../../robots/crdt/bytes.ts";
-import type { Cancel } from "../../../robots/engine/environment.ts";
-import { samplePeers } from "../../../robots/engine/peer_sampling.ts";
+import { equalBytes } from "../../../lib/bytes.ts";
+import type { Cancel } from "../../../lib/environment.ts";
+import { samplePeers } from "../../../lib/peer_sampling.ts";
 import { MeshClosedError } from "../../../robots/mesh/errors.ts";
 import { PendingOperations, type WaitOptions } from "../../../robots/mesh/pending_operations.ts";
 import { TimerGroup } from "../../../robots/mesh/timer_group.ts";
-import type { Platform } from "../../../robots/platform/platform.ts";
+import type { Platform } from "../../../lib/platform/platform.ts";
 import { Reconcilable } from "../../../robots/reconcile/reconcilable.ts";
 import { BURST_MESSAGES_MAX } from "../../../robots/reconcile/strategy.ts";
 import type { ChatEvent } from "../core/event.ts";

@@ -11,7 +11,7 @@
  *
  * @module
  */
-import { ByteReader, ByteWriter } from "../../../robots/crdt/bytes.ts";
+import { ByteReader, ByteWriter } from "../../../lib/bytes.ts";
 import { readEntries, writeEntries } from "../../../robots/reconcile/entry_transfer.ts";
 
 /** First byte of a frame. It differs from the message types of the mesh. */

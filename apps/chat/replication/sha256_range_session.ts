@@ -6,8 +6,8 @@
  * @module
  */
 import { createHash } from "node:crypto";
-import { ByteReader, ByteWriter } from "../../../robots/crdt/bytes.ts";
-import { type EntryId, readId, writeId } from "../../../robots/crdt/entry_id.ts";
+import { ByteReader, ByteWriter } from "../../../lib/bytes.ts";
+import { type EntryId, readId, writeId } from "../../../lib/entry_id.ts";
 import { ID_BYTES, type IdRange } from "../../../robots/reconcile/id_range.ts";
 import { EMPTY_HASH, type IdSum } from "../../../robots/reconcile/id_trie.ts";
 import { RangeBasedSession } from "../../../robots/reconcile/range_based.ts";

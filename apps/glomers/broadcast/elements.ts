@@ -4,9 +4,9 @@
  * @module
  */
 import { GSet } from "../../../robots/crdt/g_set.ts";
-import { parseJson, stringifyJson } from "../../../robots/engine/json.ts";
-import type { Disk } from "../../../robots/storage/disk_contract.ts";
-import { DiskJournal } from "../../../robots/storage/disk_journal.ts";
+import { parseJson, stringifyJson } from "../../../lib/json.ts";
+import type { Disk } from "../../../lib/storage/disk_contract.ts";
+import { DiskJournal } from "../../../lib/storage/disk_journal.ts";
 import { Reconcilable } from "../../../robots/reconcile/reconcilable.ts";
 import { EntryJournal } from "../../../robots/gossip/entry_journal.ts";
 

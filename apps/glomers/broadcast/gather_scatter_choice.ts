@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { type Random, randomBelow } from "../../../robots/engine/random.ts";
+import { type Random, randomBelow } from "../../../lib/random.ts";
 
 /**
  * How long to avoid a hub after it stops responding. This allows time for a partition to heal or

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { stringifyJson } from "../../../robots/engine/json.ts";
+import { stringifyJson } from "../../../lib/json.ts";
 
 /**
  * Initial retransmission timeout. It is about twice the round-trip time of most test

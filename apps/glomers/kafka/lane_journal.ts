@@ -9,8 +9,8 @@
  *
  * @module
  */
-import { parseJson, stringifyJson } from "../../../robots/engine/json.ts";
-import type { Disk } from "../../../robots/storage/disk_contract.ts";
+import { parseJson, stringifyJson } from "../../../lib/json.ts";
+import type { Disk } from "../../../lib/storage/disk_contract.ts";
 import type { LaneEntry, LaneLog } from "./lane_log.ts";
 
 /** Journal record of entries appended to one node's log (lane). */

@@ -5,7 +5,7 @@
  * @module
  */
 import { isDeepStrictEqual } from "node:util";
-import { type Json, stringifyJson } from "../../../robots/engine/json.ts";
+import { type Json, stringifyJson } from "../../../lib/json.ts";
 import { ERROR_CODES, type ErrorName } from "../../../robots/node/message.ts";
 import type { Content, Node } from "../../../robots/node/node.ts";
 import { RaftService, type ServiceMachine } from "./service.ts";

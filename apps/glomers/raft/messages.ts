@@ -4,7 +4,7 @@
  * @module
  */
 
-import type { Json } from "../../../robots/engine/json.ts";
+import type { Json } from "../../../lib/json.ts";
 
 /** A log entry. A `null` command is the no-op that a new leader appends. */
 export interface RaftEntry {

@@ -8,7 +8,7 @@
  *
  * @module
  */
-import type { Json } from "../../../robots/engine/json.ts";
+import type { Json } from "../../../lib/json.ts";
 import { Leadership } from "./leadership.ts";
 import type {
   Append,

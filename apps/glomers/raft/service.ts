@@ -16,7 +16,7 @@
  *
  * @module
  */
-import type { Json } from "../../../robots/engine/json.ts";
+import type { Json } from "../../../lib/json.ts";
 import type { Content, Node } from "../../../robots/node/node.ts";
 import { parseOptions, integerOption } from "../../../robots/node/options.ts";
 import { Raft } from "./raft.ts";

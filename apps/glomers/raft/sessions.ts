@@ -8,7 +8,7 @@
  *
  * @module
  */
-import type { Json } from "../../../robots/engine/json.ts";
+import type { Json } from "../../../lib/json.ts";
 
 /**
  * A request ID: node, generation and sequence number. Generations and sequence numbers start at 1.

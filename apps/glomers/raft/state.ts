@@ -4,7 +4,7 @@
  *
  * @module
  */
-import type { Json } from "../../../robots/engine/json.ts";
+import type { Json } from "../../../lib/json.ts";
 import { RaftLog } from "./log.ts";
 import type { RaftEntry, Snapshot } from "./messages.ts";
 import type { Ballot, PersistedState, RaftStorage } from "./storage.ts";

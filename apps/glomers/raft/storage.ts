@@ -4,8 +4,8 @@
  *
  * @module
  */
-import { parseJson, stringifyJson } from "../../../robots/engine/json.ts";
-import type { Disk } from "../../../robots/storage/disk_contract.ts";
+import { parseJson, stringifyJson } from "../../../lib/json.ts";
+import type { Disk } from "../../../lib/storage/disk_contract.ts";
 import { type LogBase, RaftLog } from "./log.ts";
 import type { RaftEntry, Snapshot } from "./messages.ts";
 

@@ -5,7 +5,7 @@
  *
  * @module
  */
-import { type Json, stringifyJson } from "../../../robots/engine/json.ts";
+import { type Json, stringifyJson } from "../../../lib/json.ts";
 import type { Content, Node } from "../../../robots/node/node.ts";
 import { RaftService, type ServiceMachine } from "../raft/service.ts";
 

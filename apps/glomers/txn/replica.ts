@@ -12,7 +12,7 @@
  * @module
  */
 import { TxnRegister } from "../../../robots/crdt/txn_register.ts";
-import { parseJson, stringifyJson } from "../../../robots/engine/json.ts";
+import { parseJson, stringifyJson } from "../../../lib/json.ts";
 
 /** A read (with a `null` value) or a write. Keys may be any JSON value. */
 export type TxnStep = readonly [f: "r" | "w", key: unknown, value: unknown];

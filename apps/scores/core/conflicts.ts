@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { isObject } from "../../../robots/engine/json.ts";
+import { isObject } from "../../../lib/json.ts";
 import type { MeshMap } from "../../../robots/mesh/collections/mesh_map.ts";
 import type { Mesh } from "../../../robots/mesh/mesh.ts";
 import { isPlayerId } from "./player.ts";

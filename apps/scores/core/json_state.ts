@@ -5,7 +5,7 @@
  *
  * @module
  */
-import { isObject, isInteger, parseJson, stringifyJson } from "../../../robots/engine/json.ts";
+import { isObject, isInteger, parseJson, stringifyJson } from "../../../lib/json.ts";
 import type { Json } from "../../../robots/mesh/values.ts";
 import { digitsOf, isPlayerId, type Player, type TimedScore, timeOf } from "./player.ts";
 

@@ -11,7 +11,7 @@ import {
   type Time,
   timeAfter,
 } from "./player.ts";
-import { Ranking } from "../../../robots/engine/ranking.ts";
+import { Ranking } from "../../../lib/ranking.ts";
 import type { SharedScores } from "./shared_scores.ts";
 
 /** Maximum number of tombstones; the oldest is evicted first. */

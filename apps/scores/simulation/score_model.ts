@@ -5,7 +5,7 @@
  *
  * @module
  */
-import { stringifyJson } from "../../../robots/engine/json.ts";
+import { stringifyJson } from "../../../lib/json.ts";
 import type { Conflict } from "../core/conflicts.ts";
 import type { ScoreRule } from "../core/shared_scores.ts";
 import type { Leaderboard, LeaderboardEntry } from "./scores_client.ts";

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { parseJson, stringifyJson } from "../../../robots/engine/json.ts";
+import { parseJson, stringifyJson } from "../../../lib/json.ts";
 import type { Conflict } from "../core/conflicts.ts";
 import type { ScoresService } from "../service.ts";
 

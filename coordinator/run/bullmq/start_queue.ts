@@ -10,9 +10,9 @@
  */
 import { type Job, Queue, WaitingError, Worker } from "bullmq";
 import type { RedisClient } from "../../../robots/redis/client.ts";
-import type { RobotId } from "../../../robots/engine/ids.ts";
-import type { Logger } from "../../../robots/platform/logger.ts";
-import { sleep, withDeadline } from "../../../robots/platform/deadline.ts";
+import type { RobotId } from "../../../lib/ids.ts";
+import type { Logger } from "../../../lib/platform/logger.ts";
+import { sleep, withDeadline } from "../../../lib/platform/deadline.ts";
 import { close, connect } from "../../../robots/redis/connect.ts";
 
 const QUEUE = "supervision";

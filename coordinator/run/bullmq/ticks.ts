@@ -9,9 +9,9 @@
  */
 import { type Job, Queue, Worker } from "bullmq";
 import type { RedisClient } from "../../../robots/redis/client.ts";
-import { withDeadline } from "../../../robots/platform/deadline.ts";
-import { monotonicNowMs } from "../../../robots/platform/clock.ts";
-import type { Logger } from "../../../robots/platform/logger.ts";
+import { withDeadline } from "../../../lib/platform/deadline.ts";
+import { monotonicNowMs } from "../../../lib/platform/clock.ts";
+import type { Logger } from "../../../lib/platform/logger.ts";
 import { close, connect } from "../../../robots/redis/connect.ts";
 
 /** Shortest tick interval that BullMQ can sustain, since each job takes a few round trips. */

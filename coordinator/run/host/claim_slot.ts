@@ -4,8 +4,8 @@
  *
  * @module
  */
-import type { RobotId } from "../../../robots/engine/ids.ts";
-import { sleep } from "../../../robots/platform/deadline.ts";
+import type { RobotId } from "../../../lib/ids.ts";
+import { sleep } from "../../../lib/platform/deadline.ts";
 import { LEASE_MS, type Leases, RENEW_MS } from "./leases.ts";
 import type { RunStore } from "../../../robots/redis/run_store.ts";
 import { isDeadLocalProcess } from "./lease_holder.ts";

@@ -5,8 +5,8 @@
  * @module
  */
 import type { RedisClient } from "../../../robots/redis/client.ts";
-import { isRobotId } from "../../../robots/engine/ids.ts";
-import { DELAY_MS_MAX } from "../../../robots/faults/plan.ts";
+import { isRobotId } from "../../../lib/ids.ts";
+import { DELAY_MS_MAX } from "../../../lib/faults/plan.ts";
 import type { RunKeys } from "../../../robots/redis/keys.ts";
 import { newestId } from "../../../robots/redis/scan_stream.ts";
 import type { ControlCommand } from "../../../robots/process/host_protocol.ts";

@@ -6,11 +6,11 @@
  * @module
  */
 import type { RedisClient } from "../../../robots/redis/client.ts";
-import type { RobotId } from "../../../robots/engine/ids.ts";
-import { seededRandom } from "../../../robots/engine/random.ts";
-import { after, monotonicNowMs } from "../../../robots/platform/clock.ts";
-import type { Logger, LogLevel } from "../../../robots/platform/logger.ts";
-import { retryFor, sleep } from "../../../robots/platform/deadline.ts";
+import type { RobotId } from "../../../lib/ids.ts";
+import { seededRandom } from "../../../lib/random.ts";
+import { after, monotonicNowMs } from "../../../lib/platform/clock.ts";
+import type { Logger, LogLevel } from "../../../lib/platform/logger.ts";
+import { retryFor, sleep } from "../../../lib/platform/deadline.ts";
 import { close, connect, whenReady } from "../../../robots/redis/connect.ts";
 import { fairShares } from "../policy/fair_share.ts";
 import { type HostedRobot, HostedRobots, STOP_TIMEOUT_MS } from "../policy/hosted_robots.ts";

@@ -4,9 +4,9 @@
  *
  * @module
  */
-import type { RobotId } from "../../../robots/engine/ids.ts";
-import { monotonicNowMs } from "../../../robots/platform/clock.ts";
-import type { Logger } from "../../../robots/platform/logger.ts";
+import type { RobotId } from "../../../lib/ids.ts";
+import { monotonicNowMs } from "../../../lib/platform/clock.ts";
+import type { Logger } from "../../../lib/platform/logger.ts";
 import { type ControlCommand, ControlReader } from "./control.ts";
 import { type Leases, RENEW_MS } from "./leases.ts";
 import type { RunStore } from "../../../robots/redis/run_store.ts";

@@ -4,7 +4,7 @@
  * @module
  */
 import type { RedisClient } from "../../../robots/redis/client.ts";
-import type { RobotId } from "../../../robots/engine/ids.ts";
+import type { RobotId } from "../../../lib/ids.ts";
 import { execEach } from "../../../robots/redis/pipeline.ts";
 import type { RunKeys } from "../../../robots/redis/keys.ts";
 

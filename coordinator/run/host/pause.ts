@@ -5,7 +5,7 @@
  * @module
  */
 import { spawn } from "node:child_process";
-import { signalProcess } from "../../../robots/platform/signal_process.ts";
+import { signalProcess } from "../../../lib/platform/signal_process.ts";
 
 /**
  * Shell script that resumes the paused process if this process dies. It waits for its stdin to

@@ -4,8 +4,8 @@
  * @module
  */
 import { type ChildProcess, spawn } from "node:child_process";
-import type { RobotId } from "../../../robots/engine/ids.ts";
-import { monotonicNowMs } from "../../../robots/platform/clock.ts";
+import type { RobotId } from "../../../lib/ids.ts";
+import { monotonicNowMs } from "../../../lib/platform/clock.ts";
 import { pauseUntilClosed } from "./pause.ts";
 import {
   type ChildCommand,

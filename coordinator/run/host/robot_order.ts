@@ -3,7 +3,7 @@
  *
  * @module
  */
-import type { RobotId } from "../../../robots/engine/ids.ts";
+import type { RobotId } from "../../../lib/ids.ts";
 
 const collator = new Intl.Collator("en", { numeric: true });
 

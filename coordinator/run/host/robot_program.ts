@@ -5,7 +5,7 @@
  */
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { cacheDirectory, RUNS_FROM_SOURCE } from "../../../robots/platform/paths.ts";
+import { cacheDirectory, RUNS_FROM_SOURCE } from "../../../lib/platform/paths.ts";
 import { RobotBundle } from "./robot_bundle.ts";
 
 /**

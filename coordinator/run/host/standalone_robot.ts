@@ -5,9 +5,9 @@
  * @module
  */
 import type { RedisClient } from "../../../robots/redis/client.ts";
-import type { RobotId } from "../../../robots/engine/ids.ts";
-import { monotonicNowMs } from "../../../robots/platform/clock.ts";
-import type { Logger } from "../../../robots/platform/logger.ts";
+import type { RobotId } from "../../../lib/ids.ts";
+import { monotonicNowMs } from "../../../lib/platform/clock.ts";
+import type { Logger } from "../../../lib/platform/logger.ts";
 import { pauseSelf } from "./pause.ts";
 import type { ControlCommand } from "./control.ts";
 import { CompletionBarrier } from "../../../robots/redis/completion_barrier.ts";

@@ -3,11 +3,11 @@
  *
  * @module
  */
-import { formatList } from "../../../robots/engine/format.ts";
-import type { RobotId } from "../../../robots/engine/ids.ts";
-import { type FaultPlan, isPartitionRule, NO_FAULTS } from "../../../robots/faults/plan.ts";
-import { parsePlan } from "../../../robots/faults/plan_schema.ts";
-import { UserError } from "../../../robots/platform/user_error.ts";
+import { formatList } from "../../../lib/format.ts";
+import type { RobotId } from "../../../lib/ids.ts";
+import { type FaultPlan, isPartitionRule, NO_FAULTS } from "../../../lib/faults/plan.ts";
+import { parsePlan } from "../../../lib/faults/plan_schema.ts";
+import { UserError } from "../../../lib/platform/user_error.ts";
 import { sortRobots } from "../host/robot_order.ts";
 import { hasEnded, type RunConfig } from "../../../robots/redis/run_config.ts";
 import { groupSize, membersOf } from "../../../robots/redis/robot_groups.ts";

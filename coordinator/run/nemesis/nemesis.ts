@@ -4,8 +4,8 @@
  *
  * @module
  */
-import { seededRandom } from "../../../robots/engine/random.ts";
-import type { HearsayEvent } from "../../../robots/runtime/events.ts";
+import { seededRandom } from "../../../lib/random.ts";
+import type { HearsayEvent } from "../../../lib/events.ts";
 import { FaultNemesis, type FaultNemesisOptions } from "./planned_faults.ts";
 import type { Host } from "../host/host.ts";
 import { DisruptionBudget, startRandomKills } from "./random_kills.ts";

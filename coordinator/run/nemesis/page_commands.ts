@@ -6,9 +6,9 @@
  */
 import { isDeepStrictEqual } from "node:util";
 import { z } from "zod";
-import { DELAY_MS_MAX, type FaultPlan, type Rule } from "../../../robots/faults/plan.ts";
-import { withNetwork } from "../../../robots/faults/network_rules.ts";
-import { UserError } from "../../../robots/platform/user_error.ts";
+import { DELAY_MS_MAX, type FaultPlan, type Rule } from "../../../lib/faults/plan.ts";
+import { withNetwork } from "../../../lib/faults/network_rules.ts";
+import { UserError } from "../../../lib/platform/user_error.ts";
 import { sortRobots } from "../host/robot_order.ts";
 import { sendControl } from "../host/control.ts";
 import type { RunStore } from "../../../robots/redis/run_store.ts";

@@ -4,18 +4,18 @@
  *
  * @module
  */
-import { isRobotId, type RobotId } from "../../../robots/engine/ids.ts";
-import { describeRule } from "../../../robots/faults/describe.ts";
-import { LifecycleFaults } from "../../../robots/faults/lifecycle_faults.ts";
-import { type FaultPlan, NO_FAULTS } from "../../../robots/faults/plan.ts";
+import { isRobotId, type RobotId } from "../../../lib/ids.ts";
+import { describeRule } from "../../../lib/faults/describe.ts";
+import { LifecycleFaults } from "../../../lib/faults/lifecycle_faults.ts";
+import { type FaultPlan, NO_FAULTS } from "../../../lib/faults/plan.ts";
 import {
   type ProcessFault,
   type RuleSchedule,
   schedulesOf,
-} from "../../../robots/faults/process_schedule.ts";
-import { monotonicNowMs } from "../../../robots/platform/clock.ts";
-import type { HearsayEvent } from "../../../robots/runtime/events.ts";
-import type { Logger } from "../../../robots/platform/logger.ts";
+} from "../../../lib/faults/process_schedule.ts";
+import { monotonicNowMs } from "../../../lib/platform/clock.ts";
+import type { HearsayEvent } from "../../../lib/events.ts";
+import type { Logger } from "../../../lib/platform/logger.ts";
 import { isShareRedundant } from "../policy/share_redundancy.ts";
 import { slotNames, robotsInOrder } from "../../../robots/redis/robot_names.ts";
 import { type ControlCommand, sendControl } from "../host/control.ts";

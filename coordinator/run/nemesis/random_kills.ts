@@ -3,9 +3,9 @@
  *
  * @module
  */
-import { type Random, randomBelow } from "../../../robots/engine/random.ts";
-import type { RobotId } from "../../../robots/engine/ids.ts";
-import type { HearsayEvent } from "../../../robots/runtime/events.ts";
+import { type Random, randomBelow } from "../../../lib/random.ts";
+import type { RobotId } from "../../../lib/ids.ts";
+import type { HearsayEvent } from "../../../lib/events.ts";
 
 export interface RandomKillOptions {
   readonly everyMs: number;

@@ -4,7 +4,7 @@
  * @module
  */
 import type { RedisClient } from "../../../robots/redis/client.ts";
-import { isRobotId, type RobotId } from "../../../robots/engine/ids.ts";
+import { isRobotId, type RobotId } from "../../../lib/ids.ts";
 import type { RunKeys } from "../../../robots/redis/keys.ts";
 import { execEach } from "../../../robots/redis/pipeline.ts";
 

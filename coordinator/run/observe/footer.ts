@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { pluralize, formatThousands } from "../../../robots/engine/format.ts";
+import { pluralize, formatThousands } from "../../../lib/format.ts";
 import type { RunView } from "./run_view.ts";
 import { type Glyphs, sparkline } from "../../ui/terminal/glyphs.ts";
 import { type TerminalLine, type TextSpan, span, wrapItems } from "../../ui/terminal/line.ts";

@@ -14,7 +14,7 @@ import {
   formatSeconds,
   type SpreadOptions,
 } from "./footer.ts";
-import { pluralize, formatThousands } from "../../../robots/engine/format.ts";
+import { pluralize, formatThousands } from "../../../lib/format.ts";
 import type { Glyphs } from "../../ui/terminal/glyphs.ts";
 import {
   clipLine,

@@ -5,7 +5,7 @@
  * @module
  */
 import { closeSync, openSync, writeSync } from "node:fs";
-import { type Logger, type LogLevel, makeLogger } from "../../../robots/platform/logger.ts";
+import { type Logger, type LogLevel, makeLogger } from "../../../lib/platform/logger.ts";
 
 export class LogFile {
   /** File descriptor that child processes use to append to the same file. */

@@ -3,8 +3,8 @@
  *
  * @module
  */
-import { monotonicNowMs } from "../../../robots/platform/clock.ts";
-import type { HearsayEvent } from "../../../robots/runtime/events.ts";
+import { monotonicNowMs } from "../../../lib/platform/clock.ts";
+import type { HearsayEvent } from "../../../lib/events.ts";
 import { knownFraction } from "./footer.ts";
 import { describeMissing, formatRobotCount } from "./progress_text.ts";
 import { groupSize } from "../../../robots/redis/robot_groups.ts";

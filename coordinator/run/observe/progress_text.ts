@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { formatThousands } from "../../../robots/engine/format.ts";
+import { formatThousands } from "../../../lib/format.ts";
 import type { RunTally } from "./run_tally.ts";
 
 /** Formats a count relative to all robots of the run: `8 of 10 robots`. */

@@ -5,7 +5,7 @@
  * @module
  */
 import { type GroupLayout, groupOf } from "../../../robots/redis/robot_groups.ts";
-import type { HearsayEvent } from "../../../robots/runtime/events.ts";
+import type { HearsayEvent } from "../../../lib/events.ts";
 import { progressOf } from "../../ui/recording/event_progress.ts";
 
 export interface MessageCounts {

@@ -3,8 +3,8 @@
  *
  * @module
  */
-import type { RobotId } from "../../../robots/engine/ids.ts";
-import type { HearsayEvent } from "../../../robots/runtime/events.ts";
+import type { RobotId } from "../../../lib/ids.ts";
+import type { HearsayEvent } from "../../../lib/events.ts";
 import type { RunTally } from "./run_tally.ts";
 import type { RunConfig, RunState } from "../../../robots/redis/run_config.ts";
 import type { RunResult } from "./run_result.ts";

@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { monotonicNowMs } from "../../../robots/platform/clock.ts";
+import { monotonicNowMs } from "../../../lib/platform/clock.ts";
 import type { RunView, RunWatcher } from "./run_view.ts";
 import { Cursor, type Signals } from "../../ui/terminal/cursor.ts";
 import { knownFraction } from "./footer.ts";

@@ -5,8 +5,8 @@
  *
  * @module
  */
-import type { RobotId } from "../../../robots/engine/ids.ts";
-import type { Cancel, Environment } from "../../../robots/engine/environment.ts";
+import type { RobotId } from "../../../lib/ids.ts";
+import type { Cancel, Environment } from "../../../lib/environment.ts";
 import { RestartPolicy } from "./restart_policy.ts";
 
 /**

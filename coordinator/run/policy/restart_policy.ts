@@ -3,7 +3,7 @@
  *
  * @module
  */
-import type { Random } from "../../../robots/engine/random.ts";
+import type { Random } from "../../../lib/random.ts";
 
 /** Delay before the first restart. */
 export const BACKOFF_MS_MIN = 100;

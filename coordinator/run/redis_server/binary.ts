@@ -7,7 +7,7 @@ import { execFile } from "node:child_process";
 import { existsSync, readdirSync } from "node:fs";
 import { join } from "node:path";
 import { promisify } from "node:util";
-import { findOnPath, isExecutable } from "../../../robots/platform/executable.ts";
+import { findOnPath, isExecutable } from "../../../lib/platform/executable.ts";
 
 export interface RedisBinary {
   readonly path: string;

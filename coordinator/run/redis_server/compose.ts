@@ -8,7 +8,7 @@ import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { promisify } from "node:util";
 
-import { PACKAGE_ROOT } from "../../../robots/platform/paths.ts";
+import { PACKAGE_ROOT } from "../../../lib/platform/paths.ts";
 
 /** Timeout for Docker queries. A running engine responds within a second. */
 const ENGINE_TIMEOUT_MS = 5_000;

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { UserError } from "../../../robots/platform/user_error.ts";
+import { UserError } from "../../../lib/platform/user_error.ts";
 import { redisOnPath, type RedisBinary } from "./binary.ts";
 import { composeRedis } from "./compose.ts";
 import { noRedisMessage } from "./no_redis.ts";

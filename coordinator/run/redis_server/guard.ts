@@ -7,8 +7,8 @@
 import { spawn } from "node:child_process";
 import { createInterface } from "node:readline";
 
-import { withDeadline } from "../../../robots/platform/deadline.ts";
-import { signalProcess } from "../../../robots/platform/signal_process.ts";
+import { withDeadline } from "../../../lib/platform/deadline.ts";
+import { signalProcess } from "../../../lib/platform/signal_process.ts";
 import { environmentOf, type RedisBinary } from "./binary.ts";
 
 export interface GuardedProcess {

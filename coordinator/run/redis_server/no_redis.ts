@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { findOnPath } from "../../../robots/platform/executable.ts";
+import { findOnPath } from "../../../lib/platform/executable.ts";
 import { REDIS_VERSION_MIN } from "../../../robots/redis/errors.ts";
 
 /** Install command for each package manager. The first manager found on PATH is suggested. */

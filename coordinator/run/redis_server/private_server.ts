@@ -10,7 +10,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 
-import { UserError } from "../../../robots/platform/user_error.ts";
+import { UserError } from "../../../lib/platform/user_error.ts";
 import type { RedisBinary } from "./binary.ts";
 import { spawnGuarded, type GuardedProcess } from "./guard.ts";
 import { probe } from "./probe.ts";

@@ -6,7 +6,7 @@
  */
 import { Redis } from "ioredis";
 
-import { UserError } from "../../../robots/platform/user_error.ts";
+import { UserError } from "../../../lib/platform/user_error.ts";
 import { close } from "../../../robots/redis/connect.ts";
 import { explainFailure, RedisRejectedError } from "../../../robots/redis/errors.ts";
 import { tlsOptions } from "../../../robots/redis/tls.ts";

@@ -4,9 +4,9 @@
  *
  * @module
  */
-import { networkOf, type NetworkFaults } from "../../../robots/faults/network_rules.ts";
-import { monotonicNowMs } from "../../../robots/platform/clock.ts";
-import type { HearsayEvent } from "../../../robots/runtime/events.ts";
+import { networkOf, type NetworkFaults } from "../../../lib/faults/network_rules.ts";
+import { monotonicNowMs } from "../../../lib/platform/clock.ts";
+import type { HearsayEvent } from "../../../lib/events.ts";
 import { EventRecording, type EventRecordingOptions } from "../../ui/recording/event_recording.ts";
 import { RunTally } from "../observe/run_tally.ts";
 import type { RunMetadata } from "../../ui/web/client/run.ts";

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { formatList, formatThousands, pluralize } from "../../../robots/engine/format.ts";
+import { formatList, formatThousands, pluralize } from "../../../lib/format.ts";
 import { type Html, html, type HtmlPart } from "../../ui/web/html.ts";
 import { TrendChart } from "../../ui/web/trend_chart.ts";
 import { BEHIND_AFTER_MS, type MeshView, type NodeView } from "./mesh_monitor.ts";

@@ -3,11 +3,11 @@
  *
  * @module
  */
-import { mergeVersions } from "../../../robots/crdt/version_vector.ts";
+import { mergeVersions } from "../../../lib/version_vector.ts";
 import type { Member } from "../../../robots/mesh/member.ts";
 import { formatMeshMetrics } from "../../../robots/mesh/metrics.ts";
 import type { NodeSample } from "../../../robots/mesh/node_sample.ts";
-import { formatMetric, samplesBy } from "../../../robots/platform/prometheus.ts";
+import { formatMetric, samplesBy } from "../../../lib/platform/prometheus.ts";
 import { NodeMonitor, type NodeReading } from "./node_monitor.ts";
 
 /** A replica counts as behind after this long. It allows for several rounds of anti-entropy. */

@@ -5,7 +5,7 @@
  */
 import { groupSize } from "../../../robots/redis/robot_groups.ts";
 import type { RunTally } from "../observe/run_tally.ts";
-import { formatMetric } from "../../../robots/platform/prometheus.ts";
+import { formatMetric } from "../../../lib/platform/prometheus.ts";
 
 /** Formats a run's counters as Prometheus metrics. @param isOver Whether the run has ended. */
 export function metricsText(tally: RunTally, isOver: boolean): string {

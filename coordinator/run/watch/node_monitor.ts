@@ -6,7 +6,7 @@
  *
  * @module
  */
-import { type VersionVector, versionOf } from "../../../robots/crdt/version_vector.ts";
+import { type VersionVector, versionOf } from "../../../lib/version_vector.ts";
 import type { ScalarMetric } from "../../../robots/mesh/metrics.ts";
 import type { NodeSample } from "../../../robots/mesh/node_sample.ts";
 

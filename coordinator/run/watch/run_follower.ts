@@ -4,8 +4,8 @@
  * @module
  */
 import { resolve } from "node:path";
-import { pluralize } from "../../../robots/engine/format.ts";
-import { sleep } from "../../../robots/platform/deadline.ts";
+import { pluralize } from "../../../lib/format.ts";
+import { sleep } from "../../../lib/platform/deadline.ts";
 import type { EventReader } from "../../../robots/redis/event_stream.ts";
 import { groupNames } from "../../../robots/redis/robot_groups.ts";
 import { hasEnded } from "../../../robots/redis/run_config.ts";

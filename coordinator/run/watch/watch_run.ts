@@ -5,7 +5,7 @@
  * @module
  */
 import { z } from "zod";
-import { UserError } from "../../../robots/platform/user_error.ts";
+import { UserError } from "../../../lib/platform/user_error.ts";
 import { executePageCommand } from "../nemesis/page_commands.ts";
 import { RunTally } from "../observe/run_tally.ts";
 import { close, connect, whenReady } from "../../../robots/redis/connect.ts";

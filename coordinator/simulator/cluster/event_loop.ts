@@ -4,7 +4,7 @@
  *
  * @module
  */
-import type { Cancel, Environment } from "../../../robots/engine/environment.ts";
+import type { Cancel, Environment } from "../../../lib/environment.ts";
 
 /** Time added to every delay, so that a loop of zero-delay timers cannot stop the clock. */
 const TURN_MS = 0.01;

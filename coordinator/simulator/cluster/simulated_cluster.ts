@@ -4,8 +4,8 @@
  *
  * @module
  */
-import type { Cancel } from "../../../robots/engine/environment.ts";
-import { seededRandom } from "../../../robots/engine/random.ts";
+import type { Cancel } from "../../../lib/environment.ts";
+import { seededRandom } from "../../../lib/random.ts";
 import { NS_PER_MS } from "../../clock/clock.ts";
 import { VirtualClock } from "../../clock/virtual_clock.ts";
 import { SimulatedHost } from "./simulated_host.ts";

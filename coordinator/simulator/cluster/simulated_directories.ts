@@ -5,7 +5,7 @@
  * @module
  */
 import { posix } from "node:path";
-import type { Random } from "../../../robots/engine/random.ts";
+import type { Random } from "../../../lib/random.ts";
 import { SimulatedFile } from "./simulated_file.ts";
 
 type Entry = SimulatedFile | "directory";

@@ -4,9 +4,9 @@
  *
  * @module
  */
-import type { Environment } from "../../../robots/engine/environment.ts";
-import { type Random, randomBelow } from "../../../robots/engine/random.ts";
-import type { FileSystem, OpenFile } from "../../../robots/platform/file_system.ts";
+import type { Environment } from "../../../lib/environment.ts";
+import { type Random, randomBelow } from "../../../lib/random.ts";
+import type { FileSystem, OpenFile } from "../../../lib/platform/file_system.ts";
 import { SimulatedDirectories, systemError } from "./simulated_directories.ts";
 import type { SimulatedFile } from "./simulated_file.ts";
 

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { type Random, randomBelow, shuffle } from "../../../robots/engine/random.ts";
+import { type Random, randomBelow, shuffle } from "../../../lib/random.ts";
 
 type Change =
   | { readonly kind: "write"; readonly offset: number; readonly bytes: Uint8Array }

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { seededRandom } from "../../../robots/engine/random.ts";
+import { seededRandom } from "../../../lib/random.ts";
 import { NetworkInterface } from "./network_interface.ts";
 import { SimulatedDisk } from "./simulated_disk.ts";
 import { type HostResources, type Infrastructure, SimulatedProcess } from "./simulated_process.ts";

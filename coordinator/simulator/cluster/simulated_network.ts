@@ -3,9 +3,9 @@
  *
  * @module
  */
-import type { Cancel, Environment } from "../../../robots/engine/environment.ts";
-import type { FaultInjector } from "../../../robots/faults/fault_injector.ts";
-import { type MessageOutcome, PASS } from "../../../robots/faults/outcome.ts";
+import type { Cancel, Environment } from "../../../lib/environment.ts";
+import type { FaultInjector } from "../../../lib/faults/fault_injector.ts";
+import { type MessageOutcome, PASS } from "../../../lib/faults/outcome.ts";
 import type { NetworkInterface } from "./network_interface.ts";
 
 /** A datagram in transit. `from` and `to` are the names of hosts. */

@@ -3,10 +3,10 @@
  *
  * @module
  */
-import type { Cancel, Environment } from "../../../robots/engine/environment.ts";
-import { type Random, randomBelow } from "../../../robots/engine/random.ts";
-import type { Platform } from "../../../robots/platform/platform.ts";
-import type { UdpSocket } from "../../../robots/platform/udp_socket.ts";
+import type { Cancel, Environment } from "../../../lib/environment.ts";
+import { type Random, randomBelow } from "../../../lib/random.ts";
+import type { Platform } from "../../../lib/platform/platform.ts";
+import type { UdpSocket } from "../../../lib/platform/udp_socket.ts";
 import { EventLoop } from "./event_loop.ts";
 import { networkError, type NetworkInterface, type Receiver } from "./network_interface.ts";
 import type { SimulatedDisk } from "./simulated_disk.ts";

@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { KeyedRandom } from "../../../robots/engine/random.ts";
+import { KeyedRandom } from "../../../lib/random.ts";
 import {
   familyOf,
   isMessageRule,
@@ -12,7 +12,7 @@ import {
   type Rule,
   RULE_KINDS,
   type RuleFamily,
-} from "../../../robots/faults/plan.ts";
+} from "../../../lib/faults/plan.ts";
 import type { Deployment } from "../world/deployment.ts";
 import { DEFAULT_SCENARIO, type Scenario } from "../world/scenario.ts";
 import { SwarmRandom } from "../world/swarm_random.ts";

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { robotName } from "../../../robots/engine/ids.ts";
+import { robotName } from "../../../lib/ids.ts";
 import { KEY_BYTES } from "../../../robots/transport/datagrams/seal.ts";
 import type { SimulatedCluster } from "../cluster/simulated_cluster.ts";
 import type { Deployment } from "../world/deployment.ts";

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { hasErrorCode } from "../../../robots/platform/file_system.ts";
+import { hasErrorCode } from "../../../lib/platform/file_system.ts";
 import type { DiskImage, SimulatedDisk } from "../cluster/simulated_disk.ts";
 import type { NodeChange } from "./workload.ts";
 

@@ -3,13 +3,13 @@
  *
  * @module
  */
-import { hash32 } from "../../../robots/engine/random.ts";
-import type { MessageOutcome } from "../../../robots/faults/outcome.ts";
+import { hash32 } from "../../../lib/random.ts";
+import type { MessageOutcome } from "../../../lib/faults/outcome.ts";
 import type { Datagram, NetworkObserver } from "../cluster/simulated_network.ts";
 import type { MessageStep, Recorder, SimulationStep } from "../world/step.ts";
 import { TraceHash } from "../world/trace_hash.ts";
 import type { LifecycleEvent } from "./workload.ts";
-import { robotName } from "../../../robots/engine/ids.ts";
+import { robotName } from "../../../lib/ids.ts";
 
 /** A step of any kind, without its timestamp. */
 type UntimedStep<Step = SimulationStep> = Step extends unknown ? Omit<Step, "atMs"> : never;

@@ -4,10 +4,10 @@
  *
  * @module
  */
-import { robotName } from "../../../robots/engine/ids.ts";
-import { seededRandom } from "../../../robots/engine/random.ts";
-import { InvalidValueError } from "../../../robots/errors.ts";
-import { FaultInjector } from "../../../robots/faults/fault_injector.ts";
+import { robotName } from "../../../lib/ids.ts";
+import { seededRandom } from "../../../lib/random.ts";
+import { InvalidValueError } from "../../../lib/errors.ts";
+import { FaultInjector } from "../../../lib/faults/fault_injector.ts";
 import { SimulatedCluster } from "../cluster/simulated_cluster.ts";
 import type { Violation } from "../invariants/checker.ts";
 import { type Deployment, type DeploymentStep, survivorsOf } from "../world/deployment.ts";

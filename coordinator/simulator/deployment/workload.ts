@@ -4,8 +4,8 @@
  *
  * @module
  */
-import type { Random } from "../../../robots/engine/random.ts";
-import type { Platform } from "../../../robots/platform/platform.ts";
+import type { Random } from "../../../lib/random.ts";
+import type { Platform } from "../../../lib/platform/platform.ts";
 import type { SimulatedCluster } from "../cluster/simulated_cluster.ts";
 import type { SimulatedProcess } from "../cluster/simulated_process.ts";
 import type { Deployment } from "../world/deployment.ts";

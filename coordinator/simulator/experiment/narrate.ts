@@ -3,12 +3,12 @@
  *
  * @module
  */
-import { quote } from "../../../robots/engine/format.ts";
-import { describeRule } from "../../../robots/faults/describe.ts";
-import type { FaultPlan } from "../../../robots/faults/plan.ts";
+import { quote } from "../../../lib/format.ts";
+import { describeRule } from "../../../lib/faults/describe.ts";
+import type { FaultPlan } from "../../../lib/faults/plan.ts";
 import { ranges } from "../../ui/terminal/printable.ts";
 import type { MessageStep, SimulationStep } from "../world/step.ts";
-import { robotName } from "../../../robots/engine/ids.ts";
+import { robotName } from "../../../lib/ids.ts";
 
 /** Messages, operations and results are truncated to this length. */
 const VALUE_CHARS_MAX = 200;

@@ -7,11 +7,11 @@
 import { mkdir, writeFile } from "node:fs/promises";
 import { dirname } from "node:path";
 import { z } from "zod";
-import { quote } from "../../../robots/engine/format.ts";
-import { isObject, parseJson, stringifyJson } from "../../../robots/engine/json.ts";
-import { locateIssue } from "../../../robots/faults/plan_schema.ts";
-import { UserError } from "../../../robots/platform/user_error.ts";
-import { VERSION } from "../../../robots/platform/version.ts";
+import { quote } from "../../../lib/format.ts";
+import { isObject, parseJson, stringifyJson } from "../../../lib/json.ts";
+import { locateIssue } from "../../../lib/faults/plan_schema.ts";
+import { UserError } from "../../../lib/platform/user_error.ts";
+import { VERSION } from "../../../lib/platform/version.ts";
 
 /** File format version. All other versions are rejected. */
 const FILE_VERSION = 2;

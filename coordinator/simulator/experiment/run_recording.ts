@@ -3,8 +3,8 @@
  *
  * @module
  */
-import { robotName } from "../../../robots/engine/ids.ts";
-import { isPartitionRule } from "../../../robots/faults/plan.ts";
+import { robotName } from "../../../lib/ids.ts";
+import { isPartitionRule } from "../../../lib/faults/plan.ts";
 import { BlockWriter } from "../../ui/web/block_writer.ts";
 import type { DeliveryOutcome } from "../../ui/web/client/delivery_outcome.ts";
 import type { Condition } from "../../ui/web/client/robots.ts";

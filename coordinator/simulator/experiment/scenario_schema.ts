@@ -5,7 +5,7 @@
  */
 import { z } from "zod";
 import { EXCHANGES } from "../../../robots/engine/robot.ts";
-import { planSchema } from "../../../robots/faults/plan_schema.ts";
+import { planSchema } from "../../../lib/faults/plan_schema.ts";
 import { type Deployment, SIMPLE_STEP_KINDS } from "../world/deployment.ts";
 import { WORD_STRATEGIES } from "../world/scenario.ts";
 import { ROBOTS_MAX, VIRTUAL_MS_MAX, WORDS_MAX } from "./limits.ts";

@@ -5,7 +5,7 @@
  *
  * @module
  */
-import type { Rule } from "../../../robots/faults/plan.ts";
+import type { Rule } from "../../../lib/faults/plan.ts";
 import type { Violation } from "../invariants/checker.ts";
 import type { SimulationOutcome } from "../world/outcome.ts";
 import { DEFAULT_SCENARIO, type Scenario, type SkippedTick } from "../world/scenario.ts";

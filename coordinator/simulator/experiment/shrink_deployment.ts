@@ -3,7 +3,7 @@
  *
  * @module
  */
-import type { Rule } from "../../../robots/faults/plan.ts";
+import type { Rule } from "../../../lib/faults/plan.ts";
 import {
   type Deployment,
   type DeploymentStep,

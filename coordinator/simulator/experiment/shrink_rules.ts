@@ -3,9 +3,9 @@
  *
  * @module
  */
-import type { Rule } from "../../../robots/faults/plan.ts";
-import { parsePlan } from "../../../robots/faults/plan_schema.ts";
-import { robotName } from "../../../robots/engine/ids.ts";
+import type { Rule } from "../../../lib/faults/plan.ts";
+import { parsePlan } from "../../../lib/faults/plan_schema.ts";
+import { robotName } from "../../../lib/ids.ts";
 import type { Scenario } from "../world/scenario.ts";
 import { firstThatFails, type Trials } from "./delta_debugging.ts";
 

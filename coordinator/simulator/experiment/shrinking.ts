@@ -5,7 +5,7 @@
  * @module
  */
 import { createHash } from "node:crypto";
-import { stringifyJson } from "../../../robots/engine/json.ts";
+import { stringifyJson } from "../../../lib/json.ts";
 import type { Trials } from "./delta_debugging.ts";
 
 /** A shrunk failing case and the number of candidates tried. */

@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { hash32 } from "../../../robots/engine/random.ts";
+import { hash32 } from "../../../lib/random.ts";
 import type { Violation } from "../invariants/checker.ts";
 import type { SimulationOutcome } from "../world/outcome.ts";
 import type { Scenario } from "../world/scenario.ts";

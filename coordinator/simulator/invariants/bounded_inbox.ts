@@ -5,7 +5,7 @@
  */
 import type { Checker, GroundTruth } from "./checker.ts";
 import { Findings } from "./findings.ts";
-import { robotName } from "../../../robots/engine/ids.ts";
+import { robotName } from "../../../lib/ids.ts";
 
 export class BoundedInbox extends Findings implements Checker {
   readonly #inboxMax: number;

@@ -6,7 +6,7 @@
  */
 import type { Bitset } from "../../../robots/crdt/bitset.ts";
 import type { IndexedValue } from "../../../robots/crdt/write_once_map.ts";
-import type { RobotId } from "../../../robots/engine/ids.ts";
+import type { RobotId } from "../../../lib/ids.ts";
 import type { Message } from "../../../robots/engine/message.ts";
 import type { Exchange } from "../../../robots/engine/robot.ts";
 

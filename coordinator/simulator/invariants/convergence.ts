@@ -5,8 +5,8 @@
  */
 import type { Checker, RobotView, GroundTruth } from "./checker.ts";
 import { Findings } from "./findings.ts";
-import { robotName } from "../../../robots/engine/ids.ts";
-import { formatList } from "../../../robots/engine/format.ts";
+import { robotName } from "../../../lib/ids.ts";
+import { formatList } from "../../../lib/format.ts";
 
 export class Convergence extends Findings implements Checker {
   readonly #words: number;

@@ -12,11 +12,11 @@
  */
 import type { Bitset } from "../../../robots/crdt/bitset.ts";
 import type { IndexedValue } from "../../../robots/crdt/write_once_map.ts";
-import type { RobotId } from "../../../robots/engine/ids.ts";
+import type { RobotId } from "../../../lib/ids.ts";
 import type { Checker, RobotView, SecretMessage, GroundTruth } from "./checker.ts";
 import { Findings, indexesOf, sameBytes, formatWords } from "./findings.ts";
-import { robotName } from "../../../robots/engine/ids.ts";
-import { pluralize } from "../../../robots/engine/format.ts";
+import { robotName } from "../../../lib/ids.ts";
+import { pluralize } from "../../../lib/format.ts";
 
 /** Per-word framing overhead, which counts toward the update size limit. */
 const WORD_OVERHEAD_BYTES = 14;

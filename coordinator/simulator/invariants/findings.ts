@@ -4,7 +4,7 @@
  * @module
  */
 import type { Bitset } from "../../../robots/crdt/bitset.ts";
-import { formatList } from "../../../robots/engine/format.ts";
+import { formatList } from "../../../lib/format.ts";
 import type { Violation } from "./checker.ts";
 
 /**

@@ -7,7 +7,7 @@
 import { Bitset } from "../../../robots/crdt/bitset.ts";
 import type { Checker, RobotView, SecretMessage, GroundTruth } from "./checker.ts";
 import { Findings, sameBytes } from "./findings.ts";
-import { robotName } from "../../../robots/engine/ids.ts";
+import { robotName } from "../../../lib/ids.ts";
 
 const NONE = -1;
 

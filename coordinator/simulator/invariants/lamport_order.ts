@@ -6,7 +6,7 @@
  */
 import type { AnyMessage, Checker, RobotView, GroundTruth } from "./checker.ts";
 import { Findings } from "./findings.ts";
-import { robotName } from "../../../robots/engine/ids.ts";
+import { robotName } from "../../../lib/ids.ts";
 
 /**
  * Maximum Lamport timestamp. Timestamps are sent as unsigned 32-bit integers, so the clock stops

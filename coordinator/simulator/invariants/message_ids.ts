@@ -4,10 +4,10 @@
  *
  * @module
  */
-import type { RobotId } from "../../../robots/engine/ids.ts";
+import type { RobotId } from "../../../lib/ids.ts";
 import type { AnyMessage, Checker, RobotView, GroundTruth } from "./checker.ts";
 import { Findings } from "./findings.ts";
-import { robotName } from "../../../robots/engine/ids.ts";
+import { robotName } from "../../../lib/ids.ts";
 
 export class MessageIds extends Findings implements Checker {
   readonly #robots: number;

@@ -8,7 +8,7 @@ import type { Bitset } from "../../../robots/crdt/bitset.ts";
 import type { IndexedValue } from "../../../robots/crdt/write_once_map.ts";
 import type { Checker, RobotView, SecretMessage, GroundTruth } from "./checker.ts";
 import { Findings, indexesOf, formatWords } from "./findings.ts";
-import { robotName } from "../../../robots/engine/ids.ts";
+import { robotName } from "../../../lib/ids.ts";
 
 export class Monotone extends Findings implements Checker {
   /** The set of words that each running robot knew when it was last checked. */

@@ -7,8 +7,8 @@
  */
 import type { AnyMessage, Checker, RobotView, GroundTruth } from "./checker.ts";
 import { Findings } from "./findings.ts";
-import { robotName } from "../../../robots/engine/ids.ts";
-import { pluralize } from "../../../robots/engine/format.ts";
+import { robotName } from "../../../lib/ids.ts";
+import { pluralize } from "../../../lib/format.ts";
 
 export class QuiescenceHonesty extends Findings implements Checker {
   readonly #words: number;

@@ -6,7 +6,7 @@
  */
 import type { Checker, RobotView, GroundTruth } from "./checker.ts";
 import { Findings } from "./findings.ts";
-import { robotName } from "../../../robots/engine/ids.ts";
+import { robotName } from "../../../lib/ids.ts";
 
 export class RightFile extends Findings implements Checker {
   readonly #words: readonly Uint8Array[];

@@ -7,8 +7,8 @@
  */
 import type { Checker, ClaimResult, RobotView, GroundTruth } from "./checker.ts";
 import { Findings } from "./findings.ts";
-import { robotName } from "../../../robots/engine/ids.ts";
-import { formatList, times } from "../../../robots/engine/format.ts";
+import { robotName } from "../../../lib/ids.ts";
+import { formatList, times } from "../../../lib/format.ts";
 
 const NEVER = -1;
 

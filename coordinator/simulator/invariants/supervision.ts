@@ -6,8 +6,8 @@
  */
 import type { AnyMessage, Checker, RobotView, GroundTruth } from "./checker.ts";
 import { Findings } from "./findings.ts";
-import { robotName } from "../../../robots/engine/ids.ts";
-import { pluralize, formatList } from "../../../robots/engine/format.ts";
+import { robotName } from "../../../lib/ids.ts";
+import { pluralize, formatList } from "../../../lib/format.ts";
 
 /**
  * Restart deadline, measured from the end of the faults. Covers up to 5 s of backoff plus a safety

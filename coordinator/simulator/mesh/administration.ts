@@ -5,7 +5,7 @@
  * @module
  */
 import { Mesh, MeshObserver } from "../../../robots/mesh/mod.ts";
-import { hasErrorCode } from "../../../robots/platform/file_system.ts";
+import { hasErrorCode } from "../../../lib/platform/file_system.ts";
 import { KEY_BYTES } from "../../../robots/transport/datagrams/seal.ts";
 import type { NodeOptions, WorkloadContext } from "../deployment/workload.ts";
 import { errorOf } from "./api_checks.ts";

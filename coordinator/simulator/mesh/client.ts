@@ -4,8 +4,8 @@
  *
  * @module
  */
-import type { VersionVector } from "../../../robots/crdt/version_vector.ts";
-import type { Cancel } from "../../../robots/engine/environment.ts";
+import type { VersionVector } from "../../../lib/version_vector.ts";
+import type { Cancel } from "../../../lib/environment.ts";
 import type { Mesh } from "../../../robots/mesh/mod.ts";
 import type { NodeGeneration } from "../deployment/workload.ts";
 import { type Collection, openCollections } from "./collections.ts";

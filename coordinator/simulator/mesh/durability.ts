@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { mergeVersions, type VersionVector } from "../../../robots/crdt/version_vector.ts";
+import { mergeVersions, type VersionVector } from "../../../lib/version_vector.ts";
 import type { LifecycleEvent } from "../deployment/workload.ts";
 
 /** One node's copy of some flushed transactions. */

@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { type Random, randomBelow } from "../../../robots/engine/random.ts";
+import { type Random, randomBelow } from "../../../lib/random.ts";
 import type { MergedMap, MeshMap } from "../../../robots/mesh/mod.ts";
 import type { WorkloadContext } from "../deployment/workload.ts";
 import type { MeshClient } from "./client.ts";

@@ -5,7 +5,7 @@
  *
  * @module
  */
-import type { VersionVector } from "../../../robots/crdt/version_vector.ts";
+import type { VersionVector } from "../../../lib/version_vector.ts";
 import type { Fail } from "./guarantees.ts";
 import { countContributions, includes, type Transaction, type Write } from "./history.ts";
 

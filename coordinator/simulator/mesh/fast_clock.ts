@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { shuffle } from "../../../robots/engine/random.ts";
+import { shuffle } from "../../../lib/random.ts";
 import { Mesh } from "../../../robots/mesh/mod.ts";
 import type { NodeOptions, WorkloadContext } from "../deployment/workload.ts";
 import type { MeshClient } from "./client.ts";

@@ -5,7 +5,7 @@
  *
  * @module
  */
-import { shuffle } from "../../../robots/engine/random.ts";
+import { shuffle } from "../../../lib/random.ts";
 import { MergeRuleConflictError } from "../../../robots/mesh/mod.ts";
 import type { NodeGeneration, WorkloadContext } from "../deployment/workload.ts";
 import { checkInvalidCalls } from "./api_checks.ts";

@@ -5,7 +5,7 @@
  *
  * @module
  */
-import { type VersionVector, versionOf } from "../../../robots/crdt/version_vector.ts";
+import { type VersionVector, versionOf } from "../../../lib/version_vector.ts";
 import type { Fail, Guarantee } from "./guarantees.ts";
 
 /** The updates that a client makes in one tick. The mesh replicates them atomically. */

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { randomBelow } from "../../../robots/engine/random.ts";
+import { randomBelow } from "../../../lib/random.ts";
 import type { WorkloadContext } from "../deployment/workload.ts";
 import type { MeshClient } from "./client.ts";
 import { pick } from "./updates.ts";

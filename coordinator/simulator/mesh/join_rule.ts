@@ -3,7 +3,7 @@
  *
  * @module
  */
-import type { VersionVector } from "../../../robots/crdt/version_vector.ts";
+import type { VersionVector } from "../../../lib/version_vector.ts";
 import type { Fail } from "./guarantees.ts";
 import { findMissing } from "./history.ts";
 

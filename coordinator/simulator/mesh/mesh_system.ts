@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { type Random, randomBelow } from "../../../robots/engine/random.ts";
+import { type Random, randomBelow } from "../../../lib/random.ts";
 import { Mesh } from "../../../robots/mesh/mod.ts";
 import { simulateDeployment } from "../deployment/simulate_deployment.ts";
 import type {

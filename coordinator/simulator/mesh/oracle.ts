@@ -4,11 +4,7 @@
  *
  * @module
  */
-import {
-  mergeVersions,
-  type VersionVector,
-  versionOf,
-} from "../../../robots/crdt/version_vector.ts";
+import { mergeVersions, type VersionVector, versionOf } from "../../../lib/version_vector.ts";
 import { MergeRuleConflictError, MeshClosedError } from "../../../robots/mesh/mod.ts";
 import type { LifecycleEvent, WorkloadContext } from "../deployment/workload.ts";
 import type { MeshClient } from "./client.ts";

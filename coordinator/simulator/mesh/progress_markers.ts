@@ -7,7 +7,7 @@
  *
  * @module
  */
-import type { VersionVector } from "../../../robots/crdt/version_vector.ts";
+import type { VersionVector } from "../../../lib/version_vector.ts";
 import type { Mesh, MeshMap } from "../../../robots/mesh/mod.ts";
 import type { Transaction } from "./history.ts";
 

@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { type Random, randomBelow } from "../../../robots/engine/random.ts";
+import { type Random, randomBelow } from "../../../lib/random.ts";
 import { HOT_KEYS, type MeshClient } from "./client.ts";
 import { ONLY_KEY } from "./collections.ts";
 import type { CollectionName } from "./history.ts";

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { plainChecksum } from "../../../robots/runtime/checksum.ts";
+import { plainChecksum } from "../../../lib/checksum.ts";
 
 export function crc32(bytes: Uint8Array): number {
   return plainChecksum(bytes, bytes.length);

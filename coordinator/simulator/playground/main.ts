@@ -3,8 +3,8 @@
  *
  * @module
  */
-import { formatThousands, pluralize } from "../../../robots/engine/format.ts";
-import { robotName } from "../../../robots/engine/ids.ts";
+import { formatThousands, pluralize } from "../../../lib/format.ts";
+import { robotName } from "../../../lib/ids.ts";
 import { element, find } from "../../ui/web/client/dom.ts";
 import { labelButtons } from "../../ui/web/client/fault_controls.ts";
 import { type MessageView, showMessages } from "../../ui/web/client/message_view.ts";

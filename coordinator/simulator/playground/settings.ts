@@ -3,10 +3,10 @@
  *
  * @module
  */
-import { robotName } from "../../../robots/engine/ids.ts";
+import { robotName } from "../../../lib/ids.ts";
 import type { Exchange } from "../../../robots/engine/robot.ts";
-import { networkRules } from "../../../robots/faults/network_rules.ts";
-import type { Rule } from "../../../robots/faults/plan.ts";
+import { networkRules } from "../../../lib/faults/network_rules.ts";
+import type { Rule } from "../../../lib/faults/plan.ts";
 import type { StrategyName } from "../../../robots/reconcile/strategy.ts";
 import { shellQuote } from "../../ui/terminal/printable.ts";
 import { DEFAULT_SCENARIO, type Scenario } from "../world/scenario.ts";

@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { type MessageId, messageId, type RobotId } from "../../../robots/engine/ids.ts";
+import { type MessageId, messageId, type RobotId } from "../../../lib/ids.ts";
 import type { Draft, Message } from "../../../robots/engine/message.ts";
 
 /** Initial number of message slots. The pool doubles in size whenever it is full. */

@@ -4,11 +4,11 @@
  *
  * @module
  */
-import { KeyedRandom } from "../../../robots/engine/random.ts";
+import { KeyedRandom } from "../../../lib/random.ts";
 import type { Message } from "../../../robots/engine/message.ts";
 import type { ReplicaCodec } from "../../../robots/engine/replica.ts";
-import type { MessageContext } from "../../../robots/faults/outcome.ts";
-import type { FaultInjector } from "../../../robots/faults/fault_injector.ts";
+import type { MessageContext } from "../../../lib/faults/outcome.ts";
+import type { FaultInjector } from "../../../lib/faults/fault_injector.ts";
 import { encodeMessage } from "../../../robots/runtime/envelope.ts";
 import { EVENT, LOOKAHEAD_US } from "./events.ts";
 import { InFlight } from "./in_flight.ts";

@@ -4,7 +4,7 @@
  *
  * @module
  */
-import type { Cancel } from "../../../robots/engine/environment.ts";
+import type { Cancel } from "../../../lib/environment.ts";
 import { EVENT, LOOKAHEAD_US } from "./events.ts";
 import type { Nodes } from "./population.ts";
 import { type TimingWheel, WHEEL_US_MAX } from "./timing_wheel.ts";

@@ -8,7 +8,7 @@ import type { Message } from "../../../robots/engine/message.ts";
 import type { SecretSummary, SecretUpdate } from "../../../robots/secret/secret_replica.ts";
 import type { ClaimResult, RobotView, Violation } from "../invariants/checker.ts";
 import type { CheckerSet } from "../invariants/checker_set.ts";
-import { type MessageId, messageId } from "../../../robots/engine/ids.ts";
+import { type MessageId, messageId } from "../../../lib/ids.ts";
 import type { KnownWords, MessageStep, Recorder, SimulationStep } from "./step.ts";
 import type { Population } from "./population.ts";
 import { TraceHash } from "./trace_hash.ts";

@@ -3,11 +3,11 @@
  *
  * @module
  */
-import type { RobotId } from "../../../robots/engine/ids.ts";
+import type { RobotId } from "../../../lib/ids.ts";
 import type { Message } from "../../../robots/engine/message.ts";
-import type { Random } from "../../../robots/engine/random.ts";
+import type { Random } from "../../../lib/random.ts";
 import type { Effects } from "../../../robots/engine/robot.ts";
-import type { Cancel } from "../../../robots/engine/environment.ts";
+import type { Cancel } from "../../../lib/environment.ts";
 import type { MessageContent } from "./step.ts";
 
 /** {@linkcode Effects} plus timers, which are canceled when the node crashes. */

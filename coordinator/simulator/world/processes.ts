@@ -4,7 +4,7 @@
  *
  * @module
  */
-import type { KeyedRandom } from "../../../robots/engine/random.ts";
+import type { KeyedRandom } from "../../../lib/random.ts";
 import { RestartPolicy } from "../../run/policy/restart_policy.ts";
 import { EVENT, LOOKAHEAD_US } from "./events.ts";
 import type { Nodes } from "./population.ts";

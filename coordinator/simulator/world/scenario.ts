@@ -6,7 +6,7 @@
  */
 import type { Exchange } from "../../../robots/engine/robot.ts";
 import { STRATEGY_NAMES, type StrategyName } from "../../../robots/reconcile/strategy.ts";
-import type { FaultPlan } from "../../../robots/faults/plan.ts";
+import type { FaultPlan } from "../../../lib/faults/plan.ts";
 import type { Deployment } from "./deployment.ts";
 
 /** A gossip tick that is skipped because it is not needed to reproduce a failure. */

@@ -5,9 +5,9 @@
  *
  * @module
  */
-import { KeyedRandom } from "../../../robots/engine/random.ts";
+import { KeyedRandom } from "../../../lib/random.ts";
 import type { Exchange } from "../../../robots/engine/robot.ts";
-import { familyOf, type Rule, RULE_KINDS, type RuleKind } from "../../../robots/faults/plan.ts";
+import { familyOf, type Rule, RULE_KINDS, type RuleKind } from "../../../lib/faults/plan.ts";
 import { SwarmRandom } from "./swarm_random.ts";
 import { convergenceRounds, DEFAULT_SCENARIO, type Scenario } from "./scenario.ts";
 import { drawRule, withRandomWindow } from "./swarm_rules.ts";

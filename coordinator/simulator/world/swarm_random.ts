@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { KeyedRandom } from "../../../robots/engine/random.ts";
+import { KeyedRandom } from "../../../lib/random.ts";
 
 /** Rates are multiples of 0.001, to keep fault plans readable. */
 const RATE_STEPS = 1000;

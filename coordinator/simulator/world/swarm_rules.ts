@@ -9,7 +9,7 @@ import {
   type RuleKind,
   type RuleOf,
   type Scope,
-} from "../../../robots/faults/plan.ts";
+} from "../../../lib/faults/plan.ts";
 import type { SwarmRandom } from "./swarm_random.ts";
 
 type Generators = {

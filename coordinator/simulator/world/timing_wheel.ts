@@ -5,7 +5,7 @@
  *
  * @module
  */
-import { InvalidValueError } from "../../../robots/errors.ts";
+import { InvalidValueError } from "../../../lib/errors.ts";
 
 /**
  * Number of slots in each of the wheel's two levels. The fine-grained (near) level has one slot per

@@ -5,13 +5,13 @@
  * @module
  */
 import { type Draft, emptyDraft, type Message } from "../../../robots/engine/message.ts";
-import { KeyedRandom } from "../../../robots/engine/random.ts";
+import { KeyedRandom } from "../../../lib/random.ts";
 import { InvariantViolation } from "../../../robots/engine/replica.ts";
 import type { RobotEvent } from "../../../robots/engine/robot.ts";
-import type { RobotId } from "../../../robots/engine/ids.ts";
-import { ON_TIME } from "../../../robots/faults/tick_faults.ts";
+import type { RobotId } from "../../../lib/ids.ts";
+import { ON_TIME } from "../../../lib/faults/tick_faults.ts";
 import { decodeMessage } from "../../../robots/runtime/envelope.ts";
-import type { Cancel } from "../../../robots/engine/environment.ts";
+import type { Cancel } from "../../../lib/environment.ts";
 import { EVENT, LOOKAHEAD_US } from "./events.ts";
 import { SimulatedProcesses } from "./processes.ts";
 import { prefetch } from "./prefetch.ts";

@@ -3,12 +3,12 @@
  *
  * @module
  */
-import { FaultyClocks } from "../../../robots/faults/faulty_clocks.ts";
-import { LifecycleFaults } from "../../../robots/faults/lifecycle_faults.ts";
-import { type ProcessFault, schedulesOf } from "../../../robots/faults/process_schedule.ts";
-import { StoreFaults } from "../../../robots/faults/store_faults.ts";
-import { TickFaults } from "../../../robots/faults/tick_faults.ts";
-import { FaultInjector } from "../../../robots/faults/fault_injector.ts";
+import { FaultyClocks } from "../../../lib/faults/faulty_clocks.ts";
+import { LifecycleFaults } from "../../../lib/faults/lifecycle_faults.ts";
+import { type ProcessFault, schedulesOf } from "../../../lib/faults/process_schedule.ts";
+import { StoreFaults } from "../../../lib/faults/store_faults.ts";
+import { TickFaults } from "../../../lib/faults/tick_faults.ts";
+import { FaultInjector } from "../../../lib/faults/fault_injector.ts";
 import type { Scenario } from "./scenario.ts";
 
 /** A fault event and the index of the rule that caused it. */

@@ -4,7 +4,7 @@
  * @module
  */
 import { groupSize } from "../../../robots/redis/robot_groups.ts";
-import type { HearsayEvent } from "../../../robots/runtime/events.ts";
+import type { HearsayEvent } from "../../../lib/events.ts";
 
 export interface Progress {
   /** Number of words known. For a group, the mean over its robots. */

@@ -4,7 +4,7 @@
  * @module
  */
 import { type GroupLayout, groupOf, groupSize } from "../../../robots/redis/robot_groups.ts";
-import type { HearsayEvent } from "../../../robots/runtime/events.ts";
+import type { HearsayEvent } from "../../../lib/events.ts";
 import { BlockWriter } from "../web/block_writer.ts";
 import type { Condition } from "../web/client/robots.ts";
 import type { RunBlock, RunMetadata } from "../web/client/run.ts";

@@ -3,9 +3,9 @@
  *
  * @module
  */
-import { describeRule } from "../../../robots/faults/describe.ts";
-import { type FaultPlan, isPartitionRule, type Rule } from "../../../robots/faults/plan.ts";
-import type { HearsayEvent } from "../../../robots/runtime/events.ts";
+import { describeRule } from "../../../lib/faults/describe.ts";
+import { type FaultPlan, isPartitionRule, type Rule } from "../../../lib/faults/plan.ts";
+import type { HearsayEvent } from "../../../lib/events.ts";
 
 /** A partition rule and its active interval. Times are milliseconds since the start of the run. */
 export interface PartitionInterval {

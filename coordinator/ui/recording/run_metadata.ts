@@ -4,10 +4,10 @@
  *
  * @module
  */
-import { robotName } from "../../../robots/engine/ids.ts";
+import { robotName } from "../../../lib/ids.ts";
 import type { Exchange } from "../../../robots/engine/robot.ts";
-import { describeRule } from "../../../robots/faults/describe.ts";
-import { type FaultPlan, isPartitionRule, type Rule } from "../../../robots/faults/plan.ts";
+import { describeRule } from "../../../lib/faults/describe.ts";
+import { type FaultPlan, isPartitionRule, type Rule } from "../../../lib/faults/plan.ts";
 import { PAYLOAD } from "./event_recording.ts";
 import type { PartitionInterval, PlanHistory } from "./plan_history.ts";
 import { groupOf } from "../../../robots/redis/robot_groups.ts";

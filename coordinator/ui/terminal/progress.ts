@@ -4,7 +4,7 @@
  * @module
  */
 import { Cursor, type Signals } from "./cursor.ts";
-import { pluralize, formatThousands } from "../../../robots/engine/format.ts";
+import { pluralize, formatThousands } from "../../../lib/format.ts";
 import { bar, type Glyphs } from "./glyphs.ts";
 import { clipLine, type TerminalLine, renderLine, span } from "./line.ts";
 import { Painter } from "./painter.ts";

@@ -6,8 +6,8 @@
  */
 import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
-import { HOST_NOT_ALLOWED, HostCheck } from "../../../robots/platform/host_check.ts";
-import { UserError } from "../../../robots/platform/user_error.ts";
+import { HOST_NOT_ALLOWED, HostCheck } from "../../../lib/platform/host_check.ts";
+import { UserError } from "../../../lib/platform/user_error.ts";
 
 export interface ListenOptions {
   readonly port: number;

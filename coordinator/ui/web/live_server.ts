@@ -10,12 +10,12 @@ import { Hono } from "hono";
 import { bodyLimit } from "hono/body-limit";
 import { HTTPException } from "hono/http-exception";
 import { methodNotAllowed } from "hono/method-not-allowed";
-import { isLoopback } from "../../../robots/platform/host_check.ts";
-import { UserError } from "../../../robots/platform/user_error.ts";
-import { sha256 } from "../../../robots/storage/write_atomically.ts";
+import { isLoopback } from "../../../lib/platform/host_check.ts";
+import { UserError } from "../../../lib/platform/user_error.ts";
+import { sha256 } from "../../../lib/storage/write_atomically.ts";
 import { type ListenOptions, type PageServer, servePages } from "./http_server.ts";
 import type { LiveFeed } from "./live_feed.ts";
-import { METRICS_CONTENT_TYPE } from "../../../robots/platform/prometheus.ts";
+import { METRICS_CONTENT_TYPE } from "../../../lib/platform/prometheus.ts";
 
 export interface LiveServerOptions extends ListenOptions {
   readonly feed: LiveFeed;

@@ -4,7 +4,7 @@
  * @module
  */
 import { gzipSync } from "node:zlib";
-import { stringifyJson } from "../../../robots/engine/json.ts";
+import { stringifyJson } from "../../../lib/json.ts";
 import type { RunBlock, RunMetadata } from "./client/run.ts";
 import { html, type Html } from "./html.ts";
 import { loadPageScript } from "./page_script.ts";

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { formatThousands } from "../../../robots/engine/format.ts";
+import { formatThousands } from "../../../lib/format.ts";
 import { type Html, html } from "./html.ts";
 import { niceStep } from "./nice_step.ts";
 

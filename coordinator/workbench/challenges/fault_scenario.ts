@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { describeRule } from "../../../robots/faults/describe.ts";
+import { describeRule } from "../../../lib/faults/describe.ts";
 import { badLinks, FAULT_KINDS, type NemesisKind, type TestPlan } from "../plan.ts";
 import { type Challenge, ALL_FAULT_KINDS } from "./challenge.ts";
 

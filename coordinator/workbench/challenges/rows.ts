@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { UserError } from "../../../robots/platform/user_error.ts";
+import { UserError } from "../../../lib/platform/user_error.ts";
 import { ALL_FAULT_KINDS, type SurvivedFault, type Challenge } from "./challenge.ts";
 
 /** Network faults only, for workloads in which every request must succeed. */

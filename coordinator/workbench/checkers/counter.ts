@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { stringifyJson } from "../../../robots/engine/json.ts";
+import { stringifyJson } from "../../../lib/json.ts";
 import { operationsOf } from "./history.ts";
 import type { HistoryEvent, Json, CheckMode, Operation, Verdict } from "./history.ts";
 import { isList } from "./json_values.ts";

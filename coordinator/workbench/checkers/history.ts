@@ -6,7 +6,7 @@
  * @module
  */
 
-import type { Json } from "../../../robots/engine/json.ts";
+import type { Json } from "../../../lib/json.ts";
 
 export type { Json };
 

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { isNumber, stringifyJson } from "../../../robots/engine/json.ts";
+import { isNumber, stringifyJson } from "../../../lib/json.ts";
 import type { Json } from "./history.ts";
 
 /**

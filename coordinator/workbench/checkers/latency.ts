@@ -5,7 +5,7 @@
  *
  * @module
  */
-import { stringifyJson } from "../../../robots/engine/json.ts";
+import { stringifyJson } from "../../../lib/json.ts";
 import { operationsOf } from "./history.ts";
 import type { Completion, HistoryEvent } from "./history.ts";
 

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { stringifyJson } from "../../../robots/engine/json.ts";
+import { stringifyJson } from "../../../lib/json.ts";
 import type { CheckMode } from "./history.ts";
 import { isList } from "./json_values.ts";
 import type { SequentialModel } from "./linearizability/model.ts";

@@ -5,7 +5,7 @@
  *
  * @module
  */
-import { stringifyJson } from "../../../robots/engine/json.ts";
+import { stringifyJson } from "../../../lib/json.ts";
 import { type Body, errorName, isDefinite } from "../../../robots/node/message.ts";
 import type { Content } from "../../../robots/node/node.ts";
 import type { HistoryEvent, Json } from "../checkers/history.ts";

@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { type Random, KeyedRandom, randomBelow } from "../../../robots/engine/random.ts";
+import { type Random, KeyedRandom, randomBelow } from "../../../lib/random.ts";
 import type { HistoryEvent } from "../checkers/history.ts";
 import { type Cancel, type Clock, NS_PER_MS, NS_PER_S } from "../../clock/clock.ts";
 import type { Clients } from "./clients.ts";

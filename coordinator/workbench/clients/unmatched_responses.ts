@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { stringifyJson } from "../../../robots/engine/json.ts";
+import { stringifyJson } from "../../../lib/json.ts";
 import type { Message } from "../../../robots/node/message.ts";
 import type { Json } from "../checkers/history.ts";
 import { clip, clipJson } from "../format.ts";

@@ -5,7 +5,7 @@
  * @module
  */
 import { parseEDNString } from "edn-data";
-import { type Json, stringifyJson } from "../../../robots/engine/json.ts";
+import { type Json, stringifyJson } from "../../../lib/json.ts";
 import { canonical, compareJson } from "../checkers/json_values.ts";
 
 /** Parses the tokens of one complete EDN value. @throws Error if a string or a map is malformed. */

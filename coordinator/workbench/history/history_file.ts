@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { isNumber, parseJson } from "../../../robots/engine/json.ts";
+import { isNumber, parseJson } from "../../../lib/json.ts";
 import type { HistoryEvent, Json } from "../checkers/history.ts";
 import { parseEdn } from "./edn.ts";
 import { HistorySyntaxError, RecordScanner, type SourceRecord } from "./scanner.ts";

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { isInteger } from "../../../robots/engine/json.ts";
+import { isInteger } from "../../../lib/json.ts";
 import { findOutOfBoundsReads } from "../checkers/counter_bounds.ts";
 import { InvalidHistoryError, operationsOf } from "../checkers/history.ts";
 import type { CheckMode, HistoryEvent, Json } from "../checkers/history.ts";

@@ -3,8 +3,8 @@
  *
  * @module
  */
-import { quote } from "../../../robots/engine/format.ts";
-import { InvalidValueError } from "../../../robots/errors.ts";
+import { quote } from "../../../lib/format.ts";
+import { InvalidValueError } from "../../../lib/errors.ts";
 import type { Json } from "../checkers/history.ts";
 import type { Model } from "../checkers/linearizability/user_model.ts";
 import { type ConsistencyModel, isCheckable, modelNamed } from "../checkers/transactions/models.ts";

@@ -4,7 +4,7 @@
  * @module
  */
 import { readFileSync } from "node:fs";
-import { pluralize } from "../../../robots/engine/format.ts";
+import { pluralize } from "../../../lib/format.ts";
 import { printable } from "../../ui/terminal/printable.ts";
 import { type Html, html } from "../../ui/web/html.ts";
 import { renderDocument } from "../../ui/web/page.ts";

@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { quote } from "../../../robots/engine/format.ts";
+import { quote } from "../../../lib/format.ts";
 
 /** A history file is malformed. The message starts with the line number. */
 export class HistorySyntaxError extends SyntaxError {

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { isNumber } from "../../../robots/engine/json.ts";
+import { isNumber } from "../../../lib/json.ts";
 import type { HistoryEvent, Json } from "../checkers/history.ts";
 import { isList } from "../checkers/json_values.ts";
 import { INCONCLUSIVE } from "../checkers/transactions/anomalies.ts";

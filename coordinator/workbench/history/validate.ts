@@ -3,8 +3,8 @@
  *
  * @module
  */
-import { quote } from "../../../robots/engine/format.ts";
-import { isObject } from "../../../robots/engine/json.ts";
+import { quote } from "../../../lib/format.ts";
+import { isObject } from "../../../lib/json.ts";
 import { type HistoryEvent, InvalidHistoryError } from "../checkers/history.ts";
 import { typeName } from "../checkers/linearizability/plain_data.ts";
 

@@ -3,8 +3,8 @@
  *
  * @module
  */
-import { formatList } from "../../../robots/engine/format.ts";
-import type { FaultPlan } from "../../../robots/faults/plan.ts";
+import { formatList } from "../../../lib/format.ts";
+import type { FaultPlan } from "../../../lib/faults/plan.ts";
 import { robotsInPlan } from "../../run/nemesis/change_faults.ts";
 import { findUnsupportedRule } from "./node_rules.ts";
 

@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { type Random, randomBelow, seededRandom, shuffle } from "../../../robots/engine/random.ts";
+import { type Random, randomBelow, seededRandom, shuffle } from "../../../lib/random.ts";
 import { NS_PER_MS } from "../../clock/clock.ts";
 import { type BlockedLink, randomPartition } from "./partitions.ts";
 import type { NemesisKind, TestPlan } from "../plan.ts";

@@ -8,10 +8,10 @@
  *
  * @module
  */
-import { stringifyJson } from "../../../robots/engine/json.ts";
-import { hash32, KeyedRandom } from "../../../robots/engine/random.ts";
-import { PASS } from "../../../robots/faults/outcome.ts";
-import { isPartitionRule } from "../../../robots/faults/plan.ts";
+import { stringifyJson } from "../../../lib/json.ts";
+import { hash32, KeyedRandom } from "../../../lib/random.ts";
+import { PASS } from "../../../lib/faults/outcome.ts";
+import { isPartitionRule } from "../../../lib/faults/plan.ts";
 import type { Message } from "../../../robots/node/message.ts";
 import type { WorldFaults } from "../../simulator/world/world_faults.ts";
 import { DeliveryScheduler } from "./delivery_order.ts";

@@ -3,12 +3,7 @@
  *
  * @module
  */
-import {
-  type FaultPlan,
-  isMessageRule,
-  isStoreRule,
-  type Rule,
-} from "../../../robots/faults/plan.ts";
+import { type FaultPlan, isMessageRule, isStoreRule, type Rule } from "../../../lib/faults/plan.ts";
 import { WorldFaults } from "../../simulator/world/world_faults.ts";
 import type { TestPlan } from "../plan.ts";
 

@@ -3,10 +3,10 @@
  *
  * @module
  */
-import { type Random, randomBelow, shuffle } from "../../../robots/engine/random.ts";
-import { describeRule } from "../../../robots/faults/describe.ts";
-import type { PartitionRule } from "../../../robots/faults/plan.ts";
-import { firstSideSize, isSeparated, type Shape } from "../../../robots/faults/shapes.ts";
+import { type Random, randomBelow, shuffle } from "../../../lib/random.ts";
+import { describeRule } from "../../../lib/faults/describe.ts";
+import type { PartitionRule } from "../../../lib/faults/plan.ts";
+import { firstSideSize, isSeparated, type Shape } from "../../../lib/faults/shapes.ts";
 
 /** A directed link on which all messages are dropped. */
 export type BlockedLink = readonly [sender: string, receiver: string];

@@ -4,9 +4,9 @@
  *
  * @module
  */
-import { describeRule } from "../../../robots/faults/describe.ts";
-import type { LifecycleFaults } from "../../../robots/faults/lifecycle_faults.ts";
-import { isPartitionRule } from "../../../robots/faults/plan.ts";
+import { describeRule } from "../../../lib/faults/describe.ts";
+import type { LifecycleFaults } from "../../../lib/faults/lifecycle_faults.ts";
+import { isPartitionRule } from "../../../lib/faults/plan.ts";
 import type { RuleFault, WorldFaults } from "../../simulator/world/world_faults.ts";
 import { NS_PER_MS } from "../../clock/clock.ts";
 import type { TestPlan } from "../plan.ts";

@@ -5,7 +5,7 @@
  */
 import { accessSync, constants, realpathSync, statSync } from "node:fs";
 import { delimiter, join, resolve } from "node:path";
-import { UserError } from "../../../robots/platform/user_error.ts";
+import { UserError } from "../../../lib/platform/user_error.ts";
 
 /**
  * Looks for `bin` in the working directory and then, if it contains no `/`, on PATH. As in

@@ -4,9 +4,9 @@
  *
  * @module
  */
-import { seededRandom } from "../../../robots/engine/random.ts";
-import { MemoryDisk } from "../../../robots/storage/disk.ts";
-import { parseJson, stringifyJson } from "../../../robots/engine/json.ts";
+import { seededRandom } from "../../../lib/random.ts";
+import { MemoryDisk } from "../../../lib/storage/disk.ts";
+import { parseJson, stringifyJson } from "../../../lib/json.ts";
 import { NodeRuntime } from "../../../robots/node/node_runtime.ts";
 import type { Message } from "../../../robots/node/message.ts";
 import type { NodeProgram } from "../../../robots/node/node.ts";

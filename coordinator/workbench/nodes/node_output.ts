@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { isNumber, isObject, parseJson, stringifyJson } from "../../../robots/engine/json.ts";
+import { isNumber, isObject, parseJson, stringifyJson } from "../../../lib/json.ts";
 import type { Message } from "../../../robots/node/message.ts";
 import { printable } from "../../ui/terminal/printable.ts";
 

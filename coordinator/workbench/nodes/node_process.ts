@@ -7,8 +7,8 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import type { Socket } from "node:net";
 import type { Readable } from "node:stream";
-import { DISK_VARIABLE } from "../../../robots/storage/file_disk.ts";
-import { stringifyJson } from "../../../robots/engine/json.ts";
+import { DISK_VARIABLE } from "../../../lib/storage/file_disk.ts";
+import { stringifyJson } from "../../../lib/json.ts";
 import type { Message } from "../../../robots/node/message.ts";
 import type { Envelope } from "../network/envelope.ts";
 import { LineReader } from "../../../robots/node/line_reader.ts";

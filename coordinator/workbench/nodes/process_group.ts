@@ -7,7 +7,7 @@
 import { readdir, readFile } from "node:fs/promises";
 import { setTimeout } from "node:timers/promises";
 
-import { signalProcess } from "../../../robots/platform/signal_process.ts";
+import { signalProcess } from "../../../lib/platform/signal_process.ts";
 
 /** Environment variable that marks a run's processes and their descendants. */
 export const MARK_VARIABLE = "HEARSAY_NODE";

@@ -8,7 +8,7 @@ import { randomUUID } from "node:crypto";
 import { rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { makeDirectories } from "../../../robots/platform/make_directories.ts";
+import { makeDirectories } from "../../../lib/platform/make_directories.ts";
 import type { Envelope } from "../network/envelope.ts";
 import { resolveExecutable } from "./executable.ts";
 import type { BadOutput, NodeHost, HostEvents, HostFactory } from "./node_host.ts";

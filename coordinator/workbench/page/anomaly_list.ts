@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { stringifyJson } from "../../../robots/engine/json.ts";
+import { stringifyJson } from "../../../lib/json.ts";
 import type { RunRecord } from "../record/record.ts";
 import type { Anomaly } from "../workload.ts";
 import { type Html, html } from "../../ui/web/html.ts";

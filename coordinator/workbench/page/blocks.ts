@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { stringifyJson } from "../../../robots/engine/json.ts";
+import { stringifyJson } from "../../../lib/json.ts";
 import type { HistoryEvent, Json, Operation } from "../checkers/history.ts";
 import type { FaultSpan } from "../record/fault_spans.ts";
 import type { MessageEvent } from "../record/record.ts";

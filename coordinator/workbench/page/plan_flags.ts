@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { stringifyJson } from "../../../robots/engine/json.ts";
+import { stringifyJson } from "../../../lib/json.ts";
 import { shellQuote } from "../../ui/terminal/printable.ts";
 import { DEFAULT_PLAN, type TestPlan } from "../plan.ts";
 

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { stringifyJson } from "../../../robots/engine/json.ts";
+import { stringifyJson } from "../../../lib/json.ts";
 import type { Json, Operation, Verdict } from "../checkers/history.ts";
 import type { NetCounts, TestOutcome } from "../record/record.ts";
 import { renderAnomalies } from "./anomaly_list.ts";

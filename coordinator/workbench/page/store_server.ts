@@ -9,16 +9,12 @@ import { open, readdir, realpath } from "node:fs/promises";
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { extname, join, sep } from "node:path";
 import { pipeline } from "node:stream/promises";
-import { UserError } from "../../../robots/platform/user_error.ts";
+import { UserError } from "../../../lib/platform/user_error.ts";
 import { type ListenOptions, type PageServer, servePages } from "../../ui/web/http_server.ts";
 import { hash } from "../../ui/web/page.ts";
 import { errorPage, directoryPage, runsPage, STYLE, VERDICTS, verdictName } from "./store_pages.ts";
 import { listRuns, type RunSummary } from "../store.ts";
-import {
-  formatMetric,
-  METRICS_CONTENT_TYPE,
-  samplesBy,
-} from "../../../robots/platform/prometheus.ts";
+import { formatMetric, METRICS_CONTENT_TYPE, samplesBy } from "../../../lib/platform/prometheus.ts";
 
 /**
  * Content types by extension. Other files are served as plain text, so that node logs cannot be

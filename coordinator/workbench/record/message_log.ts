@@ -11,7 +11,7 @@
  */
 import { closeSync, openSync, readSync, writeSync } from "node:fs";
 import { StringDecoder } from "node:string_decoder";
-import { parseJson, stringifyJson } from "../../../robots/engine/json.ts";
+import { parseJson, stringifyJson } from "../../../lib/json.ts";
 import type { Message } from "../../../robots/node/message.ts";
 import type { Json } from "../checkers/history.ts";
 import type { Envelope, NetworkJournal, EnvelopeLossReason } from "../network/envelope.ts";

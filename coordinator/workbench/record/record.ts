@@ -8,7 +8,7 @@ import type { AvailabilityResult } from "../checkers/availability.ts";
 import type { HistoryEvent, Json, Verdict } from "../checkers/history.ts";
 import type { Latencies } from "../checkers/latency.ts";
 import type { Stats } from "../checkers/stats.ts";
-import type { Rule } from "../../../robots/faults/plan.ts";
+import type { Rule } from "../../../lib/faults/plan.ts";
 import type { EnvelopeLossReason } from "../network/envelope.ts";
 import type { ExpectationResult } from "../expectation.ts";
 import type { FaultEvent } from "../network/fault_schedule.ts";

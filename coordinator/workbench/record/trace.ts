@@ -3,8 +3,8 @@
  *
  * @module
  */
-import { hash32 } from "../../../robots/engine/random.ts";
-import { stringifyJson } from "../../../robots/engine/json.ts";
+import { hash32 } from "../../../lib/random.ts";
+import { stringifyJson } from "../../../lib/json.ts";
 import { TraceHash } from "../../simulator/world/trace_hash.ts";
 import type { Envelope, NetworkJournal, EnvelopeLossReason } from "../network/envelope.ts";
 

@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { describeRule } from "../../../robots/faults/describe.ts";
+import { describeRule } from "../../../lib/faults/describe.ts";
 import type { NemesisKind } from "../plan.ts";
 import type { RunRecord } from "../record/record.ts";
 import type { Anomaly } from "../workload.ts";

@@ -12,7 +12,7 @@ import { containsValue } from "./failure_path.ts";
 import { concurrentFaultLines } from "./failure_faults.ts";
 import { clipJson } from "../format.ts";
 import { formatTimestamp } from "../../clock/clock.ts";
-import { formatList } from "../../../robots/engine/format.ts";
+import { formatList } from "../../../lib/format.ts";
 
 /**
  * Maximum number of matching additions or messages to list. A longer list would not narrow down the

@@ -8,7 +8,7 @@
  *
  * @module
  */
-import { stringifyJson } from "../../../robots/engine/json.ts";
+import { stringifyJson } from "../../../lib/json.ts";
 import type { Json } from "../checkers/history.ts";
 import { identityOf, isList, isRecord } from "../checkers/json_values.ts";
 import type { EnvelopeLossReason } from "../network/envelope.ts";

@@ -7,7 +7,7 @@ import type { Json, Operation } from "../checkers/history.ts";
 import { identityOf, isList } from "../checkers/json_values.ts";
 import { clipJson } from "../format.ts";
 import { formatTimestamp } from "../../clock/clock.ts";
-import { formatList, times } from "../../../robots/engine/format.ts";
+import { formatList, times } from "../../../lib/format.ts";
 import type { FaultEvent } from "../network/fault_schedule.ts";
 import { isClient } from "../record/net_tally.ts";
 import type { RunRecord } from "../record/record.ts";

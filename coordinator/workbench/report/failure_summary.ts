@@ -4,13 +4,13 @@
  * @module
  */
 import { isRecord } from "../checkers/json_values.ts";
-import { describeRule } from "../../../robots/faults/describe.ts";
+import { describeRule } from "../../../lib/faults/describe.ts";
 import { formatExpectation } from "../expectation.ts";
 import { messagesPerOperation } from "../record/net_tally.ts";
 import type { TestOutcome } from "../record/record.ts";
 import { idleNemeses } from "./coverage.ts";
 import { clip, formatMetric, formatLatency, formatLateResponse } from "../format.ts";
-import { formatThousands, percent } from "../../../robots/engine/format.ts";
+import { formatThousands, percent } from "../../../lib/format.ts";
 
 /** Maximum number of operation types whose latencies are shown. */
 const LATENCIES_SHOWN = 5;

@@ -4,7 +4,7 @@
  * @module
  */
 import { z } from "zod";
-import { planSchema } from "../../../robots/faults/plan_schema.ts";
+import { planSchema } from "../../../lib/faults/plan_schema.ts";
 import type { Json } from "../checkers/history.ts";
 import { MODELS } from "../checkers/transactions/models.ts";
 import { replayFormat } from "../../simulator/experiment/replay_file.ts";

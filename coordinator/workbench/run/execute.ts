@@ -5,7 +5,7 @@
  *
  * @module
  */
-import { stringifyJson } from "../../../robots/engine/json.ts";
+import { stringifyJson } from "../../../lib/json.ts";
 import type { HistoryEvent } from "../checkers/history.ts";
 import { type Clock, NS_PER_MS, NS_PER_S, sleep } from "../../clock/clock.ts";
 import type { NetworkJournal } from "../network/envelope.ts";

@@ -4,7 +4,7 @@
  * @module
  */
 import type { NodeProgram } from "../../../robots/node/node.ts";
-import { VERSION } from "../../../robots/platform/version.ts";
+import { VERSION } from "../../../lib/platform/version.ts";
 import type { Clock } from "../../clock/clock.ts";
 import { executeTest, type Script, type Watcher } from "./execute.ts";
 import type { NetworkJournal } from "../network/envelope.ts";

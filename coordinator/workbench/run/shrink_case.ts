@@ -6,7 +6,7 @@
  * @module
  */
 import type { NodeProgram } from "../../../robots/node/node.ts";
-import type { Rule } from "../../../robots/faults/plan.ts";
+import type { Rule } from "../../../lib/faults/plan.ts";
 import {
   firstThatFails,
   minimize,

@@ -8,7 +8,7 @@
  *
  * @module
  */
-import { quote } from "../../../robots/engine/format.ts";
+import { quote } from "../../../lib/format.ts";
 import type { Message } from "../../../robots/node/message.ts";
 import type { Content } from "../../../robots/node/node.ts";
 import type { Json } from "../checkers/history.ts";

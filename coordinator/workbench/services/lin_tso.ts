@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { stringifyJson } from "../../../robots/engine/json.ts";
+import { stringifyJson } from "../../../lib/json.ts";
 import type { Message } from "../../../robots/node/message.ts";
 import type { Content } from "../../../robots/node/node.ts";
 import { errorContent, type Service } from "./service.ts";

@@ -12,7 +12,7 @@
  *
  * @module
  */
-import { type Random, randomBelow } from "../../../robots/engine/random.ts";
+import { type Random, randomBelow } from "../../../lib/random.ts";
 import type { Message } from "../../../robots/node/message.ts";
 import type { Content } from "../../../robots/node/node.ts";
 import type { Json } from "../checkers/history.ts";

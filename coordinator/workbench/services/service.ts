@@ -5,7 +5,7 @@
  *
  * @module
  */
-import type { Random } from "../../../robots/engine/random.ts";
+import type { Random } from "../../../lib/random.ts";
 import { ERROR_CODES, type ErrorName, type Message } from "../../../robots/node/message.ts";
 import type { Content } from "../../../robots/node/node.ts";
 

@@ -7,7 +7,7 @@
  *
  * @module
  */
-import { hash32, KeyedRandom } from "../../../robots/engine/random.ts";
+import { hash32, KeyedRandom } from "../../../lib/random.ts";
 import type { Envelope } from "../network/envelope.ts";
 import type { Network } from "../network/network.ts";
 import { LinKv } from "./lin_kv.ts";

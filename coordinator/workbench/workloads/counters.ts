@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { randomBelow } from "../../../robots/engine/random.ts";
+import { randomBelow } from "../../../lib/random.ts";
 import {
   counter,
   type CounterError,
@@ -18,7 +18,7 @@ import { validateResponse, integer } from "./response_schema.ts";
 import { type InvocationFactory, FINAL_READ, mixOf, oncePerThread, read } from "./sources.ts";
 import { PROBLEMS_MAX, eventOf, eventsOf, runChecker } from "./verdicts.ts";
 import { formatProcessAt } from "./format.ts";
-import { quote } from "../../../robots/engine/format.ts";
+import { quote } from "../../../lib/format.ts";
 
 /** Creates the `pn-counter` workload, with deltas from -5 to 4. */
 export function pnCounter(plan: TestPlan): Workload {

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { randomBelow } from "../../../robots/engine/random.ts";
+import { randomBelow } from "../../../lib/random.ts";
 import { echo as checkEcho, type EchoError } from "../checkers/echo.ts";
 import type { HistoryEvent, CheckMode } from "../checkers/history.ts";
 import type { TestPlan } from "../plan.ts";
@@ -13,7 +13,7 @@ import type { Client, Anomaly, Workload, WorkloadResult } from "../workload.ts";
 import { anything, validateResponse } from "./response_schema.ts";
 import { eventsOf, runChecker, limitProblems } from "./verdicts.ts";
 import { formatProcessAt } from "./format.ts";
-import { quote } from "../../../robots/engine/format.ts";
+import { quote } from "../../../lib/format.ts";
 
 /** Number of distinct payloads, as in Maelstrom. */
 const PAYLOAD_COUNT = 128;

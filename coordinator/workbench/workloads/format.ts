@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { formatList } from "../../../robots/engine/format.ts";
+import { formatList } from "../../../lib/format.ts";
 import type { HistoryEvent } from "../checkers/history.ts";
 import { formatTimestamp } from "../../clock/clock.ts";
 

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { greater, type JsonNumber, successor } from "../../../robots/engine/json.ts";
+import { greater, type JsonNumber, successor } from "../../../lib/json.ts";
 import type { Body } from "../../../robots/node/message.ts";
 import type { Content } from "../../../robots/node/node.ts";
 import type { Json, CheckMode } from "../checkers/history.ts";
@@ -11,7 +11,7 @@ import { isList } from "../checkers/json_values.ts";
 import type { Invocation, Client, ClientProtocol } from "../workload.ts";
 import { anything, validateResponse, list, pair, record, integer } from "./response_schema.ts";
 import { raise } from "./kafka_offsets.ts";
-import { quote } from "../../../robots/engine/format.ts";
+import { quote } from "../../../lib/format.ts";
 
 /** Hint that makes `assign` seek to the start of each key's log. */
 export const FROM_THE_BEGINNING = "from the beginning";

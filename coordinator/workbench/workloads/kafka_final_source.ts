@@ -5,8 +5,8 @@
  *
  * @module
  */
-import type { Random } from "../../../robots/engine/random.ts";
-import type { JsonNumber } from "../../../robots/engine/json.ts";
+import type { Random } from "../../../lib/random.ts";
+import type { JsonNumber } from "../../../lib/json.ts";
 import type { HistoryEvent, CheckMode } from "../checkers/history.ts";
 import { NS_PER_MS } from "../../clock/clock.ts";
 import type { Next, OperationGenerator, Worker } from "../workload.ts";

@@ -3,11 +3,11 @@
  *
  * @module
  */
-import { isNumber, type JsonNumber } from "../../../robots/engine/json.ts";
+import { isNumber, type JsonNumber } from "../../../lib/json.ts";
 import type { HistoryEvent, Json } from "../checkers/history.ts";
 import type { LogFinding } from "../checkers/kafka/findings.ts";
 import { formatProcessAt } from "./format.ts";
-import { quote } from "../../../robots/engine/format.ts";
+import { quote } from "../../../lib/format.ts";
 
 /** Maximum number of messages to list when describing an anomaly. */
 const MESSAGES_MAX = 10;

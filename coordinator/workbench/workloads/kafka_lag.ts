@@ -4,7 +4,7 @@
  *
  * @module
  */
-import type { JsonNumber } from "../../../robots/engine/json.ts";
+import type { JsonNumber } from "../../../lib/json.ts";
 import type { HistoryEvent, Json } from "../checkers/history.ts";
 import { isList } from "../checkers/json_values.ts";
 import { mergeOffsets, observedOffsets } from "./kafka_offsets.ts";

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { greater, isNumber, type JsonNumber } from "../../../robots/engine/json.ts";
+import { greater, isNumber, type JsonNumber } from "../../../lib/json.ts";
 import type { HistoryEvent, Json } from "../checkers/history.ts";
 import { isList, isRecord } from "../checkers/json_values.ts";
 

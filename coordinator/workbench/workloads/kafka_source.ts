@@ -4,9 +4,9 @@
  *
  * @module
  */
-import { randomBelow } from "../../../robots/engine/random.ts";
-import type { Random } from "../../../robots/engine/random.ts";
-import type { JsonNumber } from "../../../robots/engine/json.ts";
+import { randomBelow } from "../../../lib/random.ts";
+import type { Random } from "../../../lib/random.ts";
+import type { JsonNumber } from "../../../lib/json.ts";
 import type { HistoryEvent } from "../checkers/history.ts";
 import { NS_PER_S } from "../../clock/clock.ts";
 import type { TestPlan } from "../plan.ts";

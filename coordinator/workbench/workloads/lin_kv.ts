@@ -4,9 +4,9 @@
  *
  * @module
  */
-import { randomBelow } from "../../../robots/engine/random.ts";
-import type { Random } from "../../../robots/engine/random.ts";
-import { stringifyJson } from "../../../robots/engine/json.ts";
+import { randomBelow } from "../../../lib/random.ts";
+import type { Random } from "../../../lib/random.ts";
+import { stringifyJson } from "../../../lib/json.ts";
 import { errorName, ERROR_CODES } from "../../../robots/node/message.ts";
 import type { HistoryEvent, Json } from "../checkers/history.ts";
 import { isList } from "../checkers/json_values.ts";

@@ -4,11 +4,11 @@
  *
  * @module
  */
-import { isInteger, type JsonNumber, stringifyJson } from "../../../robots/engine/json.ts";
+import { isInteger, type JsonNumber, stringifyJson } from "../../../lib/json.ts";
 import type { Body } from "../../../robots/node/message.ts";
 import type { Json } from "../checkers/history.ts";
 import { MalformedResponseError } from "../workload.ts";
-import { quote } from "../../../robots/engine/format.ts";
+import { quote } from "../../../lib/format.ts";
 
 /** A schema violation. */
 export interface SchemaViolation {

@@ -16,7 +16,7 @@ import type { SetViolation, SetViolationKind } from "../checkers/set_full_strict
 import type { Anomaly, WorkloadResult } from "../workload.ts";
 import { PROBLEMS_MAX, eventOf, eventsOf, runChecker, keyOf, limitProblems } from "./verdicts.ts";
 import { formatProcesses, formatProcessAt } from "./format.ts";
-import { quote } from "../../../robots/engine/format.ts";
+import { quote } from "../../../lib/format.ts";
 
 /** Checks a history of `read` operations and `broadcast` or `add` operations. */
 export function checkSet(history: readonly HistoryEvent[], judgement: CheckMode): WorkloadResult {

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { type Random, randomBelow } from "../../../robots/engine/random.ts";
+import { type Random, randomBelow } from "../../../lib/random.ts";
 import type { Invocation, OperationGenerator } from "../workload.ts";
 
 /** Generates operations of a single type. */

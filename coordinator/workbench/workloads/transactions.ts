@@ -4,9 +4,9 @@
  *
  * @module
  */
-import { randomBelow } from "../../../robots/engine/random.ts";
-import type { Random } from "../../../robots/engine/random.ts";
-import { stringifyJson } from "../../../robots/engine/json.ts";
+import { randomBelow } from "../../../lib/random.ts";
+import type { Random } from "../../../lib/random.ts";
+import { stringifyJson } from "../../../lib/json.ts";
 import { operationsOf } from "../checkers/history.ts";
 import type { HistoryEvent, Json, CheckMode } from "../checkers/history.ts";
 import { isList, same } from "../checkers/json_values.ts";
@@ -26,7 +26,7 @@ import type {
 import { validateResponse, list } from "./response_schema.ts";
 import type { SchemaViolation, ResponseSchema } from "./response_schema.ts";
 import { limitProblems } from "./verdicts.ts";
-import { quote } from "../../../robots/engine/format.ts";
+import { quote } from "../../../lib/format.ts";
 
 /** Name of the write step in the workload's transactions. */
 export type WriteName = "append" | "w";

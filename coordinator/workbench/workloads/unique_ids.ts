@@ -11,7 +11,7 @@ import type { Client, Anomaly, Workload, WorkloadResult } from "../workload.ts";
 import { anything, validateResponse } from "./response_schema.ts";
 import { PROBLEMS_MAX, runChecker, keyOf, limitProblems } from "./verdicts.ts";
 import { formatProcessAt } from "./format.ts";
-import { quote } from "../../../robots/engine/format.ts";
+import { quote } from "../../../lib/format.ts";
 
 export function uniqueIds({ judgement }: TestPlan): Workload {
   return {

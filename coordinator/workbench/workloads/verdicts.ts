@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { stringifyJson } from "../../../robots/engine/json.ts";
+import { stringifyJson } from "../../../lib/json.ts";
 import type { HistoryEvent, Json } from "../checkers/history.ts";
 import { isList, isRecord } from "../checkers/json_values.ts";
 import type { Anomaly, WorkloadResult } from "../workload.ts";

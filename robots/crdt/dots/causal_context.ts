@@ -4,9 +4,9 @@
  *
  * @module
  */
-import { ByteWriter } from "../bytes.ts";
-import { entryId } from "../entry_id.ts";
-import type { VersionVector } from "../version_vector.ts";
+import { ByteWriter } from "../../../lib/bytes.ts";
+import { entryId } from "../../../lib/entry_id.ts";
+import type { VersionVector } from "../../../lib/version_vector.ts";
 
 /** Digests have 52 bits, so that the sum of two is a safe integer. */
 const DIGEST_MODULUS = 2 ** 52;

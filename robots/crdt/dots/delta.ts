@@ -15,9 +15,9 @@
  *
  * @module
  */
-import { ByteReader, ByteWriter } from "../bytes.ts";
-import { type HlcTimestamp, readTime, writeTime } from "../hybrid_logical_clock.ts";
-import type { VersionVector } from "../version_vector.ts";
+import { ByteReader, ByteWriter } from "../../../lib/bytes.ts";
+import { type HlcTimestamp, readTime, writeTime } from "../../../lib/hybrid_logical_clock.ts";
+import type { VersionVector } from "../../../lib/version_vector.ts";
 
 /** A stored value. Strings stay unencoded because they use less memory than byte arrays. */
 export type EntryValue = string | Uint8Array;

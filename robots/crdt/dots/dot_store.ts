@@ -12,8 +12,8 @@
  *
  * @module
  */
-import type { HlcTimestamp } from "../hybrid_logical_clock.ts";
-import { type VersionVector, versionOf } from "../version_vector.ts";
+import type { HlcTimestamp } from "../../../lib/hybrid_logical_clock.ts";
+import { type VersionVector, versionOf } from "../../../lib/version_vector.ts";
 import { CausalContext } from "./causal_context.ts";
 import type { Delta, DeltaSection, Entry, EntryValue, Expiry, SeqRange } from "./delta.ts";
 import { KeyIndex } from "./key_index.ts";

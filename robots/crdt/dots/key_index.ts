@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { compareStamps } from "../hybrid_logical_clock.ts";
+import { compareStamps } from "../../../lib/hybrid_logical_clock.ts";
 import { ChurnMap } from "./churn_map.ts";
 import type { Entry } from "./delta.ts";
 

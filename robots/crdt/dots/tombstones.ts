@@ -5,7 +5,7 @@
  *
  * @module
  */
-import { exceedsVersions, type VersionVector, versionOf } from "../version_vector.ts";
+import { exceedsVersions, type VersionVector, versionOf } from "../../../lib/version_vector.ts";
 import type { DeltaSection, SeqRange } from "./delta.ts";
 
 /** Limit on the retained ranges and version numbers, which use about 100 bytes each. */

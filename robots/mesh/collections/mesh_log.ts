@@ -8,9 +8,9 @@
  *
  * @module
  */
-import { quote } from "../../engine/format.ts";
-import { hash32 } from "../../engine/random.ts";
-import { InvalidValueError } from "../../errors.ts";
+import { quote } from "../../../lib/format.ts";
+import { hash32 } from "../../../lib/random.ts";
+import { InvalidValueError } from "../../../lib/errors.ts";
 import { rejectTtl } from "../expiry/ttl.ts";
 import { Emitter } from "../listeners.ts";
 import type { MeshStore } from "../mesh_store.ts";

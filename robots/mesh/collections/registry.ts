@@ -4,8 +4,8 @@
  *
  * @module
  */
-import { quote } from "../../engine/format.ts";
-import { InvalidValueError } from "../../errors.ts";
+import { quote } from "../../../lib/format.ts";
+import { InvalidValueError } from "../../../lib/errors.ts";
 import { MergeRuleConflictError } from "../errors.ts";
 import type { MeshStore } from "../mesh_store.ts";
 import {

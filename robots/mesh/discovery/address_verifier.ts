@@ -5,7 +5,7 @@
  *
  * @module
  */
-import type { Environment } from "../../engine/environment.ts";
+import type { Environment } from "../../../lib/environment.ts";
 import { isLive, type Member } from "../member.ts";
 import { type MeshPeerInfo, type MeshTransport, tryAdvertisedAddress } from "../mesh_transport.ts";
 

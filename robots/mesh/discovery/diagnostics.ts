@@ -4,7 +4,7 @@
  *
  * @module
  */
-import type { Platform } from "../../platform/platform.ts";
+import type { Platform } from "../../../lib/platform/platform.ts";
 import type { Rejection } from "../../transport/datagrams/rejection.ts";
 import { JoinError } from "../errors.ts";
 import type { Member, MemberEventKind } from "../member.ts";

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import type { Environment } from "../../engine/environment.ts";
+import type { Environment } from "../../../lib/environment.ts";
 import type { AddressRecord } from "../../transport/datagrams/address_records.ts";
 import { isLive, type Member } from "../member.ts";
 import type { MeshTransport } from "../mesh_transport.ts";

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { InvalidValueError } from "../../errors.ts";
+import { InvalidValueError } from "../../../lib/errors.ts";
 import type { Rejection, RejectionReason } from "../../transport/datagrams/rejection.ts";
 
 /** The reason why a seed, or one of its DNS records, cannot be joined. */

@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { randomBelow } from "../../engine/random.ts";
+import { randomBelow } from "../../../lib/random.ts";
 import type { Rejection } from "../../transport/datagrams/rejection.ts";
 import type { Diagnostics } from "./diagnostics.ts";
 import { Seed } from "./seed.ts";

@@ -4,7 +4,7 @@
  * @module
  */
 import type { Entry, Expiry } from "../../crdt/dots/delta.ts";
-import { Ranking } from "../../engine/ranking.ts";
+import { Ranking } from "../../../lib/ranking.ts";
 
 /**
  * An expiry whose retention time decreases with the monotonic clock. Peers and snapshots receive

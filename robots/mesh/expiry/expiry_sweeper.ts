@@ -5,7 +5,7 @@
  * @module
  */
 import type { Entry } from "../../crdt/dots/delta.ts";
-import type { Cancel, Environment } from "../../engine/environment.ts";
+import type { Cancel, Environment } from "../../../lib/environment.ts";
 import type { ExpiryIndex } from "./expiry_index.ts";
 
 /** Number of entries that one sweep hides, and that it evicts, which takes about 10 ms. */

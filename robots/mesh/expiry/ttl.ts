@@ -4,7 +4,7 @@
  * @module
  */
 import type { Expiry } from "../../crdt/dots/delta.ts";
-import { InvalidValueError } from "../../errors.ts";
+import { InvalidValueError } from "../../../lib/errors.ts";
 
 /** About 4,000 years, so that every deadline is a safe integer. */
 const TTL_MS_MAX = 2 ** 47;

@@ -5,7 +5,7 @@
  *
  * @module
  */
-import type { Environment } from "../../engine/environment.ts";
+import type { Environment } from "../../../lib/environment.ts";
 
 /** Rounds stop after this long without a change. Probes also carry digests, and never stop. */
 const IDLE_AFTER_MS = 5000;

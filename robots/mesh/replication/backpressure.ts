@@ -3,7 +3,7 @@
  *
  * @module
  */
-import type { Cancel, Environment } from "../../engine/environment.ts";
+import type { Cancel, Environment } from "../../../lib/environment.ts";
 
 /** Enough to keep a local network busy, and about 20 ms of work for a receiver. */
 export const HIGH_WATER_MARK_BYTES: number = 256 * 1024;

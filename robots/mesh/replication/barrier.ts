@@ -4,7 +4,7 @@
  *
  * @module
  */
-import type { Cancel, Environment } from "../../engine/environment.ts";
+import type { Cancel, Environment } from "../../../lib/environment.ts";
 import { RequestIds } from "./request_ids.ts";
 
 /** A peer that sends nothing for this long is not waited for. One page takes 1.6 s at 20 kB/s. */

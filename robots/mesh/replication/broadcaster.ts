@@ -5,7 +5,7 @@
  * @module
  */
 import type { Page } from "../../crdt/dots/delta.ts";
-import type { Environment } from "../../engine/environment.ts";
+import type { Environment } from "../../../lib/environment.ts";
 import { sizeOf } from "./channel.ts";
 import type { Partners } from "./partners.ts";
 import { SendWindow } from "./send_window.ts";

@@ -6,7 +6,7 @@
  * @module
  */
 import type { Delta } from "../../crdt/dots/delta.ts";
-import type { Environment } from "../../engine/environment.ts";
+import type { Environment } from "../../../lib/environment.ts";
 
 /** Limit on the waiting tasks. Dropping one is safe, because anti-entropy repairs the loss. */
 const WAITING_BYTES_MAX = 16 * 1024 * 1024;

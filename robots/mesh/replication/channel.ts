@@ -5,9 +5,9 @@
  * @module
  */
 import { type Delta, encodeDelta, type Page } from "../../crdt/dots/delta.ts";
-import type { Environment } from "../../engine/environment.ts";
-import { messageId, type Origin, type RobotId } from "../../engine/ids.ts";
-import { randomBelow } from "../../engine/random.ts";
+import type { Environment } from "../../../lib/environment.ts";
+import { messageId, type Origin, type RobotId } from "../../../lib/ids.ts";
+import { randomBelow } from "../../../lib/random.ts";
 import { Download, Reassembly, type ReceivedDelta, WINDOW_PAGES_MAX } from "./download.ts";
 import { decodeFrame, encodeFrame, type Frame, type Header } from "./frame.ts";
 import { TransferTable } from "./transfer_table.ts";

@@ -4,7 +4,7 @@
  *
  * @module
  */
-import type { Cancel, Environment } from "../../engine/environment.ts";
+import type { Cancel, Environment } from "../../../lib/environment.ts";
 
 /** Interval between commits under sustained load. */
 const INTERVAL_MS = 5;

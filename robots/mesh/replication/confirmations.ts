@@ -4,8 +4,8 @@
  *
  * @module
  */
-import type { VersionVector } from "../../crdt/version_vector.ts";
-import type { Cancel, Environment } from "../../engine/environment.ts";
+import type { VersionVector } from "../../../lib/version_vector.ts";
+import type { Cancel, Environment } from "../../../lib/environment.ts";
 import { RequestIds } from "./request_ids.ts";
 
 /** Interval at which an unanswered request is sent to other peers. */

@@ -4,7 +4,7 @@
  * @module
  */
 import { type Delta, DeltaDecoder, type Page } from "../../crdt/dots/delta.ts";
-import type { Cancel, Environment } from "../../engine/environment.ts";
+import type { Cancel, Environment } from "../../../lib/environment.ts";
 
 /** Initial and minimum number of pages requested ahead. */
 const WINDOW_PAGES_MIN = 8;

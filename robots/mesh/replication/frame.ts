@@ -8,9 +8,9 @@
  *
  * @module
  */
-import { ByteReader, ByteWriter } from "../../crdt/bytes.ts";
-import { isRobotId, type Origin } from "../../engine/ids.ts";
-import { checksumOf } from "../../runtime/checksum.ts";
+import { ByteReader, ByteWriter } from "../../../lib/bytes.ts";
+import { isRobotId, type Origin } from "../../../lib/ids.ts";
+import { checksumOf } from "../../../lib/checksum.ts";
 
 const JOIN_PHASES = ["discovering", "syncing", "joined"] as const;
 

@@ -5,8 +5,8 @@
  * @module
  */
 import type { Delta } from "../../crdt/dots/delta.ts";
-import type { Environment } from "../../engine/environment.ts";
-import { randomBelow } from "../../engine/random.ts";
+import type { Environment } from "../../../lib/environment.ts";
+import { randomBelow } from "../../../lib/random.ts";
 import type { Barrier } from "./barrier.ts";
 import type { CausalQueue, Task } from "./causal_queue.ts";
 import type { Channel } from "./channel.ts";

@@ -6,7 +6,7 @@
  *
  * @module
  */
-import type { Environment } from "../../engine/environment.ts";
+import type { Environment } from "../../../lib/environment.ts";
 import type { Membership } from "../membership.ts";
 import type { Seeds } from "../discovery/seeds.ts";
 import type { JoinStatus } from "./frame.ts";

@@ -5,7 +5,7 @@
  * @module
  */
 import type { Delta } from "../../crdt/dots/delta.ts";
-import { type VersionVector, versionOf } from "../../crdt/version_vector.ts";
+import { type VersionVector, versionOf } from "../../../lib/version_vector.ts";
 
 export class LagMeter {
   readonly #nowMs: () => number;

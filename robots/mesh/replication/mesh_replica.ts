@@ -9,8 +9,8 @@ import { combineDigests } from "../../crdt/dots/causal_context.ts";
 import type { Delta, DeltaSection, EntryValue } from "../../crdt/dots/delta.ts";
 import { DotStore, type WriteOptions } from "../../crdt/dots/dot_store.ts";
 import { KeyIndex } from "../../crdt/dots/key_index.ts";
-import { HybridLogicalClock, isAhead } from "../../crdt/hybrid_logical_clock.ts";
-import type { VersionVector } from "../../crdt/version_vector.ts";
+import { HybridLogicalClock, isAhead } from "../../../lib/hybrid_logical_clock.ts";
+import type { VersionVector } from "../../../lib/version_vector.ts";
 
 /** The writer of ephemeral entries is this prefix followed by the owner's generation name. */
 const EPHEMERAL_PREFIX = "~";

@@ -3,8 +3,8 @@
  *
  * @module
  */
-import { samplePeers } from "../../engine/peer_sampling.ts";
-import type { Random } from "../../engine/random.ts";
+import { samplePeers } from "../../../lib/peer_sampling.ts";
+import type { Random } from "../../../lib/random.ts";
 import { isLive } from "../member.ts";
 import type { Membership } from "../membership.ts";
 

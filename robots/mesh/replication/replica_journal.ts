@@ -9,11 +9,11 @@
  *
  * @module
  */
-import { ByteWriter } from "../../crdt/bytes.ts";
+import { ByteWriter } from "../../../lib/bytes.ts";
 import { type Delta, DeltaDecoder, encodeDelta, type Page } from "../../crdt/dots/delta.ts";
-import type { Environment } from "../../engine/environment.ts";
-import { StorageCorruptError, StorageVersionError } from "../../storage/errors.ts";
-import type { Journal } from "../../storage/journal_contract.ts";
+import type { Environment } from "../../../lib/environment.ts";
+import { StorageCorruptError, StorageVersionError } from "../../../lib/storage/errors.ts";
+import type { Journal } from "../../../lib/storage/journal_contract.ts";
 import { durablePart, type MeshReplica } from "./mesh_replica.ts";
 
 /** Version 2 added expiry. Every record of version 1 is also valid in version 2. */

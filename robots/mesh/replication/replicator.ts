@@ -12,9 +12,9 @@ import {
   requiredContext,
   requirement,
 } from "../../crdt/dots/delta.ts";
-import type { VersionVector } from "../../crdt/version_vector.ts";
-import type { Cancel, Environment } from "../../engine/environment.ts";
-import type { Journal } from "../../storage/journal_contract.ts";
+import type { VersionVector } from "../../../lib/version_vector.ts";
+import type { Cancel, Environment } from "../../../lib/environment.ts";
+import type { Journal } from "../../../lib/storage/journal_contract.ts";
 import type { Membership } from "../membership.ts";
 import type { Observers } from "../observers.ts";
 import type { Seeds } from "../discovery/seeds.ts";

@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { type Random, randomBelow } from "../../engine/random.ts";
+import { type Random, randomBelow } from "../../../lib/random.ts";
 
 export class RequestIds {
   readonly #first: number;

@@ -6,8 +6,8 @@
  *
  * @module
  */
-import type { Cancel, Environment } from "../../engine/environment.ts";
-import { randomBelow } from "../../engine/random.ts";
+import type { Cancel, Environment } from "../../../lib/environment.ts";
+import { randomBelow } from "../../../lib/random.ts";
 import { HIGH_WATER_MARK_BYTES } from "./backpressure.ts";
 
 /** Distance between checkpoints. Occasional small writes need no acknowledgment. */

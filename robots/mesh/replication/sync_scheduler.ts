@@ -4,7 +4,7 @@
  *
  * @module
  */
-import type { Cancel, Environment } from "../../engine/environment.ts";
+import type { Cancel, Environment } from "../../../lib/environment.ts";
 import { RequestIds } from "./request_ids.ts";
 
 /** Time to wait for a reply before starting the next pull. A late reply is still merged. */

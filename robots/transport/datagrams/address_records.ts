@@ -4,7 +4,7 @@
  * @module
  */
 import { isIP } from "node:net";
-import { InvalidValueError } from "../../errors.ts";
+import { InvalidValueError } from "../../../lib/errors.ts";
 
 /** An address as parsed by a medium. */
 export interface AddressLocation {

@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { ByteReader } from "../../crdt/bytes.ts";
+import { ByteReader } from "../../../lib/bytes.ts";
 import type { HandshakeOptions } from "./handshake_options.ts";
 
 /** Length of a rate limit window. A cookie is valid in its own window and the next one. */

@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { InvalidValueError } from "../../errors.ts";
+import { InvalidValueError } from "../../../lib/errors.ts";
 
 /** Minimum passphrase length. Shorter passphrases can be brute-forced. */
 export const PASSPHRASE_LENGTH_MIN = 12;

@@ -19,7 +19,7 @@
  */
 import { timingSafeEqual } from "node:crypto";
 import { crc32 } from "node:zlib";
-import { ByteReader, ByteWriter } from "../../crdt/bytes.ts";
+import { ByteReader, ByteWriter } from "../../../lib/bytes.ts";
 import { CHECKSUM_BYTES, type ClusterKey, TAG_BYTES } from "./seal.ts";
 
 /** Increase this for every incompatible change to the datagrams or the mesh messages in them. */

@@ -4,12 +4,12 @@
  *
  * @module
  */
-import { generationName } from "../../crdt/generations.ts";
-import { type RobotId, robotId } from "../../engine/ids.ts";
-import { newGeneration } from "../../engine/generation.ts";
-import { InvalidValueError } from "../../errors.ts";
-import { NODE_PLATFORM, type Platform } from "../../platform/platform.ts";
-import { UserError } from "../../platform/user_error.ts";
+import { generationName } from "../../../lib/generation_name.ts";
+import { type RobotId, robotId } from "../../../lib/ids.ts";
+import { newGeneration } from "../../../lib/generation.ts";
+import { InvalidValueError } from "../../../lib/errors.ts";
+import { NODE_PLATFORM, type Platform } from "../../../lib/platform/platform.ts";
+import { UserError } from "../../../lib/platform/user_error.ts";
 import {
   MESSAGE_BYTES_MAX,
   messageTooLargeError,
@@ -17,7 +17,7 @@ import {
   type Transport,
   TransportClosedError,
   type TransportHandlers,
-} from "../transport.ts";
+} from "../../../lib/transport/transport.ts";
 import {
   type AddressLocation,
   type AddressRecord,

@@ -4,8 +4,8 @@
  *
  * @module
  */
-import type { RobotId } from "../../engine/ids.ts";
-import type { TransportHandlers } from "../transport.ts";
+import type { RobotId } from "../../../lib/ids.ts";
+import type { TransportHandlers } from "../../../lib/transport/transport.ts";
 import { Compressor } from "./compressor.ts";
 import type { HandshakeOptions } from "./handshake_options.ts";
 import type { Initiator } from "./initiator.ts";

@@ -3,8 +3,8 @@
  *
  * @module
  */
-import type { Environment } from "../../engine/environment.ts";
-import type { RobotId } from "../../engine/ids.ts";
+import type { Environment } from "../../../lib/environment.ts";
+import type { RobotId } from "../../../lib/ids.ts";
 import type { RetryOptions } from "./round_trip.ts";
 import type { Keyring } from "./keyring.ts";
 import type { Rejection } from "./rejection.ts";

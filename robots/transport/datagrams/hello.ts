@@ -4,8 +4,8 @@
  * @module
  */
 import { crc32 } from "node:zlib";
-import { ByteReader, ByteWriter } from "../../crdt/bytes.ts";
-import { isRobotId, type RobotId } from "../../engine/ids.ts";
+import { ByteReader, ByteWriter } from "../../../lib/bytes.ts";
+import { isRobotId, type RobotId } from "../../../lib/ids.ts";
 import { PROTOCOL_VERSION } from "./control.ts";
 import type { NoiseOptions } from "./noise.ts";
 import type { ClusterKey } from "./seal.ts";

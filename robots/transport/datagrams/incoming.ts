@@ -4,8 +4,8 @@
  * @module
  */
 import { zstdDecompressSync } from "node:zlib";
-import { ByteReader, type ByteWriter } from "../../crdt/bytes.ts";
-import { MESSAGE_BYTES_MAX } from "../transport.ts";
+import { ByteReader, type ByteWriter } from "../../../lib/bytes.ts";
+import { MESSAGE_BYTES_MAX } from "../../../lib/transport/transport.ts";
 import { ReplayWindow } from "./replay_window.ts";
 import { ZSTD, type NumberedSegment, PACKED } from "./segment.ts";
 

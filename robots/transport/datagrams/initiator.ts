@@ -3,9 +3,9 @@
  *
  * @module
  */
-import { ByteReader } from "../../crdt/bytes.ts";
-import type { Cancel } from "../../engine/environment.ts";
-import type { RobotId } from "../../engine/ids.ts";
+import { ByteReader } from "../../../lib/bytes.ts";
+import type { Cancel } from "../../../lib/environment.ts";
+import type { RobotId } from "../../../lib/ids.ts";
 import {
   type Control,
   describeVersions,

@@ -4,7 +4,7 @@
  * @module
  */
 import { scryptSync } from "node:crypto";
-import { InvalidValueError } from "../../errors.ts";
+import { InvalidValueError } from "../../../lib/errors.ts";
 import { parsePassphrase } from "./cluster_secret.ts";
 import { ClusterKey, KEY_BYTES } from "./seal.ts";
 

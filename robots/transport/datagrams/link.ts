@@ -4,8 +4,8 @@
  *
  * @module
  */
-import { ByteReader, ByteWriter } from "../../crdt/bytes.ts";
-import type { Cancel, Environment } from "../../engine/environment.ts";
+import { ByteReader, ByteWriter } from "../../../lib/bytes.ts";
+import type { Cancel, Environment } from "../../../lib/environment.ts";
 import type { Compressor } from "./compressor.ts";
 import { Incoming } from "./incoming.ts";
 import { Outgoing } from "./outgoing.ts";

@@ -6,7 +6,7 @@
  *
  * @module
  */
-import type { Cancel, Environment } from "../../engine/environment.ts";
+import type { Cancel, Environment } from "../../../lib/environment.ts";
 
 /** Number of unanswered probes after which a route is abandoned. Several may simply be lost. */
 const PROBES_MAX = 5;

@@ -4,8 +4,8 @@
  *
  * @module
  */
-import { ByteWriter } from "../../crdt/bytes.ts";
-import type { RobotId } from "../../engine/ids.ts";
+import { ByteWriter } from "../../../lib/bytes.ts";
+import type { RobotId } from "../../../lib/ids.ts";
 import { Admission } from "./admission.ts";
 import {
   type Control,

@@ -4,7 +4,7 @@
  *
  * @module
  */
-import type { RobotId } from "../../engine/ids.ts";
+import type { RobotId } from "../../../lib/ids.ts";
 
 /** Maximum number of routes, well above the number of peers that a node tracks. */
 const ROUTES_MAX = 10_000;

@@ -7,7 +7,7 @@
  */
 import { createCipheriv, createDecipheriv, createHmac, hkdfSync } from "node:crypto";
 import { crc32 } from "node:zlib";
-import { ByteReader } from "../../crdt/bytes.ts";
+import { ByteReader } from "../../../lib/bytes.ts";
 
 export const KEY_BYTES = 32;
 export const NONCE_BYTES = 12;

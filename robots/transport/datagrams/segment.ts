@@ -15,8 +15,8 @@
  *
  * @module
  */
-import type { ByteReader, ByteWriter } from "../../crdt/bytes.ts";
-import { MESSAGE_BYTES_MAX } from "../transport.ts";
+import type { ByteReader, ByteWriter } from "../../../lib/bytes.ts";
+import { MESSAGE_BYTES_MAX } from "../../../lib/transport/transport.ts";
 
 export const UNRELIABLE = 0;
 export const PACKED = 1;

@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { ByteWriter, numberBytes } from "../../crdt/bytes.ts";
+import { ByteWriter, numberBytes } from "../../../lib/bytes.ts";
 import type { Compressor } from "./compressor.ts";
 import { CONTENT_BYTES_MAX, ZSTD, PACKED, PART, type Segment } from "./segment.ts";
 

@@ -11,7 +11,7 @@
  *
  * @module
  */
-import { ByteReader } from "../../crdt/bytes.ts";
+import { ByteReader } from "../../../lib/bytes.ts";
 import type { Identity } from "./hello.ts";
 import type { TransportKeys } from "./noise.ts";
 import { type ClusterKey, NONCE_BYTES, Seal } from "./seal.ts";

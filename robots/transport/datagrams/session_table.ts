@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { ByteReader } from "../../crdt/bytes.ts";
+import { ByteReader } from "../../../lib/bytes.ts";
 import type { Session } from "./session.ts";
 
 export class SessionTable {

@@ -9,7 +9,7 @@
  * @module
  */
 import { crc32 } from "node:zlib";
-import { ByteReader, ByteWriter } from "../../crdt/bytes.ts";
+import { ByteReader, ByteWriter } from "../../../lib/bytes.ts";
 import { DATAGRAM_BODY_BYTES_MAX, SLICE } from "./segment.ts";
 
 /** Payload size of a slice. With all headers it fits in 508 bytes, the safe UDP payload of IPv4. */

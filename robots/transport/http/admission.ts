@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { HOST_NOT_ALLOWED, type HostCheck, isLoopback } from "../../platform/host_check.ts";
+import { HOST_NOT_ALLOWED, type HostCheck, isLoopback } from "../../../lib/platform/host_check.ts";
 import type { Keyring } from "../datagrams/keyring.ts";
 import type { Rejection } from "../datagrams/rejection.ts";
 import { connectHostOf } from "./gossip_url.ts";

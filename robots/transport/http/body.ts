@@ -3,8 +3,8 @@
  *
  * @module
  */
-import { ByteReader, ByteWriter } from "../../crdt/bytes.ts";
-import { BATCH_BYTES_MAX, BATCH_MESSAGES_MAX } from "../redis/outbox.ts";
+import { ByteReader, ByteWriter } from "../../../lib/bytes.ts";
+import { BATCH_BYTES_MAX, BATCH_MESSAGES_MAX } from "../../../lib/transport/outbox.ts";
 
 /**
  * Content type of gossip requests. It forces a CORS preflight, which blocks cross-site requests

@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { InvalidValueError } from "../../errors.ts";
+import { InvalidValueError } from "../../../lib/errors.ts";
 
 /** Maximum address length. Kept small because every membership update includes addresses. */
 const ADDRESS_LENGTH_MAX = 256;

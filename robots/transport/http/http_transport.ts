@@ -4,8 +4,8 @@
  * @module
  */
 import type { IncomingMessage, ServerResponse } from "node:http";
-import { robotId } from "../../engine/ids.ts";
-import { HostCheck } from "../../platform/host_check.ts";
+import { robotId } from "../../../lib/ids.ts";
+import { HostCheck } from "../../../lib/platform/host_check.ts";
 import {
   DatagramTransport,
   type DatagramTransportOptions,
@@ -27,8 +27,8 @@ import { coversBody, gossipHeaders, SIGNATURE_HEADER } from "./signature.ts";
 export { CONTENT_TYPE } from "./body.ts";
 export type { PeerInfo } from "../datagrams/endpoint.ts";
 export { KeyRequiredError } from "../datagrams/datagram_transport.ts";
-export { InvalidValueError } from "../../errors.ts";
-export { TransportClosedError } from "../transport.ts";
+export { InvalidValueError } from "../../../lib/errors.ts";
+export { TransportClosedError } from "../../../lib/transport/transport.ts";
 
 /**
  * Minimum retransmission timeout. It is higher than for UDP because an HTTP request is more

@@ -5,17 +5,17 @@
  *
  * @module
  */
-import type { RobotId } from "../../engine/ids.ts";
-import { InvalidValueError } from "../../errors.ts";
-import { monotonicNowMs } from "../../platform/clock.ts";
-import { sleep } from "../../platform/deadline.ts";
-import { isLoopback } from "../../platform/host_check.ts";
-import { isOwnIp, isWildcard } from "../../platform/reachable_host.ts";
+import type { RobotId } from "../../../lib/ids.ts";
+import { InvalidValueError } from "../../../lib/errors.ts";
+import { monotonicNowMs } from "../../../lib/platform/clock.ts";
+import { sleep } from "../../../lib/platform/deadline.ts";
+import { isLoopback } from "../../../lib/platform/host_check.ts";
+import { isOwnIp, isWildcard } from "../../../lib/platform/reachable_host.ts";
 import type { AddressLocation } from "../datagrams/address_records.ts";
 import type { DatagramMedium } from "../datagrams/datagram_transport.ts";
 import { Routes } from "../datagrams/routes.ts";
-import { Outbox, type OutboxBatch } from "../redis/outbox.ts";
-import type { TransportHandlers } from "../transport.ts";
+import { Outbox, type OutboxBatch } from "../../../lib/transport/outbox.ts";
+import type { TransportHandlers } from "../../../lib/transport/transport.ts";
 import type { GossipClient } from "./gossip_client.ts";
 import { connectHostOf, urlOf, withIp } from "./gossip_url.ts";
 

@@ -5,13 +5,13 @@
  * @module
  */
 import { isIP } from "node:net";
-import type { RobotId } from "../../engine/ids.ts";
+import type { RobotId } from "../../../lib/ids.ts";
 import { type AddressLocation, resolveRecords } from "../datagrams/address_records.ts";
 import type { DatagramMedium } from "../datagrams/datagram_transport.ts";
-import type { Platform } from "../../platform/platform.ts";
-import type { UdpSocket } from "../../platform/udp_socket.ts";
+import type { Platform } from "../../../lib/platform/platform.ts";
+import type { UdpSocket } from "../../../lib/platform/udp_socket.ts";
 import { Routes } from "../datagrams/routes.ts";
-import type { TransportHandlers } from "../transport.ts";
+import type { TransportHandlers } from "../../../lib/transport/transport.ts";
 import { formatAddress, type HostPort, parseAddress, unreachableReason } from "./udp_address.ts";
 
 const SENT = Promise.resolve();

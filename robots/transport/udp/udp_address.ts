@@ -4,10 +4,10 @@
  * @module
  */
 import { isIP } from "node:net";
-import { InvalidValueError } from "../../errors.ts";
-import type { Platform } from "../../platform/platform.ts";
-import { isLoopbackIp, isOwnIp, isWildcard } from "../../platform/reachable_host.ts";
-import type { UdpSocket } from "../../platform/udp_socket.ts";
+import { InvalidValueError } from "../../../lib/errors.ts";
+import type { Platform } from "../../../lib/platform/platform.ts";
+import { isLoopbackIp, isOwnIp, isWildcard } from "../../../lib/platform/reachable_host.ts";
+import type { UdpSocket } from "../../../lib/platform/udp_socket.ts";
 
 /** An IP address or host name, and a port. */
 export interface HostPort {

@@ -3,8 +3,8 @@
  *
  * @module
  */
-import { robotId } from "../../engine/ids.ts";
-import { NODE_PLATFORM } from "../../platform/platform.ts";
+import { robotId } from "../../../lib/ids.ts";
+import { NODE_PLATFORM } from "../../../lib/platform/platform.ts";
 import {
   DatagramTransport,
   type DatagramTransportOptions,
@@ -15,8 +15,8 @@ import { resolveAdvertised } from "./udp_address.ts";
 export type { DatagramTransport } from "../datagrams/datagram_transport.ts";
 export type { PeerInfo } from "../datagrams/endpoint.ts";
 export { KeyRequiredError } from "../datagrams/datagram_transport.ts";
-export { InvalidValueError } from "../../errors.ts";
-export { TransportClosedError } from "../transport.ts";
+export { InvalidValueError } from "../../../lib/errors.ts";
+export { TransportClosedError } from "../../../lib/transport/transport.ts";
 
 /** Options for {@linkcode openUdpTransport}. */
 export interface UdpTransportOptions extends DatagramTransportOptions {

@@ -3,9 +3,9 @@
  *
  * @module
  */
-import { MemoryDisk } from "../../../robots/storage/disk.ts";
+import { MemoryDisk } from "../../../lib/storage/disk.ts";
 import type { NodeProgram } from "../../../robots/node/node.ts";
-import type { Disk } from "../../../robots/storage/disk_contract.ts";
+import type { Disk } from "../../../lib/storage/disk_contract.ts";
 import { type TestResult, testInVirtualTime } from "../../../coordinator/workbench/run/run_test.ts";
 import { DEFAULT_PLAN } from "../../../coordinator/workbench/plan.ts";
 import { nodes, type Plan } from "../../workbench/parts/trial.ts";

@@ -8,7 +8,7 @@ import broadcastHub from "../../../apps/glomers/broadcast/hub.ts";
 import gCounter from "../../../apps/glomers/g_counter.ts";
 import gSet from "../../../apps/glomers/g_set.ts";
 import pnCounter from "../../../apps/glomers/pn_counter.ts";
-import { MemoryDisk } from "../../../robots/storage/disk.ts";
+import { MemoryDisk } from "../../../lib/storage/disk.ts";
 import type { Body } from "../../../robots/node/message.ts";
 import type { NodeProgram } from "../../../robots/node/node.ts";
 import type { NodeHarness } from "../../robots/node/fixture.ts";

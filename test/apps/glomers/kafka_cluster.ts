@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { type Random, randomBelow } from "../../../robots/engine/random.ts";
+import { type Random, randomBelow } from "../../../lib/random.ts";
 import { LaneLink, type LaneMessage } from "../../../apps/glomers/kafka/lane_link.ts";
 import { LaneLog } from "../../../apps/glomers/kafka/lane_log.ts";
 import type { LogPosition } from "../../../apps/glomers/kafka/logs.ts";

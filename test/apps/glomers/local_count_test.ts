@@ -6,7 +6,7 @@ import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 
 import { SeqKv } from "../../../coordinator/workbench/services/seq_kv.ts";
-import { type Random, randomBelow, seededRandom } from "../../../robots/engine/random.ts";
+import { type Random, randomBelow, seededRandom } from "../../../lib/random.ts";
 import { LocalCount, parseStoredCount } from "../../../apps/glomers/local_count.ts";
 import { SharedReads } from "../../../apps/glomers/shared_reads.ts";
 import { keyValue } from "../../../robots/node/key_value.ts";

@@ -5,8 +5,8 @@
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 
-import { robotId } from "../../../robots/engine/ids.ts";
-import { randomBelow, seededRandom } from "../../../robots/engine/random.ts";
+import { robotId } from "../../../lib/ids.ts";
+import { randomBelow, seededRandom } from "../../../lib/random.ts";
 import { GossipReplica } from "../../../robots/gossip/gossip_replica.ts";
 import txnNode from "../../../apps/glomers/txn/read_committed.ts";
 import { type TxnStep, parseTransaction, TxnReplica } from "../../../apps/glomers/txn/replica.ts";

@@ -1,7 +1,7 @@
 /** Tests that ids are unique across nodes and restarts without coordination. */
 import { describe, expect, it } from "vitest";
 
-import { seededRandom } from "../../../robots/engine/random.ts";
+import { seededRandom } from "../../../lib/random.ts";
 import { generationName } from "../../../robots/gossip/generation_name.ts";
 import uniqueIds from "../../../apps/glomers/unique_ids.ts";
 import { KILLS_AND_PAUSES, PARTITIONS, trial } from "../../workbench/parts/trial.ts";

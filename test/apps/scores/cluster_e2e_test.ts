@@ -5,9 +5,9 @@ import { connect } from "node:net";
 import { connect as connectTls } from "node:tls";
 import { expect, test } from "vitest";
 
-import { FaultyTransport } from "../../../robots/faults/faulty_transport.ts";
-import { UserError } from "../../../robots/platform/user_error.ts";
-import type { Transport } from "../../../robots/transport/transport.ts";
+import { FaultyTransport } from "../../../lib/faults/faulty_transport.ts";
+import { UserError } from "../../../lib/platform/user_error.ts";
+import type { Transport } from "../../../lib/transport/transport.ts";
 import { createSelfSignedCertificate } from "../../support/certificate.ts";
 import { eventually } from "../../support/eventually.ts";
 import { freePorts } from "../../support/free_ports.ts";

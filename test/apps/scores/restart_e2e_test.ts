@@ -3,8 +3,8 @@ import { setImmediate } from "node:timers/promises";
 import { expect, test, vi } from "vitest";
 
 import type { ScoresServer } from "../../../apps/scores/server.ts";
-import { FaultyTransport } from "../../../robots/faults/faulty_transport.ts";
-import type { Transport } from "../../../robots/transport/transport.ts";
+import { FaultyTransport } from "../../../lib/faults/faulty_transport.ts";
+import type { Transport } from "../../../lib/transport/transport.ts";
 import { eventually } from "../../support/eventually.ts";
 import { freePorts } from "../../support/free_ports.ts";
 import { send, nextMillisecond, openCluster, openScores } from "../../support/scores_cluster.ts";

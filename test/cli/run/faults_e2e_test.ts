@@ -2,7 +2,7 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 
-import type { FaultPlan } from "../../../robots/faults/plan.ts";
+import type { FaultPlan } from "../../../lib/faults/plan.ts";
 import { tempDirectory } from "../../support/hearsay.ts";
 import { command, type TestRun, makeRun, output } from "../fixture.ts";
 

@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
 
 import { appendEvents, quarantine } from "../../../robots/redis/event_stream.ts";
-import type { RobotId } from "../../../robots/engine/ids.ts";
+import type { RobotId } from "../../../lib/ids.ts";
 import { eventually } from "../../support/eventually.ts";
 import { tempDirectory, startHearsay } from "../../support/hearsay.ts";
 import { redisUrl } from "../../support/redis.ts";

@@ -5,7 +5,7 @@
 import { describe, expect, test } from "vitest";
 
 import { ControlReader } from "../../../coordinator/run/host/control.ts";
-import { robotId } from "../../../robots/engine/ids.ts";
+import { robotId } from "../../../lib/ids.ts";
 import type { RosterEntry } from "../../../robots/redis/run_config.ts";
 import { BOUNDED_MS, eventually } from "../../support/eventually.ts";
 import { command, waitForLeasePolls, type TestRun, makeRun, r1, r2 } from "../fixture.ts";

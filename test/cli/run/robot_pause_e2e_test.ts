@@ -8,7 +8,7 @@ import { expect, test } from "vitest";
 
 import { sendControl } from "../../../coordinator/run/host/control.ts";
 import { eventOf } from "../../../robots/redis/event_stream.ts";
-import { robotId } from "../../../robots/engine/ids.ts";
+import { robotId } from "../../../lib/ids.ts";
 import { StreamEntry } from "../../../robots/transport/redis/stream_entry.ts";
 import { eventually } from "../../support/eventually.ts";
 import { tempDirectory, startHearsay } from "../../support/hearsay.ts";

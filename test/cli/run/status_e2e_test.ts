@@ -5,7 +5,7 @@ import { describe, expect, test } from "vitest";
 import type { RunStatus } from "../../../cli/run/status_snapshot.ts";
 import { appendEvents, quarantine } from "../../../robots/redis/event_stream.ts";
 import { claimWinner } from "../../../robots/redis/winner_key.ts";
-import type { HearsayEvent } from "../../../robots/runtime/events.ts";
+import type { HearsayEvent } from "../../../lib/events.ts";
 import { tempDirectory, hearsay } from "../../support/hearsay.ts";
 import {
   command,

@@ -1,7 +1,7 @@
 /** Tests `hearsay sim` with the systems that run on simulated hosts. */
 import { expect, test } from "vitest";
 
-import type { Rule } from "../../../robots/faults/plan.ts";
+import type { Rule } from "../../../lib/faults/plan.ts";
 import { hearsay } from "../../support/hearsay.ts";
 import { enterTempDirectory, planFile, sim } from "./fixture.ts";
 

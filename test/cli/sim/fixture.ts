@@ -11,7 +11,7 @@ import { onTestFinished } from "vitest";
 import { simCommand } from "../../../cli/sim/command.ts";
 import type { SimEnvironment } from "../../../cli/sim/request.ts";
 import { type CommandResult, runInProcess } from "../in_process.ts";
-import type { FaultPlan } from "../../../robots/faults/plan.ts";
+import type { FaultPlan } from "../../../lib/faults/plan.ts";
 import { tempDirectory } from "../../support/hearsay.ts";
 import {
   FAKE_SIMULATOR,

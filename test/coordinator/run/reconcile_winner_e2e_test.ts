@@ -3,7 +3,7 @@ import { expect, onTestFinished, test } from "vitest";
 
 import { RunTally } from "../../../coordinator/run/observe/run_tally.ts";
 import { reconcileWinner } from "../../../coordinator/run/reconcile_winner.ts";
-import { robotId } from "../../../robots/engine/ids.ts";
+import { robotId } from "../../../lib/ids.ts";
 import { close, connect, whenReady } from "../../../robots/redis/connect.ts";
 import { RunStore } from "../../../robots/redis/run_store.ts";
 import { claimWinner, readWinner } from "../../../robots/redis/winner_key.ts";

@@ -4,8 +4,8 @@ import { expect, it } from "vitest";
 import { resultOf } from "../../../coordinator/run/observe/run_result.ts";
 import { RunTally } from "../../../coordinator/run/observe/run_tally.ts";
 import { RunReport } from "../../../coordinator/run/report.ts";
-import { robotId } from "../../../robots/engine/ids.ts";
-import { EventBuffer } from "../../../robots/runtime/events.ts";
+import { robotId } from "../../../lib/ids.ts";
+import { EventBuffer } from "../../../lib/events.ts";
 import { RUN_CONFIG } from "../../support/run_config.ts";
 
 it.each([

@@ -9,7 +9,7 @@ import { expect, test } from "vitest";
 import type { RunName } from "../../../robots/redis/keys.ts";
 import { resultDirectory } from "../../../robots/redis/result_directory.ts";
 import { checkOutput, recordedRun, RunDirectory } from "../../../coordinator/run/run_directory.ts";
-import { UserError } from "../../../robots/platform/user_error.ts";
+import { UserError } from "../../../lib/platform/user_error.ts";
 import { tempDirectory } from "../../support/hearsay.ts";
 
 const RUN = "x" as RunName;

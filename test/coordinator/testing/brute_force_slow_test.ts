@@ -1,7 +1,7 @@
 /** Compares user-defined models with an exhaustive search that shares no code with the checker. */
 import { expect, test } from "vitest";
 import { checkHistory, type HistoryEvent, type Model } from "../../../coordinator/testing/mod.ts";
-import { type Random, randomBelow, seededRandom } from "../../../robots/engine/random.ts";
+import { type Random, randomBelow, seededRandom } from "../../../lib/random.ts";
 import { seeds } from "../../support/runs.ts";
 
 type Input = { key: string; item: string };

@@ -8,7 +8,7 @@ import { MessageLog, readMessages } from "../../../coordinator/workbench/record/
 import { readMessage } from "../../../coordinator/workbench/nodes/node_output.ts";
 import { DEFAULT_PLAN, type TestPlan } from "../../../coordinator/workbench/plan.ts";
 import { testInVirtualTime } from "../../../coordinator/workbench/run/run_test.ts";
-import type { Json } from "../../../robots/engine/json.ts";
+import type { Json } from "../../../lib/json.ts";
 import { type Node, type NodeProgram, stringifyJson } from "../../../robots/node/mod.ts";
 
 const PLAN: TestPlan = {

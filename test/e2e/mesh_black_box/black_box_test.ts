@@ -6,7 +6,7 @@ import { availableParallelism } from "node:os";
 import { setTimeout as sleep } from "node:timers/promises";
 import { test, vi } from "vitest";
 
-import { type Random, randomBelow, seededRandom, shuffle } from "../../../robots/engine/random.ts";
+import { type Random, randomBelow, seededRandom, shuffle } from "../../../lib/random.ts";
 import { freePorts } from "../../support/free_ports.ts";
 import { seeds } from "../../support/runs.ts";
 import { IN_MEMORY, NODE_IDS, PERSISTENT, ProcessCluster } from "./process_cluster.ts";

@@ -13,7 +13,7 @@ import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { isDeepStrictEqual } from "node:util";
 
-import { type Random, randomBelow } from "../../../robots/engine/random.ts";
+import { type Random, randomBelow } from "../../../lib/random.ts";
 import { eventually } from "../../support/eventually.ts";
 import { NodeProcess } from "./node_process.ts";
 import { Oracle, type State } from "./oracle.ts";

@@ -6,7 +6,7 @@
 import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { AppendLog, OFFSET_MAX } from "../../../robots/crdt/append_log.ts";
-import { ByteWriter } from "../../../robots/crdt/bytes.ts";
+import { ByteWriter } from "../../../lib/bytes.ts";
 import { encodeState, joinState, stateDigest } from "../../../robots/crdt/entries.ts";
 import { hex } from "../../support/crdt_histories.ts";
 import { testCrdtLaws } from "../../support/crdt_laws.ts";

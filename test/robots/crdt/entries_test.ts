@@ -4,10 +4,10 @@
  * @module
  */
 import { describe, expect, test } from "vitest";
-import { ByteWriter } from "../../../robots/crdt/bytes.ts";
+import { ByteWriter } from "../../../lib/bytes.ts";
 import { encodeState, equalStates, joinAll, joinState } from "../../../robots/crdt/entries.ts";
 import { GSet } from "../../../robots/crdt/g_set.ts";
-import { FUTURE_MS_MAX } from "../../../robots/crdt/hybrid_logical_clock.ts";
+import { FUTURE_MS_MAX } from "../../../lib/hybrid_logical_clock.ts";
 import { LwwMap } from "../../../robots/crdt/lww_map.ts";
 import { lwwEntry } from "../../support/lww_entry.ts";
 

@@ -4,7 +4,7 @@
  * @module
  */
 import { describe, expect, test } from "vitest";
-import { type ByteReader, ByteWriter } from "../../../robots/crdt/bytes.ts";
+import { type ByteReader, ByteWriter } from "../../../lib/bytes.ts";
 import { encodeState } from "../../../robots/crdt/entries.ts";
 import { EntryMap, type JoinResult } from "../../../robots/crdt/entry_map.ts";
 import { hex, Mirror } from "../../support/crdt_histories.ts";

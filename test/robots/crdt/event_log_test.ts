@@ -5,7 +5,7 @@
  */
 import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { ByteWriter } from "../../../robots/crdt/bytes.ts";
+import { ByteWriter } from "../../../lib/bytes.ts";
 import { encodeState, joinState, stateDigest } from "../../../robots/crdt/entries.ts";
 import { EventLog, type LoggedEvent } from "../../../robots/crdt/event_log.ts";
 import { parseNumberedKey } from "../../../robots/crdt/ordered_number.ts";

@@ -10,7 +10,7 @@ import {
   compareStamps,
   FUTURE_MS_MAX,
   type HlcTimestamp,
-} from "../../../robots/crdt/hybrid_logical_clock.ts";
+} from "../../../lib/hybrid_logical_clock.ts";
 import { LwwMap } from "../../../robots/crdt/lww_map.ts";
 import { fromHex, hex } from "../../support/crdt_histories.ts";
 import { testCrdtLaws } from "../../support/crdt_laws.ts";

@@ -5,7 +5,7 @@
  */
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
-import { ByteWriter } from "../../../robots/crdt/bytes.ts";
+import { ByteWriter } from "../../../lib/bytes.ts";
 import { encodeState, joinState, stateDigest } from "../../../robots/crdt/entries.ts";
 import {
   compareStamps,
@@ -14,7 +14,7 @@ import {
   type HlcTimestamp,
   WALL_MS_MAX,
   writeStamp,
-} from "../../../robots/crdt/hybrid_logical_clock.ts";
+} from "../../../lib/hybrid_logical_clock.ts";
 import { LwwRegister } from "../../../robots/crdt/lww_register.ts";
 import { fromHex, hex } from "../../support/crdt_histories.ts";
 import { testCrdtLaws } from "../../support/crdt_laws.ts";

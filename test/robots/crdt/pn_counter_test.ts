@@ -5,10 +5,10 @@
  */
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
-import { ByteWriter } from "../../../robots/crdt/bytes.ts";
+import { ByteWriter } from "../../../lib/bytes.ts";
 import { encodeState, joinState, stateDigest } from "../../../robots/crdt/entries.ts";
 import { COUNT_MAX, PnCounter } from "../../../robots/crdt/pn_counter.ts";
-import { InvalidValueError } from "../../../robots/errors.ts";
+import { InvalidValueError } from "../../../lib/errors.ts";
 import { fromHex, hex } from "../../support/crdt_histories.ts";
 import { testCrdtLaws } from "../../support/crdt_laws.ts";
 import { testCounterSum } from "./counter_sum.ts";

@@ -5,9 +5,9 @@
  */
 import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { ByteWriter } from "../../../robots/crdt/bytes.ts";
+import { ByteWriter } from "../../../lib/bytes.ts";
 import { encodeState, joinState, stateDigest } from "../../../robots/crdt/entries.ts";
-import { compareStamps, type HlcTimestamp } from "../../../robots/crdt/hybrid_logical_clock.ts";
+import { compareStamps, type HlcTimestamp } from "../../../lib/hybrid_logical_clock.ts";
 import { TxnRegister } from "../../../robots/crdt/txn_register.ts";
 import { hex, shuffled } from "../../support/crdt_histories.ts";
 import { testCrdtLaws } from "../../support/crdt_laws.ts";

@@ -5,7 +5,7 @@
  */
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
-import { ByteReader, ByteWriter } from "../../../robots/crdt/bytes.ts";
+import { ByteReader, ByteWriter } from "../../../lib/bytes.ts";
 import {
   compareClocks,
   mergeClocks,
@@ -14,7 +14,7 @@ import {
   type VectorClock,
   writeClock,
 } from "../../../robots/crdt/vector_clock.ts";
-import { InvalidValueError } from "../../../robots/errors.ts";
+import { InvalidValueError } from "../../../lib/errors.ts";
 import { fromHex, assertTrue } from "../../support/crdt_histories.ts";
 
 /** A write's clock and its causal history, including the write itself. */

@@ -6,9 +6,9 @@
  */
 import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { messageId, type RobotId, robotId } from "../../../robots/engine/ids.ts";
+import { messageId, type RobotId, robotId } from "../../../lib/ids.ts";
 import type { Message } from "../../../robots/engine/message.ts";
-import { type Random, randomBelow, seededRandom } from "../../../robots/engine/random.ts";
+import { type Random, randomBelow, seededRandom } from "../../../lib/random.ts";
 import { EXCHANGES, type Exchange, Robot } from "../../../robots/engine/robot.ts";
 import { Roster } from "../../../robots/engine/roster.ts";
 import { type Effect, kinds, runReceive, sends, runTick } from "../../support/effects.ts";

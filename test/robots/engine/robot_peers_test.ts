@@ -5,9 +5,9 @@
  */
 import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { type RobotId, robotId } from "../../../robots/engine/ids.ts";
-import { samplePeers } from "../../../robots/engine/peer_sampling.ts";
-import { type Random, seededRandom } from "../../../robots/engine/random.ts";
+import { type RobotId, robotId } from "../../../lib/ids.ts";
+import { samplePeers } from "../../../lib/peer_sampling.ts";
+import { type Random, seededRandom } from "../../../lib/random.ts";
 import { Robot } from "../../../robots/engine/robot.ts";
 import { Roster } from "../../../robots/engine/roster.ts";
 import { effectsOf, receivers, runTick } from "../../support/effects.ts";

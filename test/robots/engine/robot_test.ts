@@ -5,9 +5,9 @@
  */
 import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { messageId, robotId } from "../../../robots/engine/ids.ts";
+import { messageId, robotId } from "../../../lib/ids.ts";
 import { emptyDraft, type Message } from "../../../robots/engine/message.ts";
-import { seededRandom } from "../../../robots/engine/random.ts";
+import { seededRandom } from "../../../lib/random.ts";
 import { InvariantViolation } from "../../../robots/engine/replica.ts";
 import { type Effects, type Exchange, Robot } from "../../../robots/engine/robot.ts";
 import { Roster } from "../../../robots/engine/roster.ts";

@@ -5,7 +5,7 @@
  */
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
-import { robotId } from "../../../robots/engine/ids.ts";
+import { robotId } from "../../../lib/ids.ts";
 import { Roster } from "../../../robots/engine/roster.ts";
 
 const anyIds = fc.uniqueArray(fc.stringMatching(/^[A-Za-z0-9_.]{1,8}$/).map(robotId));

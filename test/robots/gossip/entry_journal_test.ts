@@ -6,8 +6,8 @@ import { equalStates } from "../../../robots/crdt/entries.ts";
 import { GCounter } from "../../../robots/crdt/g_counter.ts";
 import { GSet } from "../../../robots/crdt/g_set.ts";
 import { EntryJournal } from "../../../robots/gossip/entry_journal.ts";
-import { MemoryDisk } from "../../../robots/storage/disk.ts";
-import { DiskJournal } from "../../../robots/storage/disk_journal.ts";
+import { MemoryDisk } from "../../../lib/storage/disk.ts";
+import { DiskJournal } from "../../../lib/storage/disk_journal.ts";
 import { Reconcilable } from "../../../robots/reconcile/reconcilable.ts";
 import { FullDisk } from "../../apps/glomers/disks.ts";
 

@@ -4,7 +4,7 @@ import { describe, expect, it } from "vitest";
 import { equalStates } from "../../../robots/crdt/entries.ts";
 import { GSet } from "../../../robots/crdt/g_set.ts";
 import { LwwMap } from "../../../robots/crdt/lww_map.ts";
-import { robotId } from "../../../robots/engine/ids.ts";
+import { robotId } from "../../../lib/ids.ts";
 import { SYNC_CODEC } from "../../../robots/engine/state_replica.ts";
 import type { Gossip, GossipOptions } from "../../../robots/gossip/gossip.ts";
 import { startGossip } from "../../../robots/gossip/start_gossip.ts";

@@ -1,7 +1,7 @@
 /** Tests that a skewed clock is reported and outvoted, and that it does not reorder writes. */
 import { describe, expect, test } from "vitest";
 
-import { randomBelow, seededRandom } from "../../../robots/engine/random.ts";
+import { randomBelow, seededRandom } from "../../../lib/random.ts";
 import type { Mesh } from "../../../robots/mesh/mod.ts";
 import { runs } from "../../support/runs.ts";
 import { type MeshSimulation, simulateMesh } from "../../support/simulated_mesh.ts";

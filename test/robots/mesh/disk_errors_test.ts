@@ -2,7 +2,7 @@
 import { describe, expect, test } from "vitest";
 
 import { StorageCorruptError, StorageVersionError } from "../../../robots/mesh/mod.ts";
-import { openJournal } from "../../../robots/storage/journal.ts";
+import { openJournal } from "../../../lib/storage/journal.ts";
 import { type MeshSimulation, simulateMesh } from "../../support/simulated_mesh.ts";
 import { DIR, expectConvergence, fill, isPendingAfter, writeEverywhere } from "./scenarios.ts";
 

@@ -19,7 +19,7 @@ import {
   StorageUnavailableError,
 } from "../../../robots/mesh/mod.ts";
 import { MemoryNetwork, TransportClosedError } from "../../../robots/mod.ts";
-import { FileDisk } from "../../../robots/storage/file_disk.ts";
+import { FileDisk } from "../../../lib/storage/file_disk.ts";
 import * as http from "../../../robots/transport/http/http_transport.ts";
 import * as redis from "../../../robots/transport/redis/redis_streams.ts";
 import * as udp from "../../../robots/transport/udp/udp_transport.ts";

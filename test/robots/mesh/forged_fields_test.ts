@@ -1,8 +1,8 @@
 /** Regression tests for extreme fields from an authenticated peer. test/fuzz searches for more. */
 import { expect, test } from "vitest";
 import { encodeDelta, type Entry, type Expiry } from "../../../robots/crdt/dots/delta.ts";
-import { robotId } from "../../../robots/engine/ids.ts";
-import { InvalidValueError } from "../../../robots/errors.ts";
+import { robotId } from "../../../lib/ids.ts";
+import { InvalidValueError } from "../../../lib/errors.ts";
 import type { Member } from "../../../robots/mesh/member.ts";
 import {
   decodeMembership,

@@ -3,11 +3,11 @@ import { hash } from "node:crypto";
 import { expect, test } from "vitest";
 
 import { DotStore } from "../../../robots/crdt/dots/dot_store.ts";
-import { seededRandom } from "../../../robots/engine/random.ts";
+import { seededRandom } from "../../../lib/random.ts";
 import type { Mesh } from "../../../robots/mesh/mod.ts";
 import { encodeRecords } from "../../../robots/mesh/replication/replica_journal.ts";
 import { KIND, prefixOf } from "../../../robots/mesh/values.ts";
-import { openJournal } from "../../../robots/storage/journal.ts";
+import { openJournal } from "../../../lib/storage/journal.ts";
 import { runs } from "../../support/runs.ts";
 import { type MeshSimulation, simulateMesh } from "../../support/simulated_mesh.ts";
 import { countBytes, DIR, durationMs, IDLE_MS, isPendingAfter } from "./scenarios.ts";

@@ -4,8 +4,8 @@
  */
 import { expect, test, vi } from "vitest";
 
-import { robotId } from "../../../robots/engine/ids.ts";
-import { randomBelow, seededRandom } from "../../../robots/engine/random.ts";
+import { robotId } from "../../../lib/ids.ts";
+import { randomBelow, seededRandom } from "../../../lib/random.ts";
 import { encodeMembership, PING } from "../../../robots/mesh/membership_message.ts";
 import { MEMBERSHIP, withType } from "../../../robots/mesh/message.ts";
 import type { Mesh } from "../../../robots/mesh/mod.ts";

@@ -1,7 +1,7 @@
 /** Counts how often a join and a restart encode and decode each entry. */
 import { afterEach, expect, test, vi } from "vitest";
 
-import { ByteReader, ByteWriter } from "../../../robots/crdt/bytes.ts";
+import { ByteReader, ByteWriter } from "../../../lib/bytes.ts";
 import { simulateMesh } from "../../support/simulated_mesh.ts";
 
 /** Enough keys for a download of several pages. */

@@ -4,7 +4,7 @@
  */
 import { expect, test } from "vitest";
 
-import { seededRandom } from "../../../robots/engine/random.ts";
+import { seededRandom } from "../../../lib/random.ts";
 import type { MemberStatus, Mesh } from "../../../robots/mesh/mod.ts";
 import { runs, seeds } from "../../support/runs.ts";
 import { type MeshSimulation, simulateMesh } from "../../support/simulated_mesh.ts";

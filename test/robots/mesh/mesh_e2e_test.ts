@@ -4,7 +4,7 @@ import { promisify } from "node:util";
 import { expect, onTestFinished, test, vi } from "vitest";
 
 import { Mesh, type MeshOptions, type PeerEvent } from "../../../robots/mesh/mod.ts";
-import { MemoryNetwork } from "../../../robots/transport/memory_network.ts";
+import { MemoryNetwork } from "../../../lib/transport/memory_network.ts";
 import { tempDirectory } from "../../support/hearsay.ts";
 
 const WAIT_OPTIONS = { timeout: 60_000, interval: 20 };

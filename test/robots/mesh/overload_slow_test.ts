@@ -1,7 +1,7 @@
 /** Tests replication over a link that queues datagrams because it is slower than the writer. */
 import { expect, test } from "vitest";
 
-import type { MessageOutcome } from "../../../robots/faults/outcome.ts";
+import type { MessageOutcome } from "../../../lib/faults/outcome.ts";
 import { type MeshSimulation, simulateMesh } from "../../support/simulated_mesh.ts";
 import { countBytes, durationMs, fill, isPendingAfter, repeat } from "./scenarios.ts";
 

@@ -1,7 +1,7 @@
 /** Tests that partitions heal quickly, without false deaths and without adopting strangers. */
 import { describe, expect, test } from "vitest";
 
-import { seededRandom } from "../../../robots/engine/random.ts";
+import { seededRandom } from "../../../lib/random.ts";
 import type { Mesh } from "../../../robots/mesh/mod.ts";
 import { runs, seeds } from "../../support/runs.ts";
 import { type MeshSimulation, simulateMesh } from "../../support/simulated_mesh.ts";

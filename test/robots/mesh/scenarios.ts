@@ -5,7 +5,7 @@
  */
 import { expect } from "vitest";
 
-import { seededRandom } from "../../../robots/engine/random.ts";
+import { seededRandom } from "../../../lib/random.ts";
 import type { Mesh } from "../../../robots/mesh/mod.ts";
 import type { MeshSimulation } from "../../support/simulated_mesh.ts";
 

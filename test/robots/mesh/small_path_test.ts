@@ -1,7 +1,7 @@
 /** Tests meshes and transports on paths that silently drop large datagrams. */
 import { expect, test } from "vitest";
-import { seededRandom } from "../../../robots/engine/random.ts";
-import { randomize } from "../../../robots/faults/corruption.ts";
+import { seededRandom } from "../../../lib/random.ts";
+import { randomize } from "../../../lib/faults/corruption.ts";
 import type { Mesh } from "../../../robots/mesh/mod.ts";
 import { type MeshSimulation, simulateMesh } from "../../support/simulated_mesh.ts";
 

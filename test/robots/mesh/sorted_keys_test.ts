@@ -1,7 +1,7 @@
 /** Tests the B+ tree against a sorted array. */
 import { expect, test } from "vitest";
 
-import { randomBelow, seededRandom } from "../../../robots/engine/random.ts";
+import { randomBelow, seededRandom } from "../../../lib/random.ts";
 import { SortedKeys } from "../../../robots/mesh/sorted_keys.ts";
 
 /** Enough keys for three levels. */

@@ -1,9 +1,9 @@
 /** Tests large transfers and merges, including over slow and lossy links. */
 import { describe, expect, test, vi } from "vitest";
 
-import { seededRandom } from "../../../robots/engine/random.ts";
+import { seededRandom } from "../../../lib/random.ts";
 import { Mesh, type MeshTransport } from "../../../robots/mesh/mod.ts";
-import { MemoryNetwork } from "../../../robots/transport/memory_network.ts";
+import { MemoryNetwork } from "../../../lib/transport/memory_network.ts";
 import { seeds } from "../../support/runs.ts";
 import { type MeshSimulation, simulateMesh } from "../../support/simulated_mesh.ts";
 import {

@@ -9,7 +9,7 @@ import { EventReader } from "../../../robots/redis/event_stream.ts";
 import { runKeys } from "../../../robots/redis/keys.ts";
 import { membersOf } from "../../../robots/redis/robot_groups.ts";
 import { EventReporter } from "../../../robots/process/event_reporter.ts";
-import { robotId } from "../../../robots/engine/ids.ts";
+import { robotId } from "../../../lib/ids.ts";
 import { freshRun, redisUrl, startRedis } from "../../support/redis.ts";
 import { BOUNDED_MS } from "../../support/eventually.ts";
 

@@ -12,9 +12,9 @@ import {
   type GroupFaultsOptions,
   type RobotFaults,
 } from "../../../robots/process/injected_faults.ts";
-import { type RobotId, robotId } from "../../../robots/engine/ids.ts";
-import type { Rule } from "../../../robots/faults/plan.ts";
-import { monotonicNowMs } from "../../../robots/platform/clock.ts";
+import { type RobotId, robotId } from "../../../lib/ids.ts";
+import type { Rule } from "../../../lib/faults/plan.ts";
+import { monotonicNowMs } from "../../../lib/platform/clock.ts";
 import { BOUNDED_MS, eventually } from "../../support/eventually.ts";
 import { freshRun, redisUrl } from "../../support/redis.ts";
 

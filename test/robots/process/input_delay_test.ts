@@ -5,8 +5,8 @@
  */
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { SlowInputs, withInputDelay } from "../../../robots/process/input_delay.ts";
-import { robotId } from "../../../robots/engine/ids.ts";
-import type { Transport, TransportHandlers } from "../../../robots/transport/transport.ts";
+import { robotId } from "../../../lib/ids.ts";
+import type { Transport, TransportHandlers } from "../../../lib/transport/transport.ts";
 
 beforeEach(() => void vi.useFakeTimers());
 afterEach(() => void vi.useRealTimers());

@@ -5,7 +5,7 @@
  */
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
-import { ByteWriter } from "../../../robots/crdt/bytes.ts";
+import { ByteWriter } from "../../../lib/bytes.ts";
 import { GSet } from "../../../robots/crdt/g_set.ts";
 import {
   CodedSymbols,

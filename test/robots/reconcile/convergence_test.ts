@@ -6,7 +6,7 @@
  */
 import { describe, expect, test } from "vitest";
 import { encodeState, stateDigest } from "../../../robots/crdt/entries.ts";
-import { type Random, randomBelow, seededRandom, shuffle } from "../../../robots/engine/random.ts";
+import { type Random, randomBelow, seededRandom, shuffle } from "../../../lib/random.ts";
 import { Reconcilable } from "../../../robots/reconcile/reconcilable.ts";
 import { strategyOf } from "../../../robots/reconcile/strategies.ts";
 import {

@@ -6,7 +6,7 @@
  */
 import { describe, expect, test } from "vitest";
 import { KvMap } from "../../../robots/crdt/kv_map.ts";
-import { exceedsVersions } from "../../../robots/crdt/version_vector.ts";
+import { exceedsVersions } from "../../../lib/version_vector.ts";
 import { delta } from "../../../robots/reconcile/delta.ts";
 import { type VersionClaim, writePart } from "../../../robots/reconcile/delta_part.ts";
 import { Reconcilable } from "../../../robots/reconcile/reconcilable.ts";

@@ -4,12 +4,12 @@
  * @module
  */
 import { describe, expect, test } from "vitest";
-import type { ByteWriter } from "../../../robots/crdt/bytes.ts";
+import type { ByteWriter } from "../../../lib/bytes.ts";
 import { EventLog } from "../../../robots/crdt/event_log.ts";
 import { GCounter } from "../../../robots/crdt/g_counter.ts";
 import { GSet } from "../../../robots/crdt/g_set.ts";
 import { KvMap } from "../../../robots/crdt/kv_map.ts";
-import { seededRandom } from "../../../robots/engine/random.ts";
+import { seededRandom } from "../../../lib/random.ts";
 import { delta } from "../../../robots/reconcile/delta.ts";
 import { Reconcilable } from "../../../robots/reconcile/reconcilable.ts";
 import {

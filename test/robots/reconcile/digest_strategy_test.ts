@@ -4,11 +4,11 @@
  * @module
  */
 import { describe, expect, test } from "vitest";
-import { ByteReader, type ByteWriter } from "../../../robots/crdt/bytes.ts";
+import { ByteReader, type ByteWriter } from "../../../lib/bytes.ts";
 import { EventLog } from "../../../robots/crdt/event_log.ts";
 import { GSet } from "../../../robots/crdt/g_set.ts";
 import { KvMap } from "../../../robots/crdt/kv_map.ts";
-import { seededRandom } from "../../../robots/engine/random.ts";
+import { seededRandom } from "../../../lib/random.ts";
 import { digest } from "../../../robots/reconcile/digest.ts";
 import {
   comparePage,

@@ -1,7 +1,7 @@
 /** Tests that EntryIndex stays consistent with the CRDT that it indexes. */
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
-import { entryId, hexOf } from "../../../robots/crdt/entry_id.ts";
+import { entryId, hexOf } from "../../../lib/entry_id.ts";
 import { stateDigest } from "../../../robots/crdt/entries.ts";
 import { GSet } from "../../../robots/crdt/g_set.ts";
 import { LwwMap } from "../../../robots/crdt/lww_map.ts";

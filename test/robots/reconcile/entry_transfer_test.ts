@@ -1,6 +1,6 @@
 /** Tests the packing, limits and validation of entry transfers and requests. */
 import { expect, test } from "vitest";
-import { ByteReader } from "../../../robots/crdt/bytes.ts";
+import { ByteReader } from "../../../lib/bytes.ts";
 import { GSet } from "../../../robots/crdt/g_set.ts";
 import { Reconcilable } from "../../../robots/reconcile/reconcilable.ts";
 import {

@@ -5,7 +5,7 @@
  */
 import { expect, test } from "vitest";
 import { GSet } from "../../../robots/crdt/g_set.ts";
-import { seededRandom } from "../../../robots/engine/random.ts";
+import { seededRandom } from "../../../lib/random.ts";
 import { fullState } from "../../../robots/reconcile/full_state.ts";
 import { Reconcilable } from "../../../robots/reconcile/reconcilable.ts";
 import { STRATEGY_CODES } from "../../../robots/reconcile/strategy.ts";

@@ -4,7 +4,7 @@
  */
 import { describe, expect, test } from "vitest";
 import { encodeState } from "../../../robots/crdt/entries.ts";
-import { type Random, randomBelow, seededRandom } from "../../../robots/engine/random.ts";
+import { type Random, randomBelow, seededRandom } from "../../../lib/random.ts";
 import { Reconcilable } from "../../../robots/reconcile/reconcilable.ts";
 import { strategyOf } from "../../../robots/reconcile/strategies.ts";
 import {

@@ -5,8 +5,8 @@
  */
 import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { ByteReader, ByteWriter } from "../../../robots/crdt/bytes.ts";
-import type { EntryId } from "../../../robots/crdt/entry_id.ts";
+import { ByteReader, ByteWriter } from "../../../lib/bytes.ts";
+import type { EntryId } from "../../../lib/entry_id.ts";
 import {
   byteOf,
   compareIds,

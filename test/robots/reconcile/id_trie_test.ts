@@ -5,8 +5,8 @@
  */
 import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { type EntryId, entryId } from "../../../robots/crdt/entry_id.ts";
-import { seededRandom } from "../../../robots/engine/random.ts";
+import { type EntryId, entryId } from "../../../lib/entry_id.ts";
+import { seededRandom } from "../../../lib/random.ts";
 import { ALL, compareIds, END, type IdRange, START } from "../../../robots/reconcile/id_range.ts";
 import { EMPTY_HASH, hashOf, hashOfAll, IdTrie } from "../../../robots/reconcile/id_trie.ts";
 import { Reconcilable } from "../../../robots/reconcile/reconcilable.ts";

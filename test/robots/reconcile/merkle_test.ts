@@ -4,8 +4,8 @@
  * @module
  */
 import { describe, expect, test } from "vitest";
-import { ByteWriter } from "../../../robots/crdt/bytes.ts";
-import { type EntryId, entryId } from "../../../robots/crdt/entry_id.ts";
+import { ByteWriter } from "../../../lib/bytes.ts";
+import { type EntryId, entryId } from "../../../lib/entry_id.ts";
 import { GSet } from "../../../robots/crdt/g_set.ts";
 import { merkle } from "../../../robots/reconcile/merkle.ts";
 import { Reconcilable } from "../../../robots/reconcile/reconcilable.ts";

@@ -4,7 +4,7 @@
  * @module
  */
 import { describe, expect, test } from "vitest";
-import { ByteWriter } from "../../../robots/crdt/bytes.ts";
+import { ByteWriter } from "../../../lib/bytes.ts";
 import { rangeBased } from "../../../robots/reconcile/range_based.ts";
 import { STRATEGY_CODES } from "../../../robots/reconcile/strategy.ts";
 import { NARROW, testRangeHashStrategy, pairOf, setOf } from "../../support/narrowing.ts";

@@ -2,7 +2,7 @@
 import { expect, test } from "vitest";
 import { encodeState, type Entries } from "../../../robots/crdt/entries.ts";
 import { EventLog } from "../../../robots/crdt/event_log.ts";
-import { FUTURE_MS_MAX } from "../../../robots/crdt/hybrid_logical_clock.ts";
+import { FUTURE_MS_MAX } from "../../../lib/hybrid_logical_clock.ts";
 import { LwwMap } from "../../../robots/crdt/lww_map.ts";
 import { Reconcilable } from "../../../robots/reconcile/reconcilable.ts";
 import { lwwEntry } from "../../support/lww_entry.ts";

@@ -5,7 +5,7 @@
  */
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
-import { ByteReader, ByteWriter } from "../../../robots/crdt/bytes.ts";
+import { ByteReader, ByteWriter } from "../../../lib/bytes.ts";
 import { GSet } from "../../../robots/crdt/g_set.ts";
 import { SYMBOL_BYTES } from "../../../robots/reconcile/coded_symbols.ts";
 import { Reconcilable } from "../../../robots/reconcile/reconcilable.ts";

@@ -6,8 +6,8 @@
  */
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
-import { ByteReader, ByteWriter } from "../../../robots/crdt/bytes.ts";
-import { writeId } from "../../../robots/crdt/entry_id.ts";
+import { ByteReader, ByteWriter } from "../../../lib/bytes.ts";
+import { writeId } from "../../../lib/entry_id.ts";
 import { SYMBOL_BYTES, SYMBOLS_MAX } from "../../../robots/reconcile/coded_symbols.ts";
 import {
   type Limits,

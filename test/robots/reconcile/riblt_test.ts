@@ -5,7 +5,7 @@
  */
 import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { seededRandom } from "../../../robots/engine/random.ts";
+import { seededRandom } from "../../../lib/random.ts";
 import { SYMBOL_BYTES } from "../../../robots/reconcile/coded_symbols.ts";
 import { SKETCH_BYTES } from "../../../robots/reconcile/difference_sketch.ts";
 import { symbolsFor } from "../../../robots/reconcile/riblt.ts";

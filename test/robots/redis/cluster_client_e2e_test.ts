@@ -1,6 +1,6 @@
 import { expect, onTestFinished, test } from "vitest";
 
-import { retryFor } from "../../../robots/platform/deadline.ts";
+import { retryFor } from "../../../lib/platform/deadline.ts";
 import { onPrimaryChange, primaries, primaryOf } from "../../../robots/redis/client.ts";
 import { close, connect, whenReady } from "../../../robots/redis/connect.ts";
 import { execEach } from "../../../robots/redis/pipeline.ts";

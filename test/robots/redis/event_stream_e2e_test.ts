@@ -13,8 +13,8 @@ import {
   quarantine,
 } from "../../../robots/redis/event_stream.ts";
 import { runKeys } from "../../../robots/redis/keys.ts";
-import { robotId } from "../../../robots/engine/ids.ts";
-import type { HearsayEvent } from "../../../robots/runtime/events.ts";
+import { robotId } from "../../../lib/ids.ts";
+import type { HearsayEvent } from "../../../lib/events.ts";
 import { freshRun, redisUrl } from "../../support/redis.ts";
 import { BOUNDED_MS } from "../../support/eventually.ts";
 

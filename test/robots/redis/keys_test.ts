@@ -3,7 +3,7 @@ import { describe, expect, it } from "vitest";
 import { isRunName, runKeys, type RunName } from "../../../robots/redis/keys.ts";
 import { hashSlot } from "../../../robots/redis/client.ts";
 import { groupNames } from "../../../robots/redis/robot_groups.ts";
-import { robotId } from "../../../robots/engine/ids.ts";
+import { robotId } from "../../../lib/ids.ts";
 
 describe("isRunName", () => {
   it.each(["a", "0", "run-1.b_C", "x".repeat(64)])("accepts the run name %s", (name) => {

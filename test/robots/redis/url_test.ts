@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
 
-import { UserError } from "../../../robots/platform/user_error.ts";
+import { UserError } from "../../../lib/platform/user_error.ts";
 import { parseRedisUrl, redactRedisUrl, toClusterUrl } from "../../../robots/redis/url.ts";
 
 describe("parseRedisUrl", () => {

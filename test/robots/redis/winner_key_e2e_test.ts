@@ -9,7 +9,7 @@ import { close, connect, whenReady } from "../../../robots/redis/connect.ts";
 import { runKeys } from "../../../robots/redis/keys.ts";
 import type { Claim } from "../../../robots/secret/winner_protocol.ts";
 import { claimWinner, readWinner } from "../../../robots/redis/winner_key.ts";
-import { robotId } from "../../../robots/engine/ids.ts";
+import { robotId } from "../../../lib/ids.ts";
 import { freshRun, redisUrl } from "../../support/redis.ts";
 import { BOUNDED_MS } from "../../support/eventually.ts";
 

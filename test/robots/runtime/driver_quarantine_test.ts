@@ -1,16 +1,16 @@
 /** Tests that the driver quarantines invalid sync messages and keeps running. */
 import { onTestFinished, expect, test } from "vitest";
 import { GSet } from "../../../robots/crdt/g_set.ts";
-import { robotId } from "../../../robots/engine/ids.ts";
+import { robotId } from "../../../lib/ids.ts";
 import { emptyDraft } from "../../../robots/engine/message.ts";
-import { seededRandom } from "../../../robots/engine/random.ts";
+import { seededRandom } from "../../../lib/random.ts";
 import { Robot } from "../../../robots/engine/robot.ts";
 import { Roster } from "../../../robots/engine/roster.ts";
 import { SYNC_CODEC, StateReplica } from "../../../robots/engine/state_replica.ts";
 import { Driver } from "../../../robots/runtime/driver.ts";
 import { encodeMessage } from "../../../robots/runtime/envelope.ts";
-import { EventBuffer } from "../../../robots/runtime/events.ts";
-import { MemoryNetwork } from "../../../robots/transport/memory_network.ts";
+import { EventBuffer } from "../../../lib/events.ts";
+import { MemoryNetwork } from "../../../lib/transport/memory_network.ts";
 import { eventually } from "../../support/eventually.ts";
 
 test("quarantines an invalid message, records the reason, and processes the next message", async () => {

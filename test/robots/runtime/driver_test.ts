@@ -4,15 +4,15 @@
  * @module
  */
 import { expect, test } from "vitest";
-import { messageId, type RobotId, robotId } from "../../../robots/engine/ids.ts";
+import { messageId, type RobotId, robotId } from "../../../lib/ids.ts";
 import type { Message } from "../../../robots/engine/message.ts";
-import { seededRandom } from "../../../robots/engine/random.ts";
+import { seededRandom } from "../../../lib/random.ts";
 import type { InvariantViolation } from "../../../robots/engine/replica.ts";
 import { type Exchange, Robot } from "../../../robots/engine/robot.ts";
 import { Roster } from "../../../robots/engine/roster.ts";
 import { Driver } from "../../../robots/runtime/driver.ts";
 import { decodeMessage, encodeMessage } from "../../../robots/runtime/envelope.ts";
-import { EventBuffer, type EventKind } from "../../../robots/runtime/events.ts";
+import { EventBuffer, type EventKind } from "../../../lib/events.ts";
 import { secretCodec } from "../../../robots/secret/codec.ts";
 import {
   SecretReplica,
@@ -20,13 +20,13 @@ import {
   type SecretUpdate,
 } from "../../../robots/secret/secret_replica.ts";
 import { WORDS_MAX } from "../../../robots/secret/split.ts";
-import { MemoryNetwork } from "../../../robots/transport/memory_network.ts";
+import { MemoryNetwork } from "../../../lib/transport/memory_network.ts";
 import {
   MESSAGE_BYTES_MAX,
   type MessageSource,
   type Transport,
   type TransportHandlers,
-} from "../../../robots/transport/transport.ts";
+} from "../../../lib/transport/transport.ts";
 import { runReceive, sends, runTick } from "../../support/effects.ts";
 
 const WORD_COUNT = 30;

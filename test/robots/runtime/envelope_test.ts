@@ -8,12 +8,12 @@ import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { hearsay } from "../../../proto/gen/hearsay.js";
 import { Bitset } from "../../../robots/crdt/bitset.ts";
-import { robotId } from "../../../robots/engine/ids.ts";
+import { robotId } from "../../../lib/ids.ts";
 import type { Message } from "../../../robots/engine/message.ts";
 import { decodeMessage, encodeMessage, kindOf } from "../../../robots/runtime/envelope.ts";
 import { secretCodec } from "../../../robots/secret/codec.ts";
 import type { SecretSummary, SecretUpdate } from "../../../robots/secret/secret_replica.ts";
-import { MESSAGE_BYTES_MAX } from "../../../robots/transport/transport.ts";
+import { MESSAGE_BYTES_MAX } from "../../../lib/transport/transport.ts";
 
 const { Envelope } = hearsay.v1;
 

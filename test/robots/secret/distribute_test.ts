@@ -5,7 +5,7 @@
  */
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
-import { seededRandom } from "../../../robots/engine/random.ts";
+import { seededRandom } from "../../../lib/random.ts";
 import { distributeShares, assignWords } from "../../../robots/secret/distribute.ts";
 
 /** Generates inputs with no more copies than robots. */

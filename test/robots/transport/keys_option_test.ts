@@ -2,7 +2,7 @@
 import { Redis } from "ioredis";
 import { expect, it, onTestFinished } from "vitest";
 
-import { robotId } from "../../../robots/engine/ids.ts";
+import { robotId } from "../../../lib/ids.ts";
 import { Mesh, MeshObserver } from "../../../robots/mesh/mod.ts";
 import {
   FaultyTransport,

@@ -93,7 +93,7 @@ export const ENGINE_PARTS: readonly Mutant[] = [
       description: "the Lamport clock saturates at 255",
     },
   ]),
-  ...inFile("robots/engine/peer_sampling.ts", [
+  ...inFile("lib/peer_sampling.ts", [
     {
       name: "sample-one-more",
       find: "let bound = Math.max(1, count - fanout + 1);",
@@ -131,7 +131,7 @@ export const ENGINE_PARTS: readonly Mutant[] = [
       description: "draws from an empty range if the fanout exceeds the peer count",
     },
   ]),
-  ...inFile("robots/engine/random.ts", [
+  ...inFile("lib/random.ts", [
     {
       name: "random-rounds-up",
       find: "return Math.floor(random() * bound);",

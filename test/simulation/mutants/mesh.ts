@@ -91,7 +91,7 @@ const REGRESSIONS: readonly Mutant[] = [
   },
   {
     name: "bit-flip-truncates-journal",
-    file: "robots/storage/record_file.ts",
+    file: "lib/storage/record_file.ts",
     find: "this.#state = this.#decodeState(header, file.size());",
     replace: `this.#state = this.#decodeState(header, file.size());
       let length = HEADER_BYTES;
@@ -122,7 +122,7 @@ const REGRESSIONS: readonly Mutant[] = [
 const BROKEN_GUARANTEES: readonly Mutant[] = [
   {
     name: "no-fsync",
-    file: "robots/storage/journal_file.ts",
+    file: "lib/storage/journal_file.ts",
     find: "this.#writer.append(body)",
     replace: 'this.#writer.append(body).filter(({ kind }) => kind !== "sync")',
     description: "appends to the journal without syncing",

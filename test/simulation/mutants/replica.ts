@@ -56,7 +56,7 @@ export const REPLICA_MUTANTS: readonly Mutant[] = [
     { setup: "conflict" },
   ),
   ...inFile(
-    "robots/crdt/bytes.ts",
+    "lib/bytes.ts",
     [
       {
         name: "map-compares-length-only",

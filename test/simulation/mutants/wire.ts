@@ -89,7 +89,7 @@ export const WIRE_MUTANTS: readonly Mutant[] = [
     WIRE,
   ),
   ...inFile(
-    "robots/runtime/checksum.ts",
+    "lib/checksum.ts",
     [
       {
         name: "checksum-skips-last-bytes",

@@ -5,7 +5,7 @@
  *
  * @module
  */
-import { hash32 } from "../../../../robots/engine/random.ts";
+import { hash32 } from "../../../../lib/random.ts";
 
 const GOLDEN = 0x9e3779b9;
 

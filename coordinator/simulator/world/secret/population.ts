@@ -5,8 +5,8 @@
  * @module
  */
 import type { RobotView } from "../../invariants/checker.ts";
-import { type RobotId, robotId } from "../../../../robots/engine/ids.ts";
-import { hash32, seededRandom } from "../../../../robots/engine/random.ts";
+import { type RobotId, robotId } from "../../../../lib/ids.ts";
+import { hash32, seededRandom } from "../../../../lib/random.ts";
 import { Roster } from "../../../../robots/engine/roster.ts";
 import { distributeShares } from "../../../../robots/secret/distribute.ts";
 import type {

@@ -10,8 +10,8 @@ import {
   resolveRejectedClaim,
   PublishingSteps,
 } from "../../../../robots/secret/winner_protocol.ts";
-import { equalBytes } from "../../../../robots/crdt/bytes.ts";
-import { CLAIM_UNAFFECTED, type ClaimFaults } from "../../../../robots/faults/store_faults.ts";
+import { equalBytes } from "../../../../lib/bytes.ts";
+import { CLAIM_UNAFFECTED, type ClaimFaults } from "../../../../lib/faults/store_faults.ts";
 import { EVENT } from "../events.ts";
 import type { SecretPopulation } from "./population.ts";
 import type { TimingWheel } from "../timing_wheel.ts";

@@ -5,7 +5,7 @@
  *
  * @module
  */
-import type { RobotId } from "../../../../robots/engine/ids.ts";
+import type { RobotId } from "../../../../lib/ids.ts";
 import { Robot, SUSPENDED_STATE_LENGTH } from "../../../../robots/engine/robot.ts";
 import type { Roster } from "../../../../robots/engine/roster.ts";
 import {

@@ -5,7 +5,7 @@
  * @module
  */
 import { GSet } from "../../../../robots/crdt/g_set.ts";
-import type { Origin, RobotId } from "../../../../robots/engine/ids.ts";
+import type { Origin, RobotId } from "../../../../lib/ids.ts";
 import type { Message } from "../../../../robots/engine/message.ts";
 import type { MergeOutcome, Progress } from "../../../../robots/engine/replica.ts";
 import { Robot } from "../../../../robots/engine/robot.ts";

@@ -7,7 +7,7 @@
  */
 import { freemem } from "node:os";
 import type { Exchange } from "../../../../robots/engine/robot.ts";
-import { UserError } from "../../../../robots/platform/user_error.ts";
+import { UserError } from "../../../../lib/platform/user_error.ts";
 import { cellBytes } from "./vector_cells.ts";
 import { LOSS_FIELDS, type LossOf } from "./vector_loss.ts";
 import { VectorWorld } from "./vector_world.ts";

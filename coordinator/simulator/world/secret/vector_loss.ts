@@ -4,8 +4,8 @@
  *
  * @module
  */
-import { ruleKeys } from "../../../../robots/faults/draws.ts";
-import type { FaultPlan } from "../../../../robots/faults/plan.ts";
+import { ruleKeys } from "../../../../lib/faults/draws.ts";
+import type { FaultPlan } from "../../../../lib/faults/plan.ts";
 import { FirstDraws } from "./first_draws.ts";
 import { BATCH, GETS, type VectorBatch } from "./vector_batch.ts";
 import type { VectorCells } from "./vector_cells.ts";

@@ -19,7 +19,7 @@
  * @module
  */
 import type { Exchange } from "../../../../robots/engine/robot.ts";
-import { hash32, seededRandom } from "../../../../robots/engine/random.ts";
+import { hash32, seededRandom } from "../../../../lib/random.ts";
 import { assignWords } from "../../../../robots/secret/distribute.ts";
 import { FirstDraws } from "./first_draws.ts";
 import { TraceHash } from "../trace_hash.ts";

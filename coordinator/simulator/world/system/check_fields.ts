@@ -4,9 +4,9 @@
  *
  * @module
  */
-import { quote } from "../../../../robots/engine/format.ts";
-import { isObject } from "../../../../robots/engine/json.ts";
-import { InvalidTypeError } from "../../../../robots/errors.ts";
+import { quote } from "../../../../lib/format.ts";
+import { isObject } from "../../../../lib/json.ts";
+import { InvalidTypeError } from "../../../../lib/errors.ts";
 
 /** Creates the error for a value that is not what `subject` must be. */
 export function mismatchError(subject: string, expected: string, value: unknown): InvalidTypeError {

@@ -4,8 +4,8 @@
  *
  * @module
  */
-import { type Rule, RULE_DEFINITIONS, RULE_KINDS } from "../../../../robots/faults/plan.ts";
-import type { Fields } from "../../../../robots/faults/rule_fields.ts";
+import { type Rule, RULE_DEFINITIONS, RULE_KINDS } from "../../../../lib/faults/plan.ts";
+import type { Fields } from "../../../../lib/faults/rule_fields.ts";
 import { DEFAULT_SCENARIO, type Scenario } from "../scenario.ts";
 import { checkKnown, checkObject, checkType, mismatchError, typeOf } from "./check_fields.ts";
 

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { InvalidTypeError } from "../../../../robots/errors.ts";
+import { InvalidTypeError } from "../../../../lib/errors.ts";
 import { checkKnown, checkObject, checkType, mismatchError } from "./check_fields.ts";
 import { HookGuard } from "./hook_guard.ts";
 import type { System } from "./system.ts";

@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { InvalidValueError } from "../../../../robots/errors.ts";
+import { InvalidValueError } from "../../../../lib/errors.ts";
 import { checkObject, checkType, mismatchError } from "./check_fields.ts";
 import { checkInvariants } from "./check_system.ts";
 import type { HookGuard } from "./hook_guard.ts";

@@ -6,8 +6,8 @@
  */
 import { createHook } from "node:async_hooks";
 import { isGeneratorObject, isPromise } from "node:util/types";
-import { isObject } from "../../../../robots/engine/json.ts";
-import { InvalidTypeError } from "../../../../robots/errors.ts";
+import { isObject } from "../../../../lib/json.ts";
+import { InvalidTypeError } from "../../../../lib/errors.ts";
 
 /** Descriptions of the ways to defer work, by `async_hooks` resource type. */
 const DEFERRALS: Readonly<Record<string, string>> = {

@@ -3,13 +3,13 @@
  *
  * @module
  */
-import { InvalidValueError } from "../../../../robots/errors.ts";
-import type { RobotId } from "../../../../robots/engine/ids.ts";
+import { InvalidValueError } from "../../../../lib/errors.ts";
+import type { RobotId } from "../../../../lib/ids.ts";
 import { emptyDraft, type Message } from "../../../../robots/engine/message.ts";
-import type { Random } from "../../../../robots/engine/random.ts";
+import type { Random } from "../../../../lib/random.ts";
 import { InvariantViolation } from "../../../../robots/engine/replica.ts";
 import type { Effects } from "../../../../robots/engine/robot.ts";
-import type { Disk } from "../../../../robots/storage/disk_contract.ts";
+import type { Disk } from "../../../../lib/storage/disk_contract.ts";
 import type { Actor, WorldEffects } from "../population.ts";
 import { checkType } from "./check_fields.ts";
 import type { HookGuard } from "./hook_guard.ts";

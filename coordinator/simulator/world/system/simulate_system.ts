@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { parseJson, stringifyJson } from "../../../../robots/engine/json.ts";
+import { parseJson, stringifyJson } from "../../../../lib/json.ts";
 import type { Message } from "../../../../robots/engine/message.ts";
 import type { ReplicaCodec } from "../../../../robots/engine/replica.ts";
 import { CheckerSet } from "../../invariants/checker_set.ts";

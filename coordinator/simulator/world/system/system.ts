@@ -4,9 +4,9 @@
  *
  * @module
  */
-import type { Random } from "../../../../robots/engine/random.ts";
-import type { Environment } from "../../../../robots/engine/environment.ts";
-import type { Disk } from "../../../../robots/storage/disk_contract.ts";
+import type { Random } from "../../../../lib/random.ts";
+import type { Environment } from "../../../../lib/environment.ts";
+import type { Disk } from "../../../../lib/storage/disk_contract.ts";
 
 /**
  * The clocks, randomness, network and storage available to a simulated node. To keep runs

@@ -4,10 +4,10 @@
  *
  * @module
  */
-import { type RobotId, robotName } from "../../../../robots/engine/ids.ts";
+import { type RobotId, robotName } from "../../../../lib/ids.ts";
 import type { Message } from "../../../../robots/engine/message.ts";
-import { hash32, seededRandom } from "../../../../robots/engine/random.ts";
-import { MemoryDisk } from "../../../../robots/storage/disk.ts";
+import { hash32, seededRandom } from "../../../../lib/random.ts";
+import { MemoryDisk } from "../../../../lib/storage/disk.ts";
 import type { Actor, Population } from "../population.ts";
 import type { Scenario } from "../scenario.ts";
 import type { MessageContent } from "../step.ts";

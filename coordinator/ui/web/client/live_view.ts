@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { pluralize, formatThousands } from "../../../../robots/engine/format.ts";
+import { pluralize, formatThousands } from "../../../../lib/format.ts";
 import { find } from "./dom.ts";
 import { type MessageView, showMessages } from "./message_view.ts";
 import { bindFaultControls, type Network, showNetwork } from "./fault_controls.ts";

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { parseJson, stringifyJson } from "../../../../robots/engine/json.ts";
+import { parseJson, stringifyJson } from "../../../../lib/json.ts";
 import { element, find } from "./dom.ts";
 import { describeOutcome, isLost } from "./delivery_outcome.ts";
 import type { Messages } from "./messages.ts";

@@ -13,7 +13,7 @@ import {
   deliveryAt,
   deliveriesWithin,
 } from "./diagram.ts";
-import { pluralize, formatThousands } from "../../../../robots/engine/format.ts";
+import { pluralize, formatThousands } from "../../../../lib/format.ts";
 import { find } from "./dom.ts";
 import { describeDelivery, listDeliveries, search, stepThrough } from "./message_search.ts";
 import type { Playhead } from "./playhead.ts";

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { formatThousands } from "../../../../robots/engine/format.ts";
+import { formatThousands } from "../../../../lib/format.ts";
 import { element, find } from "./dom.ts";
 import { summarizeDelivery } from "./message_search.ts";
 import { Playhead } from "./playhead.ts";

@@ -5,7 +5,7 @@
  *
  * @module
  */
-import { greater, type JsonNumber } from "../../../../robots/engine/json.ts";
+import { greater, type JsonNumber } from "../../../../lib/json.ts";
 import type { LogFindings } from "./findings.ts";
 import { isTransaction } from "./operations.ts";
 import type { LogOperation } from "./operations.ts";

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import type { JsonNumber } from "../../../../robots/engine/json.ts";
+import type { JsonNumber } from "../../../../lib/json.ts";
 import type { Json } from "../history.ts";
 
 /**

@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { stringifyJson } from "../../../../robots/engine/json.ts";
+import { stringifyJson } from "../../../../lib/json.ts";
 import type { HistoryEvent, CheckMode, Verdict } from "../history.ts";
 import { checkCommits } from "./commits.ts";
 import { checkCycles } from "./cycles.ts";

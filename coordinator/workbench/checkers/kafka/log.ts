@@ -5,7 +5,7 @@
  *
  * @module
  */
-import type { JsonNumber } from "../../../../robots/engine/json.ts";
+import type { JsonNumber } from "../../../../lib/json.ts";
 import type { Json } from "../history.ts";
 import type { LogFindings } from "./findings.ts";
 import { LOG_FINDINGS_SHOWN_MAX } from "./findings.ts";

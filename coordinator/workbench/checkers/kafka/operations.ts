@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { isNumber, type JsonNumber } from "../../../../robots/engine/json.ts";
+import { isNumber, type JsonNumber } from "../../../../lib/json.ts";
 import { InvalidHistoryError, operationsOf } from "../history.ts";
 import type { Completion, HistoryEvent, Json } from "../history.ts";
 import { identityOf, isList, isRecord } from "../json_values.ts";

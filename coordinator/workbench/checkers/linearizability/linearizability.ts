@@ -5,7 +5,7 @@
  *
  * @module
  */
-import { stringifyJson } from "../../../../robots/engine/json.ts";
+import { stringifyJson } from "../../../../lib/json.ts";
 import { type HistoryEvent, type Json, operationsOf, type Verdict, worst } from "../history.ts";
 import type { Operation } from "../history.ts";
 import { canonical, isList } from "../json_values.ts";

@@ -4,8 +4,8 @@
  *
  * @module
  */
-import { stringifyJson } from "../../../../robots/engine/json.ts";
-import { InvalidTypeError } from "../../../../robots/errors.ts";
+import { stringifyJson } from "../../../../lib/json.ts";
+import { InvalidTypeError } from "../../../../lib/errors.ts";
 import type { Json } from "../history.ts";
 
 /**

@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { stringifyJson } from "../../../../robots/engine/json.ts";
+import { stringifyJson } from "../../../../lib/json.ts";
 import type { Json, Operation } from "../history.ts";
 import { enablingActions } from "./feasibility.ts";
 import { IMPOSSIBLE, type Machine } from "./machine.ts";

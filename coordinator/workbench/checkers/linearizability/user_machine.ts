@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { InvalidTypeError, InvalidValueError } from "../../../../robots/errors.ts";
+import { InvalidTypeError, InvalidValueError } from "../../../../lib/errors.ts";
 import type { Json } from "../history.ts";
 import { type Effect, IMPOSSIBLE, type Machine } from "./machine.ts";
 import { fingerprint, toJson, typeName } from "./plain_data.ts";

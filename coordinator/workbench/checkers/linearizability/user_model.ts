@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { InvalidTypeError } from "../../../../robots/errors.ts";
+import { InvalidTypeError } from "../../../../lib/errors.ts";
 import type { Json } from "../history.ts";
 import { typeName } from "./plain_data.ts";
 

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { stringifyJson } from "../../../../robots/engine/json.ts";
+import { stringifyJson } from "../../../../lib/json.ts";
 import type { Json } from "../history.ts";
 
 const QUOTED_MAX = 120;

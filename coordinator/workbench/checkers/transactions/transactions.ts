@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { type JsonNumber, stringifyJson } from "../../../../robots/engine/json.ts";
+import { type JsonNumber, stringifyJson } from "../../../../lib/json.ts";
 import { InvalidHistoryError, operationsOf } from "../history.ts";
 import type { HistoryEvent, Json, Operation } from "../history.ts";
 

@@ -8,7 +8,7 @@
  *
  * @module
  */
-import { stringifyJson } from "../../../../robots/engine/json.ts";
+import { stringifyJson } from "../../../../lib/json.ts";
 import type { Json } from "../history.ts";
 
 const BITS_PER_LEVEL = 5;

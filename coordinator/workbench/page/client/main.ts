@@ -13,7 +13,7 @@ import { createStage } from "../../../ui/web/client/stage.ts";
 import { View } from "../../../ui/web/client/view.ts";
 import type { OperationRow } from "./operation_row.ts";
 import { type Bar, barAt, describe, drawTimeline, timelineHeight, timelineOf } from "./timeline.ts";
-import { pluralize } from "../../../../robots/engine/format.ts";
+import { pluralize } from "../../../../lib/format.ts";
 
 /** Minimum padding around the time range of an anomaly. */
 const MARGIN_S_MIN = 0.05;

@@ -10,7 +10,7 @@ import { type ChatEvent, eventKey, TIME_MS_MAX } from "../../../../apps/chat/cor
 import { authorHash, decodeHoldings, encodeHoldings } from "../../../../apps/chat/core/holdings.ts";
 import { skeletonOf } from "../../../../apps/chat/core/text_rules.ts";
 import { viewOf } from "../../../../apps/chat/core/view.ts";
-import { randomBelow, seededRandom } from "../../../../robots/engine/random.ts";
+import { randomBelow, seededRandom } from "../../../../lib/random.ts";
 import { seeds } from "../../../support/runs.ts";
 
 /** Creates a participant whose events are appended to `all`. */

@@ -10,9 +10,9 @@ import { encodeEntry, EventSet, HASH_BYTES } from "../../../../apps/chat/core/ev
 import { Identity, verifyEvent } from "../../../../apps/chat/core/identity.ts";
 import { encodeRecord } from "../../../../apps/chat/core/record.ts";
 import { Sha256RangeSession } from "../../../../apps/chat/replication/sha256_range_session.ts";
-import { entryId, hexOf } from "../../../../robots/crdt/entry_id.ts";
+import { entryId, hexOf } from "../../../../lib/entry_id.ts";
 import { stateDigest } from "../../../../robots/crdt/entries.ts";
-import { generationName } from "../../../../robots/crdt/generations.ts";
+import { generationName } from "../../../../lib/generation_name.ts";
 import { Reconcilable } from "../../../../robots/reconcile/reconcilable.ts";
 
 const alice = Identity.create((count) => new Uint8Array(count).fill(1));

@@ -3,9 +3,9 @@
  * unresponsive peers.
  */
 import { describe, expect, it } from "vitest";
-import { seededRandom } from "../../../../robots/engine/random.ts";
+import { seededRandom } from "../../../../lib/random.ts";
 import { Elements } from "../../../../apps/glomers/broadcast/elements.ts";
-import { MemoryDisk } from "../../../../robots/storage/disk.ts";
+import { MemoryDisk } from "../../../../lib/storage/disk.ts";
 import { Repairs, type RepairMessage } from "../../../../apps/glomers/broadcast/repair.ts";
 
 interface Side {

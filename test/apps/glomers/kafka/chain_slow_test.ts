@@ -4,7 +4,7 @@
  */
 import { describe, expect, it } from "vitest";
 
-import { seededRandom } from "../../../../robots/engine/random.ts";
+import { seededRandom } from "../../../../lib/random.ts";
 import { Chain } from "../../../../apps/glomers/kafka/chain.ts";
 import { ChainReplica, READ_AHEAD_MAX } from "../../../../apps/glomers/kafka/chain_replica.ts";
 import type { KeyValue } from "../../../../robots/node/node.ts";

@@ -10,7 +10,7 @@ import { testInVirtualTime } from "../../../../coordinator/workbench/run/run_tes
 import { LaneJournal } from "../../../../apps/glomers/kafka/lane_journal.ts";
 import { LaneLog } from "../../../../apps/glomers/kafka/lane_log.ts";
 import kafkaLanes from "../../../../apps/glomers/kafka/lanes.ts";
-import { MemoryDisk } from "../../../../robots/storage/disk.ts";
+import { MemoryDisk } from "../../../../lib/storage/disk.ts";
 import { nodes } from "../../../workbench/parts/trial.ts";
 import { NodeHarness, nextTurn } from "../../../robots/node/fixture.ts";
 

@@ -4,7 +4,7 @@
  */
 import { describe, expect, it } from "vitest";
 
-import { randomBelow, seededRandom } from "../../../../robots/engine/random.ts";
+import { randomBelow, seededRandom } from "../../../../lib/random.ts";
 import {
   BATCH_ENTRIES_MAX,
   LaneLink,

@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { MemoryDisk } from "../../../../robots/storage/disk.ts";
+import { MemoryDisk } from "../../../../lib/storage/disk.ts";
 import { Raft } from "../../../../apps/glomers/raft/raft.ts";
 import type {
   AppendResponse,
@@ -12,7 +12,7 @@ import type {
   RaftMessage,
   VoteRequest,
 } from "../../../../apps/glomers/raft/messages.ts";
-import type { Json } from "../../../../robots/engine/json.ts";
+import type { Json } from "../../../../lib/json.ts";
 import { DiskStorage } from "../../../../apps/glomers/raft/storage.ts";
 
 export const HEARTBEAT_MS = 50;

@@ -4,9 +4,9 @@
  */
 import { describe, expect, it } from "vitest";
 
-import { randomBelow, seededRandom } from "../../../../robots/engine/random.ts";
-import type { Random } from "../../../../robots/engine/random.ts";
-import type { Json } from "../../../../robots/engine/json.ts";
+import { randomBelow, seededRandom } from "../../../../lib/random.ts";
+import type { Random } from "../../../../lib/random.ts";
+import type { Json } from "../../../../lib/json.ts";
 import { Cluster, HEARTBEAT_MS, ELECTION_MS_MAX, type Member } from "./raft_fixture.ts";
 import { runs } from "../../../support/runs.ts";
 

@@ -9,7 +9,7 @@ import {
   timeAfter,
   timeOf,
 } from "../../../../apps/scores/core/player.ts";
-import { Ranking } from "../../../../robots/engine/ranking.ts";
+import { Ranking } from "../../../../lib/ranking.ts";
 
 const player = fc.record({
   id: fc.constantFrom("a", "b", "c", "é", "\u{1f600}"),

@@ -11,8 +11,8 @@ import {
   StartWorker,
   type StartOutcome,
 } from "../../../../coordinator/run/bullmq/start_queue.ts";
-import { type RobotId, robotId } from "../../../../robots/engine/ids.ts";
-import { makeLogger } from "../../../../robots/platform/logger.ts";
+import { type RobotId, robotId } from "../../../../lib/ids.ts";
+import { makeLogger } from "../../../../lib/platform/logger.ts";
 import { BOUNDED_MS, eventually } from "../../../support/eventually.ts";
 import { freshRun, redisUrl, startRedis } from "../../../support/redis.ts";
 

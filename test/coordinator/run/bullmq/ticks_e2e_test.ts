@@ -7,7 +7,7 @@ import { expect, onTestFinished, test, vi } from "vitest";
 import { close, connect, whenReady } from "../../../../robots/redis/connect.ts";
 import { runKeys } from "../../../../robots/redis/keys.ts";
 import { Ticks } from "../../../../coordinator/run/bullmq/ticks.ts";
-import { makeLogger } from "../../../../robots/platform/logger.ts";
+import { makeLogger } from "../../../../lib/platform/logger.ts";
 import { BOUNDED_MS, eventually } from "../../../support/eventually.ts";
 import { freshRun, redisUrl, startRedis } from "../../../support/redis.ts";
 

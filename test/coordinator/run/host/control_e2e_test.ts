@@ -8,8 +8,8 @@ import { expect, onTestFinished, test } from "vitest";
 import { close, connect, whenReady } from "../../../../robots/redis/connect.ts";
 import { ControlReader, sendControl } from "../../../../coordinator/run/host/control.ts";
 import { runKeys } from "../../../../robots/redis/keys.ts";
-import { robotId } from "../../../../robots/engine/ids.ts";
-import { DELAY_MS_MAX } from "../../../../robots/faults/plan.ts";
+import { robotId } from "../../../../lib/ids.ts";
+import { DELAY_MS_MAX } from "../../../../lib/faults/plan.ts";
 import { freshRun, redisUrl } from "../../../support/redis.ts";
 import { BOUNDED_MS } from "../../../support/eventually.ts";
 

@@ -5,7 +5,7 @@
  */
 import { expect, onTestFinished, test } from "vitest";
 import { Host } from "../../../../coordinator/run/host/host.ts";
-import { makeLogger } from "../../../../robots/platform/logger.ts";
+import { makeLogger } from "../../../../lib/platform/logger.ts";
 import { eventually } from "../../../support/eventually.ts";
 import { tempDirectory } from "../../../support/hearsay.ts";
 import { redisUrl } from "../../../support/redis.ts";

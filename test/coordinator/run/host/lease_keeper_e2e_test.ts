@@ -7,8 +7,8 @@ import { expect, onTestFinished, test } from "vitest";
 import { LeaseKeeper } from "../../../../coordinator/run/host/lease_keeper.ts";
 import { sendControl } from "../../../../coordinator/run/host/control.ts";
 import { LEASE_MS } from "../../../../coordinator/run/host/leases.ts";
-import type { RobotId } from "../../../../robots/engine/ids.ts";
-import { makeLogger } from "../../../../robots/platform/logger.ts";
+import type { RobotId } from "../../../../lib/ids.ts";
+import { makeLogger } from "../../../../lib/platform/logger.ts";
 import { eventually } from "../../../support/eventually.ts";
 import { makeRun, r1, r2 } from "../../../cli/fixture.ts";
 

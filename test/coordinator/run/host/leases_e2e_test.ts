@@ -8,7 +8,7 @@ import { expect, onTestFinished, test } from "vitest";
 import { close, connect, whenReady } from "../../../../robots/redis/connect.ts";
 import { runKeys } from "../../../../robots/redis/keys.ts";
 import { LEASE_MS, Leases, RENEW_MS } from "../../../../coordinator/run/host/leases.ts";
-import { robotId } from "../../../../robots/engine/ids.ts";
+import { robotId } from "../../../../lib/ids.ts";
 import { BOUNDED_MS, eventually } from "../../../support/eventually.ts";
 import { freshRun, redisUrl } from "../../../support/redis.ts";
 

@@ -7,12 +7,12 @@ import { expect, onTestFinished, test } from "vitest";
 import { FaultNemesis } from "../../../../coordinator/run/nemesis/planned_faults.ts";
 import { type ControlCommand, ControlReader } from "../../../../coordinator/run/host/control.ts";
 import { claimWinner } from "../../../../robots/redis/winner_key.ts";
-import { type RobotId, robotId } from "../../../../robots/engine/ids.ts";
-import { makeLogger } from "../../../../robots/platform/logger.ts";
-import { describeRule } from "../../../../robots/faults/describe.ts";
-import type { Rule } from "../../../../robots/faults/plan.ts";
-import { monotonicNowMs } from "../../../../robots/platform/clock.ts";
-import { sleep } from "../../../../robots/platform/deadline.ts";
+import { type RobotId, robotId } from "../../../../lib/ids.ts";
+import { makeLogger } from "../../../../lib/platform/logger.ts";
+import { describeRule } from "../../../../lib/faults/describe.ts";
+import type { Rule } from "../../../../lib/faults/plan.ts";
+import { monotonicNowMs } from "../../../../lib/platform/clock.ts";
+import { sleep } from "../../../../lib/platform/deadline.ts";
 import { eventually } from "../../../support/eventually.ts";
 import { makeRun } from "../../../cli/fixture.ts";
 

@@ -8,8 +8,8 @@ import {
   DisruptionBudget,
   startRandomKills,
 } from "../../../../coordinator/run/nemesis/random_kills.ts";
-import { type RobotId, robotId } from "../../../../robots/engine/ids.ts";
-import { seededRandom } from "../../../../robots/engine/random.ts";
+import { type RobotId, robotId } from "../../../../lib/ids.ts";
+import { seededRandom } from "../../../../lib/random.ts";
 
 beforeEach(() => void vi.useFakeTimers());
 afterEach(() => void vi.useRealTimers());

@@ -2,7 +2,7 @@
 import { Writable } from "node:stream";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { PlainView } from "../../../../coordinator/run/observe/plain_view.ts";
-import type { HearsayEvent } from "../../../../robots/runtime/events.ts";
+import type { HearsayEvent } from "../../../../lib/events.ts";
 import { STARTED_AT_MS, viewOf } from "./views.ts";
 
 beforeEach(() => {

@@ -11,7 +11,7 @@ import {
   resultOf,
   type RunEnding,
 } from "../../../../coordinator/run/observe/run_result.ts";
-import type { HearsayEvent } from "../../../../robots/runtime/events.ts";
+import type { HearsayEvent } from "../../../../lib/events.ts";
 
 const SHA = "a".repeat(64);
 const OTHER_SHA = "b".repeat(64);

@@ -1,7 +1,7 @@
 /** Tests how RunTally aggregates events. */
 import { describe, expect, test } from "vitest";
 import { RunTally } from "../../../../coordinator/run/observe/run_tally.ts";
-import type { HearsayEvent } from "../../../../robots/runtime/events.ts";
+import type { HearsayEvent } from "../../../../lib/events.ts";
 import { merged } from "./views.ts";
 
 function tallyOf(...events: HearsayEvent[]): RunTally {

@@ -6,8 +6,8 @@
 import { RunTally } from "../../../../coordinator/run/observe/run_tally.ts";
 import { isRunName } from "../../../../robots/redis/keys.ts";
 import type { RunView } from "../../../../coordinator/run/observe/run_view.ts";
-import { robotId } from "../../../../robots/engine/ids.ts";
-import type { HearsayEvent } from "../../../../robots/runtime/events.ts";
+import { robotId } from "../../../../lib/ids.ts";
+import type { HearsayEvent } from "../../../../lib/events.ts";
 import { RUN_CONFIG } from "../../../support/run_config.ts";
 
 /** Start time of the fixture runs, in milliseconds since the Unix epoch. */

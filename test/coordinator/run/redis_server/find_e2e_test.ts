@@ -13,7 +13,7 @@ import {
 } from "../../../../coordinator/run/redis_server/find.ts";
 import { noRedisMessage } from "../../../../coordinator/run/redis_server/no_redis.ts";
 import { cachedRedis, unpackRedis } from "../../../../coordinator/run/redis_server/unpack.ts";
-import { UserError } from "../../../../robots/platform/user_error.ts";
+import { UserError } from "../../../../lib/platform/user_error.ts";
 import { close, connect, whenReady } from "../../../../robots/redis/connect.ts";
 import { BOUNDED_MS } from "../../../support/eventually.ts";
 import { startCluster } from "../../../support/redis_topologies.ts";

@@ -12,7 +12,7 @@ import { describe, expect, it, onTestFinished } from "vitest";
 import { environmentOf } from "../../../../coordinator/run/redis_server/binary.ts";
 import { connect, whenReady } from "../../../../robots/redis/connect.ts";
 import { startPrivateServer } from "../../../../coordinator/run/redis_server/private_server.ts";
-import { UserError } from "../../../../robots/platform/user_error.ts";
+import { UserError } from "../../../../lib/platform/user_error.ts";
 import { BOUNDED_MS, eventually } from "../../../support/eventually.ts";
 import { redisBinary, startRedis } from "../../../support/redis.ts";
 

@@ -2,7 +2,7 @@ import { createServer, type AddressInfo, type Socket } from "node:net";
 import { describe, expect, it, onTestFinished } from "vitest";
 
 import { probe } from "../../../../coordinator/run/redis_server/probe.ts";
-import { UserError } from "../../../../robots/platform/user_error.ts";
+import { UserError } from "../../../../lib/platform/user_error.ts";
 import { redisUrl, startRedis } from "../../../support/redis.ts";
 import { startNode } from "../../../support/redis_node.ts";
 import { BOUNDED_MS } from "../../../support/eventually.ts";

@@ -6,7 +6,7 @@ import { LiveRun } from "../../../../coordinator/run/watch/live_run.ts";
 import { serveRun } from "../../../../coordinator/run/watch/live_page.ts";
 import type { PageServer } from "../../../../coordinator/ui/web/http_server.ts";
 import { openWatched, startChromium } from "../../../../tools/chromium.ts";
-import { monotonicNowMs } from "../../../../robots/platform/clock.ts";
+import { monotonicNowMs } from "../../../../lib/platform/clock.ts";
 import { eventually } from "../../../support/eventually.ts";
 
 function emptyMetadata(): { endS: number; services: []; faults: [] } {

@@ -2,7 +2,7 @@
 import { describe, expect, it } from "vitest";
 
 import { SimulatedCluster } from "../../../../coordinator/simulator/cluster/simulated_cluster.ts";
-import { FaultInjector } from "../../../../robots/faults/fault_injector.ts";
+import { FaultInjector } from "../../../../lib/faults/fault_injector.ts";
 import { simulateMesh } from "../../../support/simulated_mesh.ts";
 
 const PORT = 1000;

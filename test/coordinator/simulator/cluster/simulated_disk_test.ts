@@ -3,7 +3,7 @@ import { setImmediate } from "node:timers/promises";
 import { expect, it } from "vitest";
 
 import { SimulatedDisk } from "../../../../coordinator/simulator/cluster/simulated_disk.ts";
-import { seededRandom } from "../../../../robots/engine/random.ts";
+import { seededRandom } from "../../../../lib/random.ts";
 
 /** Creates a disk with a durable file "/a" that contains "..". */
 async function setUp(seed = 0) {

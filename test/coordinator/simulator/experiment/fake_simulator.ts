@@ -8,7 +8,7 @@ import { threadId } from "node:worker_threads";
 import type { SimulationOutcome } from "../../../../coordinator/simulator/world/outcome.ts";
 import type { Scenario } from "../../../../coordinator/simulator/world/scenario.ts";
 import type { SimulateOptions } from "../../../../coordinator/simulator/world/simulate.ts";
-import { hash32 } from "../../../../robots/engine/random.ts";
+import { hash32 } from "../../../../lib/random.ts";
 
 export const FAKE_SIMULATOR = new URL("fake_simulator.ts", import.meta.url);
 

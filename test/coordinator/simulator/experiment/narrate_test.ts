@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 
 import { narrate } from "../../../../coordinator/simulator/experiment/narrate.ts";
 import type { SimulationStep } from "../../../../coordinator/simulator/world/step.ts";
-import type { FaultPlan } from "../../../../robots/faults/plan.ts";
+import type { FaultPlan } from "../../../../lib/faults/plan.ts";
 
 const PLAN: FaultPlan = { rules: [{ kind: "loss", rate: 0.1 }] };
 

@@ -13,7 +13,7 @@ import {
   type Scenario,
 } from "../../../../coordinator/simulator/world/scenario.ts";
 import { swarmScenario } from "../../../../coordinator/simulator/world/swarm.ts";
-import { VERSION } from "../../../../robots/platform/version.ts";
+import { VERSION } from "../../../../lib/platform/version.ts";
 import { tempDirectory } from "../../../support/hearsay.ts";
 
 const VIOLATION = { checker: "fake", atMs: 1.5, robot: 2, what: "bad" };

@@ -19,7 +19,7 @@ import {
   type Scenario,
 } from "../../../../coordinator/simulator/world/scenario.ts";
 import { swarmScenario } from "../../../../coordinator/simulator/world/swarm.ts";
-import type { Rule } from "../../../../robots/faults/plan.ts";
+import type { Rule } from "../../../../lib/faults/plan.ts";
 import { simulate } from "./fake_simulator.ts";
 
 const LOSS: Rule = {

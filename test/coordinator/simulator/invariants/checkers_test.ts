@@ -7,7 +7,7 @@ import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { secretCheckers } from "../../../../coordinator/simulator/invariants/checkers.ts";
 import { CheckerSet } from "../../../../coordinator/simulator/invariants/checker_set.ts";
-import { seededRandom } from "../../../../robots/engine/random.ts";
+import { seededRandom } from "../../../../lib/random.ts";
 import { EXCHANGES } from "../../../../robots/engine/robot.ts";
 import { entriesOf, violationMessages, messageFrom, wordAt } from "./fixtures.ts";
 import { TestCluster, type TestClusterOptions } from "./test_cluster.ts";

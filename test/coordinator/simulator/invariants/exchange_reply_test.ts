@@ -10,7 +10,7 @@ import type {
 } from "../../../../coordinator/simulator/invariants/checker.ts";
 import { ExchangeModel } from "../../../../coordinator/simulator/invariants/exchange.ts";
 import { Bitset } from "../../../../robots/crdt/bitset.ts";
-import { robotId } from "../../../../robots/engine/ids.ts";
+import { robotId } from "../../../../lib/ids.ts";
 import { FakeRobot, entriesOf, violationMessages, messageFrom, setOf, truth } from "./fixtures.ts";
 
 function setup(overrides: Partial<GroundTruth> = {}, ...shares: number[][]) {

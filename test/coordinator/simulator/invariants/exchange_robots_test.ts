@@ -7,7 +7,7 @@ import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import type { SecretMessage } from "../../../../coordinator/simulator/invariants/checker.ts";
 import { ExchangeModel } from "../../../../coordinator/simulator/invariants/exchange.ts";
-import { seededRandom } from "../../../../robots/engine/random.ts";
+import { seededRandom } from "../../../../lib/random.ts";
 import { EXCHANGES } from "../../../../robots/engine/robot.ts";
 import { violationMessages, setOf } from "./fixtures.ts";
 import { TestCluster } from "./test_cluster.ts";

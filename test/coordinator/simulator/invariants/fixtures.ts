@@ -11,7 +11,7 @@ import type {
 } from "../../../../coordinator/simulator/invariants/checker.ts";
 import { Bitset } from "../../../../robots/crdt/bitset.ts";
 import type { IndexedValue } from "../../../../robots/crdt/write_once_map.ts";
-import { type RobotId, robotId } from "../../../../robots/engine/ids.ts";
+import { type RobotId, robotId } from "../../../../lib/ids.ts";
 
 /** Returns the secret's word at `index`. */
 export function wordAt(index: number): Uint8Array {

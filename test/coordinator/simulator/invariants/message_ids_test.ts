@@ -6,7 +6,7 @@
 import { expect, test } from "vitest";
 import type { SecretMessage } from "../../../../coordinator/simulator/invariants/checker.ts";
 import { MessageIds } from "../../../../coordinator/simulator/invariants/message_ids.ts";
-import { robotId } from "../../../../robots/engine/ids.ts";
+import { robotId } from "../../../../lib/ids.ts";
 import { FakeRobot, violationMessages, messageFrom, truth } from "./fixtures.ts";
 
 function setup() {

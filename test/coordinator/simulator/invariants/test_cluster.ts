@@ -11,9 +11,9 @@ import type {
 } from "../../../../coordinator/simulator/invariants/checker.ts";
 import type { Bitset } from "../../../../robots/crdt/bitset.ts";
 import type { IndexedValue } from "../../../../robots/crdt/write_once_map.ts";
-import { type RobotId, robotId } from "../../../../robots/engine/ids.ts";
+import { type RobotId, robotId } from "../../../../lib/ids.ts";
 import { emptyDraft } from "../../../../robots/engine/message.ts";
-import type { Random } from "../../../../robots/engine/random.ts";
+import type { Random } from "../../../../lib/random.ts";
 import { type Effects, type Exchange, Robot } from "../../../../robots/engine/robot.ts";
 import { Roster } from "../../../../robots/engine/roster.ts";
 import { SecretReplica, UPDATE_BYTES_MAX } from "../../../../robots/secret/secret_replica.ts";

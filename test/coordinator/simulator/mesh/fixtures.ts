@@ -4,7 +4,7 @@
  * @module
  */
 import type { Fail, Guarantee } from "../../../../coordinator/simulator/mesh/guarantees.ts";
-import type { VersionVector } from "../../../../robots/crdt/version_vector.ts";
+import type { VersionVector } from "../../../../lib/version_vector.ts";
 
 export function vector(seqs: Record<string, number> = {}): VersionVector {
   return new Map(Object.entries(seqs));

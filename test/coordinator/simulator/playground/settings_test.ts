@@ -16,7 +16,7 @@ import {
   activeFault,
   toggleFault,
 } from "../../../../coordinator/simulator/playground/settings.ts";
-import { parsePlan } from "../../../../robots/faults/plan_schema.ts";
+import { parsePlan } from "../../../../lib/faults/plan_schema.ts";
 
 describe("URL fragment", () => {
   it.each(LESSON.map(({ title, settings }) => [title, settings] as const))(

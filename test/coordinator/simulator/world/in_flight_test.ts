@@ -5,7 +5,7 @@ import { expect, test } from "vitest";
 import { InFlight } from "../../../../coordinator/simulator/world/in_flight.ts";
 import { Inboxes } from "../../../../coordinator/simulator/world/inboxes.ts";
 import { Bitset } from "../../../../robots/crdt/bitset.ts";
-import { robotId } from "../../../../robots/engine/ids.ts";
+import { robotId } from "../../../../lib/ids.ts";
 import { emptyDraft, type Message } from "../../../../robots/engine/message.ts";
 import type { SecretSummary, SecretUpdate } from "../../../../robots/secret/secret_replica.ts";
 

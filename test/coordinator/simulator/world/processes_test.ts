@@ -2,7 +2,7 @@
 import { describe, expect, test } from "vitest";
 
 import type { Scenario } from "../../../../coordinator/simulator/world/scenario.ts";
-import type { Rule } from "../../../../robots/faults/plan.ts";
+import type { Rule } from "../../../../lib/faults/plan.ts";
 import { runScenario, type Recording, stepsOf } from "./steps.ts";
 
 /** Runs a scenario and asserts that it has no violations. */

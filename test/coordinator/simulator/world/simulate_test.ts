@@ -12,7 +12,7 @@ import { simulate } from "../../../../coordinator/simulator/world/simulate.ts";
 import type { SimulationStep } from "../../../../coordinator/simulator/world/step.ts";
 import { swarmScenario } from "../../../../coordinator/simulator/world/swarm.ts";
 import { TimingWheel } from "../../../../coordinator/simulator/world/timing_wheel.ts";
-import { RULE_KINDS } from "../../../../robots/faults/plan.ts";
+import { RULE_KINDS } from "../../../../lib/faults/plan.ts";
 import { runScenario, scenarioWith, stepsOf } from "./steps.ts";
 
 /** Kinds of steps that occur only when a fault is injected. */

@@ -11,7 +11,7 @@ import {
 import { simulate } from "../../../../coordinator/simulator/world/simulate.ts";
 import type { SimulationStep } from "../../../../coordinator/simulator/world/step.ts";
 import { roundsAllowed } from "../../../../coordinator/simulator/world/swarm.ts";
-import type { Rule } from "../../../../robots/faults/plan.ts";
+import type { Rule } from "../../../../lib/faults/plan.ts";
 
 export type StepOf<Kind extends SimulationStep["kind"]> = Extract<
   SimulationStep,

@@ -18,8 +18,8 @@ import {
   roundsAllowed,
   swarmScenario,
 } from "../../../../coordinator/simulator/world/swarm.ts";
-import { hash32 } from "../../../../robots/engine/random.ts";
-import { RULE_KINDS } from "../../../../robots/faults/plan.ts";
+import { hash32 } from "../../../../lib/random.ts";
+import { RULE_KINDS } from "../../../../lib/faults/plan.ts";
 
 function scenarios(
   count: number,

@@ -1,7 +1,7 @@
 /** Tests the timing wheel against a list sorted by time and insertion order. */
 import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { InvalidValueError } from "../../../../robots/errors.ts";
+import { InvalidValueError } from "../../../../lib/errors.ts";
 
 import {
   EventBatch,

@@ -5,10 +5,10 @@ import { describe, expect, it } from "vitest";
 
 import { EventRecording } from "../../../../coordinator/ui/recording/event_recording.ts";
 import { Run } from "../../../../coordinator/ui/web/client/run.ts";
-import { robotId } from "../../../../robots/engine/ids.ts";
-import { describeRule } from "../../../../robots/faults/describe.ts";
-import type { Rule } from "../../../../robots/faults/plan.ts";
-import { EventBuffer, type HearsayEvent } from "../../../../robots/runtime/events.ts";
+import { robotId } from "../../../../lib/ids.ts";
+import { describeRule } from "../../../../lib/faults/describe.ts";
+import type { Rule } from "../../../../lib/faults/plan.ts";
+import { EventBuffer, type HearsayEvent } from "../../../../lib/events.ts";
 
 const METADATA = { endS: 10, nodes: ["r1", "r2"], services: [], faults: [] };
 const [R1, R2] = METADATA.nodes.map(robotId) as [

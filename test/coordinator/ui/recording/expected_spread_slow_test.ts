@@ -11,7 +11,7 @@ import {
   type Scenario,
 } from "../../../../coordinator/simulator/world/scenario.ts";
 import { simulate } from "../../../../coordinator/simulator/world/simulate.ts";
-import type { Rule } from "../../../../robots/faults/plan.ts";
+import type { Rule } from "../../../../lib/faults/plan.ts";
 import { seeds } from "../../../support/runs.ts";
 
 const PERIODS = 20;

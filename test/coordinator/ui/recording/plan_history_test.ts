@@ -2,8 +2,8 @@
 import { expect, it } from "vitest";
 
 import { PlanHistory } from "../../../../coordinator/ui/recording/plan_history.ts";
-import { describeRule } from "../../../../robots/faults/describe.ts";
-import type { Rule } from "../../../../robots/faults/plan.ts";
+import { describeRule } from "../../../../lib/faults/describe.ts";
+import type { Rule } from "../../../../lib/faults/plan.ts";
 
 const STARTED_MS = 1000;
 const LOSS: Rule = { kind: "loss", rate: 0.1 };

@@ -16,7 +16,7 @@ import {
 } from "../../../../coordinator/ui/recording/theory.ts";
 import { simulateVector } from "../../../../coordinator/simulator/world/secret/vector.ts";
 import { type Exchange, EXCHANGES } from "../../../../robots/engine/robot.ts";
-import { type Random, randomBelow, seededRandom } from "../../../../robots/engine/random.ts";
+import { type Random, randomBelow, seededRandom } from "../../../../lib/random.ts";
 
 const RUNS = 60;
 

@@ -6,8 +6,8 @@ import { LiveFeed } from "../../../../coordinator/ui/web/live_feed.ts";
 import { LiveRun } from "../../../../coordinator/run/watch/live_run.ts";
 import { serveRun } from "../../../../coordinator/run/watch/live_page.ts";
 import type { PageServer } from "../../../../coordinator/ui/web/http_server.ts";
-import { monotonicNowMs } from "../../../../robots/platform/clock.ts";
-import { UserError } from "../../../../robots/platform/user_error.ts";
+import { monotonicNowMs } from "../../../../lib/platform/clock.ts";
+import { UserError } from "../../../../lib/platform/user_error.ts";
 import { eventually } from "../../../support/eventually.ts";
 
 const servers: PageServer[] = [];

@@ -7,7 +7,7 @@ import { afterAll, beforeAll, describe, expect, it } from "vitest";
 
 import { renderPage } from "../../../../coordinator/workbench/page/page.ts";
 import { openWatched, startChromium, type WatchedPage } from "../../../../tools/chromium.ts";
-import { pluralize } from "../../../../robots/engine/format.ts";
+import { pluralize } from "../../../../lib/format.ts";
 import { eventually } from "../../../support/eventually.ts";
 import { tempDirectory, hearsay } from "../../../support/hearsay.ts";
 import { event, HISTORY, outcomeOf } from "../../workbench/page/outcome.ts";

@@ -12,7 +12,7 @@ import {
   FAULT_KINDS,
   type NemesisKind,
 } from "../../../../coordinator/workbench/plan.ts";
-import { seededRandom } from "../../../../robots/engine/random.ts";
+import { seededRandom } from "../../../../lib/random.ts";
 
 const NODES = ["n0", "n1", "n2", "n3", "n4"];
 

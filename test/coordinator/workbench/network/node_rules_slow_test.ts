@@ -7,7 +7,7 @@ import {
   type TestResult,
   testInVirtualTime,
 } from "../../../../coordinator/workbench/run/run_test.ts";
-import type { Rule } from "../../../../robots/faults/plan.ts";
+import type { Rule } from "../../../../lib/faults/plan.ts";
 import type { Node, NodeProgram } from "../../../../robots/node/node.ts";
 import { EXAMPLE_ROBOTS, examplePlan } from "../../../support/example_plan.ts";
 

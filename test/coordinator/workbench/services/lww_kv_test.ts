@@ -4,7 +4,7 @@ import type { Json } from "../../../../coordinator/workbench/checkers/history.ts
 import { keyValueRequest } from "../../../../coordinator/workbench/services/key_value_request.ts";
 import type { Key } from "../../../../coordinator/workbench/services/key_value_request.ts";
 import { LwwKv } from "../../../../coordinator/workbench/services/lww_kv.ts";
-import { type Random, randomBelow, seededRandom } from "../../../../robots/engine/random.ts";
+import { type Random, randomBelow, seededRandom } from "../../../../lib/random.ts";
 import type { Message } from "../../../../robots/node/message.ts";
 import type { Content } from "../../../../robots/node/node.ts";
 import { anyStoreRequest, request } from "../../../support/store_requests.ts";

@@ -6,7 +6,7 @@ import {
   SeqKv,
   STATES_KEPT,
 } from "../../../../coordinator/workbench/services/seq_kv.ts";
-import { type Random, seededRandom } from "../../../../robots/engine/random.ts";
+import { type Random, seededRandom } from "../../../../lib/random.ts";
 import type { Fields } from "../../../../robots/node/message.ts";
 import { request } from "../../../support/store_requests.ts";
 

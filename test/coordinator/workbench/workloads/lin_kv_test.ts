@@ -5,7 +5,7 @@
  */
 import { describe, expect, test } from "vitest";
 import type { Content } from "../../../../robots/node/node.ts";
-import { seededRandom } from "../../../../robots/engine/random.ts";
+import { seededRandom } from "../../../../lib/random.ts";
 import type { Json, CheckMode } from "../../../../coordinator/workbench/checkers/history.ts";
 import { DEFAULT_PLAN } from "../../../../coordinator/workbench/plan.ts";
 import type { TestPlan } from "../../../../coordinator/workbench/plan.ts";

@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { randomBelow, seededRandom } from "../../../../robots/engine/random.ts";
+import { randomBelow, seededRandom } from "../../../../lib/random.ts";
 import type { Content } from "../../../../robots/node/node.ts";
 import type { HistoryEvent } from "../../../../coordinator/workbench/checkers/history.ts";
 import { NS_PER_MS } from "../../../../coordinator/clock/clock.ts";

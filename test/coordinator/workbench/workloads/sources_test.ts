@@ -11,7 +11,7 @@ import { gCounter, pnCounter } from "../../../../coordinator/workbench/workloads
 import { echo } from "../../../../coordinator/workbench/workloads/echo.ts";
 import { gSet } from "../../../../coordinator/workbench/workloads/g_set.ts";
 import { uniqueIds } from "../../../../coordinator/workbench/workloads/unique_ids.ts";
-import { seededRandom } from "../../../../robots/engine/random.ts";
+import { seededRandom } from "../../../../lib/random.ts";
 import { workerOf } from "../../../support/perform.ts";
 
 const SAMPLES = 20_000;

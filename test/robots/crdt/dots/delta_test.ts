@@ -4,7 +4,7 @@
 import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 
-import { ByteWriter } from "../../../../robots/crdt/bytes.ts";
+import { ByteWriter } from "../../../../lib/bytes.ts";
 import {
   type Delta,
   DeltaDecoder,

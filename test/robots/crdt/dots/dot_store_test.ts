@@ -4,7 +4,7 @@
 import { describe, expect, test } from "vitest";
 
 import { DotStore } from "../../../../robots/crdt/dots/dot_store.ts";
-import { randomBelow, seededRandom } from "../../../../robots/engine/random.ts";
+import { randomBelow, seededRandom } from "../../../../lib/random.ts";
 import { seeds } from "../../../support/runs.ts";
 import { ClusterState } from "./model/cluster_state.ts";
 import { Replica, STAMP } from "./model/replica.ts";

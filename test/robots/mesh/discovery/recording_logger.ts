@@ -4,7 +4,7 @@
  * @module
  */
 import type { MeshLogger } from "../../../../robots/mesh/mod.ts";
-import { makeLogger } from "../../../../robots/platform/logger.ts";
+import { makeLogger } from "../../../../lib/platform/logger.ts";
 
 type Line = Readonly<Record<string, unknown>>;
 

@@ -5,9 +5,9 @@
 import { describe, expect, test } from "vitest";
 import { SwarmRandom } from "../../../../coordinator/simulator/world/swarm_random.ts";
 import { drawRule } from "../../../../coordinator/simulator/world/swarm_rules.ts";
-import type { RobotId } from "../../../../robots/engine/ids.ts";
-import { KeyedRandom, randomBelow, seededRandom } from "../../../../robots/engine/random.ts";
-import { familyOf, type FaultPlan, RULE_KINDS } from "../../../../robots/faults/plan.ts";
+import type { RobotId } from "../../../../lib/ids.ts";
+import { KeyedRandom, randomBelow, seededRandom } from "../../../../lib/random.ts";
+import { familyOf, type FaultPlan, RULE_KINDS } from "../../../../lib/faults/plan.ts";
 import { seeds } from "../../../support/runs.ts";
 import { type UdpNode, type JoinOptions, UdpWorld } from "../../../support/udp_world.ts";
 

@@ -3,10 +3,10 @@
  * when it is disabled. Memory use must stay bounded in both cases.
  */
 import { describe, expect, test } from "vitest";
-import { ByteWriter } from "../../../../robots/crdt/bytes.ts";
-import { robotId } from "../../../../robots/engine/ids.ts";
-import { type Random, randomBelow, seededRandom } from "../../../../robots/engine/random.ts";
-import { randomize } from "../../../../robots/faults/corruption.ts";
+import { ByteWriter } from "../../../../lib/bytes.ts";
+import { robotId } from "../../../../lib/ids.ts";
+import { type Random, randomBelow, seededRandom } from "../../../../lib/random.ts";
+import { randomize } from "../../../../lib/faults/corruption.ts";
 import { REPLAY_WINDOW_SIZE } from "../../../../robots/transport/datagrams/replay_window.ts";
 import {
   DATAGRAM_BYTES_MAX,

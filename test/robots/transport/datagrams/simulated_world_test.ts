@@ -9,8 +9,8 @@ import type {
   SystemNode,
   SystemEnvironment,
 } from "../../../../coordinator/simulator/world/system/system.ts";
-import { robotId } from "../../../../robots/engine/ids.ts";
-import { randomBelow } from "../../../../robots/engine/random.ts";
+import { robotId } from "../../../../lib/ids.ts";
+import { randomBelow } from "../../../../lib/random.ts";
 import { Endpoint } from "../../../../robots/transport/datagrams/endpoint.ts";
 import { Keyring } from "../../../../robots/transport/datagrams/keyring.ts";
 import { RETRY_DEFAULTS } from "../../../../robots/transport/datagrams/round_trip.ts";

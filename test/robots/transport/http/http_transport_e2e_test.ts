@@ -7,8 +7,8 @@ import type { AddressInfo } from "node:net";
 import { Readable } from "node:stream";
 import { expect, onTestFinished, test } from "vitest";
 
-import { seededRandom } from "../../../../robots/engine/random.ts";
-import { FaultyTransport } from "../../../../robots/faults/faulty_transport.ts";
+import { seededRandom } from "../../../../lib/random.ts";
+import { FaultyTransport } from "../../../../lib/faults/faulty_transport.ts";
 import { BODY_BYTES_MAX, pack } from "../../../../robots/transport/http/body.ts";
 import {
   CONTENT_TYPE,
@@ -19,9 +19,9 @@ import { GossipClient } from "../../../../robots/transport/http/gossip_client.ts
 import { urlOf } from "../../../../robots/transport/http/gossip_url.ts";
 import { Keyring } from "../../../../robots/transport/datagrams/keyring.ts";
 import { PostMedium } from "../../../../robots/transport/http/post_medium.ts";
-import { robotId } from "../../../../robots/engine/ids.ts";
-import { NODE_PLATFORM } from "../../../../robots/platform/platform.ts";
-import { randomize } from "../../../../robots/faults/corruption.ts";
+import { robotId } from "../../../../lib/ids.ts";
+import { NODE_PLATFORM } from "../../../../lib/platform/platform.ts";
+import { randomize } from "../../../../lib/faults/corruption.ts";
 import { createSelfSignedCertificate } from "../../../support/certificate.ts";
 import { eventually } from "../../../support/eventually.ts";
 import { runs } from "../../../support/runs.ts";

@@ -4,9 +4,9 @@
  *
  * @module
  */
-import { robotId } from "../../../../robots/engine/ids.ts";
-import { FaultyTransport } from "../../../../robots/faults/faulty_transport.ts";
-import { REAL_TIME } from "../../../../robots/platform/clock.ts";
+import { robotId } from "../../../../lib/ids.ts";
+import { FaultyTransport } from "../../../../lib/faults/faulty_transport.ts";
+import { REAL_TIME } from "../../../../lib/platform/clock.ts";
 import { openUdpTransport, type PeerInfo } from "../../../../robots/transport/udp/udp_transport.ts";
 
 export interface PeerSettings {

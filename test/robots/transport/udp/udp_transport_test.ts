@@ -1,7 +1,7 @@
 /** Tests the UDP transport on real sockets: bind restrictions, name resolution and shutdown. */
 import { Socket } from "node:dgram";
 import { afterEach, describe, expect, onTestFinished, test, vi } from "vitest";
-import { robotId } from "../../../../robots/engine/ids.ts";
+import { robotId } from "../../../../lib/ids.ts";
 import {
   type DatagramTransport,
   openUdpTransport,

@@ -10,7 +10,7 @@ import type {
   Invariant,
   InvariantContext,
 } from "../../../../../coordinator/simulator/world/system/system.ts";
-import type { RobotId } from "../../../../../robots/engine/ids.ts";
+import type { RobotId } from "../../../../../lib/ids.ts";
 import { RedisNode } from "./redis_node.ts";
 import { type Operation, SimulatedHost } from "./simulated_host.ts";
 

@@ -16,8 +16,8 @@ import type {
   SystemNode,
   SystemEnvironment,
 } from "../../../../../coordinator/simulator/world/system/system.ts";
-import type { RobotId } from "../../../../../robots/engine/ids.ts";
-import type { Cancel } from "../../../../../robots/engine/environment.ts";
+import type { RobotId } from "../../../../../lib/ids.ts";
+import type { Cancel } from "../../../../../lib/environment.ts";
 import type { Command, HostMessage } from "./redis_node.ts";
 import type { SimulatedRedis } from "./simulated_redis.ts";
 

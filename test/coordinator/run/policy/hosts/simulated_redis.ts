@@ -5,7 +5,7 @@
  * @module
  */
 import { LEASE_MS } from "../../../../../coordinator/run/host/leases.ts";
-import type { RobotId } from "../../../../../robots/engine/ids.ts";
+import type { RobotId } from "../../../../../lib/ids.ts";
 
 /** Job lock duration, matching coordinator/run/bullmq/start_queue.ts. */
 const LOCK_MS = 2000;

@@ -5,7 +5,7 @@
 import { expect, test } from "vitest";
 
 import type { Scenario } from "../../../../../coordinator/simulator/world/scenario.ts";
-import type { Rule } from "../../../../../robots/faults/plan.ts";
+import type { Rule } from "../../../../../lib/faults/plan.ts";
 import { runScenario, type Recording, stepsOf } from "../steps.ts";
 
 /**

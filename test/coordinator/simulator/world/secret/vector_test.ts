@@ -23,7 +23,7 @@ import {
   lossPlan,
 } from "../../../../../coordinator/simulator/world/secret/vector_loss.ts";
 import { VectorWorld } from "../../../../../coordinator/simulator/world/secret/vector_world.ts";
-import { UserError } from "../../../../../robots/platform/user_error.ts";
+import { UserError } from "../../../../../lib/platform/user_error.ts";
 import { EXCHANGES } from "../../../../../robots/engine/robot.ts";
 
 type Setting = Required<Omit<VectorOptions, "roundsMax">>;

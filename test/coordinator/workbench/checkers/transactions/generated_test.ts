@@ -3,7 +3,7 @@ import { checkListAppend } from "../../../../../coordinator/workbench/checkers/t
 import { checkRwRegister } from "../../../../../coordinator/workbench/checkers/transactions/rw_register.ts";
 import { MODELS } from "../../../../../coordinator/workbench/checkers/transactions/models.ts";
 import type { ConsistencyModel } from "../../../../../coordinator/workbench/checkers/transactions/models.ts";
-import { seededRandom } from "../../../../../robots/engine/random.ts";
+import { seededRandom } from "../../../../../lib/random.ts";
 import { generateHistory } from "./histories.ts";
 import type { Isolation } from "./histories.ts";
 

@@ -4,7 +4,7 @@
  * @module
  */
 import type { HistoryEvent, Json } from "../../../../../coordinator/workbench/checkers/history.ts";
-import type { Random } from "../../../../../robots/engine/random.ts";
+import type { Random } from "../../../../../lib/random.ts";
 
 export type Micro = readonly [f: "r" | "w" | "append", key: string, value: Json];
 

@@ -10,8 +10,8 @@ import { casRegister } from "../../../../../coordinator/workbench/checkers/regis
 import { checkRwRegister } from "../../../../../coordinator/workbench/checkers/transactions/rw_register.ts";
 import { loadCases } from "./oracle.ts";
 import { hasSerialOrder } from "./serial_order.ts";
-import { seededRandom } from "../../../../../robots/engine/random.ts";
-import type { Random } from "../../../../../robots/engine/random.ts";
+import { seededRandom } from "../../../../../lib/random.ts";
+import type { Random } from "../../../../../lib/random.ts";
 
 /** Generates a concurrent single-register history with occasional stale reads. */
 function register(random: Random, stale: number): HistoryEvent[] {

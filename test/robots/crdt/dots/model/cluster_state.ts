@@ -8,7 +8,7 @@
  */
 import assert from "node:assert/strict";
 
-import { exceedsVersions } from "../../../../../robots/crdt/version_vector.ts";
+import { exceedsVersions } from "../../../../../lib/version_vector.ts";
 import { type Message, ProcessState } from "./process_state.ts";
 import type { Replica } from "./replica.ts";
 import { type Command, expectedValues, survivors } from "./specification.ts";

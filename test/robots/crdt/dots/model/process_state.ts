@@ -7,7 +7,7 @@
 import assert from "node:assert/strict";
 
 import type { Delta } from "../../../../../robots/crdt/dots/delta.ts";
-import type { VersionVector } from "../../../../../robots/crdt/version_vector.ts";
+import type { VersionVector } from "../../../../../lib/version_vector.ts";
 import type { Replica } from "./replica.ts";
 import { type Command, expectedValues, type Operation } from "./specification.ts";
 

@@ -1,0 +1,225 @@
+/**
+ * Events reported by robots and hosts, and their wire format (proto/events.proto). Events are for
+ * observation only and never affect the protocol.
+ *
+ * @module
+ */
+import { hearsay } from "../proto/gen/hearsay.js";
+import type { RobotId } from "./ids.ts";
+
+const { Event } = hearsay.v1;
+
+export const EVENT_KINDS = [
+  /** Messages were passed to the transport. */
+  "sent",
+  /** Messages were received and successfully decoded. */
+  "received",
+  /** Messages were dropped by fault injection or by the transport. */
+  "lost",
+  /** Fault injection duplicated messages. */
+  "duplicated",
+  /** Fault injection delayed messages. */
+  "delayed",
+  /** Fault injection reordered messages. */
+  "reordered",
+  /** Fault injection flipped bits in messages. */
+  "corrupted",
+  /** Fault injection truncated messages. */
+  "truncated",
+  /** Messages were rejected because the receiver's inbox was full. */
+  "rejected",
+  /** A robot learned new words of the secret. */
+  "merged",
+  /** A robot has learned every word of the secret. */
+  "converged",
+  /**
+   * A robot has the whole secret, and the configured quiet period has passed without new
+   * information.
+   */
+  "quiescent",
+  /** A robot won by setting the winner key in Redis. */
+  "winner",
+  /**
+   * A robot that has the whole secret could not claim the winner key, or the winner could not write
+   * the result file.
+   */
+  "hindered",
+  /** The winner has written the result file. */
+  "written",
+  /** A message conflicted with the robot's state. */
+  "invariant-violated",
+  /** A message was quarantined. */
+  "quarantined",
+  /** A robot process started. */
+  "started",
+  /** A robot process exited unexpectedly. */
+  "died",
+  /** A supervisor restarted a robot. */
+  "restarted",
+  /** A robot shut down on request. */
+  "stopped",
+  /** A robot ran one or more gossip rounds. */
+  "ticked",
+  /** A fault was injected into a robot's process, clock or store connection. */
+  "faulted",
+  /** The fault plan changed. `reason` holds the new plan as JSON. Not tied to a robot. */
+  "planned",
+  /** A mesh member set or deleted keys. */
+  "wrote",
+  /** A mesh member saw another member join. */
+  "joined",
+  /** A mesh member saw another member leave. */
+  "left",
+  /** A mesh member considers another member to have failed. */
+  "failed",
+  /** A mesh member saw another member rejoin or restart. */
+  "returned",
+] as const;
+
+export type EventKind = (typeof EVENT_KINDS)[number];
+
+/**
+ * An event reported by a robot or host. Omitted numeric fields default to 0 and omitted string
+ * fields to "". `atMs` uses the local clock.
+ */
+export type HearsayEvent = Omit<hearsay.v1.Event.$Properties, "kind" | "robot" | "$unknowns"> & {
+  kind: EventKind;
+  robot: string;
+};
+
+/**
+ * Maximum number of message IDs, peers and keys sampled per event. This is enough to trace a
+ * message while keeping events readable.
+ */
+const SAMPLES_MAX = 16;
+
+/**
+ * Encodes an event with its time relative to `nowMs`, because clocks differ between machines.
+ *
+ * @param nowMs Send time, on the same clock as `event.atMs`.
+ */
+export function encodeEvent(event: HearsayEvent, nowMs: number): Uint8Array {
+  return Event.encode({ ...event, atMs: (event.atMs ?? nowMs) - nowMs }).finish();
+}
+
+const NO_BYTES = new Uint8Array();
+const EMPTY_VIOLATION = {
+  what: "",
+  index: 0,
+  knownValue: NO_BYTES,
+  givenValue: NO_BYTES,
+  messageId: "",
+};
+
+/**
+ * Decodes an event, or returns `undefined` if the bytes are invalid.
+ *
+ * @param sentAtMs Time at which the event was sent. The encoded `atMs` is relative to this time.
+ */
+export function decodeEvent(bytes: Uint8Array, sentAtMs: number): HearsayEvent | undefined {
+  try {
+    const event = Event.decode(bytes);
+    if (!isEventKind(event.kind)) return undefined;
+    // Protobuf omits fields that are zero or empty, so restore them for display.
+    if (event.violation) event.violation = { ...EMPTY_VIOLATION, ...event.violation };
+    event.atMs = sentAtMs + (event.atMs ?? 0);
+    return event as HearsayEvent;
+  } catch {
+    return undefined;
+  }
+}
+
+export function isEventKind(text: string): text is EventKind {
+  return (EVENT_KINDS as readonly string[]).includes(text);
+}
+
+/** Details passed to {@linkcode EventBuffer.add}. */
+export interface Occurrence {
+  /** Number of occurrences. @default 1 */
+  readonly count?: number;
+  /** ID of the message that the event refers to. */
+  readonly messageId?: string | undefined;
+  /** The remote robot involved. */
+  readonly peer?: RobotId;
+  /** The mesh key involved. */
+  readonly key?: string;
+  /** Whether the message carried an update. @default false */
+  readonly payload?: boolean;
+  /** Why the event occurred. Events with different reasons are not aggregated. */
+  readonly reason?: string | undefined;
+  /** Whether to emit a separate event instead of aggregating. @default false */
+  readonly alone?: boolean;
+  /** Additional fields to set on the event. */
+  readonly fields?: Partial<HearsayEvent>;
+}
+
+/** Buffers one robot's events, aggregating occurrences with the same kind and reason. */
+export class EventBuffer {
+  readonly #robot: RobotId;
+  readonly #generation: number;
+  readonly #host: string;
+  readonly #aggregated = new Map<string, HearsayEvent>();
+  #events: HearsayEvent[] = [];
+  #seq = 0;
+
+  /** Creates a buffer whose events are tagged with `robot`, `generation` and `host`. */
+  constructor(robot: RobotId, generation: number, host: string) {
+    this.#robot = robot;
+    this.#generation = generation;
+    this.#host = host;
+  }
+
+  /** Records an occurrence of `kind` at `atMs`, in milliseconds on the local clock. */
+  add(kind: EventKind, atMs: number, occurrence: Occurrence = {}): void {
+    const { count = 1, messageId, peer, key: written, payload, reason, alone, fields } = occurrence;
+    const key = reason === undefined ? kind : `${kind}: ${reason}`;
+    let event = alone ? undefined : this.#aggregated.get(key);
+    if (event === undefined) {
+      this.#seq += 1;
+      event = {
+        kind,
+        robot: this.#robot,
+        generation: this.#generation,
+        host: this.#host,
+        count: 0,
+        seq: this.#seq,
+      };
+      if (reason !== undefined) event.reason = reason;
+      this.#events.push(event);
+      if (!alone) this.#aggregated.set(key, event);
+    }
+    for (const passage of event.passages ?? []) {
+      passage.agoMs = (passage.agoMs ?? 0) + atMs - (event.atMs ?? atMs);
+    }
+    event.atMs = atMs;
+    event.count = (event.count ?? 0) + count;
+    if (payload) event.payloads = (event.payloads ?? 0) + count;
+    if (peer !== undefined) addSample((event.peers ??= []), peer);
+    if (messageId !== undefined && addSample((event.messageIds ??= []), messageId)) {
+      const peerNumber = peer === undefined ? 0 : event.peers!.indexOf(peer) + 1;
+      (event.passages ??= []).push({ agoMs: 0, peer: peerNumber, hasUpdate: payload === true });
+    }
+    if (written !== undefined) addSample((event.keys ??= []), written);
+    if (fields !== undefined) Object.assign(event, fields);
+  }
+
+  /** Requeues events that could not be sent, ahead of newer events. */
+  requeue(events: HearsayEvent[]): void {
+    this.#events = [...events, ...this.#events];
+  }
+
+  /** Removes and returns all events, oldest first. */
+  drain(): HearsayEvent[] {
+    const events = this.#events;
+    this.#events = [];
+    this.#aggregated.clear();
+    return events;
+  }
+}
+
+/** Adds a sample. Returns false if it is a duplicate or the list is full. */
+function addSample(samples: string[], sample: string): boolean {
+  if (samples.length >= SAMPLES_MAX || samples.includes(sample)) return false;
+  samples.push(sample);
+  return true;
+}

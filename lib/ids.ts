@@ -1,0 +1,58 @@
+/**
+ * Robot and message identifiers.
+ *
+ * @module
+ */
+import { InvalidValueError } from "./errors.ts";
+
+declare const brand: unique symbol;
+
+/**
+ * A robot's name, which is unique within a run. It has 1 to 64 characters (letters, digits, `_`,
+ * `.` or `-`) and does not start with `-`.
+ */
+export type RobotId = string & { readonly [brand]: "RobotId" };
+
+/**
+ * A message ID of the form `robot-generation-seq`. The generation keeps IDs unique across restarts.
+ */
+export type MessageId = string & { readonly [brand]: "MessageId" };
+
+const ROBOT_ID = /^[A-Za-z0-9_.][A-Za-z0-9_.-]{0,63}$/;
+
+/** Returns whether `text` is a valid robot ID. */
+export function isRobotId(text: string): text is RobotId {
+  return ROBOT_ID.test(text);
+}
+
+/**
+ * Validates `text` and returns it as a {@linkcode RobotId}.
+ *
+ * @throws InvalidValueError if `text` is not a valid robot ID.
+ */
+export function robotId(text: string): RobotId {
+  if (isRobotId(text)) return text;
+  throw new InvalidValueError(
+    `robot name must be 1 to 64 characters (letters, digits, "_", "." or "-") and must not start with "-", got ${JSON.stringify(text)}`,
+  );
+}
+
+/** Returns the default name for a zero-based index: r1, r2, and so on. */
+export function robotName(index: number): RobotId {
+  return `r${index + 1}` as RobotId;
+}
+
+/** The fields that uniquely identify a message. */
+export interface Origin {
+  /** The sending robot. */
+  readonly from: RobotId;
+  /** The sender's generation, which changes on every restart. */
+  readonly generation: number;
+  /** Message sequence number. Resets to 1 when the sender restarts. */
+  readonly seq: number;
+}
+
+/** Formats a message's origin as `robot-generation-seq`. */
+export function messageId({ from, generation, seq }: Origin): MessageId {
+  return `${from}-${generation}-${seq}` as MessageId;
+}

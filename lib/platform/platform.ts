@@ -1,0 +1,53 @@
+/**
+ * The operating system boundary. The mesh, the datagram protocol and the journal perform all I/O
+ * through a {@linkcode Platform}, so the simulator can run them unchanged.
+ *
+ * @module
+ */
+import { randomBytes } from "node:crypto";
+import { lookup } from "node:dns/promises";
+import type { Environment } from "../environment.ts";
+import { REAL_TIME } from "./clock.ts";
+import { type FileSystem, NODE_FILE_SYSTEM } from "./file_system.ts";
+import { LookupQueue } from "./lookup_queue.ts";
+import { bindUdp, type UdpSocket } from "./udp_socket.ts";
+
+/** Clocks, randomness, network and disk of one process. `nowMs` is monotonic. */
+export interface Platform extends Environment {
+  /** Returns the wall-clock time in milliseconds since the Unix epoch. It may jump. */
+  readonly wallMs: () => number;
+  /** Returns `count` random bytes for keys, nonces and unique IDs. */
+  readonly randomBytes: (count: number) => Uint8Array;
+  /**
+   * Binds a UDP socket. Port 0 selects a free port.
+   *
+   * @throws Error with a system code such as `EADDRINUSE` if the socket cannot be bound.
+   */
+  readonly bindUdp: (host: string, port: number) => Promise<UdpSocket>;
+  /**
+   * Resolves a host name to all of its IPv4 and IPv6 addresses.
+   *
+   * @param signal Cancels the lookup if it has not started yet.
+   * @throws Error with a system code such as `ENOTFOUND` if the lookup fails.
+   */
+  readonly lookup: (host: string, signal?: AbortSignal) => Promise<readonly string[]>;
+  /** Storage for journals. */
+  readonly fileSystem: FileSystem;
+  /** Reports an error that has no caller or listener to receive it. */
+  readonly warn: (error: Error) => void;
+}
+
+/** The real operating system. Globals are read on each call, so fake timers work with it. */
+export const NODE_PLATFORM: Platform = {
+  ...REAL_TIME,
+  wallMs: () => Date.now(),
+  randomBytes: (count) => randomBytes(count),
+  bindUdp,
+  // All meshes in the process share this queue, because they share the thread pool.
+  lookup: new LookupQueue(
+    async (host) => (await lookup(host, { all: true })).map(({ address }) => address),
+    REAL_TIME.nowMs,
+  ).lookup,
+  fileSystem: NODE_FILE_SYSTEM,
+  warn: (error) => process.emitWarning(error),
+};

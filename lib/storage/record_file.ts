@@ -1,0 +1,187 @@
+/**
+ * The journal file format, and a streaming reader for it. Integers are little-endian.
+ *
+ * ```text
+ * file    "hearsay", version ("2"), two slots, frames
+ * slot    committed file length (8 bytes), CRC-32 (4 bytes)
+ * frame   body length (4 bytes), CRC-32 (4 bytes), body
+ * body    length-prefixed records
+ * ```
+ *
+ * An append syncs its frame and then commits it by syncing the new length to the older slot
+ * (record_writer.ts). Bytes after the committed length were never acknowledged and are ignored.
+ * Missing or invalid bytes before it are corruption. This takes two syncs: with one, a crash could
+ * leave exactly the same bytes as later damage to the last frame.
+ *
+ * A crash can tear a slot only while the file ends with a synced frame that the other slot does not
+ * cover. An invalid slot is therefore accepted only in that state, and the whole file then counts as
+ * committed. Like SQLite's "powersafe overwrite", this assumes that an interrupted write leaves
+ * neighboring bytes alone. A device that damages them causes an error, not a silent loss.
+ *
+ * @module
+ */
+import { crc32 } from "node:zlib";
+import { ByteReader, ByteWriter } from "../bytes.ts";
+import type { ReadableFile } from "../platform/file_system.ts";
+import { StorageCorruptError, StorageVersionError } from "./errors.ts";
+
+const MAGIC = "hearsay";
+const VERSION = "2";
+const SIGNATURE = Buffer.from(MAGIC + VERSION);
+
+const LENGTH_BYTES = 8;
+const SLOT_BYTES = LENGTH_BYTES + 4;
+const FRAME_HEADER_BYTES = 8;
+
+/** Number of bytes to read at a time. A frame larger than this is still read in one call. */
+const CHUNK_BYTES = 2 ** 18;
+
+/** Offset of the first frame. */
+export const HEADER_BYTES = SIGNATURE.length + 2 * SLOT_BYTES;
+
+/** Size at which a new frame is started. Bounds the memory needed to read a file. */
+export const FRAME_BYTES = 2 ** 20;
+
+/** The state of a file, as far as a writer needs it. */
+export interface CommitState {
+  /** Committed length in bytes. */
+  readonly length: number;
+  /** Index of the slot that the next commit overwrites. */
+  readonly nextSlot: number;
+  /** The part that an interrupted append left incomplete, if any. */
+  readonly torn: "slot" | "tail" | undefined;
+}
+
+/** Encodes the header of a new file of `length` bytes. */
+export function encodeHeader(length: number): Uint8Array {
+  return Buffer.concat([SIGNATURE, encodeSlot(length), encodeSlot(length)]);
+}
+
+export function encodeSlot(length: number): Buffer {
+  const slot = Buffer.alloc(SLOT_BYTES);
+  slot.writeBigUInt64LE(BigInt(length));
+  slot.writeUInt32LE(crc32(slot.subarray(0, LENGTH_BYTES)), LENGTH_BYTES);
+  return slot;
+}
+
+export function slotOffset(index: number): number {
+  return SIGNATURE.length + index * SLOT_BYTES;
+}
+
+/** Encodes a frame that will be written at the given file offset. */
+export function encodeFrame(body: Uint8Array, offset: number): Uint8Array {
+  const header = new ByteWriter(FRAME_HEADER_BYTES)
+    .fixed(body.length)
+    .fixed(checksumOf(body, offset));
+  return Buffer.concat([header.finish(), body]);
+}
+
+/** Reads the records that were committed when the reader was created. */
+export class RecordFile {
+  readonly #path: string;
+  readonly #file: ReadableFile;
+  readonly #state: CommitState;
+  /** The most recently read chunk of the file. */
+  #chunk: Buffer = Buffer.alloc(0);
+  #chunkOffset = 0;
+
+  /**
+   * @throws StorageVersionError if the file has another format version.
+   * @throws StorageCorruptError if the header is invalid or the file is truncated.
+   */
+  constructor(path: string, file: ReadableFile) {
+    this.#path = path;
+    this.#file = file;
+    // Read the size last, so that a concurrent append cannot make the file appear truncated.
+    const header = file.read(0, HEADER_BYTES);
+    this.#checkSignature(header);
+    this.#state = this.#decodeState(header, file.size());
+  }
+
+  /**
+   * Yields all records as views into large buffers; copy any that you retain.
+   *
+   * @throws StorageCorruptError if a frame is corrupt.
+   */
+  *records(): Generator<Uint8Array, void> {
+    for (let offset = HEADER_BYTES; offset < this.#state.length;) {
+      const reader = new ByteReader(this.#bodyAt(offset));
+      offset += FRAME_HEADER_BYTES + reader.remaining;
+      while (reader.remaining > 0) yield reader.bytes();
+    }
+  }
+
+  /**
+   * Checks every committed frame and returns the state from which writing continues.
+   *
+   * @throws StorageCorruptError if a frame is corrupt.
+   */
+  verify(): CommitState {
+    for (let offset = HEADER_BYTES; offset < this.#state.length;)
+      offset += FRAME_HEADER_BYTES + this.#bodyAt(offset).length;
+    return this.#state;
+  }
+
+  #checkSignature(header: Buffer): void {
+    if (header.length < SIGNATURE.length || header.toString("latin1", 0, MAGIC.length) !== MAGIC)
+      throw this.#corrupt("not a journal file");
+    const version = header.toString("latin1", MAGIC.length, SIGNATURE.length);
+    if (version === VERSION) return;
+    throw new StorageVersionError(
+      `cannot read ${this.#path}: format version must be "${VERSION}", got ${JSON.stringify(version)}; ` +
+        "use the release that wrote it, or move the file aside and restart to resync from peers",
+    );
+  }
+
+  #decodeState(header: Buffer, size: number): CommitState {
+    if (header.length < HEADER_BYTES) throw this.#corrupt("the header is truncated");
+    const slots = [decodeSlot(header, 0), decodeSlot(header, 1)];
+    const lengths = slots.filter((slot) => slot !== undefined);
+    const length = Math.max(...lengths);
+    if (size < length) throw this.#corrupt(`the file is truncated to ${size} of ${length} bytes`);
+    if (lengths.length === slots.length) {
+      const nextSlot = slots.indexOf(Math.min(...lengths));
+      return { length, nextSlot, torn: size > length ? "tail" : undefined };
+    }
+    if (lengths.length === 0 || size === length) throw this.#corrupt("the header is corrupt");
+    return { length: size, nextSlot: slots.indexOf(undefined), torn: "slot" };
+  }
+
+  #bodyAt(offset: number): Buffer {
+    const header = this.#view(offset, FRAME_HEADER_BYTES);
+    const body = this.#view(offset + FRAME_HEADER_BYTES, header.readUInt32LE(0));
+    if (body.length === 0 || checksumOf(body, offset) !== header.readUInt32LE(4))
+      throw this.#corrupt(`the file is corrupt at byte ${offset}`);
+    return body;
+  }
+
+  #view(offset: number, length: number): Buffer {
+    const remaining = this.#state.length - offset;
+    if (length > remaining) throw this.#corrupt(`the file is corrupt at byte ${offset}`);
+    if (offset < this.#chunkOffset || offset + length > this.#chunkOffset + this.#chunk.length) {
+      this.#chunk = this.#file.read(offset, Math.min(Math.max(length, CHUNK_BYTES), remaining));
+      this.#chunkOffset = offset;
+      if (this.#chunk.length < length)
+        throw this.#corrupt("the file was truncated while being read");
+    }
+    return this.#chunk.subarray(offset - this.#chunkOffset, offset - this.#chunkOffset + length);
+  }
+
+  #corrupt(reason: string): StorageCorruptError {
+    return new StorageCorruptError(
+      `cannot read ${this.#path}: ${reason}; move the file aside and restart to resync from peers`,
+    );
+  }
+}
+
+/** Returns the length stored in a slot, or `undefined` if the slot is invalid. */
+function decodeSlot(header: Buffer, index: number): number | undefined {
+  const slot = header.subarray(slotOffset(index));
+  const isValid = crc32(slot.subarray(0, LENGTH_BYTES)) === slot.readUInt32LE(LENGTH_BYTES);
+  return isValid ? Number(slot.readBigUInt64LE()) : undefined;
+}
+
+/** Computes a checksum that also covers the offset, which detects misdirected writes. */
+function checksumOf(body: Uint8Array, offset: number): number {
+  return crc32(body, offset >>> 0);
+}

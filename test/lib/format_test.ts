@@ -1,0 +1,32 @@
+/** Tests human-readable formatting of numbers, lists and values. */
+import { expect, test } from "vitest";
+import { pluralize, formatThousands, formatList, percent, quote, times } from "../../lib/format.ts";
+
+test("formats large numbers, plurals, repeat counts and percentages", () => {
+  expect([0, 999, 1234567].map(formatThousands)).toEqual(["0", "999", "1,234,567"]);
+  expect([0, 1, 2000].map((count) => pluralize(count, "word"))).toEqual([
+    "0 words",
+    "1 word",
+    "2,000 words",
+  ]);
+  expect([1, 2, 3].map(times)).toEqual(["once", "twice", "3 times"]);
+  expect([0, 0.07, 0.99949, 1].map(percent)).toEqual(["0%", "7%", "99.95%", "100%"]);
+});
+
+test("truncates a long list and counts the omitted names", () => {
+  expect(formatList(["a"])).toBe("a");
+  expect(formatList([1, 2, 3], 3)).toBe("1, 2, 3");
+  expect(formatList([1, 2, 3, 4, 5], 3)).toBe("1, 2, 3 and 2 more");
+});
+
+test("quotes values as JSON and truncates long output", () => {
+  const values = [{ a: [1n] }, "x", undefined, Number.NaN, () => 1];
+  expect(values.map((value) => quote(value))).toEqual([
+    '{"a":[1]}',
+    '"x"',
+    "undefined",
+    "NaN",
+    "function",
+  ]);
+  expect(quote("abcdef", 4)).toBe('"abc…');
+});

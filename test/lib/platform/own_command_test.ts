@@ -1,0 +1,13 @@
+/** Tests that suggested commands match the way hearsay was invoked. */
+import { expect, test } from "vitest";
+import { ownCommand } from "../../../lib/platform/own_command.ts";
+
+test.for([
+  ["npx", "npx hearsay"],
+  ["hearsay", "npm run hearsay --"],
+  ["start", "npm run hearsay --"],
+  ["test", "hearsay"],
+  [undefined, "hearsay"],
+] as const)("maps the npm lifecycle event %s to the command %s", ([script, expected]) => {
+  expect(ownCommand({ npm_lifecycle_event: script })).toBe(expected);
+});

@@ -1,0 +1,131 @@
+/** Tests the journal on a simulated disk that crashes, corrupts data, fails and fills up. */
+import { expect, it } from "vitest";
+
+import type { SimulatedDisk } from "../../../coordinator/simulator/cluster/simulated_disk.ts";
+import { openJournal } from "../../../lib/storage/journal.ts";
+import type { Journal } from "../../../lib/storage/journal_contract.ts";
+import { runs } from "../../support/runs.ts";
+import {
+  createDisk,
+  DIRECTORY,
+  expectRecovery,
+  JOURNAL_PATH,
+  range,
+  type Store,
+  testCorruption,
+  testCrashes,
+} from "./durability.ts";
+
+function open({ fileSystem }: SimulatedDisk): Promise<Journal> {
+  return openJournal(DIRECTORY, { fileSystem });
+}
+
+function encode(number: number): Uint8Array {
+  return Uint8Array.of(number);
+}
+
+function ignore(): void {}
+
+/** Appends before, during and after a snapshot, and continues after write errors. */
+const store: Store = {
+  async write(disk, onFlush) {
+    const journal = await open(disk);
+    let count = [...journal.records].length;
+    // Vary the batch size, so that a frame can be shorter than the torn tail that it replaces.
+    const appendBatches = async (...sizes: number[]): Promise<void> => {
+      for (const size of sizes) {
+        for (let i = 0; i < size; i++) journal.append(encode(count++));
+        await journal.flush().then(() => onFlush(count), ignore);
+      }
+    };
+    await appendBatches(1, 5);
+    const snapshot = journal.snapshot(range(count).map(encode));
+    await appendBatches(2, 1, 3, 1);
+    await snapshot.catch(ignore);
+    await appendBatches(2);
+    await journal.close();
+  },
+  async read(disk) {
+    const journal = await open(disk);
+    const numbers = Array.from(journal.records, (record) => record[0]!);
+    await journal.close();
+    return numbers;
+  },
+};
+
+testCrashes(store, runs(20, 400));
+testCorruption(store);
+
+it.each([1, 2, 5, Infinity])(
+  "loses and leaks nothing if %d consecutive operations fail at any point",
+  async (failures) => {
+    for (let nth = 1, hasFailed = true; hasFailed; nth++) {
+      const disk = createDisk(`${nth} ${failures}`);
+      hasFailed = false;
+      disk.beforeOperation(nth, () => {
+        hasFailed = true;
+        disk.isFailing = true;
+        disk.beforeOperation(failures, () => (disk.isFailing = false));
+      });
+      let flushed = 0;
+      await store
+        .write(disk, (count) => (flushed = count))
+        .catch((error: unknown) => expect(String(error)).toContain("EIO"));
+      expect(disk.handleCount).toBe(0);
+      disk.crash();
+      await expectRecovery(store, disk, flushed);
+    }
+  },
+);
+
+it("resumes writing on a full disk without room for a snapshot", async () => {
+  const disk = createDisk();
+  const journal = await open(disk);
+  disk.capacityBytes = disk.usedBytes + 3;
+  for (const number of range(3)) {
+    journal.append(encode(number));
+    await expect(journal.flush()).rejects.toMatchObject({ code: "ENOSPC" });
+  }
+  disk.capacityBytes += 20;
+  await expect(journal.snapshot(range(3).map(encode))).rejects.toMatchObject({ code: "ENOSPC" });
+  expect([...disk.copy().keys()]).toEqual([JOURNAL_PATH]);
+  await journal.flush();
+  disk.crash();
+  expect(await store.read(disk)).toEqual(range(3));
+});
+
+it.each<[string, (disk: SimulatedDisk, journal: Journal) => Promise<void>]>([
+  ["the file is removed", (disk) => disk.fileSystem.remove(JOURNAL_PATH)],
+  [
+    "the retry buffer overflows",
+    async (disk, journal) => {
+      disk.isFailing = true;
+      journal.append(encode(9));
+      await journal.flush().catch(ignore);
+      journal.append(new Uint8Array(16 * 2 ** 20));
+      disk.isFailing = false;
+    },
+  ],
+])("rejects flushes until a snapshot succeeds if %s", async (_, breakJournal) => {
+  const disk = createDisk();
+  const journal = await open(disk);
+  await breakJournal(disk, journal);
+  journal.append(encode(0));
+  for (let i = 0; i < 2; i++) await expect(journal.flush()).rejects.toThrow(/EIO|was removed/);
+  const snapshot = journal.snapshot([encode(0)]);
+  journal.append(encode(1));
+  await snapshot;
+  journal.append(encode(2));
+  await journal.flush();
+  disk.crash();
+  expect(await store.read(disk)).toEqual(range(3));
+});
+
+it("leaves even a torn tail unchanged if nothing is appended", async () => {
+  const disk = createDisk();
+  await store.write(disk, ignore);
+  const image = new Map([[JOURNAL_PATH, Uint8Array.of(...disk.copy().get(JOURNAL_PATH)!, 1, 2)]]);
+  disk.restore(image);
+  await store.read(disk);
+  expect(disk.copy()).toEqual(image);
+});
