@@ -10,6 +10,7 @@ COPY proto proto
 COPY robots robots
 COPY coordinator coordinator
 COPY lib lib
+COPY mesh mesh
 COPY apps apps
 COPY cli cli
 COPY entries entries

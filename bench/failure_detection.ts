@@ -5,7 +5,7 @@
  * @module
  */
 import { SimulatedCluster } from "../coordinator/simulator/cluster/simulated_cluster.ts";
-import { Mesh } from "../robots/mesh/mod.ts";
+import { Mesh } from "../mesh/mod.ts";
 import { median, range } from "../tools/statistics.ts";
 import type { Benchmark, Row } from "./benchmark.ts";
 

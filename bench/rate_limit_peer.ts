@@ -8,7 +8,7 @@ import type { AddressInfo } from "node:net";
 import express from "express";
 import { rateLimit } from "express-rate-limit";
 import { meshRateLimitStore } from "../docs/examples/rate_limit_store.ts";
-import { Mesh } from "../robots/mesh/mod.ts";
+import { Mesh } from "../mesh/mod.ts";
 import { peerSettings, serve } from "./peer.ts";
 
 export interface LimiterSettings {

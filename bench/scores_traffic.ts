@@ -5,10 +5,10 @@
  */
 import { subscribe, unsubscribe } from "node:diagnostics_channel";
 import { ScoresServer } from "../apps/scores/server.ts";
-import { encodeDelta } from "../robots/crdt/dots/delta.ts";
-import { DotStore } from "../robots/crdt/dots/dot_store.ts";
+import { encodeDelta } from "../mesh/dots/delta.ts";
+import { DotStore } from "../mesh/dots/dot_store.ts";
 import { HybridLogicalClock } from "../lib/hybrid_logical_clock.ts";
-import { encodeValue } from "../robots/mesh/values.ts";
+import { encodeValue } from "../mesh/values.ts";
 import { sleep } from "../lib/platform/deadline.ts";
 import type { Transport } from "../lib/transport/transport.ts";
 import { atMost, type BenchContext, type Row } from "./benchmark.ts";

@@ -7,7 +7,7 @@
 import { createSocket } from "node:dgram";
 import { once } from "node:events";
 import { type AddressInfo, connect, createServer } from "node:net";
-import { openUdpTransport } from "../robots/transport/udp/udp_transport.ts";
+import { openUdpTransport } from "../mesh/transport/udp/udp_transport.ts";
 import { RECEIVER, SENDER } from "./payload.ts";
 
 export type UdpContenderName = "plain" | "sealed" | "datagrams" | "tcp";

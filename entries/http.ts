@@ -1,1 +1,1 @@
-export * from "../robots/transport/http/http_transport.ts";
+export * from "../mesh/transport/http/http_transport.ts";

@@ -1,1 +1,1 @@
-export * from "../robots/mesh/mod.ts";
+export * from "../mesh/mod.ts";

@@ -1,1 +1,1 @@
-export * from "../robots/transport/udp/udp_transport.ts";
+export * from "../mesh/transport/udp/udp_transport.ts";

@@ -25,7 +25,16 @@ const DENO_PACKAGE = "deno@2.9.6";
 
 const directory = mkdtempSync(join(tmpdir(), "hearsay-api-"));
 try {
-  for (const source of ["robots", "coordinator", "lib", "apps", "cli", "proto", "package.json"])
+  for (const source of [
+    "robots",
+    "coordinator",
+    "lib",
+    "mesh",
+    "apps",
+    "cli",
+    "proto",
+    "package.json",
+  ])
     cpSync(join(ROOT, source), join(directory, source), { recursive: true });
   symlinkSync(join(ROOT, "node_modules"), join(directory, "node_modules"));
   for (const path of globSync("{robots,coordinator,apps,cli}/**/*.ts", { cwd: directory })) {

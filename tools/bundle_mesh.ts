@@ -16,7 +16,7 @@ import { ENTRY_SOURCES, ROOT } from "./entries.ts";
 const INLINED_PACKAGES = ["protobufjs", "pure-rand"];
 
 /** Matches the project's own modules, by their path from the root. */
-const SOURCE_PATH = /^(robots|lib|proto)\b/;
+const SOURCE_PATH = /^(mesh|lib|proto)\b/;
 
 const INPUT_OPTIONS: InputOptions = {
   cwd: ROOT,

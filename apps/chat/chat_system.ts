@@ -21,7 +21,7 @@ import type {
 import { nodeOf } from "../../lib/generation_name.ts";
 import { robotName } from "../../lib/ids.ts";
 import { type Random, randomBelow } from "../../lib/random.ts";
-import { KEY_BYTES } from "../../robots/transport/datagrams/seal.ts";
+import { KEY_BYTES } from "../../mesh/transport/datagrams/seal.ts";
 import {
   checkCausalOrder,
   checkGaps,

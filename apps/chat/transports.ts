@@ -4,11 +4,11 @@
  * @module
  */
 import { FaultyTransport } from "../../lib/faults/faulty_transport.ts";
-import type { MeshTransport } from "../../robots/mesh/mesh_transport.ts";
+import type { MeshTransport } from "../../mesh/mesh_transport.ts";
 import { NODE_PLATFORM } from "../../lib/platform/platform.ts";
-import type { ClusterSecret } from "../../robots/transport/datagrams/keyring.ts";
+import type { ClusterSecret } from "../../mesh/transport/datagrams/keyring.ts";
 import type { Transport } from "../../lib/transport/transport.ts";
-import { openUdpTransport } from "../../robots/transport/udp/udp_transport.ts";
+import { openUdpTransport } from "../../mesh/transport/udp/udp_transport.ts";
 
 export interface ChatTransport {
   readonly transport: MeshTransport;

@@ -9,14 +9,14 @@ import type { HttpBindings } from "@hono/node-server";
 import { RESPONSE_ALREADY_SENT } from "@hono/node-server/utils/response";
 import { type Context, Hono } from "hono";
 import { formatThousands } from "../../lib/format.ts";
-import type { MeshMap } from "../../robots/mesh/collections/mesh_map.ts";
-import type { Json } from "../../robots/mesh/values.ts";
+import type { MeshMap } from "../../mesh/collections/mesh_map.ts";
+import type { Json } from "../../mesh/values.ts";
 import { METRICS_CONTENT_TYPE } from "../../lib/platform/prometheus.ts";
 import type { Conflicts } from "./core/conflicts.ts";
 import { playerText, parseState, stateOf, stateChunks } from "./core/json_state.ts";
 import type { Player } from "./core/player.ts";
 import type { Scoreboard } from "./core/scoreboard.ts";
-import { ADDRESS_HEADER } from "../../robots/transport/http/body.ts";
+import { ADDRESS_HEADER } from "../../mesh/transport/http/body.ts";
 import type { ChangeFeed } from "./change_feed.ts";
 import type { NodeState } from "./node_state.ts";
 import {

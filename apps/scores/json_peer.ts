@@ -7,7 +7,7 @@
 import { after } from "../../lib/platform/clock.ts";
 import { stateChunks } from "./core/json_state.ts";
 import type { Scoreboard } from "./core/scoreboard.ts";
-import { ADDRESS_HEADER } from "../../robots/transport/http/body.ts";
+import { ADDRESS_HEADER } from "../../mesh/transport/http/body.ts";
 
 /** Delay before the first push, which gives mesh members time to discover each other. */
 const INITIAL_DELAY_MS = 2000;

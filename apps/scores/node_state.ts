@@ -3,9 +3,9 @@
  *
  * @module
  */
-import { MergeRuleConflictError } from "../../robots/mesh/errors.ts";
-import type { Mesh } from "../../robots/mesh/mesh.ts";
-import type { Json } from "../../robots/mesh/values.ts";
+import { MergeRuleConflictError } from "../../mesh/errors.ts";
+import type { Mesh } from "../../mesh/mesh.ts";
+import type { Json } from "../../mesh/values.ts";
 import type { Scoreboard } from "./core/scoreboard.ts";
 import { HttpError } from "./requests.ts";
 import { formatMetric, samplesBy } from "../../lib/platform/prometheus.ts";

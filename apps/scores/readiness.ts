@@ -7,10 +7,10 @@
 import { once } from "node:events";
 import { connect, isIP } from "node:net";
 import { setImmediate, setTimeout as sleep } from "node:timers/promises";
-import type { Mesh } from "../../robots/mesh/mesh.ts";
+import type { Mesh } from "../../mesh/mesh.ts";
 import { NODE_PLATFORM } from "../../lib/platform/platform.ts";
-import { HttpTransport } from "../../robots/transport/http/http_transport.ts";
-import { connectHostOf, urlOf } from "../../robots/transport/http/gossip_url.ts";
+import { HttpTransport } from "../../mesh/transport/http/http_transport.ts";
+import { connectHostOf, urlOf } from "../../mesh/transport/http/gossip_url.ts";
 
 /**
  * TCP connect timeout. It can be short because the kernel accepts connections even when the peer is

@@ -7,7 +7,7 @@ import type { Context } from "hono";
 import { bodyLimit } from "hono/body-limit";
 import { formatThousands, quote } from "../../lib/format.ts";
 import { isObject, parseJson } from "../../lib/json.ts";
-import { encodeValue, type Json } from "../../robots/mesh/values.ts";
+import { encodeValue, type Json } from "../../mesh/values.ts";
 import { isPlayerId } from "./core/player.ts";
 
 export type HttpErrorStatus = 400 | 401 | 403 | 404 | 405 | 409 | 413 | 415 | 429 | 503 | 507;

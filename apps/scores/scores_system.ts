@@ -21,8 +21,8 @@ import type {
 } from "../../coordinator/simulator/deployment/workload.ts";
 import { stringifyJson } from "../../lib/json.ts";
 import { type Random, randomBelow } from "../../lib/random.ts";
-import type { MeshSet } from "../../robots/mesh/collections/mesh_set.ts";
-import { Mesh } from "../../robots/mesh/mesh.ts";
+import type { MeshSet } from "../../mesh/collections/mesh_set.ts";
+import { Mesh } from "../../mesh/mesh.ts";
 import { SCORE_RULES, type ScoreRule } from "./core/shared_scores.ts";
 import { ScoresService } from "./service.ts";
 import { checkRanking, type Operation, ScoreModel } from "./simulation/score_model.ts";

@@ -3,13 +3,13 @@
  *
  * @module
  */
-import type { Mesh } from "../../robots/mesh/mesh.ts";
-import type { Json } from "../../robots/mesh/values.ts";
+import type { Mesh } from "../../mesh/mesh.ts";
+import type { Json } from "../../mesh/values.ts";
 import { Conflicts } from "./core/conflicts.ts";
 import { playerText } from "./core/json_state.ts";
 import { Scoreboard } from "./core/scoreboard.ts";
 import { type ScoreRule, sharedScores } from "./core/shared_scores.ts";
-import { urlOf } from "../../robots/transport/http/gossip_url.ts";
+import { urlOf } from "../../mesh/transport/http/gossip_url.ts";
 import { type ApiOptions, scoresApi } from "./api.ts";
 import { ChangeFeed } from "./change_feed.ts";
 import { waitUntilReady } from "./readiness.ts";

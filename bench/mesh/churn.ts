@@ -6,7 +6,7 @@
  */
 import { SimulatedCluster } from "../../coordinator/simulator/cluster/simulated_cluster.ts";
 import type { SimulatedProcess } from "../../coordinator/simulator/cluster/simulated_process.ts";
-import { Mesh, type MeshOptions } from "../../robots/mesh/mod.ts";
+import { Mesh, type MeshOptions } from "../../mesh/mod.ts";
 import { atMost, type BenchContext, type Row } from "../benchmark.ts";
 
 /** Six periods of one hour with this many replacements each replace 504 nodes. */

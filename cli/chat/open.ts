@@ -8,7 +8,7 @@ import type { Chat } from "../../apps/chat/core/chat.ts";
 import { Moderator } from "../../apps/chat/core/moderation/moderator.ts";
 import { withDeadline } from "../../lib/platform/deadline.ts";
 import { UserError } from "../../lib/platform/user_error.ts";
-import type { MeshLogger } from "../../robots/mesh/mod.ts";
+import type { MeshLogger } from "../../mesh/mod.ts";
 import { ChatNode, type ChatNodeOptions } from "../../apps/chat/chat_node.ts";
 import { overRedis } from "../../apps/chat/redis_transport.ts";
 import { type OpenTransport, overUdp } from "../../apps/chat/transports.ts";

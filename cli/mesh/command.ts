@@ -6,8 +6,8 @@
 import { createInterface, type Interface } from "node:readline";
 import { Command, Option } from "commander";
 import { stringifyJson } from "../../lib/json.ts";
-import { Mesh } from "../../robots/mesh/mesh.ts";
-import type { MeshOptions } from "../../robots/mesh/mesh_options.ts";
+import { Mesh } from "../../mesh/mesh.ts";
+import type { MeshOptions } from "../../mesh/mesh_options.ts";
 import { UserError } from "../../lib/platform/user_error.ts";
 import { listenProblem } from "../shared/listen_problem.ts";
 import {

@@ -3,8 +3,8 @@
  *
  * @module
  */
-import type { Mesh, MeshPeer, SeedStatus } from "../../robots/mesh/mod.ts";
-import type { Json, Value } from "../../robots/mesh/values.ts";
+import type { Mesh, MeshPeer, SeedStatus } from "../../mesh/mod.ts";
+import type { Json, Value } from "../../mesh/values.ts";
 import { parseJson, stringifyJson } from "../../lib/json.ts";
 import { pluralize, formatList, quote } from "../../lib/format.ts";
 import { UserError } from "../../lib/platform/user_error.ts";

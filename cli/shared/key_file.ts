@@ -7,7 +7,7 @@ import { UserError } from "../../lib/platform/user_error.ts";
 import {
   parseSecrets,
   PASSPHRASE_LENGTH_MIN,
-} from "../../robots/transport/datagrams/cluster_secret.ts";
+} from "../../mesh/transport/datagrams/cluster_secret.ts";
 import { readInput } from "./read_input.ts";
 
 type SecretKind = "key" | "token";

@@ -4,7 +4,7 @@
  * @module
  */
 import { printable } from "../../coordinator/ui/terminal/printable.ts";
-import type { MeshLogger } from "../../robots/mesh/mod.ts";
+import type { MeshLogger } from "../../mesh/mod.ts";
 
 /** Flags by the name of the library option that they set. */
 type FlagNames = Readonly<Record<string, string>>;

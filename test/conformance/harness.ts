@@ -4,7 +4,7 @@
  * @module
  */
 import { type RobotId, robotId } from "../../lib/ids.ts";
-import type { DatagramTransport } from "../../robots/transport/datagrams/datagram_transport.ts";
+import type { DatagramTransport } from "../../mesh/transport/datagrams/datagram_transport.ts";
 import type { LossReason, MessageSource, Transport } from "../../lib/transport/transport.ts";
 
 /** A network of transports, created fresh for each test. */

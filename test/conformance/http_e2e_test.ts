@@ -2,7 +2,7 @@
 import { once } from "node:events";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
-import { HttpTransport } from "../../robots/transport/http/http_transport.ts";
+import { HttpTransport } from "../../mesh/transport/http/http_transport.ts";
 import { exchangeAddresses, UNREAD_DATAGRAMS_MAX } from "./harness.ts";
 import { transportConformance } from "./transport_conformance.ts";
 

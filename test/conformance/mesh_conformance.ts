@@ -5,7 +5,7 @@
  */
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { robotId } from "../../lib/ids.ts";
-import { Mesh, MeshObserver } from "../../robots/mesh/mod.ts";
+import { Mesh, MeshObserver } from "../../mesh/mod.ts";
 import { BOUNDED_MS, eventually } from "../support/eventually.ts";
 import type { Harness } from "./harness.ts";
 

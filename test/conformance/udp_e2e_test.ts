@@ -1,6 +1,6 @@
 /** Runs the transport conformance suite against the UDP transport. */
-import type { DatagramTransport } from "../../robots/transport/datagrams/datagram_transport.ts";
-import { openUdpTransport } from "../../robots/transport/udp/udp_transport.ts";
+import type { DatagramTransport } from "../../mesh/transport/datagrams/datagram_transport.ts";
+import { openUdpTransport } from "../../mesh/transport/udp/udp_transport.ts";
 import { exchangeAddresses, UNREAD_DATAGRAMS_MAX } from "./harness.ts";
 import { transportConformance } from "./transport_conformance.ts";
 

@@ -4,7 +4,7 @@ import { once } from "node:events";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 
-import { Mesh, type MeshOptions } from "../../robots/mesh/mod.ts";
+import { Mesh, type MeshOptions } from "../../mesh/mod.ts";
 import { eventually } from "../support/eventually.ts";
 import { freePorts } from "../support/free_ports.ts";
 import { tempDirectory } from "../support/hearsay.ts";

@@ -5,7 +5,7 @@ import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } f
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 
-import { Mesh } from "../../robots/mesh/mod.ts";
+import { Mesh } from "../../mesh/mod.ts";
 import { freePorts } from "../support/free_ports.ts";
 import { tempDirectory } from "../support/hearsay.ts";
 import { waitFor } from "../support/mesh_command.ts";

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { Mesh } from "../../robots/mesh/mod.ts";
+import { Mesh } from "../../mesh/mod.ts";
 import { sleep } from "../../lib/platform/deadline.ts";
 
 const DELAY_MS = 2000;

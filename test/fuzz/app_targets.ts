@@ -18,7 +18,7 @@ import { SCORE_RULES } from "../../apps/scores/core/shared_scores.ts";
 import { ScoresService } from "../../apps/scores/service.ts";
 import { ASCII } from "../../coordinator/ui/terminal/glyphs.ts";
 import { generationName } from "../../lib/generation_name.ts";
-import type { Mesh } from "../../robots/mesh/mod.ts";
+import type { Mesh } from "../../mesh/mod.ts";
 import type { MeshSimulation } from "../support/simulated_mesh.ts";
 import type { Target } from "./episode.ts";
 import { mutateEntry, openVictim } from "./mesh_targets.ts";

@@ -4,12 +4,12 @@
  * @module
  */
 import { expect } from "vitest";
-import type { Entry } from "../../robots/crdt/dots/delta.ts";
+import type { Entry } from "../../mesh/dots/delta.ts";
 import { stringifyJson } from "../../lib/json.ts";
-import { MeshObserver } from "../../robots/mesh/mesh_observer.ts";
-import { Mesh } from "../../robots/mesh/mod.ts";
-import { collectionOf } from "../../robots/mesh/values.ts";
-import { openUdpTransport } from "../../robots/transport/udp/udp_transport.ts";
+import { MeshObserver } from "../../mesh/monitoring/mesh_observer.ts";
+import { Mesh } from "../../mesh/mod.ts";
+import { collectionOf } from "../../mesh/values.ts";
+import { openUdpTransport } from "../../mesh/transport/udp/udp_transport.ts";
 import type { MeshSimulation } from "../support/simulated_mesh.ts";
 import type { Episode, Target } from "./episode.ts";
 import type { Mutator } from "./mutator.ts";

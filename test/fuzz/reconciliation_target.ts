@@ -15,7 +15,7 @@ import { gossipOver } from "../../robots/gossip/gossip.ts";
 import { STRATEGY_NAMES, type StrategyName } from "../../robots/reconcile/strategy.ts";
 import { checksumOf } from "../../lib/checksum.ts";
 import type { TransportHandlers } from "../../lib/transport/transport.ts";
-import { createMemoryNetwork } from "../robots/mesh/membership_helpers.ts";
+import { createMemoryNetwork } from "../mesh/membership/membership_helpers.ts";
 import type { MeshSimulation } from "../support/simulated_mesh.ts";
 import type { Target } from "./episode.ts";
 import { readProtobuf, type Sample, traceFields } from "./fields.ts";

@@ -4,13 +4,13 @@
  * @module
  */
 import { ByteWriter } from "../../lib/bytes.ts";
-import { DeltaDecoder, encodeDelta, type Entry } from "../../robots/crdt/dots/delta.ts";
+import { DeltaDecoder, encodeDelta, type Entry } from "../../mesh/dots/delta.ts";
 import { robotId } from "../../lib/ids.ts";
 import { checksumOf } from "../../lib/checksum.ts";
-import { ACK, PING } from "../../robots/mesh/membership_message.ts";
-import { MEMBERSHIP, OBSERVE, REPLICATION, REPORT, withType } from "../../robots/mesh/message.ts";
-import { decodeFrame, encodeFrame } from "../../robots/mesh/replication/frame.ts";
-import { decodeReport } from "../../robots/mesh/report.ts";
+import { ACK, PING } from "../../mesh/membership/membership_message.ts";
+import { MEMBERSHIP, OBSERVE, REPLICATION, REPORT, withType } from "../../mesh/message.ts";
+import { decodeFrame, encodeFrame } from "../../mesh/replication/frame.ts";
+import { decodeReport } from "../../mesh/monitoring/report.ts";
 import { MESSAGE_BYTES_MAX, type Transport } from "../../lib/transport/transport.ts";
 import { type Sample, traceFields, withProtobufFields } from "./fields.ts";
 import type { Mutator } from "./mutator.ts";

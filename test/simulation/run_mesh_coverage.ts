@@ -17,12 +17,7 @@ import { type LineCoverage, lineCoverage } from "./line_coverage.ts";
 const ROOT = new URL("../../", import.meta.url);
 const TARGET_PERCENT = 90;
 
-const COMPONENTS = [
-  "robots/mesh",
-  "robots/crdt/dots",
-  "lib/storage",
-  "robots/transport/{datagrams,udp}",
-];
+const COMPONENTS = ["mesh", "mesh/dots", "lib/storage", "robots/transport/{datagrams,udp}"];
 
 /** Storage for workbench nodes and for the secret's output file, which the mesh never imports. */
 const EXCLUDED = [

@@ -5,7 +5,7 @@
  */
 import { randomBytes } from "node:crypto";
 import { seededRandom } from "../../lib/random.ts";
-import { openUdpTransport } from "../../robots/transport/udp/udp_transport.ts";
+import { openUdpTransport } from "../../mesh/transport/udp/udp_transport.ts";
 import { type MeshSimulation, simulateMesh } from "./simulated_mesh.ts";
 
 const MESSAGE_BYTES = 25_000;

@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { Mesh, type MeshOptions } from "../../robots/mesh/mod.ts";
+import { Mesh, type MeshOptions } from "../../mesh/mod.ts";
 
 const mesh = await Mesh.open(JSON.parse(process.argv[2]!) as MeshOptions);
 const writes = mesh.counter("writes");

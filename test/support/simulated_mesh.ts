@@ -11,7 +11,7 @@ import type { SimulatedHost } from "../../coordinator/simulator/cluster/simulate
 import type { Datagram } from "../../coordinator/simulator/cluster/simulated_network.ts";
 import type { SimulatedProcess } from "../../coordinator/simulator/cluster/simulated_process.ts";
 import type { Cancel } from "../../lib/environment.ts";
-import { Mesh, type MeshOptions } from "../../robots/mesh/mod.ts";
+import { Mesh, type MeshOptions } from "../../mesh/mod.ts";
 
 const PORT = 7946;
 

@@ -8,10 +8,10 @@ import { randomBelow, seededRandom } from "../../lib/random.ts";
 import { FaultyTransport } from "../../lib/faults/faulty_transport.ts";
 import { type FaultPlan, NO_FAULTS } from "../../lib/faults/plan.ts";
 import type { Transport } from "../../lib/transport/transport.ts";
-import { Endpoint, type PeerInfo } from "../../robots/transport/datagrams/endpoint.ts";
-import { Keyring } from "../../robots/transport/datagrams/keyring.ts";
-import { RETRY_DEFAULTS, type RetryOptions } from "../../robots/transport/datagrams/round_trip.ts";
-import { DATAGRAM_BYTES_MAX } from "../../robots/transport/datagrams/segment.ts";
+import { Endpoint, type PeerInfo } from "../../mesh/transport/datagrams/endpoint.ts";
+import { Keyring } from "../../mesh/transport/datagrams/keyring.ts";
+import { RETRY_DEFAULTS, type RetryOptions } from "../../mesh/transport/datagrams/round_trip.ts";
+import { DATAGRAM_BYTES_MAX } from "../../mesh/transport/datagrams/segment.ts";
 import { ManualTimers } from "./timers.ts";
 
 /** One-way datagram latency. */

@@ -187,9 +187,9 @@ it("creating the tarball does not delete unrelated files in the output directory
 });
 
 it("in a git checkout, package imports resolve to the sources even if dist/ exists", () => {
-  const code = `const [entry, source] = [await import("hearsay/mesh"), await import("./robots/mesh/mod.ts")];
+  const code = `const [entry, source] = [await import("hearsay/mesh"), await import("./mesh/mod.ts")];
     process.stdout.write(String(entry.Mesh === source.Mesh));`;
-  expect(existsSync(join(ROOT, "dist/robots/mesh/mod.js"))).toBe(true);
+  expect(existsSync(join(ROOT, "dist/mesh/mod.js"))).toBe(true);
   expect(execFileSync(process.execPath, ["--eval", code], { cwd: ROOT, encoding: "utf8" })).toBe(
     "true",
   );

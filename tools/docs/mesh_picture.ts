@@ -5,7 +5,7 @@
  */
 import type { Browser } from "playwright-core";
 import { watchMesh } from "../../coordinator/run/watch/watch_mesh.ts";
-import { Mesh } from "../../robots/mesh/mod.ts";
+import { Mesh } from "../../mesh/mod.ts";
 import { sleep } from "../../lib/platform/deadline.ts";
 
 /** Duration of the healthy phase, which fills most of the charts. */

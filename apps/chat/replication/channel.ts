@@ -4,10 +4,10 @@
  * @module
  */
 import type { RobotId } from "../../../lib/ids.ts";
-import { Mesh } from "../../../robots/mesh/mesh.ts";
-import type { MeshOptions } from "../../../robots/mesh/mesh_options.ts";
-import type { MeshTransport } from "../../../robots/mesh/mesh_transport.ts";
-import { SendBacklog } from "../../../robots/mesh/send_backlog.ts";
+import { Mesh } from "../../../mesh/mesh.ts";
+import type { MeshOptions } from "../../../mesh/mesh_options.ts";
+import type { MeshTransport } from "../../../mesh/mesh_transport.ts";
+import { SendBacklog } from "../../../mesh/send_backlog.ts";
 import { decodeFrame, encodeFrame, type Frame } from "./frame.ts";
 
 export class Channel {

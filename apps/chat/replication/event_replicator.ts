@@ -8,9 +8,9 @@
 import { equalBytes } from "../../../lib/bytes.ts";
 import type { Cancel } from "../../../lib/environment.ts";
 import { samplePeers } from "../../../lib/peer_sampling.ts";
-import { MeshClosedError } from "../../../robots/mesh/errors.ts";
-import { PendingOperations, type WaitOptions } from "../../../robots/mesh/pending_operations.ts";
-import { TimerGroup } from "../../../robots/mesh/timer_group.ts";
+import { MeshClosedError } from "../../../mesh/errors.ts";
+import { PendingOperations, type WaitOptions } from "../../../mesh/pending_operations.ts";
+import { TimerGroup } from "../../../mesh/timer_group.ts";
 import type { Platform } from "../../../lib/platform/platform.ts";
 import { Reconcilable } from "../../../robots/reconcile/reconcilable.ts";
 import { BURST_MESSAGES_MAX } from "../../../robots/reconcile/strategy.ts";

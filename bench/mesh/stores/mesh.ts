@@ -5,7 +5,7 @@
  */
 import { readdirSync, statSync } from "node:fs";
 import { join } from "node:path";
-import { Mesh, type Platform } from "../../../robots/mesh/mod.ts";
+import { Mesh, type Platform } from "../../../mesh/mod.ts";
 import { NODE_PLATFORM } from "../../../lib/platform/platform.ts";
 import { waitFor } from "../../poll.ts";
 import type { LinkFaults, OpenStore } from "./store.ts";

@@ -4,9 +4,9 @@
  * @module
  */
 import { mergeVersions } from "../../../lib/version_vector.ts";
-import type { Member } from "../../../robots/mesh/member.ts";
-import { formatMeshMetrics } from "../../../robots/mesh/metrics.ts";
-import type { NodeSample } from "../../../robots/mesh/node_sample.ts";
+import type { Member } from "../../../mesh/membership/member.ts";
+import { formatMeshMetrics } from "../../../mesh/monitoring/metrics.ts";
+import type { NodeSample } from "../../../mesh/monitoring/node_sample.ts";
 import { formatMetric, samplesBy } from "../../../lib/platform/prometheus.ts";
 import { NodeMonitor, type NodeReading } from "./node_monitor.ts";
 

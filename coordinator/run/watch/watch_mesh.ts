@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { MeshObserver, type MeshObserverOptions } from "../../../robots/mesh/mod.ts";
+import { MeshObserver, type MeshObserverOptions } from "../../../mesh/mod.ts";
 import { monotonicNowMs } from "../../../lib/platform/clock.ts";
 import type { ListenOptions, PageServer } from "../../ui/web/http_server.ts";
 import { LiveFeed } from "../../ui/web/live_feed.ts";

@@ -4,7 +4,7 @@
  * @module
  */
 import { robotName } from "../../../lib/ids.ts";
-import { KEY_BYTES } from "../../../robots/transport/datagrams/seal.ts";
+import { KEY_BYTES } from "../../../mesh/transport/datagrams/seal.ts";
 import type { SimulatedCluster } from "../cluster/simulated_cluster.ts";
 import type { Deployment } from "../world/deployment.ts";
 import type { NodeOptions } from "./workload.ts";

@@ -4,9 +4,9 @@
  *
  * @module
  */
-import { Mesh, MeshObserver } from "../../../robots/mesh/mod.ts";
+import { Mesh, MeshObserver } from "../../../mesh/mod.ts";
 import { hasErrorCode } from "../../../lib/platform/file_system.ts";
-import { KEY_BYTES } from "../../../robots/transport/datagrams/seal.ts";
+import { KEY_BYTES } from "../../../mesh/transport/datagrams/seal.ts";
 import type { NodeOptions, WorkloadContext } from "../deployment/workload.ts";
 import { errorOf } from "./api_checks.ts";
 import type { MeshClient } from "./client.ts";

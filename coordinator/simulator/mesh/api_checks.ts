@@ -3,11 +3,7 @@
  *
  * @module
  */
-import {
-  InvalidValueError,
-  MergeRuleConflictError,
-  type MeshPeer,
-} from "../../../robots/mesh/mod.ts";
+import { InvalidValueError, MergeRuleConflictError, type MeshPeer } from "../../../mesh/mod.ts";
 import type { MeshClient } from "./client.ts";
 
 /** Removes a member and checks that this fails exactly if the member is healthy. */

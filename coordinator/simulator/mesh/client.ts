@@ -6,7 +6,7 @@
  */
 import type { VersionVector } from "../../../lib/version_vector.ts";
 import type { Cancel } from "../../../lib/environment.ts";
-import type { Mesh } from "../../../robots/mesh/mod.ts";
+import type { Mesh } from "../../../mesh/mod.ts";
 import type { NodeGeneration } from "../deployment/workload.ts";
 import { type Collection, openCollections } from "./collections.ts";
 import type { Fail } from "./guarantees.ts";

@@ -3,14 +3,7 @@
  *
  * @module
  */
-import type {
-  MergedMap,
-  Mesh,
-  MeshCounter,
-  MeshLog,
-  MeshMap,
-  MeshSet,
-} from "../../../robots/mesh/mod.ts";
+import type { MergedMap, Mesh, MeshCounter, MeshLog, MeshMap, MeshSet } from "../../../mesh/mod.ts";
 import type { CollectionName } from "./history.ts";
 
 export interface Collection {

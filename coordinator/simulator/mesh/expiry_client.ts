@@ -5,7 +5,7 @@
  * @module
  */
 import { type Random, randomBelow } from "../../../lib/random.ts";
-import type { MergedMap, MeshMap } from "../../../robots/mesh/mod.ts";
+import type { MergedMap, MeshMap } from "../../../mesh/mod.ts";
 import type { WorkloadContext } from "../deployment/workload.ts";
 import type { MeshClient } from "./client.ts";
 import { type ExpiringKey, EXPIRY_RULES, type ExpiryRule, type View } from "./expiry_model.ts";

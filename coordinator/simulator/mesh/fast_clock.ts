@@ -5,7 +5,7 @@
  * @module
  */
 import { shuffle } from "../../../lib/random.ts";
-import { Mesh } from "../../../robots/mesh/mod.ts";
+import { Mesh } from "../../../mesh/mod.ts";
 import type { NodeOptions, WorkloadContext } from "../deployment/workload.ts";
 import type { MeshClient } from "./client.ts";
 import { SKEW_BOUND_MS } from "./expiry_model.ts";

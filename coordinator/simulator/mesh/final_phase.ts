@@ -6,7 +6,7 @@
  * @module
  */
 import { shuffle } from "../../../lib/random.ts";
-import { MergeRuleConflictError } from "../../../robots/mesh/mod.ts";
+import { MergeRuleConflictError } from "../../../mesh/mod.ts";
 import type { NodeGeneration, WorkloadContext } from "../deployment/workload.ts";
 import { checkInvalidCalls } from "./api_checks.ts";
 import { HOT_KEYS, type MeshClient } from "./client.ts";

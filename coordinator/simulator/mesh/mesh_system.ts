@@ -5,7 +5,7 @@
  * @module
  */
 import { type Random, randomBelow } from "../../../lib/random.ts";
-import { Mesh } from "../../../robots/mesh/mod.ts";
+import { Mesh } from "../../../mesh/mod.ts";
 import { simulateDeployment } from "../deployment/simulate_deployment.ts";
 import type {
   LifecycleEvent,

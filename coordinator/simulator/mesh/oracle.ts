@@ -5,7 +5,7 @@
  * @module
  */
 import { mergeVersions, type VersionVector, versionOf } from "../../../lib/version_vector.ts";
-import { MergeRuleConflictError, MeshClosedError } from "../../../robots/mesh/mod.ts";
+import { MergeRuleConflictError, MeshClosedError } from "../../../mesh/mod.ts";
 import type { LifecycleEvent, WorkloadContext } from "../deployment/workload.ts";
 import type { MeshClient } from "./client.ts";
 import { DiskErrorMonitor } from "./disk_errors.ts";

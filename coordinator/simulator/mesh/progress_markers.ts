@@ -8,7 +8,7 @@
  * @module
  */
 import type { VersionVector } from "../../../lib/version_vector.ts";
-import type { Mesh, MeshMap } from "../../../robots/mesh/mod.ts";
+import type { Mesh, MeshMap } from "../../../mesh/mod.ts";
 import type { Transaction } from "./history.ts";
 
 export class ProgressMarkers {

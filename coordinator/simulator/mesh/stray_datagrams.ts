@@ -11,8 +11,8 @@ import {
   REJECT,
   RESET,
   RETRY,
-} from "../../../robots/transport/datagrams/control.ts";
-import { DATA } from "../../../robots/transport/datagrams/session.ts";
+} from "../../../mesh/transport/datagrams/control.ts";
+import { DATA } from "../../../mesh/transport/datagrams/session.ts";
 import type { SimulatedCluster } from "../cluster/simulated_cluster.ts";
 import type { MeshClient } from "./client.ts";
 import { pick } from "./updates.ts";

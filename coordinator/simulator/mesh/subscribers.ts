@@ -5,7 +5,7 @@
  * @module
  */
 import { isDeepStrictEqual } from "node:util";
-import type { LogEntry, MeshLog } from "../../../robots/mesh/mod.ts";
+import type { LogEntry, MeshLog } from "../../../mesh/mod.ts";
 import type { Collection } from "./collections.ts";
 import type { Fail } from "./guarantees.ts";
 

@@ -4,7 +4,7 @@ import { expect, test } from "vitest";
 import { SCORE_RULES } from "../../../apps/scores/core/shared_scores.ts";
 import { ScoresService, type ScoresServiceOptions } from "../../../apps/scores/service.ts";
 import { ScoresClient } from "../../../apps/scores/simulation/scores_client.ts";
-import type { Mesh } from "../../../robots/mesh/mesh.ts";
+import type { Mesh } from "../../../mesh/mesh.ts";
 import { simulateMesh } from "../../support/simulated_mesh.ts";
 
 /** Virtual time in which two nodes are certain to converge. */

@@ -3,7 +3,7 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 
-import { Mesh } from "../../../robots/mesh/mod.ts";
+import { Mesh } from "../../../mesh/mod.ts";
 import { tempDirectory, hearsay, startHearsay } from "../../support/hearsay.ts";
 import { waitForConvergence, MeshCommand, waitFor, startMesh } from "../../support/mesh_command.ts";
 

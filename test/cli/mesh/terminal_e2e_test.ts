@@ -2,7 +2,7 @@
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 
-import { Mesh } from "../../../robots/mesh/mod.ts";
+import { Mesh } from "../../../mesh/mod.ts";
 import { eventually } from "../../support/eventually.ts";
 import { noPseudoTerminal, startInTerminal } from "../../support/pseudo_terminal.ts";
 

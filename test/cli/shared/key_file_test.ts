@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { expect, it } from "vitest";
 
 import { readKeys, readToken } from "../../../cli/shared/key_file.ts";
-import { InvalidValueError, Mesh } from "../../../robots/mesh/mod.ts";
+import { InvalidValueError, Mesh } from "../../../mesh/mod.ts";
 import { tempDirectory } from "../../support/hearsay.ts";
 import { simulateMesh } from "../../support/simulated_mesh.ts";
 

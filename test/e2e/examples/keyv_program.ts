@@ -6,7 +6,7 @@
 import { Keyv } from "keyv";
 import { peerSettings, serve } from "../../../bench/peer.ts";
 import { MeshKeyvStore } from "../../../docs/examples/keyv_store.ts";
-import { Mesh, type MeshOptions } from "../../../robots/mesh/mod.ts";
+import { Mesh, type MeshOptions } from "../../../mesh/mod.ts";
 
 export interface KeyvCall {
   readonly namespace: string;

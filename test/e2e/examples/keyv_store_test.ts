@@ -2,7 +2,7 @@
 import { afterAll, beforeAll, expect, test } from "vitest";
 
 import { Peer } from "../../../bench/peer.ts";
-import type { MeshStatus } from "../../../robots/mesh/mod.ts";
+import type { MeshStatus } from "../../../mesh/mod.ts";
 import { waitFor } from "../../support/mesh_command.ts";
 import type { KeyvCall } from "./keyv_program.ts";
 

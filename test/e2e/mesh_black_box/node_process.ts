@@ -6,7 +6,7 @@
 import { type ChildProcess, fork } from "node:child_process";
 import { join } from "node:path";
 
-import type { MeshOptions } from "../../../robots/mesh/mod.ts";
+import type { MeshOptions } from "../../../mesh/mod.ts";
 import type { Commands } from "./node_program.ts";
 
 const PROGRAM = join(import.meta.dirname, "node_program.ts");

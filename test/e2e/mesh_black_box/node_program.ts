@@ -5,7 +5,7 @@
  */
 import { flushCompileCache } from "node:module";
 
-import { Mesh, type MeshOptions } from "../../../robots/mesh/mod.ts";
+import { Mesh, type MeshOptions } from "../../../mesh/mod.ts";
 import type { Operation, State } from "./oracle.ts";
 
 export type Commands = typeof commands;

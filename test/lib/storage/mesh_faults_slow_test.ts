@@ -2,7 +2,7 @@
 import { expect, it } from "vitest";
 
 import type { SimulatedDisk } from "../../../coordinator/simulator/cluster/simulated_disk.ts";
-import { Mesh } from "../../../robots/mesh/mod.ts";
+import { Mesh } from "../../../mesh/mod.ts";
 import { NODE_PLATFORM, type Platform } from "../../../lib/platform/platform.ts";
 import type { UdpSocket } from "../../../lib/platform/udp_socket.ts";
 import { runs } from "../../support/runs.ts";

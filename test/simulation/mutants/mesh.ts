@@ -9,14 +9,14 @@ import type { Mutant } from "./mutant.ts";
 const REPLICATION_BUGS: readonly Mutant[] = [
   {
     name: "context-claims-unseen-dots",
-    file: "robots/crdt/dots/dot_store.ts",
+    file: "mesh/dots/dot_store.ts",
     find: "requires: committedSeq,",
     replace: "requires: 0,",
     description: "a peer that missed a commit marks it as seen when the next one arrives",
   },
   {
     name: "counter-folds-generations",
-    file: "robots/mesh/collections/sums.ts",
+    file: "mesh/collections/sums.ts",
     find: "add(key: string, amount: number, ttlMs?: number): void {",
     replace: `add(key: string, amount: number, ttlMs?: number): void {
       if (key === "" && this.#amounts.get(key)?.has(this.#store.writer) === false) {
@@ -27,19 +27,19 @@ const REPLICATION_BUGS: readonly Mutant[] = [
   },
   {
     name: "removals-not-persisted",
-    file: "robots/mesh/replication/replicator.ts",
+    file: "mesh/replication/replicator.ts",
     find: "of recordsOf(delta, pages))",
     replace: "of encodeRecords(durable.map((section) => ({ ...section, removed: [] }))))",
     description: "journals a peer's delta without its removals",
   },
   {
     name: "tombstones-needed-for-safety",
-    file: "robots/crdt/dots/tombstones.ts",
+    file: "mesh/dots/tombstones.ts",
     find: "exceedsVersions(this.#horizon, context)",
     replace: "false",
     extraEdits: [
       {
-        file: "robots/mesh/replication/replicator.ts",
+        file: "mesh/replication/replicator.ts",
         find: "> TOMBSTONE_IDLE_MS",
         replace: "> 2000",
       },
@@ -52,26 +52,26 @@ const REPLICATION_BUGS: readonly Mutant[] = [
 const REGRESSIONS: readonly Mutant[] = [
   {
     name: "no-mtu-fallback",
-    file: "robots/transport/datagrams/path_mtu.ts",
+    file: "mesh/transport/datagrams/path_mtu.ts",
     find: "this.#failedRounds += 1;",
     replace: "return;",
     description: "keeps sending large datagrams on a path that drops them",
   },
   {
     name: "idle-ack-storm",
-    file: "robots/transport/datagrams/link.ts",
+    file: "mesh/transport/datagrams/link.ts",
     find: "if (this.#unacknowledgedCount === 0) return;",
     replace: "",
     description: "leaves the acknowledgment deadline set after a reply carried the acknowledgment",
   },
   {
     name: "udp-port-zero",
-    file: "robots/transport/udp/datagram_socket.ts",
+    file: "mesh/transport/udp/datagram_socket.ts",
     find: " && port !== 0",
     replace: "",
     extraEdits: [
       {
-        file: "robots/transport/udp/datagram_socket.ts",
+        file: "mesh/transport/udp/datagram_socket.ts",
         find: "} catch {",
         replace: "} catch (error) { throw error;",
       },
@@ -80,7 +80,7 @@ const REGRESSIONS: readonly Mutant[] = [
   },
   {
     name: "delete-not-journaled",
-    file: "robots/mesh/replication/replicator.ts",
+    file: "mesh/replication/replicator.ts",
     find: "this.journal?.append(recordsOf(delta, pages));",
     replace: `this.journal?.append(recordsOf(
       durablePart(delta).some(({ entries }) => entries.length > 0)
@@ -104,14 +104,14 @@ const REGRESSIONS: readonly Mutant[] = [
   },
   {
     name: "written-bytes-shared",
-    file: "robots/mesh/values.ts",
+    file: "mesh/values.ts",
     find: "? new Uint8Array(value)",
     replace: "? value.slice()",
     description: "copies a value with `slice`, which shares the memory of a Buffer",
   },
   {
     name: "returned-bytes-shared",
-    file: "robots/mesh/values.ts",
+    file: "mesh/values.ts",
     find: "return new Uint8Array(value);",
     replace: "return value;",
     description: "returns the stored bytes without copying them",
@@ -129,56 +129,56 @@ const BROKEN_GUARANTEES: readonly Mutant[] = [
   },
   {
     name: "confirm-before-received",
-    file: "robots/mesh/replication/replicator.ts",
+    file: "mesh/replication/replicator.ts",
     find: "delta, () => this.#onConfirm(",
     replace: "[], () => this.#onConfirm(",
     description: "confirms a flush without waiting for the data",
   },
   {
     name: "confirm-before-stored",
-    file: "robots/mesh/replication/replicator.ts",
+    file: "mesh/replication/replicator.ts",
     find: "if (this.journal === undefined) return reply();",
     replace: "if (true) return reply();",
     description: "confirms a flush before the data is on disk",
   },
   {
     name: "joined-by-empty-newcomer",
-    file: "robots/mesh/replication/initial_sync.ts",
+    file: "mesh/replication/initial_sync.ts",
     find: 'phase === "joined" && hasData',
     replace: "true",
     description: "completes the join after a reply from any peer",
   },
   {
     name: "cursor-skips-late-entries",
-    file: "robots/mesh/collections/mesh_log.ts",
+    file: "mesh/collections/mesh_log.ts",
     find: "this.#read(this.#arrivals.at(index),",
     replace: "this.#read([...this.#store.keys(this.#prefix)][index]!,",
     description: "applies a cursor to the log order instead of the arrival order",
   },
   {
     name: "listeners-reentered",
-    file: "robots/mesh/listeners.ts",
+    file: "mesh/listeners.ts",
     find: "add(deliver: () => void): void {",
     replace: "add(deliver: () => void): void { return deliver();",
     description: "delivers a listener's write before the change that caused it",
   },
   {
     name: "ephemeral-never-dropped",
-    file: "robots/mesh/replication/mesh_replica.ts",
+    file: "mesh/replication/mesh_replica.ts",
     find: "if (this.#hasLiveOwner(writer)) continue;",
     replace: "continue;",
     description: "keeps the ephemeral values of a failed owner",
   },
   {
     name: "merge-without-dependencies",
-    file: "robots/crdt/dots/dot_store.ts",
+    file: "mesh/dots/dot_store.ts",
     find: "requires: versionOf(this.#heads, writer),",
     replace: "requires: 0,",
     description: "merges a commit before the commits of other writers that it depends on",
   },
   {
     name: "no-resume-after-full-disk",
-    file: "robots/mesh/replication/replica_journal.ts",
+    file: "mesh/replication/replica_journal.ts",
     find: "async flush(): Promise<void> {",
     replace:
       'async flush(): Promise<void> { if (this.#isFailing) throw Object.assign(new Error("disk full"), { code: "ENOSPC" });',
@@ -186,28 +186,28 @@ const BROKEN_GUARANTEES: readonly Mutant[] = [
   },
   {
     name: "no-reaping",
-    file: "robots/mesh/reaper.ts",
+    file: "mesh/membership/reaper.ts",
     find: "nowMs - sinceMs >= this.#timeoutMs",
     replace: "false",
     description: "never removes failed members",
   },
   {
     name: "death-reports-trusted",
-    file: "robots/mesh/membership.ts",
+    file: "mesh/membership/membership.ts",
     find: 'status !== "dead" || !this.#table.isLive(id)',
     replace: "true",
     description: "accepts the death reports of a node that returns from isolation",
   },
   {
     name: "reconnects-to-any-node",
-    file: "robots/mesh/mesh_core.ts",
+    file: "mesh/mesh_core.ts",
     find: "this.#transport.reconnect!(id as RobotId, at)",
     replace: "this.#transport.connect!(at)",
     description: "adopts any node that responds at a dead member's address",
   },
   {
     name: "clock-never-recovers",
-    file: "robots/mesh/mesh_clock.ts",
+    file: "mesh/mesh_clock.ts",
     find: "if (!isSkewed(majorityMs)) return;",
     replace: "return;",
     description: "keeps a wrong mesh time although most clocks disagree with it",
@@ -218,35 +218,35 @@ const BROKEN_GUARANTEES: readonly Mutant[] = [
 const EXPIRY_BUGS: readonly Mutant[] = [
   {
     name: "expires-early",
-    file: "robots/mesh/expiry/ttl.ts",
+    file: "mesh/expiry/ttl.ts",
     find: "Math.ceil(nowMs + ttlMs)",
     replace: "Math.ceil(nowMs + 0.9 * ttlMs)",
     description: "sets a deadline that is 10% early",
   },
   {
     name: "expiry-without-event",
-    file: "robots/mesh/expiry/expiry_sweeper.ts",
+    file: "mesh/expiry/expiry_sweeper.ts",
     find: "this.#index.outdatedKeys(limit)",
     replace: "[]",
     description: "notifies listeners only when it evicts an expired entry",
   },
   {
     name: "expired-never-evicted",
-    file: "robots/mesh/expiry/ttl.ts",
+    file: "mesh/expiry/ttl.ts",
     find: "ttlMs + GRACE_MS",
     replace: "TTL_MS_MAX",
     description: "hides expired entries but keeps them in memory",
   },
   {
     name: "restart-forgets-deadlines",
-    file: "robots/mesh/mesh_store.ts",
+    file: "mesh/mesh_store.ts",
     find: "keysWhere(hasExpiry)",
     replace: "keysWhere(() => false)",
     description: "does not expire the entries that it loads from disk",
   },
   {
     name: "expiry-revives-old-value",
-    file: "robots/mesh/mesh_store.ts",
+    file: "mesh/mesh_store.ts",
     find: "encodeValue(value), options)",
     replace:
       "encodeValue(value), { replaces: (old) => !options?.expiry || hasExpiry(old), ...options })",
@@ -254,14 +254,14 @@ const EXPIRY_BUGS: readonly Mutant[] = [
   },
   {
     name: "addition-extends-deadline",
-    file: "robots/mesh/collections/sums.ts",
+    file: "mesh/collections/sums.ts",
     find: "this.#store.set(storedKey, contribution, { expiry })",
     replace: "this.#store.set(storedKey, contribution, { expiry: newExpiry })",
     description: "every addition to a sum restarts the TTL of its contribution",
   },
   {
     name: "evicts-by-mesh-time",
-    file: "robots/mesh/expiry/expiry_index.ts",
+    file: "mesh/expiry/expiry_index.ts",
     find: "evictable(limit: number): Entry[] {",
     replace: `evictable(limit: number): Entry[] {
       if (this.#hidden.countDue(this.#meshMs() - 5000) > 0) return this.#hidden.due(Infinity, limit);`,

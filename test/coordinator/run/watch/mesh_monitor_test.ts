@@ -7,7 +7,7 @@ import {
   MeshMonitor,
   type MeshView,
 } from "../../../../coordinator/run/watch/mesh_monitor.ts";
-import { type Mesh, MeshObserver } from "../../../../robots/mesh/mod.ts";
+import { type Mesh, MeshObserver } from "../../../../mesh/mod.ts";
 import { parseMeshMetrics } from "../../../support/metrics.ts";
 import { type MeshSimulation, simulateMesh } from "../../../support/simulated_mesh.ts";
 

@@ -3,7 +3,7 @@ import type { Browser, Page } from "playwright-core";
 import { afterAll, beforeAll, expect, it, onTestFinished } from "vitest";
 
 import { watchMesh } from "../../../../coordinator/run/watch/watch_mesh.ts";
-import { Mesh } from "../../../../robots/mesh/mod.ts";
+import { Mesh } from "../../../../mesh/mod.ts";
 import { openWatched, startChromium } from "../../../../tools/chromium.ts";
 import { eventually } from "../../../support/eventually.ts";
 

@@ -8,7 +8,7 @@ import type {
   SIMPLE_STEP_KINDS,
 } from "../../../../coordinator/simulator/world/deployment.ts";
 import { DEFAULT_SCENARIO } from "../../../../coordinator/simulator/world/scenario.ts";
-import { Mesh, StorageCorruptError } from "../../../../robots/mesh/mod.ts";
+import { Mesh, StorageCorruptError } from "../../../../mesh/mod.ts";
 
 type Action = DeploymentAction | (typeof SIMPLE_STEP_KINDS)[number];
 

@@ -4,7 +4,7 @@
 import { expect, test } from "vitest";
 
 import { LogReader, Mirror } from "../../../../coordinator/simulator/mesh/subscribers.ts";
-import type { LogEntry } from "../../../../robots/mesh/mod.ts";
+import type { LogEntry } from "../../../../mesh/mod.ts";
 import { violated } from "./fixtures.ts";
 
 test.each([

@@ -1,0 +1,194 @@
+/**
+ * The replicated append-only log.
+ *
+ * ```text
+ * entry ID   mesh time (11 base-36 digits), counter (5 digits), ".", writer name
+ * cursor     local writer name, hash of the log name, ":", position in the arrival order
+ * ```
+ *
+ * @module
+ */
+import { quote } from "../../lib/format.ts";
+import { hash32 } from "../../lib/random.ts";
+import { InvalidValueError } from "../../lib/errors.ts";
+import { rejectTtl } from "../expiry/ttl.ts";
+import { Emitter } from "../listeners.ts";
+import type { MeshStore } from "../mesh_store.ts";
+import {
+  checkOptionTypes,
+  decodeValue,
+  type InputOf,
+  KIND,
+  type MeshInput,
+  prefixOf,
+  type Value,
+} from "../values.ts";
+import { ArrivalOrder } from "./arrival_order.ts";
+
+const RADIX = 36;
+const TIME_DIGITS = 11;
+const COUNTER_DIGITS = 5;
+
+/** An entry of a {@linkcode MeshLog}. */
+export interface LogEntry<V extends MeshInput = Value> {
+  /** Identifies the entry on every node. Sorting by ID gives the log order. */
+  readonly id: string;
+  /** The appended value. */
+  readonly value: V;
+  /** Mesh time at which the entry was appended, in milliseconds since the Unix epoch. */
+  readonly atMs: number;
+  /** ID of the node that appended the entry. */
+  readonly origin: string;
+  /** Pass this as `after` to resume reading on the same node without skipping any entry. */
+  readonly cursor: string;
+}
+
+/** Options for {@linkcode MeshLog.entries}. */
+export interface LogEntriesOptions {
+  /**
+   * A cursor to resume from, or `""` to start at the beginning. A cursor from another node or from
+   * before a restart replays the whole log; use {@linkcode LogEntry.id} to detect duplicates.
+   *
+   * @default none (all entries in log order)
+   */
+  readonly after?: string | undefined;
+}
+
+/** A replicated append-only log. Create one with `Mesh.log()`. */
+export class MeshLog<V extends MeshInput = Value> {
+  readonly #store: MeshStore;
+  readonly #prefix: string;
+  readonly #nowMs: () => number;
+  readonly #appends: Emitter<[LogEntry<V>]>;
+  readonly #arrivals: ArrivalOrder;
+  /** Distinguishes this log's cursors from those of other logs, nodes and generations. */
+  readonly #cursorScope: string;
+  #highestId: string;
+
+  /** For internal use only. Applications create collections by calling the methods of `Mesh`. */
+  constructor(store: MeshStore, name: string, nowMs: () => number) {
+    this.#store = store;
+    this.#prefix = prefixOf(KIND.log, name);
+    this.#nowMs = nowMs;
+    this.#cursorScope = store.writer + hash32(name).toString(RADIX);
+    this.#appends = new Emitter(store.events);
+    this.#arrivals = new ArrivalOrder(store.keys(this.#prefix), store.count(this.#prefix));
+    this.#highestId = store.lastKey(this.#prefix) ?? "";
+    store.watch(this.#prefix, (changes) => {
+      const added = changes.filter(({ before }) => before.length === 0).map(({ key }) => key);
+      for (const id of added.sort()) this.#onArrival(id);
+    });
+  }
+
+  /**
+   * Appends `value` after all locally known entries and returns its cursor.
+   *
+   * Time complexity: O(log n) for n entries.
+   *
+   * @throws InvalidTypeError if the value is neither JSON nor a Uint8Array.
+   * @throws InvalidValueError if the value exceeds 100 KiB.
+   * @throws MeshClosedError if the mesh is closed.
+   */
+  append(value: InputOf<V>): string;
+  append(value: InputOf<V>, options?: unknown): string {
+    rejectTtl("a log", options);
+    const cursor = this.#cursorAt(this.#arrivals.length + 1);
+    this.#store.set(this.#prefix + this.#nextId(), value);
+    return cursor;
+  }
+
+  /**
+   * Iterates over the entries. Without `after`, they are in log order, which is the same on every
+   * node. With `after`, they are in local arrival order, so an entry that arrives late is not
+   * skipped.
+   *
+   * Time complexity: O(log n + k) to read k of n entries.
+   *
+   * @throws InvalidValueError if `after` is not a cursor or an option is unknown.
+   */
+  entries(options?: LogEntriesOptions): Generator<LogEntry<V>> {
+    checkOptionTypes(options, { after: "string" });
+    if (options?.after === undefined) return this.#inLogOrder();
+    return this.#inArrivalOrder(this.#parseCursor(options.after));
+  }
+
+  /**
+   * Adds a listener for new entries, in arrival order, and returns an unsubscribe function.
+   *
+   * Time complexity: O(1) per event.
+   */
+  onAppend(listener: (entry: LogEntry<V>) => void): () => void {
+    return this.#appends.add(listener);
+  }
+
+  #onArrival(id: string): void {
+    const position = this.#arrivals.push(id);
+    if (id > this.#highestId) this.#highestId = id;
+    const entry = this.#appends.hasListeners && this.#read(id, position);
+    if (entry) this.#appends.emit(entry);
+  }
+
+  *#inArrivalOrder(start: number): Generator<LogEntry<V>> {
+    for (let index = start, end = this.#arrivals.length; index < end; index++) {
+      const entry = this.#read(this.#arrivals.at(index), index + 1);
+      if (entry !== undefined) yield entry;
+    }
+  }
+
+  *#inLogOrder(): Generator<LogEntry<V>> {
+    const end = this.#arrivals.length;
+    let position = 0;
+    for (const id of this.#store.keys(this.#prefix)) {
+      // The cursor stops before the first arrival that has not been yielded yet.
+      while (position < end && this.#arrivals.at(position) <= id) position += 1;
+      const entry = this.#read(id, position);
+      if (entry !== undefined) yield entry;
+    }
+  }
+
+  #read(id: string, position: number): LogEntry<V> | undefined {
+    const [stored] = this.#store.siblings(this.#prefix + id);
+    if (stored === undefined) return undefined;
+    const value = decodeValue(stored.value) as V | undefined;
+    if (value === undefined) return undefined;
+    return {
+      id,
+      value,
+      atMs: parseId(id).atMs,
+      origin: stored.node,
+      cursor: this.#cursorAt(position),
+    };
+  }
+
+  /** Returns an ID that sorts after all known IDs, even if the mesh time has moved backward. */
+  #nextId(): string {
+    const highest = parseId(this.#highestId);
+    const isCounterFull = highest.counter + 1 === RADIX ** COUNTER_DIGITS;
+    const atMs = Math.max(Math.trunc(this.#nowMs()), highest.atMs + Number(isCounterFull));
+    const counter = atMs === highest.atMs ? highest.counter + 1 : 0;
+    return `${toDigits(atMs, TIME_DIGITS)}${toDigits(counter, COUNTER_DIGITS)}.${this.#store.writer}`;
+  }
+
+  #cursorAt(position: number): string {
+    return `${this.#cursorScope}:${position}`;
+  }
+
+  /** Returns the number of arrivals that a cursor has passed. */
+  #parseCursor(cursor: string): number {
+    const [, scope, position] = /^([\w-]+):(\d+)$/.exec(cursor) ?? [];
+    if (scope === undefined && cursor !== "")
+      throw new InvalidValueError(`after must be the cursor of a log entry, got ${quote(cursor)}`);
+    return scope === this.#cursorScope ? Number(position) : 0;
+  }
+}
+
+function toDigits(value: number, width: number): string {
+  return value.toString(RADIX).padStart(width, "0");
+}
+
+function parseId(id: string): { readonly atMs: number; readonly counter: number } {
+  return {
+    atMs: Number.parseInt(id.slice(0, TIME_DIGITS), RADIX) || 0,
+    counter: Number.parseInt(id.slice(TIME_DIGITS, TIME_DIGITS + COUNTER_DIGITS), RADIX) || 0,
+  };
+}

@@ -1,0 +1,129 @@
+/**
+ * Reports a node's events to its logger. Without a logger, only the problems that need an operator
+ * are reported, as process warnings.
+ *
+ * @module
+ */
+import type { Platform } from "../../lib/platform/platform.ts";
+import type { Rejection } from "../transport/datagrams/rejection.ts";
+import { JoinError } from "../errors.ts";
+import type { Member, MemberEventKind } from "../membership/member.ts";
+import { describeFailure, rejectionError, type SeedError, type SeedStatus } from "./seed_status.ts";
+
+/**
+ * A structured logger, such as a pino logger or `console`. The fields always include a constant
+ * `event` name and the local `node` ID.
+ */
+export interface MeshLogger {
+  /** Logs normal operation, such as a member joining. */
+  info(fields: object, message: string): void;
+  /** Logs a failed member, seed or handshake. */
+  warn(fields: object, message: string): void;
+  /** Logs a disk error, name conflict or merge rule conflict. */
+  error(fields: object, message: string): void;
+}
+
+/** Limit on logged rejections per window. Strangers can trigger them at any rate. */
+const REJECTIONS_PER_WINDOW_MAX = 10;
+const REJECTION_WINDOW_MS = 60_000;
+
+/** Limit on process warnings over a node's lifetime. Later ones would add nothing new. */
+const WARNINGS_MAX = 20;
+
+/** Failures that also occur in a correct deployment, while a seed is not running. */
+const OUTAGE_REASONS: ReadonlySet<SeedError["reason"]> = new Set(["timeout", "dns", "http"]);
+
+export class Diagnostics {
+  readonly #node: string;
+  readonly #platform: Platform;
+  readonly #logger: MeshLogger | undefined;
+  readonly #warnings = new Set<string>();
+  /** The latest message about each seed. */
+  #seedMessages = new Map<string, string | undefined>();
+  #rejections = { endMs: -Infinity, messages: new Set<string>() };
+  #hasHadPeers = false;
+
+  constructor(node: string, platform: Platform, logger: MeshLogger | undefined) {
+    this.#node = node;
+    this.#platform = platform;
+    this.#logger = logger;
+  }
+
+  /** Reports the seeds whose status has changed since the previous call. */
+  onSeeds(seeds: readonly SeedStatus[], isAlone: boolean): void {
+    this.#hasHadPeers ||= !isAlone;
+    const previous = this.#seedMessages;
+    this.#seedMessages = new Map();
+    for (const seed of seeds) {
+      const [before, message] = [previous.get(seed.address), describeSeed(seed)];
+      this.#seedMessages.set(seed.address, message ?? before);
+      if (message !== undefined && message !== before) this.#reportSeed(seed, message);
+    }
+  }
+
+  onRejected(rejection: Rejection): void {
+    const nowMs = this.#platform.nowMs();
+    if (nowMs >= this.#rejections.endMs)
+      this.#rejections = { endMs: nowMs + REJECTION_WINDOW_MS, messages: new Set() };
+    const { messages } = this.#rejections;
+    const { reason, message } = rejectionError(rejection);
+    if (messages.size >= REJECTIONS_PER_WINDOW_MAX || messages.has(message)) return;
+    messages.add(message);
+    // Retrying a member that has stopped or been replaced fails routinely.
+    const isRoutine = reason === "identity" || OUTAGE_REASONS.has(reason);
+    this.#log(isRoutine ? "info" : "warn", "handshake_rejected", rejection, message);
+  }
+
+  onMemberChange(kind: MemberEventKind, { id, address }: Member): void {
+    this.#hasHadPeers = true;
+    const level = kind === "failed" ? "warn" : "info";
+    this.#log(level, "member_changed", { kind, member: id, address }, `member ${id} ${kind}`);
+  }
+
+  /** Reports a member that sends from `source` but does not respond at its advertised address. */
+  onUnreachable({ id, address }: Member, source: string): void {
+    const message = `cannot reach member ${id} at its advertised address ${address}, although it sends from ${source}; set \`advertise\` on ${id} to an address that all nodes can reach`;
+    this.#log("warn", "member_unreachable", { member: id, address, source }, message);
+    this.#warnOnce(message);
+  }
+
+  /** Reports a background error. `isHandled` is true if a listener also receives it. */
+  onError(event: string, error: Error, isHandled: boolean): void {
+    // pino serializes errors under the key `err`.
+    this.#log("error", event, { err: error }, error.message);
+    if (this.#logger === undefined && !isHandled) this.#platform.warn(error);
+  }
+
+  #reportSeed({ address, state, lastError }: SeedStatus, message: string): void {
+    const reason = lastError?.reason;
+    const isMisconfigured = reason !== undefined && !OUTAGE_REASONS.has(reason);
+    const needsAttention = isMisconfigured || (state === "failed" && !this.#hasHadPeers);
+    this.#log(
+      needsAttention ? "warn" : "info",
+      "seed_changed",
+      { address, state, reason },
+      message,
+    );
+    if (needsAttention) this.#warnOnce(message);
+  }
+
+  #log(level: keyof MeshLogger, event: string, fields: object, message: string): void {
+    this.#logger?.[level]({ event, node: this.#node, ...fields }, message);
+  }
+
+  #warnOnce(message: string): void {
+    if (this.#logger !== undefined) return;
+    if (this.#warnings.has(message) || this.#warnings.size >= WARNINGS_MAX) return;
+    this.#warnings.add(message);
+    this.#platform.warn(new JoinError(message));
+  }
+}
+
+/** Returns the log message for a seed, or `undefined` while the outcome is still open. */
+function describeSeed(seed: SeedStatus): string | undefined {
+  const { address, state, lastError } = seed;
+  if (state === "failed") return describeFailure(seed);
+  if (state === "self") return `seed ${address} leads only to this node`;
+  if (state !== "connected") return undefined;
+  return `connected to seed ${address}${lastError ? `, but ${lastError.message}` : ""}`;
+}

@@ -1,0 +1,147 @@
+/**
+ * One seed address and its DNS records, which are resolved again with exponential backoff.
+ *
+ * @module
+ */
+import type { AddressRecord } from "../transport/datagrams/address_records.ts";
+import { JoinError } from "../errors.ts";
+import { FAILURE_DELAY_MS, type SeedContext, SeedRecord } from "./seed_record.ts";
+import {
+  describeFailure,
+  LOOKUP_TIMEOUT_ERROR,
+  resolutionError,
+  type SeedError,
+  type SeedStatus,
+} from "./seed_status.ts";
+
+/** Pause between lookups at startup, when the records of other nodes are about to appear. */
+const LOOKUP_DELAY_MS_MIN = 250;
+/** Longest pause between lookups while the node has no peer. */
+const ALONE_LOOKUP_DELAY_MS_MAX = 4000;
+/** Longest pause between lookups. It equals the usual TTL of Kubernetes records. */
+const LOOKUP_DELAY_MS_MAX = 30_000;
+
+/** Returns the outcome of an attempt to join through `seeds`. */
+export function joinOutcome(seeds: readonly Seed[]): "joined" | "pending" | JoinError {
+  const others = seeds.map(({ status }) => status).filter(({ state }) => state !== "self");
+  if (others.length === 0 || others.some(({ state }) => state === "connected")) return "joined";
+  if (seeds.some(({ isPending }) => isPending)) return "pending";
+  return new JoinError(others.map(describeFailure).join("\n"));
+}
+
+export class Seed {
+  readonly #address: string;
+  readonly #context: SeedContext;
+  #ageMs = 0;
+  #records: readonly SeedRecord[] = [];
+  #lookupError: SeedError | undefined;
+  #lookupDelayMs = LOOKUP_DELAY_MS_MIN;
+  /** When the latest lookup ended, or `Infinity` while one is running. */
+  #resolvedAtMs = Infinity;
+  #hasTimedOut = false;
+
+  /** @param address An address, or a node ID if the transport routes by ID. */
+  constructor(address: string, context: SeedContext) {
+    this.#address = address;
+    this.#context = context;
+  }
+
+  get records(): readonly SeedRecord[] {
+    return this.#records;
+  }
+
+  /** Whether the initial sync must still wait for the lookup or for a record. */
+  get isPending(): boolean {
+    if (this.#records.length === 0) return !this.#hasTimedOut;
+    return this.#expectedRecords.some(({ isPending }) => isPending);
+  }
+
+  get status(): SeedStatus {
+    const [state, lastError] = [this.#state, this.#lastError];
+    const resolved = this.#records.map(({ address }) => address);
+    return { address: this.#address, state, resolved, ...(lastError && { lastError }) };
+  }
+
+  /** Makes the first lookup and starts the timeout. */
+  start(): void {
+    this.#context.environment.after(this.#context.timeoutMs, () => {
+      this.#hasTimedOut = true;
+      this.#context.onChange();
+    });
+    void this.#resolve();
+  }
+
+  /** Updates the records, and starts a lookup if one is due. */
+  tick(elapsedMs: number): void {
+    this.#ageMs += elapsedMs;
+    for (const record of this.#records) record.tick(elapsedMs);
+    const delayMs = Math.min(this.#lookupDelayMs, this.#lookupDelayMsMax);
+    if (this.#context.environment.nowMs() < this.#resolvedAtMs + delayMs) return;
+    this.#lookupDelayMs = 2 * delayMs;
+    void this.#resolve();
+  }
+
+  get #lookupDelayMsMax(): number {
+    if (!this.#context.isAlone()) return LOOKUP_DELAY_MS_MAX;
+    // Do not back off while the node is about to start a new mesh based on the answer.
+    const isDeciding =
+      !this.#hasTimedOut || this.#records.some(({ isSelf, hasTimedOut }) => isSelf && !hasTimedOut);
+    return isDeciding ? LOOKUP_DELAY_MS_MIN : ALONE_LOOKUP_DELAY_MS_MAX;
+  }
+
+  /**
+   * The records that should respond. A name such as `localhost` has both IPv4 and IPv6 records even
+   * if its nodes listen on only one, so a silent family is disregarded once the other responds.
+   */
+  get #expectedRecords(): readonly SeedRecord[] {
+    const families = new Set(
+      this.#records.filter(({ isReached }) => isReached).map(({ isIPv6 }) => isIPv6),
+    );
+    return this.#records.filter(({ isIPv6 }) => families.size === 0 || families.has(isIPv6));
+  }
+
+  get #state(): SeedStatus["state"] {
+    const records = this.#expectedRecords;
+    if (records.length === 0) return this.#isLookupOverdue ? "failed" : "resolving";
+    if (records.some(({ peerId }) => peerId !== undefined)) return "connected";
+    if (records.every(({ isSelf }) => isSelf)) return "self";
+    return records.some(({ hasFailed }) => hasFailed) ? "failed" : "connecting";
+  }
+
+  get #isLookupOverdue(): boolean {
+    return this.#records.length === 0 && this.#ageMs >= FAILURE_DELAY_MS;
+  }
+
+  /** The most specific of the current errors. */
+  get #lastError(): SeedError | undefined {
+    if (this.#isLookupOverdue) return this.#lookupError ?? LOOKUP_TIMEOUT_ERROR;
+    const errors = this.#expectedRecords.flatMap(({ error }) => error ?? []);
+    return errors.find(({ reason }) => reason !== "timeout") ?? this.#lookupError ?? errors[0];
+  }
+
+  async #resolve(): Promise<void> {
+    const { transport, environment } = this.#context;
+    this.#resolvedAtMs = Infinity;
+    try {
+      const records = await transport.resolveAll?.(this.#address);
+      this.#lookupError = undefined;
+      this.#setRecords(records ?? [{ address: this.#address, ip: "" }]);
+    } catch (error) {
+      // Keep the previous records, so that a DNS outage does not prevent reconnecting.
+      this.#lookupError = resolutionError(error as Error);
+    }
+    this.#resolvedAtMs = environment.nowMs();
+    this.#context.onChange();
+  }
+
+  /** Replaces the records. Known ones keep their order, because name servers shuffle answers. */
+  #setRecords(records: readonly AddressRecord[]): void {
+    const latest = new Map(records.map((record) => [record.address, record]));
+    // Caches can disagree, so wait for a pending record even if this answer omits it.
+    const kept = this.#records.filter(({ address, isPending }) => latest.has(address) || isPending);
+    for (const { address } of kept) latest.delete(address);
+    const added = [...latest.values()].map((record) => new SeedRecord(record, this.#context));
+    this.#records = [...kept, ...added];
+    for (const record of added) record.start();
+  }
+}

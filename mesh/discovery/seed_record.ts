@@ -1,0 +1,120 @@
+/**
+ * One DNS record of a seed: the node that responded there, or the reason why none has.
+ *
+ * @module
+ */
+import type { Environment } from "../../lib/environment.ts";
+import type { AddressRecord } from "../transport/datagrams/address_records.ts";
+import { isLive, type Member } from "../membership/member.ts";
+import type { MeshTransport } from "../mesh_transport.ts";
+import { type SeedError, timeoutError } from "./seed_status.ts";
+
+/** How long a problem must last to count as a failure. Nodes that start together stay below it. */
+export const FAILURE_DELAY_MS = 3500;
+
+/** The dependencies that all seeds of a node share. */
+export interface SeedContext {
+  readonly transport: MeshTransport;
+  readonly environment: Environment;
+  /** How long the initial sync waits for a name to resolve, and then for each record to respond. */
+  readonly timeoutMs: number;
+  memberOf(id: string): Member | undefined;
+  /** Returns whether no other member is live. */
+  isAlone(): boolean;
+  /** Contacts a node on a transport that routes by ID. */
+  contact(id: string): void;
+  /** Called when a seed resolves, responds or times out. */
+  onChange(): void;
+}
+
+export class SeedRecord {
+  readonly address: string;
+  readonly isIPv6: boolean;
+  readonly #context: SeedContext;
+  #id: string | undefined;
+  #rejection: SeedError | undefined;
+  /** Time since the record was added or last led to a live node. */
+  #unreachedMs = 0;
+  #hasTimedOut = false;
+  /** Whether no process was listening when the record was added. */
+  #isDown = false;
+
+  constructor({ address, ip }: AddressRecord, context: SeedContext) {
+    this.address = address;
+    this.isIPv6 = ip.includes(":");
+    this.#context = context;
+    const { transport } = context;
+    if (transport.connect === undefined) this.#id = address;
+    // Behind NAT, a node may be unable to reach its own advertised address.
+    else if (address === transport.address) this.#id = transport.self;
+  }
+
+  /** ID of the live peer at this address. */
+  get peerId(): string | undefined {
+    const member = this.#id === undefined ? undefined : this.#context.memberOf(this.#id);
+    return member !== undefined && isLive(member) && !this.isSelf ? member.id : undefined;
+  }
+
+  get isSelf(): boolean {
+    return this.#id === this.#context.transport.self;
+  }
+
+  get isReached(): boolean {
+    return this.isSelf || this.peerId !== undefined;
+  }
+
+  get hasTimedOut(): boolean {
+    return this.#hasTimedOut;
+  }
+
+  /** Whether the initial sync must still wait for a response. */
+  get isPending(): boolean {
+    return !this.isReached && !this.#hasTimedOut && !this.#isDown;
+  }
+
+  get hasFailed(): boolean {
+    return !this.isReached && this.#unreachedMs >= FAILURE_DELAY_MS;
+  }
+
+  get error(): SeedError | undefined {
+    if (this.isReached) return undefined;
+    return this.#rejection ?? (this.hasFailed ? timeoutError(this.address) : undefined);
+  }
+
+  /** Makes the first attempt and starts the timeout. */
+  start(): void {
+    this.#context.environment.after(this.#context.timeoutMs, () => {
+      this.#hasTimedOut = true;
+      this.#context.onChange();
+    });
+    this.connect();
+    void this.#probe();
+  }
+
+  connect(): void {
+    const { transport } = this.#context;
+    if (transport.connect === undefined) this.#context.contact(this.address);
+    else transport.connect(this.address, this.#onConnected);
+  }
+
+  onRejected(error: SeedError): void {
+    this.#rejection = error;
+  }
+
+  tick(elapsedMs: number): void {
+    this.#unreachedMs = this.isReached ? 0 : this.#unreachedMs + elapsedMs;
+    if (this.isReached) this.#rejection = undefined;
+  }
+
+  readonly #onConnected = (id: string): void => {
+    if (id !== this.#id) this.#unreachedMs = 0;
+    this.#id = id;
+    this.#rejection = undefined;
+    this.#context.onChange();
+  };
+
+  async #probe(): Promise<void> {
+    this.#isDown = (await this.#context.transport.isListening?.(this.address)) === false;
+    if (this.#isDown) this.#context.onChange();
+  }
+}

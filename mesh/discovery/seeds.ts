@@ -1,0 +1,149 @@
+/**
+ * Contacts the seeds of a member or observer for as long as it runs. Repeating the attempts finds
+ * seeds that start late, and joins parts of a mesh that formed independently.
+ *
+ * @module
+ */
+import { randomBelow } from "../../lib/random.ts";
+import type { Rejection } from "../transport/datagrams/rejection.ts";
+import type { Diagnostics } from "./diagnostics.ts";
+import { Seed } from "./seed.ts";
+import type { SeedContext, SeedRecord } from "./seed_record.ts";
+import { rejectionError, type SeedStatus } from "./seed_status.ts";
+
+export const SEED_TIMEOUT_MS_DEFAULT = 5000;
+
+/** Length of the grace period as a fraction of the seed timeout. */
+const GRACE_FRACTION = 0.1;
+
+/** How often to contact and check the seeds while the node is trying to join the mesh. */
+const JOIN_INTERVAL_MS = 500;
+/** How often to check the seeds once the node has peers. A check uses no network. */
+const CHECK_INTERVAL_MS = 1000;
+/** How often to contact the seeds once the node has peers. */
+const REJOIN_INTERVAL_MS = 30_000;
+
+/** Number of seeds kept from earlier `add` calls, so that a changing list cannot pile up. */
+const ADDED_SEEDS_MAX = 64;
+
+export class Seeds {
+  readonly #configured: ReadonlySet<string>;
+  readonly #context: SeedContext;
+  readonly #diagnostics: Diagnostics;
+  readonly #seeds = new Map<string, Seed>();
+  #contactedAtMs = 0;
+  #isInGracePeriod = true;
+  #hasTimedOut = false;
+
+  /** @param addresses Addresses, or node IDs if the transport routes by ID. */
+  constructor(addresses: readonly string[], context: SeedContext, diagnostics: Diagnostics) {
+    this.#configured = new Set(addresses);
+    this.#context = context;
+    this.#diagnostics = diagnostics;
+    for (const address of addresses) this.#seeds.set(address, new Seed(address, context));
+  }
+
+  get statuses(): SeedStatus[] {
+    return [...this.#seeds.values()].map(({ status }) => status);
+  }
+
+  /** Whether to wait for silent seeds even if another peer has already supplied data. */
+  get isInGracePeriod(): boolean {
+    return this.#isInGracePeriod;
+  }
+
+  get hasTimedOut(): boolean {
+    return this.#hasTimedOut;
+  }
+
+  /** Whether a seed that may be running has neither become a live member nor timed out. */
+  get isPending(): boolean {
+    return this.#seeds.values().some(({ isPending }) => isPending);
+  }
+
+  /** IDs of the seeds that are live members, excluding this node. */
+  get liveIds(): string[] {
+    return this.#records.flatMap(({ peerId }) => peerId ?? []);
+  }
+
+  /**
+   * Whether this node may start a new mesh without reaching any peer. As in Cassandra, only a seed
+   * may do so. Any other node keeps waiting, because a wrong address or key must not look like an
+   * empty mesh.
+   */
+  get canStartAlone(): boolean {
+    if (this.#seeds.size === 0) return this.#hasTimedOut;
+    return this.#records.some(({ isSelf, hasTimedOut }) => isSelf && hasTimedOut);
+  }
+
+  /** Starts contacting the seeds. @throws InvalidValueError if one can never be reached. */
+  start(): void {
+    const { transport, environment, timeoutMs } = this.#context;
+    for (const address of this.#configured) transport.checkAddress?.(address);
+    transport.onRejected?.((rejection) => this.#onRejected(rejection));
+    environment.after(timeoutMs * GRACE_FRACTION, () => {
+      this.#isInGracePeriod = false;
+      this.#context.onChange();
+    });
+    environment.after(timeoutMs, () => {
+      this.#hasTimedOut = true;
+      this.#context.onChange();
+    });
+    this.#contactedAtMs = environment.nowMs();
+    for (const seed of this.#seeds.values()) seed.start();
+    environment.after(JOIN_INTERVAL_MS, () => this.#tick(JOIN_INTERVAL_MS));
+  }
+
+  /**
+   * Adds seeds, or starts over with those that are already known.
+   *
+   * @throws InvalidValueError if one can never be reached. No seed is added in that case.
+   */
+  add(addresses: readonly string[]): Seed[] {
+    for (const address of addresses) this.#context.transport.checkAddress?.(address);
+    const earlier = [...this.#seeds.keys()].filter((address) => !this.#configured.has(address));
+    for (const address of earlier.slice(0, -ADDED_SEEDS_MAX)) this.#seeds.delete(address);
+    return [...new Set(addresses)].map((address) => {
+      const known = this.#seeds.get(address);
+      if (known?.isPending) return known;
+      const seed = new Seed(address, this.#context);
+      this.#seeds.set(address, seed);
+      seed.start();
+      return seed;
+    });
+  }
+
+  get #records(): SeedRecord[] {
+    return [...this.#seeds.values()].flatMap(({ records }) => records);
+  }
+
+  /** @param elapsedMs The nominal interval, so that a blocked event loop does not fail a seed. */
+  #tick(elapsedMs: number): void {
+    const { after, nowMs } = this.#context.environment;
+    const isAlone = this.#context.isAlone();
+    const isJoining = isAlone || this.isPending;
+    const intervalMs = isJoining ? JOIN_INTERVAL_MS : CHECK_INTERVAL_MS;
+    after(intervalMs, () => this.#tick(intervalMs));
+    for (const seed of this.#seeds.values()) seed.tick(elapsedMs);
+    if (isJoining || nowMs() - this.#contactedAtMs >= REJOIN_INTERVAL_MS) this.#contact();
+    this.#diagnostics.onSeeds(this.statuses, isAlone);
+  }
+
+  #contact(): void {
+    const { nowMs, random } = this.#context.environment;
+    this.#contactedAtMs = nowMs();
+    const reached = this.#records.filter(({ isReached }) => isReached);
+    for (const record of this.#records) if (!record.isReached) record.connect();
+    // Behind a load balancer, a known address can lead to an unknown node. Trying only one keeps
+    // idle traffic independent of the number of records.
+    if (reached.length > 0) reached[randomBelow(random, reached.length)]!.connect();
+  }
+
+  #onRejected(rejection: Rejection): void {
+    const records = this.#records.filter(({ address }) => address === rejection.address);
+    // An identity mismatch concerns a former member. Any node is acceptable as a seed.
+    if (records.length === 0 || rejection.reason === "identity")
+      this.#diagnostics.onRejected(rejection);
+    else for (const record of records) record.onRejected(rejectionError(rejection));
+  }
+}

@@ -1,0 +1,85 @@
+/**
+ * The running expiry of a stored entry, and a queue that orders such entries by time.
+ *
+ * @module
+ */
+import type { Entry, Expiry } from "../dots/delta.ts";
+import { Ranking } from "../../lib/ranking.ts";
+
+/**
+ * An expiry whose retention time decreases with the monotonic clock. Peers and snapshots receive
+ * only the time that is left, as with the TTL of a cached DNS record.
+ */
+export class Countdown implements Expiry {
+  readonly entry: Entry;
+  /** A unique number that orders countdowns with equal times. */
+  readonly id: number;
+  readonly deadlineMs: number;
+  /** Monotonic time at which the retention ends. */
+  readonly evictAtMs: number;
+  /** Whether the entry was last published to watchers as expired. */
+  isHidden = false;
+  readonly #monotonicMs: () => number;
+
+  constructor(entry: Entry, expiry: Expiry, id: number, monotonicMs: () => number) {
+    this.entry = entry;
+    this.id = id;
+    this.deadlineMs = expiry.deadlineMs;
+    this.evictAtMs = monotonicMs() + expiry.retentionMs;
+    this.#monotonicMs = monotonicMs;
+  }
+
+  get retentionMs(): number {
+    return Math.max(0, this.evictAtMs - this.#monotonicMs());
+  }
+}
+
+/** A priority queue that, unlike a heap, can remove any item and count the items that are due. */
+export class CountdownQueue {
+  readonly #timeOf: (countdown: Countdown) => number;
+  readonly #ranking: Ranking<Countdown>;
+
+  constructor(timeOf: (countdown: Countdown) => number) {
+    this.#timeOf = timeOf;
+    this.#ranking = new Ranking((a, b) => a.id - b.id, timeOf);
+  }
+
+  get size(): number {
+    return this.#ranking.size;
+  }
+
+  /** The earliest time in the queue, or infinity if it is empty. */
+  get nextMs(): number {
+    const [first] = this.#ranking.from(0);
+    return first === undefined ? Infinity : this.#timeOf(first);
+  }
+
+  add(countdown: Countdown): void {
+    this.#ranking.add(countdown);
+  }
+
+  /** Removes a countdown, which must be present. */
+  delete(countdown: Countdown): void {
+    this.#ranking.delete(countdown);
+  }
+
+  /** Returns the number of entries whose time is at most `nowMs`. */
+  countDue(nowMs: number): number {
+    return this.#ranking.countUpTo(nowMs);
+  }
+
+  /** Returns the first entries whose time is at most `nowMs`. */
+  due(nowMs: number, limit: number): Entry[] {
+    return this.#slice(0, Math.min(limit, this.countDue(nowMs)));
+  }
+
+  /** Returns the first entries whose time is after `nowMs`. */
+  notDue(nowMs: number, limit: number): Entry[] {
+    return this.#slice(this.countDue(nowMs), limit);
+  }
+
+  #slice(rank: number, count: number): Entry[] {
+    if (rank === this.size) return [];
+    return Array.from(this.#ranking.from(rank).take(count), ({ entry }) => entry);
+  }
+}

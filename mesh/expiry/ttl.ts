@@ -1,0 +1,37 @@
+/**
+ * Validation of the `ttlMs` option, and its conversion to the expiry of a write.
+ *
+ * @module
+ */
+import type { Expiry } from "../dots/delta.ts";
+import { InvalidValueError } from "../../lib/errors.ts";
+
+/** About 4,000 years, so that every deadline is a safe integer. */
+const TTL_MS_MAX = 2 ** 47;
+
+/**
+ * Time for which an expired entry is still stored. It covers the skew between nodes, so that a
+ * write still replaces an entry that has expired on its own node but not yet on a peer.
+ */
+const GRACE_MS = 1000;
+
+/**
+ * Returns the expiry of a write that is made at mesh time `nowMs`.
+ *
+ * @throws InvalidValueError if `ttlMs` is out of range.
+ */
+export function expiryAfter(ttlMs: number, nowMs: number): Expiry {
+  if (!(ttlMs > 0 && ttlMs <= TTL_MS_MAX))
+    throw new InvalidValueError(`ttlMs must be greater than 0 and at most 2^47, got ${ttlMs}`);
+  return { deadlineMs: Math.max(0, Math.ceil(nowMs + ttlMs)), retentionMs: ttlMs + GRACE_MS };
+}
+
+/**
+ * Rejects `ttlMs` where it is not supported, because ignoring it would keep the value forever.
+ *
+ * @throws InvalidValueError if `options` has a `ttlMs`.
+ */
+export function rejectTtl(target: string, options: unknown): void {
+  if ((options as { readonly ttlMs?: unknown } | undefined)?.ttlMs !== undefined)
+    throw new InvalidValueError(`cannot use ttlMs with ${target}: only durable map entries expire`);
+}

@@ -1,0 +1,564 @@
+/**
+ * Peer-to-peer replicated state for Node programs.
+ *
+ * @module
+ */
+import { generationName } from "../lib/generation_name.ts";
+import { quote } from "../lib/format.ts";
+import { newGeneration } from "../lib/generation.ts";
+import { InvalidTypeError, InvalidValueError } from "../lib/errors.ts";
+import { NODE_PLATFORM } from "../lib/platform/platform.ts";
+import { openJournal } from "../lib/storage/journal.ts";
+import type { Journal } from "../lib/storage/journal_contract.ts";
+import { ChangeQueue } from "./changes.ts";
+import type { Merge, MergedMap, MergeRule, MeshCounter } from "./collections/merged_map.ts";
+import type { MeshLog } from "./collections/mesh_log.ts";
+import {
+  type Change,
+  type EntriesOptions,
+  type MeshMap,
+  type SetOptions,
+  visibleChange,
+} from "./collections/mesh_map.ts";
+import type { MeshSet } from "./collections/mesh_set.ts";
+import { CollectionRegistry } from "./collections/registry.ts";
+import { joinOutcome } from "./discovery/seed.ts";
+import { MeshClosedError, NameConflictError } from "./errors.ts";
+import { Emitter, Listeners } from "./listeners.ts";
+import { MeshCore, type MeshResources } from "./mesh_core.ts";
+import {
+  checkOptions,
+  checkSeeds,
+  chooseId,
+  type MeshOptions,
+  type NodeOptions,
+} from "./mesh_options.ts";
+import type { MeshEvents, MeshPeer, MeshStatus } from "./mesh_status.ts";
+import type { StoredChange } from "./mesh_store.ts";
+import { type Keyring, openUdp } from "./mesh_transport.ts";
+import { formatMeshMetrics } from "./monitoring/metrics.ts";
+import { PendingOperations, type WaitOptions } from "./pending_operations.ts";
+import { isEphemeral } from "./replication/mesh_replica.ts";
+import {
+  checkArray,
+  checkOptionTypes,
+  checkString,
+  type Json,
+  type JsonInput,
+  KIND,
+  type MeshInput,
+  prefixOf,
+  type Value,
+} from "./values.ts";
+
+const EVENTS = ["change", "peer", "probePayload", "conflict", "nameConflict", "error"] as const;
+
+/**
+ * A node in a peer-to-peer, eventually consistent key-value store. Reads and writes are local and
+ * synchronous. Changes spread by gossip (Demers et al. 1987), and failures are detected with SWIM
+ * (Das, Gupta and Motivala 2002).
+ *
+ * @example
+ * ```ts
+ * import { Mesh } from "./mesh.ts";
+ * const a = await Mesh.open({ id: "a" });
+ * a.set("message", "hello");
+ * const b = await Mesh.open({ id: "b", peers: [a.status().address] });
+ * await b.joined();
+ * console.log(b.get("message")); // hello
+ * await Promise.all([a.close(), b.close()]);
+ * ```
+ */
+export class Mesh implements AsyncDisposable {
+  /** This node's ID. */
+  readonly id: string;
+  readonly #options: NodeOptions;
+  readonly #resources: MeshResources;
+  readonly #core: MeshCore;
+  readonly #collections: CollectionRegistry;
+  readonly #map: MeshMap;
+  readonly #listeners: Listeners<MeshEvents>;
+  readonly #joined: Emitter<[]>;
+  readonly #seedsChanged: Emitter<[]>;
+  readonly #pending = new PendingOperations();
+  readonly #changeQueues = new Set<ChangeQueue<Change>>();
+  #closing: Promise<void> | undefined;
+
+  private constructor(options: NodeOptions, resources: MeshResources) {
+    this.id = options.id;
+    this.#options = options;
+    this.#resources = resources;
+    const onError = (error: Error): void => this.#report("error", "mesh_error", error);
+    this.#core = new MeshCore(options, resources, {
+      onMemberChange: (kind, id) => this.#listeners.of("peer").emit({ kind, id }),
+      onAttachment: (id, bytes) => this.#listeners.of("probePayload").emit({ id, bytes }),
+      onSeedsChange: () => this.#seedsChanged.emit(),
+      onJoined: () => this.#joined.emit(),
+      onDiskError: (error) => this.#report("error", "disk_error", error),
+      onNameConflict: () => {
+        this.close().catch(onError);
+        this.#report("nameConflict", "name_conflict", new NameConflictError(this.id));
+      },
+    });
+    const { store } = this.#core;
+    this.#listeners = new Listeners<MeshEvents>(store.events, EVENTS);
+    this.#seedsChanged = new Emitter(store.events);
+    this.#joined = new Emitter(store.events);
+    store.watch(prefixOf(KIND.last, ""), (changes) => this.#emitChanges(changes));
+    this.#collections = new CollectionRegistry(store, () => this.nowMs(), onError);
+    this.#map = this.map("");
+  }
+
+  /**
+   * Starts a node and begins joining `options.peers`, or starts a new mesh if there are none. Does
+   * not wait for the initial sync; see {@linkcode Mesh.joined}.
+   *
+   * Time complexity: O(n log n) for n entries in `dir` or `previous`.
+   *
+   * @param previous A mesh that closed after a name conflict. The new node takes over its state.
+   * @throws InvalidTypeError if an option has the wrong type.
+   * @throws InvalidValueError if an option is unknown, malformed or out of range, or if a seed can
+   *   never be reached from the `bind` address.
+   * @throws KeyRequiredError if `bind` is not a loopback address and neither `keys` nor `insecure`
+   *   is set.
+   * @throws StorageLockedError if `dir` is already in use.
+   * @throws StorageCorruptError if the journal in `dir` is corrupt.
+   * @throws StorageVersionError if the journal was written by an incompatible release.
+   * @throws StorageUnavailableError if `dir` is not a writable directory.
+   * @throws Error with a system code such as `EADDRINUSE` if the socket cannot be bound.
+   */
+  static async open(options: MeshOptions = {}, previous?: Mesh): Promise<Mesh> {
+    checkOptions(options);
+    const id = chooseId(options);
+    const { dir, platform = NODE_PLATFORM } = options;
+    const generation = newGeneration(platform.wallMs(), platform.random);
+    let { transport } = options;
+    let journal: Journal | undefined;
+    let mesh: Mesh | undefined;
+    try {
+      if (dir !== undefined) journal = await openJournal(dir, { fileSystem: platform.fileSystem });
+      transport ??= await openUdp({ ...options, id }, generationName({ id, generation }));
+      mesh = new Mesh({ ...options, id }, { platform, transport, journal, generation });
+      if (previous) mesh.#core.replicator.restore(previous.#core.replicator.snapshot());
+      await mesh.#core.start();
+      return mesh;
+    } catch (error) {
+      // Release the port and the directory lock without hiding the original error.
+      const acquired = mesh ? [mesh] : [transport, journal];
+      await Promise.allSettled(acquired.map(async (resource) => resource?.close()));
+      throw error;
+    }
+  }
+
+  /**
+   * Resolves once this node has received the existing data and mesh time. Reads before then may miss
+   * data, and deadlines follow the local wall clock.
+   *
+   * The node syncs with every seed that responds within `seedTimeoutMs`, or within a tenth of that
+   * time if it has synced with a peer that has joined and has data. If it reaches no peer at all,
+   * it starts a new mesh only if `peers` is empty or includes this node, and otherwise waits.
+   *
+   * Time complexity: O(1), plus the wait for the initial sync.
+   *
+   * @throws MeshClosedError if the mesh is closed first.
+   */
+  joined(options: WaitOptions = {}): Promise<void> {
+    return this.#pending.run("join", options, (resolve) => {
+      if (this.#core.replicator.initialSync.phase === "joined") return resolve();
+      this.#checkOpen("join");
+      return this.#joined.add(resolve);
+    });
+  }
+
+  /**
+   * Adds seeds to a running node, and resolves once one of them is a live member or all of them
+   * turn out to be this node. The two meshes then merge their data in the background. Like `peers`,
+   * the addresses are listed in `status().seeds` and are retried even if this call fails.
+   *
+   * Time complexity: O(s) for s seeds, plus the wait.
+   *
+   * @param addresses Seeds in the same format as the `peers` option.
+   * @throws InvalidValueError if an address is malformed or can never be reached from this node.
+   * @throws JoinError with the likely causes if no seed is reached within `seedTimeoutMs`.
+   * @throws MeshClosedError if the mesh is closed first.
+   */
+  join(addresses: readonly string[], options: WaitOptions = {}): Promise<void> {
+    return this.#pending.run("join", options, (resolve, reject) => {
+      this.#checkOpen("join");
+      checkSeeds("addresses", addresses, this.#options);
+      const seeds = this.#core.seeds.add(addresses);
+      return this.#watchPeers(() => {
+        const outcome = joinOutcome(seeds);
+        if (outcome === "joined") resolve();
+        else if (outcome !== "pending") reject(outcome);
+      });
+    });
+  }
+
+  /**
+   * All other known members. Those that have failed or left are listed until they are reaped.
+   *
+   * Time complexity: O(m) for m members.
+   */
+  get peers(): readonly MeshPeer[] {
+    return this.#core.membership.members
+      .filter(({ id }) => id !== this.id)
+      .map(({ id, address, status }) => ({
+        id,
+        address,
+        status,
+        clockSkewMs: this.#core.clock.skewMsOf(id) ?? 0,
+      }));
+  }
+
+  /**
+   * The encryption keyring. To rotate keys without downtime, `add` the new key on every node, then
+   * `use` it on every node, then `remove` the old key on every node.
+   *
+   * Time complexity: O(1).
+   *
+   * @throws InvalidTypeError if the transport does not support encryption.
+   */
+  get keyring(): Keyring {
+    const { keyring } = this.#resources.transport;
+    if (keyring !== undefined) return keyring;
+    throw new InvalidTypeError("cannot access keyring: the transport does not support encryption");
+  }
+
+  /**
+   * Returns a snapshot of this node's view of the mesh.
+   *
+   * Time complexity: O(m log m) for m members.
+   */
+  status(): MeshStatus {
+    const { membership, observers, clock, replica, blocked } = this.#core;
+    return {
+      id: this.id,
+      address: membership.self.address,
+      keyCount: this.#map.size,
+      alive: membership.size - 1,
+      seeds: this.#core.seeds.statuses,
+      observers: observers.ids,
+      skewedNodes: clock.skewedNodes,
+      clockSkewMs: Math.round(clock.time.skewMs),
+      storage: replica.status,
+      backlog: this.#core.replicator.backlog,
+      partitionedFrom: blocked === "all" ? this.peers.map(({ id }) => id) : [...blocked],
+    };
+  }
+
+  /**
+   * Returns this node's metrics in the Prometheus text format (see docs/monitoring.md). The cost
+   * does not depend on the number of keys.
+   *
+   * Time complexity: O(m) for m members.
+   */
+  metrics(): string {
+    return formatMeshMetrics([{ metrics: this.#core.metrics }]);
+  }
+
+  /**
+   * Removes a failed or departed member from this node's member list without waiting for
+   * `reapTimeoutMs`. Its durable writes are not affected, and it can rejoin at any time.
+   *
+   * Time complexity: O(m) for m members, plus the removal of the member's ephemeral keys.
+   *
+   * @returns Whether the member was listed.
+   * @throws InvalidValueError if the member is alive.
+   */
+  removeMember(id: string): boolean {
+    const { membership } = this.#core;
+    if (membership.memberOf(checkString("id", id))?.status === "alive")
+      throw new InvalidValueError(`cannot remove member ${quote(id)}: it is alive`);
+    return membership.remove(id);
+  }
+
+  /**
+   * Returns the time on the clock shared by all members, in milliseconds since the Unix epoch.
+   *
+   * Time complexity: O(1).
+   */
+  nowMs(): number {
+    return this.#core.clock.nowMs();
+  }
+
+  /**
+   * Returns the value of `key` in the local replica, or `undefined` if it is absent.
+   *
+   * Time complexity: O(1).
+   */
+  get(key: string): Value | undefined {
+    return this.#map.get(key);
+  }
+
+  /**
+   * Sets `key` to a JSON value or bytes (at most 100 KiB). The write applies locally at once and
+   * replicates in the background; the last write wins. Pass `ttlMs` to make the key expire.
+   *
+   * Time complexity: O(log n) for n keys.
+   *
+   * @throws InvalidTypeError if the key is not a string, or the value is neither JSON nor a
+   *   Uint8Array.
+   * @throws InvalidValueError if the value is too large, the key is too long or not valid Unicode,
+   *   or an option is unknown or invalid.
+   * @throws MeshClosedError if the mesh is closed.
+   */
+  set(key: string, value: MeshInput, options?: SetOptions): void {
+    this.#map.set(key, value, options);
+  }
+
+  /**
+   * Deletes `key` and returns whether a value was removed. A concurrent write on another node
+   * survives the delete, and so does another node's ephemeral value.
+   *
+   * Time complexity: O(log n) for n keys.
+   *
+   * @throws MeshClosedError if the key exists and the mesh is closed.
+   */
+  delete(key: string): boolean {
+    return this.#map.delete(key);
+  }
+
+  /**
+   * Iterates over the entries in ascending key order. If `prefix` is given, only keys that start
+   * with it are included.
+   *
+   * Time complexity: O(log n + k) to read k of n entries.
+   */
+  entries(options?: EntriesOptions): IterableIterator<[string, Value]> {
+    return this.#map.entries(options);
+  }
+
+  /**
+   * Iterates over future local and remote changes to the default map until the mesh is closed. A
+   * slow consumer receives only the latest change to each key.
+   *
+   * Time complexity: O(1) per change, regardless of the backlog.
+   */
+  changes(): AsyncIterableIterator<Change> {
+    const queue = new ChangeQueue<Change>(() => void this.#changeQueues.delete(queue));
+    if (this.#core.isClosed) void queue.return();
+    else this.#changeQueues.add(queue);
+    return queue;
+  }
+
+  /**
+   * Adds a listener for one of the {@linkcode MeshEvents} and returns an unsubscribe function.
+   *
+   * Time complexity: O(1) per event.
+   *
+   * @throws InvalidTypeError if the event is unknown or the listener is not a function.
+   */
+  on<K extends keyof MeshEvents>(event: K, listener: (payload: MeshEvents[K]) => void): () => void {
+    return this.#listeners.of(event).add(listener);
+  }
+
+  /**
+   * Returns the map called `name`. All nodes must use the same merge rule for it.
+   *
+   * Time complexity: O(1).
+   *
+   * @param options `merge` selects how concurrent writes combine: `last` (the default) keeps the
+   *   last write, `max` keeps the largest number, and `sum` adds them up. A custom function must be
+   *   commutative, associative and idempotent.
+   * @throws MergeRuleConflictError if the map is already open with a different rule.
+   * @throws InvalidValueError if `merge` is invalid or `name` contains a NUL character.
+   */
+  map<V extends MeshInput = Value>(name: string, options?: { readonly merge?: "last" }): MeshMap<V>;
+  /**
+   * Returns the map called `name`. Writes to the same key are merged by taking their maximum or
+   * sum.
+   *
+   * Time complexity: O(1). The first call for a `sum` map takes O(c log c) to index its c stored
+   * contributions.
+   */
+  map(name: string, options: { readonly merge: "max" | "sum" }): MergedMap<number>;
+  /**
+   * Returns the map called `name`, which combines values with a custom merge function.
+   *
+   * Time complexity: O(1).
+   */
+  map<V extends JsonInput>(name: string, options: { readonly merge: Merge<V> }): MergedMap<V>;
+  map<V extends JsonInput>(
+    name: string,
+    options?: { readonly merge?: "last" | MergeRule<V> },
+  ): MeshMap | MergedMap<V> {
+    checkOptionTypes(options, { merge: "any" });
+    return this.#collections.map(name, options?.merge ?? "last");
+  }
+
+  /**
+   * Returns the counter called `name`.
+   *
+   * Time complexity: O(1). The first call takes O(w) to read the counter's w contributions.
+   *
+   * @throws InvalidValueError if `name` contains a NUL character.
+   */
+  counter(name: string): MeshCounter {
+    return this.#collections.counter(name);
+  }
+
+  /**
+   * Returns the set called `name`. Its elements are JSON values.
+   *
+   * Time complexity: O(1).
+   *
+   * @throws InvalidValueError if `name` contains a NUL character.
+   */
+  valueSet<V extends JsonInput = Json>(name: string): MeshSet<V> {
+    return this.#collections.valueSet(name);
+  }
+
+  /**
+   * Returns the append-only log called `name`.
+   *
+   * Time complexity: O(log n) for n entries.
+   *
+   * @throws InvalidValueError if `name` contains a NUL character.
+   */
+  log<V extends MeshInput = Value>(name: string): MeshLog<V> {
+    return this.#collections.log(name);
+  }
+
+  /**
+   * Resolves once everything that this node has written or received so far would survive its crash.
+   * With `dir`, the data is on this node's disk. Without `dir`, at least one peer has the data, on
+   * disk if that peer has `dir`. The promise stays pending until such a peer is reachable.
+   *
+   * Time complexity: O(m + g) for m members and g generations that have written, plus the wait.
+   *
+   * @throws MeshClosedError if the mesh is closed first.
+   * @throws Error with a system code such as `ENOSPC` if the journal cannot be written.
+   */
+  flush(options: WaitOptions = {}): Promise<void> {
+    const { replicator } = this.#core;
+    return this.#pending.run("flush", options, (resolve, reject) => {
+      this.#checkOpen("flush");
+      if (replicator.journal === undefined) return replicator.confirm(resolve);
+      replicator.commit();
+      return void replicator.journal.flush().then(resolve, reject);
+    });
+  }
+
+  /**
+   * Resolves once a peer has everything that this node has written or received so far, or once no
+   * live peer remains. Call it before shutting down a node that may hold the only copy. A node that
+   * has just started first waits up to `seedTimeoutMs` for its seeds.
+   *
+   * Time complexity: O(m + g) for m members and g generations that have written, plus the wait.
+   *
+   * @throws MeshClosedError if the mesh is closed first.
+   */
+  drain(options: WaitOptions = {}): Promise<void> {
+    return this.#pending.run("drain", options, (resolve) => {
+      this.#checkOpen("drain");
+      if (this.#core.isAlone) return resolve();
+      const resolveIfAlone = (): void => {
+        if (this.#core.isAlone) resolve();
+      };
+      const cancels = [this.#core.replicator.confirm(resolve), this.#watchPeers(resolveIfAlone)];
+      return () => {
+        for (const cancel of cancels) cancel();
+      };
+    });
+  }
+
+  /**
+   * Sends the pending writes, yields to the event loop, and resolves once both backlogs in
+   * `status().backlog` are at most 256 KiB, not counting later writes. Await it after each batch of
+   * a bulk write to keep replication lag and memory bounded. It does not wait for a failed disk, a
+   * failed peer or a peer that has made no progress for 10 seconds. For durability, see
+   * {@linkcode Mesh.flush}.
+   *
+   * Time complexity: O(m) for m members, plus the wait.
+   *
+   * @throws MeshClosedError if the mesh is closed first.
+   */
+  writable(options: WaitOptions = {}): Promise<void> {
+    return this.#pending.run("write", options, (resolve) => {
+      this.#checkOpen("write");
+      return this.#core.replicator.whenWritable(resolve);
+    });
+  }
+
+  /**
+   * Piggybacks application data on every ping and ack. Peers receive it within seconds as a
+   * `probePayload` event.
+   *
+   * Time complexity: O(1).
+   *
+   * @param getPayload Returns at most 300 bytes, so that the probe still fits in one datagram.
+   */
+  setProbePayload(getPayload: () => Uint8Array): void {
+    this.#core.getAttachment = getPayload;
+  }
+
+  /**
+   * Simulates a network partition by dropping all messages to and from the given members. Each call
+   * replaces the previous one; pass `[]` to heal.
+   *
+   * Time complexity: O(k) for k IDs.
+   *
+   * @param ids Node IDs, or `"all"` for all current and future members.
+   * @throws InvalidTypeError if `ids` is neither an array of strings nor `"all"`.
+   */
+  partition(ids: readonly string[] | "all"): void {
+    if (ids !== "all")
+      checkArray('ids must be an array of strings or "all"', ids, (id) => typeof id === "string");
+    this.#core.blocked = ids === "all" ? ids : new Set(ids);
+  }
+
+  /**
+   * Leaves the mesh and closes the transport and journal. Safe to call more than once.
+   *
+   * Time complexity: O(m) for m members, plus the wait for pending writes and any journal
+   * compaction.
+   *
+   * @throws Error with a system code such as `ENOSPC` if the journal cannot be written.
+   */
+  close(): Promise<void> {
+    for (const queue of this.#changeQueues) void queue.return();
+    return (this.#closing ??= this.#core.close().finally(() => this.#pending.rejectAll()));
+  }
+
+  /** Calls {@linkcode close} at the end of an `await using` block. */
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close();
+  }
+
+  /** Calls `listener` now and whenever a member or seed changes. Returns an unsubscribe function. */
+  #watchPeers(listener: () => void): () => void {
+    const cancels = [this.on("peer", listener), this.#seedsChanged.add(listener)];
+    listener();
+    return () => {
+      for (const cancel of cancels) cancel();
+    };
+  }
+
+  #checkOpen(operation: string): void {
+    if (this.#core.isClosed) throw new MeshClosedError(operation);
+  }
+
+  #emitChanges(changes: readonly StoredChange[]): void {
+    const [onChange, onConflict] = [this.#listeners.of("change"), this.#listeners.of("conflict")];
+    if (!onChange.hasListeners && !onConflict.hasListeners && this.#changeQueues.size === 0) return;
+    for (const stored of changes) {
+      const change = visibleChange(stored);
+      if (change === undefined) continue;
+      onChange.emit(change);
+      for (const queue of this.#changeQueues) queue.add(change);
+      if (onConflict.hasListeners && stored.after.filter((entry) => !isEphemeral(entry)).length > 1)
+        onConflict.emit(change);
+    }
+  }
+
+  #report<K extends "error" | "nameConflict">(
+    event: K,
+    logEvent: string,
+    error: MeshEvents[K],
+  ): void {
+    const emitter = this.#listeners.of(event);
+    this.#core.diagnostics.onError(logEvent, error, emitter.hasListeners);
+    emitter.emit(error);
+  }
+}

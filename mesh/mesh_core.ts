@@ -1,0 +1,337 @@
+/**
+ * Connects the protocols of a mesh node to each other and to the transport: membership, the shared
+ * clock, replication and observers. All I/O goes through the injected platform and transport, so
+ * the simulator runs this code unchanged.
+ *
+ * @module
+ */
+import { generationName, nodeOf } from "../lib/generation_name.ts";
+import type { Environment } from "../lib/environment.ts";
+import { newGeneration, wireGenerationOf } from "../lib/generation.ts";
+import { type RobotId, robotId } from "../lib/ids.ts";
+import type { Platform } from "../lib/platform/platform.ts";
+import type { Journal } from "../lib/storage/journal_contract.ts";
+import { AddressVerifier } from "./discovery/address_verifier.ts";
+import { Diagnostics } from "./discovery/diagnostics.ts";
+import { SEED_TIMEOUT_MS_DEFAULT, Seeds } from "./discovery/seeds.ts";
+import { isLive, type Member } from "./membership/member.ts";
+import { type MemberEventKind, Membership } from "./membership/membership.ts";
+import { MeshClock } from "./mesh_clock.ts";
+import type { NodeOptions } from "./mesh_options.ts";
+import { MeshStore } from "./mesh_store.ts";
+import { type MeshPeerInfo, type MeshTransport, tryAdvertisedAddress } from "./mesh_transport.ts";
+import { MEMBERSHIP, OBSERVE, REPLICATION, REPORT, senderOf, withType } from "./message.ts";
+import { countByStatus, type MeshMetrics } from "./monitoring/metrics.ts";
+import { losesNameConflict, NameConflictDetector } from "./membership/name_conflicts.ts";
+import { Observers } from "./monitoring/observers.ts";
+import { decodeProbePayload, encodeProbePayload } from "./membership/probe_payload.ts";
+import { LagMeter } from "./replication/lag_meter.ts";
+import { MeshReplica } from "./replication/mesh_replica.ts";
+import { Replicator } from "./replication/replicator.ts";
+import { SendBacklog } from "./send_backlog.ts";
+import { TimerGroup } from "./timer_group.ts";
+
+/** Randomness in a writer name. A collision among a million names has a probability of 1e-10. */
+const WRITER_NAME_BYTES = 9;
+
+/** Direct pushes cost no more bytes in total than a tree, and no peer can delay another. */
+const FANOUT_DEFAULT = 64;
+
+/** Limit per peer on messages that the transport has not handed off. It may have none of its own. */
+const SEND_BACKLOG_BYTES_MAX = 8 * 1024 * 1024;
+
+/** The resources that `Mesh.open()` acquires for a node. */
+export interface MeshResources {
+  readonly platform: Platform;
+  readonly transport: MeshTransport;
+  readonly journal: Journal | undefined;
+  /** The initial generation number; see {@linkcode newGeneration}. */
+  readonly generation: number;
+}
+
+export interface MeshCoreEffects {
+  onMemberChange(kind: MemberEventKind, id: string): void;
+  /** Called when a seed responds or turns out to be unreachable. */
+  onSeedsChange(): void;
+  onJoined(): void;
+  /** Called when this node must leave because another node has the same ID. */
+  onNameConflict(): void;
+  onDiskError(error: Error): void;
+  /** Called with the application data of a peer's ping or ack. */
+  onAttachment(from: string, bytes: Uint8Array): void;
+}
+
+export class MeshCore {
+  readonly clock: MeshClock;
+  readonly membership: Membership;
+  readonly observers: Observers;
+  readonly replica: MeshReplica;
+  readonly replicator: Replicator;
+  readonly seeds: Seeds;
+  readonly diagnostics: Diagnostics;
+  readonly store: MeshStore;
+  /** Members whose messages are dropped, to simulate a partition. */
+  blocked: ReadonlySet<string> | "all" = new Set();
+  /** Returns the application data to attach to pings and acks. */
+  getAttachment: (() => Uint8Array) | undefined;
+  readonly #options: NodeOptions;
+  readonly #platform: Platform;
+  readonly #transport: MeshTransport;
+  readonly #effects: MeshCoreEffects;
+  readonly #timers: TimerGroup;
+  readonly #addressVerifier: AddressVerifier;
+  readonly #lag = new LagMeter(() => this.clock.nowMs());
+  readonly #backlog = new SendBacklog(SEND_BACKLOG_BYTES_MAX);
+  readonly #nameConflicts = new NameConflictDetector();
+  #isClosed = false;
+
+  /** @throws StorageCorruptError or StorageVersionError if the journal cannot be replayed. */
+  constructor(options: NodeOptions, resources: MeshResources, effects: MeshCoreEffects) {
+    const { id, dir = "", fanout = FANOUT_DEFAULT, syncIntervalMs = 500 } = options;
+    const { platform, transport, journal, generation } = resources;
+    this.#options = options;
+    this.#platform = platform;
+    this.#transport = transport;
+    this.#effects = effects;
+    this.#timers = new TimerGroup(platform);
+    const environment = {
+      nowMs: platform.nowMs,
+      random: platform.random,
+      after: this.#timers.after,
+    };
+    this.clock = new MeshClock(id, platform.nowMs, platform.wallMs, () => this.membership.size);
+    this.membership = this.#createMembership(environment, generation);
+    this.observers = this.#createObservers(generation);
+    this.diagnostics = new Diagnostics(id, platform, options.logger);
+    this.seeds = this.#createSeeds(environment);
+    this.#addressVerifier = this.#createAddressVerifier();
+    this.replica = new MeshReplica({
+      id,
+      writer: Buffer.from(platform.randomBytes(WRITER_NAME_BYTES)).toString("base64url"),
+      owner: generationName({ id, generation }),
+      nowMs: () => this.clock.nowMs(),
+      isAlive: (owner) => this.#isAlive(owner),
+    });
+    this.replicator = new Replicator({
+      environment,
+      journal,
+      fanout,
+      syncIntervalMs,
+      replica: this.replica,
+      membership: this.membership,
+      seeds: this.seeds,
+      observers: this.observers,
+      lag: this.#lag,
+      send: (to, frame, unreliable) => this.#send(to, REPLICATION, frame, unreliable),
+      onMerged: (origin) => this.store.publish(origin),
+      onJoined: () => effects.onJoined(),
+      onDiskError: (error) => effects.onDiskError(error),
+    });
+    try {
+      this.replicator.journal?.replay(this.replica, dir);
+    } catch (error) {
+      this.#timers.cancelAll();
+      throw error;
+    }
+    this.store = new MeshStore(id, this.replica, environment, {
+      nowMs: () => this.clock.nowMs(),
+      onEvict: (removals) => this.replicator.journal?.appendEviction(removals),
+      compact: () => this.replicator.journal?.compact(),
+      onWrite: () => this.replicator.commitSoon(),
+      onChange: (keys, origin) => this.observers.changed(keys, origin),
+    });
+  }
+
+  get isClosed(): boolean {
+    return this.#isClosed;
+  }
+
+  /** Whether there is no live peer, and the node is not waiting for a seed to respond. */
+  get isAlone(): boolean {
+    return this.membership.size === 1 && this.replicator.initialSync.phase !== "discovering";
+  }
+
+  get metrics(): MeshMetrics {
+    const { journal, backlog } = this.replicator;
+    return {
+      members: countByStatus(this.membership.members),
+      keys: this.replica.index.size,
+      tombstones: this.replica.status.tombstones,
+      peerBacklogBytes: backlog.peerBytes,
+      ...this.#lag.totals,
+      ...this.#transport.stats?.(),
+      ...(journal && { diskErrors: journal.errorCount, diskBacklogBytes: backlog.diskBytes }),
+    };
+  }
+
+  /** Starts receiving messages and contacting the seed peers. */
+  async start(): Promise<void> {
+    this.#transport.onPeer?.((peer) => this.#onHandshake(peer));
+    this.#transport.onPeer?.((peer) => this.#addressVerifier.onHandshake(peer));
+    await this.#transport.start({
+      message: (bytes) => this.#receive(bytes),
+      malformed: () => {},
+      lost: () => {},
+    });
+    this.seeds.start();
+  }
+
+  /** Pushes pending writes, leaves the mesh, and closes the transport and the journal. */
+  async close(): Promise<void> {
+    this.store.close();
+    this.replicator.stop();
+    this.membership.leave();
+    this.#timers.cancelAll();
+    this.#isClosed = true;
+    try {
+      await this.#transport.close();
+    } finally {
+      await this.replicator.journal?.close();
+    }
+  }
+
+  #createMembership(environment: Environment, generation: number): Membership {
+    return new Membership(
+      { id: this.#options.id, generation, address: this.#transport.address ?? "" },
+      environment,
+      {
+        send: (to, message, unreliable) => this.#send([to], MEMBERSHIP, message, unreliable),
+        changed: (kind, member) => this.#onMemberChange(kind, member),
+        superseded: (newer) => this.#onSuperseded(newer),
+        reaped: ({ id }) => this.#transport.removePeer?.(id as RobotId),
+        reconnect: (member) => this.#reconnect(member),
+        nowMs: () => this.clock.nowMs(),
+        onProbePayload: (member, payload) => this.#onProbePayload(member, payload),
+        probePayload: () =>
+          encodeProbePayload({
+            time: this.clock.time,
+            digest: this.replica.digest,
+            roster: this.membership.roster,
+            attachment: this.getAttachment?.(),
+          }),
+      },
+      this.#options,
+    );
+  }
+
+  #createSeeds(environment: Environment): Seeds {
+    const { peers = [], seedTimeoutMs = SEED_TIMEOUT_MS_DEFAULT } = this.#options;
+    return new Seeds(
+      peers,
+      {
+        environment,
+        transport: this.#transport,
+        timeoutMs: seedTimeoutMs,
+        memberOf: (id) => this.membership.memberOf(id),
+        isAlone: () => this.membership.size === 1,
+        contact: (id) => this.membership.join([id]),
+        onChange: () => {
+          if (this.#isClosed) return;
+          this.replicator.initialSync.update();
+          this.#effects.onSeedsChange();
+        },
+      },
+      this.diagnostics,
+    );
+  }
+
+  #createAddressVerifier(): AddressVerifier {
+    return new AddressVerifier({
+      transport: this.#transport,
+      after: this.#timers.after,
+      memberOf: (id) => this.membership.memberOf(id),
+      onUnreachable: (member, source) => this.diagnostics.onUnreachable(member, source),
+    });
+  }
+
+  #createObservers(generation: number): Observers {
+    return new Observers({
+      self: { id: robotId(this.#options.id), generation: wireGenerationOf(generation) },
+      nowMs: () => this.clock.nowMs(),
+      after: this.#timers.after,
+      members: () => this.membership.members,
+      state: () => this.replica,
+      metrics: () => this.metrics,
+      onSubscribe: (observer) => this.membership.removeSeed(observer),
+      send: (to, report, unreliable = false) => this.#send([to], REPORT, report, unreliable),
+    });
+  }
+
+  #send(recipients: readonly string[], type: number, body: Uint8Array, unreliable: boolean): void {
+    if (this.#isClosed || this.blocked === "all") return;
+    const message = withType(type, body);
+    for (const to of recipients) {
+      if (this.blocked.has(to) || this.#backlog.isCongested(to)) continue;
+      const sent = this.#transport.send(to as RobotId, message, { unreliable });
+      // Treat a send error as packet loss, which every protocol tolerates.
+      this.#backlog.track(to, message.length, sent);
+    }
+  }
+
+  #receive(message: Uint8Array): void {
+    if (this.#isClosed || this.blocked === "all") return;
+    if (this.blocked.size > 0 && this.blocked.has(senderOf(message) ?? "")) return;
+    const [type, body] = [message[0], message.subarray(1)];
+    // Hold events, so that listeners never run while the member list is partly updated.
+    if (type === MEMBERSHIP) this.store.events.hold(() => this.membership.receive(body));
+    else if (type === REPLICATION) this.replicator.receive(body);
+    else if (type === OBSERVE) this.observers.receive(body);
+  }
+
+  #onHandshake({ id, generation }: MeshPeerInfo): void {
+    if (this.#isClosed || this.observers.ids.includes(id)) return;
+    if (id !== this.#options.id) this.membership.join([id]);
+    else if (losesNameConflict(this.#transport.generation, generation))
+      this.#effects.onNameConflict();
+  }
+
+  #onMemberChange(kind: MemberEventKind, member: Member): void {
+    const { id, address } = member;
+    this.#nameConflicts.onContact(this.#platform.nowMs());
+    if (!isLive(member)) this.clock.forget(id);
+    else tryAdvertisedAddress(address, (at) => this.#transport.setAddress?.(id as RobotId, at));
+    this.#addressVerifier.onMemberChange(member);
+    this.diagnostics.onMemberChange(kind, member);
+    this.replicator.onMemberChange(id, kind === "joined");
+    this.observers.memberChanged(kind, member);
+    this.store.publish(id);
+    this.#effects.onMemberChange(kind, id);
+  }
+
+  #onSuperseded({ generation, address }: Member): void {
+    if (this.#isClosed) return;
+    const { nowMs, wallMs, random } = this.#platform;
+    // If another node has this ID, a handshake with it decides which one leaves.
+    if (address !== this.#transport.address)
+      tryAdvertisedAddress(address, (at) => this.#transport.connect?.(at));
+    if (this.#nameConflicts.onSuperseded(nowMs()) === "leave")
+      return this.#effects.onNameConflict();
+    this.membership.restart(newGeneration(wallMs(), random, generation));
+    this.replica.changeOwner(generationName(this.membership.self));
+    this.replicator.commitSoon();
+    this.store.publish(this.#options.id);
+  }
+
+  #onProbePayload({ id }: Member, bytes: Uint8Array): void {
+    const payload = decodeProbePayload(bytes);
+    if (payload === undefined) return;
+    this.clock.observe(id, payload.time);
+    this.replicator.initialSync.onClockReport(id);
+    this.replicator.antiEntropy.onPeerDigest(id, payload.digest);
+    // If the member lists differ, only the node with the lower hash starts the exchange.
+    if (payload.roster > this.membership.roster) this.membership.onRosterMismatch(id);
+    if (payload.attachment) this.#effects.onAttachment(id, payload.attachment);
+  }
+
+  /** Contacts a member that has failed or left, without adopting another node at its address. */
+  #reconnect({ id, address }: Member): void {
+    if (this.#transport.reconnect === undefined) this.membership.ping(id);
+    else tryAdvertisedAddress(address, (at) => this.#transport.reconnect!(id as RobotId, at));
+  }
+
+  /** Returns whether the process with the given generation name is a live member. */
+  #isAlive(name: string): boolean {
+    const member = this.membership.memberOf(nodeOf(name));
+    return member !== undefined && isLive(member) && generationName(member) === name;
+  }
+}

@@ -1,0 +1,210 @@
+/**
+ * Mesh options and their validation.
+ *
+ * @module
+ */
+import { InvalidTypeError, InvalidValueError } from "../lib/errors.ts";
+import { quote } from "../lib/format.ts";
+import { isRobotId } from "../lib/ids.ts";
+import { NODE_PLATFORM } from "../lib/platform/platform.ts";
+import type { MembershipOptions } from "./membership/membership.ts";
+import type { MeshTransport, UdpOptions } from "./mesh_transport.ts";
+import { checkArray, checkOptionTypes, checkString, describeType } from "./values.ts";
+
+/** Options for `Mesh.open()`. */
+export interface MeshOptions extends UdpOptions, MembershipOptions {
+  /** Directory in which to persist the state across restarts. @default none (in memory only) */
+  readonly dir?: string;
+  /**
+   * Transport to use instead of UDP. It is closed when the mesh closes. Pass options such as `keys`
+   * to the transport rather than to the mesh.
+   */
+  readonly transport?: MeshTransport;
+  /**
+   * Seed peers as `host:port`, or as node IDs if the transport routes by ID. Every A and AAAA record
+   * of a host name is used, and names are resolved again periodically.
+   *
+   * @default []
+   */
+  readonly peers?: readonly string[];
+  /**
+   * Anti-entropy interval while the state is changing, in milliseconds. Anti-entropy repairs lost
+   * updates; writes are pushed without waiting for it.
+   *
+   * @default 500
+   */
+  readonly syncIntervalMs?: number;
+  /**
+   * Number of members that each node pushes or forwards a write to, from 1 to 1000. With more
+   * peers than that, writes travel down a tree. Lower it if a writer's uplink is the bottleneck.
+   *
+   * @default 64
+   */
+  readonly fanout?: number;
+  /**
+   * How long `joined()` and `join()` wait for seeds that do not respond, in milliseconds.
+   *
+   * @default 5000
+   */
+  readonly seedTimeoutMs?: number;
+}
+
+/** Mesh options with the default ID filled in. */
+export type NodeOptions = MeshOptions & { readonly id: string };
+
+/** Randomness in a default ID. A collision among 1,000 members has a probability of 2e-9. */
+const DEFAULT_ID_BYTES = 6;
+
+const LOGGER_METHODS = ["info", "warn", "error"] as const;
+
+/** Options that apply only to the built-in UDP transport. */
+const UDP_OPTIONS = [
+  "bind",
+  "advertise",
+  "cluster",
+  "keys",
+  "insecure",
+  "retry",
+  "faults",
+] as const;
+
+type Limits = readonly [min: number, max: number];
+
+/**
+ * Allowed range for durations. One hour is ample and well below the 24-day limit of Node timers.
+ */
+const DURATION_LIMITS_MS: Limits = [1, 3_600_000];
+
+const OPTION_LIMITS: Readonly<Record<string, Limits>> = {
+  fanout: [1, 1000],
+  syncIntervalMs: DURATION_LIMITS_MS,
+  probeIntervalMs: DURATION_LIMITS_MS,
+  probeTimeoutMs: DURATION_LIMITS_MS,
+  peerTimeoutMs: DURATION_LIMITS_MS,
+  seedTimeoutMs: DURATION_LIMITS_MS,
+  reapTimeoutMs: [1, 7 * 24 * 3_600_000],
+  rumorIntervalMs: DURATION_LIMITS_MS,
+};
+
+const RETRY_OPTION_LIMITS: Readonly<Record<string, Limits>> = {
+  firstTimeoutMs: DURATION_LIMITS_MS,
+  timeoutMsMax: DURATION_LIMITS_MS,
+  timeoutMsMin: DURATION_LIMITS_MS,
+  retriesMax: [0, 1000],
+};
+
+/** Names of the options that members and observers have in common. */
+export const CONNECTION_OPTIONS = [
+  "id",
+  "transport",
+  "peers",
+  "logger",
+  "platform",
+  ...UDP_OPTIONS,
+];
+
+const OPTION_NAMES = [...CONNECTION_OPTIONS, "dir", ...Object.keys(OPTION_LIMITS)];
+
+/** Matches addresses such as `localhost:5001` and `[::1]:5001`, but not `::1`. */
+const ADDRESS_PATTERN = /^[^\s/,]+(?<!:):\d{1,5}$/;
+
+/**
+ * Validates mesh options.
+ *
+ * @throws InvalidTypeError if an option has the wrong type.
+ * @throws InvalidValueError if an option is unknown, malformed or out of range.
+ */
+export function checkOptions(options: MeshOptions, allowedNames = OPTION_NAMES): void {
+  checkNames(options, allowedNames);
+  const { id, transport, logger, peers = [], keys = [], retry = {} } = options;
+  if (id !== undefined) checkId(id);
+  checkSeeds("peers", peers, options);
+  if (logger !== undefined) checkLogger(logger);
+  checkArray("keys must be an array of strings or Uint8Arrays", keys, isKey);
+  if (typeof retry !== "object" || retry === null)
+    throw new InvalidTypeError(`retry must be an object, got ${describeType(retry)}`);
+  for (const name of ["dir", "advertise", "cluster"] as const)
+    if (options[name] !== undefined) checkString(name, options[name]);
+  checkNumbers(options, OPTION_LIMITS);
+  checkNumbers(retry, RETRY_OPTION_LIMITS);
+  if (!Number.isInteger(options.fanout ?? 1))
+    throwInvalid("fanout must be an integer", options.fanout);
+  if (typeof options.bind === "object")
+    checkOptionTypes(options.bind, { host: "string", port: "number" });
+  checkOptionTypes({ insecure: options.insecure }, { insecure: "boolean" });
+  checkNames(retry, Object.keys(RETRY_OPTION_LIMITS));
+  if (transport !== undefined) checkCustomTransport(transport, options);
+}
+
+/**
+ * Validates the format of a list of seeds.
+ *
+ * @throws InvalidTypeError if it is not an array of strings.
+ * @throws InvalidValueError if a UDP address is not `host:port`.
+ */
+export function checkSeeds(
+  name: string,
+  seeds: readonly string[],
+  { transport }: MeshOptions,
+): void {
+  const requirement = `${name} must be an array of strings such as "localhost:5001"`;
+  checkArray(requirement, seeds, (seed) => typeof seed === "string");
+  if (transport === undefined && !seeds.every((seed) => ADDRESS_PATTERN.test(seed)))
+    throwInvalid(requirement, seeds);
+}
+
+/** Returns the configured node ID, or a new random one. */
+export function chooseId({ id, transport, platform = NODE_PLATFORM }: MeshOptions): string {
+  return (
+    id ??
+    transport?.self ??
+    `node-${Buffer.from(platform.randomBytes(DEFAULT_ID_BYTES)).toString("hex")}`
+  );
+}
+
+function checkId(id: string): void {
+  if (!isRobotId(checkString("id", id)))
+    throwInvalid(
+      `id must be 1 to 64 characters long and contain only letters, digits, "_", "." or "-"`,
+      id,
+    );
+}
+
+function checkLogger(logger: MeshOptions["logger"]): void {
+  if (LOGGER_METHODS.every((method) => typeof logger?.[method] === "function")) return;
+  throw new InvalidTypeError(
+    `logger must have info, warn and error methods, got ${describeType(logger)}`,
+  );
+}
+
+function checkCustomTransport(transport: MeshTransport, options: MeshOptions): void {
+  const { id = transport.self } = options;
+  const udpOption = UDP_OPTIONS.find((name) => options[name] !== undefined);
+  if (udpOption !== undefined)
+    throw new InvalidValueError(
+      `cannot combine ${udpOption} with a custom transport: pass the option to the transport instead`,
+    );
+  if (transport.self !== id) throwInvalid(`transport.self must match id "${id}"`, transport.self);
+}
+
+function throwInvalid(requirement: string, value: unknown): never {
+  throw new InvalidValueError(`${requirement}, got ${quote(value)}`);
+}
+
+function checkNames(options: object, names: readonly string[]): void {
+  checkOptionTypes(options, Object.fromEntries(names.map((name) => [name, "any"])));
+}
+
+function isKey(key: unknown): boolean {
+  return typeof key === "string" || key instanceof Uint8Array;
+}
+
+function checkNumbers(options: object, limits: Readonly<Record<string, Limits>>): void {
+  for (const [name, [min, max]] of Object.entries(limits)) {
+    const value: unknown = (options as Record<string, unknown>)[name] ?? min;
+    if (typeof value !== "number")
+      throw new InvalidTypeError(`${name} must be a number, got ${describeType(value)}`);
+    const isValid = value >= min && value <= max;
+    if (!isValid) throwInvalid(`${name} must be a number from ${min} to ${max}`, value);
+  }
+}

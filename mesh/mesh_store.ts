@@ -1,0 +1,290 @@
+/**
+ * The layer between collections and the replica. It encodes values, keeps each collection's keys
+ * sorted, hides expired entries, and notifies collections of changes.
+ *
+ * @module
+ */
+import type { Delta, Entry, Expiry } from "./dots/delta.ts";
+import { removalOf } from "./dots/writer_entries.ts";
+import type { Environment } from "../lib/environment.ts";
+import { MeshClosedError } from "./errors.ts";
+import { ExpiryIndex, hasExpiry, withoutHidden } from "./expiry/expiry_index.ts";
+import { ExpirySweeper } from "./expiry/expiry_sweeper.ts";
+import { expiryAfter } from "./expiry/ttl.ts";
+import { EventQueue } from "./listeners.ts";
+import type { MeshReplica, ReplicaWriteOptions } from "./replication/mesh_replica.ts";
+import { SortedKeys } from "./sorted_keys.ts";
+import {
+  checkKey,
+  collectionOf,
+  decodeValue,
+  encodeValue,
+  KIND,
+  type MeshInput,
+  type Value,
+} from "./values.ts";
+
+/** A change to the siblings of a stored key. Siblings are ordered newest first. */
+export interface StoredChange {
+  /** The key, without the collection's prefix. */
+  readonly key: string;
+  readonly before: readonly Entry[];
+  readonly after: readonly Entry[];
+  /** ID of the node that wrote the new sibling, or that the removal came from. */
+  readonly origin: string;
+}
+
+/** Receives the changes to a collection. It may emit events but must not write. */
+export type Watcher = (changes: readonly StoredChange[]) => void;
+
+export interface MeshStoreEffects {
+  /** Returns the mesh time in milliseconds. */
+  nowMs(): number;
+  /** Called with the removals of expired entries, which must be persisted but not replicated. */
+  onEvict(removals: Delta): void;
+  /** Rewrites the journal, which persists the remaining retention times of expiring entries. */
+  compact(): void;
+  /** Called after every local write. */
+  onWrite(): void;
+  /** Called with the stored keys of every batch of changes. */
+  onChange(keys: Iterable<string>, origin: string): void;
+}
+
+export class MeshStore {
+  readonly events = new EventQueue();
+  readonly #id: string;
+  readonly #replica: MeshReplica;
+  readonly #effects: MeshStoreEffects;
+  readonly #expiries: ExpiryIndex;
+  readonly #sweeper: ExpirySweeper;
+  /** Sorted keys of each collection, by collection prefix. */
+  readonly #keys = new Map<string, SortedKeys>();
+  readonly #watchers = new Map<string, Watcher[]>();
+  /** The previous siblings of each key that has changed since the last `publish`. */
+  #unpublished = new Map<string, readonly Entry[]>();
+  #isClosed = false;
+
+  /** @param id ID of this node. */
+  constructor(
+    id: string,
+    replica: MeshReplica,
+    environment: Environment,
+    effects: MeshStoreEffects,
+  ) {
+    this.#id = id;
+    this.#replica = replica;
+    this.#effects = effects;
+    for (const [prefix, keys] of Map.groupBy(replica.index.keys(), collectionOf))
+      this.#keys.set(prefix, new SortedKeys(keys));
+    this.#expiries = new ExpiryIndex(() => effects.nowMs(), environment.nowMs);
+    this.#sweeper = new ExpirySweeper(this.#expiries, environment, {
+      expire: (keys, evictable) => this.#expire(keys, evictable),
+      checkpoint: () => this.#checkpoint(),
+    });
+    for (const key of replica.index.keysWhere(hasExpiry))
+      this.#expiries.update(collectionOf(key), [], replica.index.get(key));
+    this.#sweeper.schedule();
+    replica.index.onChange = (key, siblings) => {
+      if (!this.#unpublished.has(key)) this.#unpublished.set(key, siblings);
+    };
+  }
+
+  /** A name that is unique to this node and changes on every restart. */
+  get writer(): string {
+    return this.#replica.durable.writer;
+  }
+
+  /** Returns the concurrent writes to `key` that have not expired, newest first. */
+  siblings(key: string): readonly Entry[] {
+    return this.#expiries.unexpired(this.#replica.index.get(key));
+  }
+
+  /** Like {@linkcode siblings}, but includes an expired write until watchers have been notified. */
+  publishedSiblings(key: string): readonly Entry[] {
+    return withoutHidden(this.#replica.index.get(key));
+  }
+
+  /**
+   * Returns the expiry of a write that is made now, or `undefined` if it has no TTL.
+   *
+   * @throws InvalidValueError if `ttlMs` is out of range.
+   */
+  expiryAfter(ttlMs: number | undefined): Expiry | undefined {
+    return ttlMs === undefined ? undefined : expiryAfter(ttlMs, this.#effects.nowMs());
+  }
+
+  /** Returns the value of the newest write to `key`. */
+  get(key: string): Value | undefined {
+    const [newest] = this.siblings(key);
+    return newest && decodeValue(newest.value);
+  }
+
+  /**
+   * Writes a value, replacing the siblings that this node has seen.
+   *
+   * @throws InvalidTypeError or InvalidValueError if the key or value cannot be stored.
+   * @throws MeshClosedError if the mesh is closed.
+   */
+  set(key: string, value: MeshInput, options?: ReplicaWriteOptions): void {
+    this.#checkOpen();
+    checkKey(key);
+    this.#replica.set(key, encodeValue(value), options);
+    this.#afterWrite();
+  }
+
+  /** Overwrites several existing keys, keeping their deadlines, and publishes them as one batch. */
+  replaceAll(entries: readonly (readonly [key: string, value: MeshInput])[]): void {
+    this.#checkOpen();
+    for (const [key, value] of entries) {
+      const expiry = this.#replica.index.get(key)[0]?.expiry;
+      this.#replica.set(key, encodeValue(value), { expiry });
+    }
+    this.#afterWrite();
+  }
+
+  /** Deletes `key` and returns whether anything was removed. */
+  delete(key: string): boolean {
+    this.#checkOpen();
+    const wasRemoved = this.#replica.delete(key);
+    if (wasRemoved) this.#afterWrite();
+    return wasRemoved;
+  }
+
+  /** Like {@linkcode delete}, but returns false for an absent or expired key, even after closing. */
+  deleteIfPresent(key: string): boolean {
+    if (this.siblings(key).length > 0) return this.delete(key);
+    // An entry that has expired here may still be visible to peers, if this node's clock is fast.
+    if (!this.#isClosed) this.delete(key);
+    return false;
+  }
+
+  /**
+   * Yields the sorted keys of a collection that begin with `start`, without the collection's
+   * `prefix`. Reading k keys takes O(log n + k) time. The keys are those that existed when the
+   * iteration began, so the caller may write while iterating. Expired keys are included until
+   * they are evicted.
+   */
+  *keys(prefix: string, start = ""): Generator<string, void> {
+    for (const key of this.#keys.get(prefix)?.from(prefix + start) ?? []) {
+      if (!key.startsWith(start, prefix.length)) return;
+      yield key.slice(prefix.length);
+    }
+  }
+
+  /** Returns the last of a collection's {@linkcode keys}, or `undefined` if it has none. */
+  lastKey(prefix: string): string | undefined {
+    return this.#keys.get(prefix)?.last?.slice(prefix.length);
+  }
+
+  /** Like {@linkcode keys}, but also yields the values. */
+  *entries(prefix: string, start = ""): Generator<[key: string, value: Value]> {
+    for (const key of this.keys(prefix, start)) {
+      const value = this.get(prefix + key);
+      if (value !== undefined) yield [key, value];
+    }
+  }
+
+  /** Returns the number of unexpired keys in a collection. */
+  count(prefix: string): number {
+    return (this.#keys.get(prefix)?.size ?? 0) - this.#expiries.countExpiredKeys(prefix);
+  }
+
+  /** Adds a watcher for the collection with the given prefix. */
+  watch(prefix: string, watcher: Watcher): void {
+    this.#watchers.set(prefix, [...(this.#watchers.get(prefix) ?? []), watcher]);
+  }
+
+  /**
+   * Reports the replica's changes since the last call. Listeners run only after all watchers, so
+   * they see every collection up to date.
+   *
+   * @param source ID of the node that the changes came from.
+   */
+  publish(source: string): void {
+    if (this.#unpublished.size === 0) return;
+    this.#effects.onChange(this.#unpublished.keys(), source);
+    this.#notifyWatchers(source);
+  }
+
+  /** Rejects all further writes. Call it before closing the journal. */
+  close(): void {
+    this.#isClosed = true;
+    this.#checkpoint();
+  }
+
+  #notifyWatchers(source: string): void {
+    const unpublished = this.#unpublished;
+    this.#unpublished = new Map();
+    const byCollection = new Map<string, StoredChange[]>();
+    let hasExpiringKeys = false;
+    let prefix: string | undefined;
+    for (const [key, previous] of unpublished) {
+      // Reusing the previous string avoids hashing the same prefix again for every key.
+      if (prefix === undefined || !key.startsWith(prefix)) prefix = collectionOf(key);
+      const current = this.#replica.index.get(key);
+      let before = previous;
+      let after = current;
+      if (before.length === 0 && after.length > 0) this.#keysOf(prefix).add(key);
+      if (before.length > 0 && after.length === 0) this.#keysOf(prefix).delete(key);
+      if (previous.some(hasExpiry) || current.some(hasExpiry)) {
+        hasExpiringKeys = true;
+        before = withoutHidden(previous);
+        this.#expiries.update(prefix, previous, current);
+        after = withoutHidden(current);
+        if (areSameEntries(before, after)) continue;
+      }
+      if (!this.#watchers.has(prefix)) continue;
+      if (!byCollection.has(prefix)) byCollection.set(prefix, []);
+      const origin = after.find((entry) => !before.includes(entry))?.node ?? source;
+      byCollection.get(prefix)!.push({ key: key.slice(prefix.length), before, after, origin });
+    }
+    if (hasExpiringKeys) this.#sweeper.schedule();
+    this.events.hold(() => {
+      for (const [collection, changes] of byCollection)
+        for (const watcher of this.#watchers.get(collection)!) watcher(changes);
+    });
+  }
+
+  #expire(outdatedKeys: readonly string[], evictable: readonly Entry[]): void {
+    const { index } = this.#replica;
+    for (const key of outdatedKeys) index.onChange(key, index.get(key));
+    if (evictable.length > 0) {
+      // A sum's siblings are versions of one contribution. Evicting only a baseline would undo a delete.
+      const removals = removalOf(
+        evictable.flatMap((entry) =>
+          entry.key.startsWith(KIND.sum) ? index.get(entry.key) : entry,
+        ),
+      );
+      this.#replica.evict(removals);
+      this.#effects.onEvict(removals);
+    }
+    this.#notifyWatchers(this.#id);
+  }
+
+  /**
+   * Persists the retention times if most entries are waiting for eviction. Otherwise, a node that
+   * restarts more often than its TTLs would never evict anything.
+   */
+  #checkpoint(): void {
+    if (2 * this.#expiries.hiddenCount > this.#replica.size) this.#effects.compact();
+  }
+
+  #checkOpen(): void {
+    if (this.#isClosed) throw new MeshClosedError("write");
+  }
+
+  #afterWrite(): void {
+    this.#effects.onWrite();
+    this.publish(this.#id);
+  }
+
+  #keysOf(prefix: string): SortedKeys {
+    let keys = this.#keys.get(prefix);
+    if (keys === undefined) this.#keys.set(prefix, (keys = new SortedKeys()));
+    return keys;
+  }
+}
+
+function areSameEntries(a: readonly Entry[], b: readonly Entry[]): boolean {
+  return a.length === b.length && a.every((entry, index) => entry === b[index]);
+}

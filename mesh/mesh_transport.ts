@@ -1,0 +1,192 @@
+/**
+ * The transport interface of a mesh, and its default UDP transport.
+ *
+ * @module
+ */
+import { InvalidValueError } from "../lib/errors.ts";
+import { quote } from "../lib/format.ts";
+import { type RobotId, robotId } from "../lib/ids.ts";
+import { FaultyTransport } from "../lib/faults/faulty_transport.ts";
+import type { FaultPlan } from "../lib/faults/plan.ts";
+import { NODE_PLATFORM, type Platform } from "../lib/platform/platform.ts";
+import type { AddressRecord } from "./transport/datagrams/address_records.ts";
+import type { ClusterSecret, Keyring } from "./transport/datagrams/keyring.ts";
+import type { RetryOptions } from "./transport/datagrams/round_trip.ts";
+import type { Rejection } from "./transport/datagrams/rejection.ts";
+import type { TransportStats } from "./transport/datagrams/stats.ts";
+import type { Transport } from "../lib/transport/transport.ts";
+import { openUdpTransport } from "./transport/udp/udp_transport.ts";
+import type { MeshLogger } from "./discovery/diagnostics.ts";
+
+export type { ClusterSecret, Keyring } from "./transport/datagrams/keyring.ts";
+export type { RetryOptions } from "./transport/datagrams/round_trip.ts";
+
+/** Identity of a peer that completed a handshake. */
+export interface MeshPeerInfo {
+  /** The peer's node ID. */
+  readonly id: RobotId;
+  /** The address the peer responded from. */
+  readonly address: string;
+  /**
+   * A name that changes each time the peer restarts. Omitted if the transport does not track
+   * restarts.
+   */
+  readonly generation?: string;
+}
+
+/** A transport for a mesh. Transports that route by node ID can omit all optional properties. */
+export interface MeshTransport extends Transport {
+  /**
+   * Identifies the node's current process. The value must sort higher after each restart. If two
+   * nodes share an ID, the node with the higher generation leaves.
+   */
+  readonly generation?: string;
+  /** Address advertised to peers. */
+  readonly address?: string;
+  /** Encryption keys, if the transport supports encryption. */
+  readonly keyring?: Keyring;
+  /** Throws if a seed address is malformed or can never be reached. Must not use the network. */
+  checkAddress?(address: string): void;
+  /** Returns one address for each DNS record of a seed address. */
+  resolveAll?(address: string): Promise<readonly AddressRecord[]>;
+  /**
+   * Starts a handshake with `address`. The peer is reported through `onPeer`, even if it was
+   * already connected.
+   *
+   * @param onConnected Called with the ID of the node that responds, which may be this node.
+   * @param attemptsMax Limit on handshake attempts. Defaults to the transport's retry limit.
+   */
+  connect?(address: string, onConnected?: (id: string) => void, attemptsMax?: number): void;
+  /**
+   * Checks whether a process listens at `address`, and must not reject. The initial sync does not
+   * wait for a seed that is known to be down.
+   */
+  isListening?(address: string): Promise<boolean>;
+  /** Adds a listener that is called when a handshake is refused by either side. */
+  onRejected?(listener: (rejection: Rejection) => void): void;
+  /** Makes one handshake attempt that succeeds only if node `id` is at `address`. */
+  reconnect?(id: RobotId, address: string, onConnected?: () => void): void;
+  /** Returns the traffic counters, for metrics. */
+  stats?(): TransportStats;
+  /** Releases all resources held for a reaped member. The member may connect again later. */
+  removePeer?(id: RobotId): void;
+  /** Records a member's address, as learned through gossip. */
+  setAddress?(id: RobotId, address: string): void;
+  /** Adds a listener that is called when a peer connects, restarts or changes address. */
+  onPeer?(listener: (peer: MeshPeerInfo) => void): void;
+}
+
+/** Node identity, logging, and options for the built-in UDP transport. */
+export interface UdpOptions {
+  /**
+   * Node ID, unique within the mesh: 1 to 64 letters, digits, `_`, `.` or `-`. It is not stored in
+   * `dir`, so a directory can be copied or reopened under any ID.
+   *
+   * @default `transport.self` with a custom transport, otherwise a new random ID on every start
+   */
+  readonly id?: string;
+  /**
+   * UDP address to listen on: a port, `host:port` or `{ host, port }`.
+   *
+   * @default a free port on 127.0.0.1
+   */
+  readonly bind?: number | string | { readonly host?: string; readonly port?: number };
+  /**
+   * Address at which peers reach this node, as `host` or `host:port`. Set it behind NAT or a
+   * published container port. A host name is resolved once, at startup.
+   *
+   * @default the bound address, or the first external IP address if that is a wildcard
+   */
+  readonly advertise?: string;
+  /** Cluster name. Nodes with different names refuse to connect. @default "hearsay" */
+  readonly cluster?: string;
+  /**
+   * Logger for seed and membership changes, refused handshakes and disk errors.
+   *
+   * @default none (problems that need attention become process warnings)
+   */
+  readonly logger?: MeshLogger;
+  /**
+   * Encryption keys shared by all nodes. The first key encrypts, and all keys decrypt. Each is 32
+   * random bytes or a passphrase of at least 12 characters. Required for non-loopback addresses.
+   * Rotate them with {@linkcode Mesh.keyring}.
+   *
+   * @default []
+   */
+  readonly keys?: readonly ClusterSecret[];
+  /** Allows listening on a non-loopback address without encryption. @default false */
+  readonly insecure?: boolean;
+  /** Retransmission timeouts and retry limit. */
+  readonly retry?: RetryOptions;
+  /** Faults to inject into outgoing datagrams, for testing (see docs/faults.md). @default none */
+  readonly faults?: FaultPlan;
+  /** Clocks, randomness, network and disk, for simulation. @default the real operating system */
+  readonly platform?: Platform;
+}
+
+const PORT_MAX = 65_535;
+
+/**
+ * Passes a peer's advertised address to the `use` callback and ignores any error. Skips empty
+ * addresses.
+ */
+export function tryAdvertisedAddress(address: string, use: (address: string) => void): void {
+  try {
+    if (address !== "") use(address);
+  } catch {
+    // An invalid address from a peer must not crash this node. The peer may still be reachable at
+    // the address that its messages come from.
+  }
+}
+
+/**
+ * Opens the default UDP transport.
+ *
+ * @throws InvalidValueError if the ID, address or a key is invalid.
+ * @throws Error if the socket cannot be bound.
+ */
+export function openUdp(
+  options: UdpOptions & { readonly id: string },
+  generation: string,
+): Promise<MeshTransport> {
+  const { id, bind = 0, keys = [], insecure = false, retry = {}, faults } = options;
+  const { advertise, cluster, platform = NODE_PLATFORM } = options;
+  return openUdpTransport({
+    ...parseBind(bind),
+    self: robotId(id),
+    generation,
+    keys,
+    insecure,
+    retry,
+    platform,
+    ...(advertise !== undefined && { advertise }),
+    ...(cluster !== undefined && { cluster }),
+    ...(faults !== undefined && { through: withFaults(faults, generation, platform) }),
+  });
+}
+
+/** Parses the `bind` option. @throws InvalidValueError if the port is out of range. */
+function parseBind(bind: NonNullable<UdpOptions["bind"]>): { host?: string; port?: number } {
+  const address = typeof bind === "object" ? (bind ?? {}) : parseHostPort(String(bind));
+  const { port = 0 } = address;
+  if (Number.isInteger(port) && port >= 0 && port <= PORT_MAX) return address;
+  throw new InvalidValueError(
+    `bind must be a port number (0 to ${PORT_MAX}) or a "host:port" string, got ${quote(bind)}`,
+  );
+}
+
+/** Parses `port` or `host:port`. */
+function parseHostPort(bind: string): { host?: string; port: number } {
+  const [, host, digits] = /^(?:\[?(.+?)\]?(?<!:):)?(\d+)$/.exec(bind) ?? [];
+  return { ...(host !== undefined && { host }), port: Number(digits) };
+}
+
+/** Returns a wrapper that applies a fault plan to outgoing datagrams. */
+function withFaults(
+  plan: FaultPlan,
+  seed: string,
+  platform: Platform,
+): (datagrams: Transport) => Transport {
+  const startedAtMs = platform.nowMs();
+  return (inner) => new FaultyTransport({ inner, plan, seed, timers: platform, startedAtMs });
+}

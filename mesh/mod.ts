@@ -1,0 +1,57 @@
+/**
+ * Peer-to-peer replicated state for Node programs, over UDP or a custom transport. Start with
+ * {@linkcode Mesh.open}.
+ *
+ * @module
+ */
+export { Mesh } from "./mesh.ts";
+export type {
+  MeshEvents,
+  MeshPeer,
+  MeshStatus,
+  PeerEvent,
+  ProbePayloadEvent,
+} from "./mesh_status.ts";
+export {
+  type HearsayEvent,
+  MeshObserver,
+  type MeshObserverOptions,
+} from "./monitoring/mesh_observer.ts";
+export type { LogEntriesOptions, LogEntry, MeshLog } from "./collections/mesh_log.ts";
+export type {
+  Change,
+  EntriesOptions,
+  MeshMap,
+  SetOptions,
+  Sibling,
+} from "./collections/mesh_map.ts";
+export type { MeshSet } from "./collections/mesh_set.ts";
+export type { Backlog } from "./replication/backpressure.ts";
+export type { StorageStatus } from "./replication/mesh_replica.ts";
+export type { WaitOptions } from "./pending_operations.ts";
+export type { ClusterSecret, Keyring, MeshTransport, RetryOptions } from "./mesh_transport.ts";
+export type { MemberEventKind } from "./membership/membership.ts";
+export type {
+  AddOptions,
+  Merge,
+  MergedMap,
+  MergeRule,
+  MeshCounter,
+} from "./collections/merged_map.ts";
+export type { MeshOptions } from "./mesh_options.ts";
+export type { MeshMetrics } from "./monitoring/metrics.ts";
+export type { NodeSample } from "./monitoring/node_sample.ts";
+export type { MemberStatus } from "./membership/member.ts";
+export type { InputOf, Json, JsonInput, Value, MeshInput } from "./values.ts";
+export type { Platform } from "../lib/platform/platform.ts";
+export type { MeshLogger } from "./discovery/diagnostics.ts";
+export type { SeedError, SeedStatus } from "./discovery/seed_status.ts";
+export { JoinError, MergeRuleConflictError, MeshClosedError, NameConflictError } from "./errors.ts";
+export { InvalidTypeError, InvalidValueError } from "../lib/errors.ts";
+export {
+  StorageCorruptError,
+  StorageLockedError,
+  StorageUnavailableError,
+  StorageVersionError,
+} from "../lib/storage/errors.ts";
+export { KeyRequiredError } from "./transport/datagrams/datagram_transport.ts";

@@ -1,0 +1,55 @@
+/**
+ * Tracks the promises returned by `joined()`, `flush()`, `drain()` and `writable()`, so that they
+ * can be aborted and are rejected when the mesh closes.
+ *
+ * @module
+ */
+import type { Cancel } from "../lib/environment.ts";
+import { InvalidTypeError } from "../lib/errors.ts";
+import { MeshClosedError } from "./errors.ts";
+import { checkOptionTypes, describeType } from "./values.ts";
+
+/** Options for `Mesh.joined()`, `Mesh.flush()`, `Mesh.drain()` and `Mesh.writable()`. */
+export interface WaitOptions {
+  /**
+   * Stops waiting and rejects with the signal's reason. Replication continues, and writes are not
+   * undone. Use `AbortSignal.timeout(ms)` for a timeout.
+   *
+   * @default none (wait indefinitely)
+   */
+  readonly signal?: AbortSignal | undefined;
+}
+
+/** Starts an operation. It may return a function that is called once the promise has settled. */
+type Start = (resolve: () => void, reject: (reason: unknown) => void) => Cancel | void;
+
+export class PendingOperations {
+  readonly #onClose = new Set<() => void>();
+
+  /** Runs an operation. `name` appears in the error if the mesh closes first. */
+  async run(name: string, options: WaitOptions, start: Start): Promise<void> {
+    checkOptionTypes(options, { signal: "any" });
+    const { signal } = options;
+    if (signal !== undefined && !(signal instanceof AbortSignal))
+      throw new InvalidTypeError(`signal must be an AbortSignal, got ${describeType(signal)}`);
+    signal?.throwIfAborted();
+    const { promise, resolve, reject } = Promise.withResolvers<void>();
+    const onAbort = (): void => reject(signal!.reason);
+    const onClose = (): void => reject(new MeshClosedError(name));
+    const cleanUp = start(resolve, reject);
+    signal?.addEventListener("abort", onAbort);
+    this.#onClose.add(onClose);
+    try {
+      await promise;
+    } finally {
+      signal?.removeEventListener("abort", onAbort);
+      this.#onClose.delete(onClose);
+      cleanUp?.();
+    }
+  }
+
+  /** Rejects all pending operations with a {@linkcode MeshClosedError}. */
+  rejectAll(): void {
+    for (const onClose of this.#onClose) onClose();
+  }
+}

@@ -1,0 +1,101 @@
+/**
+ * Detects missed changes by comparing digests with peers (Demers et al. 1987). A digest has a fixed
+ * size, so idle traffic does not grow with the causal context. A peer whose digest differs is asked
+ * for its heads, and gap repair pulls whatever they show to be missing.
+ *
+ * @module
+ */
+import type { Environment } from "../../lib/environment.ts";
+
+/** Rounds stop after this long without a change. Probes also carry digests, and never stop. */
+const IDLE_AFTER_MS = 5000;
+
+/** Time allowed for the local digest to catch up before the peer is asked for its heads. */
+const SETTLE_MS = 50;
+
+/** Digests rarely match during concurrent writes, so requests back off to this many intervals. */
+const BACKOFF_MAX = 4;
+
+/** Number of past local digests to remember. */
+const HISTORY_MAX = 256;
+
+export interface AntiEntropyEffects {
+  /** Sends the local digest to a random peer. */
+  startRound(): void;
+  requestHeads(peer: string): void;
+}
+
+export class AntiEntropy {
+  readonly #environment: Environment;
+  readonly #intervalMs: number;
+  readonly #effects: AntiEntropyEffects;
+  /** Recent local digests. A peer that reports one of them has nothing new. */
+  readonly #history = new Set<number>();
+  #changedAtMs = -Infinity;
+  #requestedAtMs = -Infinity;
+  #backoff = 1;
+  #isRequestScheduled = false;
+  #isRoundScheduled = false;
+
+  constructor(environment: Environment, intervalMs: number, effects: AntiEntropyEffects) {
+    this.#environment = environment;
+    this.#intervalMs = intervalMs;
+    this.#effects = effects;
+  }
+
+  /** Time since the local state last changed, in milliseconds. */
+  get idleMs(): number {
+    return this.#environment.nowMs() - this.#changedAtMs;
+  }
+
+  /** Records the local digest after a commit or merge. */
+  onLocalDigest(digest: number): void {
+    if (this.#history.has(digest)) return;
+    this.#history.add(digest);
+    if (this.#history.size > HISTORY_MAX) this.#history.delete(this.#history.keys().next().value!);
+    this.#changedAtMs = this.#environment.nowMs();
+    this.#scheduleRound();
+  }
+
+  /** Forgets past digests. Call it after dropping entries, which peers may then have to resend. */
+  reset(digest: number): void {
+    this.#history.clear();
+    this.onLocalDigest(digest);
+  }
+
+  /** Requests a peer's heads if its digest suggests that this node is missing changes. */
+  onPeerDigest(peer: string, digest: number): void {
+    if (this.#history.has(digest)) this.resetBackoff();
+    else if (digest !== 0) this.#scheduleRequest(peer, digest);
+  }
+
+  /** Returns to one request per interval. Call it when changes have turned out to be missing. */
+  resetBackoff(): void {
+    this.#backoff = 1;
+  }
+
+  #scheduleRequest(peer: string, digest: number): void {
+    if (this.#isRequestScheduled) return;
+    this.#isRequestScheduled = true;
+    const { nowMs, after } = this.#environment;
+    const dueAtMs = this.#requestedAtMs + this.#backoff * this.#intervalMs;
+    after(Math.max(SETTLE_MS, dueAtMs - nowMs()), () => {
+      this.#isRequestScheduled = false;
+      if (this.#history.has(digest)) return;
+      this.#requestedAtMs = nowMs();
+      if (this.idleMs > this.#intervalMs) this.resetBackoff();
+      else this.#backoff = Math.min(BACKOFF_MAX, this.#backoff + 1);
+      this.#effects.requestHeads(peer);
+    });
+  }
+
+  #scheduleRound(): void {
+    if (this.#isRoundScheduled) return;
+    this.#isRoundScheduled = true;
+    this.#environment.after(this.#intervalMs * (0.5 + this.#environment.random()), () => {
+      this.#isRoundScheduled = false;
+      this.#effects.startRound();
+      if (this.idleMs < IDLE_AFTER_MS) this.#scheduleRound();
+    });
+  }
+}

@@ -1,0 +1,73 @@
+/**
+ * Waits for the messages that peers have already sent to this node. A reply to a barrier queues
+ * behind them, so the wait adapts to the round-trip time, the bandwidth and the load on both sides.
+ *
+ * @module
+ */
+import type { Cancel, Environment } from "../../lib/environment.ts";
+import { RequestIds } from "./request_ids.ts";
+
+/** A peer that sends nothing for this long is not waited for. One page takes 1.6 s at 20 kB/s. */
+const SILENCE_MS = 2000;
+
+/** Limit on requests to a peer that keeps sending data, because it may be unable to receive. */
+const ATTEMPTS_MAX = 4;
+
+interface Round {
+  /** The peers that have not replied, and whether each has sent anything since the last request. */
+  readonly pending: Map<string, boolean>;
+  readonly requestId: number;
+  readonly onEnd: (silentPeers: readonly string[]) => void;
+}
+
+export class Barrier {
+  readonly #environment: Environment;
+  readonly #send: (peers: readonly string[], requestId: number) => void;
+  readonly #requestIds: RequestIds;
+  #round: Round | undefined;
+  #cancelTimeout: Cancel = () => {};
+
+  constructor(
+    environment: Environment,
+    send: (peers: readonly string[], requestId: number) => void,
+  ) {
+    this.#environment = environment;
+    this.#send = send;
+    this.#requestIds = new RequestIds(environment.random);
+  }
+
+  /** Calls `onEnd` once all `peers` have replied or timed out. Only one wait may run at a time. */
+  wait(peers: readonly string[], onEnd: Round["onEnd"]): void {
+    const pending = new Map(peers.map((peer) => [peer, false]));
+    this.#round = { pending, requestId: this.#requestIds.next(), onEnd };
+    this.#request(this.#round, ATTEMPTS_MAX);
+  }
+
+  /** Records that data from `peer` is still arriving. */
+  onActivity(peer: string): void {
+    if (this.#round?.pending.has(peer)) this.#round.pending.set(peer, true);
+  }
+
+  onReply(peer: string, requestId: number): void {
+    if (requestId !== this.#round?.requestId) return;
+    this.#round.pending.delete(peer);
+    if (this.#round.pending.size === 0) this.#end(this.#round);
+  }
+
+  #request(round: Round, attemptsLeft: number): void {
+    const { pending, requestId } = round;
+    for (const peer of pending.keys()) pending.set(peer, false);
+    this.#cancelTimeout = this.#environment.after(SILENCE_MS, () => {
+      if (attemptsLeft > 1 && pending.values().some(Boolean))
+        this.#request(round, attemptsLeft - 1);
+      else this.#end(round);
+    });
+    this.#send([...pending.keys()], requestId);
+  }
+
+  #end({ pending, onEnd }: Round): void {
+    this.#cancelTimeout();
+    this.#round = undefined;
+    onEnd([...pending.keys()]);
+  }
+}

@@ -1,0 +1,143 @@
+/**
+ * The receiving side of a message that spans several pages.
+ *
+ * @module
+ */
+import { type Delta, DeltaDecoder, type Page } from "../dots/delta.ts";
+import type { Cancel, Environment } from "../../lib/environment.ts";
+
+/** Initial and minimum number of pages requested ahead. */
+const WINDOW_PAGES_MIN = 8;
+
+/** Maximum number of pages requested ahead. They fit in the transport's send queue. */
+export const WINDOW_PAGES_MAX = 32;
+
+/**
+ * The window holds as many pages as arrived during this period. That keeps a fast link busy, and
+ * limits how long other messages queue behind pages on a slow one.
+ */
+const WINDOW_MS = 2000;
+
+/** A transfer is abandoned after this long without progress. */
+export const TRANSFER_TIMEOUT_MS = 20_000;
+
+/** The shorter timeout that applies once the source may have stopped. */
+const SUSPECT_TIMEOUT_MS = 5000;
+
+/** Minimum time to wait for a page before requesting it again. */
+const RETRY_MS = 500;
+
+/** Maximum time between retries, which allows several of them before the transfer times out. */
+const RETRY_MS_MAX = 4000;
+
+/** Maximum number of pages that may arrive ahead of a missing page. */
+const REORDER_PAGES_MAX = 32;
+
+/** A delta and the pages that it was decoded from, which are journaled and forwarded unchanged. */
+export interface ReceivedDelta {
+  readonly delta: Delta;
+  readonly pages: readonly Page[];
+}
+
+/** Decodes pages that may arrive out of order or more than once. */
+export class Reassembly {
+  readonly #decoder = new DeltaDecoder();
+  readonly #early = new Map<number, Page>();
+  readonly #decoded: Page[] = [];
+
+  /** Index of the first missing page. */
+  get nextIndex(): number {
+    return this.#decoded.length;
+  }
+
+  has(index: number): boolean {
+    return index < this.nextIndex || this.#early.has(index);
+  }
+
+  /** Adds a page and returns the delta if it is now complete. */
+  add(index: number, page: Page): ReceivedDelta | "incomplete" | "malformed" {
+    if (this.has(index) || index > this.nextIndex + REORDER_PAGES_MAX) return "incomplete";
+    // Copy the page, because the transport may reuse its buffer.
+    this.#early.set(index, { ...page, bytes: Buffer.from(page.bytes) });
+    for (let next; (next = this.#early.get(this.nextIndex));) {
+      this.#early.delete(this.nextIndex);
+      this.#decoded.push(next);
+      if (!this.#decoder.add(next.bytes)) return "malformed";
+      if (next.isLast) return { delta: this.#decoder.delta, pages: this.#decoded };
+    }
+    return "incomplete";
+  }
+}
+
+export interface DownloadEffects {
+  fetch(index: number): void;
+  /** Called once, with `undefined` if the download failed. */
+  onEnd(received: ReceivedDelta | undefined): void;
+}
+
+/** Fetches the pages of an offered message with a sliding window, and retries lost pages. */
+export class Download {
+  readonly #environment: Environment;
+  readonly #effects: DownloadEffects;
+  readonly #pages = new Reassembly();
+  #requestedCount = 0;
+  #highestIndex = 0;
+  /** Arrival times of the pages that determine the window. */
+  #arrivalsMs: number[] = [];
+  /** Moving average of the time between two pages. */
+  #intervalMs = 0;
+  #timeoutMs = TRANSFER_TIMEOUT_MS;
+  #receivedAtMs: number;
+  #cancelRetry: Cancel = () => {};
+
+  constructor(environment: Environment, effects: DownloadEffects) {
+    this.#environment = environment;
+    this.#effects = effects;
+    this.#receivedAtMs = environment.nowMs();
+    this.#fillWindow();
+  }
+
+  receive(index: number, page: Page): void {
+    const nowMs = this.#environment.nowMs();
+    this.#intervalMs += (nowMs - this.#receivedAtMs - this.#intervalMs) / 4;
+    this.#receivedAtMs = nowMs;
+    if (index >= this.#requestedCount) return;
+    this.#cancelRetry();
+    this.#highestIndex = Math.max(this.#highestIndex, index);
+    this.#arrivalsMs = [...this.#arrivalsMs, nowMs]
+      .filter((atMs) => nowMs - atMs < WINDOW_MS)
+      .slice(-WINDOW_PAGES_MAX);
+    const result = this.#pages.add(index, page);
+    if (result === "incomplete") this.#fillWindow();
+    else this.#effects.onEnd(result === "malformed" ? undefined : result);
+  }
+
+  /**
+   * Shortens the timeout. The download continues while pages arrive, because on a slow link it can
+   * itself crowd out the probes and make its source appear dead.
+   */
+  suspectSource(): void {
+    this.#timeoutMs = SUSPECT_TIMEOUT_MS;
+  }
+
+  #fillWindow(): void {
+    const windowPages = Math.max(WINDOW_PAGES_MIN, this.#arrivalsMs.length);
+    while (this.#requestedCount < this.#pages.nextIndex + windowPages)
+      this.#effects.fetch(this.#requestedCount++);
+    this.#scheduleRetry(0);
+  }
+
+  #scheduleRetry(stalledMs: number): void {
+    // On a slow link, an early retry would only queue a second copy behind the first.
+    const delayMs = Math.min(RETRY_MS + 2 * this.#intervalMs + stalledMs / 4, RETRY_MS_MAX);
+    this.#cancelRetry = this.#environment.after(delayMs, () => {
+      const isSilent = this.#environment.nowMs() - this.#receivedAtMs >= this.#timeoutMs;
+      if (isSilent) return this.#effects.onEnd(undefined);
+      const first = this.#pages.nextIndex;
+      // Pages beyond the highest one received may still be queued behind the missing page.
+      for (let index = first; index <= Math.max(first, this.#highestIndex); index++)
+        if (!this.#pages.has(index)) this.#effects.fetch(index);
+      this.#scheduleRetry(stalledMs + delayMs);
+    });
+  }
+}

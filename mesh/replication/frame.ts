@@ -1,0 +1,129 @@
+/**
+ * Wire format of the replication protocol. A message consists of a header and a delta, and is sent
+ * as one frame per page of the delta.
+ *
+ * ```text
+ * frame   type, sender ID, sender generation, message number, page index, header, page, CRC-32
+ * ```
+ *
+ * @module
+ */
+import { ByteReader, ByteWriter } from "../../lib/bytes.ts";
+import { isRobotId, type Origin } from "../../lib/ids.ts";
+import { checksumOf } from "../../lib/checksum.ts";
+
+const JOIN_PHASES = ["discovering", "syncing", "joined"] as const;
+
+/** The progress of a node's initial sync, which tells a newcomer whether to rely on that node. */
+export interface JoinStatus {
+  /** A node is `discovering` until all of its seeds have responded or timed out. */
+  readonly phase: (typeof JOIN_PHASES)[number];
+  /** Whether the node has any durable entries. */
+  readonly hasData: boolean;
+  /** Hash of the node's list of live members. */
+  readonly roster: number;
+}
+
+/** The purpose of a message, which determines the meaning of its delta. */
+export type Header =
+  /** The delta is a commit made by the node `root`. */
+  | { readonly kind: "push"; readonly root: string }
+  /** Requests everything that is missing from the context that the delta requires. */
+  | { readonly kind: "pull"; readonly requestId: number }
+  | { readonly kind: "pullReply"; readonly requestId: number; readonly status: JoinStatus }
+  /** Requests a reply once the recipient has stored everything that the delta requires. */
+  | { readonly kind: "confirm"; readonly requestId: number }
+  | { readonly kind: "confirmReply"; readonly requestId: number }
+  /** Requests a reply once the recipient has merged what the delta requires; see `SendWindow`. */
+  | { readonly kind: "checkpoint" | "checkpointReply"; readonly offset: number }
+  /** Requests an immediate reply; see `Barrier`. */
+  | { readonly kind: "barrier" | "barrierReply"; readonly requestId: number }
+  /** Requests a reply whose delta requires everything that the recipient has seen. */
+  | { readonly kind: "heads" | "headsReply" }
+  /** Reports the digest of the sender's context. The recipient replies if its own differs. */
+  | { readonly kind: "digest" | "digestReply"; readonly digest: number };
+
+const HEADER_KINDS = [
+  "push",
+  "pull",
+  "pullReply",
+  "confirm",
+  "confirmReply",
+  "digest",
+  "digestReply",
+  "checkpoint",
+  "checkpointReply",
+  "barrier",
+  "barrierReply",
+  "heads",
+  "headsReply",
+] as const;
+
+/** An `offer` announces a large message. The recipient requests each page with a `fetch`. */
+const FRAME_TYPES = ["page", "lastPage", "offer", "fetch"] as const;
+
+/** A frame. In a `fetch`, `generation` and `seq` identify the offered message. */
+export interface Frame extends Origin {
+  readonly type: (typeof FRAME_TYPES)[number];
+  readonly index: number;
+  readonly header: Header;
+  readonly page: Uint8Array;
+}
+
+const CHECKSUM_BYTES = 4;
+
+export function encodeFrame({
+  type,
+  from,
+  generation,
+  seq,
+  index,
+  header,
+  page,
+}: Frame): Uint8Array {
+  const writer = new ByteWriter(page.length + 64).number(FRAME_TYPES.indexOf(type));
+  writeHeader(writer.text(from).fixed(generation).number(seq).number(index), header);
+  writer.bytes(page);
+  return writer.fixed(checksumOf(writer.view(0), writer.length)).finish();
+}
+
+/** Decodes a frame, or returns `undefined` if it is malformed or corrupted. */
+export function decodeFrame(bytes: Uint8Array): Frame | undefined {
+  const reader = new ByteReader(bytes);
+  const type = FRAME_TYPES[reader.number()];
+  const from = reader.text();
+  const [generation, seq, index] = [reader.fixed(), reader.number(), reader.number()];
+  const header = readHeader(reader);
+  const [page, checksum] = [reader.bytes(), reader.fixed()];
+  if (!reader.end || type === undefined || header === undefined || !isRobotId(from))
+    return undefined;
+  if (checksum !== checksumOf(bytes, bytes.length - CHECKSUM_BYTES)) return undefined;
+  return { type, from, generation, seq, index, header, page };
+}
+
+function writeHeader(writer: ByteWriter, header: Header): void {
+  writer.number(HEADER_KINDS.indexOf(header.kind));
+  if (header.kind === "push") writer.text(header.root);
+  else if ("digest" in header) writer.number(header.digest);
+  else if ("offset" in header) writer.number(header.offset);
+  else if ("requestId" in header) writer.number(header.requestId);
+  if (header.kind !== "pullReply") return;
+  const { phase, hasData, roster } = header.status;
+  writer.number(JOIN_PHASES.indexOf(phase)).number(Number(hasData)).fixed(roster);
+}
+
+function readHeader(reader: ByteReader): Header | undefined {
+  const kind = HEADER_KINDS[reader.number()];
+  if (kind === "push") {
+    const root = reader.text();
+    return isRobotId(root) ? { kind, root } : undefined;
+  }
+  if (kind === "digest" || kind === "digestReply") return { kind, digest: reader.number() };
+  if (kind === "checkpoint" || kind === "checkpointReply") return { kind, offset: reader.number() };
+  if (kind === "heads" || kind === "headsReply") return { kind };
+  const requestId = reader.number();
+  if (kind !== "pullReply") return kind && { kind, requestId };
+  const phase = JOIN_PHASES[reader.number()];
+  const [hasData, roster] = [reader.number() === 1, reader.fixed()];
+  return phase && { kind, requestId, status: { phase, hasData, roster } };
+}

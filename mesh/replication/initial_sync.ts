@@ -1,0 +1,158 @@
+/**
+ * Decides when a node has joined the mesh. The node pulls from every seed that responds. Other
+ * newcomers prove nothing, so unless some peer has joined and has data, the node also pulls from
+ * the other members and waits for silent seeds to time out. Each peer must also report its clock,
+ * because reads and writes with a TTL are wrong until the node has adopted mesh time.
+ *
+ * @module
+ */
+import type { Environment } from "../../lib/environment.ts";
+import type { Membership } from "../membership/membership.ts";
+import type { Seeds } from "../discovery/seeds.ts";
+import type { JoinStatus } from "./frame.ts";
+import type { Partners } from "./partners.ts";
+import type { SyncScheduler } from "./sync_scheduler.ts";
+
+/** Delay before pulling from the same peer again. */
+const RETRY_MS = 200;
+
+/** A live member that leaves this many pulls in a row unanswered is considered unreachable. */
+const UNANSWERED_MAX = 10;
+
+export interface InitialSyncOptions {
+  readonly environment: Environment;
+  readonly membership: Membership;
+  readonly partners: Partners;
+  readonly seeds: Seeds;
+  readonly scheduler: SyncScheduler;
+  /** Returns whether a delta has been only partly downloaded or merged. */
+  readonly isReceiving: () => boolean;
+  readonly onJoined: () => void;
+}
+
+interface PeerProgress {
+  pulls: number;
+  unanswered: number;
+  /** The peer's phase at the time of its conclusive reply, if it has sent one. */
+  syncedPhase?: JoinStatus["phase"];
+  hasReportedClock?: boolean;
+}
+
+export class InitialSync {
+  readonly #options: InitialSyncOptions;
+  readonly #progress = new Map<string, PeerProgress>();
+  /** Whether this node has synced with a peer that has joined and has data. */
+  #hasSource = false;
+  #hasJoined = false;
+  #isUpdateScheduled = false;
+
+  constructor(options: InitialSyncOptions) {
+    this.#options = options;
+  }
+
+  get phase(): JoinStatus["phase"] {
+    if (this.#hasJoined) return "joined";
+    return this.#options.seeds.isPending ? "discovering" : "syncing";
+  }
+
+  /**
+   * Schedules one {@linkcode update} for all changes in the current membership message. An update
+   * scans the member list, so one per changed member would take quadratic time.
+   */
+  onMemberChange(): void {
+    if (this.#hasJoined || this.#isUpdateScheduled) return;
+    this.#isUpdateScheduled = true;
+    this.#options.environment.after(0, () => {
+      this.#isUpdateScheduled = false;
+      this.update();
+    });
+  }
+
+  /** Completes the join or schedules the next pull. Call it whenever the seeds change. */
+  update(): void {
+    if (this.#hasJoined) return;
+    const [next] = this.#remainingPeers();
+    // Data that is already arriving counts even if its source is no longer a live member.
+    const isReceiving = !this.#hasSource && this.#options.isReceiving();
+    if (!isReceiving && this.#isComplete()) this.#complete();
+    else if (isReceiving || next !== undefined)
+      this.#options.scheduler.schedule("join", {
+        delayMs: next !== undefined && this.#progressOf(next).pulls === 0 ? 0 : RETRY_MS,
+        choosePeer: () => this.#startPull(),
+        onEnd: () => this.update(),
+      });
+  }
+
+  /** Records that the reply to a pull has been merged. */
+  onReply(peer: string, { phase, hasData, roster }: JoinStatus): void {
+    if (this.#hasJoined) return;
+    if (phase === "joined" && hasData) this.#hasSource = true;
+    const { membership, seeds } = this.#options;
+    // Another newcomer may know of a member with data that this node has not discovered yet.
+    const knowsSameMembers = roster === membership.roster || seeds.hasTimedOut;
+    const progress = this.#progressOf(peer);
+    progress.unanswered = 0;
+    if (this.#hasSource || phase === "joined" || (phase === "syncing" && knowsSameMembers))
+      progress.syncedPhase = phase;
+    this.update();
+  }
+
+  /** Records that a ping or ack has delivered a peer's mesh time. */
+  onClockReport(peer: string): void {
+    if (this.#hasJoined) return;
+    const progress = this.#progressOf(peer);
+    progress.hasReportedClock = true;
+    if (progress.syncedPhase !== undefined) this.update();
+  }
+
+  #startPull(): string | undefined {
+    const [peer] = this.#hasJoined ? [] : this.#remainingPeers();
+    if (peer === undefined) return undefined;
+    this.#progressOf(peer).pulls += 1;
+    this.#progressOf(peer).unanswered += 1;
+    if (!this.#progressOf(peer).hasReportedClock) this.#options.membership.ping(peer);
+    return peer;
+  }
+
+  /** Returns the peers that this node still has to pull from, in order of preference. */
+  #remainingPeers(): string[] {
+    const { partners, seeds } = this.#options;
+    const liveSeeds = seeds.liveIds;
+    const haveSeedsJoined =
+      liveSeeds.length > 0 && liveSeeds.every((id) => this.#completedPhaseOf(id) === "joined");
+    if (haveSeedsJoined) return [];
+    return [...new Set([...liveSeeds, ...(this.#hasSource ? [] : partners.livePeers)])]
+      .filter((id) => this.#completedPhaseOf(id) === undefined)
+      .sort((a, b) => this.#progressOf(a).pulls - this.#progressOf(b).pulls);
+  }
+
+  /** Returns a peer's `syncedPhase`, provided that it has also reported its clock. */
+  #completedPhaseOf(peer: string): JoinStatus["phase"] | undefined {
+    const { syncedPhase, hasReportedClock } = this.#progressOf(peer);
+    return hasReportedClock ? syncedPhase : undefined;
+  }
+
+  #isComplete(): boolean {
+    const { seeds } = this.#options;
+    const isReachable = (id: string): boolean => this.#progressOf(id).unanswered <= UNANSWERED_MAX;
+    const awaitsSeeds = seeds.isPending && (!this.#hasSource || seeds.isInGracePeriod);
+    if (awaitsSeeds || this.#remainingPeers().some(isReachable)) return false;
+    // A live peer whose replies do not arrive must not look like an empty mesh.
+    const isAlone = this.#options.membership.size === 1;
+    return (
+      (isAlone && seeds.canStartAlone) || this.#progress.values().some((each) => each.syncedPhase)
+    );
+  }
+
+  #progressOf(peer: string): PeerProgress {
+    const progress = this.#progress.get(peer) ?? { pulls: 0, unanswered: 0 };
+    this.#progress.set(peer, progress);
+    return progress;
+  }
+
+  #complete(): void {
+    this.#hasJoined = true;
+    this.#progress.clear();
+    this.#options.onJoined();
+  }
+}

@@ -1,0 +1,200 @@
+/**
+ * The replicated state of a mesh node: one dot store for durable entries, and one for the ephemeral
+ * entries of each live member. Ephemeral entries have their own contexts, so a node can drop them
+ * without replicating a delete, and fetches them again if their owner returns.
+ *
+ * @module
+ */
+import { combineDigests } from "../dots/causal_context.ts";
+import type { Delta, DeltaSection, EntryValue } from "../dots/delta.ts";
+import { DotStore, type WriteOptions } from "../dots/dot_store.ts";
+import { KeyIndex } from "../dots/key_index.ts";
+import { HybridLogicalClock, isAhead } from "../../lib/hybrid_logical_clock.ts";
+import type { VersionVector } from "../../lib/version_vector.ts";
+
+/** The writer of ephemeral entries is this prefix followed by the owner's generation name. */
+const EPHEMERAL_PREFIX = "~";
+
+/** The size of a node's replica. */
+export interface StorageStatus {
+  /**
+   * Number of values in all collections, including concurrent writes, counter contributions and
+   * expired values that have not been evicted yet.
+   */
+  readonly entries: number;
+  /** Number of records of recent removals. They are dropped after a minute without changes. */
+  readonly tombstones: number;
+  /** Number of process starts, on any node, that have made a durable write. */
+  readonly generations: number;
+}
+
+export interface MeshReplicaOptions {
+  /** ID of this node. */
+  readonly id: string;
+  /** Name for durable writes. It is random, so neither a restore nor a wrong clock can repeat it. */
+  readonly writer: string;
+  /** Generation name under which this node owns ephemeral entries. */
+  readonly owner: string;
+  /** Returns the mesh time in milliseconds. */
+  readonly nowMs: () => number;
+  /** Returns whether the member with the given generation name is alive. */
+  readonly isAlive: (owner: string) => boolean;
+}
+
+export interface ReplicaWriteOptions extends WriteOptions {
+  readonly ephemeral?: boolean | undefined;
+}
+
+/** Returns whether an entry or a section of a delta is ephemeral. */
+export function isEphemeral({ writer }: { readonly writer: string }): boolean {
+  return writer.startsWith(EPHEMERAL_PREFIX);
+}
+
+/** Returns the sections of a delta that belong in the journal. */
+export function durablePart(delta: Delta): Delta {
+  return delta.filter((section) => !isEphemeral(section));
+}
+
+export class MeshReplica {
+  /** The entries of all stores. */
+  readonly index = new KeyIndex();
+  readonly durable: DotStore;
+  readonly #options: MeshReplicaOptions;
+  readonly #clock: HybridLogicalClock;
+  /** Ephemeral entries of other members, keyed by writer. */
+  readonly #remoteEphemeral = new Map<string, DotStore>();
+  #localEphemeral: DotStore;
+
+  constructor(options: MeshReplicaOptions) {
+    this.#options = options;
+    this.#clock = new HybridLogicalClock(options.id);
+    this.durable = new DotStore(options.writer, this.index);
+    this.#localEphemeral = new DotStore(EPHEMERAL_PREFIX + options.owner, this.index);
+  }
+
+  /** A copy of the combined contexts of all stores. */
+  get context(): VersionVector {
+    return new Map(this.#stores.flatMap(({ context }) => [...context.versions]));
+  }
+
+  /** A peer that has seen these dots has all durable entries and this node's ephemeral entries. */
+  get heads(): VersionVector {
+    return new Map([...this.durable.heads, ...this.#localEphemeral.heads]);
+  }
+
+  /** Like {@linkcode heads}, but also covers the ephemeral entries of other members. */
+  get allHeads(): VersionVector {
+    return new Map(this.#stores.flatMap(({ heads }) => [...heads]));
+  }
+
+  /** A hash of {@linkcode context}. Replicas with equal digests have equal entries. */
+  get digest(): number {
+    return this.#stores.reduce((sum, { context }) => combineDigests(sum, context.digest), 0);
+  }
+
+  /** Number of entries in all stores. */
+  get size(): number {
+    return this.#stores.reduce((sum, { size }) => sum + size, 0);
+  }
+
+  get status(): StorageStatus {
+    return {
+      entries: this.size,
+      tombstones: this.#stores.reduce((sum, { tombstones }) => sum + tombstones.count, 0),
+      generations: this.durable.context.versions.size,
+    };
+  }
+
+  /** Writes a value that replaces the key's durable entries and this node's ephemeral entry. */
+  set(key: string, value: EntryValue, options?: ReplicaWriteOptions): void {
+    const ephemeral = options?.ephemeral;
+    const stamp = this.#clock.next(this.#options.nowMs());
+    (ephemeral ? this.durable : this.#localEphemeral).delete(key);
+    (ephemeral ? this.#localEphemeral : this.durable).set(key, value, stamp, options);
+  }
+
+  /** Removes the key's durable entries and this node's ephemeral entry, if there are any. */
+  delete(key: string): boolean {
+    const wasDurable = this.durable.delete(key);
+    return this.#localEphemeral.delete(key) || wasDurable;
+  }
+
+  /** See {@linkcode DotStore.evict}. */
+  evict(removals: Delta): void {
+    for (const section of removals) this.#storeFor(section)?.evict(section);
+  }
+
+  /** See {@linkcode DotStore.commit}. */
+  commit(): Delta {
+    return [...this.durable.commit(), ...this.#localEphemeral.commit()];
+  }
+
+  /** See {@linkcode DotStore.deltaSince}. */
+  deltaSince(remote: VersionVector): Delta {
+    return this.#stores.flatMap((store) => store.deltaSince(remote));
+  }
+
+  /** See {@linkcode DotStore.canMerge}. Ephemeral entries of dead members are never waited for. */
+  canMerge(delta: Delta): boolean {
+    return delta.every((section) => this.#storeFor(section)?.canMerge([section]) ?? true);
+  }
+
+  /** Returns whether `delta` claims that this node made writes that it never committed. */
+  isForged(delta: Delta): boolean {
+    return this.durable.isNew(delta.filter(({ writer }) => writer === this.durable.writer));
+  }
+
+  /** See {@linkcode DotStore.mergeInSteps}. Skips ephemeral sections that cannot be merged. */
+  *mergeInSteps(delta: Delta): Generator<void, void> {
+    for (const { entries } of delta) {
+      const newest = entries.at(-1);
+      if (newest && !isAhead(newest, this.#options.nowMs())) this.#clock.observe(newest);
+    }
+    yield* this.durable.mergeInSteps(durablePart(delta));
+    for (const section of delta.filter(isEphemeral)) {
+      const store = this.#storeFor(section);
+      if (!store?.canMerge([section])) continue;
+      const steps = store.mergeInSteps([section]);
+      // Stop if the owner's entries are dropped during a pause.
+      while (this.#remoteEphemeral.get(section.writer) === store && !steps.next().done) yield;
+    }
+  }
+
+  /** Drops the ephemeral entries of members that have failed, left or restarted. */
+  dropOrphanedEntries(): void {
+    for (const [writer, store] of this.#remoteEphemeral) {
+      if (this.#hasLiveOwner(writer)) continue;
+      this.#remoteEphemeral.delete(writer);
+      store.discard();
+    }
+  }
+
+  /** Rewrites this node's ephemeral entries after its generation name has changed. */
+  changeOwner(owner: string): void {
+    const entries = this.#localEphemeral.discard();
+    this.#localEphemeral = new DotStore(EPHEMERAL_PREFIX + owner, this.index);
+    for (const entry of entries) this.#localEphemeral.set(entry.key, entry.value, entry);
+  }
+
+  dropTombstones(): void {
+    for (const { tombstones } of this.#stores) tombstones.trim(0);
+  }
+
+  get #stores(): DotStore[] {
+    return [this.durable, this.#localEphemeral, ...this.#remoteEphemeral.values()];
+  }
+
+  /** Returns the store that a received section belongs to, or `undefined` to ignore the section. */
+  #storeFor(section: DeltaSection): DotStore | undefined {
+    if (!isEphemeral(section)) return this.durable;
+    const { writer } = section;
+    if (writer === this.#localEphemeral.writer) return undefined;
+    if (!this.#remoteEphemeral.has(writer) && this.#hasLiveOwner(writer))
+      this.#remoteEphemeral.set(writer, new DotStore(writer, this.index));
+    return this.#remoteEphemeral.get(writer);
+  }
+
+  #hasLiveOwner(writer: string): boolean {
+    return this.#options.isAlive(writer.slice(EPHEMERAL_PREFIX.length));
+  }
+}

@@ -1,0 +1,257 @@
+/**
+ * Persists a replica as the sequence of deltas that it committed or merged. A delta holds entries,
+ * removals and context together, and an incomplete delta is ignored on replay. The restored context
+ * therefore always matches the restored entries. A delta without dots records an eviction.
+ *
+ * ```text
+ * record   format version, flags (1: first page of a delta, 2: last page), page
+ * ```
+ *
+ * @module
+ */
+import { ByteWriter } from "../../lib/bytes.ts";
+import { type Delta, DeltaDecoder, encodeDelta, type Page } from "../dots/delta.ts";
+import type { Environment } from "../../lib/environment.ts";
+import { StorageCorruptError, StorageVersionError } from "../../lib/storage/errors.ts";
+import type { Journal } from "../../lib/storage/journal_contract.ts";
+import { durablePart, type MeshReplica } from "./mesh_replica.ts";
+
+/** Version 2 added expiry. Every record of version 1 is also valid in version 2. */
+const FORMAT_VERSION = 2;
+const FIRST_PAGE = 1;
+const LAST_PAGE = 2;
+
+/** The journal is compacted when it exceeds this size plus three times the size of a snapshot. */
+const COMPACTION_THRESHOLD_BYTES = 64 * 1024;
+
+/** Delay between attempts to resume writing after a disk error. */
+const RETRY_MS = 1000;
+
+export interface ReplicaJournalEffects {
+  /** Returns whether a merge is in progress, which postpones compaction. */
+  isMerging(): boolean;
+  /** Returns the current number of durable entries. */
+  entryCount(): number;
+  /** Completes any merge, commits local changes and returns the entire durable state. */
+  snapshot(): Delta;
+  /** Called when the backlog has shrunk. */
+  onWritten(): void;
+  /** Called when writing starts to fail, but not for the retries. */
+  onError(error: Error): void;
+}
+
+/** Encodes a delta as journal records, lazily. */
+export function encodeRecords(delta: Delta): Generator<Uint8Array, void> {
+  return toRecords(encodeDelta(delta));
+}
+
+/** Converts the pages of one delta to journal records, lazily. */
+export function* toRecords(pages: Iterable<Page>): Generator<Uint8Array, void> {
+  let flags = FIRST_PAGE;
+  for (const { bytes, isLast } of pages) {
+    const record = new ByteWriter(bytes.length + 2).fixed(FORMAT_VERSION, 1);
+    yield record
+      .fixed(isLast ? flags | LAST_PAGE : flags, 1)
+      .raw(bytes)
+      .view(0);
+    flags = 0;
+  }
+}
+
+export class ReplicaJournal {
+  readonly #journal: Journal;
+  readonly #environment: Environment;
+  readonly #effects: ReplicaJournalEffects;
+  #appendedBytes = 0;
+  #backlogBytes = 0;
+  /** Total size of the records that have left the backlog. */
+  #settledBytes = 0;
+  #snapshotBytes = 0;
+  #snapshotEntries = 0;
+  #rewriting: Promise<void> | undefined;
+  #errorCount = 0;
+  #isFailing = false;
+  #isClosed = false;
+
+  constructor(journal: Journal, environment: Environment, effects: ReplicaJournalEffects) {
+    this.#journal = journal;
+    this.#environment = environment;
+    this.#effects = effects;
+  }
+
+  /** Size of the records that are being written. It excludes those held back by a disk error. */
+  get backlogBytes(): number {
+    return this.#backlogBytes;
+  }
+
+  /** Number of failed attempts to write: one when the disk starts to fail, and one per retry. */
+  get errorCount(): number {
+    return this.#errorCount;
+  }
+
+  /** Returns a function that reports how much of the current backlog is still being written. */
+  trackBacklog(): () => number {
+    const endBytes = this.#settledBytes + this.#backlogBytes;
+    return () => endBytes - this.#settledBytes;
+  }
+
+  /**
+   * Merges the stored deltas into `replica`.
+   *
+   * @param directory Location of the journal, for error messages.
+   * @throws StorageVersionError if a record has an unknown format version.
+   * @throws StorageCorruptError if a record is invalid or depends on a missing one.
+   */
+  replay(replica: MeshReplica, directory: string): void {
+    let decoder: DeltaDecoder | undefined;
+    let [totalBytes, totalEntries] = [0, 0];
+    for (const record of this.#journal.records) {
+      const [version, flags = 0] = record;
+      if (version !== 1 && version !== FORMAT_VERSION)
+        throw unknownVersionError(directory, version);
+      if (flags & FIRST_PAGE) decoder = new DeltaDecoder();
+      if (!decoder?.add(record.subarray(2))) throw invalidRecordError(directory);
+      totalBytes += record.length;
+      if (!(flags & LAST_PAGE)) continue;
+      const { delta } = decoder;
+      if (!replica.canMerge(delta)) throw invalidRecordError(directory);
+      if (delta.every(({ seq }) => seq === 0)) replica.evict(delta);
+      else Array.from(replica.mergeInSteps(delta));
+      for (const { entries } of delta) totalEntries += entries.length;
+      decoder = undefined;
+    }
+    // This estimate assumes that current and replaced entries have the same average size.
+    this.#snapshotBytes = (totalBytes * replica.size) / Math.max(1, totalEntries);
+    this.#snapshotEntries = replica.size;
+    this.#appendedBytes = totalBytes - this.#snapshotBytes;
+  }
+
+  /** Appends all records of one delta. They are synced to disk in the background. */
+  append(records: Iterable<Uint8Array>): void {
+    let sizeBytes = 0;
+    for (const record of records) {
+      this.#journal.append(record);
+      sizeBytes += record.length;
+    }
+    this.#appendedBytes += sizeBytes;
+    if (this.#isFailing) return;
+    this.#backlogBytes += sizeBytes;
+    void this.#journal
+      .flush()
+      .then(
+        () => this.#compactIfLarge(),
+        (error: Error) => this.#onFailure(error),
+      )
+      .finally(() => {
+        this.#backlogBytes -= sizeBytes;
+        this.#settledBytes += sizeBytes;
+        this.#effects.onWritten();
+      });
+  }
+
+  /**
+   * Appends the records of a delta that is about to be merged. If it holds most of the state, as
+   * after a join, it counts as the latest snapshot, because compaction would only write it again.
+   */
+  appendReceived(records: readonly Uint8Array[], delta: Delta): void {
+    this.append(records);
+    const entryCount = delta.reduce((sum, { entries }) => sum + entries.length, 0);
+    if (entryCount <= 2 * this.#effects.entryCount() || this.#rewriting !== undefined) return;
+    const sizeBytes = records.reduce((sum, { length }) => sum + length, 0);
+    this.#appendedBytes += this.#snapshotBytes - sizeBytes;
+    this.#snapshotBytes = sizeBytes;
+    this.#snapshotEntries = entryCount;
+  }
+
+  /** Records that expired entries were evicted, so that a restart does not restore them. */
+  appendEviction(removals: Delta): void {
+    this.append(encodeRecords(durablePart(removals)));
+  }
+
+  /** Replaces the journal with a snapshot in the background, unless a merge is in progress. */
+  compact(): void {
+    if (this.#isClosed || this.#effects.isMerging()) return;
+    this.#rewrite().then(
+      // Most of the snapshot's entries may have been removed while it was being written.
+      () => this.#compactIfLarge(),
+      (error: Error) => this.#onFailure(error),
+    );
+  }
+
+  /** Resolves once all appended records are on disk. Rejects if they cannot be written. */
+  async flush(): Promise<void> {
+    try {
+      await this.#journal.flush();
+    } catch {
+      // A snapshot replaces the records that could not be written.
+      await this.#rewrite();
+      await this.#journal.flush();
+    }
+  }
+
+  /** Flushes and closes the journal. */
+  async close(): Promise<void> {
+    this.#isClosed = true;
+    try {
+      await this.flush();
+    } finally {
+      await this.#journal.close();
+    }
+  }
+
+  #compactIfLarge(): void {
+    // Deletes append very little, but they shrink the next snapshot.
+    const liveShare = Math.min(1, (this.#effects.entryCount() + 1) / (this.#snapshotEntries + 1));
+    const limitBytes = COMPACTION_THRESHOLD_BYTES + 3 * liveShare * this.#snapshotBytes;
+    const isLarge = this.#snapshotBytes + this.#appendedBytes > limitBytes;
+    if (isLarge) this.compact();
+  }
+
+  #rewrite(): Promise<void> {
+    if (this.#rewriting !== undefined) return this.#rewriting;
+    const records = encodeRecords(this.#effects.snapshot()).map((record) => {
+      this.#snapshotBytes += record.length;
+      return record;
+    });
+    this.#appendedBytes = this.#snapshotBytes = 0;
+    this.#snapshotEntries = this.#effects.entryCount();
+    this.#rewriting = this.#journal.snapshot(records).finally(() => (this.#rewriting = undefined));
+    return this.#rewriting;
+  }
+
+  #onFailure(error: Error): void {
+    // `close()` reports its own errors.
+    if (this.#isFailing || this.#isClosed) return;
+    this.#isFailing = true;
+    this.#effects.onError(error);
+    this.#retryLater();
+  }
+
+  #retryLater(): void {
+    this.#errorCount += 1;
+    this.#environment.after(RETRY_MS, () => {
+      this.flush().then(
+        () => this.#resume(),
+        () => this.#retryLater(),
+      );
+    });
+  }
+
+  #resume(): void {
+    this.#isFailing = false;
+    // Watch the records that were appended during the retry.
+    this.append([]);
+  }
+}
+
+function unknownVersionError(directory: string, version: number | undefined): Error {
+  return new StorageVersionError(
+    `cannot open ${directory}: record format version ${version} is not supported (expected 1 or ${FORMAT_VERSION}); use the release of hearsay that wrote it`,
+  );
+}
+
+function invalidRecordError(directory: string): Error {
+  return new StorageCorruptError(
+    `cannot open ${directory}: the journal contains an invalid record; move the directory aside and restart the node to resync from its peers`,
+  );
+}

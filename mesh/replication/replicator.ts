@@ -1,0 +1,392 @@
+/**
+ * The replication protocol. Local changes are committed and pushed to peers. A node that misses a
+ * push notices a missing dependency or a differing digest, and pulls the difference from a peer.
+ * Membership only selects the recipients; it never affects durable data.
+ *
+ * @module
+ */
+import { type Delta, encodeDelta, type Page, requiredContext, requirement } from "../dots/delta.ts";
+import type { VersionVector } from "../../lib/version_vector.ts";
+import type { Cancel, Environment } from "../../lib/environment.ts";
+import type { Journal } from "../../lib/storage/journal_contract.ts";
+import type { Membership } from "../membership/membership.ts";
+import type { Observers } from "../monitoring/observers.ts";
+import type { Seeds } from "../discovery/seeds.ts";
+import { AntiEntropy } from "./anti_entropy.ts";
+import { type Backlog, Backpressure, HIGH_WATER_MARK_BYTES } from "./backpressure.ts";
+import { Barrier } from "./barrier.ts";
+import { Broadcaster } from "./broadcaster.ts";
+import { CausalQueue, type Task } from "./causal_queue.ts";
+import { Channel, type Message, sizeOf } from "./channel.ts";
+import { CommitTimer } from "./commit_timer.ts";
+import { Confirmations } from "./confirmations.ts";
+import type { Header, JoinStatus } from "./frame.ts";
+import { GapRepair } from "./gap_repair.ts";
+import { InitialSync } from "./initial_sync.ts";
+import type { LagMeter } from "./lag_meter.ts";
+import { durablePart, isEphemeral, type MeshReplica } from "./mesh_replica.ts";
+import { Partners } from "./partners.ts";
+import { encodeRecords, ReplicaJournal, toRecords } from "./replica_journal.ts";
+import { SyncScheduler } from "./sync_scheduler.ts";
+
+/** Above this journal backlog, commits and merges wait, so that overwritten values coalesce. */
+const DISK_BACKLOG_BYTES_MAX = 16 * 1024 * 1024;
+
+/** Limit on confirmations that wait for the disk. Requesters repeat the ones that are dropped. */
+const CONFIRMING_MAX = 1024;
+
+/** Number of peers asked to confirm a flush. The first reply is enough. */
+const CONFIRM_FANOUT = 2;
+
+const CLEANUP_INTERVAL_MS = 2000;
+
+/** Tombstones are dropped after this long without a change, when live peers no longer need them. */
+const TOMBSTONE_IDLE_MS = 60_000;
+
+export interface ReplicatorOptions {
+  readonly environment: Environment;
+  readonly replica: MeshReplica;
+  readonly journal: Journal | undefined;
+  readonly membership: Membership;
+  readonly seeds: Seeds;
+  readonly observers: Observers;
+  readonly lag: LagMeter;
+  readonly fanout: number;
+  readonly syncIntervalMs: number;
+  readonly send: (recipients: readonly string[], frame: Uint8Array, unreliable: boolean) => void;
+  /** Called after entries from `origin` have been added or removed. */
+  readonly onMerged: (origin: string) => void;
+  readonly onJoined: () => void;
+  readonly onDiskError: (error: Error) => void;
+}
+
+export class Replicator {
+  readonly journal: ReplicaJournal | undefined;
+  readonly initialSync: InitialSync;
+  readonly antiEntropy: AntiEntropy;
+  readonly #options: ReplicatorOptions;
+  readonly #replica: MeshReplica;
+  readonly #partners: Partners;
+  readonly #channel: Channel;
+  readonly #queue: CausalQueue;
+  readonly #scheduler: SyncScheduler;
+  readonly #confirmations: Confirmations;
+  readonly #broadcaster: Broadcaster;
+  readonly #backpressure: Backpressure;
+  readonly #barrier: Barrier;
+  readonly #gapRepair: GapRepair;
+  readonly #commitTimer: CommitTimer;
+  #confirmingCount = 0;
+
+  constructor(options: ReplicatorOptions) {
+    const { environment, replica, journal, membership } = options;
+    this.#options = options;
+    this.#replica = replica;
+    const partners = (this.#partners = new Partners(membership, options.fanout));
+    const queue = (this.#queue = new CausalQueue(environment));
+    const channel = (this.#channel = this.#createChannel());
+    const isReceiving = (): boolean =>
+      channel.isDownloading || queue.isPaused || this.#isDiskBehind;
+    const scheduler = (this.#scheduler = new SyncScheduler(environment, {
+      pull: (peer, requestId) =>
+        this.#sendContext([peer], { kind: "pull", requestId }, replica.context),
+      isReceiving,
+    }));
+    const barrier = (this.#barrier = new Barrier(environment, (peers, requestId) =>
+      channel.send(peers, { kind: "barrier", requestId }),
+    ));
+    this.#gapRepair = new GapRepair({ environment, queue, barrier, scheduler, replica, channel });
+    this.initialSync = new InitialSync({ ...options, partners, scheduler, isReceiving });
+    this.antiEntropy = new AntiEntropy(environment, options.syncIntervalMs, {
+      startRound: () => this.#sendDigest(partners.sample(1, environment.random), "digest"),
+      requestHeads: (peer) => channel.send([peer], { kind: "heads" }),
+    });
+    this.#confirmations = this.#createConfirmations();
+    this.#broadcaster = this.#createBroadcaster();
+    this.#backpressure = new Backpressure(environment);
+    this.#commitTimer = new CommitTimer(environment, () =>
+      this.#isDiskBehind ? this.commitSoon() : this.commit(),
+    );
+    this.journal = journal && this.#createJournal(journal);
+    this.#cleanUpPeriodically();
+  }
+
+  get backlog(): Backlog {
+    return { peerBytes: this.#broadcaster.backlogBytes, diskBytes: this.#diskBytes };
+  }
+
+  receive(frame: Uint8Array): void {
+    this.#channel.receive(frame);
+  }
+
+  /** Schedules a commit. Call it after every local change. */
+  commitSoon(): void {
+    this.#commitTimer.start();
+  }
+
+  /** Appends the local changes to the journal and pushes them to peers. */
+  commit(): void {
+    this.#commitTimer.cancel();
+    const delta = this.#replica.commit();
+    if (delta.length === 0) return;
+    // Without a journal, encode only as many pages as are pushed.
+    const pages = this.journal === undefined ? encodeDelta(delta) : [...encodeDelta(delta)];
+    if (!delta.every(isEphemeral)) this.journal?.append(recordsOf(delta, pages));
+    this.antiEntropy.onLocalDigest(this.#replica.digest);
+    this.#broadcaster.broadcast(this.#options.membership.self.id, pages);
+  }
+
+  /** Calls `onConfirmed` once a peer has stored everything that this node has seen so far. */
+  confirm(onConfirmed: () => void): Cancel {
+    this.commit();
+    const { heads } = this.#replica;
+    if (heads.size === 0) return this.#options.environment.after(0, onConfirmed);
+    return this.#confirmations.request(heads, onConfirmed);
+  }
+
+  /** Commits, and calls `onWritable` in a later turn once the backlog so far is low. */
+  whenWritable(onWritable: () => void): Cancel {
+    this.commit();
+    const backlogs = this.#broadcaster.trackBacklogs();
+    if (this.journal !== undefined) backlogs.push(this.journal.trackBacklog());
+    return this.#backpressure.wait(backlogs, onWritable);
+  }
+
+  /** Returns the entire durable state. */
+  snapshot(): Delta {
+    this.#queue.finishCurrent();
+    this.commit();
+    return this.#replica.durable.deltaSince(new Map());
+  }
+
+  /** Merges another node's {@linkcode snapshot} before this node starts. */
+  restore(snapshot: Delta): void {
+    Array.from(this.#merge(this.#options.membership.self.id, snapshot));
+  }
+
+  /** Call it after member `id` has joined, failed, left or restarted. */
+  onMemberChange(id: string, hasJustJoined: boolean): void {
+    this.#partners.invalidate();
+    if (!hasJustJoined) {
+      this.#channel.suspect(id);
+      this.#broadcaster.remove(id);
+      this.#gapRepair.forget(id);
+      this.#replica.dropOrphanedEntries();
+    }
+    this.antiEntropy.reset(this.#replica.digest);
+    this.initialSync.onMemberChange();
+  }
+
+  /** Commits the remaining local changes and discards unprocessed messages. */
+  stop(): void {
+    this.commit();
+    this.#queue.clear();
+  }
+
+  get #diskBytes(): number {
+    return this.journal?.backlogBytes ?? 0;
+  }
+
+  get #isDiskBehind(): boolean {
+    return this.#diskBytes > DISK_BACKLOG_BYTES_MAX;
+  }
+
+  #createChannel(): Channel {
+    const { environment, membership, observers, send } = this.#options;
+    return new Channel(membership.self.id, environment, {
+      send,
+      onSent: (message, to) => observers.sent(message, to, carriesData(message.header)),
+      onMessage: (message) => {
+        observers.received(message, carriesData(message.header));
+        if (!this.#replica.isForged(message.delta)) this.#onMessage(message);
+      },
+      onPushPage: (from) => this.#barrier.onActivity(from),
+      onFetch: (from) => this.#broadcaster.windowOf(from)?.onProgress(),
+    });
+  }
+
+  #createConfirmations(): Confirmations {
+    const { environment, membership } = this.#options;
+    return new Confirmations(environment, (requestId, target, isRetry) => {
+      const peers = isRetry
+        ? this.#partners.sample(CONFIRM_FANOUT, environment.random)
+        : this.#partners.childrenFor(membership.self.id).slice(0, CONFIRM_FANOUT);
+      this.#sendContext(peers, { kind: "confirm", requestId }, target);
+    });
+  }
+
+  #createBroadcaster(): Broadcaster {
+    return new Broadcaster(this.#options.environment, this.#partners, {
+      push: (peers, root, pages) => this.#channel.send(peers, { kind: "push", root }, pages),
+      sendCheckpoint: (peer, offset) =>
+        this.#sendContext([peer], { kind: "checkpoint", offset }, this.#replica.heads),
+      onBacklogChange: () => this.#backpressure.update(),
+    });
+  }
+
+  #createJournal(journal: Journal): ReplicaJournal {
+    return new ReplicaJournal(journal, this.#options.environment, {
+      isMerging: () => this.#queue.isBusy,
+      entryCount: () => this.#replica.durable.size,
+      snapshot: () => this.snapshot(),
+      onWritten: () => {
+        this.#queue.resume();
+        this.#backpressure.update();
+      },
+      onError: this.#options.onDiskError,
+    });
+  }
+
+  #onMessage(message: Message): void {
+    const { from, header, delta } = message;
+    switch (header.kind) {
+      case "push":
+        this.#gapRepair.onPush(from, delta);
+        return this.#enqueue(message, delta, () => this.#onPush(header.root, message));
+      case "checkpoint":
+        return this.#onCheckpoint(message, header.offset);
+      case "checkpointReply":
+        return this.#broadcaster.windowOf(from)?.onAck(header.offset);
+      case "pull":
+        return this.#enqueue(message, [], () => this.#onPull(from, header.requestId, delta));
+      case "pullReply":
+        // A reply omits what the requester had, so it is valid only for the process that asked.
+        if (!this.#scheduler.requestIds.has(header.requestId)) return;
+        return this.#enqueue(message, durablePart(delta), () =>
+          this.#onPullReply(message, header.requestId, header.status),
+        );
+      case "confirm":
+        return this.#enqueue(message, delta, () => this.#onConfirm(from, header.requestId));
+      case "confirmReply":
+        return this.#confirmations.onReply(header.requestId);
+      case "barrier":
+        return this.#channel.send([from], { ...header, kind: "barrierReply" });
+      case "barrierReply":
+        return this.#barrier.onReply(from, header.requestId);
+      case "heads":
+        return this.#sendContext([from], { kind: "headsReply" }, this.#replica.allHeads);
+      case "headsReply":
+        // There is nothing to run, but gap repair pulls what a queued message is missing.
+        return this.#enqueue(message, delta, () => {});
+      case "digest":
+      case "digestReply":
+        if (header.digest === this.#replica.digest) return;
+        this.antiEntropy.onPeerDigest(from, header.digest);
+        if (header.kind === "digest") this.#sendDigest([from], "digestReply");
+    }
+  }
+
+  /**
+   * Runs a message handler once the replica has seen everything that `dependencies` requires, and
+   * the journal's backlog is at most `diskBytesMax`.
+   */
+  #enqueue(
+    { from, pages, isDownload }: Message,
+    dependencies: Delta,
+    run: Task["run"],
+    diskBytesMax = DISK_BACKLOG_BYTES_MAX,
+  ): void {
+    const isReady = (): boolean =>
+      this.#diskBytes <= diskBytesMax && this.#replica.canMerge(dependencies);
+    // A download may exceed the queue's limit, and must not be dropped for that.
+    const sizeBytes = isDownload ? 0 : sizeOf(pages);
+    this.#queue.add({ from, dependencies, sizeBytes, isReady, run });
+    this.#gapRepair.start();
+  }
+
+  *#onPush(root: string, { delta, pages, isDownload }: Message): Generator<void, void> {
+    yield* this.#merge(root, delta, pages);
+    if (!isDownload && root !== this.#options.membership.self.id)
+      this.#broadcaster.broadcast(root, pages);
+  }
+
+  #onCheckpoint(message: Message, offset: number): void {
+    const reply = (): void =>
+      this.#channel.send([message.from], { kind: "checkpointReply", offset });
+    // Withholding the reply passes the backpressure of a slow disk on to the writer.
+    this.#enqueue(message, message.delta, reply, HIGH_WATER_MARK_BYTES);
+  }
+
+  #onPull(from: string, requestId: number, request: Delta): void {
+    this.commit();
+    const hasData = this.#replica.durable.size > 0;
+    // A node that started an empty mesh may have found a peer with data since then.
+    const phase = !hasData && this.#channel.isDownloading ? "discovering" : this.initialSync.phase;
+    const status = { phase, hasData, roster: this.#options.membership.roster };
+    const delta = this.#replica.deltaSince(requiredContext(request));
+    this.#channel.offer(from, { kind: "pullReply", requestId, status }, delta);
+    this.#broadcaster.windowOf(from)?.onPull();
+  }
+
+  *#onPullReply(
+    { from, delta, pages }: Message,
+    requestId: number,
+    status: JoinStatus,
+  ): Generator<void, void> {
+    yield* this.#merge(from, delta, pages);
+    // Prompt the peer to pull whatever this node wrote or loaded before joining.
+    if (this.initialSync.phase !== "joined") this.#sendDigest([from], "digestReply");
+    this.antiEntropy.resetBackoff();
+    this.initialSync.onReply(from, status);
+    this.#scheduler.onReply(requestId);
+  }
+
+  #onConfirm(from: string, requestId: number): void {
+    const reply = (): void => this.#channel.send([from], { kind: "confirmReply", requestId });
+    if (this.journal === undefined) return reply();
+    if (this.#confirmingCount === CONFIRMING_MAX) return;
+    this.#confirmingCount += 1;
+    // Do not reply after a disk error, so that the requester tries another peer.
+    void this.journal
+      .flush()
+      .then(reply, () => {})
+      .finally(() => (this.#confirmingCount -= 1));
+  }
+
+  *#merge(origin: string, delta: Delta, pages?: readonly Page[]): Generator<void, void> {
+    const durable = durablePart(delta);
+    // Journal the delta first, because a listener may commit a write that depends on it.
+    if (this.journal !== undefined && this.#replica.durable.isNew(durable)) {
+      const records: Uint8Array[] = [];
+      for (const record of recordsOf(delta, pages)) if (records.push(record) > 1) yield;
+      this.journal.appendReceived(records, durable);
+    }
+    const recordLag = this.#options.lag.start(durable, this.#replica.durable.context.versions);
+    const steps = this.#replica.mergeInSteps(delta);
+    while (!steps.next().done) {
+      this.#options.onMerged(origin);
+      yield;
+    }
+    // The age of the data in the initial sync says nothing about the speed of replication.
+    if (this.initialSync.phase === "joined") recordLag();
+    this.antiEntropy.onLocalDigest(this.#replica.digest);
+    this.#options.onMerged(origin);
+  }
+
+  #sendContext(peers: readonly string[], header: Header, context: VersionVector): void {
+    this.#channel.send(peers, header, encodeDelta(requirement(context)));
+  }
+
+  #sendDigest(peers: readonly string[], kind: "digest" | "digestReply"): void {
+    this.#channel.send(peers, { kind, digest: this.#replica.digest });
+  }
+
+  #cleanUpPeriodically(): void {
+    this.#options.environment.after(CLEANUP_INTERVAL_MS, () => {
+      this.#channel.expire();
+      // The download may hold the dependencies of the waiting messages.
+      if (!this.#channel.isDownloading) this.#queue.expire();
+      if (this.antiEntropy.idleMs > TOMBSTONE_IDLE_MS) this.#replica.dropTombstones();
+      this.#cleanUpPeriodically();
+    });
+  }
+}
+
+/** Returns the journal records for the durable part of a delta, reusing its pages if possible. */
+function recordsOf(delta: Delta, pages: Iterable<Page> | undefined): Iterable<Uint8Array> {
+  return pages && !delta.some(isEphemeral) ? toRecords(pages) : encodeRecords(durablePart(delta));
+}
+
+function carriesData({ kind }: Header): boolean {
+  return kind === "push" || kind === "pullReply";
+}

@@ -1,0 +1,141 @@
+/**
+ * End-to-end flow control for the commits pushed to one peer. The sender inserts checkpoints into
+ * the stream of commits, and the peer acknowledges each one after merging everything before it.
+ * Commits that do not fit in the window are skipped instead of queued. The next checkpoint then
+ * makes the peer pull the current state, which omits overwritten values.
+ *
+ * @module
+ */
+import type { Cancel, Environment } from "../../lib/environment.ts";
+import { randomBelow } from "../../lib/random.ts";
+import { HIGH_WATER_MARK_BYTES } from "./backpressure.ts";
+
+/** Distance between checkpoints. Occasional small writes need no acknowledgment. */
+const CHECKPOINT_BYTES = 32 * 1024;
+
+/** Limit on unacknowledged pushes. A writer that respects the high-water mark stays below it. */
+const WINDOW_BYTES = HIGH_WATER_MARK_BYTES + 2 * CHECKPOINT_BYTES;
+
+/** Limit on pushes to a suspected peer. If it is cut off, they only pile up in the transport. */
+const SUSPECT_WINDOW_BYTES = 512;
+
+/** Time without an acknowledgment after which another checkpoint is sent. */
+const RETRY_MS = 1000;
+
+/** Time without progress after which writers stop waiting for the peer. */
+const STALL_MS = 10_000;
+
+export interface SendWindowEffects {
+  sendCheckpoint(offset: number): void;
+  /** Called when the backlog may have shrunk or the peer may have stalled. */
+  onChange(): void;
+}
+
+/** Offsets are byte positions in the stream of commits, including the skipped ones. */
+export class SendWindow {
+  readonly #environment: Environment;
+  readonly #effects: SendWindowEffects;
+  #endOffset: number;
+  /** Commits before this offset no longer occupy the window. */
+  #startOffset: number;
+  /** The peer must acknowledge this offset: the last checkpoint or skipped commit. */
+  #dueOffset: number;
+  #ackedOffset: number;
+  #checkpointOffset = 0;
+  #suspectedAtOffset = Infinity;
+  #progressAtMs = 0;
+  #cancelRetry: Cancel = () => {};
+
+  constructor(environment: Environment, effects: SendWindowEffects) {
+    this.#environment = environment;
+    this.#effects = effects;
+    // Start at random, so that an acknowledgment meant for an earlier window is ignored.
+    const offset = randomBelow(environment.random, 2 ** 32) * 2 ** 16;
+    this.#endOffset = this.#startOffset = this.#dueOffset = this.#ackedOffset = offset;
+  }
+
+  get backlogBytes(): number {
+    return this.#dueOffset - this.#ackedOffset;
+  }
+
+  get isFull(): boolean {
+    return (
+      this.#endOffset - this.#startOffset > WINDOW_BYTES ||
+      this.#endOffset - this.#suspectedAtOffset > SUSPECT_WINDOW_BYTES
+    );
+  }
+
+  get isStalled(): boolean {
+    return this.backlogBytes > 0 && this.#environment.nowMs() - this.#progressAtMs >= STALL_MS;
+  }
+
+  /** Returns a function that reports how much of the current backlog writers still wait for. */
+  trackBacklog(): () => number {
+    const offset = this.#dueOffset;
+    return () => (this.isStalled ? 0 : offset - this.#ackedOffset);
+  }
+
+  /** Narrows the window for as long as the failure detector suspects the peer. */
+  setSuspect(isSuspect: boolean): void {
+    this.#suspectedAtOffset = isSuspect
+      ? Math.min(this.#suspectedAtOffset, this.#endOffset)
+      : Infinity;
+  }
+
+  onPushed(sizeBytes: number): void {
+    this.#endOffset += sizeBytes;
+    if (this.#endOffset - this.#dueOffset >= CHECKPOINT_BYTES) this.#sendCheckpoint();
+  }
+
+  onSkipped(sizeBytes: number): void {
+    this.#endOffset += sizeBytes;
+    if (this.backlogBytes === 0) this.#sendCheckpoint();
+    this.#dueOffset = this.#endOffset;
+  }
+
+  onAck(offset: number): void {
+    if (offset <= this.#ackedOffset || offset > this.#checkpointOffset) return;
+    this.#ackedOffset = offset;
+    this.#startOffset = Math.max(this.#startOffset, offset);
+    this.#progressAtMs = this.#environment.nowMs();
+    if (this.backlogBytes === 0) this.#cancelRetry();
+    else if (offset === this.#checkpointOffset) this.#sendCheckpoint();
+    this.#effects.onChange();
+  }
+
+  /** Reopens the window, because the reply to the peer's pull covers all commits so far. */
+  onPull(): void {
+    this.#startOffset = this.#endOffset;
+  }
+
+  /**
+   * Records that the peer is catching up. Only an acknowledgment ends a stall, because a peer whose
+   * disk hangs keeps fetching data and would otherwise block the writers again and again.
+   */
+  onProgress(): void {
+    if (!this.isStalled) this.#progressAtMs = this.#environment.nowMs();
+  }
+
+  close(): void {
+    this.#ackedOffset = this.#dueOffset;
+    this.#cancelRetry();
+  }
+
+  #sendCheckpoint(): void {
+    if (this.backlogBytes === 0) {
+      this.onProgress();
+      this.#scheduleRetry();
+    }
+    this.#checkpointOffset = this.#dueOffset = this.#endOffset;
+    this.#effects.sendCheckpoint(this.#endOffset);
+  }
+
+  #scheduleRetry(): void {
+    const ackedBefore = this.#ackedOffset;
+    this.#cancelRetry = this.#environment.after(RETRY_MS, () => {
+      this.#scheduleRetry();
+      if (this.#ackedOffset === ackedBefore) this.#sendCheckpoint();
+      this.#effects.onChange();
+    });
+  }
+}

@@ -1,0 +1,163 @@
+/** Tests that a skewed clock is reported and outvoted, and that it does not reorder writes. */
+import { describe, expect, test } from "vitest";
+
+import { randomBelow, seededRandom } from "../../lib/random.ts";
+import type { Mesh } from "../../mesh/mod.ts";
+import { runs } from "../support/runs.ts";
+import { type MeshSimulation, simulateMesh } from "../support/simulated_mesh.ts";
+
+const HOUR_MS = 3_600_000;
+const IDS = ["a", "b", "c", "d", "e"];
+const WRITE_COUNT = runs(100, 10_000);
+
+/** Time in which every node exchanges a probe with every other node. */
+const SETTLE_MS = 10_000;
+
+/** Starts one node for each wall clock offset, in order. */
+async function startMesh(
+  sim: MeshSimulation,
+  skewsMs: readonly number[],
+  pauseMs = 3000,
+): Promise<Mesh[]> {
+  const nodes: Mesh[] = [];
+  for (const [i, skewMs] of skewsMs.entries()) {
+    sim.host(IDS[i]!).clockSkewMs = skewMs;
+    nodes.push(await sim.open(IDS[i]!, { seeds: ["a"] }));
+    await sim.sleep(pauseMs);
+  }
+  await sim.sleep(SETTLE_MS);
+  return nodes;
+}
+
+/** Samples mesh time for a while and returns its distinct errors, rounded to 100 ms. */
+async function sampleErrorsMs(
+  sim: MeshSimulation,
+  nodes: readonly Mesh[],
+  forMs = SETTLE_MS,
+): Promise<number[]> {
+  const { wallMs } = sim.host("reference").spawn().platform;
+  const errorsMs = new Set<number>();
+  for (let elapsedMs = 0; elapsedMs < forMs; elapsedMs += 100) {
+    for (const mesh of nodes) errorsMs.add(100 * Math.round((mesh.nowMs() - wallMs()) / 100));
+    await sim.sleep(100);
+  }
+  return [...errorsMs];
+}
+
+function expectSkewed(nodes: readonly Mesh[], ids: readonly string[]): void {
+  for (const mesh of nodes) expect(mesh.status().skewedNodes.toSorted()).toEqual(ids);
+}
+
+const CLOCKS = ["a", "c"].flatMap((skewedId) =>
+  [HOUR_MS, -HOUR_MS].map((aheadMs) => [skewedId, aheadMs] as const),
+);
+
+describe.each(CLOCKS)("when the clock of %s is off by %i ms", (skewedId, aheadMs) => {
+  const skewsMs = IDS.map((id) => (id === skewedId ? aheadMs : 0));
+
+  test(`the latest write wins in each of ${WRITE_COUNT} rounds, even if it comes from a partitioned node`, () =>
+    simulateMesh(
+      async (sim) => {
+        const nodes = await startMesh(sim, skewsMs);
+        const random = seededRandom("writes");
+        const pick = (): Mesh => nodes[randomBelow(random, nodes.length)]!;
+        for (let value = 0; value < WRITE_COUNT; value++) {
+          const [last, isPartitioned] = [pick(), random() < 0.2];
+          if (isPartitioned) sim.partition([last.id]);
+          for (const mesh of [pick(), last]) {
+            mesh.set("x", [value, mesh.id]);
+            await sim.sleep(100);
+          }
+          sim.heal();
+          await sim.sleep(isPartitioned ? 2000 : 100);
+          expect(nodes.map((mesh) => mesh.get("x"))).toEqual(IDS.map(() => [value, last.id]));
+          // Also make the clock jump while the node is running.
+          sim.host(skewedId).clockSkewMs = value % 20 < 10 ? aheadMs : 0;
+        }
+      },
+      { timeLimitMs: 10 * HOUR_MS },
+    ));
+
+  test.each([0, 3000])(
+    "mesh time is correct and the node is named until it leaves (starts %i ms apart)",
+    (pauseMs) =>
+      simulateMesh(async (sim) => {
+        const nodes = await startMesh(sim, skewsMs, pauseMs);
+        expect(await sampleErrorsMs(sim, nodes)).toEqual([0]);
+        expectSkewed(nodes, [skewedId]);
+        const [skewed] = nodes.splice(IDS.indexOf(skewedId), 1);
+        expect(skewed!.status().clockSkewMs).toBeCloseTo(aheadMs, -2);
+        await skewed!.close();
+        await sim.sleep(2000);
+        expectSkewed(nodes, []);
+      }),
+  );
+});
+
+test.each([
+  [[0, HOUR_MS]],
+  [[0, -HOUR_MS]],
+  [[0, 0, HOUR_MS, HOUR_MS]],
+  [[0, HOUR_MS, -HOUR_MS]],
+  [[0, 950, -950]],
+])("reports the offsets %j without naming a node", (skewsMs) =>
+  simulateMesh(async (sim) => {
+    const nodes = await startMesh(sim, skewsMs);
+    expectSkewed(nodes, []);
+    expect(await sampleErrorsMs(sim, nodes)).toEqual([0]);
+    for (const { id, clockSkewMs } of nodes.flatMap(({ peers }) => peers))
+      expect(clockSkewMs).toBeCloseTo(skewsMs[IDS.indexOf(id)]!, -2);
+  }),
+);
+
+test("all nodes settle on the same time if the majority agrees only roughly", () =>
+  simulateMesh(async (sim) => {
+    const nodes = await startMesh(sim, [HOUR_MS, 0, 300, 600, -300]);
+    expectSkewed(nodes, ["a"]);
+    expect(await sampleErrorsMs(sim, nodes)).toEqual([300]);
+  }));
+
+test.each([1, 3])("mesh time follows when all %i wall clocks are corrected", (count) =>
+  simulateMesh(async (sim) => {
+    const nodes = await startMesh(
+      sim,
+      Array.from({ length: count }, () => HOUR_MS),
+    );
+    for (const { id } of nodes) sim.host(id).clockSkewMs = 0;
+    await sim.sleep(SETTLE_MS);
+    expect(await sampleErrorsMs(sim, nodes)).toEqual([0]);
+  }),
+);
+
+test("a node whose clock jumped keeps the majority's time while it is isolated", () =>
+  simulateMesh(async (sim) => {
+    const nodes = await startMesh(sim, [0, 0, 0]);
+    sim.host("a").clockSkewMs = HOUR_MS;
+    expect(await sampleErrorsMs(sim, nodes)).toEqual([0]);
+    expectSkewed(nodes, ["a"]);
+    sim.partition(["a"]);
+    expect(await sampleErrorsMs(sim, nodes, 30_000)).toEqual([0]);
+  }));
+
+test("the majority keeps its time when it merges with an older, skewed minority", () =>
+  simulateMesh(async (sim) => {
+    const nodes = await startMesh(sim, [HOUR_MS, HOUR_MS, 0, 0, 0]);
+    sim.partition(["a", "b"]);
+    await sim.sleep(40_000);
+    expect(await sampleErrorsMs(sim, nodes)).toEqual([HOUR_MS, 0]);
+    sim.heal();
+    expect(await sampleErrorsMs(sim, nodes.slice(2))).toEqual([0]);
+    expect(await sampleErrorsMs(sim, nodes)).toEqual([0]);
+    expectSkewed(nodes, ["a", "b"]);
+  }));
+
+test("reports that were delayed by a pause do not move mesh time", () =>
+  simulateMesh(async (sim) => {
+    const nodes = await startMesh(sim, [0, 0, 0]);
+    sim.process("a").pause();
+    await sim.sleep(4000);
+    sim.partition(["a"]);
+    await sim.sleep(2000);
+    sim.process("a").resume();
+    expect(await sampleErrorsMs(sim, nodes)).toEqual([0]);
+  }));

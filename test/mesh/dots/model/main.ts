@@ -1,0 +1,65 @@
+/**
+ * Runs the exhaustive small-scope check of the dot store. Exits with code 1 if the real code
+ * violates the specification or a mutant survives.
+ *
+ * ```sh
+ * npm run model-check -- [--depth 6] [--mutants]
+ * ```
+ *
+ * @module
+ */
+import assert from "node:assert/strict";
+import { parseArgs } from "node:util";
+
+import { MutantLoader } from "../../../simulation/mutant_loader.ts";
+import { MUTANTS } from "./mutants.ts";
+import { Replica } from "./replica.ts";
+import { search, type SearchResult } from "./search.ts";
+
+const REPLICA_MODULE = "test/mesh/dots/model/replica.ts";
+const IMMEDIATE = { keys: ["x"], defersCommits: false };
+const DEFERRED = { keys: ["x"], defersCommits: true };
+
+const { values } = parseArgs({
+  options: { depth: { type: "string", default: "6" }, mutants: { type: "boolean" } },
+});
+const depth = Number(values.depth);
+assert(
+  Number.isInteger(depth) && depth > 0,
+  `depth must be a positive integer, got ${values.depth}`,
+);
+if (values.mutants) await checkMutants();
+else checkRealCode();
+
+function checkRealCode(): void {
+  // Deferred commits use up steps, so that search goes one step further.
+  for (const [scope, steps] of [
+    [IMMEDIATE, depth],
+    [DEFERRED, depth + 1],
+  ] as const) {
+    const result = search(Replica, scope, steps);
+    report(`${scope.defersCommits ? "deferred" : "immediate"} commits, depth ${steps}`, result);
+    if (result.violation === undefined) continue;
+    console.log(result.violation.message);
+    process.exitCode = 1;
+  }
+}
+
+async function checkMutants(): Promise<void> {
+  const loader = new MutantLoader();
+  for (const mutant of MUTANTS) {
+    const mutated = await loader.import<{ Replica: typeof Replica }>(REPLICA_MODULE, mutant.name, [
+      mutant,
+    ]);
+    // Start with the smaller search.
+    let result = search(mutated.Replica, DEFERRED, depth - 2);
+    if (result.violation === undefined) result = search(mutated.Replica, IMMEDIATE, depth);
+    report(mutant.name, result);
+    if (result.violation === undefined) process.exitCode = 1;
+  }
+}
+
+function report(name: string, { states, violation }: SearchResult): void {
+  const outcome = violation ? `violation after ${violation.steps.join("; ")}` : "no violation";
+  console.log(`${name}: ${states} states, ${outcome}`);
+}

@@ -1,0 +1,87 @@
+/**
+ * Planted bugs that the exhaustive check must detect.
+ *
+ * @module
+ */
+import { inFile, type Mutant } from "../../../simulation/mutants/mutant.ts";
+
+export const MUTANTS: readonly Mutant[] = [
+  ...inFile("mesh/dots/dot_store.ts", [
+    {
+      name: "loss-gap-in-context",
+      description: "A delta is merged although the previous one is missing.",
+      find: "requires <= this.context.get(writer)",
+      replace: "requires <= this.context.get(writer) + 1",
+    },
+    {
+      name: "loss-after-collection",
+      description: "The complete list of removals includes each writer's newest entry.",
+      find: "this.#entriesIn(writer, [1, seq])",
+      replace: "this.#entriesIn(writer, [1, seq - 1])",
+    },
+    {
+      name: "loss-coalesced-writes",
+      description: "A commit contains only the last of its writes.",
+      find: "[committedSeq + 1, this.#lastSeq]",
+      replace: "[this.#lastSeq, this.#lastSeq]",
+    },
+    {
+      name: "resurrection-seen-entry",
+      description: "An entry is accepted although its dot is in the context.",
+      find: "entry.seq > seenSeq",
+      replace: "this.#entriesIn(writer, [entry.seq, entry.seq]).length === 0",
+    },
+    {
+      name: "resurrection-delete-without-dot",
+      description: "A delete does not advance the context.",
+      find: "this.#lastSeq += 1;",
+      replace: "",
+    },
+    {
+      name: "resurrection-removal-not-relayed",
+      description: "A replica keeps no tombstone for an entry that it never stored.",
+      find: "range[1] > seenSeq ||",
+      replace: "",
+    },
+    {
+      name: "causality-missing-dependency",
+      description: "A commit does not depend on other writers.",
+      find: "requires: versionOf(this.#heads, writer)",
+      replace: "requires: 0",
+    },
+    {
+      name: "causality-concurrent-head-dropped",
+      description: "A delta replaces a head that it does not depend on.",
+      find: "requires >= versionOf(this.#heads, writer)",
+      replace: "true",
+    },
+  ]),
+  ...inFile("mesh/dots/tombstones.ts", [
+    {
+      name: "resurrection-after-collection",
+      description: "A peer that missed dropped tombstones receives only the retained ones.",
+      find: "exceedsVersions(this.#horizon, context)",
+      replace: "false",
+    },
+  ]),
+  ...inFile("mesh/dots/contribution.ts", [
+    {
+      name: "double-count-baseline-ignored",
+      description: "A concurrent increment counts the amounts before a reset again.",
+      find: "a[2] >= b[2] ? a : b",
+      replace: "a[0] >= b[0] ? a : b",
+    },
+    {
+      name: "double-count-siblings-added",
+      description: "Two versions of one contribution are added up.",
+      find: "return [version, total, baselineVersion, baselineTotal];",
+      replace: "return [version, a[1] + b[1], baselineVersion, baselineTotal];",
+    },
+    {
+      name: "loss-baseline-version-reused",
+      description: "An old reset is subtracted from a total that has restarted from zero.",
+      find: "[version + 2, amount, version + 1, 0]",
+      replace: "[version + 1, amount, version, 0]",
+    },
+  ]),
+];

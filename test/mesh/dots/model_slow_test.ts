@@ -1,0 +1,33 @@
+/**
+ * Runs the exhaustive check in a child process, because mutants need Node's own module loader.
+ */
+import { execFile } from "node:child_process";
+import { join } from "node:path";
+import { expect, test } from "vitest";
+
+import { runs } from "../../support/runs.ts";
+import { MUTANTS } from "./model/mutants.ts";
+
+function modelCheck(...args: string[]): Promise<string[]> {
+  return new Promise((resolve, reject) => {
+    execFile(
+      process.execPath,
+      [join(import.meta.dirname, "model/main.ts"), ...args],
+      (error, stdout) => {
+        if (error) reject(new Error(`model check failed:\n${stdout}`, { cause: error }));
+        else resolve(stdout.trim().split("\n"));
+      },
+    );
+  });
+}
+
+test("every reachable state of three replicas matches the specification", async () => {
+  const passed = expect.stringMatching(/: \d{5,} states, no violation$/);
+  expect(await modelCheck("--depth", String(runs(5, 6)))).toEqual([passed, passed]);
+});
+
+test("the search finds a counterexample for every planted bug", async () => {
+  expect(await modelCheck("--mutants")).toEqual(
+    MUTANTS.map(({ name }) => expect.stringMatching(`^${name}: \\d+ states, violation after`)),
+  );
+});

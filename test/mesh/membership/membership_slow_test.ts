@@ -1,0 +1,188 @@
+/**
+ * Tests that membership converges quickly and that delays or packet loss do not cause members to be
+ * declared dead.
+ */
+import { expect, test } from "vitest";
+
+import { seededRandom } from "../../../lib/random.ts";
+import type { MemberStatus, Mesh } from "../../../mesh/mod.ts";
+import { runs, seeds } from "../../support/runs.ts";
+import { type MeshSimulation, simulateMesh } from "../../support/simulated_mesh.ts";
+import { areConnected, recordEvents } from "./membership_helpers.ts";
+
+function openNodes(sim: MeshSimulation, count: number, first = 0): Promise<Mesh[]> {
+  return Promise.all(
+    Array.from({ length: count }, (_, i) => sim.open(`n${first + i}`, { seeds: ["n0"] })),
+  );
+}
+
+/** Starts a seed with data first, so that each other node joins after one sync. */
+async function startMesh(sim: MeshSimulation, count: number): Promise<Mesh[]> {
+  const seed = await sim.open("n0");
+  seed.set("x", 1);
+  await seed.joined();
+  const nodes = [seed, ...(await openNodes(sim, count - 1, 1))];
+  await sim.until(() => areConnected(nodes), 10_000);
+  return nodes;
+}
+
+/** Returns the bytes that an idle node sends in two minutes. */
+function measureBytesPerNode(count: number): Promise<number> {
+  return simulateMesh(async (sim) => {
+    const usages = (await startMesh(sim, count)).map(({ id }) => sim.process(id).usage);
+    const bytesSent = (): number => usages.reduce((sum, usage) => sum + usage.bytesSent, 0);
+    await sim.sleep(10_000);
+    const before = bytesSent();
+    await sim.sleep(120_000);
+    return (bytesSent() - before) / count;
+  });
+}
+
+test("members discover each other through a single seed peer", () =>
+  simulateMesh(async (sim) => {
+    const nodes = await openNodes(sim, 10);
+    const events = recordEvents(nodes[3]!);
+    await sim.until(() => areConnected(nodes));
+    expect(events.filter((event) => event.endsWith("joined"))).toHaveLength(9);
+  }));
+
+test.each([
+  [1, 10, 10_000, seeds(10, 1000)],
+  [1, 100, 15_000, seeds(1, 50)],
+  [2, 3, 10_000, seeds(10, 1000)],
+  [3, 5, 13_000, seeds(10, 1000)],
+  [9, 10, 25_000, seeds(10, 1000)],
+])("detects the failure of %i of %i members within %i ms", async (deaths, count, maxMs, all) => {
+  for (const seed of all) {
+    const measureDetectionMs = async (sim: MeshSimulation): Promise<number> => {
+      const nodes = await startMesh(sim, count);
+      await sim.sleep(2000 + 2000 * seededRandom(seed)());
+      const dead = nodes.splice(0, deaths);
+      const [logs, startMs] = [nodes.map(recordEvents), sim.nowMs()];
+      for (const { id } of dead) sim.kill(id);
+      await sim.until(() =>
+        logs.every((log) => dead.every(({ id }) => log.includes(`${id} failed`))),
+      );
+      return sim.nowMs() - startMs;
+    };
+    expect(await simulateMesh(measureDetectionMs, { seed }), `seed ${seed}`).toBeLessThanOrEqual(
+      maxMs,
+    );
+  }
+});
+
+test.each([20, 50])(
+  "all of %i members suspect a crashed one at once, and give it the full timeout",
+  (count) =>
+    simulateMesh(async (sim) => {
+      const [crashed, ...survivors] = await startMesh(sim, count);
+      await sim.sleep(10_000);
+      const countSeeing = (status: MemberStatus): number =>
+        survivors.filter(({ peers }) => peers.some((peer) => peer.status === status)).length;
+      const failures = survivors.map(recordEvents);
+      sim.kill(crashed!.id);
+      await sim.until(() => countSeeing("suspect") > 0);
+      // This is also memberlist's minimum timeout.
+      await sim.sleep(4000 * Math.log10(count) - 100);
+      expect(failures.flat()).toEqual([]);
+      await sim.sleep(200);
+      expect(countSeeing("dead")).toBe(count - 1);
+    }),
+);
+
+// All nodes share one heap, and each holds about 5 kB per member. 1,000 nodes would exceed Node's
+// default heap limit.
+test.each([runs(50, 500)])("%i nodes that join at once discover each other within 10 s", (count) =>
+  simulateMesh(async (sim) => {
+    expect(areConnected(await startMesh(sim, count))).toBe(true);
+  }),
+);
+
+test.each([runs(20, 50)])(
+  "idle traffic per node grows at most 1.5x from 5 to %i nodes",
+  async (size) => {
+    expect((await measureBytesPerNode(size)) / (await measureBytesPerNode(5))).toBeLessThanOrEqual(
+      1.5,
+    );
+  },
+);
+
+const NODE_COUNT = runs(30, 100);
+
+test(`${NODE_COUNT} nodes rediscover each other within 10 s of a simultaneous restart`, () =>
+  simulateMesh(async (sim) => {
+    for (const { id } of await startMesh(sim, NODE_COUNT)) sim.kill(id);
+    const startMs = sim.nowMs();
+    const restarted = await openNodes(sim, NODE_COUNT);
+    await sim.until(() => areConnected(restarted));
+    expect(sim.nowMs() - startMs).toBeLessThan(10_000);
+  }));
+
+test("all members are notified within a second when a node leaves gracefully", () =>
+  simulateMesh(async (sim) => {
+    const [leaving, ...others] = await startMesh(sim, 5);
+    const logs = others.map(recordEvents);
+    await Promise.all([leaving!.close(), sim.sleep(1000)]);
+    expect(logs).toEqual(others.map(() => ["n0 left"]));
+  }));
+
+test.each(seeds(1, 20))(
+  "100 nodes report no failures when half of all packets are lost (seed %s)",
+  (seed) =>
+    simulateMesh(
+      async (sim) => {
+        const logs = (await startMesh(sim, 100)).map(recordEvents);
+        const random = seededRandom(seed);
+        sim.drop(() => random() < 0.5);
+        await sim.sleep(30_000);
+        expect(logs.flat()).toEqual([]);
+      },
+      { seed },
+    ),
+);
+
+test.each([0, 120_000])(
+  "reconnects within 5 s if a partition heals %i ms after detection",
+  (delayMs) =>
+    simulateMesh(async (sim) => {
+      const nodes = await startMesh(sim, 6);
+      sim.partition(["n0", "n1", "n2"]);
+      await sim.until(() => nodes.every((mesh) => mesh.status().alive === 2));
+      await sim.sleep(delayMs);
+      const logs = nodes.map(recordEvents);
+      sim.heal();
+      await sim.sleep(5000);
+      expect(areConnected(nodes)).toBe(true);
+      expect(logs.flat().filter((event) => event.endsWith("failed"))).toEqual([]);
+    }),
+);
+
+test.each([0, -3_600_000])(
+  "reports a node as returned if it restarts with a clock offset of %i ms",
+  (skewMs) =>
+    simulateMesh(async (sim) => {
+      const witness = (await startMesh(sim, 3))[2]!;
+      const events = recordEvents(witness);
+      sim.kill("n1");
+      sim.host("n1").clockSkewMs = skewMs;
+      const restarted = await sim.open("n1", { seeds: ["n0"] });
+      restarted.set("online", true, { ephemeral: true });
+      await sim.sleep(3000);
+      expect(events).toEqual(["n1 returned"]);
+      expect([witness.status().alive, witness.get("online")]).toEqual([2, true]);
+    }),
+);
+
+test("a closed node emits no further membership events", () =>
+  simulateMesh(
+    async (sim) => {
+      const [mesh] = await startMesh(sim, 3);
+      await sim.sleep(5000);
+      const events = recordEvents(mesh!);
+      await mesh!.close();
+      await sim.sleep(60_000);
+      expect(events).toEqual([]);
+    },
+    // High latency ensures that a probe is outstanding when the node closes.
+    { latencyMs: 400 },
+  ));

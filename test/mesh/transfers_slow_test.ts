@@ -1,0 +1,167 @@
+/** Tests large transfers and merges, including over slow and lossy links. */
+import { describe, expect, test, vi } from "vitest";
+
+import { seededRandom } from "../../lib/random.ts";
+import { Mesh, type MeshTransport } from "../../mesh/mod.ts";
+import { MemoryNetwork } from "../../lib/transport/memory_network.ts";
+import { seeds } from "../support/runs.ts";
+import { type MeshSimulation, simulateMesh } from "../support/simulated_mesh.ts";
+import {
+  DIR,
+  durationMs,
+  expectConvergence,
+  fill,
+  limitBandwidth,
+  writeEverywhere,
+} from "./scenarios.ts";
+
+/** Enough keys for a merge to pause several times. */
+const LARGE_KEY_COUNT = 15_000;
+
+/** Returns a function that opens nodes on a transport that drops, duplicates and reorders messages. */
+function lossyNetwork(
+  sim: MeshSimulation,
+  seed: string,
+  lossRate: number,
+): (id: string) => Promise<Mesh> {
+  const random = seededRandom(seed);
+  const network = new MemoryNetwork({ schedule: (deliver) => void sim.cluster.after(1, deliver) });
+  return (id) => {
+    const inner = network.transport(id);
+    const transport: MeshTransport = {
+      self: inner.self,
+      start: (handlers) => inner.start(handlers),
+      discard: (source) => inner.discard(source),
+      close: () => inner.close(),
+      async send(to, bytes) {
+        if (random() < lossRate) return;
+        do {
+          await sim.sleep(20 * random());
+          await inner.send(to, bytes);
+        } while (random() < lossRate);
+      },
+    };
+    return Mesh.open({ id, transport, peers: ["a"], platform: sim.host(id).spawn().platform });
+  };
+}
+
+describe.each(seeds(1, 10))("seed %s", (seed) => {
+  test.each([
+    { link: "30% loss", lossRate: 0.3, latencyMs: 5, bytesPerSecond: Infinity },
+    { link: "a round trip of 800 ms", lossRate: 0.01, latencyMs: 400, bytesPerSecond: Infinity },
+    { link: "20 kB/s", lossRate: 0, latencyMs: 20, bytesPerSecond: 20_000 },
+  ])(
+    "500 kB are synced and flushed over a link with $link",
+    ({ lossRate, latencyMs, bytesPerSecond }) =>
+      simulateMesh(
+        async (sim) => {
+          const random = seededRandom(seed);
+          sim.drop(() => random() < lossRate);
+          for (const id of ["a", "b"]) limitBandwidth(sim, id, bytesPerSecond);
+          const a = await sim.open("a");
+          fill(a, 500, 1000);
+          const b = await sim.open("b", { seeds: ["a", "b"] });
+          expect(await durationMs(sim, b.joined())).toBeLessThan(120_000);
+          expect(b.status().keyCount).toBe(500);
+          fill(b, 501, 1000);
+          expect(await durationMs(sim, b.flush())).toBeLessThan(120_000);
+          expect(a.status().keyCount).toBe(501);
+        },
+        { seed, latencyMs },
+      ),
+  );
+
+  test("2 MB are synced over a transport that loses 20% and never retransmits", () =>
+    simulateMesh(
+      async (sim) => {
+        const open = lossyNetwork(sim, seed, 0.2);
+        fill(await open("a"), 2000, 1000);
+        const b = await open("b");
+        expect(await durationMs(sim, b.joined())).toBeLessThan(60_000);
+        expect(b.status().keyCount).toBe(2000);
+      },
+      { seed },
+    ));
+
+  test("concurrent writes apply exactly once over a transport that loses 30% and never retransmits", () =>
+    simulateMesh(
+      async (sim) => {
+        const meshes = await Promise.all(["a", "b", "c", "d"].map(lossyNetwork(sim, seed, 0.3)));
+        const values = Array.from({ length: 60 }, (_, index) => index + 1);
+        for (const value of values) {
+          writeEverywhere(meshes[value % meshes.length]!, value);
+          await sim.sleep(50);
+        }
+        await Promise.all(meshes.map((mesh) => mesh.flush()));
+        await expectConvergence(sim, meshes, values);
+      },
+      { seed },
+    ));
+});
+
+test("a commit that is too large to push still reaches every node", () =>
+  simulateMesh(async (sim) => {
+    const meshes = await sim.openAll(["a", "b", "c"], { fanout: 1 });
+    fill(meshes[0], 20, 100_000);
+    await sim.sleep(3000);
+    expect(meshes.map((mesh) => mesh.status().keyCount)).toEqual([20, 20, 20]);
+  }));
+
+/** Opens two nodes and resolves when the second has merged only part of the first one's keys. */
+async function interruptMerge(sim: MeshSimulation): Promise<[source: Mesh, merging: Mesh]> {
+  const a = await sim.open("a");
+  fill(a, LARGE_KEY_COUNT);
+  const b = await sim.open("b", { seeds: ["a"], dir: DIR });
+  await new Promise((resolve) => void b.on("change", resolve));
+  expect(b.status().keyCount).toBeLessThan(LARGE_KEY_COUNT);
+  return [a, b];
+}
+
+describe("during a large merge", () => {
+  test.each(["close", "flush"] as const)(
+    "%s() persists the entire delta and a write that depends on it",
+    (method) =>
+      simulateMesh(async (sim) => {
+        const [, b] = await interruptMerge(sim);
+        expect(b.delete("0")).toBe(true);
+        sim.kill("a");
+        await b[method]();
+        sim.powerCut("b");
+        const reopened = await sim.open("b", { dir: DIR });
+        expect([reopened.get("0"), reopened.status().keyCount]).toEqual([
+          undefined,
+          LARGE_KEY_COUNT - 1,
+        ]);
+      }),
+  );
+
+  test("close() stops all events and timers", () =>
+    simulateMesh(async (sim) => {
+      const [, b] = await interruptMerge(sim);
+      await b.close();
+      const listener = vi.fn<() => void>();
+      b.on("change", listener);
+      expect(sim.process("b").usage).toMatchObject({ timers: 0, sockets: 0 });
+      await sim.sleep(1000);
+      expect(listener).not.toHaveBeenCalled();
+    }));
+
+  test("a power cut does not turn the unmerged keys into deletes", () =>
+    simulateMesh(async (sim) => {
+      const [a] = await interruptMerge(sim);
+      sim.powerCut("b");
+      const b = await sim.open("b", { seeds: ["a"], dir: DIR });
+      await sim.sleep(10_000);
+      for (const mesh of [a, b]) expect(mesh.status().keyCount).toBe(LARGE_KEY_COUNT);
+    }));
+
+  test("writes to merged and unmerged keys converge", () =>
+    simulateMesh(async (sim) => {
+      const [a, b] = await interruptMerge(sim);
+      const keys = ["0", String(LARGE_KEY_COUNT - 1)];
+      for (const key of keys) b.set(key, "new");
+      await b.drain();
+      await b.joined();
+      for (const mesh of [a, b]) expect(keys.map((key) => mesh.get(key))).toEqual(["new", "new"]);
+    }));
+});
