@@ -11,6 +11,7 @@ COPY robots robots
 COPY coordinator coordinator
 COPY lib lib
 COPY mesh mesh
+COPY crdt crdt
 COPY apps apps
 COPY cli cli
 COPY entries entries

@@ -18,10 +18,10 @@ import {
   QUICK_PLAN,
   measureStrategies,
 } from "../tools/reconciliation/reconciliation_table.ts";
-import { CodedSymbols } from "../robots/reconcile/coded_symbols.ts";
-import type { EntryIndex } from "../robots/reconcile/entry_index.ts";
-import { Reconcilable } from "../robots/reconcile/reconcilable.ts";
-import { symbolsFor } from "../robots/reconcile/riblt.ts";
+import { CodedSymbols } from "../crdt/reconcile/coded_symbols.ts";
+import type { EntryIndex } from "../crdt/reconcile/entry_index.ts";
+import { Reconcilable } from "../crdt/reconcile/reconcilable.ts";
+import { symbolsFor } from "../crdt/reconcile/riblt.ts";
 import { atLeast, atMost, type BenchContext, type Benchmark, type Row } from "./benchmark.ts";
 import { median, range } from "../tools/statistics.ts";
 

@@ -1,1 +1,1 @@
-export * from "../robots/mod.ts";
+export * from "../crdt/mod.ts";

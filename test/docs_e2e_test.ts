@@ -65,7 +65,7 @@ describe.each(pages)("%s", (page) => {
   it("every source path mentioned in the docs exists", () => {
     const paths =
       text.match(
-        /(?<=`)(?:apps|bench|bin|cli|coordinator|lib|mesh|proto|robots|test|tools)\/[\w./]*(?=`)/g,
+        /(?<=`)(?:apps|bench|bin|cli|coordinator|lib|mesh|crdt|proto|robots|test|tools)\/[\w./]*(?=`)/g,
       ) ?? [];
     expect(paths.filter((path) => !existsSync(join(ROOT, path)))).toEqual([]);
   });
@@ -77,7 +77,7 @@ describe.each(pages)("%s", (page) => {
   });
 
   it("every environment variable mentioned in the docs is used by the code or a Compose file", () => {
-    const sources = globSync(["{robots,coordinator,lib,mesh,apps,cli}/**/*.ts", "bin/*.mjs"], {
+    const sources = globSync(["{robots,coordinator,lib,mesh,crdt,apps,cli}/**/*.ts", "bin/*.mjs"], {
       cwd: ROOT,
     })
       .map(read)
@@ -144,7 +144,7 @@ describe("CLI documentation", () => {
 });
 
 describe("examples in doc comments", () => {
-  const sources = globSync("{robots,coordinator,lib,mesh,apps,cli}/**/*.ts", { cwd: ROOT });
+  const sources = globSync("{robots,coordinator,lib,mesh,crdt,apps,cli}/**/*.ts", { cwd: ROOT });
   const examples = sources.flatMap((path) =>
     examplesOf(join(ROOT, path), read(path)).map((example) => [path, example] as const),
   );

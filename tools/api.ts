@@ -30,6 +30,7 @@ try {
     "coordinator",
     "lib",
     "mesh",
+    "crdt",
     "apps",
     "cli",
     "proto",

@@ -18,7 +18,7 @@ interface Manifest {
 export const MANIFEST: Manifest = JSON.parse(read("package.json")) as Manifest;
 
 /**
- * Maps each package entry point to its source module. For example, `.` maps to `./robots/mod.ts`.
+ * Maps each package entry point to its source module. For example, `.` maps to `./crdt/mod.ts`.
  */
 export const ENTRY_SOURCES: Readonly<Record<string, string>> = Object.fromEntries(
   Object.entries(MANIFEST.exports).map(([entry, targets]) => [entry, targets["hearsay-source"]]),

@@ -9,7 +9,7 @@
  *
  * @module
  */
-import { GCounter } from "../../robots/crdt/g_counter.ts";
+import { GCounter } from "../../crdt/types/g_counter.ts";
 import type { Node } from "../../robots/node/node.ts";
 import { startGossip } from "../../robots/gossip/start_gossip.ts";
 import { gossipOptions } from "../../robots/gossip/options.ts";

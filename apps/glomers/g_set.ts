@@ -8,7 +8,7 @@
  *
  * @module
  */
-import { GSet } from "../../robots/crdt/g_set.ts";
+import { GSet } from "../../crdt/types/g_set.ts";
 import { parseJson, stringifyJson } from "../../lib/json.ts";
 import type { Node } from "../../robots/node/node.ts";
 import { startGossip } from "../../robots/gossip/start_gossip.ts";

@@ -5,7 +5,7 @@
  *
  * @module
  */
-import { PnCounter } from "../../robots/crdt/pn_counter.ts";
+import { PnCounter } from "../../crdt/types/pn_counter.ts";
 import type { Node } from "../../robots/node/node.ts";
 import { startGossip } from "../../robots/gossip/start_gossip.ts";
 import { gossipOptions } from "../../robots/gossip/options.ts";

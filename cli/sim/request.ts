@@ -7,7 +7,7 @@ import { availableParallelism, totalmem } from "node:os";
 import { resolve } from "node:path";
 import type { Command } from "commander";
 import { DELAY_MS_MAX, type FaultPlan, type Rule } from "../../lib/faults/plan.ts";
-import type { StrategyName } from "../../robots/reconcile/strategy.ts";
+import type { StrategyName } from "../../crdt/reconcile/strategy.ts";
 import { robotName } from "../../lib/ids.ts";
 import {
   bytesNeeded,

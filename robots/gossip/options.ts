@@ -3,8 +3,12 @@
  *
  * @module
  */
-import { STRATEGY_NAMES } from "../reconcile/strategy.ts";
-import { type GossipOptions, PERIOD_MS_DEFAULT, PUSH_MS_DEFAULT } from "./gossip.ts";
+import { STRATEGY_NAMES } from "../../crdt/reconcile/strategy.ts";
+import {
+  type GossipOptions,
+  PERIOD_MS_DEFAULT,
+  PUSH_MS_DEFAULT,
+} from "../../crdt/gossip/gossip.ts";
 import { oneOf, parseOptions, integerOption } from "../node/options.ts";
 
 /**

@@ -5,16 +5,16 @@
  * @module
  */
 import { afterEach, beforeEach, expect, test } from "vitest";
-import { encodeState } from "../../robots/crdt/entries.ts";
-import { KvMap } from "../../robots/crdt/kv_map.ts";
+import { encodeState } from "../../crdt/types/entries.ts";
+import { KvMap } from "../../crdt/types/kv_map.ts";
 import { robotId } from "../../lib/ids.ts";
 import { seededRandom } from "../../lib/random.ts";
 import { Robot } from "../../robots/engine/robot.ts";
 import { Roster } from "../../robots/engine/roster.ts";
-import { SYNC_CODEC, StateReplica } from "../../robots/engine/state_replica.ts";
+import { SYNC_CODEC, StateReplica } from "../../crdt/gossip/state_replica.ts";
 import { FaultyTransport } from "../../lib/faults/faulty_transport.ts";
 import type { FaultPlan } from "../../lib/faults/plan.ts";
-import { STRATEGY_NAMES, type StrategyName } from "../../robots/reconcile/strategy.ts";
+import { STRATEGY_NAMES, type StrategyName } from "../../crdt/reconcile/strategy.ts";
 import { Driver } from "../../robots/runtime/driver.ts";
 import { EventBuffer } from "../../lib/events.ts";
 import { eventually } from "../support/eventually.ts";

@@ -4,15 +4,15 @@
  * @module
  */
 import { ByteWriter } from "../../lib/bytes.ts";
-import type { Entries } from "../../robots/crdt/entries.ts";
-import { EventLog } from "../../robots/crdt/event_log.ts";
-import { KvMap } from "../../robots/crdt/kv_map.ts";
-import { PnCounter } from "../../robots/crdt/pn_counter.ts";
+import type { Entries } from "../../crdt/types/entries.ts";
+import { EventLog } from "../../crdt/types/event_log.ts";
+import { KvMap } from "../../crdt/types/kv_map.ts";
+import { PnCounter } from "../../crdt/types/pn_counter.ts";
 import { robotId } from "../../lib/ids.ts";
 import { seededRandom } from "../../lib/random.ts";
 import { InvalidValueError } from "../../lib/errors.ts";
-import { gossipOver } from "../../robots/gossip/gossip.ts";
-import { STRATEGY_NAMES, type StrategyName } from "../../robots/reconcile/strategy.ts";
+import { gossipOver } from "../../crdt/gossip/gossip.ts";
+import { STRATEGY_NAMES, type StrategyName } from "../../crdt/reconcile/strategy.ts";
 import { checksumOf } from "../../lib/checksum.ts";
 import type { TransportHandlers } from "../../lib/transport/transport.ts";
 import { createMemoryNetwork } from "../mesh/membership/membership_helpers.ts";

@@ -6,8 +6,8 @@
 import { expect, test } from "vitest";
 import { utf8 } from "../../lib/bytes.ts";
 import { entryId, hexOf, mix32 } from "../../lib/entry_id.ts";
-import { stateDigest } from "../../robots/crdt/entries.ts";
-import { GSet } from "../../robots/crdt/g_set.ts";
+import { stateDigest } from "../../crdt/types/entries.ts";
+import { GSet } from "../../crdt/types/g_set.ts";
 import { randomBelow, seededRandom } from "../../lib/random.ts";
 
 const BITS = 64;

@@ -22,7 +22,7 @@ import {
   mergeClocks,
   tick,
   type VectorClock,
-} from "../../robots/crdt/vector_clock.ts";
+} from "../../crdt/types/vector_clock.ts";
 import { fromHex, hex } from "../support/crdt_histories.ts";
 
 /** Generates ordinary, negative, fractional and extreme wall times. */

@@ -18,7 +18,7 @@ import {
   StorageLockedError,
   StorageUnavailableError,
 } from "../../mesh/mod.ts";
-import { MemoryNetwork, TransportClosedError } from "../../robots/mod.ts";
+import { MemoryNetwork, TransportClosedError } from "../../crdt/mod.ts";
 import { FileDisk } from "../../lib/storage/file_disk.ts";
 import * as http from "../../mesh/transport/http/http_transport.ts";
 import * as redis from "../../robots/transport/redis/redis_streams.ts";

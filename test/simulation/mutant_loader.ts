@@ -19,7 +19,7 @@ const QUERY = "?mutant=";
  * Directories reloaded for each mutant. Generated code is excluded because it is large and never
  * mutated.
  */
-const DIRECTORIES = ["robots/", "coordinator/", "lib/", "mesh/", "apps/"];
+const DIRECTORIES = ["robots/", "coordinator/", "lib/", "mesh/", "crdt/", "apps/"];
 
 export class MutantLoader {
   readonly #edits = new Map<string, readonly Edit[]>();

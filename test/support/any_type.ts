@@ -3,16 +3,16 @@
  *
  * @module
  */
-import { AppendLog } from "../../robots/crdt/append_log.ts";
-import type { Entries } from "../../robots/crdt/entries.ts";
-import { EventLog } from "../../robots/crdt/event_log.ts";
-import { GCounter } from "../../robots/crdt/g_counter.ts";
-import { GSet } from "../../robots/crdt/g_set.ts";
-import { KvMap } from "../../robots/crdt/kv_map.ts";
-import { LwwMap } from "../../robots/crdt/lww_map.ts";
-import { LwwRegister } from "../../robots/crdt/lww_register.ts";
-import { PnCounter } from "../../robots/crdt/pn_counter.ts";
-import { TxnRegister } from "../../robots/crdt/txn_register.ts";
+import { AppendLog } from "../../crdt/types/append_log.ts";
+import type { Entries } from "../../crdt/types/entries.ts";
+import { EventLog } from "../../crdt/types/event_log.ts";
+import { GCounter } from "../../crdt/types/g_counter.ts";
+import { GSet } from "../../crdt/types/g_set.ts";
+import { KvMap } from "../../crdt/types/kv_map.ts";
+import { LwwMap } from "../../crdt/types/lww_map.ts";
+import { LwwRegister } from "../../crdt/types/lww_register.ts";
+import { PnCounter } from "../../crdt/types/pn_counter.ts";
+import { TxnRegister } from "../../crdt/types/txn_register.ts";
 import { type Random, randomBelow } from "../../lib/random.ts";
 
 export interface AnyType {

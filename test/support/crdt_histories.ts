@@ -11,7 +11,7 @@ import {
   type EntryWatcher,
   encodeState,
   joinState,
-} from "../../robots/crdt/entries.ts";
+} from "../../crdt/types/entries.ts";
 import { exceedsVersions, type VersionVector } from "../../lib/version_vector.ts";
 import { seededRandom, shuffle } from "../../lib/random.ts";
 

@@ -7,7 +7,7 @@
 import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { equalBytes } from "../../lib/bytes.ts";
-import { type Entries, encodeState, joinState, stateDigest } from "../../robots/crdt/entries.ts";
+import { type Entries, encodeState, joinState, stateDigest } from "../../crdt/types/entries.ts";
 import { type Random, randomBelow, seededRandom } from "../../lib/random.ts";
 import {
   Group,

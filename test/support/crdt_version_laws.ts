@@ -6,7 +6,7 @@
  */
 import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { type Entries, encodeState, type Versioned } from "../../robots/crdt/entries.ts";
+import { type Entries, encodeState, type Versioned } from "../../crdt/types/entries.ts";
 import { type VersionVector, versionOf } from "../../lib/version_vector.ts";
 import {
   Group,

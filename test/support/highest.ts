@@ -5,7 +5,7 @@
  * @module
  */
 import type { ByteReader, ByteWriter } from "../../lib/bytes.ts";
-import { EntryMap, type JoinResult } from "../../robots/crdt/entry_map.ts";
+import { EntryMap, type JoinResult } from "../../crdt/types/entry_map.ts";
 
 export class Highest extends EntryMap<number> {
   raise(key: string, value = 0): void {

@@ -6,20 +6,20 @@
 import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { equalBytes } from "../../lib/bytes.ts";
-import { encodeState, equalStates } from "../../robots/crdt/entries.ts";
-import { GSet } from "../../robots/crdt/g_set.ts";
+import { encodeState, equalStates } from "../../crdt/types/entries.ts";
+import { GSet } from "../../crdt/types/g_set.ts";
 import { seededRandom } from "../../lib/random.ts";
-import type { IdRange } from "../../robots/reconcile/id_range.ts";
-import { type IdSum, IdTrie } from "../../robots/reconcile/id_trie.ts";
-import { Reconcilable } from "../../robots/reconcile/reconcilable.ts";
+import type { IdRange } from "../../crdt/reconcile/id_range.ts";
+import { type IdSum, IdTrie } from "../../crdt/reconcile/id_trie.ts";
+import { Reconcilable } from "../../crdt/reconcile/reconcilable.ts";
 import {
   type ReceiveResult,
   type Limits,
   type SyncSession,
   type Strategy,
   STRATEGY_CODES,
-} from "../../robots/reconcile/strategy.ts";
-import { FIRST_STRATEGY_KIND } from "../../robots/reconcile/entry_transfer.ts";
+} from "../../crdt/reconcile/strategy.ts";
+import { FIRST_STRATEGY_KIND } from "../../crdt/reconcile/entry_transfer.ts";
 import { Highest } from "./highest.ts";
 import { type Link, runExchange } from "./sync_exchange.ts";
 import { runs } from "./runs.ts";

@@ -4,14 +4,14 @@
  * @module
  */
 import { equalIds } from "../../lib/entry_id.ts";
-import { GSet } from "../../robots/crdt/g_set.ts";
-import { Reconcilable } from "../../robots/reconcile/reconcilable.ts";
-import { riblt } from "../../robots/reconcile/riblt.ts";
+import { GSet } from "../../crdt/types/g_set.ts";
+import { Reconcilable } from "../../crdt/reconcile/reconcilable.ts";
+import { riblt } from "../../crdt/reconcile/riblt.ts";
 import {
   BURST_MESSAGES_MAX,
   type Limits,
   type SyncSession,
-} from "../../robots/reconcile/strategy.ts";
+} from "../../crdt/reconcile/strategy.ts";
 
 export const LIMITS: Limits = { messageBytesMax: 65_536, burstMessagesMax: BURST_MESSAGES_MAX };
 

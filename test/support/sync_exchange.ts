@@ -5,7 +5,7 @@
  */
 import type { Random } from "../../lib/random.ts";
 import { randomBelow } from "../../lib/random.ts";
-import type { ReceiveResult, SyncSession } from "../../robots/reconcile/strategy.ts";
+import type { ReceiveResult, SyncSession } from "../../crdt/reconcile/strategy.ts";
 
 /** Per-message fault probabilities. All default to 0. */
 export interface Link {

@@ -5,16 +5,16 @@
  */
 import { expect } from "vitest";
 import { equalBytes } from "../../lib/bytes.ts";
-import { encodeState, equalStates } from "../../robots/crdt/entries.ts";
+import { encodeState, equalStates } from "../../crdt/types/entries.ts";
 import { randomBelow, type Random } from "../../lib/random.ts";
-import type { Reconcilable } from "../../robots/reconcile/reconcilable.ts";
-import type { StateDigest } from "../../robots/reconcile/state_digest.ts";
+import type { Reconcilable } from "../../crdt/reconcile/reconcilable.ts";
+import type { StateDigest } from "../../crdt/reconcile/state_digest.ts";
 import type {
   ReceiveResult,
   Limits,
   SyncSession,
   Strategy,
-} from "../../robots/reconcile/strategy.ts";
+} from "../../crdt/reconcile/strategy.ts";
 import { type Link, type ExchangeStats, runExchange } from "./sync_exchange.ts";
 
 export const WIDE: Limits = { messageBytesMax: 64 * 1024, burstMessagesMax: 16 };

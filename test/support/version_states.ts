@@ -3,9 +3,9 @@
  *
  * @module
  */
-import { EventLog } from "../../robots/crdt/event_log.ts";
-import { KvMap } from "../../robots/crdt/kv_map.ts";
-import { Reconcilable } from "../../robots/reconcile/reconcilable.ts";
+import { EventLog } from "../../crdt/types/event_log.ts";
+import { KvMap } from "../../crdt/types/kv_map.ts";
+import { Reconcilable } from "../../crdt/reconcile/reconcilable.ts";
 
 export const CONTENT = new Uint8Array(24);
 

@@ -5,7 +5,7 @@
  */
 import { LOWER_BOUND_BYTES_PER_DIFFERENCE } from "../reconciliation/reconciliation.ts";
 import type { StrategyCost } from "../reconciliation/reconciliation_table.ts";
-import { STRATEGY_NAMES, type StrategyName } from "../../robots/reconcile/strategy.ts";
+import { STRATEGY_NAMES, type StrategyName } from "../../crdt/reconcile/strategy.ts";
 import { markdownTable, replaceGeneratedSection } from "./markdown_parts.ts";
 import { type Axis, type Panel, plotSvg, type Series } from "./plot.ts";
 

@@ -15,7 +15,7 @@ import type {
   Versioned,
   VersionRun,
   Versions,
-} from "../../robots/crdt/entries.ts";
+} from "../../crdt/types/entries.ts";
 import { mix32 } from "../../lib/entry_id.ts";
 import { type VersionVector, versionOf } from "../../lib/version_vector.ts";
 

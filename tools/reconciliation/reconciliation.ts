@@ -5,10 +5,10 @@
  * @module
  */
 import type { VersionVector } from "../../lib/version_vector.ts";
-import { Reconcilable } from "../../robots/reconcile/reconcilable.ts";
-import { strategyOf } from "../../robots/reconcile/strategies.ts";
-import type { Limits, SyncSession, StrategyName } from "../../robots/reconcile/strategy.ts";
-import { ENTRIES, REQUEST } from "../../robots/reconcile/entry_transfer.ts";
+import { Reconcilable } from "../../crdt/reconcile/reconcilable.ts";
+import { strategyOf } from "../../crdt/reconcile/strategies.ts";
+import type { Limits, SyncSession, StrategyName } from "../../crdt/reconcile/strategy.ts";
+import { ENTRIES, REQUEST } from "../../crdt/reconcile/entry_transfer.ts";
 import { NumberedEntries } from "./numbered_entries.ts";
 
 /** IDs of the eight nodes that write entries. */

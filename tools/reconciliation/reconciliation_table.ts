@@ -5,7 +5,7 @@
  *
  * @module
  */
-import { STRATEGY_NAMES, type StrategyName } from "../../robots/reconcile/strategy.ts";
+import { STRATEGY_NAMES, type StrategyName } from "../../crdt/reconcile/strategy.ts";
 import { type Cost, ReconciliationTrial } from "./reconciliation.ts";
 import { median } from "../statistics.ts";
 

@@ -14,7 +14,7 @@
  */
 import { createHash } from "node:crypto";
 import { equalBytes } from "../../../lib/bytes.ts";
-import type { Entries, EntryWatcher, JoinOutcome } from "../../../robots/crdt/entries.ts";
+import type { Entries, EntryWatcher, JoinOutcome } from "../../../crdt/types/entries.ts";
 import { type ChatEvent, DEPENDENCIES_MAX } from "./event.ts";
 import { verifyEvent } from "./identity.ts";
 import { decodeRecord, encodeRecord, isEvent } from "./record.ts";

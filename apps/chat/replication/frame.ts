@@ -12,7 +12,7 @@
  * @module
  */
 import { ByteReader, ByteWriter } from "../../../lib/bytes.ts";
-import { readEntries, writeEntries } from "../../../robots/reconcile/entry_transfer.ts";
+import { readEntries, writeEntries } from "../../../crdt/reconcile/entry_transfer.ts";
 
 /** First byte of a frame. It differs from the message types of the mesh. */
 const CHAT = 64;

@@ -8,9 +8,9 @@
 import { createHash } from "node:crypto";
 import { ByteReader, ByteWriter } from "../../../lib/bytes.ts";
 import { type EntryId, readId, writeId } from "../../../lib/entry_id.ts";
-import { ID_BYTES, type IdRange } from "../../../robots/reconcile/id_range.ts";
-import { EMPTY_HASH, type IdSum } from "../../../robots/reconcile/id_trie.ts";
-import { RangeBasedSession } from "../../../robots/reconcile/range_based.ts";
+import { ID_BYTES, type IdRange } from "../../../crdt/reconcile/id_range.ts";
+import { EMPTY_HASH, type IdSum } from "../../../crdt/reconcile/id_trie.ts";
+import { RangeBasedSession } from "../../../crdt/reconcile/range_based.ts";
 
 /** A session for a grow-only set. It keeps no state per peer, so one instance serves all peers. */
 export class Sha256RangeSession extends RangeBasedSession {

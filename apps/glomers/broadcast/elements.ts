@@ -3,12 +3,12 @@
  *
  * @module
  */
-import { GSet } from "../../../robots/crdt/g_set.ts";
+import { GSet } from "../../../crdt/types/g_set.ts";
 import { parseJson, stringifyJson } from "../../../lib/json.ts";
 import type { Disk } from "../../../lib/storage/disk_contract.ts";
 import { DiskJournal } from "../../../lib/storage/disk_journal.ts";
-import { Reconcilable } from "../../../robots/reconcile/reconcilable.ts";
-import { EntryJournal } from "../../../robots/gossip/entry_journal.ts";
+import { Reconcilable } from "../../../crdt/reconcile/reconcilable.ts";
+import { EntryJournal } from "../../../crdt/gossip/entry_journal.ts";
 
 /** A set of JSON values, compared by their serialized form. */
 export class Elements {

@@ -5,9 +5,9 @@
  *
  * @module
  */
-import { SyncSessions } from "../../../robots/reconcile/sync_sessions.ts";
-import { STRATEGY_CODES } from "../../../robots/reconcile/strategy.ts";
-import { entryMessages } from "../../../robots/reconcile/entry_transfer.ts";
+import { SyncSessions } from "../../../crdt/reconcile/sync_sessions.ts";
+import { STRATEGY_CODES } from "../../../crdt/reconcile/strategy.ts";
+import { entryMessages } from "../../../crdt/reconcile/entry_transfer.ts";
 import type { Elements } from "./elements.ts";
 
 /**

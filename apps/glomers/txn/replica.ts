@@ -11,7 +11,7 @@
  *
  * @module
  */
-import { TxnRegister } from "../../../robots/crdt/txn_register.ts";
+import { TxnRegister } from "../../../crdt/types/txn_register.ts";
 import { parseJson, stringifyJson } from "../../../lib/json.ts";
 
 /** A read (with a `null` value) or a write. Keys may be any JSON value. */

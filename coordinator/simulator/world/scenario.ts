@@ -5,7 +5,7 @@
  * @module
  */
 import type { Exchange } from "../../../robots/engine/robot.ts";
-import { STRATEGY_NAMES, type StrategyName } from "../../../robots/reconcile/strategy.ts";
+import { STRATEGY_NAMES, type StrategyName } from "../../../crdt/reconcile/strategy.ts";
 import type { FaultPlan } from "../../../lib/faults/plan.ts";
 import type { Deployment } from "./deployment.ts";
 

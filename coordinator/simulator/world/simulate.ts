@@ -5,7 +5,7 @@
  */
 import type { Message } from "../../../robots/engine/message.ts";
 import type { ReplicaCodec } from "../../../robots/engine/replica.ts";
-import { SYNC_CODEC } from "../../../robots/engine/state_replica.ts";
+import { SYNC_CODEC } from "../../../crdt/gossip/state_replica.ts";
 import type { RobotView, GroundTruth } from "../invariants/checker.ts";
 import { contentFreeCheckers, secretCheckers } from "../invariants/checkers.ts";
 import type { QuiescenceHonesty } from "../invariants/quiescence_honesty.ts";

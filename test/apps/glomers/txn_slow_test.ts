@@ -7,7 +7,7 @@ import { describe, expect, it } from "vitest";
 
 import { robotId } from "../../../lib/ids.ts";
 import { randomBelow, seededRandom } from "../../../lib/random.ts";
-import { GossipReplica } from "../../../robots/gossip/gossip_replica.ts";
+import { GossipReplica } from "../../../crdt/gossip/gossip_replica.ts";
 import txnNode from "../../../apps/glomers/txn/read_committed.ts";
 import { type TxnStep, parseTransaction, TxnReplica } from "../../../apps/glomers/txn/replica.ts";
 import {

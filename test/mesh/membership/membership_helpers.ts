@@ -4,7 +4,7 @@
  * @module
  */
 import { Mesh, type MeshOptions } from "../../../mesh/mod.ts";
-import { MemoryNetwork } from "../../../robots/mod.ts";
+import { MemoryNetwork } from "../../../crdt/mod.ts";
 import type { MeshSimulation } from "../../support/simulated_mesh.ts";
 
 /** Returns an array that collects the node's future membership events, such as `b joined`. */

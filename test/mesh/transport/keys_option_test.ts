@@ -10,7 +10,7 @@ import {
   MemoryNetwork,
   replicate,
   type Transport,
-} from "../../../robots/mod.ts";
+} from "../../../crdt/mod.ts";
 import { RedisStreamsTransport } from "../../../robots/transport/redis/redis_streams.ts";
 
 /** Typed loosely, as for a JavaScript caller. */

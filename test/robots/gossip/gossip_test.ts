@@ -1,20 +1,20 @@
 /** Tests CRDT gossip over node messages: batched pushes, anti-entropy repair and idle traffic. */
 import { describe, expect, it } from "vitest";
 
-import { equalStates } from "../../../robots/crdt/entries.ts";
-import { GSet } from "../../../robots/crdt/g_set.ts";
-import { LwwMap } from "../../../robots/crdt/lww_map.ts";
+import { equalStates } from "../../../crdt/types/entries.ts";
+import { GSet } from "../../../crdt/types/g_set.ts";
+import { LwwMap } from "../../../crdt/types/lww_map.ts";
 import { robotId } from "../../../lib/ids.ts";
-import { SYNC_CODEC } from "../../../robots/engine/state_replica.ts";
-import type { Gossip, GossipOptions } from "../../../robots/gossip/gossip.ts";
+import { SYNC_CODEC } from "../../../crdt/gossip/state_replica.ts";
+import type { Gossip, GossipOptions } from "../../../crdt/gossip/gossip.ts";
 import { startGossip } from "../../../robots/gossip/start_gossip.ts";
 import { badLinks } from "../../../coordinator/workbench/plan.ts";
 import { gossipOptions } from "../../../robots/gossip/options.ts";
-import { GossipReplica } from "../../../robots/gossip/gossip_replica.ts";
+import { GossipReplica } from "../../../crdt/gossip/gossip_replica.ts";
 import type { Body } from "../../../robots/node/message.ts";
 import type { Node } from "../../../robots/node/node.ts";
 import { decodeMessage } from "../../../robots/runtime/envelope.ts";
-import { STRATEGY_NAMES } from "../../../robots/reconcile/strategy.ts";
+import { STRATEGY_NAMES } from "../../../crdt/reconcile/strategy.ts";
 import { nodes, trial } from "../../workbench/parts/trial.ts";
 import { NodeHarness, startInitializedNode } from "../node/fixture.ts";
 

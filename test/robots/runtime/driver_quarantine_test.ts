@@ -1,12 +1,12 @@
 /** Tests that the driver quarantines invalid sync messages and keeps running. */
 import { onTestFinished, expect, test } from "vitest";
-import { GSet } from "../../../robots/crdt/g_set.ts";
+import { GSet } from "../../../crdt/types/g_set.ts";
 import { robotId } from "../../../lib/ids.ts";
 import { emptyDraft } from "../../../robots/engine/message.ts";
 import { seededRandom } from "../../../lib/random.ts";
 import { Robot } from "../../../robots/engine/robot.ts";
 import { Roster } from "../../../robots/engine/roster.ts";
-import { SYNC_CODEC, StateReplica } from "../../../robots/engine/state_replica.ts";
+import { SYNC_CODEC, StateReplica } from "../../../crdt/gossip/state_replica.ts";
 import { Driver } from "../../../robots/runtime/driver.ts";
 import { encodeMessage } from "../../../robots/runtime/envelope.ts";
 import { EventBuffer } from "../../../lib/events.ts";

@@ -14,7 +14,7 @@ import {
   reconciliationTables,
   withReconciliationTables,
 } from "../../../tools/docs/reconciliation_page.ts";
-import { STRATEGY_NAMES, type StrategyName } from "../../../robots/reconcile/strategy.ts";
+import { STRATEGY_NAMES, type StrategyName } from "../../../crdt/reconcile/strategy.ts";
 
 const ROOT = join(import.meta.dirname, "../../..");
 const PAGE = readFileSync(join(ROOT, "docs/reconciliation.md"), "utf8");

@@ -4,15 +4,15 @@
  *
  * @module
  */
-import { GSet } from "../../../../robots/crdt/g_set.ts";
+import { GSet } from "../../../../crdt/types/g_set.ts";
 import type { Origin, RobotId } from "../../../../lib/ids.ts";
 import type { Message } from "../../../../robots/engine/message.ts";
 import type { MergeOutcome, Progress } from "../../../../robots/engine/replica.ts";
 import { Robot } from "../../../../robots/engine/robot.ts";
-import { StateReplica } from "../../../../robots/engine/state_replica.ts";
-import { ENTRIES } from "../../../../robots/reconcile/entry_transfer.ts";
-import { LAST } from "../../../../robots/reconcile/full_state.ts";
-import { STRATEGY_CODES, type StrategyName } from "../../../../robots/reconcile/strategy.ts";
+import { StateReplica } from "../../../../crdt/gossip/state_replica.ts";
+import { ENTRIES } from "../../../../crdt/reconcile/entry_transfer.ts";
+import { LAST } from "../../../../crdt/reconcile/full_state.ts";
+import { STRATEGY_CODES, type StrategyName } from "../../../../crdt/reconcile/strategy.ts";
 import type { SecretReplica, Word } from "../../../../robots/secret/secret_replica.ts";
 import type { RobotView } from "../../invariants/checker.ts";
 import type { Population } from "../population.ts";

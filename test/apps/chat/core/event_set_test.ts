@@ -11,9 +11,9 @@ import { Identity, verifyEvent } from "../../../../apps/chat/core/identity.ts";
 import { encodeRecord } from "../../../../apps/chat/core/record.ts";
 import { Sha256RangeSession } from "../../../../apps/chat/replication/sha256_range_session.ts";
 import { entryId, hexOf } from "../../../../lib/entry_id.ts";
-import { stateDigest } from "../../../../robots/crdt/entries.ts";
+import { stateDigest } from "../../../../crdt/types/entries.ts";
 import { generationName } from "../../../../lib/generation_name.ts";
-import { Reconcilable } from "../../../../robots/reconcile/reconcilable.ts";
+import { Reconcilable } from "../../../../crdt/reconcile/reconcilable.ts";
 
 const alice = Identity.create((count) => new Uint8Array(count).fill(1));
 const mallory = Identity.create((count) => new Uint8Array(count).fill(2));
