@@ -12,6 +12,7 @@ COPY coordinator coordinator
 COPY lib lib
 COPY mesh mesh
 COPY crdt crdt
+COPY ui ui
 COPY apps apps
 COPY cli cli
 COPY entries entries

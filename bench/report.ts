@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { table } from "../coordinator/ui/terminal/table.ts";
+import { table } from "../ui/terminal/table.ts";
 import { markdownTable } from "../tools/docs/markdown_parts.ts";
 import { meetsTarget, type Row } from "./benchmark.ts";
 

@@ -7,7 +7,7 @@ import { Command, CommanderError } from "commander";
 import { rejectionReason } from "../robots/redis/errors.ts";
 import { UserError } from "../lib/platform/user_error.ts";
 import { VERSION } from "../lib/platform/version.ts";
-import { printable } from "../coordinator/ui/terminal/printable.ts";
+import { printable } from "../ui/terminal/printable.ts";
 
 /**
  * Lazy command loaders. Normally only the invoked command is loaded, but `--help` loads them all.

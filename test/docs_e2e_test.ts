@@ -65,7 +65,7 @@ describe.each(pages)("%s", (page) => {
   it("every source path mentioned in the docs exists", () => {
     const paths =
       text.match(
-        /(?<=`)(?:apps|bench|bin|cli|coordinator|lib|mesh|crdt|proto|robots|test|tools)\/[\w./]*(?=`)/g,
+        /(?<=`)(?:apps|bench|bin|cli|coordinator|lib|mesh|crdt|ui|proto|robots|test|tools)\/[\w./]*(?=`)/g,
       ) ?? [];
     expect(paths.filter((path) => !existsSync(join(ROOT, path)))).toEqual([]);
   });
@@ -77,9 +77,12 @@ describe.each(pages)("%s", (page) => {
   });
 
   it("every environment variable mentioned in the docs is used by the code or a Compose file", () => {
-    const sources = globSync(["{robots,coordinator,lib,mesh,crdt,apps,cli}/**/*.ts", "bin/*.mjs"], {
-      cwd: ROOT,
-    })
+    const sources = globSync(
+      ["{robots,coordinator,lib,mesh,crdt,ui,apps,cli}/**/*.ts", "bin/*.mjs"],
+      {
+        cwd: ROOT,
+      },
+    )
       .map(read)
       .join();
     const compose = read("docker-compose.yml") + read("docker-compose.remote.yml");
@@ -144,7 +147,7 @@ describe("CLI documentation", () => {
 });
 
 describe("examples in doc comments", () => {
-  const sources = globSync("{robots,coordinator,lib,mesh,crdt,apps,cli}/**/*.ts", { cwd: ROOT });
+  const sources = globSync("{robots,coordinator,lib,mesh,crdt,ui,apps,cli}/**/*.ts", { cwd: ROOT });
   const examples = sources.flatMap((path) =>
     examplesOf(join(ROOT, path), read(path)).map((example) => [path, example] as const),
   );

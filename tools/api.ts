@@ -31,6 +31,7 @@ try {
     "lib",
     "mesh",
     "crdt",
+    "ui",
     "apps",
     "cli",
     "proto",

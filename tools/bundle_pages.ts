@@ -9,7 +9,7 @@
  */
 import { mkdir, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
-import { bundleScript, prebuiltPath } from "../coordinator/ui/web/page_script.ts";
+import { bundleScript, prebuiltPath } from "../ui/web/page_script.ts";
 
 const ROOT = join(import.meta.dirname, "..");
 
@@ -20,9 +20,9 @@ const ROOT = join(import.meta.dirname, "..");
 const PAGE_ENTRIES = [
   "apps/chat/client.ts",
   "apps/scores/client/main.ts",
-  "coordinator/ui/web/client/live.ts",
-  "coordinator/ui/web/client/mesh.ts",
-  "coordinator/ui/web/client/report.ts",
+  "ui/web/client/live.ts",
+  "ui/web/client/mesh.ts",
+  "ui/web/client/report.ts",
   "coordinator/workbench/page/client/main.ts",
 ];
 

@@ -5,13 +5,13 @@
  */
 import { readFileSync } from "node:fs";
 import { type ChatEvent, displayTimeMs } from "./core/event.ts";
-import { LiveFeed } from "../../coordinator/ui/web/live_feed.ts";
-import { serveLive } from "../../coordinator/ui/web/live_server.ts";
+import { LiveFeed } from "../../ui/web/live_feed.ts";
+import { serveLive } from "../../ui/web/live_server.ts";
 import type { ChatSnapshot, ChatRow, DeliveryStatus } from "./page_data.ts";
-import { html } from "../../coordinator/ui/web/html.ts";
-import type { ListenOptions, PageServer } from "../../coordinator/ui/web/http_server.ts";
-import { loadPageScript } from "../../coordinator/ui/web/page_script.ts";
-import { renderDocument } from "../../coordinator/ui/web/page.ts";
+import { html } from "../../ui/web/html.ts";
+import type { ListenOptions, PageServer } from "../../ui/web/http_server.ts";
+import { loadPageScript } from "../../ui/web/page_script.ts";
+import { renderDocument } from "../../ui/web/page.ts";
 import type { ChatNode } from "./chat_node.ts";
 import { completenessText, contentOf, gapText, stateText } from "./screen.ts";
 

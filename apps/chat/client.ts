@@ -3,8 +3,8 @@
  *
  * @module
  */
-import { element, find } from "../../coordinator/ui/web/client/dom.ts";
-import { subscribeToEvents } from "../../coordinator/ui/web/client/server_events.ts";
+import { element, find } from "../../ui/web/client/dom.ts";
+import { subscribeToEvents } from "../../ui/web/client/server_events.ts";
 import type { ChatSnapshot, ChatRow } from "./page_data.ts";
 
 /** Distance from the end that still counts as the end, because scroll offsets are fractional. */

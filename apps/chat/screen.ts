@@ -8,15 +8,15 @@ import { type ChatEvent, displayTimeMs } from "./core/event.ts";
 import type { ChatView, Presence, Row } from "./core/view.ts";
 import { nodeOf } from "../../lib/generation_name.ts";
 import { pluralize } from "../../lib/format.ts";
-import type { Glyphs } from "../../coordinator/ui/terminal/glyphs.ts";
+import type { Glyphs } from "../../ui/terminal/glyphs.ts";
 import {
   clipLine,
   justify,
   span,
   type TerminalLine,
   type TextStyle,
-} from "../../coordinator/ui/terminal/line.ts";
-import { headOf, padText, plainText } from "../../coordinator/ui/terminal/text.ts";
+} from "../../ui/terminal/line.ts";
+import { headOf, padText, plainText } from "../../ui/terminal/text.ts";
 import { Viewport } from "./viewport.ts";
 
 export interface ScreenOptions {

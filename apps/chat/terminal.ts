@@ -5,8 +5,8 @@
  */
 import { createInterface, type Interface, type Key } from "node:readline";
 import { Writable } from "node:stream";
-import { renderLine, type TerminalLine } from "../../coordinator/ui/terminal/line.ts";
-import { headOf, plainText, textWidth } from "../../coordinator/ui/terminal/text.ts";
+import { renderLine, type TerminalLine } from "../../ui/terminal/line.ts";
+import { headOf, plainText, textWidth } from "../../ui/terminal/text.ts";
 
 const ESC = "\u001b[";
 const ENTER = `${ESC}?1049h`;

@@ -4,7 +4,7 @@
  *
  * @module
  */
-import type { TerminalLine } from "../../coordinator/ui/terminal/line.ts";
+import type { TerminalLine } from "../../ui/terminal/line.ts";
 import type { ChatEvent } from "./core/event.ts";
 import type { Row } from "./core/view.ts";
 

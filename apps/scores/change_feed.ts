@@ -10,12 +10,7 @@
  * @module
  */
 import type { ServerResponse } from "node:http";
-import {
-  formatEvent,
-  HEARTBEAT,
-  SseFeed,
-  type Subscriber,
-} from "../../coordinator/ui/web/sse_feed.ts";
+import { formatEvent, HEARTBEAT, SseFeed, type Subscriber } from "../../ui/web/sse_feed.ts";
 
 /** Number of changes retained for reconnecting subscribers. */
 const RETAINED_CHANGES = 10_000;

@@ -5,9 +5,9 @@
  */
 import { readFileSync } from "node:fs";
 import type { ScoreRule } from "./core/shared_scores.ts";
-import { html } from "../../coordinator/ui/web/html.ts";
-import { loadPageScript } from "../../coordinator/ui/web/page_script.ts";
-import { renderDocument } from "../../coordinator/ui/web/page.ts";
+import { html } from "../../ui/web/html.ts";
+import { loadPageScript } from "../../ui/web/page_script.ts";
+import { renderDocument } from "../../ui/web/page.ts";
 
 /** Form labels for each merge rule. */
 const FORMS: Readonly<Record<ScoreRule, { readonly title: string; readonly score: string }>> = {

@@ -10,7 +10,7 @@ import { CommandOutput } from "../../apps/chat/command_output.ts";
 import { screenOf } from "../../apps/chat/screen.ts";
 import { ChatTerminal } from "../../apps/chat/terminal.ts";
 import { Viewport } from "../../apps/chat/viewport.ts";
-import { canRedraw, glyphsOf, hasColor } from "../../coordinator/ui/terminal/terminal.ts";
+import { canRedraw, glyphsOf, hasColor } from "../../ui/terminal/terminal.ts";
 import { type BotFlags, runBots } from "./bots.ts";
 import { chatLogCommand } from "./log.ts";
 import { ChatShell } from "./shell.ts";

@@ -12,7 +12,7 @@ import { createLabeler, labelsOf, participants } from "../../apps/chat/core/part
 import { searchFor } from "../../apps/chat/core/search.ts";
 import { completenessText } from "../../apps/chat/screen.ts";
 import { nodeOf } from "../../lib/generation_name.ts";
-import { printable } from "../../coordinator/ui/terminal/printable.ts";
+import { printable } from "../../ui/terminal/printable.ts";
 import { exitOnClosedPipe } from "../shared/signals.ts";
 import { printWarning } from "./open.ts";
 

@@ -7,7 +7,7 @@ import { Command } from "commander";
 import { Moderator } from "../../apps/chat/core/moderation/moderator.ts";
 import { serveChat } from "../../apps/chat/chat_page.ts";
 import { openNode, printWarning, type TransportFlags, withTransportOptions } from "./open.ts";
-import type { ListenOptions } from "../../coordinator/ui/web/http_server.ts";
+import type { ListenOptions } from "../../ui/web/http_server.ts";
 import {
   addressOption,
   allowedHostsOption,

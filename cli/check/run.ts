@@ -5,8 +5,8 @@
  */
 import { resolve } from "node:path";
 import { writeReplay } from "../../coordinator/simulator/experiment/replay_file.ts";
-import { printable } from "../../coordinator/ui/terminal/printable.ts";
-import type { Html } from "../../coordinator/ui/web/html.ts";
+import { printable } from "../../ui/terminal/printable.ts";
+import type { Html } from "../../ui/web/html.ts";
 import {
   InvalidHistoryError,
   type Verdict,

@@ -14,7 +14,7 @@ import {
   type SeedResult,
   type ChallengeResult,
 } from "../../coordinator/workbench/challenges/challenge_result.ts";
-import type { ProgressView } from "../../coordinator/ui/terminal/progress.ts";
+import type { ProgressView } from "../../ui/terminal/progress.ts";
 import { RECOVERY_MS } from "../../coordinator/workbench/run/execute.ts";
 import { testInVirtualTime } from "../../coordinator/workbench/run/run_test.ts";
 import type { TestPlan } from "../../coordinator/workbench/plan.ts";

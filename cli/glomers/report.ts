@@ -14,13 +14,7 @@ import type { Challenge } from "../../coordinator/workbench/challenges/challenge
 import { pluralize, percent } from "../../lib/format.ts";
 import { clip, formatMetric, formatLatency } from "../../coordinator/workbench/format.ts";
 import type { RowRequest } from "./plan.ts";
-import {
-  type Cell,
-  type Column,
-  styled,
-  type TableStyle,
-  table,
-} from "../../coordinator/ui/terminal/table.ts";
+import { type Cell, type Column, styled, type TableStyle, table } from "../../ui/terminal/table.ts";
 
 export interface GlomersFlags extends RowRequest {
   readonly virtual?: boolean;

@@ -12,7 +12,7 @@ import { decodeMessage } from "../../robots/runtime/envelope.ts";
 import type { HearsayEvent } from "../../lib/events.ts";
 import type { SecretSummary, SecretUpdate } from "../../robots/secret/secret_replica.ts";
 import type { StreamEntry } from "../../robots/transport/redis/stream_entry.ts";
-import { textOrHex } from "../../coordinator/ui/terminal/printable.ts";
+import { textOrHex } from "../../ui/terminal/printable.ts";
 import { eventOf } from "../../robots/redis/event_stream.ts";
 import { entryTimeMs } from "../../robots/redis/redis_clock.ts";
 

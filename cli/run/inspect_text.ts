@@ -4,7 +4,7 @@
  * @module
  */
 import { pluralize } from "../../lib/format.ts";
-import { hexdump, printable, ranges, showValue } from "../../coordinator/ui/terminal/printable.ts";
+import { hexdump, printable, ranges, showValue } from "../../ui/terminal/printable.ts";
 import type { PlainEvent, PlainMessage, StreamRecord } from "./inspect_records.ts";
 
 const WORDS_MAX = 12;

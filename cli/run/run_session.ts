@@ -15,7 +15,7 @@ import {
   type WatchedRun,
   watchRun,
 } from "../../coordinator/run/watch/watch_run.ts";
-import type { ListenOptions } from "../../coordinator/ui/web/http_server.ts";
+import type { ListenOptions } from "../../ui/web/http_server.ts";
 import { pollUntil } from "../../lib/platform/deadline.ts";
 import { makeLogger } from "../../lib/platform/logger.ts";
 import { onSignals } from "../shared/signals.ts";

@@ -9,15 +9,9 @@ import { formatList, formatThousands, pluralize } from "../../lib/format.ts";
 import { monotonicNowMs } from "../../lib/platform/clock.ts";
 import { hasEnded } from "../../robots/redis/run_config.ts";
 import { formatSeconds } from "../../coordinator/run/observe/footer.ts";
-import { printable } from "../../coordinator/ui/terminal/printable.ts";
+import { printable } from "../../ui/terminal/printable.ts";
 import { type RobotStatus, type RunStatus, takeSnapshot } from "./status_snapshot.ts";
-import {
-  type Cell,
-  type Column,
-  type TableStyle,
-  styled,
-  table,
-} from "../../coordinator/ui/terminal/table.ts";
+import { type Cell, type Column, type TableStyle, styled, table } from "../../ui/terminal/table.ts";
 import type { RunName } from "../../robots/redis/keys.ts";
 import { commandOnRun, type RunFlags, withRun } from "./open_run.ts";
 import { jsonOption } from "../shared/shared_options.ts";

@@ -13,7 +13,7 @@ import {
   type RecordedRun,
   readRunRecord,
 } from "../../coordinator/run/run_directory.ts";
-import type { ListenOptions } from "../../coordinator/ui/web/http_server.ts";
+import type { ListenOptions } from "../../ui/web/http_server.ts";
 import { serveReport } from "../../coordinator/run/watch/serve_report.ts";
 import { watchMesh } from "../../coordinator/run/watch/watch_mesh.ts";
 import { watchRun } from "../../coordinator/run/watch/watch_run.ts";

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { printable } from "../../coordinator/ui/terminal/printable.ts";
+import { printable } from "../../ui/terminal/printable.ts";
 import type { MeshLogger } from "../../mesh/mod.ts";
 
 /** Flags by the name of the library option that they set. */

@@ -4,7 +4,7 @@
  * @module
  */
 import { Command, InvalidArgumentError, Option } from "commander";
-import type { ListenOptions, PageServer } from "../../coordinator/ui/web/http_server.ts";
+import type { ListenOptions, PageServer } from "../../ui/web/http_server.ts";
 import { serveStore } from "../../coordinator/workbench/page/store_server.ts";
 import { onSignals } from "./signals.ts";
 import { PORT_MAX, integerInRange } from "./values.ts";

@@ -8,7 +8,7 @@ import { type Command, Option } from "commander";
 import { type Exchange, EXCHANGES } from "../../robots/engine/robot.ts";
 import { cacheDirectory } from "../../lib/platform/paths.ts";
 import { LOG_LEVELS } from "../../lib/platform/logger.ts";
-import { shellQuote } from "../../coordinator/ui/terminal/printable.ts";
+import { shellQuote } from "../../ui/terminal/printable.ts";
 import { type FoundRedis, findRedis, LOCAL_URL } from "../../coordinator/run/redis_server/find.ts";
 import type { RunName } from "../../robots/redis/keys.ts";
 import { UserError } from "../../lib/platform/user_error.ts";

@@ -22,7 +22,7 @@ import {
   WorkerExitError,
 } from "../../coordinator/simulator/experiment/sim_thread.ts";
 import { pluralize } from "../../lib/format.ts";
-import type { ProgressView } from "../../coordinator/ui/terminal/progress.ts";
+import type { ProgressView } from "../../ui/terminal/progress.ts";
 import { nodesWithStep } from "../../coordinator/simulator/world/deployment.ts";
 import type { Scenario } from "../../coordinator/simulator/world/scenario.ts";
 import { relativeSystemPath, SECRET } from "./system.ts";

@@ -5,13 +5,13 @@
  */
 import { formatThousands } from "../../lib/format.ts";
 import { writeReplay } from "../../coordinator/simulator/experiment/replay_file.ts";
-import { buildRunMetadata } from "../../coordinator/ui/recording/run_metadata.ts";
+import { buildRunMetadata } from "../../ui/recording/run_metadata.ts";
 import { RunRecording } from "../../coordinator/simulator/experiment/run_recording.ts";
 import { type SimulateAsync, trialAsync } from "../../coordinator/simulator/experiment/trial.ts";
 import type { SimulationOutcome } from "../../coordinator/simulator/world/outcome.ts";
 import type { Scenario } from "../../coordinator/simulator/world/scenario.ts";
-import type { RunBlock } from "../../coordinator/ui/web/client/run.ts";
-import { type Report, reportPage } from "../../coordinator/ui/web/report_page.ts";
+import type { RunBlock } from "../../ui/web/client/run.ts";
+import { type Report, reportPage } from "../../ui/web/report_page.ts";
 import { describeSize } from "./failure.ts";
 import { whyRunIsInconclusive } from "./inconclusive.ts";
 import { violationText } from "./report.ts";

@@ -23,7 +23,7 @@ import { readReplay } from "../shared/read_input.ts";
 import { describeSize } from "./failure.ts";
 import { whyRunIsInconclusive } from "./inconclusive.ts";
 import { resolveSystem } from "./system.ts";
-import { shellQuote } from "../../coordinator/ui/terminal/printable.ts";
+import { shellQuote } from "../../ui/terminal/printable.ts";
 import { writeSimulationPage } from "./page.ts";
 import { violationText } from "./report.ts";
 import {

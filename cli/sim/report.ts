@@ -18,7 +18,7 @@ import { type SavedFailure, describeSize } from "./failure.ts";
 import { whySweepIsInconclusive } from "./inconclusive.ts";
 import type { Simulation } from "./request.ts";
 import { SECRET } from "./system.ts";
-import { styled, table } from "../../coordinator/ui/terminal/table.ts";
+import { styled, table } from "../../ui/terminal/table.ts";
 
 const LABEL_COLUMNS = 12;
 

@@ -10,7 +10,7 @@ import { scenarioOf } from "../../coordinator/simulator/experiment/series.ts";
 import { sweep, type SweepResult } from "../../coordinator/simulator/experiment/sweep.ts";
 import { NO_OPERATIONS } from "../../coordinator/simulator/world/system/invariant_checkers.ts";
 import { pluralize } from "../../lib/format.ts";
-import { createProgressView, type ProgressView } from "../../coordinator/ui/terminal/progress.ts";
+import { createProgressView, type ProgressView } from "../../ui/terminal/progress.ts";
 import { commandLine } from "../shared/shared_options.ts";
 import { Interruption } from "../shared/signals.ts";
 import { saveFailure, type SavedFailure } from "./failure.ts";

@@ -6,7 +6,7 @@
 import { stringifyJson } from "../../lib/json.ts";
 import { NS_PER_S } from "../../coordinator/clock/clock.ts";
 import type { Envelope, NetworkJournal } from "../../coordinator/workbench/network/envelope.ts";
-import { printable } from "../../coordinator/ui/terminal/printable.ts";
+import { printable } from "../../ui/terminal/printable.ts";
 
 export function netLogs(flags: {
   readonly logNetSend?: boolean;

@@ -8,8 +8,8 @@ import { ownCommand } from "../../lib/platform/own_command.ts";
 import { stringifyJson } from "../../lib/json.ts";
 import type { NodeProgram } from "../../robots/node/node.ts";
 import { pluralize } from "../../lib/format.ts";
-import { createProgressView, type ProgressView } from "../../coordinator/ui/terminal/progress.ts";
-import { hasColor } from "../../coordinator/ui/terminal/terminal.ts";
+import { createProgressView, type ProgressView } from "../../ui/terminal/progress.ts";
+import { hasColor } from "../../ui/terminal/terminal.ts";
 import { exitCodeOf } from "../shared/exit_code.ts";
 import type { Verdict } from "../../coordinator/workbench/checkers/history.ts";
 import { isCheckable } from "../../coordinator/workbench/checkers/transactions/models.ts";
@@ -22,7 +22,7 @@ import { UNTESTED } from "../../coordinator/workbench/report/coverage.ts";
 import { failureReport } from "../../coordinator/workbench/report/failure_report.ts";
 import type { MessageLookup } from "../../coordinator/workbench/report/failure_lines.ts";
 import { Interruption } from "../shared/signals.ts";
-import { printable, shellQuote } from "../../coordinator/ui/terminal/printable.ts";
+import { printable, shellQuote } from "../../ui/terminal/printable.ts";
 import { netLogs } from "./net_log.ts";
 import {
   saveCase,

@@ -10,7 +10,7 @@ import { messagesPerOperation } from "../../coordinator/workbench/record/net_tal
 import type { TestOutcome } from "../../coordinator/workbench/record/record.ts";
 import { neverFired } from "../../coordinator/workbench/report/coverage.ts";
 import type { SingleRunResult } from "./single_run.ts";
-import { table } from "../../coordinator/ui/terminal/table.ts";
+import { table } from "../../ui/terminal/table.ts";
 
 const LISTED_FAILURES_MAX = 10;
 

@@ -20,7 +20,7 @@ import {
 import { fileName } from "../../coordinator/workbench/store.ts";
 import type { NodeProgram } from "../../robots/node/node.ts";
 import { watchForHangs } from "./hang_watch.ts";
-import { printable } from "../../coordinator/ui/terminal/printable.ts";
+import { printable } from "../../ui/terminal/printable.ts";
 
 export interface TargetRunOptions extends TestOptions {
   /** Called with each line that a node writes to stderr. */

@@ -6,13 +6,13 @@
 import { pluralize, formatThousands } from "../../lib/format.ts";
 import { familyOf } from "../../lib/faults/plan.ts";
 import type { HearsayEvent } from "../../lib/events.ts";
-import { buildRealRunMetadata } from "../ui/recording/run_metadata.ts";
-import { EventRecording } from "../ui/recording/event_recording.ts";
-import { shellQuote } from "../ui/terminal/printable.ts";
+import { buildRealRunMetadata } from "../../ui/recording/run_metadata.ts";
+import { EventRecording } from "../../ui/recording/event_recording.ts";
+import { shellQuote } from "../../ui/terminal/printable.ts";
 import type { RunResult } from "./observe/run_result.ts";
 import type { RunConfig } from "../../robots/redis/run_config.ts";
 import type { RunOptions } from "./options.ts";
-import { reportPage } from "../ui/web/report_page.ts";
+import { reportPage } from "../../ui/web/report_page.ts";
 
 /**
  * Placeholder for `--secret-file` in the reproduction command, used if no result file was written.

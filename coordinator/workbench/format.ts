@@ -7,7 +7,7 @@ import { stringifyJson } from "../../lib/json.ts";
 import { ERROR_CODES } from "../../robots/node/message.ts";
 import type { Json } from "./checkers/history.ts";
 import { isList } from "./checkers/json_values.ts";
-import { clipText, plainText } from "../ui/terminal/text.ts";
+import { clipText, plainText } from "../../ui/terminal/text.ts";
 import { formatTimestamp } from "../clock/clock.ts";
 import type { LateResponse } from "./record/record.ts";
 

@@ -16,7 +16,7 @@ import { overUdp } from "../../apps/chat/transports.ts";
 import { warnOnConfigMismatch } from "../../apps/scores/config_mismatch.ts";
 import { SCORE_RULES } from "../../apps/scores/core/shared_scores.ts";
 import { ScoresService } from "../../apps/scores/service.ts";
-import { ASCII } from "../../coordinator/ui/terminal/glyphs.ts";
+import { ASCII } from "../../ui/terminal/glyphs.ts";
 import { generationName } from "../../lib/generation_name.ts";
 import type { Mesh } from "../../mesh/mod.ts";
 import type { MeshSimulation } from "../support/simulated_mesh.ts";

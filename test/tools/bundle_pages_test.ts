@@ -6,7 +6,7 @@ import { dirname, join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { expect, test } from "vitest";
 
-import { bundleScript, loadPageScript } from "../../coordinator/ui/web/page_script.ts";
+import { bundleScript, loadPageScript } from "../../ui/web/page_script.ts";
 import { bundlePages } from "../../tools/bundle_pages.ts";
 import { tempDirectory } from "../support/hearsay.ts";
 

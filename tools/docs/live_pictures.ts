@@ -11,7 +11,7 @@ import type { Browser, Page } from "playwright-core";
 import { ChatNode } from "../../apps/chat/chat_node.ts";
 import { serveChat } from "../../apps/chat/chat_page.ts";
 import { overUdp } from "../../apps/chat/transports.ts";
-import { LiveFeed } from "../../coordinator/ui/web/live_feed.ts";
+import { LiveFeed } from "../../ui/web/live_feed.ts";
 import { LiveRun } from "../../coordinator/run/watch/live_run.ts";
 import { serveRun } from "../../coordinator/run/watch/live_page.ts";
 import { Moderator } from "../../apps/chat/core/moderation/moderator.ts";

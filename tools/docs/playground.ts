@@ -10,7 +10,7 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { playgroundPage } from "../../coordinator/simulator/playground/page.ts";
-import { bundleScript } from "../../coordinator/ui/web/page_script.ts";
+import { bundleScript } from "../../ui/web/page_script.ts";
 
 const ROOT = join(import.meta.dirname, "../..");
 const FILE = join(ROOT, "docs/playground.html");

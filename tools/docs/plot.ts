@@ -7,7 +7,7 @@
 import * as Plot from "@observablehq/plot";
 import { parseHTML } from "linkedom";
 
-import { escapeXml } from "../../coordinator/ui/web/html.ts";
+import { escapeXml } from "../../ui/web/html.ts";
 
 export interface Axis {
   readonly label: string;

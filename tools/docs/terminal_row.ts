@@ -6,7 +6,7 @@
  */
 import type { Cell } from "../screen.ts";
 import { attributesOf, CELL_HEIGHT, CELL_WIDTH, THEME } from "./terminal_theme.ts";
-import { escapeXml } from "../../coordinator/ui/web/html.ts";
+import { escapeXml } from "../../ui/web/html.ts";
 
 const WIDTHS = Array.from("▏▎▍▌▋▊▉█");
 const HEIGHTS = Array.from("▁▂▃▄▅▆▇█");

@@ -7,7 +7,7 @@
 import type { Cell } from "../screen.ts";
 import { drawRow } from "./terminal_row.ts";
 import { CELL_HEIGHT, CELL_WIDTH, FONT_SIZE, THEME } from "./terminal_theme.ts";
-import { escapeXml } from "../../coordinator/ui/web/html.ts";
+import { escapeXml } from "../../ui/web/html.ts";
 
 export interface TerminalFrame {
   readonly rows: readonly (readonly Cell[])[];

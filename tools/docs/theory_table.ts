@@ -11,7 +11,7 @@ import {
   leadingRounds,
   spread,
   spreadLossy,
-} from "../../coordinator/ui/recording/theory.ts";
+} from "../../ui/recording/theory.ts";
 import { EXCHANGES, type Exchange } from "../../robots/engine/robot.ts";
 import { markdownTable, replaceGeneratedSection } from "./markdown_parts.ts";
 import {

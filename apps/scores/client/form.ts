@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { find } from "../../../coordinator/ui/web/client/dom.ts";
+import { find } from "../../../ui/web/client/dom.ts";
 import { request } from "./request.ts";
 
 const PLAYER_KEY = "player";

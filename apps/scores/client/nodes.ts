@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { element, find } from "../../../coordinator/ui/web/client/dom.ts";
+import { element, find } from "../../../ui/web/client/dom.ts";
 import { request } from "./request.ts";
 
 /** Response body of `GET /health`. */

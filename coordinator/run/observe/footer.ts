@@ -6,10 +6,10 @@
  */
 import { pluralize, formatThousands } from "../../../lib/format.ts";
 import type { RunView } from "./run_view.ts";
-import { type Glyphs, sparkline } from "../../ui/terminal/glyphs.ts";
-import { type TerminalLine, type TextSpan, span, wrapItems } from "../../ui/terminal/line.ts";
+import { type Glyphs, sparkline } from "../../../ui/terminal/glyphs.ts";
+import { type TerminalLine, type TextSpan, span, wrapItems } from "../../../ui/terminal/line.ts";
 import { formatRobotCount } from "./progress_text.ts";
-import { plainText } from "../../ui/terminal/text.ts";
+import { plainText } from "../../../ui/terminal/text.ts";
 
 const LABEL_COLUMNS = 12;
 

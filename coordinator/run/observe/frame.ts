@@ -15,14 +15,14 @@ import {
   type SpreadOptions,
 } from "./footer.ts";
 import { pluralize, formatThousands } from "../../../lib/format.ts";
-import type { Glyphs } from "../../ui/terminal/glyphs.ts";
+import type { Glyphs } from "../../../ui/terminal/glyphs.ts";
 import {
   clipLine,
   justify,
   type TerminalLine,
   type TextStyle,
   span,
-} from "../../ui/terminal/line.ts";
+} from "../../../ui/terminal/line.ts";
 import { robotLines, robotRows } from "./robot_rows.ts";
 
 export interface FrameOptions extends SpreadOptions {

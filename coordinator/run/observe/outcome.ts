@@ -7,10 +7,10 @@ import { existsSync } from "node:fs";
 import { join, relative } from "node:path";
 import type { RunOutcome } from "./run_view.ts";
 import { pluralize, formatThousands } from "../../../lib/format.ts";
-import type { Glyphs } from "../../ui/terminal/glyphs.ts";
-import { type TerminalLine, renderLine, type TextSpan, span } from "../../ui/terminal/line.ts";
-import { glyphsOf, hasColor } from "../../ui/terminal/terminal.ts";
-import { plainText } from "../../ui/terminal/text.ts";
+import type { Glyphs } from "../../../ui/terminal/glyphs.ts";
+import { type TerminalLine, renderLine, type TextSpan, span } from "../../../ui/terminal/line.ts";
+import { glyphsOf, hasColor } from "../../../ui/terminal/terminal.ts";
+import { plainText } from "../../../ui/terminal/text.ts";
 
 export interface OutcomeOptions {
   readonly json: boolean;

@@ -9,7 +9,7 @@ import { knownFraction } from "./footer.ts";
 import { describeMissing, formatRobotCount } from "./progress_text.ts";
 import { groupSize } from "../../../robots/redis/robot_groups.ts";
 import type { RunView, RunWatcher } from "./run_view.ts";
-import { plainText } from "../../ui/terminal/text.ts";
+import { plainText } from "../../../ui/terminal/text.ts";
 
 const PROGRESS_MS = 1000;
 

@@ -6,9 +6,9 @@
  */
 import { groupOf } from "../../../robots/redis/robot_groups.ts";
 import type { RunView } from "./run_view.ts";
-import { bar, type Glyphs } from "../../ui/terminal/glyphs.ts";
-import { type TerminalLine, type TextSpan, span } from "../../ui/terminal/line.ts";
-import { clipText, padText, plainText, textWidth } from "../../ui/terminal/text.ts";
+import { bar, type Glyphs } from "../../../ui/terminal/glyphs.ts";
+import { type TerminalLine, type TextSpan, span } from "../../../ui/terminal/line.ts";
+import { clipText, padText, plainText, textWidth } from "../../../ui/terminal/text.ts";
 
 export interface RobotRow {
   readonly name: string;

@@ -6,7 +6,7 @@
  */
 import { type GroupLayout, groupOf } from "../../../robots/redis/robot_groups.ts";
 import type { HearsayEvent } from "../../../lib/events.ts";
-import { progressOf } from "../../ui/recording/event_progress.ts";
+import { progressOf } from "../../../ui/recording/event_progress.ts";
 
 export interface MessageCounts {
   /** Number of messages passed to a transport. */

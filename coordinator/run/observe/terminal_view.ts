@@ -6,14 +6,14 @@
  */
 import { monotonicNowMs } from "../../../lib/platform/clock.ts";
 import type { RunView, RunWatcher } from "./run_view.ts";
-import { Cursor, type Signals } from "../../ui/terminal/cursor.ts";
+import { Cursor, type Signals } from "../../../ui/terminal/cursor.ts";
 import { knownFraction } from "./footer.ts";
 import { frame } from "./frame.ts";
-import type { Glyphs } from "../../ui/terminal/glyphs.ts";
-import { renderLine } from "../../ui/terminal/line.ts";
-import { Painter } from "../../ui/terminal/painter.ts";
-import type { Terminal } from "../../ui/terminal/terminal.ts";
-import { plainText } from "../../ui/terminal/text.ts";
+import type { Glyphs } from "../../../ui/terminal/glyphs.ts";
+import { renderLine } from "../../../ui/terminal/line.ts";
+import { Painter } from "../../../ui/terminal/painter.ts";
+import type { Terminal } from "../../../ui/terminal/terminal.ts";
+import { plainText } from "../../../ui/terminal/text.ts";
 import { Trail } from "./trail.ts";
 
 /** Interval between frames. Ten frames per second is smooth enough and cheap to render. */

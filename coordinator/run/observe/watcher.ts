@@ -5,7 +5,7 @@
  */
 import type { RunWatcher } from "./run_view.ts";
 import { PlainView } from "./plain_view.ts";
-import { canRedraw, glyphsOf, hasColor, type Output } from "../../ui/terminal/terminal.ts";
+import { canRedraw, glyphsOf, hasColor, type Output } from "../../../ui/terminal/terminal.ts";
 import { TerminalView } from "./terminal_view.ts";
 
 export interface WatcherOptions {

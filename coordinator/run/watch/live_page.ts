@@ -3,13 +3,13 @@
  *
  * @module
  */
-import { html } from "../../ui/web/html.ts";
-import type { PageServer } from "../../ui/web/http_server.ts";
-import { loadPageScript } from "../../ui/web/page_script.ts";
-import { renderDocument } from "../../ui/web/page.ts";
-import { controlElements, MESSAGES, playerElements } from "../../ui/web/player_markup.ts";
+import { html } from "../../../ui/web/html.ts";
+import type { PageServer } from "../../../ui/web/http_server.ts";
+import { loadPageScript } from "../../../ui/web/page_script.ts";
+import { renderDocument } from "../../../ui/web/page.ts";
+import { controlElements, MESSAGES, playerElements } from "../../../ui/web/player_markup.ts";
 import type { LiveRun } from "./live_run.ts";
-import { type LiveServerOptions, serveLive } from "../../ui/web/live_server.ts";
+import { type LiveServerOptions, serveLive } from "../../../ui/web/live_server.ts";
 import { metricsText } from "./metrics.ts";
 
 export interface LivePageOptions extends Omit<LiveServerOptions, "page" | "metrics"> {
@@ -61,7 +61,7 @@ async function livePage({
   return renderDocument({
     title: "hearsay: live",
     style: STYLE,
-    script: await loadPageScript(new URL("../../ui/web/client/live.ts", import.meta.url)),
+    script: await loadPageScript(new URL("../../../ui/web/client/live.ts", import.meta.url)),
     main: html`<main class="${hasControls ? "beside" : ""}">
       <header>
         <h1 id="title">hearsay</h1>

@@ -7,10 +7,13 @@
 import { networkOf, type NetworkFaults } from "../../../lib/faults/network_rules.ts";
 import { monotonicNowMs } from "../../../lib/platform/clock.ts";
 import type { HearsayEvent } from "../../../lib/events.ts";
-import { EventRecording, type EventRecordingOptions } from "../../ui/recording/event_recording.ts";
+import {
+  EventRecording,
+  type EventRecordingOptions,
+} from "../../../ui/recording/event_recording.ts";
 import { RunTally } from "../observe/run_tally.ts";
-import type { RunMetadata } from "../../ui/web/client/run.ts";
-import type { LiveFeed } from "../../ui/web/live_feed.ts";
+import type { RunMetadata } from "../../../ui/web/client/run.ts";
+import type { LiveFeed } from "../../../ui/web/live_feed.ts";
 
 /**
  * How long events are buffered so that late arrivals can be put in order. Robots report five times

@@ -10,8 +10,8 @@ import type { EventReader } from "../../../robots/redis/event_stream.ts";
 import { groupNames } from "../../../robots/redis/robot_groups.ts";
 import { hasEnded } from "../../../robots/redis/run_config.ts";
 import type { RunDescription, RunStore } from "../../../robots/redis/run_store.ts";
-import { buildRealRunMetadata } from "../../ui/recording/run_metadata.ts";
-import type { LiveFeed } from "../../ui/web/live_feed.ts";
+import { buildRealRunMetadata } from "../../../ui/recording/run_metadata.ts";
+import type { LiveFeed } from "../../../ui/web/live_feed.ts";
 import { LiveRun } from "./live_run.ts";
 
 const READ_MS = 100;

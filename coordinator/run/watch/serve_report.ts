@@ -6,7 +6,7 @@
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { UserError } from "../../../lib/platform/user_error.ts";
-import { type ListenOptions, type PageServer, servePages } from "../../ui/web/http_server.ts";
+import { type ListenOptions, type PageServer, servePages } from "../../../ui/web/http_server.ts";
 
 /** Starts the server. @throws UserError if the report is missing or the port is unavailable. */
 export async function serveReport(directory: string, options: ListenOptions): Promise<PageServer> {

@@ -12,8 +12,8 @@ import { close, connect, whenReady } from "../../../robots/redis/connect.ts";
 import { EventReader } from "../../../robots/redis/event_stream.ts";
 import type { RunName } from "../../../robots/redis/keys.ts";
 import { RunStore } from "../../../robots/redis/run_store.ts";
-import type { ListenOptions, PageServer } from "../../ui/web/http_server.ts";
-import { LiveFeed } from "../../ui/web/live_feed.ts";
+import type { ListenOptions, PageServer } from "../../../ui/web/http_server.ts";
+import { LiveFeed } from "../../../ui/web/live_feed.ts";
 import { serveRun } from "./live_page.ts";
 import { RunFollower } from "./run_follower.ts";
 

@@ -1,16 +1,16 @@
 /**
- * Converts simulation steps to the recording format of the player in coordinator/ui/web.
+ * Converts simulation steps to the recording format of the player in ui/web.
  *
  * @module
  */
 import { robotName } from "../../../lib/ids.ts";
 import { isPartitionRule } from "../../../lib/faults/plan.ts";
-import { BlockWriter } from "../../ui/web/block_writer.ts";
-import type { DeliveryOutcome } from "../../ui/web/client/delivery_outcome.ts";
-import type { Condition } from "../../ui/web/client/robots.ts";
-import type { RunBlock } from "../../ui/web/client/run.ts";
-import { PAYLOAD } from "../../ui/recording/event_recording.ts";
-import { ranges } from "../../ui/terminal/printable.ts";
+import { BlockWriter } from "../../../ui/web/block_writer.ts";
+import type { DeliveryOutcome } from "../../../ui/web/client/delivery_outcome.ts";
+import type { Condition } from "../../../ui/web/client/robots.ts";
+import type { RunBlock } from "../../../ui/web/client/run.ts";
+import { PAYLOAD } from "../../../ui/recording/event_recording.ts";
+import { ranges } from "../../../ui/terminal/printable.ts";
 import type { Scenario } from "../world/scenario.ts";
 import type { MessageStep, MessageRoute, SimulationStep } from "../world/step.ts";
 

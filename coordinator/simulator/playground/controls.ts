@@ -3,8 +3,8 @@
  *
  * @module
  */
-import { find } from "../../ui/web/client/dom.ts";
-import { showSlider } from "../../ui/web/client/fault_controls.ts";
+import { find } from "../../../ui/web/client/dom.ts";
+import { showSlider } from "../../../ui/web/client/fault_controls.ts";
 import { type Control, isRevealed } from "./lesson.ts";
 import type { Settings } from "./settings.ts";
 

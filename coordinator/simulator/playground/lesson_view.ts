@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { find } from "../../ui/web/client/dom.ts";
+import { find } from "../../../ui/web/client/dom.ts";
 import { FREE_PLAY, LESSON, presetOf } from "./lesson.ts";
 import { type Settings, toFragment } from "./settings.ts";
 

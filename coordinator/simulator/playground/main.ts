@@ -5,11 +5,11 @@
  */
 import { formatThousands, pluralize } from "../../../lib/format.ts";
 import { robotName } from "../../../lib/ids.ts";
-import { element, find } from "../../ui/web/client/dom.ts";
-import { labelButtons } from "../../ui/web/client/fault_controls.ts";
-import { type MessageView, showMessages } from "../../ui/web/client/message_view.ts";
-import { type Panel, Player } from "../../ui/web/client/player.ts";
-import { Run } from "../../ui/web/client/run.ts";
+import { element, find } from "../../../ui/web/client/dom.ts";
+import { labelButtons } from "../../../ui/web/client/fault_controls.ts";
+import { type MessageView, showMessages } from "../../../ui/web/client/message_view.ts";
+import { type Panel, Player } from "../../../ui/web/client/player.ts";
+import { Run } from "../../../ui/web/client/run.ts";
 import type { SimulationOutcome } from "../world/outcome.ts";
 import { listenToControls, showControls } from "./controls.ts";
 import { LESSON, presetOf } from "./lesson.ts";

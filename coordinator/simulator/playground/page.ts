@@ -4,9 +4,9 @@
  * @module
  */
 import { readFileSync } from "node:fs";
-import { html, markup } from "../../ui/web/html.ts";
-import { dataElement, renderDocument } from "../../ui/web/page.ts";
-import { MESSAGES, playerElements, slider, STATUS } from "../../ui/web/player_markup.ts";
+import { html, markup } from "../../../ui/web/html.ts";
+import { dataElement, renderDocument } from "../../../ui/web/page.ts";
+import { MESSAGES, playerElements, slider, STATUS } from "../../../ui/web/player_markup.ts";
 import { STRATEGY_LABELS, LIMITS } from "./settings.ts";
 
 /**

@@ -8,7 +8,7 @@ import type { Exchange } from "../../../robots/engine/robot.ts";
 import { networkRules } from "../../../lib/faults/network_rules.ts";
 import type { Rule } from "../../../lib/faults/plan.ts";
 import type { StrategyName } from "../../../crdt/reconcile/strategy.ts";
-import { shellQuote } from "../../ui/terminal/printable.ts";
+import { shellQuote } from "../../../ui/terminal/printable.ts";
 import { DEFAULT_SCENARIO, type Scenario } from "../world/scenario.ts";
 import { roundsAllowed } from "../world/swarm.ts";
 

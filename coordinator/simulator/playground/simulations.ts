@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { find } from "../../ui/web/client/dom.ts";
+import { find } from "../../../ui/web/client/dom.ts";
 import type { Scenario } from "../world/scenario.ts";
 import type { SimulatedRun } from "./simulator.ts";
 

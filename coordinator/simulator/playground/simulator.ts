@@ -4,12 +4,12 @@
  *
  * @module
  */
-import { buildRunMetadata } from "../../ui/recording/run_metadata.ts";
+import { buildRunMetadata } from "../../../ui/recording/run_metadata.ts";
 import { RunRecording } from "../experiment/run_recording.ts";
 import type { SimulationOutcome } from "../world/outcome.ts";
 import type { Scenario } from "../world/scenario.ts";
 import { simulate } from "../world/simulate.ts";
-import type { RunBlock, RunMetadata } from "../../ui/web/client/run.ts";
+import type { RunBlock, RunMetadata } from "../../../ui/web/client/run.ts";
 
 export interface SimulatedRun {
   readonly metadata: RunMetadata;

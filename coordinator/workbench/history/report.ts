@@ -5,9 +5,9 @@
  */
 import { readFileSync } from "node:fs";
 import { pluralize } from "../../../lib/format.ts";
-import { printable } from "../../ui/terminal/printable.ts";
-import { type Html, html } from "../../ui/web/html.ts";
-import { renderDocument } from "../../ui/web/page.ts";
+import { printable } from "../../../ui/terminal/printable.ts";
+import { type Html, html } from "../../../ui/web/html.ts";
+import { renderDocument } from "../../../ui/web/page.ts";
 import { type Operation, operationsOf } from "../checkers/history.ts";
 import {
   descriptionLines,

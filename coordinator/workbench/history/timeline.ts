@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { type Html, html } from "../../ui/web/html.ts";
+import { type Html, html } from "../../../ui/web/html.ts";
 import type { Operation } from "../checkers/history.ts";
 import { diagramEntry } from "../report/anomaly_text.ts";
 import { barsOf } from "../report/failure_picture.ts";

@@ -5,7 +5,7 @@
  */
 import { createWriteStream, type WriteStream } from "node:fs";
 import type { Readable } from "node:stream";
-import { stripEscapes } from "../../ui/terminal/text.ts";
+import { stripEscapes } from "../../../ui/terminal/text.ts";
 import { printablePrefix } from "./node_output.ts";
 import { LineReader } from "../../../robots/node/line_reader.ts";
 

@@ -6,7 +6,7 @@
  */
 import { isNumber, isObject, parseJson, stringifyJson } from "../../../lib/json.ts";
 import type { Message } from "../../../robots/node/message.ts";
-import { printable } from "../../ui/terminal/printable.ts";
+import { printable } from "../../../ui/terminal/printable.ts";
 
 /** Maximum length of an output line quoted in an error message. */
 const TEXT_CHARACTERS_MAX = 200;

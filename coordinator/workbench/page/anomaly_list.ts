@@ -7,7 +7,7 @@
 import { stringifyJson } from "../../../lib/json.ts";
 import type { RunRecord } from "../record/record.ts";
 import type { Anomaly } from "../workload.ts";
-import { type Html, html } from "../../ui/web/html.ts";
+import { type Html, html } from "../../../ui/web/html.ts";
 import { formatTimestamp } from "../../clock/clock.ts";
 
 /**

@@ -8,9 +8,9 @@ import { stringifyJson } from "../../../lib/json.ts";
 import type { HistoryEvent, Json, Operation } from "../checkers/history.ts";
 import type { FaultSpan } from "../record/fault_spans.ts";
 import type { MessageEvent } from "../record/record.ts";
-import { pack } from "../../ui/web/report_page.ts";
-import { BlockWriter } from "../../ui/web/block_writer.ts";
-import type { RunBlock } from "../../ui/web/client/run.ts";
+import { pack } from "../../../ui/web/report_page.ts";
+import { BlockWriter } from "../../../ui/web/block_writer.ts";
+import type { RunBlock } from "../../../ui/web/client/run.ts";
 import type { OperationRow } from "./client/operation_row.ts";
 
 /** Number of operations per compressed block. A full block holds a few megabytes of JSON. */

@@ -7,8 +7,8 @@
 import type { Operation } from "../checkers/history.ts";
 import { drawFaults, faultLegend, faultLanes } from "./fault_lanes.ts";
 import type { FaultSpan } from "../record/fault_spans.ts";
-import { type Html, html, markup } from "../../ui/web/html.ts";
-import { niceStep } from "../../ui/web/nice_step.ts";
+import { type Html, html, markup } from "../../../ui/web/html.ts";
+import { niceStep } from "../../../ui/web/nice_step.ts";
 import {
   LEFT,
   linearScale,

@@ -5,7 +5,7 @@
  * @module
  */
 import type { FaultSpan } from "../record/fault_spans.ts";
-import { type Html, html } from "../../ui/web/html.ts";
+import { type Html, html } from "../../../ui/web/html.ts";
 import { formatTimestamp } from "../../clock/clock.ts";
 import { LEFT, PLOT_BOTTOM, TOP, WIDTH, xOf } from "./scales.ts";
 

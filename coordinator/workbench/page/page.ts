@@ -10,12 +10,12 @@ import type { MessageEvent, TestOutcome } from "../record/record.ts";
 import { conditionBlock, messageBlocks, operationBlocks } from "./blocks.ts";
 import { latencyChart, lineChart, LATENCY_AXIS_LABEL, NO_CHART } from "./chart.ts";
 import { type FaultSpan, faultSpans } from "../record/fault_spans.ts";
-import { html, markup, type Html } from "../../ui/web/html.ts";
-import { dataElement, renderDocument } from "../../ui/web/page.ts";
-import { pack, runElements } from "../../ui/web/report_page.ts";
-import { MESSAGES, playerElements, STATUS } from "../../ui/web/player_markup.ts";
-import type { RunMetadata } from "../../ui/web/client/run.ts";
-import { loadPageScript } from "../../ui/web/page_script.ts";
+import { html, markup, type Html } from "../../../ui/web/html.ts";
+import { dataElement, renderDocument } from "../../../ui/web/page.ts";
+import { pack, runElements } from "../../../ui/web/report_page.ts";
+import { MESSAGES, playerElements, STATUS } from "../../../ui/web/player_markup.ts";
+import type { RunMetadata } from "../../../ui/web/client/run.ts";
+import { loadPageScript } from "../../../ui/web/page_script.ts";
 import { commandOf } from "./plan_flags.ts";
 import {
   expectationsTable,

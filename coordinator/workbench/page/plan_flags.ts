@@ -4,7 +4,7 @@
  * @module
  */
 import { stringifyJson } from "../../../lib/json.ts";
-import { shellQuote } from "../../ui/terminal/printable.ts";
+import { shellQuote } from "../../../ui/terminal/printable.ts";
 import { DEFAULT_PLAN, type TestPlan } from "../plan.ts";
 
 /** A flag, its value and its default. */

@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { niceStep } from "../../ui/web/nice_step.ts";
+import { niceStep } from "../../../ui/web/nice_step.ts";
 
 export const WIDTH = 960;
 export const LEFT = 64;

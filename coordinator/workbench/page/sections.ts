@@ -8,7 +8,7 @@ import type { Json, Operation, Verdict } from "../checkers/history.ts";
 import type { NetCounts, TestOutcome } from "../record/record.ts";
 import { renderAnomalies } from "./anomaly_list.ts";
 import type { FaultSpan } from "../record/fault_spans.ts";
-import { type Html, html } from "../../ui/web/html.ts";
+import { type Html, html } from "../../../ui/web/html.ts";
 import { formatTimestamp } from "../../clock/clock.ts";
 import { type OperationStats, DISPLAYED_QUANTILES } from "./series.ts";
 import { faultLabel } from "./fault_lanes.ts";

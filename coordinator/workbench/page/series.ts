@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { niceStep } from "../../ui/web/nice_step.ts";
+import { niceStep } from "../../../ui/web/nice_step.ts";
 import type { Completion, Operation } from "../checkers/history.ts";
 import { type Quantiles, quantiles } from "../checkers/latency.ts";
 

@@ -7,8 +7,8 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { WORKLOADS } from "../plan.ts";
 import type { RunSummary } from "../store.ts";
-import { type Html, html, markup, styleElement } from "../../ui/web/html.ts";
-import { STYLE as SHARED_STYLE } from "../../ui/web/page.ts";
+import { type Html, html, markup, styleElement } from "../../../ui/web/html.ts";
+import { STYLE as SHARED_STYLE } from "../../../ui/web/page.ts";
 
 /**
  * Maximum number of runs to list, so that the page renders quickly. Other runs can be found with

@@ -2,7 +2,7 @@
 import { expect, it } from "vitest";
 
 import { screenOf } from "../../../apps/chat/screen.ts";
-import { ASCII } from "../../../coordinator/ui/terminal/glyphs.ts";
+import { ASCII } from "../../../ui/terminal/glyphs.ts";
 import { Conversation } from "../../../apps/chat/core/conversation.ts";
 import type { ChatEvent } from "../../../apps/chat/core/event.ts";
 import { viewOf } from "../../../apps/chat/core/view.ts";

@@ -3,7 +3,7 @@ import { expect, it } from "vitest";
 
 import type { Row } from "../../../apps/chat/core/view.ts";
 import { Viewport } from "../../../apps/chat/viewport.ts";
-import { span } from "../../../coordinator/ui/terminal/line.ts";
+import { span } from "../../../ui/terminal/line.ts";
 
 const HEADER = { author: "ann.1", seq: 1, seen: {}, orderMs: 1, wallMs: 1, signature: "" };
 

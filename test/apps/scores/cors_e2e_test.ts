@@ -4,7 +4,7 @@ import { join } from "node:path";
 import type { Page } from "playwright-core";
 import { expect, onTestFinished, test } from "vitest";
 
-import { servePages } from "../../../coordinator/ui/web/http_server.ts";
+import { servePages } from "../../../ui/web/http_server.ts";
 import { startChromium } from "../../../tools/chromium.ts";
 import { eventually } from "../../support/eventually.ts";
 import { freePorts } from "../../support/free_ports.ts";

@@ -8,7 +8,7 @@ import type { GlomersFlags, SeededFlags } from "../../../cli/glomers/report.ts";
 import { Matrix, type Programs } from "../../../cli/glomers/matrix.ts";
 import type { Challenge } from "../../../coordinator/workbench/challenges/challenge.ts";
 import type { ChallengeResult } from "../../../coordinator/workbench/challenges/challenge_result.ts";
-import type { RobotProgress } from "../../../coordinator/ui/terminal/progress.ts";
+import type { RobotProgress } from "../../../ui/terminal/progress.ts";
 import { defineProgram } from "../../../apps/glomers/programs.ts";
 import type { NodeProgram } from "../../../robots/node/node.ts";
 import { eventually } from "../../support/eventually.ts";

@@ -4,13 +4,13 @@
  *
  * @module
  */
-import { find } from "../../../ui/web/client/dom.ts";
-import { readMessages, loadRun, unpack } from "../../../ui/web/client/load.ts";
-import { showMessages } from "../../../ui/web/client/message_view.ts";
-import { Player } from "../../../ui/web/client/player.ts";
-import type { RunMetadata } from "../../../ui/web/client/run.ts";
-import { createStage } from "../../../ui/web/client/stage.ts";
-import { View } from "../../../ui/web/client/view.ts";
+import { find } from "../../../../ui/web/client/dom.ts";
+import { readMessages, loadRun, unpack } from "../../../../ui/web/client/load.ts";
+import { showMessages } from "../../../../ui/web/client/message_view.ts";
+import { Player } from "../../../../ui/web/client/player.ts";
+import type { RunMetadata } from "../../../../ui/web/client/run.ts";
+import { createStage } from "../../../../ui/web/client/stage.ts";
+import { View } from "../../../../ui/web/client/view.ts";
 import type { OperationRow } from "./operation_row.ts";
 import { type Bar, barAt, describe, drawTimeline, timelineHeight, timelineOf } from "./timeline.ts";
 import { pluralize } from "../../../../lib/format.ts";

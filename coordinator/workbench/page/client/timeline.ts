@@ -4,7 +4,7 @@
  *
  * @module
  */
-import type { RunMetadata } from "../../../ui/web/client/run.ts";
+import type { RunMetadata } from "../../../../ui/web/client/run.ts";
 import type { OperationRow } from "./operation_row.ts";
 import {
   drawTimes,
@@ -12,7 +12,7 @@ import {
   type Sheet,
   TOP_MARGIN,
   xOf,
-} from "../../../ui/web/client/stage.ts";
+} from "../../../../ui/web/client/stage.ts";
 
 const ROW_HEIGHT = 16;
 const ROWS_MAX = 1000;

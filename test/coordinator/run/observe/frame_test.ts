@@ -1,8 +1,8 @@
 /** Tests the content and layout of live view frames. */
 import { describe, expect, test } from "vitest";
 import { frame, type FrameOptions } from "../../../../coordinator/run/observe/frame.ts";
-import { ASCII, UNICODE } from "../../../../coordinator/ui/terminal/glyphs.ts";
-import { lineWidth } from "../../../../coordinator/ui/terminal/line.ts";
+import { ASCII, UNICODE } from "../../../../ui/terminal/glyphs.ts";
+import { lineWidth } from "../../../../ui/terminal/line.ts";
 import type { RunView } from "../../../../coordinator/run/observe/run_view.ts";
 import { STARTED_AT_MS, viewOf } from "./views.ts";
 

@@ -1,7 +1,7 @@
 /** Tests the summary printed at the end of a run. */
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { ASCII, UNICODE } from "../../../../coordinator/ui/terminal/glyphs.ts";
+import { ASCII, UNICODE } from "../../../../ui/terminal/glyphs.ts";
 import { outcomeLines } from "../../../../coordinator/run/observe/outcome.ts";
 import type { RunOutcome } from "../../../../coordinator/run/observe/run_view.ts";
 import type { RunResult } from "../../../../coordinator/run/observe/run_result.ts";

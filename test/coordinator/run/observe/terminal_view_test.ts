@@ -1,7 +1,7 @@
 /** Tests redrawing, resizing and cursor handling in the live view. */
 import { EventEmitter } from "node:events";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
-import { UNICODE } from "../../../../coordinator/ui/terminal/glyphs.ts";
+import { UNICODE } from "../../../../ui/terminal/glyphs.ts";
 import { TerminalView } from "../../../../coordinator/run/observe/terminal_view.ts";
 import { Screen } from "../../../../tools/screen.ts";
 import { merged, STARTED_AT_MS, viewOf } from "./views.ts";

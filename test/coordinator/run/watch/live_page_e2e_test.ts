@@ -1,10 +1,10 @@
 /** Tests the live page's status messages, reconnection and controls in a browser. */
 import { expect, it } from "vitest";
 
-import { LiveFeed } from "../../../../coordinator/ui/web/live_feed.ts";
+import { LiveFeed } from "../../../../ui/web/live_feed.ts";
 import { LiveRun } from "../../../../coordinator/run/watch/live_run.ts";
 import { serveRun } from "../../../../coordinator/run/watch/live_page.ts";
-import type { PageServer } from "../../../../coordinator/ui/web/http_server.ts";
+import type { PageServer } from "../../../../ui/web/http_server.ts";
 import { openWatched, startChromium } from "../../../../tools/chromium.ts";
 import { monotonicNowMs } from "../../../../lib/platform/clock.ts";
 import { eventually } from "../../../support/eventually.ts";

@@ -1,7 +1,7 @@
 /** Tests that the recording of a simulated run includes every message outcome and robot outage. */
 import { expect, it } from "vitest";
 
-import { buildRunMetadata } from "../../../../coordinator/ui/recording/run_metadata.ts";
+import { buildRunMetadata } from "../../../../ui/recording/run_metadata.ts";
 import { RunRecording } from "../../../../coordinator/simulator/experiment/run_recording.ts";
 import {
   DEFAULT_SCENARIO,
@@ -9,7 +9,7 @@ import {
 } from "../../../../coordinator/simulator/world/scenario.ts";
 import { simulate } from "../../../../coordinator/simulator/world/simulate.ts";
 import type { SimulationStep } from "../../../../coordinator/simulator/world/step.ts";
-import { Run } from "../../../../coordinator/ui/web/client/run.ts";
+import { Run } from "../../../../ui/web/client/run.ts";
 
 it("records the same message and outage counts as the simulator under mixed faults", () => {
   const scenario: Scenario = {

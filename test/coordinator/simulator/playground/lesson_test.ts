@@ -11,7 +11,7 @@ import {
 } from "../../../../coordinator/simulator/playground/settings.ts";
 import type { SimulationOutcome } from "../../../../coordinator/simulator/world/outcome.ts";
 import { simulate } from "../../../../coordinator/simulator/world/simulate.ts";
-import { type Knowledge, Robots } from "../../../../coordinator/ui/web/client/robots.ts";
+import { type Knowledge, Robots } from "../../../../ui/web/client/robots.ts";
 
 interface Played extends SimulationOutcome {
   readonly statesAt: (atS: number) => Knowledge[];

@@ -3,12 +3,12 @@
  */
 import { describe, expect, test } from "vitest";
 
-import { Messages } from "../../../../coordinator/ui/web/client/messages.ts";
+import { Messages } from "../../../../ui/web/client/messages.ts";
 import type { OperationRow } from "../../../../coordinator/workbench/page/client/operation_row.ts";
-import { search, stepThrough } from "../../../../coordinator/ui/web/client/message_search.ts";
-import { lanesOf } from "../../../../coordinator/ui/web/client/diagram.ts";
+import { search, stepThrough } from "../../../../ui/web/client/message_search.ts";
+import { lanesOf } from "../../../../ui/web/client/diagram.ts";
 import { timelineOf } from "../../../../coordinator/workbench/page/client/timeline.ts";
-import { View, ticks } from "../../../../coordinator/ui/web/client/view.ts";
+import { View, ticks } from "../../../../ui/web/client/view.ts";
 import { messageBlocks, TEXT_MAX } from "../../../../coordinator/workbench/page/blocks.ts";
 import type { Json } from "../../../../coordinator/workbench/checkers/history.ts";
 import type { MessageEvent } from "../../../../coordinator/workbench/record/record.ts";

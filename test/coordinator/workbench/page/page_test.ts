@@ -3,7 +3,7 @@ import { Script } from "node:vm";
 import { describe, expect, test } from "vitest";
 
 import type { Json } from "../../../../coordinator/workbench/checkers/history.ts";
-import { hash } from "../../../../coordinator/ui/web/page.ts";
+import { hash } from "../../../../ui/web/page.ts";
 import { renderPage } from "../../../../coordinator/workbench/page/page.ts";
 import type { TestOutcome } from "../../../../coordinator/workbench/record/record.ts";
 import type { Anomaly } from "../../../../coordinator/workbench/workload.ts";

@@ -3,7 +3,7 @@ import { execFileSync } from "node:child_process";
 import { expect, test } from "vitest";
 
 import { commandOf } from "../../../../coordinator/workbench/page/plan_flags.ts";
-import { shellQuote } from "../../../../coordinator/ui/terminal/printable.ts";
+import { shellQuote } from "../../../../ui/terminal/printable.ts";
 import { DEFAULT_PLAN } from "../../../../coordinator/workbench/plan.ts";
 
 test("quoted arguments round-trip through a shell", () => {

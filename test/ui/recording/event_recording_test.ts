@@ -1,0 +1,119 @@
+/**
+ * Tests that `EventRecording` reconstructs a run regardless of the order in which events arrive.
+ */
+import { describe, expect, it } from "vitest";
+
+import { EventRecording } from "../../../ui/recording/event_recording.ts";
+import { Run } from "../../../ui/web/client/run.ts";
+import { robotId } from "../../../lib/ids.ts";
+import { describeRule } from "../../../lib/faults/describe.ts";
+import type { Rule } from "../../../lib/faults/plan.ts";
+import { EventBuffer, type HearsayEvent } from "../../../lib/events.ts";
+
+const METADATA = { endS: 10, nodes: ["r1", "r2"], services: [], faults: [] };
+const [R1, R2] = METADATA.nodes.map(robotId) as [
+  ReturnType<typeof robotId>,
+  ReturnType<typeof robotId>,
+];
+
+const PARTITION: Rule = { kind: "partition", groups: [["r1"]] };
+const PLANNED: HearsayEvent = {
+  kind: "planned",
+  robot: "",
+  atMs: 900,
+  reason: JSON.stringify({ rules: [PARTITION] }),
+};
+
+function runOf(events: readonly HearsayEvent[]): Run {
+  const recording = new EventRecording({ startedAtMs: 1000, names: METADATA.nodes });
+  for (const event of events) recording.apply(event);
+  const run = new Run({ ...METADATA, gossip: { words: 4, payload: "words" } });
+  run.add(recording.take());
+  run.messages.end(10);
+  return run;
+}
+
+describe("EventRecording: messages", () => {
+  const sender = new EventBuffer(R1, 1, "host");
+  sender.add("sent", 1100, { messageId: "r1-1-1", peer: R2, payload: true });
+  sender.add("sent", 1200, { messageId: "r1-1-2", peer: R2 });
+  sender.add("lost", 1200, { messageId: "r1-1-2", peer: R2, reason: describeRule(PARTITION) });
+  const receiver = new EventBuffer(R2, 1, "host");
+  receiver.add("received", 1150, { messageId: "r1-1-1", peer: R1, payload: true });
+  const sent = sender.drain();
+  const received = receiver.drain();
+
+  it("records the same result whether the sender or receiver reports first", () => {
+    for (const events of [
+      [...sent, ...received],
+      [...received, ...sent],
+    ]) {
+      const { messages } = runOf([PLANNED, ...events]);
+      expect(messages.deliveries.list()).toMatchObject([
+        { message: 0, fromS: 0.1, toS: 0.15, outcome: "received", isCopy: false },
+        { message: 1, fromS: 0.2, toS: 0.2, outcome: "cut" },
+      ]);
+      expect([messages.typeOf(0), messages.typeOf(1)]).toEqual(["words", "summary"]);
+    }
+  });
+
+  it("clamps the arrival time to the send time when clocks are skewed", () => {
+    const early = received.map((event) => ({ ...event, atMs: 1099 }));
+    const { messages } = runOf([...sent, ...early]);
+    expect(messages.deliveries.at(0)).toMatchObject({ fromS: 0.1, toS: 0.1, outcome: "received" });
+  });
+});
+
+function at(atMs: number, kind: HearsayEvent["kind"], known?: number): HearsayEvent {
+  return { kind, robot: "r2", atMs, ...(known !== undefined && { known, total: 4 }) };
+}
+
+describe("EventRecording: robots", () => {
+  it("tracks a robot's state and word count across a crash and restart", () => {
+    const { robots } = runOf([
+      at(1100, "started", 1),
+      at(1300, "died"),
+      at(1200, "merged", 4),
+      at(1400, "restarted"),
+      at(1500, "started", 1),
+      at(1600, "converged", 4),
+      at(1700, "quiescent", 4),
+      at(1800, "written"),
+    ]);
+    const seen = [0, 0.1, 0.2, 0.3, 0.4, 0.5, 0.6, 0.7, 0.8].map((atS) => {
+      const { condition, known } = robots.at(1, atS);
+      return `${condition} ${known}`;
+    });
+    expect(seen).toEqual([
+      "absent 0",
+      "up 1",
+      "up 4",
+      "down 0",
+      "down 0",
+      "up 1",
+      "up 4",
+      "done 4",
+      "winner 4",
+    ]);
+  });
+});
+
+describe("EventRecording: groups", () => {
+  it("records one node per group and counts its robots exactly", () => {
+    const layout = { robots: 100, robotsPerProcess: 80 };
+    const recording = new EventRecording({ startedAtMs: 0, names: ["r1-r80", "r81-r100"], layout });
+    recording.apply({ kind: "started", robot: "r1-r80", known: 2, total: 4, robotsComplete: 30 });
+    recording.apply({ kind: "written", robot: "r7" });
+    recording.apply({ kind: "died", robot: "r8" });
+    const run = new Run({
+      ...METADATA,
+      ...recording.nodeMetadata,
+      gossip: { words: 4, payload: "words" },
+    });
+    run.add(recording.take());
+    expect(run.robots).toMatchObject({ count: 2, population: 100 });
+    expect(run.robots.at(0, 1)).toEqual({ condition: "winner", known: 2 });
+    expect(run.robots.completeAt(1)).toBe(30);
+    expect(run.robots.shareAt(1)).toBe(0.4);
+  });
+});

@@ -1,0 +1,89 @@
+/** Tests in Chromium that report pages load and display the run's statistics. */
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { pathToFileURL } from "node:url";
+import type { Browser } from "playwright-core";
+import { afterAll, beforeAll, describe, expect, it } from "vitest";
+
+import { renderPage } from "../../../coordinator/workbench/page/page.ts";
+import { openWatched, startChromium, type WatchedPage } from "../../../tools/chromium.ts";
+import { pluralize } from "../../../lib/format.ts";
+import { eventually } from "../../support/eventually.ts";
+import { tempDirectory, hearsay } from "../../support/hearsay.ts";
+import { event, HISTORY, outcomeOf } from "../../coordinator/workbench/page/outcome.ts";
+
+let browser: Browser;
+beforeAll(async () => {
+  browser = await startChromium();
+});
+afterAll(() => browser.close());
+
+async function open(file: string): Promise<WatchedPage> {
+  const watched = await openWatched(browser);
+  await watched.page.goto(pathToFileURL(file).href);
+  return watched;
+}
+
+describe("hearsay sim --report", () => {
+  it("writes a page whose statistics match the JSON output", async () => {
+    const file = join(tempDirectory(), "run.html");
+    const args = ["sim", "--robots", "7", "--seed", "5", "--loss", "0.3", "--duplicate", "0.2"];
+    const { stdout } = await hearsay([...args, "--json", "--report", file]);
+    const { traceHash, messages } = JSON.parse(stdout) as { traceHash: string; messages: number };
+    const { page, errors } = await open(file);
+    const text = (await page.textContent("main"))!;
+    expect(text).toContain(`hearsay ${args.join(" ")}`);
+    expect(text).toContain(traceHash);
+    expect(text).toMatch(new RegExp(`messages\\s+${messages}\\b`));
+    await eventually(async () => /7 of 7 know/.test((await page.textContent("#rings"))!));
+    // Messages are loaded after the ring is first drawn.
+    await eventually(async () => (await page.textContent("#window")) !== "");
+    const inView = await page.textContent("#window");
+    expect(inView).toMatch(/, [1-9]\d* lost$/);
+    expect(inView).toContain(`; ${pluralize(messages, "message")}, `);
+    // Without Ctrl, the wheel scrolls the page instead of zooming.
+    const scrollWheel = (ctrlKey: boolean): Promise<unknown> =>
+      page.evaluate(`document.querySelector("#diagram").dispatchEvent(
+        new WheelEvent("wheel", { deltaY: -100, ctrlKey: ${ctrlKey}, cancelable: true }))`);
+    expect(await scrollWheel(false)).toBe(true);
+    expect(await page.textContent("#window")).toBe(inView);
+    expect(await scrollWheel(true)).toBe(false);
+    await eventually(async () => (await page.textContent("#window")) !== inView);
+    expect(errors).toEqual([]);
+  });
+
+  it("shows how many nodes are up when the simulated system has no secret", async () => {
+    const file = join(tempDirectory(), "run.html");
+    const system = join(import.meta.dirname, "../../../docs/examples/counter.ts");
+    const { code } = await hearsay(["sim", "--system", system, "--robots", "3", "--report", file]);
+    expect(code).toBe(0);
+    const { page, errors } = await open(file);
+    await eventually(async () => /3 of 3 are up/.test((await page.textContent("#rings"))!));
+    expect(errors).toEqual([]);
+  });
+});
+
+describe("results.html", () => {
+  it("shows nodes being killed and restarted during playback", async () => {
+    const messages = [event(0, 1, "sent"), event(0, 1.5, "received")];
+    const page = await renderPage({ outcome: outcomeOf(HISTORY), reportText: "", messages });
+    const file = join(tempDirectory(), "results.html");
+    writeFileSync(file, page);
+    const watched = await open(file);
+    const ring = (): Promise<string | null> => watched.page.textContent("#rings");
+    await eventually(async () => (await ring()) === "2 of 2 are up");
+    // Both nodes are killed at 3 s, and one restarts at 4 s.
+    for (let i = 0; i < 3; i++) await watched.page.keyboard.press("PageDown");
+    await eventually(async () => (await ring()) === "0 of 2 are up");
+    await watched.page.keyboard.press("PageDown");
+    await eventually(async () => (await ring()) === "1 of 2 are up");
+    await watched.page.setViewportSize({ width: 375, height: 812 });
+    const wrappedWords = `[...document.querySelectorAll(":is(th, td):not(:has(*))")].filter((cell) => {
+      const text = document.createRange();
+      text.selectNodeContents(cell);
+      return /^\\S{1,12}$/.test(cell.textContent) && text.getClientRects().length > 1;
+    }).map((cell) => cell.textContent)`;
+    expect(await watched.page.evaluate(wrappedWords)).toEqual([]);
+    expect(watched.errors).toEqual([]);
+  });
+});

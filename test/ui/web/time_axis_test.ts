@@ -1,0 +1,10 @@
+/** Tests the labels of the timeline. */
+import { expect, test } from "vitest";
+import { outageLabel } from "../../../ui/web/client/time_axis.ts";
+
+test.each([
+  ["r7", "r7 down"],
+  ["r1-r900", "down"],
+])("labels an outage of %s as '%s', which fits the margin", (name, label) => {
+  expect(outageLabel([name], [{ robot: 0, condition: "down", fromS: 1, toS: 2 }])).toBe(label);
+});

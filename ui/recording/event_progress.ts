@@ -1,0 +1,27 @@
+/**
+ * Reads the progress that an event reports, in the same form for a single robot and for a group.
+ *
+ * @module
+ */
+import { groupSize } from "../../robots/redis/robot_groups.ts";
+import type { HearsayEvent } from "../../lib/events.ts";
+
+export interface Progress {
+  /** Number of words known. For a group, the mean over its robots. */
+  readonly known: number;
+  readonly total: number;
+  /** Number of robots that have started. */
+  readonly started: number;
+  /** Number of robots that know every word. */
+  readonly complete: number;
+}
+
+/** Returns the progress of the event's robot or group, or `undefined` if the event has none. */
+export function progressOf(event: HearsayEvent): Progress | undefined {
+  const { robot, total, robotsStarted, robotsComplete } = event;
+  if (!total) return undefined;
+  const known = event.known ?? 0;
+  return groupSize(robot) === 1
+    ? { known, total, started: 1, complete: Number(known === total) }
+    : { known, total, started: robotsStarted ?? 0, complete: robotsComplete ?? 0 };
+}

@@ -1,0 +1,256 @@
+/**
+ * Converts robot events into data blocks for the web player.
+ *
+ * @module
+ */
+import { type GroupLayout, groupOf, groupSize } from "../../robots/redis/robot_groups.ts";
+import type { HearsayEvent } from "../../lib/events.ts";
+import { BlockWriter } from "../web/block_writer.ts";
+import type { Condition } from "../web/client/robots.ts";
+import type { RunBlock, RunMetadata } from "../web/client/run.ts";
+import { progressOf } from "./event_progress.ts";
+import { PlanHistory } from "./plan_history.ts";
+
+/** Type of the messages that carry words of the secret. */
+export const PAYLOAD = "words";
+
+/**
+ * Maximum number of recorded messages. A browser can load this many at once; they take about 50 MB
+ * of memory.
+ */
+const MESSAGES_MAX = 200_000;
+
+/**
+ * Buffer size at which further messages are ignored. A report buffers its whole run, which can last
+ * for hours. A message typically has two or three records.
+ */
+const PENDING_RECORDS_MAX = 4 * MESSAGES_MAX;
+
+const OUTCOME_BY_KIND = {
+  sent: "sent",
+  received: "received",
+  duplicated: "duplicated",
+  lost: "loss",
+  rejected: "refused",
+} as const;
+
+const NO_PROGRESS = { known: 0, complete: 0 };
+
+type MessageKind = keyof typeof OUTCOME_BY_KIND;
+
+interface MessageRecord {
+  readonly atMs: number;
+  readonly kind: MessageKind;
+  readonly id: string;
+  readonly robot: string;
+  readonly peer: string;
+  readonly hasUpdate: boolean;
+  readonly isPartitioned: boolean;
+}
+
+interface RobotRecord {
+  readonly atMs: number;
+  readonly robot: string;
+  readonly condition?: Condition;
+  readonly known?: number;
+  readonly complete?: number;
+}
+
+export interface EventRecordingOptions {
+  /** Start of the run, on the same clock as the event timestamps. */
+  readonly startedAtMs: number;
+  /** Robot names in display order. Robots discovered later are appended. */
+  readonly names: readonly string[];
+  /** Assignment of robots to groups. Each group is one node. @default no groups */
+  readonly layout?: GroupLayout;
+}
+
+/** Buffers the events of a real run and emits them as time-ordered blocks. */
+export class EventRecording {
+  /** Names of all robots seen so far. */
+  readonly names: string[];
+  readonly plans: PlanHistory;
+  readonly #options: EventRecordingOptions;
+  #writer = new BlockWriter();
+  readonly #robots: { condition: Condition; known: number; complete: number }[];
+  readonly #slotByName: Map<string, number>;
+  readonly #sent = new Set<string>();
+  /** Events that are waiting for the `sent` event of the same message, keyed by message ID. */
+  readonly #early = new Map<string, MessageRecord[]>();
+  /** Time at which each robot first started. */
+  readonly #startTimes = new Map<string, number>();
+  #pending: (MessageRecord | RobotRecord)[] = [];
+
+  constructor(options: EventRecordingOptions) {
+    this.#options = options;
+    this.names = [...options.names];
+    this.#slotByName = new Map(this.names.map((name, slot) => [name, slot]));
+    this.plans = new PlanHistory(options.startedAtMs);
+    this.#robots = this.names.map(() => ({ condition: "down", ...NO_PROGRESS }));
+  }
+
+  /**
+   * Time from the start of the run until a majority of robots were up, or 0 if that has not
+   * happened yet.
+   */
+  get gossipStartMs(): number {
+    const half = this.names.length >> 1;
+    if (this.#startTimes.size <= half) return 0;
+    const startTimes = Float64Array.from(this.#startTimes.values()).sort();
+    return Math.max(0, startTimes[half]! - this.#options.startedAtMs);
+  }
+
+  /**
+   * Number of recorded messages. This may be less than the number sent, because a busy robot does
+   * not report every message.
+   */
+  get messageCount(): number {
+    return this.#sent.size;
+  }
+
+  /** Whether the nodes are groups of robots, which do not report individual messages. */
+  get isGrouped(): boolean {
+    return (this.#options.layout?.robotsPerProcess ?? 1) > 1;
+  }
+
+  get nodeMetadata(): Pick<RunMetadata, "nodes" | "groupSizes"> {
+    return { nodes: this.names, ...(this.isGrouped && { groupSizes: this.names.map(groupSize) }) };
+  }
+
+  /** Whether the message limit has been reached. */
+  get isTruncated(): boolean {
+    return this.#sent.size >= MESSAGES_MAX;
+  }
+
+  apply(event: HearsayEvent): void {
+    const { kind } = event;
+    if (kind === "planned") return this.plans.apply(event);
+    const { layout } = this.#options;
+    const node = layout === undefined ? event.robot : groupOf(layout, event.robot);
+    // Of the events about one member, only a win changes how its group is displayed.
+    if (node !== event.robot && kind !== "written") return;
+    if (kind in OUTCOME_BY_KIND) {
+      this.#bufferMessages(event, kind as MessageKind);
+      return;
+    }
+    // A membership event describes the state of a peer, not of the node that reported the event.
+    const robot = (MEMBERSHIP_EVENTS.includes(kind) && event.peers?.[0]) || node;
+    const condition = CONDITIONS[kind];
+    const progress = condition === "down" ? NO_PROGRESS : progressOf(event);
+    if (condition === undefined && progress === undefined) return;
+    if (kind === "started" && !this.#startTimes.has(robot))
+      this.#startTimes.set(robot, event.atMs ?? 0);
+    this.#pending.push({
+      atMs: event.atMs ?? 0,
+      robot,
+      ...(condition !== undefined && { condition }),
+      ...progress,
+    });
+  }
+
+  /**
+   * Returns the pending events up to `untilMs` as a block. During a live run, pass a time slightly
+   * in the past, because events can arrive late and out of order.
+   */
+  take(untilMs = Infinity): RunBlock {
+    const due = this.#pending.filter(({ atMs }) => atMs <= untilMs).sort((a, b) => a.atMs - b.atMs);
+    this.#pending = this.#pending.filter(({ atMs }) => atMs > untilMs);
+    for (const record of due) {
+      if ("kind" in record) this.#writeMessage(record);
+      else this.#writeRobot(record);
+    }
+    return this.#writer.take();
+  }
+
+  /**
+   * Discards all recorded messages. The next block of the recording starts with a snapshot of the
+   * robots' states at `atMs`.
+   */
+  restart(atMs: number): void {
+    this.#writer = new BlockWriter();
+    this.#sent.clear();
+    this.#early.clear();
+    for (const [slot, { condition, known, complete }] of this.#robots.entries()) {
+      this.#writer.robot(this.#toElapsedUs(atMs), slot, condition, known, complete);
+    }
+  }
+
+  #bufferMessages(event: HearsayEvent, kind: MessageKind): void {
+    if (this.#pending.length >= PENDING_RECORDS_MAX) return;
+    const { robot, atMs, messageIds, passages, peers, reason } = event;
+    const isPartitioned = this.plans.isPartitionReason(reason ?? "");
+    for (const [i, id] of (messageIds ?? []).entries()) {
+      const passage = passages?.[i];
+      const peer = peers?.[(passage?.peer ?? 0) - 1];
+      if (peer === undefined) continue;
+      const hasUpdate = passage?.hasUpdate ?? false;
+      const occurredAtMs = (atMs ?? 0) - (passage?.agoMs ?? 0);
+      this.#pending.push({ atMs: occurredAtMs, kind, id, robot, peer, hasUpdate, isPartitioned });
+    }
+  }
+
+  #writeMessage(record: MessageRecord): void {
+    const { kind, id } = record;
+    if (kind === "sent") {
+      if (this.isTruncated) return;
+      this.#sent.add(id);
+    } else if (!this.#sent.has(id)) {
+      const waiting = this.#early.get(id);
+      if (waiting === undefined) this.#early.set(id, [record]);
+      else waiting.push(record);
+      return;
+    }
+    this.#write(record, record.atMs);
+    const waiting = this.#early.get(id) ?? [];
+    this.#early.delete(id);
+    // These events were buffered until the message's send event arrived. Give them its timestamp,
+    // because clock skew could otherwise show the message arriving before it was sent.
+    for (const each of waiting) this.#write(each, record.atMs);
+  }
+
+  #write({ kind, id, robot, peer, hasUpdate, isPartitioned }: MessageRecord, atMs: number): void {
+    const [src, dest] = kind === "received" ? [peer, robot] : [robot, peer];
+    const outcome = isPartitioned && kind === "lost" ? "cut" : OUTCOME_BY_KIND[kind];
+    const type = hasUpdate ? PAYLOAD : "summary";
+    this.#writer.message(this.#toElapsedUs(atMs), outcome, id, {
+      src,
+      dest,
+      body: () => JSON.stringify({ type, id }),
+    });
+  }
+
+  #writeRobot({ atMs, robot, condition, known, complete }: RobotRecord): void {
+    let slot = this.#slotByName.get(robot);
+    if (slot === undefined) {
+      slot = this.names.push(robot) - 1;
+      this.#slotByName.set(robot, slot);
+      this.#robots.push({ condition: "up", ...NO_PROGRESS });
+    }
+    const state = this.#robots[slot]!;
+    // Other members of the winner's group may become quiescent after the win.
+    if (state.condition !== "winner" || condition !== "done")
+      state.condition = condition ?? state.condition;
+    state.known = known ?? state.known;
+    state.complete = complete ?? state.complete;
+    this.#writer.robot(this.#toElapsedUs(atMs), slot, state.condition, state.known, state.complete);
+  }
+
+  /** Converts a timestamp to microseconds since the start of the run. */
+  #toElapsedUs(atMs: number): number {
+    return Math.max(0, Math.round((atMs - this.#options.startedAtMs) * 1000));
+  }
+}
+
+const MEMBERSHIP_EVENTS: readonly string[] = ["joined", "left", "failed", "returned"];
+
+/** Maps each event kind to the resulting robot state. */
+const CONDITIONS: Partial<Record<HearsayEvent["kind"], Condition>> = {
+  started: "up",
+  quiescent: "done",
+  written: "winner",
+  died: "down",
+  restarted: "down",
+  failed: "down",
+  left: "down",
+  returned: "up",
+};

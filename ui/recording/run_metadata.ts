@@ -1,0 +1,152 @@
+/**
+ * Builds the run metadata for the web player: nodes, partitions and the predicted convergence
+ * curve.
+ *
+ * @module
+ */
+import { robotName } from "../../lib/ids.ts";
+import type { Exchange } from "../../robots/engine/robot.ts";
+import { describeRule } from "../../lib/faults/describe.ts";
+import { type FaultPlan, isPartitionRule, type Rule } from "../../lib/faults/plan.ts";
+import { PAYLOAD } from "./event_recording.ts";
+import type { PartitionInterval, PlanHistory } from "./plan_history.ts";
+import { groupOf } from "../../robots/redis/robot_groups.ts";
+import type { RunConfig } from "../../robots/redis/run_config.ts";
+import type { FaultMetadata, RunMetadata } from "../web/client/run.ts";
+import {
+  EXPECTED_PERIODS_MAX,
+  EXPECTED_STEP,
+  type Expectation,
+  expectedShares,
+} from "./expected_spread.ts";
+import { lossyProbabilities } from "./theory.ts";
+
+/** Settings of a real or simulated run. The simulator's `Scenario` satisfies this interface. */
+export interface RunParameters {
+  readonly system: string;
+  readonly robots: number;
+  readonly words: number;
+  readonly copies: number;
+  readonly exchange: Exchange;
+  readonly strategy?: string | undefined;
+  readonly fanout: number;
+  readonly gossipMs: number;
+  readonly latencyMs: number;
+  readonly latencyJitterMs: number;
+  readonly plan: FaultPlan;
+  readonly faultsMs: number;
+}
+
+const SECRET_SYSTEM = "secret";
+
+/** Real runs have no latency setting, so their progress prediction assumes 1 to 10 ms. */
+const ASSUMED_LATENCY = { latencyMs: 1, latencyJitterMs: 9 };
+
+/** Builds the metadata of a real (not simulated) run. */
+export function buildRealRunMetadata(
+  config: RunConfig,
+  plans: PlanHistory,
+  endMs: number,
+  gossipStartMs: number,
+): RunMetadata {
+  const { robots, copies, exchange, fanout, gossipMs, secret } = config;
+  const words = secret.wordCount;
+  const shared = { robots, words, copies, exchange, fanout, gossipMs, faultsMs: endMs };
+  const parameters = { system: SECRET_SYSTEM, ...ASSUMED_LATENCY, ...shared, plan: plans.first };
+  const metadata = buildRunMetadata(parameters, endMs, gossipStartMs);
+  const nodesOf = (side: readonly string[]): string[] => [
+    ...new Set(side.map((robot) => groupOf(config, robot))),
+  ];
+  const faults = plans.partitions.map((partition) => {
+    const fault = partitionMetadata(partition, endMs);
+    return fault.groups === undefined ? fault : { ...fault, groups: fault.groups.map(nodesOf) };
+  });
+  return { ...metadata, faults };
+}
+
+/**
+ * Builds the metadata of a run from its parameters.
+ *
+ * @param endMs Duration of the run.
+ * @param gossipStartMs Time at which the robots started gossiping.
+ */
+export function buildRunMetadata(
+  parameters: RunParameters,
+  endMs: number,
+  gossipStartMs = 0,
+): RunMetadata {
+  const { system, robots, words, strategy, gossipMs, plan, faultsMs } = parameters;
+  const periods = Math.min(EXPECTED_PERIODS_MAX, Math.ceil(endMs / gossipMs));
+  const shares = expectedShares(expectationOf(parameters), periods);
+  const names = Array.from({ length: robots }, (_, robot) => robotName(robot));
+  return {
+    endS: endMs / 1000,
+    nodes: names,
+    services: [],
+    faults: plan.rules.filter(isPartitionRule).map((rule) => {
+      const { afterMs = 0, untilMs = faultsMs } = rule;
+      return partitionMetadata({ rule, fromMs: afterMs, toMs: untilMs }, faultsMs);
+    }),
+    roundS: gossipMs / 1000,
+    ...(system === SECRET_SYSTEM && {
+      gossip: {
+        words,
+        payload: PAYLOAD,
+        // The convergence prediction models only the default gossip protocol, so omit it if a
+        // reconciliation strategy is set.
+        ...(strategy === undefined && {
+          expected: {
+            fromS: gossipStartMs / 1000,
+            stepS: (EXPECTED_STEP * gossipMs) / 1000,
+            shares,
+          },
+        }),
+      },
+    }),
+  };
+}
+
+function partitionMetadata(
+  { rule, fromMs, toMs }: PartitionInterval,
+  endMs: number,
+): FaultMetadata {
+  return {
+    kind: "cut",
+    fromS: fromMs / 1000,
+    toS: Math.min(toMs, endMs) / 1000,
+    what: describeRule(rule),
+    nodes: [],
+    ...(rule.kind === "partition" && { groups: rule.groups }),
+  };
+}
+
+/**
+ * Returns the inputs for the model that predicts how fast words spread. The model ignores
+ * partitions and killed robots.
+ */
+export function expectationOf(parameters: Omit<RunParameters, "faultsMs">): Expectation {
+  const { robots, copies, exchange, fanout, gossipMs, latencyMs, latencyJitterMs } = parameters;
+  const { rules } = parameters.plan;
+  return {
+    robots,
+    copies,
+    fanout,
+    latency: (latencyMs + latencyJitterMs / 2 + delayMs(rules)) / gossipMs,
+    probabilities: lossyProbabilities(exchange, lossRate(rules)),
+  };
+}
+
+function lossRate(rules: readonly Rule[]): number {
+  return rules.reduce(
+    (rate, rule) => (rule.kind === "loss" ? 1 - (1 - rate) * (1 - rule.rate) : rate),
+    0,
+  );
+}
+
+/** Returns the mean latency that the delay rules add. */
+function delayMs(rules: readonly Rule[]): number {
+  return rules.reduce(
+    (sum, rule) => (rule.kind === "delay" ? sum + rule.delayMs + (rule.jitterMs ?? 0) / 2 : sum),
+    0,
+  );
+}

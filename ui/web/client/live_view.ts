@@ -1,0 +1,162 @@
+/**
+ * Plays the messages of a run or mesh while the server is streaming them.
+ *
+ * @module
+ */
+import { pluralize, formatThousands } from "../../../lib/format.ts";
+import { find } from "./dom.ts";
+import { type MessageView, showMessages } from "./message_view.ts";
+import { bindFaultControls, type Network, showNetwork } from "./fault_controls.ts";
+import { Player } from "./player.ts";
+import { Run, type RunBlock, type RunMetadata } from "./run.ts";
+import { subscribeToEvents, showStatus } from "./server_events.ts";
+
+interface TimedBlock {
+  readonly untilS: number;
+  readonly block: RunBlock;
+  /** Totals since the start of the run. */
+  readonly figures: {
+    readonly sent: number;
+    readonly lost: number;
+    readonly restarts: number;
+    /** Number of robots that have not started. */
+    readonly missing: number;
+  };
+}
+
+/**
+ * Seconds of data to buffer before playing. The server sends data every 100 ms, so this is enough
+ * to avoid stalls.
+ */
+const BUFFER_S = 0.3;
+
+/** Playback is considered live if it is within this many seconds of the latest event. */
+const FOLLOW_THRESHOLD_S = 1;
+
+/** How often to refresh the message diagram and the message list. */
+const LIST_REFRESH_S = 1;
+
+/** Starts the player. @param handlers Additional or replacement handlers for server events. */
+export function startLiveView(
+  handlers: Readonly<Record<string, (data: string) => void>> = {},
+): void {
+  const player = new Player();
+  const { playhead } = player;
+  playhead.isLive = true;
+  let blocks: TimedBlock[] = [];
+  let run: Run | undefined;
+  let messages: MessageView | undefined;
+  let listedS = 0;
+  const listMessages = (): void => {
+    if (run === undefined) return;
+    listedS = run.endS;
+    if (messages === undefined) messages = showMessages(playhead, run);
+    else messages.show(run);
+  };
+  const applyBlock = ({ untilS, block }: TimedBlock): void => {
+    run?.add(block);
+    if (run !== undefined) run.endS = untilS;
+  };
+  const figures = document.querySelector("#figures");
+  const controls = document.querySelector<HTMLElement>("#fault-controls");
+  if (controls !== null) {
+    bindFaultControls(player, () => run, `commands${location.search}`);
+  }
+  /** Description of how the run ended, once it has. */
+  let outcome: string | undefined;
+  const onMetadata = (data: string): void => {
+    // Metadata after the outcome belongs to the next run. Reloading resets every view.
+    if (outcome !== undefined) {
+      disconnect();
+      return location.reload();
+    }
+    const { title, metadata, isFresh, network } = JSON.parse(data) as {
+      title: string;
+      metadata: RunMetadata;
+      isFresh: boolean;
+      network: Network;
+    };
+    if (controls !== null) showNetwork(network);
+    find("#title").textContent = title;
+    if (isFresh) blocks = [];
+    run = new Run(metadata);
+    for (const block of blocks) applyBlock(block);
+    const { knownFromS = 0 } = metadata;
+    playhead.startS = knownFromS;
+    const remark = knownFromS > 0 ? `history before ${knownFromS.toFixed(0)} s was discarded` : "";
+    player.show([{ name: "", run, remark }]);
+    listMessages();
+  };
+  const onBlock = (data: string): void => {
+    const block = JSON.parse(data) as TimedBlock;
+    blocks.push(block);
+    applyBlock(block);
+    const { sent, lost, restarts, missing } = block.figures;
+    const notStarted = missing > 0 ? `, ${pluralize(missing, "robot")} not started` : "";
+    // Hide the totals until the first message is sent.
+    if (figures !== null && sent > 0)
+      figures.textContent = `${pluralize(sent, "message")} sent, ${formatThousands(lost)} lost, ${pluralize(restarts, "restart")}${notStarted}`;
+    player.refresh();
+    if (block.untilS > listedS + LIST_REFRESH_S) listMessages();
+  };
+  let isSilent = false;
+  const updateStatus = (): void => {
+    if (outcome !== undefined) showStatus(outcome, false);
+    else if (!isSilent) showStatus("Live", false);
+    else if (run?.robots.upAt(run.endS) === 0) showStatus("Waiting for the first robot…", false);
+    else showStatus("No recent reports. This view may be stale.", true);
+  };
+  let isFollowing = true;
+  /** Whether to jump to the live position once the buffer is filled. */
+  let isSeekPending = false;
+  const follow = (): void => {
+    if (!isSeekPending || playhead.endS - playhead.startS < BUFFER_S) return;
+    isSeekPending = false;
+    playhead.seek(playhead.endS - BUFFER_S);
+    player.play();
+  };
+  const disconnect = subscribeToEvents({
+    open: () => {
+      // If the user has rewound, keep that position across reconnects.
+      const isAtEnd = playhead.endS - playhead.atS < FOLLOW_THRESHOLD_S;
+      isFollowing = run === undefined || (playhead.isPlaying && isAtEnd);
+      if (controls !== null) find("#command-error").textContent = "";
+      updateStatus();
+    },
+    metadata: onMetadata,
+    block: (data) => {
+      onBlock(data);
+      follow();
+    },
+    present: () => {
+      isSeekPending = isFollowing;
+      follow();
+    },
+    silence: (data) => {
+      isSilent = data === "true";
+      updateStatus();
+    },
+    over: (data) => {
+      outcome = JSON.parse(data) as string;
+      if (document.querySelector("#again") === null) disconnect();
+      playhead.isLive = false;
+      disable("#fault-controls :is(button, input), #end");
+      run?.messages.end(run.endS);
+      updateStatus();
+      player.refresh();
+      listMessages();
+    },
+    shutdown: () => {
+      disconnect();
+      disable("aside :is(button, input)");
+      find("#figures").append(" (hearsay has exited)");
+    },
+    ...handlers,
+  });
+}
+
+/** Disables controls. Hiding them instead would change the layout. */
+function disable(selector: string): void {
+  for (const control of document.querySelectorAll(selector))
+    control.toggleAttribute("disabled", true);
+}

@@ -1,0 +1,134 @@
+/**
+ * Connects the message diagram to its search box, message list and detail pane.
+ *
+ * @module
+ */
+import { followPlayhead } from "./crosshair.ts";
+import {
+  type ClientLanes,
+  type Diagram,
+  diagramHeight,
+  drawDiagram,
+  lanesOf,
+  deliveryAt,
+  deliveriesWithin,
+} from "./diagram.ts";
+import { pluralize, formatThousands } from "../../../lib/format.ts";
+import { find } from "./dom.ts";
+import { describeDelivery, listDeliveries, search, stepThrough } from "./message_search.ts";
+import type { Playhead } from "./playhead.ts";
+import type { Run } from "./run.ts";
+import { createStage } from "./stage.ts";
+import { formatSeconds, View } from "./view.ts";
+
+export interface MessageView {
+  /** Switches to another run, or refreshes the current run after new events. */
+  readonly show: (run: Run) => void;
+  readonly search: (query: string) => void;
+}
+
+/** Creates the interactive message view of a run. */
+export function showMessages(
+  playhead: Playhead,
+  first: Run,
+  view: View = new View(first.endS),
+): MessageView {
+  const clients = find("#clients", HTMLSelectElement);
+  const query = find("#query", HTMLInputElement);
+  const lostOnly = find("#show", HTMLSelectElement);
+  const diagramOf = ({ messages, metadata }: Run, selected?: number): Diagram => {
+    // Groups of robots report only message counts, so there is nothing to draw.
+    find("section:has(#diagram)").hidden = metadata.groupSizes !== undefined;
+    const servers = new Set([...metadata.nodes, ...metadata.services]);
+    clients.hidden = messages.names.every((name) => servers.has(name));
+    const lanes = lanesOf(messages.names, metadata, clients.value as ClientLanes);
+    return { messages, metadata, lanes, found: search(messages, query.value), selected };
+  };
+  let run = first;
+  let diagram = diagramOf(run);
+  const change = (): void => {
+    diagram = diagramOf(run, diagram.selected);
+    redraw();
+    updateList();
+  };
+  const select = (delivery: Diagram["selected"]): void => {
+    if (delivery === undefined) return;
+    const { messages } = diagram;
+    const { deliveries } = messages;
+    find("#message").textContent = describeDelivery(messages, delivery);
+    const [fromS, toS] = [deliveries.fromS[delivery]!, deliveries.toS[delivery]!];
+    if (toS < view.fromS || fromS > view.toS) view.center(fromS);
+    diagram = { ...diagram, selected: delivery };
+    redraw();
+    updateList();
+    playhead.seek(fromS);
+  };
+  const applyFilters = (indexes: number[]): number[] => {
+    const { found, messages } = diagram;
+    const { deliveries } = messages;
+    const isLostOnly = lostOnly.value === "lost";
+    if (found === undefined && !isLostOnly) return indexes;
+    return indexes.filter(
+      (delivery) =>
+        found?.[deliveries.messages[delivery]!] !== 0 &&
+        (!isLostOnly || deliveries.isLost(delivery)),
+    );
+  };
+  const step = (direction: 1 | -1): void => {
+    const candidates = applyFilters(deliveriesWithin(diagram, 0, Infinity));
+    select(
+      stepThrough(diagram.messages.deliveries, candidates, diagram.selected, view.fromS, direction),
+    );
+  };
+  const updateList = (): void => {
+    const { messages } = diagram;
+    const inView = deliveriesWithin(diagram, view.fromS, view.toS);
+    const lost = inView.filter((delivery) => messages.deliveries.isLost(delivery)).length;
+    // Count a duplicated message only once.
+    const count = new Set(inView.map((delivery) => messages.deliveries.messages[delivery]!)).size;
+    const found = diagram.found?.reduce((sum, each) => sum + each, 0);
+    find("#window").textContent = [
+      `${formatSeconds(view.fromS, view.widthS)} s to ${formatSeconds(view.toS, view.widthS)} s of ${run.endS.toFixed(3)} s`,
+      `${pluralize(count, "message")}, ${formatThousands(lost)} lost`,
+      ...(found === undefined ? [] : [`${found} matching in the entire run`]),
+    ].join("; ");
+    listDeliveries(messages, applyFilters(inView), select);
+  };
+  const redraw = createStage(find("#diagram", HTMLCanvasElement), view, {
+    height: () => diagramHeight(diagram.lanes),
+    draw: (sheet) => drawDiagram(diagram, sheet),
+    click: (x, y, sheet) => select(deliveryAt(diagram, x, y, sheet)),
+    step,
+  });
+  // Rebuilding the list is slow, so do it at most once per frame.
+  let isListCurrent = true;
+  view.onChange(() => {
+    if (isListCurrent) requestAnimationFrame(() => ((isListCurrent = true), updateList()));
+    isListCurrent = false;
+  });
+  for (const menu of [clients, lostOnly]) menu.addEventListener("change", change);
+  query.addEventListener("input", change);
+  query.addEventListener("keydown", (event) => {
+    if (event.key === "Enter") step(event.shiftKey ? -1 : 1);
+  });
+  find("#next").addEventListener("click", () => step(1));
+  find("#previous").addEventListener("click", () => step(-1));
+  find("#zoom-in").addEventListener("click", () => view.zoom(0.5));
+  find("#zoom-out").addEventListener("click", () => view.zoom(2));
+  find("#zoom-reset").addEventListener("click", () => view.show(0, view.endS));
+  followPlayhead(view, playhead);
+  updateList();
+  return {
+    show: (next) => {
+      const isNewRun = next !== run;
+      run = next;
+      diagram = diagramOf(run, isNewRun ? undefined : diagram.selected);
+      // Setting `endS` also triggers a redraw.
+      view.endS = run.endS;
+    },
+    search: (text) => {
+      query.value = text;
+      change();
+    },
+  };
+}

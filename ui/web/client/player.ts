@@ -1,0 +1,321 @@
+/**
+ * Plays one or more {@linkcode Run}s side by side, each as a ring of robots, on a shared time axis.
+ *
+ * @module
+ */
+import { formatThousands } from "../../../lib/format.ts";
+import { element, find } from "./dom.ts";
+import { summarizeDelivery } from "./message_search.ts";
+import { Playhead } from "./playhead.ts";
+import { drawRing, hitTest } from "./ring.ts";
+import type { Moment } from "./ring_messages.ts";
+import type { Run } from "./run.ts";
+import { createSurface } from "./surface.ts";
+import { axisTime, curveColor, drawTimeAxis } from "./time_axis.ts";
+import { REAL_TIME, SPEEDS } from "./speeds.ts";
+
+/** Fade-out duration for delivered and dropped messages, in wall-clock seconds. */
+const FADE_S = 0.6;
+const RING_SIZE_MAX = 640;
+/** Vertical space reserved for the controls below the ring of robots, in pixels. */
+const CONTROLS_HEIGHT = 390;
+const RING_SIZE_MIN = 300;
+/** Canvas height when there are no robots. */
+const EMPTY_HEIGHT = 60;
+const AXIS_HEIGHT = 150;
+/**
+ * Preferred maximum playback duration, in seconds. Runs that would take longer to play start at a
+ * higher speed.
+ */
+const PLAYBACK_DURATION_S_MAX = 40;
+/**
+ * Round duration in seconds for runs that have no gossip interval. Used to compute the playback
+ * speed.
+ */
+const DEFAULT_ROUND_S = 1;
+
+const CONDITION_LABELS = {
+  absent: "has not started",
+  up: "is up",
+  done: "is quiescent",
+  winner: "has won",
+  paused: "is paused",
+  down: "is down",
+} as const;
+
+export interface Panel {
+  /** Title shown above the ring of robots when several runs are compared. */
+  readonly name: string;
+  /** Note displayed below the headline. */
+  readonly remark?: string;
+  readonly run: Run;
+}
+
+export class Player {
+  readonly playhead: Playhead;
+  /** Index of the selected robot, shared by all panels. */
+  selected: number | undefined;
+  /** Index of the selected delivery in the active panel. */
+  #delivery: number | undefined;
+  /** Index of the panel in which the user last selected a robot or message. */
+  #activePanel = 0;
+  /** The page's term for a participant. */
+  readonly #noun = find("#rings").dataset["noun"];
+  readonly #rings: HTMLElement;
+  readonly #redrawAxis: () => void;
+  #panels: readonly Panel[] = [];
+  #hasSpeed = false;
+  #redrawRings: readonly (() => void)[] = [];
+
+  constructor() {
+    this.#rings = find("#rings");
+    this.playhead = new Playhead();
+    this.playhead.onChange(() => this.#render());
+    const axis = find("#axis", HTMLCanvasElement);
+    this.#redrawAxis = createSurface(
+      axis,
+      () => AXIS_HEIGHT,
+      (sheet) => {
+        const { atS, endS } = this.playhead;
+        drawTimeAxis(this.#panels, { atS, endS }, sheet);
+      },
+    ).redraw;
+    this.#listen(axis);
+  }
+
+  /** Replaces the displayed runs and keeps the playback position. */
+  show(panels: readonly Panel[]): void {
+    const hasLayoutChanged = panels.length !== this.#panels.length;
+    this.#panels = panels;
+    this.#delivery = undefined;
+    const robots = Math.min(...panels.map(({ run }) => run.robots.count));
+    if (this.selected !== undefined && this.selected >= robots) this.selected = undefined;
+    if (hasLayoutChanged) this.#makeRings();
+    if (hasLayoutChanged) this.#activePanel = 0;
+    this.#updateLegend();
+    if (!this.#hasSpeed) this.#chooseSpeed();
+    this.#setSpeed();
+    this.refresh();
+  }
+
+  play(): void {
+    this.#setSpeed();
+    this.playhead.play();
+  }
+
+  /** Hides the legend entries of curves that the chart does not draw. */
+  #updateLegend(): void {
+    const isComparison = this.#panels.length > 1;
+    const hasPrediction = this.#panels[0]?.run.metadata.gossip?.expected !== undefined;
+    const hidden = { know: isComparison, expected: isComparison || !hasPrediction };
+    for (const [curve, isHidden] of Object.entries(hidden)) {
+      document.querySelector(`.player li:has(.${curve})`)?.toggleAttribute("hidden", isHidden);
+    }
+  }
+
+  /** Picks an initial playback speed so that long runs play back quickly. */
+  #chooseSpeed(): void {
+    const rounds = Math.max(...this.#panels.map(({ run }) => run.endS)) / this.#roundS;
+    const speed = SPEEDS.find((each) => each >= 1 && rounds / each <= PLAYBACK_DURATION_S_MAX);
+    const chosen = this.playhead.isLive ? REAL_TIME : String(speed ?? SPEEDS.at(-1));
+    find("#speed", HTMLSelectElement).value = chosen;
+    this.#hasSpeed = true;
+  }
+
+  #setSpeed(): void {
+    const { value } = find("#speed", HTMLSelectElement);
+    this.playhead.speed = value === REAL_TIME ? 1 : Number(value) * this.#roundS;
+  }
+
+  /** Updates the player after events were appended to its runs. */
+  refresh(): void {
+    this.playhead.endS = Math.max(...this.#panels.map(({ run }) => run.endS), 0);
+    this.playhead.seek(this.playhead.atS);
+  }
+
+  /** Gossip interval, in seconds. */
+  get #roundS(): number {
+    return this.#panels[0]?.run.metadata.roundS ?? DEFAULT_ROUND_S;
+  }
+
+  #moment(panel: number): Moment {
+    const { atS, speed } = this.playhead;
+    const delivery = this.#activePanel === panel ? this.#delivery : undefined;
+    return { atS, fadeS: FADE_S * speed, robot: this.selected, delivery };
+  }
+
+  #makeRings(): void {
+    const figures = this.#panels.map((_, i) => {
+      const figure = element("figure", "", "ring");
+      const caption = element("figcaption");
+      const canvas = element("canvas");
+      figure.append(caption, canvas);
+      return { figure, canvas, caption, i };
+    });
+    this.#rings.replaceChildren(...figures.map(({ figure }) => figure));
+    this.#redrawRings = figures.map(({ canvas, caption, i }) => {
+      const height = (): number => {
+        if (this.#panels[i]?.run.robots.count === 0) return EMPTY_HEIGHT;
+        const available = Math.max(RING_SIZE_MIN, window.innerHeight - CONTROLS_HEIGHT);
+        return Math.min(canvas.clientWidth, available, RING_SIZE_MAX);
+      };
+      const { redraw, current } = createSurface(canvas, height, (sheet) => {
+        const panel = this.#panels[i];
+        if (panel === undefined) return;
+        const every = drawRing(panel.run, this.#moment(i), sheet);
+        caption.replaceChildren(...this.#headline(i, every));
+      });
+      canvas.addEventListener("click", ({ offsetX, offsetY }) => {
+        const [run, sheet] = [this.#panels[i]?.run, current()];
+        if (run === undefined || sheet === undefined) return;
+        this.#select(i, hitTest(run, this.#moment(i), sheet, offsetX, offsetY));
+      });
+      canvas.setAttribute("tabindex", "0");
+      canvas.setAttribute("role", "application");
+      canvas.setAttribute(
+        "aria-label",
+        `Ring of ${this.#noun}s. Use the up and down arrow keys to select a ${this.#noun}.`,
+      );
+      canvas.addEventListener("keydown", (event) => {
+        const direction = { ArrowUp: -1, ArrowDown: 1 }[event.key];
+        const count = this.#panels[i]?.run.robots.count ?? 0;
+        if (direction === undefined || count === 0) return;
+        event.preventDefault();
+        const from = this.selected ?? (direction === 1 ? -1 : count);
+        this.#select(i, { robot: (from + direction + count) % count, delivery: undefined });
+      });
+      return redraw;
+    });
+  }
+
+  #select(panel: number, { robot, delivery }: Pick<Moment, "robot" | "delivery">): void {
+    this.selected = robot;
+    this.#delivery = delivery;
+    this.#activePanel = panel;
+    // Seek to the current position to make the playhead's listeners redraw with the new selection.
+    this.playhead.seek(this.playhead.atS);
+  }
+
+  #headline(panel: number, every: number): (HTMLElement | string)[] {
+    const { name, remark, run } = this.#panels[panel]!;
+    const { atS } = this.playhead;
+    const { count, population } = run.robots;
+    if (count === 0) return [`No ${this.#noun}s have reported yet`];
+    const counted = run.robots.total === 0 ? run.robots.upAt(atS) : run.robots.completeAt(atS);
+    const figure = element(
+      "strong",
+      `${formatThousands(counted)} of ${formatThousands(population)}`,
+    );
+    const remarks = [remark, every > 1 && `1 in ${every} messages drawn`].filter(Boolean);
+    const small = remarks.map((text) => element("small", String(text)));
+    const label = element("span", name, "name");
+    label.style.color = `var(--${curveColor(panel, this.#panels.length)})`;
+    return [...(name === "" ? [] : [label]), figure, ` ${headlineSuffix(name, run)}`, ...small];
+  }
+
+  #render(): void {
+    const { atS, endS, isPlaying } = this.playhead;
+    find("#play").setAttribute("aria-label", isPlaying ? "Pause" : "Play");
+    find("#play").dataset["playing"] = String(isPlaying);
+    const axis = find("#axis", HTMLCanvasElement);
+    const hasRounds = this.#panels[0]?.run.metadata.roundS !== undefined;
+    const round = hasRounds ? `round ${Math.floor((atS + 1e-6) / this.#roundS)}` : "";
+    const seconds = `${atS.toFixed(2)} s`;
+    axis.setAttribute("aria-valuenow", atS.toFixed(3));
+    axis.setAttribute("aria-valuemax", endS.toFixed(3));
+    axis.setAttribute("aria-valuetext", `${round}, ${seconds}`);
+    find("#round").textContent = round;
+    find("#seconds").textContent = seconds;
+    find("#about").textContent = this.#describeSelection();
+    this.#redrawAxis();
+    for (const redraw of this.#redrawRings) redraw();
+  }
+
+  /** Describes the selected robot or message. */
+  #describeSelection(): string {
+    const { name, run } = this.#panels[this.#activePanel] ?? {};
+    if (run === undefined || run.robots.count === 0) return "";
+    if (this.#delivery !== undefined) return summarizeDelivery(run.messages, this.#delivery);
+    const isGrouped = run.metadata.groupSizes !== undefined;
+    if (this.selected === undefined) {
+      return isGrouped
+        ? "Each circle is a process that runs a group of robots. Click one for details."
+        : `Click a ${this.#noun} or a message for details.`;
+    }
+    const { condition, known } = run.robots.at(this.selected, this.playhead.atS);
+    const { total } = run.robots;
+    const knowledge =
+      total === 0 ? "" : ` and knows ${known} of ${total} words${isGrouped ? " on average" : ""}`;
+    const where = name === "" ? "" : `${name}: `;
+    return `${where}${run.metadata.nodes[this.selected]} ${CONDITION_LABELS[condition]}${knowledge}.`;
+  }
+
+  #listen(axis: HTMLCanvasElement): void {
+    const { playhead } = this;
+    const seekTo = (x: number): void =>
+      playhead.seek(axisTime(x, { atS: playhead.atS, endS: playhead.endS }, axis.clientWidth));
+    axis.addEventListener("pointerdown", ({ offsetX, pointerId }) => {
+      axis.setPointerCapture(pointerId);
+      playhead.pause();
+      seekTo(offsetX);
+    });
+    axis.addEventListener("pointermove", ({ offsetX, buttons }) => {
+      if (buttons !== 0) seekTo(offsetX);
+    });
+    find("#speed", HTMLSelectElement).addEventListener("change", () => this.#setSpeed());
+    const toggle = (): void => {
+      if (playhead.isPlaying) playhead.pause();
+      else this.play();
+    };
+    const step = (direction: 1 | -1): void => {
+      playhead.pause();
+      playhead.seek(this.#nextEventS(direction));
+    };
+    find("#play").addEventListener("click", toggle);
+    find("#back").addEventListener("click", () => step(-1));
+    find("#forward").addEventListener("click", () => step(1));
+    const keys: Readonly<Record<string, () => void>> = {
+      " ": toggle,
+      ArrowLeft: () => step(-1),
+      ArrowRight: () => step(1),
+      PageUp: () => playhead.seek(playhead.atS - this.#roundS),
+      PageDown: () => playhead.seek(playhead.atS + this.#roundS),
+      Home: () => playhead.seek(0),
+      End: () => playhead.seek(playhead.endS),
+    };
+    document.documentElement.addEventListener("keydown", (event) => {
+      const action = keys[event.key];
+      if (action === undefined || event.ctrlKey || event.metaKey || event.altKey) return;
+      // Do not intercept keys that the focused element handles.
+      if (event.defaultPrevented) return;
+      const { tagName } = event.target as Element;
+      if (["INPUT", "SELECT", "TEXTAREA"].includes(tagName)) return;
+      if (["BUTTON", "SUMMARY"].includes(tagName) && event.key === " ") return;
+      event.preventDefault();
+      action();
+    });
+  }
+
+  /** Returns the time of the next or previous message event (send or arrival). */
+  #nextEventS(direction: 1 | -1): number {
+    const { atS } = this.playhead;
+    const [from, to] = direction === 1 ? [atS, atS + this.#roundS] : [atS - this.#roundS, atS];
+    const times = this.#panels
+      .flatMap(({ run }) => run.messages.deliveries.list(from, to))
+      .flatMap(({ fromS, toS }) => [fromS, toS])
+      .filter((timeS) => (timeS - atS) * direction > 1e-6);
+    if (times.length === 0) return atS + direction * this.#roundS;
+    return times.reduce((a, b) => (Math.abs(b - atS) < Math.abs(a - atS) ? b : a));
+  }
+}
+
+/**
+ * Returns the part of the headline that follows the robot count, such as "are up". Side-by-side
+ * panels use a shorter form.
+ */
+function headlineSuffix(name: string, { metadata }: Run): string {
+  const { words } = metadata.gossip ?? {};
+  if (words === undefined) return "are up";
+  if (name !== "") return words === 1 ? "know it" : "know all";
+  return words === 1 ? "know the word" : `know all ${words} words`;
+}

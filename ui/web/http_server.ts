@@ -1,0 +1,76 @@
+/**
+ * Shared HTTP server for the web UIs, with a Host check, security headers, readable listen errors
+ * and immediate shutdown.
+ *
+ * @module
+ */
+import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
+import type { AddressInfo } from "node:net";
+import { HOST_NOT_ALLOWED, HostCheck } from "../../lib/platform/host_check.ts";
+import { UserError } from "../../lib/platform/user_error.ts";
+
+export interface ListenOptions {
+  readonly port: number;
+  /** Address to bind. */
+  readonly host: string;
+  /** Further names to accept in the Host header; see {@linkcode HostCheck}. */
+  readonly allowedHosts?: readonly string[] | undefined;
+}
+
+export interface PageServer {
+  readonly url: string;
+  /** Stops the server and closes all open connections immediately. */
+  close(): Promise<void>;
+}
+
+/** Handles one request. If the promise rejects, the connection is destroyed. */
+export type RequestHandler = (request: IncomingMessage, response: ServerResponse) => Promise<void>;
+
+/**
+ * Starts an HTTP server that passes each request to `handler`.
+ *
+ * @throws UserError if the address cannot be bound.
+ */
+export async function servePages(
+  handler: RequestHandler,
+  { port, host, allowedHosts }: ListenOptions,
+): Promise<PageServer> {
+  const hostCheck = new HostCheck(host, allowedHosts);
+  const server = createServer((request, response) => {
+    for (const [name, value] of Object.entries(HEADERS)) response.setHeader(name, value);
+    if (hostCheck.allows(request.headers.host))
+      handler(request, response).catch(() => response.destroy());
+    else response.writeHead(403, { "Content-Type": "text/plain" }).end(`${HOST_NOT_ALLOWED}\n`);
+  });
+  await new Promise<void>((resolve, reject) => {
+    server.once("error", ({ code, message }: NodeJS.ErrnoException) => {
+      const reason = REASONS[code ?? ""] ?? message;
+      reject(new UserError(`cannot listen on ${host} port ${port}: ${reason}`));
+    });
+    server.listen(port, host, resolve);
+  });
+  const { port: bound } = server.address() as AddressInfo;
+  return {
+    url: `http://${host.includes(":") ? `[${host}]` : host}:${bound}/`,
+    close: () =>
+      new Promise((resolve) => {
+        server.close(() => resolve());
+        server.closeAllConnections();
+      }),
+  };
+}
+
+const HEADERS = {
+  "X-Content-Type-Options": "nosniff",
+  "X-Frame-Options": "DENY",
+  "Referrer-Policy": "no-referrer",
+  "Cross-Origin-Resource-Policy": "same-origin",
+  "Cache-Control": "no-cache",
+};
+
+const REASONS: Readonly<Record<string, string>> = {
+  EADDRINUSE: "address already in use; choose another --port",
+  EACCES: "permission denied; choose another --port",
+  EADDRNOTAVAIL: "address not available on this machine; choose another --host",
+  ENOTFOUND: "host not found",
+};
