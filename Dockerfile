@@ -13,6 +13,7 @@ COPY lib lib
 COPY mesh mesh
 COPY crdt crdt
 COPY ui ui
+COPY lab lab
 COPY apps apps
 COPY cli cli
 COPY entries entries

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import type { Completion, HistoryEvent, Json } from "../coordinator/workbench/checkers/history.ts";
+import type { Completion, HistoryEvent, Json } from "../lab/checkers/history.ts";
 import { type Random, randomBelow, seededRandom } from "../lib/random.ts";
 
 const CLIENT_COUNT = 10;

@@ -3,11 +3,11 @@
  *
  * @module
  */
-import type { HistoryEvent, Verdict } from "../coordinator/workbench/checkers/history.ts";
-import { checkLinearizability } from "../coordinator/workbench/checkers/linearizability/linearizability.ts";
-import { casRegister } from "../coordinator/workbench/checkers/register_model.ts";
-import { checkListAppend } from "../coordinator/workbench/checkers/transactions/list_append.ts";
-import { checkRwRegister } from "../coordinator/workbench/checkers/transactions/rw_register.ts";
+import type { HistoryEvent, Verdict } from "../lab/checkers/history.ts";
+import { checkLinearizability } from "../lab/checkers/linearizability/linearizability.ts";
+import { casRegister } from "../lab/checkers/register_model.ts";
+import { checkListAppend } from "../lab/checkers/transactions/list_append.ts";
+import { checkRwRegister } from "../lab/checkers/transactions/rw_register.ts";
 import {
   databaseHistory,
   type DatabaseShape,

@@ -4,12 +4,12 @@
  *
  * @module
  */
-import { DEFAULT_SCENARIO, type Scenario } from "../coordinator/simulator/world/scenario.ts";
-import { simulate } from "../coordinator/simulator/world/simulate.ts";
-import { swarmScenario } from "../coordinator/simulator/world/swarm.ts";
-import { TimingWheel } from "../coordinator/simulator/world/timing_wheel.ts";
-import { simulateVector } from "../coordinator/simulator/world/secret/vector.ts";
-import type { LossOf } from "../coordinator/simulator/world/secret/vector_loss.ts";
+import { DEFAULT_SCENARIO, type Scenario } from "../lab/simulator/world/scenario.ts";
+import { simulate } from "../lab/simulator/world/simulate.ts";
+import { swarmScenario } from "../lab/simulator/world/swarm.ts";
+import { TimingWheel } from "../lab/simulator/world/timing_wheel.ts";
+import { simulateVector } from "../lab/simulator/world/secret/vector.ts";
+import type { LossOf } from "../lab/simulator/world/secret/vector_loss.ts";
 import { serve } from "./peer.ts";
 import { BaselineSimulator } from "./simulator_ceiling.ts";
 

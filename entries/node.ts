@@ -1,1 +1,1 @@
-export * from "../robots/node/mod.ts";
+export * from "../lab/node/mod.ts";

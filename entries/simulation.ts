@@ -1,1 +1,1 @@
-export * from "../coordinator/simulator/mod.ts";
+export * from "../lab/simulator/mod.ts";

@@ -1,1 +1,1 @@
-export * from "../coordinator/testing/mod.ts";
+export * from "../lab/testing/mod.ts";

@@ -65,7 +65,7 @@ describe.each(pages)("%s", (page) => {
   it("every source path mentioned in the docs exists", () => {
     const paths =
       text.match(
-        /(?<=`)(?:apps|bench|bin|cli|coordinator|lib|mesh|crdt|ui|proto|robots|test|tools)\/[\w./]*(?=`)/g,
+        /(?<=`)(?:apps|bench|bin|cli|coordinator|lib|mesh|crdt|ui|lab|proto|robots|test|tools)\/[\w./]*(?=`)/g,
       ) ?? [];
     expect(paths.filter((path) => !existsSync(join(ROOT, path)))).toEqual([]);
   });
@@ -78,7 +78,7 @@ describe.each(pages)("%s", (page) => {
 
   it("every environment variable mentioned in the docs is used by the code or a Compose file", () => {
     const sources = globSync(
-      ["{robots,coordinator,lib,mesh,crdt,ui,apps,cli}/**/*.ts", "bin/*.mjs"],
+      ["{robots,coordinator,lib,mesh,crdt,ui,lab,apps,cli}/**/*.ts", "bin/*.mjs"],
       {
         cwd: ROOT,
       },
@@ -147,7 +147,9 @@ describe("CLI documentation", () => {
 });
 
 describe("examples in doc comments", () => {
-  const sources = globSync("{robots,coordinator,lib,mesh,crdt,ui,apps,cli}/**/*.ts", { cwd: ROOT });
+  const sources = globSync("{robots,coordinator,lib,mesh,crdt,ui,lab,apps,cli}/**/*.ts", {
+    cwd: ROOT,
+  });
   const examples = sources.flatMap((path) =>
     examplesOf(join(ROOT, path), read(path)).map((example) => [path, example] as const),
   );

@@ -32,6 +32,7 @@ try {
     "mesh",
     "crdt",
     "ui",
+    "lab",
     "apps",
     "cli",
     "proto",

@@ -23,7 +23,7 @@ const PAGE_ENTRIES = [
   "ui/web/client/live.ts",
   "ui/web/client/mesh.ts",
   "ui/web/client/report.ts",
-  "coordinator/workbench/page/client/main.ts",
+  "lab/workbench/page/client/main.ts",
 ];
 
 /**

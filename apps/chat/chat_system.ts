@@ -9,15 +9,15 @@ import { basename } from "node:path";
 import {
   Acknowledgments,
   type CopyLocation,
-} from "../../coordinator/simulator/deployment/acknowledgments.ts";
-import { simulateDeployment } from "../../coordinator/simulator/deployment/simulate_deployment.ts";
+} from "../../lab/simulator/deployment/acknowledgments.ts";
+import { simulateDeployment } from "../../lab/simulator/deployment/simulate_deployment.ts";
 import type {
   LifecycleEvent,
   NodeGeneration,
   RunningNode,
   Workload,
   WorkloadContext,
-} from "../../coordinator/simulator/deployment/workload.ts";
+} from "../../lab/simulator/deployment/workload.ts";
 import { nodeOf } from "../../lib/generation_name.ts";
 import { robotName } from "../../lib/ids.ts";
 import { type Random, randomBelow } from "../../lib/random.ts";

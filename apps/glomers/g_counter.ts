@@ -10,7 +10,7 @@
  * @module
  */
 import { GCounter } from "../../crdt/types/g_counter.ts";
-import type { Node } from "../../robots/node/node.ts";
+import type { Node } from "../../lab/node/node.ts";
 import { startGossip } from "../../robots/gossip/start_gossip.ts";
 import { gossipOptions } from "../../robots/gossip/options.ts";
 import { generationName } from "../../robots/gossip/generation_name.ts";

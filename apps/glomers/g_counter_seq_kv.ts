@@ -9,8 +9,8 @@
  *
  * @module
  */
-import { isRpcError } from "../../robots/node/message.ts";
-import type { Node } from "../../robots/node/node.ts";
+import { isRpcError } from "../../lab/node/message.ts";
+import type { Node } from "../../lab/node/node.ts";
 import { generationName } from "../../robots/gossip/generation_name.ts";
 import { LocalCount, parseStoredCount } from "./local_count.ts";
 import { SharedReads } from "./shared_reads.ts";

@@ -9,7 +9,7 @@
  *
  * @module
  */
-import type { Node } from "../../robots/node/node.ts";
+import type { Node } from "../../lab/node/node.ts";
 import { generationName } from "../../robots/gossip/generation_name.ts";
 
 /** Base 36 keeps ids short and readable. */

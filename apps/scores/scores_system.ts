@@ -10,15 +10,15 @@
 import {
   Acknowledgments,
   type CopyLocation,
-} from "../../coordinator/simulator/deployment/acknowledgments.ts";
-import { simulateDeployment } from "../../coordinator/simulator/deployment/simulate_deployment.ts";
+} from "../../lab/simulator/deployment/acknowledgments.ts";
+import { simulateDeployment } from "../../lab/simulator/deployment/simulate_deployment.ts";
 import type {
   LifecycleEvent,
   NodeGeneration,
   RunningNode,
   Workload,
   WorkloadContext,
-} from "../../coordinator/simulator/deployment/workload.ts";
+} from "../../lab/simulator/deployment/workload.ts";
 import { stringifyJson } from "../../lib/json.ts";
 import { type Random, randomBelow } from "../../lib/random.ts";
 import type { MeshSet } from "../../mesh/collections/mesh_set.ts";

@@ -4,8 +4,8 @@
  *
  * @module
  */
-import { SimulatedCluster } from "../../coordinator/simulator/cluster/simulated_cluster.ts";
-import type { SimulatedProcess } from "../../coordinator/simulator/cluster/simulated_process.ts";
+import { SimulatedCluster } from "../../lab/simulator/cluster/simulated_cluster.ts";
+import type { SimulatedProcess } from "../../lab/simulator/cluster/simulated_process.ts";
 import { Mesh, type MeshOptions } from "../../mesh/mod.ts";
 import { atMost, type BenchContext, type Row } from "../benchmark.ts";
 

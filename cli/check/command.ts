@@ -4,7 +4,7 @@
  * @module
  */
 import { Command, InvalidArgumentError, Option } from "commander";
-import { HISTORY_MODELS } from "../../coordinator/workbench/history/options.ts";
+import { HISTORY_MODELS } from "../../lab/workbench/history/options.ts";
 import { type Json, parseJson } from "../../lib/json.ts";
 import { jsonOption } from "../shared/shared_options.ts";
 import type { CheckFlags } from "./run.ts";

@@ -4,33 +4,26 @@
  * @module
  */
 import { resolve } from "node:path";
-import { writeReplay } from "../../coordinator/simulator/experiment/replay_file.ts";
+import { writeReplay } from "../../lab/simulator/experiment/replay_file.ts";
 import { printable } from "../../ui/terminal/printable.ts";
 import type { Html } from "../../ui/web/html.ts";
-import {
-  InvalidHistoryError,
-  type Verdict,
-  worst,
-} from "../../coordinator/workbench/checkers/history.ts";
-import { checkHistory } from "../../coordinator/workbench/history/check_history.ts";
-import {
-  type HistoryFile,
-  parseHistory,
-} from "../../coordinator/workbench/history/history_file.ts";
+import { InvalidHistoryError, type Verdict, worst } from "../../lab/checkers/history.ts";
+import { checkHistory } from "../../lab/workbench/history/check_history.ts";
+import { type HistoryFile, parseHistory } from "../../lab/workbench/history/history_file.ts";
 import {
   type CheckOptions,
   type ModelName,
   resolveOptions,
-} from "../../coordinator/workbench/history/options.ts";
+} from "../../lab/workbench/history/options.ts";
 import {
   type CheckedFile,
   formatFile,
   type RejectedFile,
   renderFile,
   renderReport,
-} from "../../coordinator/workbench/history/report.ts";
-import { HistorySyntaxError } from "../../coordinator/workbench/history/scanner.ts";
-import { formatVerdict } from "../../coordinator/workbench/report/anomaly_text.ts";
+} from "../../lab/workbench/history/report.ts";
+import { HistorySyntaxError } from "../../lab/workbench/history/scanner.ts";
+import { formatVerdict } from "../../lab/workbench/report/anomaly_text.ts";
 import { type Json, stringifyJson } from "../../lib/json.ts";
 import { InvalidValueError } from "../../lib/errors.ts";
 import { UserError } from "../../lib/platform/user_error.ts";

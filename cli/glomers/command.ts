@@ -4,8 +4,8 @@
  * @module
  */
 import { Command, Option } from "commander";
-import { ROWS } from "../../coordinator/workbench/challenges/rows.ts";
-import { FAULT_KINDS } from "../../coordinator/workbench/plan.ts";
+import { ROWS } from "../../lab/workbench/challenges/rows.ts";
+import { FAULT_KINDS } from "../../lab/workbench/plan.ts";
 import type { GlomersFlags } from "./report.ts";
 import { jsonOption } from "../shared/shared_options.ts";
 import { deliveryOption, parseFaultList, seconds, strictOption } from "../workbench/command.ts";

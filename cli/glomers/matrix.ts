@@ -7,18 +7,18 @@ import { Console } from "node:console";
 import { join } from "node:path";
 import { PACKAGE_ROOT } from "../../lib/platform/paths.ts";
 import type { NamedProgram } from "../../apps/glomers/programs.ts";
-import { faultsOf } from "../../coordinator/workbench/challenges/fault_scenario.ts";
-import type { Challenge } from "../../coordinator/workbench/challenges/challenge.ts";
+import { faultsOf } from "../../lab/workbench/challenges/fault_scenario.ts";
+import type { Challenge } from "../../lab/workbench/challenges/challenge.ts";
 import {
   seedResult,
   type SeedResult,
   type ChallengeResult,
-} from "../../coordinator/workbench/challenges/challenge_result.ts";
+} from "../../lab/workbench/challenges/challenge_result.ts";
 import type { ProgressView } from "../../ui/terminal/progress.ts";
-import { RECOVERY_MS } from "../../coordinator/workbench/run/execute.ts";
-import { testInVirtualTime } from "../../coordinator/workbench/run/run_test.ts";
-import type { TestPlan } from "../../coordinator/workbench/plan.ts";
-import { workloadOf } from "../../coordinator/workbench/workloads/registry.ts";
+import { RECOVERY_MS } from "../../lab/workbench/run/execute.ts";
+import { testInVirtualTime } from "../../lab/workbench/run/run_test.ts";
+import type { TestPlan } from "../../lab/workbench/plan.ts";
+import { workloadOf } from "../../lab/workbench/workloads/registry.ts";
 import { planForChallenge } from "./plan.ts";
 import { rerunCommand, type SeededFlags } from "./report.ts";
 import {

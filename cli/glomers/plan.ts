@@ -3,12 +3,9 @@
  *
  * @module
  */
-import {
-  addFaults,
-  type FaultScenario,
-} from "../../coordinator/workbench/challenges/fault_scenario.ts";
-import type { Challenge } from "../../coordinator/workbench/challenges/challenge.ts";
-import type { Delivery, TestPlan } from "../../coordinator/workbench/plan.ts";
+import { addFaults, type FaultScenario } from "../../lab/workbench/challenges/fault_scenario.ts";
+import type { Challenge } from "../../lab/workbench/challenges/challenge.ts";
+import type { Delivery, TestPlan } from "../../lab/workbench/plan.ts";
 import { testCommand } from "../workbench/command.ts";
 import { planOf, type TestFlags } from "../workbench/request.ts";
 

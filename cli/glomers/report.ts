@@ -9,10 +9,10 @@ import {
   verdictOf,
   verdictOfAll,
   worstFigures,
-} from "../../coordinator/workbench/challenges/challenge_result.ts";
-import type { Challenge } from "../../coordinator/workbench/challenges/challenge.ts";
+} from "../../lab/workbench/challenges/challenge_result.ts";
+import type { Challenge } from "../../lab/workbench/challenges/challenge.ts";
 import { pluralize, percent } from "../../lib/format.ts";
-import { clip, formatMetric, formatLatency } from "../../coordinator/workbench/format.ts";
+import { clip, formatMetric, formatLatency } from "../../lab/workbench/format.ts";
 import type { RowRequest } from "./plan.ts";
 import { type Cell, type Column, styled, type TableStyle, table } from "../../ui/terminal/table.ts";
 

@@ -4,12 +4,12 @@
  * @module
  */
 import { PROGRAMS } from "../../apps/glomers/programs.ts";
-import { maelstromCommand } from "../../coordinator/workbench/challenges/maelstrom.ts";
-import { ROWS, rowsNamed } from "../../coordinator/workbench/challenges/rows.ts";
-import { verdictOfAll } from "../../coordinator/workbench/challenges/challenge_result.ts";
+import { maelstromCommand } from "../../lab/workbench/challenges/maelstrom.ts";
+import { ROWS, rowsNamed } from "../../lab/workbench/challenges/rows.ts";
+import { verdictOfAll } from "../../lab/workbench/challenges/challenge_result.ts";
 import { createProgressView } from "../../ui/terminal/progress.ts";
 import { hasColor } from "../../ui/terminal/terminal.ts";
-import { failureReport } from "../../coordinator/workbench/report/failure_report.ts";
+import { failureReport } from "../../lab/workbench/report/failure_report.ts";
 import { Matrix } from "./matrix.ts";
 import { type GlomersFlags, resumeCommand, reportGlomers } from "./report.ts";
 import { Interruption } from "../shared/signals.ts";

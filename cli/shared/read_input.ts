@@ -4,10 +4,7 @@
  * @module
  */
 import { readFileSync } from "node:fs";
-import {
-  parseReplay,
-  type ReplayFormat,
-} from "../../coordinator/simulator/experiment/replay_file.ts";
+import { parseReplay, type ReplayFormat } from "../../lab/simulator/experiment/replay_file.ts";
 import { UserError } from "../../lib/platform/user_error.ts";
 
 const REASONS: Record<string, string> = {

@@ -5,7 +5,7 @@
  */
 import { Command, InvalidArgumentError, Option } from "commander";
 import type { ListenOptions, PageServer } from "../../ui/web/http_server.ts";
-import { serveStore } from "../../coordinator/workbench/page/store_server.ts";
+import { serveStore } from "../../lab/workbench/page/store_server.ts";
 import { onSignals } from "./signals.ts";
 import { PORT_MAX, integerInRange } from "./values.ts";
 

@@ -5,19 +5,11 @@
  * @module
  */
 import { Command, InvalidArgumentError, Option } from "commander";
-import {
-  ROBOTS_MAX,
-  VIRTUAL_MS_MAX,
-  WORDS_MAX,
-} from "../../coordinator/simulator/experiment/limits.ts";
-import { loadSimulator } from "../../coordinator/simulator/experiment/load_simulator.ts";
-import { scenarioOf } from "../../coordinator/simulator/experiment/series.ts";
-import {
-  parseSeeds,
-  SEED_MAX,
-  type SeedRange,
-} from "../../coordinator/simulator/experiment/seeds.ts";
-import { DEFAULT_SCENARIO, WORD_STRATEGIES } from "../../coordinator/simulator/world/scenario.ts";
+import { ROBOTS_MAX, VIRTUAL_MS_MAX, WORDS_MAX } from "../../lab/simulator/experiment/limits.ts";
+import { loadSimulator } from "../../lab/simulator/experiment/load_simulator.ts";
+import { scenarioOf } from "../../lab/simulator/experiment/series.ts";
+import { parseSeeds, SEED_MAX, type SeedRange } from "../../lab/simulator/experiment/seeds.ts";
+import { DEFAULT_SCENARIO, WORD_STRATEGIES } from "../../lab/simulator/world/scenario.ts";
 import { faultOptions } from "../shared/fault_flags.ts";
 import { commandLine, choiceOption, exchangeOption, jsonOption } from "../shared/shared_options.ts";
 import { replayFailure, traceRun } from "./replay.ts";

@@ -8,8 +8,8 @@ import { robotsInPlan } from "../../coordinator/run/nemesis/change_faults.ts";
 import {
   type DeploymentOptions,
   isDatagramRule,
-} from "../../coordinator/simulator/deployment/deployment_scenario.ts";
-import type { Scenario } from "../../coordinator/simulator/world/scenario.ts";
+} from "../../lab/simulator/deployment/deployment_scenario.ts";
+import type { Scenario } from "../../lab/simulator/world/scenario.ts";
 import { describeRule } from "../../lib/faults/describe.ts";
 import { UserError } from "../../lib/platform/user_error.ts";
 

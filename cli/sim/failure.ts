@@ -5,26 +5,26 @@
  */
 import { createHash } from "node:crypto";
 import { dirname, join } from "node:path";
-import { replayText, writeReplay } from "../../coordinator/simulator/experiment/replay_file.ts";
+import { replayText, writeReplay } from "../../lab/simulator/experiment/replay_file.ts";
 import {
   SCENARIO_REPLAY,
   type ScenarioReplay,
-} from "../../coordinator/simulator/experiment/scenario_replay.ts";
+} from "../../lab/simulator/experiment/scenario_replay.ts";
 import {
   shrink,
   SHRINK_ATTEMPTS_MAX,
   type ShrunkScenario,
-} from "../../coordinator/simulator/experiment/shrink.ts";
-import { driveAsync } from "../../coordinator/simulator/experiment/shrinking.ts";
+} from "../../lab/simulator/experiment/shrink.ts";
+import { driveAsync } from "../../lab/simulator/experiment/shrinking.ts";
 import {
   SimThread,
   type SimThreadOptions,
   WorkerExitError,
-} from "../../coordinator/simulator/experiment/sim_thread.ts";
+} from "../../lab/simulator/experiment/sim_thread.ts";
 import { pluralize } from "../../lib/format.ts";
 import type { ProgressView } from "../../ui/terminal/progress.ts";
-import { nodesWithStep } from "../../coordinator/simulator/world/deployment.ts";
-import type { Scenario } from "../../coordinator/simulator/world/scenario.ts";
+import { nodesWithStep } from "../../lab/simulator/world/deployment.ts";
+import type { Scenario } from "../../lab/simulator/world/scenario.ts";
 import { relativeSystemPath, SECRET } from "./system.ts";
 
 const SHRINK_TIMEOUT_MS = 60_000;

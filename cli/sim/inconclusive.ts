@@ -3,10 +3,10 @@
  *
  * @module
  */
-import { OPERATIONS_COUNTER } from "../../coordinator/simulator/deployment/workload.ts";
-import { Tally } from "../../coordinator/simulator/experiment/tally.ts";
-import type { SimulationOutcome } from "../../coordinator/simulator/world/outcome.ts";
-import type { Scenario } from "../../coordinator/simulator/world/scenario.ts";
+import { OPERATIONS_COUNTER } from "../../lab/simulator/deployment/workload.ts";
+import { Tally } from "../../lab/simulator/experiment/tally.ts";
+import type { SimulationOutcome } from "../../lab/simulator/world/outcome.ts";
+import type { Scenario } from "../../lab/simulator/world/scenario.ts";
 import { pluralize } from "../../lib/format.ts";
 
 /** Returns why a sweep is inconclusive, or `undefined` if it passed or found a violation. */

@@ -4,12 +4,12 @@
  * @module
  */
 import { formatThousands } from "../../lib/format.ts";
-import { writeReplay } from "../../coordinator/simulator/experiment/replay_file.ts";
+import { writeReplay } from "../../lab/simulator/experiment/replay_file.ts";
 import { buildRunMetadata } from "../../ui/recording/run_metadata.ts";
-import { RunRecording } from "../../coordinator/simulator/experiment/run_recording.ts";
-import { type SimulateAsync, trialAsync } from "../../coordinator/simulator/experiment/trial.ts";
-import type { SimulationOutcome } from "../../coordinator/simulator/world/outcome.ts";
-import type { Scenario } from "../../coordinator/simulator/world/scenario.ts";
+import { RunRecording } from "../../lab/simulator/experiment/run_recording.ts";
+import { type SimulateAsync, trialAsync } from "../../lab/simulator/experiment/trial.ts";
+import type { SimulationOutcome } from "../../lab/simulator/world/outcome.ts";
+import type { Scenario } from "../../lab/simulator/world/scenario.ts";
 import type { RunBlock } from "../../ui/web/client/run.ts";
 import { type Report, reportPage } from "../../ui/web/report_page.ts";
 import { describeSize } from "./failure.ts";

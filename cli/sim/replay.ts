@@ -5,17 +5,17 @@
  */
 import { dirname } from "node:path";
 import type { Command } from "commander";
-import { narrate } from "../../coordinator/simulator/experiment/narrate.ts";
+import { narrate } from "../../lab/simulator/experiment/narrate.ts";
 import {
   SCENARIO_REPLAY,
   type ScenarioReplay,
-} from "../../coordinator/simulator/experiment/scenario_replay.ts";
-import { loadSimulator } from "../../coordinator/simulator/experiment/load_simulator.ts";
-import { scenarioOf } from "../../coordinator/simulator/experiment/series.ts";
-import { type SimulateAsync, trialAsync } from "../../coordinator/simulator/experiment/trial.ts";
-import type { SimulationOutcome } from "../../coordinator/simulator/world/outcome.ts";
-import type { Scenario } from "../../coordinator/simulator/world/scenario.ts";
-import type { SimulationStep } from "../../coordinator/simulator/world/step.ts";
+} from "../../lab/simulator/experiment/scenario_replay.ts";
+import { loadSimulator } from "../../lab/simulator/experiment/load_simulator.ts";
+import { scenarioOf } from "../../lab/simulator/experiment/series.ts";
+import { type SimulateAsync, trialAsync } from "../../lab/simulator/experiment/trial.ts";
+import type { SimulationOutcome } from "../../lab/simulator/world/outcome.ts";
+import type { Scenario } from "../../lab/simulator/world/scenario.ts";
+import type { SimulationStep } from "../../lab/simulator/world/step.ts";
 import { UserError } from "../../lib/platform/user_error.ts";
 import { VERSION } from "../../lib/platform/version.ts";
 import { exitOnClosedPipe } from "../shared/signals.ts";

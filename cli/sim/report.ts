@@ -6,12 +6,12 @@
 import { ownCommand } from "../../lib/platform/own_command.ts";
 import { describeRule } from "../../lib/faults/describe.ts";
 import type { FaultPlan } from "../../lib/faults/plan.ts";
-import type { Violation } from "../../coordinator/simulator/invariants/checker.ts";
-import { countSeeds } from "../../coordinator/simulator/experiment/seeds.ts";
+import type { Violation } from "../../lab/simulator/invariants/checker.ts";
+import { countSeeds } from "../../lab/simulator/experiment/seeds.ts";
 import { robotName } from "../../lib/ids.ts";
-import { scenarioOf } from "../../coordinator/simulator/experiment/series.ts";
-import type { SweepResult } from "../../coordinator/simulator/experiment/sweep.ts";
-import type { RuleCount, Tally } from "../../coordinator/simulator/experiment/tally.ts";
+import { scenarioOf } from "../../lab/simulator/experiment/series.ts";
+import type { SweepResult } from "../../lab/simulator/experiment/sweep.ts";
+import type { RuleCount, Tally } from "../../lab/simulator/experiment/tally.ts";
 import { formatSeconds } from "../../coordinator/run/observe/footer.ts";
 import { pluralize, formatThousands } from "../../lib/format.ts";
 import { type SavedFailure, describeSize } from "./failure.ts";

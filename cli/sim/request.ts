@@ -9,16 +9,12 @@ import type { Command } from "commander";
 import { DELAY_MS_MAX, type FaultPlan, type Rule } from "../../lib/faults/plan.ts";
 import type { StrategyName } from "../../crdt/reconcile/strategy.ts";
 import { robotName } from "../../lib/ids.ts";
-import {
-  bytesNeeded,
-  endMsMax,
-  VIRTUAL_MS_MAX,
-} from "../../coordinator/simulator/experiment/limits.ts";
-import { describeSeeds, type SeedRange } from "../../coordinator/simulator/experiment/seeds.ts";
-import type { Series } from "../../coordinator/simulator/experiment/series.ts";
+import { bytesNeeded, endMsMax, VIRTUAL_MS_MAX } from "../../lab/simulator/experiment/limits.ts";
+import { describeSeeds, type SeedRange } from "../../lab/simulator/experiment/seeds.ts";
+import type { Series } from "../../lab/simulator/experiment/series.ts";
 import { formatThousands } from "../../lib/format.ts";
-import { DEFAULT_SCENARIO, type Scenario } from "../../coordinator/simulator/world/scenario.ts";
-import { type Adjustable, roundsAllowed } from "../../coordinator/simulator/world/swarm.ts";
+import { DEFAULT_SCENARIO, type Scenario } from "../../lab/simulator/world/scenario.ts";
+import { type Adjustable, roundsAllowed } from "../../lab/simulator/world/swarm.ts";
 import { UserError } from "../../lib/platform/user_error.ts";
 import { checkOutput } from "../../coordinator/run/run_directory.ts";
 import { robotsInPlan } from "../../coordinator/run/nemesis/change_faults.ts";

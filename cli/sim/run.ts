@@ -5,10 +5,10 @@
  * @module
  */
 import type { Command } from "commander";
-import { countSeeds, describeSeeds } from "../../coordinator/simulator/experiment/seeds.ts";
-import { scenarioOf } from "../../coordinator/simulator/experiment/series.ts";
-import { sweep, type SweepResult } from "../../coordinator/simulator/experiment/sweep.ts";
-import { NO_OPERATIONS } from "../../coordinator/simulator/world/system/invariant_checkers.ts";
+import { countSeeds, describeSeeds } from "../../lab/simulator/experiment/seeds.ts";
+import { scenarioOf } from "../../lab/simulator/experiment/series.ts";
+import { sweep, type SweepResult } from "../../lab/simulator/experiment/sweep.ts";
+import { NO_OPERATIONS } from "../../lab/simulator/world/system/invariant_checkers.ts";
 import { pluralize } from "../../lib/format.ts";
 import { createProgressView, type ProgressView } from "../../ui/terminal/progress.ts";
 import { commandLine } from "../shared/shared_options.ts";

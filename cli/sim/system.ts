@@ -7,14 +7,14 @@ import { relative, resolve, sep } from "node:path";
 import { pathToFileURL } from "node:url";
 import { importDefault } from "../../lib/platform/import_default.ts";
 import { UserError } from "../../lib/platform/user_error.ts";
-import { validateSystem } from "../../coordinator/simulator/world/system/check_system.ts";
-import { DEFAULT_SCENARIO } from "../../coordinator/simulator/world/scenario.ts";
+import { validateSystem } from "../../lab/simulator/world/system/check_system.ts";
+import { DEFAULT_SCENARIO } from "../../lab/simulator/world/scenario.ts";
 
 export const SECRET = DEFAULT_SCENARIO.system;
 
 /** Module URLs of the systems that run on simulated hosts, keyed by their `--system` name. */
 const DEPLOYED_SYSTEMS: Readonly<Record<string, URL>> = {
-  mesh: new URL("../../coordinator/simulator/mesh/mesh_system.ts", import.meta.url),
+  mesh: new URL("../../lab/simulator/mesh/mesh_system.ts", import.meta.url),
   chat: new URL("../../apps/chat/chat_system.ts", import.meta.url),
   scores: new URL("../../apps/scores/scores_system.ts", import.meta.url),
 };

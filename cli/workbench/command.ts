@@ -14,7 +14,7 @@ import {
   type NemesisKind,
   TOPOLOGIES,
   WORKLOADS,
-} from "../../coordinator/workbench/plan.ts";
+} from "../../lab/workbench/plan.ts";
 import { choiceOption, jsonOption } from "../shared/shared_options.ts";
 import { NODES_MAX, type TestFlags } from "./request.ts";
 import { numberInRange, rate, integerInRange } from "../shared/values.ts";

@@ -10,18 +10,18 @@ import {
   type ConsistencyModel,
   MODELS,
   modelNamed,
-} from "../../coordinator/workbench/checkers/transactions/models.ts";
+} from "../../lab/checkers/transactions/models.ts";
 import { UserError } from "../../lib/platform/user_error.ts";
-import { findFaultPlanProblem } from "../../coordinator/workbench/network/fault_plan_problem.ts";
-import { TEST_REPLAY, type TestReplay } from "../../coordinator/workbench/run/case_file.ts";
-import { parseExpectations } from "../../coordinator/workbench/expectation.ts";
+import { findFaultPlanProblem } from "../../lab/workbench/network/fault_plan_problem.ts";
+import { TEST_REPLAY, type TestReplay } from "../../lab/workbench/run/case_file.ts";
+import { parseExpectations } from "../../lab/workbench/expectation.ts";
 import {
   badLinks,
   DEFAULT_PLAN,
   type NemesisKind,
   type LatencyDistribution,
   type TestPlan,
-} from "../../coordinator/workbench/plan.ts";
+} from "../../lab/workbench/plan.ts";
 import { readPlan } from "../shared/fault_flags.ts";
 import { readReplay } from "../shared/read_input.ts";
 

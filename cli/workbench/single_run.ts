@@ -8,26 +8,26 @@
 import { join, relative } from "node:path";
 import { mkdir } from "node:fs/promises";
 import { stringifyJson } from "../../lib/json.ts";
-import { NS_PER_S } from "../../coordinator/clock/clock.ts";
-import { replayText, writeReplay } from "../../coordinator/simulator/experiment/replay_file.ts";
-import { TEST_REPLAY } from "../../coordinator/workbench/run/case_file.ts";
-import type { Script, Watcher } from "../../coordinator/workbench/run/execute.ts";
-import type { NetworkJournal } from "../../coordinator/workbench/network/envelope.ts";
+import { NS_PER_S } from "../../lab/clock/clock.ts";
+import { replayText, writeReplay } from "../../lab/simulator/experiment/replay_file.ts";
+import { TEST_REPLAY } from "../../lab/workbench/run/case_file.ts";
+import type { Script, Watcher } from "../../lab/workbench/run/execute.ts";
+import type { NetworkJournal } from "../../lab/workbench/network/envelope.ts";
 import {
   fileSink,
   createMessageLookup,
   MessageLog,
   readChunks,
   readMessages,
-} from "../../coordinator/workbench/record/message_log.ts";
-import { renderPage } from "../../coordinator/workbench/page/page.ts";
-import type { TestPlan } from "../../coordinator/workbench/plan.ts";
-import type { RunRecord } from "../../coordinator/workbench/record/record.ts";
-import type { TestResult } from "../../coordinator/workbench/run/run_test.ts";
-import { anomalyOf, type ShrunkCase } from "../../coordinator/workbench/run/shrink_case.ts";
-import { openStore } from "../../coordinator/workbench/store.ts";
-import { failureReport } from "../../coordinator/workbench/report/failure_report.ts";
-import type { MessageLookup } from "../../coordinator/workbench/report/failure_lines.ts";
+} from "../../lab/workbench/record/message_log.ts";
+import { renderPage } from "../../lab/workbench/page/page.ts";
+import type { TestPlan } from "../../lab/workbench/plan.ts";
+import type { RunRecord } from "../../lab/workbench/record/record.ts";
+import type { TestResult } from "../../lab/workbench/run/run_test.ts";
+import { anomalyOf, type ShrunkCase } from "../../lab/workbench/run/shrink_case.ts";
+import { openStore } from "../../lab/workbench/store.ts";
+import { failureReport } from "../../lab/workbench/report/failure_report.ts";
+import type { MessageLookup } from "../../lab/workbench/report/failure_lines.ts";
 import type { Target } from "./target.ts";
 
 /**

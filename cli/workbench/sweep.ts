@@ -5,10 +5,10 @@
  * @module
  */
 import { stringifyJson } from "../../lib/json.ts";
-import { type Verdict, worst } from "../../coordinator/workbench/checkers/history.ts";
-import { messagesPerOperation } from "../../coordinator/workbench/record/net_tally.ts";
-import type { TestOutcome } from "../../coordinator/workbench/record/record.ts";
-import { neverFired } from "../../coordinator/workbench/report/coverage.ts";
+import { type Verdict, worst } from "../../lab/checkers/history.ts";
+import { messagesPerOperation } from "../../lab/workbench/record/net_tally.ts";
+import type { TestOutcome } from "../../lab/workbench/record/record.ts";
+import { neverFired } from "../../lab/workbench/report/coverage.ts";
 import type { SingleRunResult } from "./single_run.ts";
 import { table } from "../../ui/terminal/table.ts";
 

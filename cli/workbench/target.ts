@@ -7,18 +7,18 @@
 import { Console } from "node:console";
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
-import { loadProgram } from "../../robots/node/load_program.ts";
+import { loadProgram } from "../../lab/node/load_program.ts";
 import { UserError } from "../../lib/platform/user_error.ts";
-import { runDeterministicallyAsync } from "../../coordinator/simulator/world/forbid_nondeterminism.ts";
-import { fileSink } from "../../coordinator/workbench/record/message_log.ts";
-import { testInRealTime } from "../../coordinator/workbench/run/real_time.ts";
+import { runDeterministicallyAsync } from "../../lab/simulator/world/forbid_nondeterminism.ts";
+import { fileSink } from "../../lab/workbench/record/message_log.ts";
+import { testInRealTime } from "../../lab/workbench/run/real_time.ts";
 import {
   type TestResult,
   type TestOptions,
   testInVirtualTime,
-} from "../../coordinator/workbench/run/run_test.ts";
-import { fileName } from "../../coordinator/workbench/store.ts";
-import type { NodeProgram } from "../../robots/node/node.ts";
+} from "../../lab/workbench/run/run_test.ts";
+import { fileName } from "../../lab/workbench/store.ts";
+import type { NodeProgram } from "../../lab/node/node.ts";
 import { watchForHangs } from "./hang_watch.ts";
 import { printable } from "../../ui/terminal/printable.ts";
 

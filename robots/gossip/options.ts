@@ -9,7 +9,7 @@ import {
   PERIOD_MS_DEFAULT,
   PUSH_MS_DEFAULT,
 } from "../../crdt/gossip/gossip.ts";
-import { oneOf, parseOptions, integerOption } from "../node/options.ts";
+import { oneOf, parseOptions, integerOption } from "../../lab/node/options.ts";
 
 /**
  * Upper bound for intervals. A test run lasts about a minute, so longer timers would never fire.

@@ -3,7 +3,7 @@ import { describe, expect, test } from "vitest";
 
 import { simulate as simulateChat } from "../../apps/chat/chat_system.ts";
 import { simulate as simulateScores } from "../../apps/scores/scores_system.ts";
-import { deploymentScenario } from "../../coordinator/simulator/deployment/deployment_scenario.ts";
+import { deploymentScenario } from "../../lab/simulator/deployment/deployment_scenario.ts";
 import { runs } from "../support/runs.ts";
 
 const SEEDS = runs(8, 500);

@@ -9,9 +9,9 @@ import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
 import { beforeAll, describe, expect, test } from "vitest";
 
-import { sweep } from "../../coordinator/simulator/experiment/sweep.ts";
-import { DEFAULT_SCENARIO } from "../../coordinator/simulator/world/scenario.ts";
-import { simulate } from "../../coordinator/simulator/world/simulate.ts";
+import { sweep } from "../../lab/simulator/experiment/sweep.ts";
+import { DEFAULT_SCENARIO } from "../../lab/simulator/world/scenario.ts";
+import { simulate } from "../../lab/simulator/world/simulate.ts";
 import { firstDifference, recordRun } from "./first_difference.ts";
 import { hashesOf } from "./hashes.ts";
 import { scenarioOfSeed } from "./series.ts";

@@ -4,11 +4,11 @@
  * @module
  */
 import type { FaultPlan } from "../../lib/faults/plan.ts";
-import type { SimulationOutcome } from "../../coordinator/simulator/world/outcome.ts";
-import type { Scenario } from "../../coordinator/simulator/world/scenario.ts";
-import type { SimulationStep } from "../../coordinator/simulator/world/step.ts";
-import { narrate } from "../../coordinator/simulator/experiment/narrate.ts";
-import { type Simulate, trial } from "../../coordinator/simulator/experiment/trial.ts";
+import type { SimulationOutcome } from "../../lab/simulator/world/outcome.ts";
+import type { Scenario } from "../../lab/simulator/world/scenario.ts";
+import type { SimulationStep } from "../../lab/simulator/world/step.ts";
+import { narrate } from "../../lab/simulator/experiment/narrate.ts";
+import { type Simulate, trial } from "../../lab/simulator/experiment/trial.ts";
 
 /** The steps and outcome of a run. */
 export interface RecordedRun {

@@ -9,7 +9,7 @@ import { readFileSync } from "node:fs";
 import { registerHooks } from "node:module";
 import { fileURLToPath } from "node:url";
 
-import type { Simulate } from "../../coordinator/simulator/experiment/trial.ts";
+import type { Simulate } from "../../lab/simulator/experiment/trial.ts";
 import { applyEdit, type Edit } from "./mutants/mutant.ts";
 
 const ROOT = new URL("../../", import.meta.url).href;
@@ -19,7 +19,7 @@ const QUERY = "?mutant=";
  * Directories reloaded for each mutant. Generated code is excluded because it is large and never
  * mutated.
  */
-const DIRECTORIES = ["robots/", "coordinator/", "lib/", "mesh/", "crdt/", "apps/"];
+const DIRECTORIES = ["robots/", "coordinator/", "lib/", "mesh/", "crdt/", "lab/", "apps/"];
 
 export class MutantLoader {
   readonly #edits = new Map<string, readonly Edit[]>();
@@ -57,7 +57,7 @@ export class MutantLoader {
    * @param name Must be unique in this thread, because modules are cached by URL.
    */
   async load(name: string, edits: readonly Edit[]): Promise<Simulate> {
-    const file = "coordinator/simulator/world/simulate.ts";
+    const file = "lab/simulator/world/simulate.ts";
     return (await this.import<{ simulate: Simulate }>(file, name, edits)).simulate;
   }
 

@@ -6,7 +6,7 @@
  */
 import { Worker } from "node:worker_threads";
 
-import type { ShrunkScenario } from "../../coordinator/simulator/experiment/shrink.ts";
+import type { ShrunkScenario } from "../../lab/simulator/experiment/shrink.ts";
 import type { Edit, Mutant } from "./mutants/mutant.ts";
 
 /** A request to test one mutant. */

@@ -5,12 +5,12 @@
  */
 import { parentPort } from "node:worker_threads";
 
-import { shrink } from "../../coordinator/simulator/experiment/shrink.ts";
-import { driveSync } from "../../coordinator/simulator/experiment/shrinking.ts";
-import { type Simulate, trial } from "../../coordinator/simulator/experiment/trial.ts";
-import type { Scenario } from "../../coordinator/simulator/world/scenario.ts";
-import type { SimulationStep } from "../../coordinator/simulator/world/step.ts";
-import { TimingWheel } from "../../coordinator/simulator/world/timing_wheel.ts";
+import { shrink } from "../../lab/simulator/experiment/shrink.ts";
+import { driveSync } from "../../lab/simulator/experiment/shrinking.ts";
+import { type Simulate, trial } from "../../lab/simulator/experiment/trial.ts";
+import type { Scenario } from "../../lab/simulator/world/scenario.ts";
+import type { SimulationStep } from "../../lab/simulator/world/step.ts";
+import { TimingWheel } from "../../lab/simulator/world/timing_wheel.ts";
 import type { MutantResult, MutantTask } from "./mutant_runner.ts";
 import { MutantLoader } from "./mutant_loader.ts";
 import { scenarioOfSeed } from "./series.ts";

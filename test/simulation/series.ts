@@ -5,8 +5,8 @@
  *
  * @module
  */
-import { DEFAULT_SCENARIO, type Scenario } from "../../coordinator/simulator/world/scenario.ts";
-import { type Adjustable, swarmScenario } from "../../coordinator/simulator/world/swarm.ts";
+import { DEFAULT_SCENARIO, type Scenario } from "../../lab/simulator/world/scenario.ts";
+import { type Adjustable, swarmScenario } from "../../lab/simulator/world/swarm.ts";
 
 interface Base {
   readonly robots: number;

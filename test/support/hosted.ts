@@ -6,12 +6,9 @@
 import { randomUUID } from "node:crypto";
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import type { BadOutput, Crash, NodeHost } from "../../coordinator/workbench/nodes/node_host.ts";
-import {
-  processHost,
-  type ProcessHostOptions,
-} from "../../coordinator/workbench/nodes/process_host.ts";
-import type { Message } from "../../robots/node/message.ts";
+import type { BadOutput, Crash, NodeHost } from "../../lab/workbench/nodes/node_host.ts";
+import { processHost, type ProcessHostOptions } from "../../lab/workbench/nodes/process_host.ts";
+import type { Message } from "../../lab/node/message.ts";
 
 export const HOSTILE = join(import.meta.dirname, "../workbench/hostile");
 

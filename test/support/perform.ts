@@ -3,15 +3,10 @@
  *
  * @module
  */
-import type { Json } from "../../coordinator/workbench/checkers/history.ts";
-import type {
-  Invocation,
-  Client,
-  Completion,
-  Worker,
-} from "../../coordinator/workbench/workload.ts";
-import type { Body } from "../../robots/node/message.ts";
-import type { Content } from "../../robots/node/node.ts";
+import type { Json } from "../../lab/checkers/history.ts";
+import type { Invocation, Client, Completion, Worker } from "../../lab/workbench/workload.ts";
+import type { Body } from "../../lab/node/message.ts";
+import type { Content } from "../../lab/node/node.ts";
 
 /** The requests that an operation sent, and the operation's result. */
 export interface PerformResult {

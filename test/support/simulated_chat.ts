@@ -6,7 +6,7 @@
 import { ChatNode } from "../../apps/chat/chat_node.ts";
 import { MaliciousMember } from "../../apps/chat/malicious_member.ts";
 import { overUdp } from "../../apps/chat/transports.ts";
-import { SimulatedCluster } from "../../coordinator/simulator/cluster/simulated_cluster.ts";
+import { SimulatedCluster } from "../../lab/simulator/cluster/simulated_cluster.ts";
 
 const PORT = 7400;
 const CLUSTER_KEY = new Uint8Array(32).fill(1);

@@ -5,9 +5,9 @@
 import { readdirSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
-import type { TestPlan, WorkloadName } from "../../coordinator/workbench/plan.ts";
-import { badLinks, WORKLOADS } from "../../coordinator/workbench/plan.ts";
-import type { TestResult } from "../../coordinator/workbench/run/run_test.ts";
+import type { TestPlan, WorkloadName } from "../../lab/workbench/plan.ts";
+import { badLinks, WORKLOADS } from "../../lab/workbench/plan.ts";
+import type { TestResult } from "../../lab/workbench/run/run_test.ts";
 import { BAD_LINKS, KILLS_AND_PAUSES, nodes, PARTITIONS, trial } from "./parts/trial.ts";
 import { seeds } from "../support/runs.ts";
 

@@ -5,12 +5,12 @@
  * @module
  */
 import { planForChallenge } from "../../cli/glomers/plan.ts";
-import { rowsNamed } from "../../coordinator/workbench/challenges/rows.ts";
-import { seedResult } from "../../coordinator/workbench/challenges/challenge_result.ts";
-import type { Delivery, TestPlan, TopologyName } from "../../coordinator/workbench/plan.ts";
-import type { TestOutcome } from "../../coordinator/workbench/record/record.ts";
-import { testInVirtualTime } from "../../coordinator/workbench/run/run_test.ts";
-import { formatMetric, formatLatency } from "../../coordinator/workbench/format.ts";
+import { rowsNamed } from "../../lab/workbench/challenges/rows.ts";
+import { seedResult } from "../../lab/workbench/challenges/challenge_result.ts";
+import type { Delivery, TestPlan, TopologyName } from "../../lab/workbench/plan.ts";
+import type { TestOutcome } from "../../lab/workbench/record/record.ts";
+import { testInVirtualTime } from "../../lab/workbench/run/run_test.ts";
+import { formatMetric, formatLatency } from "../../lab/workbench/format.ts";
 import { PROGRAMS } from "../../apps/glomers/programs.ts";
 import { markdownTable, replaceGeneratedSection } from "./markdown_parts.ts";
 import { median } from "../statistics.ts";

@@ -9,7 +9,7 @@
  */
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { playgroundPage } from "../../coordinator/simulator/playground/page.ts";
+import { playgroundPage } from "../../lab/simulator/playground/page.ts";
 import { bundleScript } from "../../ui/web/page_script.ts";
 
 const ROOT = join(import.meta.dirname, "../..");
@@ -17,11 +17,11 @@ const FILE = join(ROOT, "docs/playground.html");
 
 /** Browser replacements for Node modules. The simulator only needs the checksum from node:zlib. */
 const NODE_SHIMS = {
-  "node:zlib": join(ROOT, "coordinator/simulator/playground/browser_zlib.ts"),
+  "node:zlib": join(ROOT, "lab/simulator/playground/browser_zlib.ts"),
 };
 
 function bundle(entry: string): Promise<string> {
-  return bundleScript(join(ROOT, "coordinator/simulator/playground", entry), NODE_SHIMS);
+  return bundleScript(join(ROOT, "lab/simulator/playground", entry), NODE_SHIMS);
 }
 
 const page = playgroundPage(await bundle("main.ts"), await bundle("simulator.ts"));

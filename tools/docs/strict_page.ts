@@ -3,20 +3,16 @@
  *
  * @module
  */
-import { counter } from "../../coordinator/workbench/checkers/counter.ts";
-import type {
-  HistoryEvent,
-  CheckMode,
-  Verdict,
-} from "../../coordinator/workbench/checkers/history.ts";
-import { kafka } from "../../coordinator/workbench/checkers/kafka/kafka.ts";
-import { setFull } from "../../coordinator/workbench/checkers/set_full.ts";
-import { checkListAppend } from "../../coordinator/workbench/checkers/transactions/list_append.ts";
-import type { ConsistencyModel } from "../../coordinator/workbench/checkers/transactions/models.ts";
-import { checkRwRegister } from "../../coordinator/workbench/checkers/transactions/rw_register.ts";
-import { uniqueIds } from "../../coordinator/workbench/checkers/unique_ids.ts";
+import { counter } from "../../lab/checkers/counter.ts";
+import type { HistoryEvent, CheckMode, Verdict } from "../../lab/checkers/history.ts";
+import { kafka } from "../../lab/checkers/kafka/kafka.ts";
+import { setFull } from "../../lab/checkers/set_full.ts";
+import { checkListAppend } from "../../lab/checkers/transactions/list_append.ts";
+import type { ConsistencyModel } from "../../lab/checkers/transactions/models.ts";
+import { checkRwRegister } from "../../lab/checkers/transactions/rw_register.ts";
+import { uniqueIds } from "../../lab/checkers/unique_ids.ts";
 import { markdownTable } from "./markdown_parts.ts";
-import { loadCases } from "../../test/coordinator/workbench/checkers/oracle.ts";
+import { loadCases } from "../../test/lab/checkers/oracle.ts";
 
 const HEAD = `# Strict mode compared with compat mode
 

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import type { LossOf } from "../../coordinator/simulator/world/secret/vector_loss.ts";
+import type { LossOf } from "../../lab/simulator/world/secret/vector_loss.ts";
 import { EXCHANGES, type Exchange } from "../../robots/engine/robot.ts";
 import type { Trial } from "./theory_trials.ts";
 

@@ -3,10 +3,10 @@
  *
  * @module
  */
-import { DEFAULT_SCENARIO } from "../../coordinator/simulator/world/scenario.ts";
-import { simulate } from "../../coordinator/simulator/world/simulate.ts";
-import { simulateVector } from "../../coordinator/simulator/world/secret/vector.ts";
-import { type LossOf, lossPlan } from "../../coordinator/simulator/world/secret/vector_loss.ts";
+import { DEFAULT_SCENARIO } from "../../lab/simulator/world/scenario.ts";
+import { simulate } from "../../lab/simulator/world/simulate.ts";
+import { simulateVector } from "../../lab/simulator/world/secret/vector.ts";
+import { type LossOf, lossPlan } from "../../lab/simulator/world/secret/vector_loss.ts";
 import type { Exchange } from "../../robots/engine/robot.ts";
 import { median } from "../statistics.ts";
 

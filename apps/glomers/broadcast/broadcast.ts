@@ -14,11 +14,11 @@
  *
  * @module
  */
-import type { Fields } from "../../../robots/node/message.ts";
-import type { Cancel, Node } from "../../../robots/node/node.ts";
+import type { Fields } from "../../../lab/node/message.ts";
+import type { Cancel, Node } from "../../../lab/node/node.ts";
 import { Elements } from "./elements.ts";
 import { Neighbor } from "./neighbor.ts";
-import { parseOptions, integerOption } from "../../../robots/node/options.ts";
+import { parseOptions, integerOption } from "../../../lab/node/options.ts";
 
 const OPTIONS = {
   "batch-ms": integerOption(0, 0, 10_000, "batching delay; 0 sends immediately"),

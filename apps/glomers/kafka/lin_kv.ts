@@ -14,11 +14,11 @@
  *
  * @module
  */
-import type { Node } from "../../../robots/node/node.ts";
+import type { Node } from "../../../lab/node/node.ts";
 import { ChainReplica } from "./chain_replica.ts";
 import { commitPastEndError, serveLogs } from "./requests.ts";
 import { generationName } from "../../../robots/gossip/generation_name.ts";
-import { parseOptions, integerOption } from "../../../robots/node/options.ts";
+import { parseOptions, integerOption } from "../../../lab/node/options.ts";
 
 const PERIOD_MS_MAX = 5000;
 

@@ -6,7 +6,7 @@
  * @module
  */
 import { type Json, stringifyJson } from "../../../lib/json.ts";
-import type { Content, Node } from "../../../robots/node/node.ts";
+import type { Content, Node } from "../../../lab/node/node.ts";
 import { RaftService, type ServiceMachine } from "../raft/service.ts";
 
 /** Request timeout, set slightly below the five-second timeout that transaction clients use. */

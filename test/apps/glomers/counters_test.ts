@@ -13,7 +13,7 @@ import {
   type Plan,
   trial,
 } from "../../workbench/parts/trial.ts";
-import { startInitializedNode, nextTurn } from "../../robots/node/fixture.ts";
+import { startInitializedNode, nextTurn } from "../../lab/node/fixture.ts";
 import { runDiskless } from "./disks.ts";
 import { seeds } from "../../support/runs.ts";
 

@@ -4,7 +4,7 @@ import { describe, expect, it } from "vitest";
 
 import echo from "../../../apps/glomers/echo.ts";
 import { trial } from "../../workbench/parts/trial.ts";
-import { startInitializedNode } from "../../robots/node/fixture.ts";
+import { startInitializedNode } from "../../lab/node/fixture.ts";
 
 describe("echo", () => {
   it("echoes any JSON value", () => {

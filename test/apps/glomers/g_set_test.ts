@@ -9,7 +9,7 @@ import {
   type Plan,
   trial,
 } from "../../workbench/parts/trial.ts";
-import { startInitializedNode } from "../../robots/node/fixture.ts";
+import { startInitializedNode } from "../../lab/node/fixture.ts";
 import { runDiskless } from "./disks.ts";
 import { seeds } from "../../support/runs.ts";
 

@@ -18,7 +18,7 @@ import {
   type Plan,
   trial,
 } from "../../workbench/parts/trial.ts";
-import { NodeHarness } from "../../robots/node/fixture.ts";
+import { NodeHarness } from "../../lab/node/fixture.ts";
 import { seeds } from "../../support/runs.ts";
 
 const SEEDS = seeds(1, 4);

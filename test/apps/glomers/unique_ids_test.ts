@@ -5,7 +5,7 @@ import { seededRandom } from "../../../lib/random.ts";
 import { generationName } from "../../../robots/gossip/generation_name.ts";
 import uniqueIds from "../../../apps/glomers/unique_ids.ts";
 import { KILLS_AND_PAUSES, PARTITIONS, trial } from "../../workbench/parts/trial.ts";
-import { type NodeHarness, startInitializedNode } from "../../robots/node/fixture.ts";
+import { type NodeHarness, startInitializedNode } from "../../lab/node/fixture.ts";
 
 const FILE = "../../apps/glomers/unique_ids";
 

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { HISTORY_MODELS } from "../../../coordinator/workbench/history/options.ts";
+import { HISTORY_MODELS } from "../../../lab/workbench/history/options.ts";
 // Load the implementation up front, so that the first test's timeout does not include it.
 import "../../../cli/check/run.ts";
 import { check, op } from "./fixture.ts";

@@ -6,11 +6,11 @@ import { describe, expect, it } from "vitest";
 
 import type { GlomersFlags, SeededFlags } from "../../../cli/glomers/report.ts";
 import { Matrix, type Programs } from "../../../cli/glomers/matrix.ts";
-import type { Challenge } from "../../../coordinator/workbench/challenges/challenge.ts";
-import type { ChallengeResult } from "../../../coordinator/workbench/challenges/challenge_result.ts";
+import type { Challenge } from "../../../lab/workbench/challenges/challenge.ts";
+import type { ChallengeResult } from "../../../lab/workbench/challenges/challenge_result.ts";
 import type { RobotProgress } from "../../../ui/terminal/progress.ts";
 import { defineProgram } from "../../../apps/glomers/programs.ts";
-import type { NodeProgram } from "../../../robots/node/node.ts";
+import type { NodeProgram } from "../../../lab/node/node.ts";
 import { eventually } from "../../support/eventually.ts";
 import { tempDirectory, hearsay, startHearsay } from "../../support/hearsay.ts";
 

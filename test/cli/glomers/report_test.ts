@@ -6,11 +6,11 @@ import { beforeEach, describe, expect, it, vi } from "vitest";
 
 import type { SeededFlags } from "../../../cli/glomers/report.ts";
 import { resumeCommand, rerunCommand, reportGlomers } from "../../../cli/glomers/report.ts";
-import { rowsNamed } from "../../../coordinator/workbench/challenges/rows.ts";
+import { rowsNamed } from "../../../lab/workbench/challenges/rows.ts";
 import type {
   SeedResult,
   ChallengeResult,
-} from "../../../coordinator/workbench/challenges/challenge_result.ts";
+} from "../../../lab/workbench/challenges/challenge_result.ts";
 
 const FLAGS: SeededFlags = {
   seeds: 1,

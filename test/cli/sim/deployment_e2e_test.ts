@@ -6,7 +6,7 @@ import { hearsay } from "../../support/hearsay.ts";
 import { enterTempDirectory, planFile, sim } from "./fixture.ts";
 
 const VOLATILE_COUNTER = {
-  simulator: new URL("../../coordinator/simulator/deployment/volatile_counter.ts", import.meta.url),
+  simulator: new URL("../../lab/simulator/deployment/volatile_counter.ts", import.meta.url),
 };
 
 function traceHashOf({ stdout }: { readonly stdout: string }): string {

@@ -17,7 +17,7 @@ import {
   FAKE_SIMULATOR,
   type Script,
   script,
-} from "../../coordinator/simulator/experiment/fake_simulator.ts";
+} from "../../lab/simulator/experiment/fake_simulator.ts";
 
 /** Runs `hearsay sim ARGS` in this process. */
 export function sim(

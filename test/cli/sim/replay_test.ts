@@ -1,10 +1,10 @@
 /** Tests `hearsay sim --replay` and `--model vector`. */
 import { describe, expect, test } from "vitest";
 
-import { replayText } from "../../../coordinator/simulator/experiment/replay_file.ts";
-import { SCENARIO_REPLAY } from "../../../coordinator/simulator/experiment/scenario_replay.ts";
-import { DEFAULT_SCENARIO, type Scenario } from "../../../coordinator/simulator/world/scenario.ts";
-import { simulate } from "../../../coordinator/simulator/world/simulate.ts";
+import { replayText } from "../../../lab/simulator/experiment/replay_file.ts";
+import { SCENARIO_REPLAY } from "../../../lab/simulator/experiment/scenario_replay.ts";
+import { DEFAULT_SCENARIO, type Scenario } from "../../../lab/simulator/world/scenario.ts";
+import { simulate } from "../../../lab/simulator/world/simulate.ts";
 import { writeTempFile, planFile, sim } from "./fixture.ts";
 
 describe("--replay", () => {

@@ -7,7 +7,7 @@ import { describe, expect, it } from "vitest";
 import { nodeCommand } from "../../../cli/workbench/node.ts";
 import { PROGRAMS } from "../../../apps/glomers/programs.ts";
 import { tempDirectory, hearsay } from "../../support/hearsay.ts";
-import { INIT, startNode, startNodeFile, writeModule } from "../../robots/node/fixture.ts";
+import { INIT, startNode, startNodeFile, writeModule } from "../../lab/node/fixture.ts";
 
 const ROOT = join(import.meta.dirname, "../../..");
 
@@ -220,7 +220,7 @@ describe("startup", () => {
     child.stderr.on("data", (data: Buffer) => (loaded += data.toString()));
     await new Promise((resolve) => child.once("close", resolve));
     const urls = JSON.parse(loaded) as string[];
-    expect(urls.filter((url) => url.includes("robots/node/stdio.ts"))).toHaveLength(1);
+    expect(urls.filter((url) => url.includes("lab/node/stdio.ts"))).toHaveLength(1);
     expect(urls.filter((url) => /\/(zod|ioredis|bullmq|protobufjs|pino)\//.test(url))).toEqual([]);
   });
 });

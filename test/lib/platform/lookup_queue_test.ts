@@ -1,7 +1,7 @@
 /** Tests that host name lookups use one thread at most, and that slow names go last. */
 import { expect, test } from "vitest";
 
-import { SimulatedCluster } from "../../../coordinator/simulator/cluster/simulated_cluster.ts";
+import { SimulatedCluster } from "../../../lab/simulator/cluster/simulated_cluster.ts";
 import { LookupQueue } from "../../../lib/platform/lookup_queue.ts";
 
 /** Runs `use` in virtual time and returns the name and start time of each lookup. */

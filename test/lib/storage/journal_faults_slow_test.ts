@@ -1,7 +1,7 @@
 /** Tests the journal on a simulated disk that crashes, corrupts data, fails and fills up. */
 import { expect, it } from "vitest";
 
-import type { SimulatedDisk } from "../../../coordinator/simulator/cluster/simulated_disk.ts";
+import type { SimulatedDisk } from "../../../lab/simulator/cluster/simulated_disk.ts";
 import { openJournal } from "../../../lib/storage/journal.ts";
 import type { Journal } from "../../../lib/storage/journal_contract.ts";
 import { runs } from "../../support/runs.ts";

@@ -14,7 +14,7 @@ import {
   spread,
   spreadLossy,
 } from "../../../ui/recording/theory.ts";
-import { simulateVector } from "../../../coordinator/simulator/world/secret/vector.ts";
+import { simulateVector } from "../../../lab/simulator/world/secret/vector.ts";
 import { type Exchange, EXCHANGES } from "../../../robots/engine/robot.ts";
 import { type Random, randomBelow, seededRandom } from "../../../lib/random.ts";
 

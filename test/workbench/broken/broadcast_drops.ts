@@ -3,7 +3,7 @@
  *
  * @module
  */
-import type { Node } from "../../../robots/node/node.ts";
+import type { Node } from "../../../lab/node/node.ts";
 import { dropEveryTenth } from "../parts/intercept.ts";
 import broadcast from "../correct/broadcast.ts";
 

@@ -4,8 +4,8 @@
  *
  * @module
  */
-import type { Message } from "../../../robots/node/message.ts";
-import type { Node } from "../../../robots/node/node.ts";
+import type { Message } from "../../../lab/node/message.ts";
+import type { Node } from "../../../lab/node/node.ts";
 
 const WAIT_MS = 50;
 

@@ -4,7 +4,7 @@
  *
  * @module
  */
-import type { Node } from "../../../robots/node/node.ts";
+import type { Node } from "../../../lab/node/node.ts";
 
 export default (node: Node): void => {
   let requests = 0;

@@ -4,7 +4,7 @@
  *
  * @module
  */
-import type { Node } from "../../../robots/node/node.ts";
+import type { Node } from "../../../lab/node/node.ts";
 import { failEveryTenth } from "../parts/intercept.ts";
 import gSet from "../correct/g_set.ts";
 

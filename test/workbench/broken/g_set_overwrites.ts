@@ -3,7 +3,7 @@
  *
  * @module
  */
-import type { Node } from "../../../robots/node/node.ts";
+import type { Node } from "../../../lab/node/node.ts";
 
 const PERIOD_MS = 250;
 

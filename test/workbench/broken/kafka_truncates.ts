@@ -3,7 +3,7 @@
  *
  * @module
  */
-import type { Node } from "../../../robots/node/node.ts";
+import type { Node } from "../../../lab/node/node.ts";
 import { mapResponses } from "../parts/intercept.ts";
 import kafka from "../correct/kafka.ts";
 

@@ -5,7 +5,7 @@
  *
  * @module
  */
-import type { Node } from "../../../robots/node/node.ts";
+import type { Node } from "../../../lab/node/node.ts";
 import { mapResponses, interceptRequests } from "../parts/intercept.ts";
 import pnCounter from "../correct/pn_counter.ts";
 

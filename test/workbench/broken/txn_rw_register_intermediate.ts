@@ -4,7 +4,7 @@
  *
  * @module
  */
-import type { Node } from "../../../robots/node/node.ts";
+import type { Node } from "../../../lab/node/node.ts";
 import type { Operation } from "../parts/transactions.ts";
 
 const STEP_MS = 10;

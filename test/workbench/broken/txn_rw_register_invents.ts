@@ -4,7 +4,7 @@
  *
  * @module
  */
-import type { Node } from "../../../robots/node/node.ts";
+import type { Node } from "../../../lab/node/node.ts";
 import { mapResponses } from "../parts/intercept.ts";
 import txnRwRegister from "../correct/txn_rw_register_available.ts";
 import type { Operation } from "../parts/transactions.ts";

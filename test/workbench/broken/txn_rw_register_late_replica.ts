@@ -4,7 +4,7 @@
  *
  * @module
  */
-import type { Node } from "../../../robots/node/node.ts";
+import type { Node } from "../../../lab/node/node.ts";
 
 type Step = [f: string, key: number, value: number | null];
 

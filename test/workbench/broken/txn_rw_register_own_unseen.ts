@@ -5,7 +5,7 @@
  *
  * @module
  */
-import type { Node } from "../../../robots/node/node.ts";
+import type { Node } from "../../../lab/node/node.ts";
 import type { Operation } from "../parts/transactions.ts";
 
 export default (node: Node): void => {

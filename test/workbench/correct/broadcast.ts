@@ -4,7 +4,7 @@
  *
  * @module
  */
-import type { Node } from "../../../robots/node/node.ts";
+import type { Node } from "../../../lab/node/node.ts";
 
 /**
  * Retransmission interval. It exceeds the round-trip time in most tests, which avoids needless

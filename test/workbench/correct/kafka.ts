@@ -5,7 +5,7 @@
  *
  * @module
  */
-import type { Node } from "../../../robots/node/node.ts";
+import type { Node } from "../../../lab/node/node.ts";
 
 /** Maximum messages per key in a poll response. */
 const POLLED_MAX = 10;

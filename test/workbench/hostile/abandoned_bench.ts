@@ -5,8 +5,8 @@
  * @module
  */
 import { join } from "node:path";
-import { processHost } from "../../../coordinator/workbench/nodes/process_host.ts";
-import { WallClock } from "../../../coordinator/workbench/clock/wall_clock.ts";
+import { processHost } from "../../../lab/workbench/nodes/process_host.ts";
+import { WallClock } from "../../../lab/workbench/clock/wall_clock.ts";
 
 const [mode = ""] = process.argv.slice(2);
 const host = processHost({

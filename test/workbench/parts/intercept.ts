@@ -3,8 +3,8 @@
  *
  * @module
  */
-import type { Message } from "../../../robots/node/message.ts";
-import type { Content, Handler, Node } from "../../../robots/node/node.ts";
+import type { Message } from "../../../lab/node/message.ts";
+import type { Content, Handler, Node } from "../../../lab/node/node.ts";
 
 /** Request middleware. `handle` calls the program's original handler. */
 export type Middleware = (

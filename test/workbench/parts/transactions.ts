@@ -3,7 +3,7 @@
  *
  * @module
  */
-import type { Node } from "../../../robots/node/node.ts";
+import type { Node } from "../../../lab/node/node.ts";
 
 /** A read, a register write or a list append. */
 export type Operation = readonly [f: "r" | "w" | "append", key: number, value: unknown];

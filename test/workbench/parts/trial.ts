@@ -4,9 +4,9 @@
  * @module
  */
 import { join } from "node:path";
-import { badLinks, DEFAULT_PLAN, type TestPlan } from "../../../coordinator/workbench/plan.ts";
-import { type TestResult, testInVirtualTime } from "../../../coordinator/workbench/run/run_test.ts";
-import type { NodeProgram } from "../../../robots/node/node.ts";
+import { badLinks, DEFAULT_PLAN, type TestPlan } from "../../../lab/workbench/plan.ts";
+import { type TestResult, testInVirtualTime } from "../../../lab/workbench/run/run_test.ts";
+import type { NodeProgram } from "../../../lab/node/node.ts";
 
 /**
  * Settings that override the default test plan. By default, a test is a short run with three nodes

@@ -3,14 +3,14 @@
  *
  * @module
  */
-import { badLinks, DEFAULT_PLAN, type TestPlan } from "../../../../coordinator/workbench/plan.ts";
+import { badLinks, DEFAULT_PLAN, type TestPlan } from "../../../../lab/workbench/plan.ts";
 import {
   type TestResult,
   testInVirtualTime,
   type VirtualTestOptions,
-} from "../../../../coordinator/workbench/run/run_test.ts";
-import { isClient } from "../../../../coordinator/workbench/record/net_tally.ts";
-import type { NodeProgram } from "../../../../robots/node/node.ts";
+} from "../../../../lab/workbench/run/run_test.ts";
+import { isClient } from "../../../../lab/workbench/record/net_tally.ts";
+import type { NodeProgram } from "../../../../lab/node/node.ts";
 
 export type Plan = Partial<TestPlan>;
 

@@ -4,15 +4,15 @@
  */
 import { describe, expect, it } from "vitest";
 
-import type { FaultEvent } from "../../../../coordinator/workbench/network/fault_schedule.ts";
-import { DEFAULT_PLAN, type TestPlan } from "../../../../coordinator/workbench/plan.ts";
-import { testInVirtualTime } from "../../../../coordinator/workbench/run/run_test.ts";
+import type { FaultEvent } from "../../../../lab/workbench/network/fault_schedule.ts";
+import { DEFAULT_PLAN, type TestPlan } from "../../../../lab/workbench/plan.ts";
+import { testInVirtualTime } from "../../../../lab/workbench/run/run_test.ts";
 import { LaneJournal } from "../../../../apps/glomers/kafka/lane_journal.ts";
 import { LaneLog } from "../../../../apps/glomers/kafka/lane_log.ts";
 import kafkaLanes from "../../../../apps/glomers/kafka/lanes.ts";
 import { MemoryDisk } from "../../../../lib/storage/disk.ts";
 import { nodes } from "../../../workbench/parts/trial.ts";
-import { NodeHarness, nextTurn } from "../../../robots/node/fixture.ts";
+import { NodeHarness, nextTurn } from "../../../lab/node/fixture.ts";
 
 /** Starts the first of two nodes from the contents of `disk`. */
 function openLanes(disk: MemoryDisk): { lanes: LaneLog; journal: LaneJournal } {

@@ -4,9 +4,9 @@
  */
 import { describe, expect, it } from "vitest";
 
-import { badLinks } from "../../../../coordinator/workbench/plan.ts";
+import { badLinks } from "../../../../lab/workbench/plan.ts";
 import kafkaLanes from "../../../../apps/glomers/kafka/lanes.ts";
-import type { Body } from "../../../../robots/node/message.ts";
+import type { Body } from "../../../../lab/node/message.ts";
 import {
   BAD_LINKS,
   KILLS_AND_PAUSES,
@@ -15,7 +15,7 @@ import {
   type Plan,
   trial,
 } from "../../../workbench/parts/trial.ts";
-import { NodeHarness, nextTurn } from "../../../robots/node/fixture.ts";
+import { NodeHarness, nextTurn } from "../../../lab/node/fixture.ts";
 import { seeds } from "../../../support/runs.ts";
 
 const LANES = "../../apps/glomers/kafka/lanes";

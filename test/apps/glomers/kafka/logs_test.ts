@@ -4,7 +4,7 @@ import { describe, expect, it } from "vitest";
 import { KeyLogs, POLLED_MAX, POLLED_PER_KEY_MAX } from "../../../../apps/glomers/kafka/logs.ts";
 import kafkaSingle from "../../../../apps/glomers/kafka/single.ts";
 import { nodes, trial } from "../../../workbench/parts/trial.ts";
-import { startInitializedNode } from "../../../robots/node/fixture.ts";
+import { startInitializedNode } from "../../../lab/node/fixture.ts";
 
 describe("KeyLogs", () => {
   it("polls from the first message at or after the requested offset", () => {

@@ -5,8 +5,8 @@
 import { describe, expect, it } from "vitest";
 
 import linKvRaft, { Registers } from "../../../../apps/glomers/raft/lin_kv.ts";
-import type { Content } from "../../../../robots/node/node.ts";
-import { NodeHarness, startInitializedNode, nextTurn } from "../../../robots/node/fixture.ts";
+import type { Content } from "../../../../lab/node/node.ts";
+import { NodeHarness, startInitializedNode, nextTurn } from "../../../lab/node/fixture.ts";
 import {
   availabilityIn,
   partitionEvent,

@@ -3,16 +3,13 @@
  *
  * @module
  */
-import { isList } from "../../../../coordinator/workbench/checkers/json_values.ts";
-import { NS_PER_MS } from "../../../../coordinator/clock/clock.ts";
-import type { Script } from "../../../../coordinator/workbench/run/execute.ts";
-import type { FaultEvent } from "../../../../coordinator/workbench/network/fault_schedule.ts";
-import { badLinks, DEFAULT_PLAN, type TestPlan } from "../../../../coordinator/workbench/plan.ts";
-import {
-  type TestResult,
-  testInVirtualTime,
-} from "../../../../coordinator/workbench/run/run_test.ts";
-import type { NodeProgram } from "../../../../robots/node/node.ts";
+import { isList } from "../../../../lab/checkers/json_values.ts";
+import { NS_PER_MS } from "../../../../lab/clock/clock.ts";
+import type { Script } from "../../../../lab/workbench/run/execute.ts";
+import type { FaultEvent } from "../../../../lab/workbench/network/fault_schedule.ts";
+import { badLinks, DEFAULT_PLAN, type TestPlan } from "../../../../lab/workbench/plan.ts";
+import { type TestResult, testInVirtualTime } from "../../../../lab/workbench/run/run_test.ts";
+import type { NodeProgram } from "../../../../lab/node/node.ts";
 
 /** Enables every network and nemesis fault. */
 export const ALL_FAULTS: Partial<TestPlan> = {

@@ -5,12 +5,9 @@
  */
 import { expect, test } from "vitest";
 
-import {
-  DEFAULT_SCENARIO,
-  type Scenario,
-} from "../../../../coordinator/simulator/world/scenario.ts";
-import { swarmScenario } from "../../../../coordinator/simulator/world/swarm.ts";
-import { simulateSystem } from "../../../../coordinator/simulator/world/system/simulate_system.ts";
+import { DEFAULT_SCENARIO, type Scenario } from "../../../../lab/simulator/world/scenario.ts";
+import { swarmScenario } from "../../../../lab/simulator/world/swarm.ts";
+import { simulateSystem } from "../../../../lab/simulator/world/system/simulate_system.ts";
 import { seeds } from "../../../support/runs.ts";
 import { hostSystem } from "./hosts/host_system.ts";
 

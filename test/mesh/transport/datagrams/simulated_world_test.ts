@@ -1,14 +1,14 @@
 /** Tests the datagram protocol in the simulator, with crashes, pauses and restarts. */
 import { expect, test } from "vitest";
-import { DEFAULT_SCENARIO } from "../../../../coordinator/simulator/world/scenario.ts";
-import { swarmScenario } from "../../../../coordinator/simulator/world/swarm.ts";
-import { simulateSystem } from "../../../../coordinator/simulator/world/system/simulate_system.ts";
+import { DEFAULT_SCENARIO } from "../../../../lab/simulator/world/scenario.ts";
+import { swarmScenario } from "../../../../lab/simulator/world/swarm.ts";
+import { simulateSystem } from "../../../../lab/simulator/world/system/simulate_system.ts";
 import type {
   Invariant,
   System,
   SystemNode,
   SystemEnvironment,
-} from "../../../../coordinator/simulator/world/system/system.ts";
+} from "../../../../lab/simulator/world/system/system.ts";
 import { robotId } from "../../../../lib/ids.ts";
 import { randomBelow } from "../../../../lib/random.ts";
 import { Endpoint } from "../../../../mesh/transport/datagrams/endpoint.ts";

@@ -9,7 +9,7 @@ import { LEASE_MS } from "../../../../../coordinator/run/host/leases.ts";
 import type {
   Invariant,
   InvariantContext,
-} from "../../../../../coordinator/simulator/world/system/system.ts";
+} from "../../../../../lab/simulator/world/system/system.ts";
 import type { RobotId } from "../../../../../lib/ids.ts";
 import { RedisNode } from "./redis_node.ts";
 import { type Operation, SimulatedHost } from "./simulated_host.ts";

@@ -7,7 +7,7 @@
  */
 import { fairShares } from "../../../../../coordinator/run/policy/fair_share.ts";
 import { LEASE_MS } from "../../../../../coordinator/run/host/leases.ts";
-import type { System } from "../../../../../coordinator/simulator/world/system/system.ts";
+import type { System } from "../../../../../lab/simulator/world/system/system.ts";
 import { type RobotId, robotId } from "../../../../../lib/ids.ts";
 import {
   crashLoopsSlowDown,

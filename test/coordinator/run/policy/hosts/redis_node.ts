@@ -6,7 +6,7 @@
 import type {
   SystemNode,
   SystemEnvironment,
-} from "../../../../../coordinator/simulator/world/system/system.ts";
+} from "../../../../../lab/simulator/world/system/system.ts";
 import { SimulatedRedis } from "./simulated_redis.ts";
 
 type Method = Exclude<keyof SimulatedRedis, symbol>;

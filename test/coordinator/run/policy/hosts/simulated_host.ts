@@ -15,7 +15,7 @@ import { LEASE_MS, RENEW_MS } from "../../../../../coordinator/run/host/leases.t
 import type {
   SystemNode,
   SystemEnvironment,
-} from "../../../../../coordinator/simulator/world/system/system.ts";
+} from "../../../../../lab/simulator/world/system/system.ts";
 import type { RobotId } from "../../../../../lib/ids.ts";
 import type { Cancel } from "../../../../../lib/environment.ts";
 import type { Command, HostMessage } from "./redis_node.ts";

@@ -1,0 +1,33 @@
+/**
+ * `hearsay/testing`: records and checks histories, and tests nodes under faults, from any test
+ * runner. See docs/testing.md.
+ *
+ * @example
+ * ```ts
+ * import { checkHistory, HistoryRecorder, type Model } from "./mod.ts";
+ * const counter: Model<number> = {
+ *   init: () => 0,
+ *   step: (count, { output }) => [output === undefined || output === count + 1, count + 1],
+ * };
+ * const recorder = new HistoryRecorder();
+ * await recorder.record("increment", null, () => 1);
+ * await recorder.record("increment", null, () => 1);
+ * console.log(checkHistory(recorder.history, { model: counter }).valid); // false
+ * ```
+ *
+ * @module
+ */
+export { InvalidTypeError, InvalidValueError } from "../../lib/errors.ts";
+export type { Model, ModelOperation } from "../checkers/linearizability/user_model.ts";
+export {
+  type Anomaly,
+  checkHistory,
+  type HistoryEvent,
+  type HistoryVerdict,
+  InvalidHistoryError,
+  type Verdict,
+} from "../workbench/history/check_history.ts";
+export type { CheckOptions, ModelName } from "../workbench/history/options.ts";
+export { HistoryRecorder, type HistoryRecorderOptions } from "./history_recorder.ts";
+export type { TestNodeOptions } from "./node_options.ts";
+export { testNode, type TestNodeResult } from "./test_node.ts";

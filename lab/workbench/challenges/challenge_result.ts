@@ -1,0 +1,105 @@
+/**
+ * Combines the runs of a challenge, one per seed, into a single verdict and worst-case metrics.
+ *
+ * @module
+ */
+import { type Verdict, worst } from "../../checkers/history.ts";
+import { metricsOf } from "../report/metrics.ts";
+import type { TestOutcome } from "../record/record.ts";
+import { workloadOf } from "../workloads/registry.ts";
+import type { Challenge } from "./challenge.ts";
+
+/** Metrics of a run. A metric is `undefined` if the workload does not report it. */
+export interface Figures {
+  /** Inter-server messages per operation. */
+  readonly msgsPerOp: number | undefined;
+  /**
+   * Median latency. For set workloads, this is the time for an element to reach all nodes. For
+   * other workloads, it is the operation latency.
+   */
+  readonly medianMs: number | undefined;
+  readonly maxMs: number | undefined;
+  readonly availability: number | undefined;
+}
+
+export interface SeedResult {
+  readonly seed: string;
+  readonly valid: Verdict;
+  /** Name and description of the first problem found. */
+  readonly problem: { readonly anomaly: string; readonly what: string } | undefined;
+  readonly figures: Figures;
+  /** Results directory, or `undefined` if nothing was stored. */
+  readonly directory: string | undefined;
+}
+
+export interface ChallengeResult {
+  readonly row: Challenge;
+  /** Description of the injected faults; empty if there are none. */
+  readonly faults: string;
+  /** Reason the program could not be loaded, if any. */
+  readonly missing: string | undefined;
+  /** Number of runs requested, each with a different seed. */
+  readonly seeds: number;
+  /** Results of the runs that have finished so far, one per seed. */
+  readonly done: readonly SeedResult[];
+}
+
+export function seedResult(outcome: TestOutcome, directory: string | undefined): SeedResult {
+  const [first] = outcome.problems;
+  return {
+    seed: outcome.record.plan.seed,
+    valid: outcome.valid,
+    problem: first === undefined ? undefined : { anomaly: first.anomaly, what: first.what },
+    figures: figuresOf(outcome),
+    directory,
+  };
+}
+
+function figuresOf({ record, net, stats, availability, workload }: TestOutcome): Figures {
+  const metric = metricsOf({
+    history: record.history,
+    net,
+    stats,
+    availability,
+    results: workload.results,
+    unchecked: workloadOf(record.plan).unchecked ?? [],
+  });
+  return {
+    msgsPerOp: metric("servers.msgs-per-op"),
+    medianMs: metric("p50") ?? metric("latency.p50"),
+    maxMs: metric("max") ?? metric("latency.max"),
+    availability: metric("availability"),
+  };
+}
+
+/**
+ * Returns the verdict for a challenge. An unfinished challenge is `unknown` unless one of its runs
+ * has already failed.
+ */
+export function verdictOf({ missing, seeds, done }: ChallengeResult): Verdict {
+  if (missing !== undefined) return false;
+  const verdicts = done.map(({ valid }) => valid);
+  return worst(done.length < seeds ? [...verdicts, "unknown"] : verdicts);
+}
+
+export function verdictOfAll(results: readonly ChallengeResult[]): Verdict {
+  return results.length === 0 ? "unknown" : worst(results.map(verdictOf));
+}
+
+export function worstFigures(done: readonly SeedResult[]): Figures {
+  const all = (figure: keyof Figures): number[] =>
+    done.map(({ figures }) => figures[figure]).filter((value) => value !== undefined);
+  return {
+    msgsPerOp: extreme(all("msgsPerOp"), Math.max),
+    medianMs: extreme(all("medianMs"), Math.max),
+    maxMs: extreme(all("maxMs"), Math.max),
+    availability: extreme(all("availability"), Math.min),
+  };
+}
+
+function extreme(
+  values: readonly number[],
+  of: (a: number, b: number) => number,
+): number | undefined {
+  return values.length === 0 ? undefined : values.reduce((a, b) => of(a, b));
+}

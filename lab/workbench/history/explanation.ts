@@ -1,0 +1,60 @@
+/**
+ * Explains the anomalies of a recorded history in plain text.
+ *
+ * @module
+ */
+import type { Operation } from "../../checkers/history.ts";
+import {
+  descriptionLines,
+  diagramEntry,
+  firstOfEach,
+  formatResult,
+  operationsAt,
+  summarizeRemaining,
+} from "../report/anomaly_text.ts";
+import { DIAGRAM_COLUMNS, drawDiagram } from "../report/failure_picture.ts";
+import type { Anomaly } from "../workload.ts";
+
+/** Maximum number of operations listed per anomaly, which is as many as the diagram draws. */
+const LISTED_MAX = 12;
+
+/**
+ * Describes the first anomaly of each type, with a diagram and a list of its operations.
+ *
+ * @param lines The line number of each event, if the history was read from a file.
+ */
+export function explainAnomalies(
+  anomalies: readonly Anomaly[],
+  operations: readonly Operation[],
+  lines?: readonly number[],
+): string[] {
+  const shown = firstOfEach(anomalies);
+  const text = shown.flatMap((anomaly) => {
+    const entries = operationsAt(anomaly, operations).map((each) => diagramEntry(each, operations));
+    const hasDiagram = entries.length > 1 && anomaly.value === undefined;
+    const diagram = hasDiagram ? drawDiagram(entries, new Map(), DIAGRAM_COLUMNS - 4) : [];
+    const details = [...diagram, ...listOperations(anomaly, operations, lines)];
+    return [...descriptionLines(anomaly), ...details.map((line) => `    ${line}`)];
+  });
+  const others = summarizeRemaining(anomalies, shown);
+  return others === undefined ? text : [...text, `  also found: ${others}`];
+}
+
+/** Lists an anomaly's operations, each with the position of its invocation. */
+export function listOperations(
+  anomaly: Anomaly,
+  operations: readonly Operation[],
+  lines?: readonly number[],
+): string[] {
+  return operationsAt(anomaly, operations)
+    .slice(0, LISTED_MAX)
+    .map((operation) => {
+      const { process, f, type, value, invokedAt } = operation;
+      const line = lines === undefined ? "" : `line ${lines[invokedAt]}, `;
+      const label =
+        f === "read" && type === "ok"
+          ? `read ${formatResult(value, anomaly.value)}`
+          : diagramEntry(operation, operations).text;
+      return `${line}event ${invokedAt}, process ${process}: ${label}`;
+    });
+}

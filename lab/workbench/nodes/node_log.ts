@@ -1,0 +1,110 @@
+/**
+ * Writes the stderr of a node to a file, and keeps the last lines for crash reports.
+ *
+ * @module
+ */
+import { createWriteStream, type WriteStream } from "node:fs";
+import type { Readable } from "node:stream";
+import { stripEscapes } from "../../../ui/terminal/text.ts";
+import { printablePrefix } from "./node_output.ts";
+import { LineReader } from "../../node/line_reader.ts";
+
+/** Number of lines included in a crash report. */
+const LAST_LINES_MAX = 20;
+
+/** Size of the log tail kept for crash reports. Fits about ten 20-line stack traces. */
+const TAIL_BYTES = 16_384;
+
+/** Log size limit per node, so that a runaway program cannot fill the disk. */
+const FILE_BYTES_MAX = 256 * 1024 * 1024;
+
+/** Maximum length of a line shown on the terminal. */
+const LINE_BYTES_MAX = 65_536;
+
+export interface NodeLogOptions {
+  /** Path of the log file. If omitted, no file is written. */
+  readonly file?: string;
+  /** Receives each log line after its control characters have been escaped. */
+  readonly line?: (line: string) => void;
+}
+
+/** A node's log, which continues across restarts. */
+export class NodeLog {
+  readonly #file: WriteStream | undefined;
+  readonly #line: ((line: string) => void) | undefined;
+  #fileBytes = 0;
+  /** Streams that are paused until the log file can accept more data. */
+  #paused: Readable[] = [];
+
+  constructor({ file, line }: NodeLogOptions) {
+    this.#file = file === undefined ? undefined : createWriteStream(file);
+    const resume = (): void => this.#resumeStreams();
+    // A log write error must not abort the run.
+    this.#file?.on("error", resume).on("drain", resume);
+    this.#line = line;
+  }
+
+  /** Appends a process's stderr to the log. Returns a function that reads its last lines. */
+  follow(stderr: Readable): () => string[] {
+    const last: Buffer[] = [];
+    let lastBytes = 0;
+    const lines = this.#line === undefined ? undefined : readerFor(this.#line);
+    stderr.on("data", (chunk: Buffer) => {
+      last.push(chunk);
+      lastBytes += chunk.length;
+      while (lastBytes - last[0]!.length >= TAIL_BYTES) lastBytes -= last.shift()!.length;
+      lines?.push(chunk);
+      this.#write(chunk, stderr);
+    });
+    stderr.on("end", () => lines?.end());
+    stderr.on("error", () => {});
+    return () => lastLines(Buffer.concat(last).subarray(-TAIL_BYTES).toString());
+  }
+
+  /** Flushes and closes the log file. */
+  async close(): Promise<void> {
+    const file = this.#file;
+    if (file === undefined || file.destroyed) return;
+    await new Promise<void>((resolve) => {
+      file.once("close", resolve);
+      file.end();
+    });
+  }
+
+  #write(chunk: Buffer, stderr: Readable): void {
+    if (this.#file?.writable !== true || this.#fileBytes >= FILE_BYTES_MAX) return;
+    this.#fileBytes += chunk.length;
+    if (this.#fileBytes >= FILE_BYTES_MAX) {
+      this.#file.write(`… log truncated at ${FILE_BYTES_MAX} bytes\n`);
+    } else if (!this.#file.write(chunk)) {
+      stderr.pause();
+      this.#paused.push(stderr);
+    }
+  }
+
+  #resumeStreams(): void {
+    for (const stderr of this.#paused) stderr.resume();
+    this.#paused = [];
+  }
+}
+
+function readerFor(onLine: (line: string) => void): LineReader {
+  const line = (text: string): void => onLine(sanitizeLine(text));
+  return new LineReader({ line, bad: line }, LINE_BYTES_MAX);
+}
+
+function lastLines(text: string): string[] {
+  return text
+    .split("\n")
+    .filter((line) => line.trim() !== "")
+    .slice(-LAST_LINES_MAX)
+    .map(sanitizeLine);
+}
+
+/**
+ * Prepares a line for display. Color codes are stripped because they would be unreadable when
+ * escaped.
+ */
+function sanitizeLine(line: string): string {
+  return printablePrefix(stripEscapes(line).replaceAll("\t", "  ").trimEnd(), 1000);
+}

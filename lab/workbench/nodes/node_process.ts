@@ -1,0 +1,282 @@
+/**
+ * A node process that exchanges messages over stdin and stdout. The program is untrusted: it may
+ * write garbage, stay silent, flood its output, never read, never exit or spawn other processes.
+ *
+ * @module
+ */
+import { type ChildProcess, spawn } from "node:child_process";
+import type { Socket } from "node:net";
+import type { Readable } from "node:stream";
+import { DISK_VARIABLE } from "../../../lib/storage/file_disk.ts";
+import { stringifyJson } from "../../../lib/json.ts";
+import type { Message } from "../../node/message.ts";
+import type { Envelope } from "../network/envelope.ts";
+import { LineReader } from "../../node/line_reader.ts";
+import type { NodeLog } from "./node_log.ts";
+import { printablePrefix, readMessage } from "./node_output.ts";
+import { MARK_VARIABLE, signalGroup } from "./process_group.ts";
+
+/** Maximum message size. Large enough for programs that send their full state in one line. */
+const LINE_BYTES_MAX = 16 * 1024 * 1024;
+
+/**
+ * Maximum amount of input to buffer for a node that is not reading stdin. Further messages are
+ * dropped.
+ */
+export const BACKLOG_CHARACTERS_MAX = LINE_BYTES_MAX;
+
+/**
+ * How long to keep reading a node's output after it exits. A limit is needed because its child
+ * processes may hold stdout open.
+ */
+const DRAIN_TIMEOUT_MS = 500;
+
+/**
+ * Grace period before reporting a closed stdin or stdout. A closed pipe usually means the process
+ * is about to exit.
+ */
+const CLOSE_GRACE_MS = 500;
+
+/**
+ * How long to wait for a process to exit after SIGKILL. Only a process that is blocked in the
+ * kernel takes longer.
+ */
+const EXIT_TIMEOUT_MS = 5000;
+
+/** How long to stop reading a node's output when applying backpressure. */
+const BACKPRESSURE_MS = 5;
+
+export interface NodeProcessOptions {
+  readonly node: string;
+  readonly file: string;
+  readonly args: readonly string[];
+  readonly dir: string;
+  /** Directory for state that survives restarts. */
+  readonly disk: string;
+  /** Value of the environment variable that identifies the process and its descendants. */
+  readonly mark: string;
+  readonly log: NodeLog;
+  /** Returns whether enough messages are in flight to require backpressure. */
+  readonly isFull: () => boolean;
+  readonly events: NodeProcessEvents;
+}
+
+export interface NodeProcessEvents {
+  /** Sends a message. Returns an error string if it cannot be sent. */
+  send(message: Message, line: string): string | undefined;
+  /** Reports invalid output. `line` is 0 if the problem is not tied to a line. */
+  badOutput(text: string, line: number, reason: string): void;
+  crashed(how: string, lastLines: readonly string[]): void;
+}
+
+export class NodeProcess {
+  /** Process ID, which is also the group ID. Undefined if spawning failed. */
+  readonly pid: number | undefined;
+  readonly #options: NodeProcessOptions;
+  readonly #stdin: Socket | undefined;
+  readonly #stdout: Socket | undefined;
+  readonly #stderr: Readable | undefined;
+  readonly #reader: LineReader;
+  /** Resolves when the process exits. */
+  readonly #exit = Promise.withResolvers<void>();
+  /** Resolves when the process's output streams have closed. */
+  readonly #drained = Promise.withResolvers<void>();
+  #lastLines: () => readonly string[] = () => [];
+  readonly #timers = new Set<NodeJS.Timeout>();
+  /** Whether this process has been shut down. No events are emitted afterward. */
+  #isClosed = false;
+  #hasExited = false;
+  #isPaused = false;
+  #hasOverflowed = false;
+  #isFlushing = false;
+  /** Lines not yet written to stdin. */
+  #unwritten = "";
+
+  constructor(options: NodeProcessOptions) {
+    this.#options = options;
+    this.#reader = new LineReader(
+      {
+        line: (text, number) => this.#handleLine(text, number),
+        bad: (text, number, reason) => this.#report(text, number, reason),
+      },
+      LINE_BYTES_MAX,
+    );
+    const child = this.#spawn();
+    // If spawning failed, the streams may not exist.
+    if (child?.pid === undefined) return;
+    this.pid = child.pid;
+    this.#stdin = child.stdin as Socket;
+    this.#stdout = child.stdout as Socket;
+    this.#stderr = child.stderr!;
+    this.#lastLines = options.log.follow(this.#stderr);
+    child.once("exit", (code, signal) => void this.#onExit(code, signal));
+    child.once("close", this.#drained.resolve);
+    this.#stdin.on("error", () => this.#onStreamClosed("stdin"));
+    this.#stdin.on("drain", () => this.#flush());
+    this.#stdout.on("error", () => {});
+    this.#stdout.on("data", (chunk: Buffer) => this.#read(chunk));
+    this.#stdout.on("end", () => {
+      this.#reader.end();
+      this.#onStreamClosed("stdout");
+    });
+  }
+
+  /** Value of the environment variable that identifies the process and its descendants. */
+  get mark(): string {
+    return this.#options.mark;
+  }
+
+  /** Output written since the last newline. */
+  get partialLine(): string {
+    return this.#reader.unfinished;
+  }
+
+  /**
+   * Queues a message for stdin. Messages from the same event loop turn are written as one batch.
+   */
+  deliver({ line, id, src, dest, body }: Envelope): void {
+    if (this.#isClosed || this.#hasExited || this.#stdin?.writable !== true) return;
+    if (this.#stdin.writableLength + this.#unwritten.length > BACKLOG_CHARACTERS_MAX) {
+      this.#overflow();
+      return;
+    }
+    this.#unwritten += `${line ?? stringifyJson({ id, src, dest, body })}\n`;
+    if (this.#isFlushing) return;
+    this.#isFlushing = true;
+    queueMicrotask(() => {
+      this.#isFlushing = false;
+      this.#flush();
+    });
+  }
+
+  /** Sends SIGKILL to the process group. Resolves when the process has exited. */
+  async kill(): Promise<void> {
+    this.#end();
+    if (this.pid === undefined) return;
+    if (!this.#hasExited) signalGroup(this.pid, "SIGKILL");
+    await waitAtMost(EXIT_TIMEOUT_MS, this.#exit.promise);
+    await waitAtMost(DRAIN_TIMEOUT_MS, this.#drained.promise);
+    this.#stderr!.destroy();
+  }
+
+  pause(): void {
+    this.#isPaused = true;
+    if (this.pid !== undefined && !this.#hasExited) signalGroup(this.pid, "SIGSTOP");
+  }
+
+  resume(): void {
+    this.#isPaused = false;
+    if (this.pid !== undefined && !this.#hasExited) signalGroup(this.pid, "SIGCONT");
+  }
+
+  #read(chunk: Buffer): void {
+    if (this.#isClosed) return;
+    this.#reader.push(chunk);
+    if (!this.#options.isFull()) return;
+    // Apply backpressure: the node blocks once its stdout pipe is full.
+    this.#stdout!.pause();
+    this.#setTimer(BACKPRESSURE_MS, () => this.#stdout!.resume());
+  }
+
+  #handleLine(line: string, number: number): void {
+    if (this.#isClosed) return;
+    const message = readMessage(line);
+    const reason = typeof message === "string" ? message : this.#options.events.send(message, line);
+    if (reason !== undefined) this.#report(line, number, reason);
+  }
+
+  #report(text: string, line: number, reason: string): void {
+    if (!this.#isClosed) this.#options.events.badOutput(printablePrefix(text), line, reason);
+  }
+
+  #flush(): void {
+    const stdin = this.#stdin!;
+    // While the pipe is full, keep buffering and write everything after `drain`.
+    if (this.#unwritten === "" || stdin.writableNeedDrain || !stdin.writable) return;
+    const lines = this.#unwritten;
+    this.#unwritten = "";
+    stdin.write(lines);
+  }
+
+  #overflow(): void {
+    // Report a full stdin buffer only once. Skip the report if the node is paused, since it cannot
+    // read its input.
+    if (this.#hasOverflowed || this.#isPaused) return;
+    this.#hasOverflowed = true;
+    this.#report(
+      "",
+      0,
+      `node is not reading stdin: ${BACKLOG_CHARACTERS_MAX} bytes are buffered and further messages are dropped`,
+    );
+  }
+
+  #onStreamClosed(stream: "stdin" | "stdout"): void {
+    if (this.#isClosed) return;
+    if (stream === "stdin") this.#unwritten = "";
+    this.#setTimer(CLOSE_GRACE_MS, () => {
+      // After an event loop stall, the timer fires before a pending exit event is handled.
+      setImmediate(() => {
+        if (!this.#hasExited) this.#report("", 0, `node closed its ${stream} while still running`);
+      });
+    });
+  }
+
+  async #onExit(code: number | null, signal: NodeJS.Signals | null): Promise<void> {
+    this.#hasExited = true;
+    // Kill remaining children, which would keep stdout open.
+    signalGroup(this.pid!, "SIGKILL");
+    this.#exit.resolve();
+    if (this.#isClosed) return;
+    await waitAtMost(DRAIN_TIMEOUT_MS, this.#drained.promise);
+    if (this.#isClosed) return;
+    this.#end();
+    this.#stderr!.destroy();
+    const how = signal === null ? `exit code ${code}` : `signal ${signal}`;
+    this.#options.events.crashed(how, this.#lastLines());
+  }
+
+  #spawn(): ChildProcess | undefined {
+    const { file, args, dir, disk, mark } = this.#options;
+    const onError = (error: Error): void => {
+      // Handle only spawn failures. The `error` event also fires if a signal cannot be sent to a
+      // running process.
+      if (this.pid !== undefined || this.#isClosed) return;
+      this.#end();
+      this.#options.events.crashed(`cannot start: ${error.message}`, []);
+    };
+    try {
+      const env = { ...process.env, [MARK_VARIABLE]: mark, [DISK_VARIABLE]: disk };
+      // Use a separate process group so that descendants can be killed and Ctrl-C does not reach
+      // the node.
+      return spawn(file, args, { cwd: dir, detached: true, env }).once("error", onError);
+    } catch (error) {
+      queueMicrotask(() => onError(error as Error));
+      return undefined;
+    }
+  }
+
+  #end(): void {
+    this.#isClosed = true;
+    this.#unwritten = "";
+    for (const timer of this.#timers) clearTimeout(timer);
+    this.#stdin?.destroy();
+    this.#stdout?.destroy();
+  }
+
+  #setTimer(ms: number, action: () => void): void {
+    const timer = setTimeout(() => {
+      this.#timers.delete(timer);
+      action();
+    }, ms);
+    this.#timers.add(timer);
+  }
+}
+
+/** Waits for a promise for at most `ms` milliseconds. */
+async function waitAtMost(ms: number, pending: Promise<void>): Promise<void> {
+  const { promise, resolve } = Promise.withResolvers<void>();
+  // Handle pending I/O before giving up, in case the event loop stalled for the whole time.
+  const limit = setTimeout(() => setImmediate(resolve), ms);
+  await Promise.race([pending, promise]);
+  clearTimeout(limit);
+}

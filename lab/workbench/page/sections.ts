@@ -1,0 +1,196 @@
+/**
+ * Renders the text and tables of the results page, which are readable without JavaScript.
+ *
+ * @module
+ */
+import { stringifyJson } from "../../../lib/json.ts";
+import type { Json, Operation, Verdict } from "../../checkers/history.ts";
+import type { NetCounts, TestOutcome } from "../record/record.ts";
+import { renderAnomalies } from "./anomaly_list.ts";
+import type { FaultSpan } from "../record/fault_spans.ts";
+import { type Html, html } from "../../../ui/web/html.ts";
+import { formatTimestamp } from "../../clock/clock.ts";
+import { type OperationStats, DISPLAYED_QUANTILES } from "./series.ts";
+import { faultLabel } from "./fault_lanes.ts";
+
+/** Maximum number of rows shown per list. The full lists are in results.json. */
+const ROWS_MAX = 200;
+
+export function describeVerdict(valid: Verdict): string {
+  if (valid === "unknown") return "Unknown: no violations found, but the result is inconclusive";
+  return valid ? "Valid: all checks passed" : "Invalid: at least one check failed";
+}
+
+/** Renders the verdict, the anomalies and the text report. */
+export function verdictSection({ valid, problems, record }: TestOutcome, report: string): Html {
+  const title = valid === true ? "ok" : valid === false ? "fail" : "info";
+  return html`<section aria-labelledby="verdict">
+    <h2 id="verdict" class="verdict ${title}">${describeVerdict(valid)}</h2>
+    ${record.abortReason !== undefined && html`<p>The test ended early: ${record.abortReason}</p>`}
+    ${renderAnomalies(problems, record)}
+    ${
+      report !== "" &&
+      html`<h3>What happened</h3>
+        <pre>${report}</pre>`
+    }
+  </section>`;
+}
+
+export function faultsTable(faults: readonly FaultSpan[]): Html {
+  if (faults.length === 0) return html`<p>No faults were injected.</p>`;
+  return table(
+    "Faults",
+    ["from", "to", "fault", "description"],
+    faults.map(({ fromNs, toNs, kind, nodes, what }) => [
+      formatTimestamp(fromNs),
+      formatTimestamp(toNs),
+      [faultLabel(kind), ...nodes].join(" "),
+      what,
+    ]),
+  );
+}
+
+export function operationsTable(stats: readonly OperationStats[]): Html {
+  return table(
+    "Operations by function, with latencies of successful operations in ms",
+    ["f", "ok", "fail", "info", ...DISPLAYED_QUANTILES.map((q) => `p${Number(q) * 100}`)],
+    stats.map(({ f, counts, quantilesMs }) => [
+      f,
+      counts.ok,
+      counts.fail,
+      counts.info,
+      ...DISPLAYED_QUANTILES.map((q) => quantilesMs?.[q].toFixed(3) ?? ""),
+    ]),
+  );
+}
+
+/**
+ * Renders the table of message counts. As in Maelstrom, the per-operation figures include
+ * operations that did not succeed.
+ */
+export function netTable({ net }: TestOutcome, operations: readonly Operation[]): Html {
+  const row = (
+    name: string,
+    { sendCount, recvCount, msgCount }: NetCounts,
+  ): (string | number)[] => {
+    const perOp = operations.length === 0 ? "" : (msgCount / operations.length).toFixed(3);
+    return [name, sendCount, recvCount, msgCount, perOp];
+  };
+  return table(
+    "Messages",
+    ["between", "sent", "received", "messages", "per operation"],
+    [row("all", net.all), row("clients", net.clients), row("servers", net.servers)],
+  );
+}
+
+/** Renders the `--expect` bounds and the measured values. */
+export function expectationsTable({ expectations }: TestOutcome): Html | false {
+  if (expectations.length === 0) return false;
+  const rows = expectations.map(({ expectation: { metric, comparison, bound }, met, actual }) => [
+    `${metric}${comparison}${bound}`,
+    actual ?? "metric not available",
+    met ? "met" : "not met",
+  ]);
+  return table("Expectations", ["expected", "actual", ""], rows);
+}
+
+/**
+ * Renders separate sections for crashes, invalid output and invalid responses. Empty sections are
+ * omitted.
+ */
+export function nodeErrorSections({ record }: TestOutcome): Html[] {
+  const { crashes, badOutput, badResponses } = record;
+  const crashed = crashes.slice(0, ROWS_MAX).map(
+    ({ node, atNs, how, lastLines }) =>
+      html`<h3>${node} at ${formatTimestamp(atNs)}: ${how}</h3>
+        <pre>${lastLines.join("\n") || "No output on stderr."}</pre>`,
+  );
+  const outputs = badOutput
+    .slice(0, ROWS_MAX)
+    .map(({ node, atNs, line, text, reason }) => [node, formatTimestamp(atNs), line, reason, text]);
+  const responses = badResponses
+    .slice(0, ROWS_MAX)
+    .map(({ node, atNs, event, request, response, reason }) => [
+      node,
+      formatTimestamp(atNs),
+      event,
+      reason,
+      truncateJson(request),
+      truncateJson(response),
+    ]);
+  return [
+    crashes.length > 0 &&
+      html`<section>
+        <h2>Crashes</h2>
+        ${crashed}${overflowNote(crashes.length)}
+      </section>`,
+    badOutput.length > 0 &&
+      html`<section>
+        <h2>Invalid output</h2>
+        ${table("Lines that are not valid messages", ["node", "time", "line", "reason", "excerpt"], outputs)}${overflowNote(badOutput.length)}
+      </section>`,
+    badResponses.length > 0 &&
+      html`<section>
+        <h2>Invalid responses</h2>
+        ${table("Responses that violate the protocol", ["node", "time", "event", "reason", "request", "response"], responses)}${overflowNote(badResponses.length)}
+      </section>`,
+  ].filter((each) => each !== false);
+}
+
+export function resultsSection({ results, record }: TestOutcome, command: string): Html {
+  const files = ["results.json", "history.jsonl", "messages.jsonl", "plan.json"];
+  return html`<section aria-labelledby="reproduce">
+    <h2 id="reproduce">Reproduce this test</h2>
+    <pre>${command}</pre>
+    <details>
+      <summary>Test plan</summary>
+      <pre>${stringifyJson(record.plan, 2)}</pre>
+    </details>
+    <details>
+      <summary>Results</summary>
+      <pre>${truncateJson(results, 100_000, 2)}</pre>
+    </details>
+    <p>
+      Raw data: ${files.map((name) => html`<a href="${name}">${name}</a> `)}and
+      <a href="node-logs/">node-logs</a>.
+    </p>
+  </section>`;
+}
+
+function table(
+  caption: string,
+  headers: readonly string[],
+  rows: readonly (readonly (string | number)[])[],
+): Html {
+  const head = headers.map((text) => html`<th scope="col">${text}</th>`);
+  const body = rows.map(
+    (cells) =>
+      html`<tr>
+        ${cells.map((cell) => html`<td>${cell}</td>`)}
+      </tr> `,
+  );
+  return html`<div class="wide">
+    <table>
+      <caption>
+        ${caption}
+      </caption>
+      <thead>
+        <tr>
+          ${head}
+        </tr>
+      </thead>
+      <tbody>
+        ${body}
+      </tbody>
+    </table>
+  </div>`;
+}
+
+function overflowNote(count: number): Html | false {
+  return count > ROWS_MAX && html`<p>And ${count - ROWS_MAX} more in results.json.</p>`;
+}
+
+function truncateJson(value: Json, max = 500, indent = 0): string {
+  const text = stringifyJson(value, indent);
+  return text.length <= max ? text : `${text.slice(0, max)}… (${text.length} characters)`;
+}

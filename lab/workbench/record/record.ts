@@ -1,0 +1,105 @@
+/**
+ * Record of a finished test: history, faults, crashes, message counts and verdict. Used for
+ * results.json, the terminal report and the HTML page.
+ *
+ * @module
+ */
+import type { AvailabilityResult } from "../../checkers/availability.ts";
+import type { HistoryEvent, Json, Verdict } from "../../checkers/history.ts";
+import type { Latencies } from "../../checkers/latency.ts";
+import type { Stats } from "../../checkers/stats.ts";
+import type { Rule } from "../../../lib/faults/plan.ts";
+import type { EnvelopeLossReason } from "../network/envelope.ts";
+import type { ExpectationResult } from "../expectation.ts";
+import type { FaultEvent } from "../network/fault_schedule.ts";
+import type { BadOutput, Crash } from "../nodes/node_host.ts";
+import type { TestPlan } from "../plan.ts";
+import type { Anomaly, WorkloadResult } from "../workload.ts";
+
+/** A send, delivery, loss or duplication of a message. */
+export interface MessageEvent {
+  readonly id: number;
+  readonly atNs: number;
+  readonly event: "sent" | "received" | "lost" | "duplicated";
+  readonly reason?: EnvelopeLossReason;
+  readonly src: string;
+  readonly dest: string;
+  readonly body: Json;
+}
+
+/** A response that violates the workload's schema or cannot be matched to its request. */
+export interface BadResponse {
+  readonly node: string;
+  readonly atNs: number;
+  /** The invocation's position in the history. */
+  readonly event: number;
+  readonly request: Json;
+  readonly response: Json;
+  readonly reason: string;
+}
+
+/**
+ * A response sent after its client had timed out and closed. Maelstrom hits an internal error on
+ * such a response and stops reading the node's output.
+ */
+export interface LateResponse {
+  readonly node: string;
+  readonly client: string;
+  readonly atNs: number;
+}
+
+/** Raw observations from a run, before checking. */
+export interface RunRecord {
+  readonly plan: TestPlan;
+  readonly history: readonly HistoryEvent[];
+  /** The node that each client process was connected to. */
+  readonly nodeOf: ReadonlyMap<number, string>;
+  readonly faultEvents: readonly FaultEvent[];
+  /** Fault plan rules that never fired. */
+  readonly idleRules: readonly Rule[];
+  readonly crashes: readonly Crash[];
+  readonly badOutput: readonly BadOutput[];
+  readonly badResponses: readonly BadResponse[];
+  /** Responses sent to closed clients. Only the first from each node process is recorded. */
+  readonly lateResponses: readonly LateResponse[];
+  readonly endedNs: number;
+  /** Reason the run was aborted, such as a node failing to start or {@linkcode INTERRUPTED}. */
+  readonly abortReason?: string;
+}
+
+/**
+ * Abort reason for a user interrupt. The verdict is `unknown` because the nodes are not at fault.
+ */
+export const INTERRUPTED = "interrupted";
+
+/** Message counts as defined by Maelstrom (doc/results.md). */
+export interface NetCounts {
+  readonly sendCount: number;
+  readonly recvCount: number;
+  /** Number of distinct messages, regardless of how often each was delivered. */
+  readonly msgCount: number;
+}
+
+export interface NetStats {
+  readonly all: NetCounts;
+  /** Messages from or to a client. */
+  readonly clients: NetCounts;
+  /** Messages among nodes and services. */
+  readonly servers: NetCounts;
+}
+
+/** A checked run and its verdict. */
+export interface TestOutcome {
+  readonly valid: Verdict;
+  readonly record: RunRecord;
+  readonly workload: WorkloadResult;
+  readonly net: NetStats;
+  readonly stats: Stats;
+  readonly availability: AvailabilityResult;
+  readonly latencies: readonly Latencies[];
+  readonly expectations: readonly ExpectationResult[];
+  /** All problems, most severe first: crashes, workload anomalies, unmet expectations. */
+  readonly problems: readonly Anomaly[];
+  /** Contents of results.json. */
+  readonly results: Json;
+}

@@ -1,0 +1,92 @@
+/**
+ * Selects and formats anomalies and their operations, for test runs and recorded histories alike.
+ *
+ * @module
+ */
+import type { Json, Operation, Verdict } from "../../checkers/history.ts";
+import { identityOf, isList } from "../../checkers/json_values.ts";
+import { clip, clipJson } from "../format.ts";
+import type { Anomaly } from "../workload.ts";
+import { DIAGRAM_COLUMNS, type DiagramEntry } from "./failure_picture.ts";
+
+/** Returns the word that starts a report. */
+export function formatVerdict(valid: Verdict): string {
+  return valid === true ? "VALID" : valid === false ? "INVALID" : "UNKNOWN";
+}
+
+/** Returns the first problem of each anomaly type. */
+export function firstOfEach(problems: readonly Anomaly[]): Anomaly[] {
+  const seen = new Set<string>();
+  // Skip entries that only count omitted problems ("N more").
+  const cases = problems.filter(({ count }) => count === undefined);
+  return cases.filter(({ anomaly }) => !seen.has(anomaly) && seen.add(anomaly));
+}
+
+/** Summarizes the remaining problems by anomaly type, such as `3 more lost, 1 duplicated`. */
+export function summarizeRemaining(
+  problems: readonly Anomaly[],
+  shown: readonly Anomaly[],
+): string | undefined {
+  const counts = new Map<string, number>();
+  for (const problem of problems) {
+    const { anomaly, count = 1 } = problem;
+    if (!shown.includes(problem)) counts.set(anomaly, (counts.get(anomaly) ?? 0) + count);
+  }
+  if (counts.size === 0) return undefined;
+  const known = new Set(shown.map(({ anomaly }) => anomaly));
+  const parts = [...counts].map(
+    ([anomaly, count]) => `${count} ${known.has(anomaly) ? "more " : ""}${anomaly}`,
+  );
+  return parts.join(", ");
+}
+
+/** Splits a long description, such as a dependency cycle, into one line per clause. */
+export function descriptionLines({ anomaly, what }: Anomaly): string[] {
+  const line = `  ${anomaly}: ${what}`;
+  if (line.length <= DIAGRAM_COLUMNS) return [line];
+  // Drop the trailing list of transaction positions, which the diagram already shows.
+  const [first = "", ...rest] = what.replace(/ \[T\d+: [^[\]]*\]$/, "").split(/(?<=;|(?<!\.)\.) /);
+  return [`  ${anomaly}: ${first}`, ...rest.map((part) => `    ${part}`)];
+}
+
+/** Returns the distinct operations that a problem refers to, in the order it lists them. */
+export function operationsAt({ events }: Anomaly, operations: readonly Operation[]): Operation[] {
+  const byEvent = new Map<number, Operation>();
+  for (const operation of operations) {
+    byEvent.set(operation.invokedAt, operation);
+    byEvent.set(operation.completedAt, operation);
+  }
+  const found = events.map((event) => byEvent.get(event));
+  return [...new Set(found)].filter((operation) => operation !== undefined);
+}
+
+/** Formats a result. If `traced` is given, states only whether an array contains that value. */
+export function formatResult(value: Json, traced?: Json): string {
+  if (traced === undefined || !isList(value)) return clipJson(value);
+  const identity = identityOf(traced);
+  const isPresent = value.some((each) => identityOf(each) === identity);
+  return `${value.length} ${value.length === 1 ? "value" : "values"} ${isPresent ? "with" : "without"} ${clipJson(traced)}`;
+}
+
+/**
+ * Labels an operation for a timeline. Transactions have the same names as in problem descriptions:
+ * T0, T1 and so on, by their position in `operations`.
+ */
+export function diagramEntry(operation: Operation, operations: readonly Operation[]): DiagramEntry {
+  const name = operation.f === "txn" ? `T${operations.indexOf(operation)}` : operation.f;
+  return { operation, text: `${name} ${valueOf(operation)}${outcomeSuffix(operation)}` };
+}
+
+/** Formats an operation's value without JSON quotes to save space. */
+function valueOf({ f, argument, value, type }: Operation): string {
+  const known = type === "ok" ? value : argument;
+  if (f !== "txn" || !isList(known)) return clipJson(known).replaceAll('"', "");
+  const parts = known.map((part) =>
+    isList(part) ? part.map((each) => clipJson(each)).join(" ") : "",
+  );
+  return clip(parts.join(", ").replaceAll('"', ""));
+}
+
+function outcomeSuffix({ type }: Operation): string {
+  return type === "ok" ? "" : type === "fail" ? " failed" : " ?";
+}

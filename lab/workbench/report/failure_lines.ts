@@ -1,0 +1,193 @@
+/**
+ * Builds the test report: the verdict, then problems with their evidence, then summary metrics.
+ * Each line is plain text with a style tag, so that both the terminal and the HTML page can render
+ * it.
+ *
+ * @module
+ */
+import type { Json, Operation, Verdict } from "../../checkers/history.ts";
+import { operationsOf } from "../../checkers/history.ts";
+import type { MessageEvent, RunRecord, TestOutcome } from "../record/record.ts";
+import {
+  descriptionLines,
+  diagramEntry,
+  firstOfEach,
+  formatResult,
+  formatVerdict,
+  operationsAt,
+  summarizeRemaining,
+} from "./anomaly_text.ts";
+import { counterLines } from "./failure_counter.ts";
+import { pathOf } from "./failure_path.ts";
+import { pathLines } from "./failure_path_lines.ts";
+import { drawDiagram, DIAGRAM_COLUMNS } from "./failure_picture.ts";
+import { concurrentFaultLines } from "./failure_faults.ts";
+import { summaryLines } from "./failure_summary.ts";
+import { clip, formatOperationError, formatLatency, clipJson } from "../format.ts";
+import type { Anomaly } from "../workload.ts";
+import { NS_PER_MS, formatTimestamp } from "../../clock/clock.ts";
+
+export type Tone = "good" | "bad" | "unsure" | "detail" | "plain";
+
+export interface ReportLine {
+  readonly text: string;
+  readonly tone: Tone;
+}
+
+/**
+ * Returns the network events for all messages that contain a value, in chronological order. The
+ * result may also include unrelated messages.
+ */
+export type MessageLookup = (value: Json) => Iterable<MessageEvent>;
+
+export interface ReportOptions {
+  /**
+   * Finds the messages that contain a value. If omitted, values are not traced through the network.
+   */
+  readonly messages?: MessageLookup;
+  /** Directory containing the run's files. */
+  readonly directory?: string;
+}
+
+/** Maximum number of problems shown in detail. At most one is shown for each anomaly type. */
+const PROBLEMS_SHOWN = 3;
+/** Maximum number of operations listed per problem. */
+const OPERATIONS_SHOWN = 4;
+/** Number of log lines shown for a crash. This is enough for most stack traces. */
+const LAST_LINES_SHOWN = 12;
+
+/** Builds the report lines for a test outcome. */
+export function reportLines(outcome: TestOutcome, options: ReportOptions = {}): ReportLine[] {
+  const { problems, record } = outcome;
+  const lines = [verdictLine(outcome)];
+  const tone = toneOf(outcome.valid);
+  const operations = operationsOf(record.history);
+  const shown = firstOfEach(omitSecondaryProblems(outcome)).slice(0, PROBLEMS_SHOWN);
+  for (const problem of shown) {
+    lines.push(...descriptionLines(problem).map((text) => ({ text, tone })));
+    const details = detailsOf(problem, { ...outcome, operations }, options.messages);
+    const detailLines = details.map((text): ReportLine => ({ text: `    ${text}`, tone: "plain" }));
+    // Several problems may refer to the same operation. Show that operation only once.
+    const isKnown =
+      detailLines.length === 1 && lines.some(({ text }) => text === detailLines[0]!.text);
+    if (!isKnown) lines.push(...detailLines);
+  }
+  const others = summarizeRemaining(problems, shown);
+  if (others !== undefined) lines.push({ text: `  also in results.json: ${others}`, tone });
+  lines.push(...summaryLines(outcome, options.directory).map(asDetail));
+  return lines;
+}
+
+/**
+ * Omits problems caused by a malformed response, because the response itself is already reported.
+ */
+function omitSecondaryProblems({ problems, record }: TestOutcome): Anomaly[] {
+  const reported = new Set(record.badResponses.map(({ event }) => event));
+  return problems.filter(({ quotes, events: [first] }) => {
+    return quotes !== undefined || first === undefined || !reported.has(first);
+  });
+}
+
+const asDetail = (text: string): ReportLine => ({ text, tone: "detail" });
+
+function verdictLine({ valid, record: { plan, abortReason } }: TestOutcome): ReportLine {
+  const nodes = plan.nodes.length === 1 ? "1 node" : `${plan.nodes.length} nodes`;
+  const what = `${plan.workload} on ${nodes}, seed ${clip(plan.seed)}, ${plan.judgement} mode`;
+  const verdict = formatVerdict(valid);
+  const reason =
+    valid === "unknown" && abortReason === undefined
+      ? ": no violations found, but too little evidence to confirm correctness"
+      : "";
+  return { text: `${verdict}  ${what}${reason}`, tone: toneOf(valid) };
+}
+
+function toneOf(valid: Verdict): Tone {
+  return valid === true ? "good" : valid === false ? "bad" : "unsure";
+}
+
+type ReportContext = TestOutcome & { readonly operations: readonly Operation[] };
+
+function detailsOf(problem: Anomaly, context: ReportContext, messages?: MessageLookup): string[] {
+  const { record, operations } = context;
+  if (problem.anomaly === "crash") return lastLinesOf(problem, context);
+  if (problem.quotes !== undefined) return [...problem.quotes];
+  const { value } = problem;
+  const involved = operationsAt(problem, operations);
+  if (value === undefined) {
+    const [only, second] = involved;
+    if (only === undefined) return [];
+    // All of these operations were unsuccessful, so one example is enough.
+    if (problem.anomaly === "never-ok") return [formatOperation(only, context)];
+    if (second !== undefined)
+      return [...diagramLines(involved, context), ...faultLines(involved, record)];
+    const counterDetails = COUNTER_ANOMALIES.includes(problem.anomaly)
+      ? counterLines({ read: only, record, operations, ...(messages && { messages }) })
+      : [];
+    return [formatOperation(only, context), ...counterDetails];
+  }
+  const lines = involved
+    .slice(0, OPERATIONS_SHOWN)
+    .map((operation) => formatOperation(operation, context, value));
+  const path =
+    messages === undefined
+      ? []
+      : pathLines({ value, path: pathOf(value, messages(value)), record, operations });
+  // List the faults only if there is no message trace, because the trace already mentions them.
+  return [...lines, ...(path.length === 0 ? faultLines(involved, record) : path)];
+}
+
+/** Anomalies that concern a counter's final read. */
+const COUNTER_ANOMALIES: readonly string[] = ["final-read", "diverged"];
+
+/**
+ * Describes the faults that affected the operations' nodes. Covers the period from the first
+ * invocation to the last completion.
+ */
+function faultLines(involved: readonly Operation[], record: RunRecord): string[] {
+  const nodes = involved.map((operation) => record.nodeOf.get(operation.process) ?? "");
+  const ends = involved.map(({ completedNs, invokedNs }) =>
+    completedNs === Infinity ? invokedNs : completedNs,
+  );
+  const fromNs = Math.min(...involved.map(({ invokedNs }) => invokedNs));
+  return concurrentFaultLines(nodes, { fromNs, toNs: Math.max(...ends) }, record);
+}
+
+function lastLinesOf(problem: Anomaly, { problems, record }: TestOutcome): string[] {
+  const crashes = problems.filter(({ anomaly }) => anomaly === "crash");
+  const crash = record.crashes[crashes.indexOf(problem)];
+  const lines = (crash?.lastLines ?? []).flatMap((line) => line.split("\n"));
+  return lines.slice(-LAST_LINES_SHOWN).map((line) => `| ${clip(line)}`);
+}
+
+function diagramLines(
+  involved: readonly Operation[],
+  { record, operations }: ReportContext,
+): string[] {
+  const entries = involved.map((operation) => diagramEntry(operation, operations));
+  const from = Math.min(...involved.map(({ invokedNs }) => invokedNs));
+  const nodes = record.nodeOf;
+  return [
+    ...drawDiagram(entries, nodes, DIAGRAM_COLUMNS - 4),
+    `starting at ${formatTimestamp(from)}`,
+  ];
+}
+
+/**
+ * Formats an operation as one line.
+ *
+ * @param traced If given, the line states whether an array result contains this value instead of
+ *   printing the array.
+ */
+function formatOperation(operation: Operation, { record }: ReportContext, traced?: Json): string {
+  const { f, argument, value, type, invokedNs, completedNs } = operation;
+  const client = `process ${operation.process} at ${record.nodeOf.get(operation.process) ?? "?"}`;
+  const request = argument === null ? f : `${f} ${clipJson(argument)}`;
+  const duration =
+    completedNs === Infinity
+      ? ""
+      : ` after ${formatLatency((completedNs - invokedNs) / NS_PER_MS)} ms`;
+  const result = type === "ok" && value !== argument ? `: ${formatResult(value, traced)}` : "";
+  const error = record.history[operation.completedAt]?.error;
+  const reason = error === undefined ? "" : `: ${formatOperationError(error)}`;
+  return `${formatTimestamp(invokedNs)}  ${client}: ${request} -> ${type}${duration}${result}${reason}`;
+}

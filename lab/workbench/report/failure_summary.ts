@@ -1,0 +1,148 @@
+/**
+ * Builds the summary metrics at the end of a report.
+ *
+ * @module
+ */
+import { isRecord } from "../../checkers/json_values.ts";
+import { describeRule } from "../../../lib/faults/describe.ts";
+import { formatExpectation } from "../expectation.ts";
+import { messagesPerOperation } from "../record/net_tally.ts";
+import type { TestOutcome } from "../record/record.ts";
+import { idleNemeses } from "./coverage.ts";
+import { clip, formatMetric, formatLatency, formatLateResponse } from "../format.ts";
+import { formatThousands, percent } from "../../../lib/format.ts";
+
+/** Maximum number of operation types whose latencies are shown. */
+const LATENCIES_SHOWN = 5;
+/** Maximum number of satisfied `--expect` thresholds to show. */
+const EXPECTATIONS_SHOWN = 6;
+
+/**
+ * Builds one summary line per metric group.
+ *
+ * @param directory Directory containing the run's files.
+ */
+export function summaryLines(outcome: TestOutcome, directory?: string): string[] {
+  const rows: (readonly [label: string, text: string | undefined])[] = [
+    ["operations", operations(outcome)],
+    ["latency", latency(outcome)],
+    ["elements", elements(outcome)],
+    ["stable after", stableLatency(outcome)],
+    ["messages", messages(outcome)],
+    ["faults", faults(outcome)],
+    ["expected", expected(outcome)],
+    ["bad responses", badResponses(outcome)],
+    ["late response", lateResponse(outcome)],
+    ["files", directory],
+  ];
+  return rows
+    .filter(([, text]) => text !== undefined)
+    .map(([label, text]) => `  ${label.padEnd(LABEL_COLUMNS)}${text}`);
+}
+
+const LABEL_COLUMNS = 14;
+
+function operations({ stats, availability }: TestOutcome): string {
+  const { invokedCount, okFraction } = availability;
+  if (invokedCount === 0) return "none";
+  const { okCount, failCount } = stats;
+  // Operations that never completed are also indeterminate.
+  const indeterminate = Math.max(stats.infoCount, invokedCount - okCount - failCount);
+  const outcomes = `${formatThousands(okCount)} ok, ${formatThousands(failCount)} failed, ${formatThousands(indeterminate)} indeterminate`;
+  return `${outcomes}; ${percent(okFraction)} available`;
+}
+
+function latency({ latencies }: TestOutcome): string | undefined {
+  const ok = latencies.filter(({ type }) => type === "ok").slice(0, LATENCIES_SHOWN);
+  if (ok.length === 0) return undefined;
+  const parts = ok.map(
+    ({ f, quantilesMs: q }) =>
+      `${f} ${formatLatency(q["0.5"])} / ${formatLatency(q["0.99"])} / ${formatLatency(q["1"])}`,
+  );
+  return `${parts.join(", ")} ms (median / p99 / max)`;
+}
+
+/**
+ * Summarizes how many elements of a set workload were stable, lost, stale, never read or
+ * duplicated.
+ */
+function elements({ workload: { results } }: TestOutcome): string | undefined {
+  const counts = ["stable", "lost", "stale", "never-read", "duplicated"].map((status) => {
+    const count = isRecord(results) ? results[`${status}-count`] : undefined;
+    return { status, count: typeof count === "number" ? count : 0 };
+  });
+  if (!isRecord(results) || results["stable-count"] === undefined) return undefined;
+  return counts
+    .filter(({ count, status }) => count > 0 || status === "stable")
+    .map(({ status, count }) => `${formatThousands(count)} ${status}`)
+    .join(", ");
+}
+
+function stableLatency({ workload: { results } }: TestOutcome): string | undefined {
+  const q = isRecord(results) ? results["stable-latencies"] : undefined;
+  if (!isRecord(q)) return undefined;
+  const points = [q["0.5"], q["0.99"], q["1"]].filter((each) => typeof each === "number");
+  return points.length < 3
+    ? undefined
+    : `${points.map(formatLatency).join(" / ")} ms (median / p99 / max)`;
+}
+
+function messages({ net, record }: TestOutcome): string {
+  const { servers, clients } = net;
+  const invocations = record.history.filter(({ type }) => type === "invoke").length;
+  const rate = messagesPerOperation(servers, invocations);
+  const between = `${formatThousands(servers.sendCount)} between servers`;
+  const arrived =
+    servers.recvCount === servers.sendCount
+      ? ""
+      : `, ${formatThousands(servers.recvCount)} delivered`;
+  const each = rate === undefined ? "" : `${formatMetric(rate)} per operation: `;
+  return `${each}${between}${arrived}; ${formatThousands(clients.sendCount)} with clients`;
+}
+
+function faults({ record }: TestOutcome): string | undefined {
+  const { plan, faultEvents, idleRules } = record;
+  const counts = new Map<string, number>();
+  for (const { f } of faultEvents.filter(({ cuts }) => cuts?.length !== 0))
+    if (f === "cut" || f === "kill" || f === "pause") counts.set(f, (counts.get(f) ?? 0) + 1);
+  const parts = [...counts].map(
+    ([f, count]) => `${count} ${f === "cut" ? "partition" : f}${count === 1 ? "" : "s"}`,
+  );
+  const idle = new Set(idleRules.map(describeRule));
+  for (const rule of plan.faults.rules.map(describeRule))
+    parts.push(`${rule}${idle.has(rule) ? " (never fired)" : ""}`);
+  for (const kind of idleNemeses(record)) parts.push(`${kind} (never fired)`);
+  return parts.length === 0 ? undefined : parts.join(", ");
+}
+
+function expected({ expectations }: TestOutcome): string | undefined {
+  const met = expectations.filter((each) => each.met).slice(0, EXPECTATIONS_SHOWN);
+  if (met.length === 0) return undefined;
+  return met
+    .map(
+      ({ expectation, actual = 0 }) =>
+        `${formatExpectation(expectation)} (${formatMetric(actual)})`,
+    )
+    .join(", ");
+}
+
+/** Summarizes malformed responses, unless they are already reported as problems. */
+function badResponses({
+  record: { badResponses: all },
+  problems,
+}: TestOutcome): string | undefined {
+  const [first] = all;
+  const isReported = problems.some(({ anomaly }) => anomaly === "malformed-answer");
+  if (first === undefined || isReported) return undefined;
+  return `${formatThousands(all.length)}; the first from ${first.node}: ${clip(first.reason)}`;
+}
+
+/**
+ * Returns a warning if a node responded to a closed client, which would break a Maelstrom run.
+ * Skips responses already reported as problems.
+ */
+function lateResponse({ record, problems }: TestOutcome): string | undefined {
+  const [first] = record.lateResponses;
+  const isReported = problems.some(({ anomaly }) => anomaly === "unread");
+  return first === undefined || isReported ? undefined : formatLateResponse(first);
+}

@@ -1,0 +1,312 @@
+/**
+ * Executes a test in real or virtual time. Starts the nodes, runs the clients while injecting
+ * faults, ends the faults, waits for recovery and performs the final reads. Faults end exactly at
+ * the time limit, whereas Maelstrom first waits for the last operation to complete.
+ *
+ * @module
+ */
+import { stringifyJson } from "../../../lib/json.ts";
+import type { HistoryEvent } from "../../checkers/history.ts";
+import { type Clock, NS_PER_MS, NS_PER_S, sleep } from "../../clock/clock.ts";
+import type { NetworkJournal } from "../network/envelope.ts";
+import { nemesisSchedule, type FaultEvent } from "../network/fault_schedule.ts";
+import { plannedEvents } from "../network/planned_events.ts";
+import type { BadOutput, Crash, HostFactory } from "../nodes/node_host.ts";
+import { combineJournals } from "../record/journals.ts";
+import { NodeSupervisor } from "../nodes/node_supervisor.ts";
+import { Network } from "../network/network.ts";
+import {
+  type ScriptedInvocation,
+  RateLimited,
+  type Phase,
+  Unthrottled,
+  Scripted,
+} from "../clients/phases.ts";
+import type { TestPlan } from "../plan.ts";
+import type { BadResponse, RunRecord, LateResponse } from "../record/record.ts";
+import { attachServices } from "../services/services.ts";
+import { Clients } from "../clients/clients.ts";
+import type { Workload } from "../workload.ts";
+
+/** Delay between the end of all faults and the final reads. Maelstrom uses the same value. */
+export const RECOVERY_MS = 10_000;
+
+/** Time limit for the final reads. */
+const FINAL_READS_TIMEOUT_MS = 10_000;
+
+/** Maximum number of characters quoted from a message. */
+const QUOTED_MAX = 120;
+
+/** Maximum number of node errors to record for each error type. */
+const REPORTS_MAX = 1000;
+
+/**
+ * The run is aborted if traffic reaches this many messages per second. This is about 2,000 times
+ * the rate that the Gossip Glomers challenges allow.
+ */
+const FLOOD_MESSAGES = 1_000_000;
+
+/**
+ * Operations and faults recorded from an earlier run. They are replayed in place of generated ones.
+ */
+export interface Script {
+  readonly operations: readonly ScriptedInvocation[];
+  readonly faultEvents: readonly FaultEvent[];
+}
+
+export interface ExecuteOptions {
+  readonly plan: TestPlan;
+  readonly clock: Clock;
+  readonly host: HostFactory;
+  readonly workload: Workload;
+  readonly journal: NetworkJournal;
+  readonly script?: Script;
+  /** Aborts the run. */
+  readonly signal?: AbortSignal;
+  readonly watch?: Watcher;
+}
+
+/** Progress callbacks. */
+export interface Watcher {
+  phase?(what: string): void;
+  event?(event: HistoryEvent): void;
+  fault?(event: FaultEvent): void;
+}
+
+/** A run's record and the script that replays it. */
+export interface Execution {
+  readonly record: RunRecord;
+  readonly script: Script;
+}
+
+/** Executes a test. Resolves after all clients and nodes have stopped. */
+export async function executeTest(options: ExecuteOptions): Promise<Execution> {
+  const run = new TestRun(options);
+  try {
+    await run.perform();
+  } finally {
+    await run.end();
+  }
+  return run.result();
+}
+
+class TestRun {
+  readonly #options: ExecuteOptions;
+  readonly #network: Network;
+  readonly #nodes: NodeSupervisor;
+  readonly #history: HistoryEvent[] = [];
+  readonly #nodeOf = new Map<number, string>();
+  readonly #faultEvents: FaultEvent[] = [];
+  readonly #invocations: ScriptedInvocation[] = [];
+  readonly #crashes: Crash[] = [];
+  readonly #badOutput: BadOutput[] = [];
+  readonly #badResponses: BadResponse[] = [];
+  readonly #lateResponses: LateResponse[] = [];
+  /** Names of all current and former clients. */
+  readonly #clientNames = new Set<string>();
+  #clients: Clients | undefined;
+  #phase: Phase | undefined;
+  #abortReason: string | undefined;
+  #abort: (reason: string) => void = () => {};
+
+  constructor(options: ExecuteOptions) {
+    this.#options = options;
+    const { plan, clock, journal } = options;
+    this.#network = new Network({
+      clock,
+      plan,
+      journal: combineJournals([journal, this.#floodDetector()]),
+    });
+    attachServices({ network: this.#network, seed: plan.seed });
+    this.#nodes = new NodeSupervisor({
+      plan,
+      clock,
+      network: this.#network,
+      host: options.host,
+      clientName: () => this.#clientName(),
+      wasClient: (name) => this.#clientNames.has(name),
+      crashed: (crash) => {
+        pushBounded(this.#crashes, crash);
+        if (this.#nodes.running === 0) this.#abort("all nodes have exited");
+      },
+      badOutput: (bad) => pushBounded(this.#badOutput, bad),
+      onLateResponse: (late) => pushBounded(this.#lateResponses, late),
+    });
+  }
+
+  async perform(): Promise<void> {
+    const { signal } = this.#options;
+    const aborted = new Promise<string>((resolve) => {
+      this.#abort = resolve;
+    });
+    const interrupt = (): void => this.#abort("interrupted");
+    if (signal?.aborted === true) interrupt();
+    signal?.addEventListener("abort", interrupt, { once: true });
+    this.#abortReason = await Promise.race([this.#phases(), aborted]);
+    signal?.removeEventListener("abort", interrupt);
+  }
+
+  async end(): Promise<void> {
+    this.#phase?.end();
+    this.#clients?.close();
+    await this.#nodes.stop();
+  }
+
+  result(): Execution {
+    const { plan } = this.#options;
+    const { injector } = this.#network.faults;
+    const record: RunRecord = {
+      plan,
+      history: this.#history,
+      nodeOf: this.#nodeOf,
+      faultEvents: this.#faultEvents,
+      idleRules: plan.faults.rules.filter((_, rule) => injector.fired[rule] === 0),
+      crashes: this.#crashes,
+      badOutput: this.#badOutput,
+      badResponses: this.#badResponses,
+      lateResponses: this.#lateResponses,
+      endedNs: this.#options.clock.nowNs(),
+      ...(this.#abortReason === undefined ? {} : { abortReason: this.#abortReason }),
+    };
+    // Omit faults that came from the fault plan, since a replay injects them again.
+    const faultEvents = this.#faultEvents.filter(({ rule }) => rule === undefined);
+    return { record, script: { operations: this.#invocations, faultEvents } };
+  }
+
+  /** Runs all phases. Resolves with an error message if setup fails. */
+  async #phases(): Promise<string | undefined> {
+    const { plan, workload, watch } = this.#options;
+    watch?.phase?.("starting");
+    const problem = (await this.#nodes.start()) ?? (await this.#openClients());
+    if (problem !== undefined) return problem;
+    watch?.phase?.("running");
+    await this.#main();
+    if (workload.finalSource === undefined || plan.timeLimitMs === 0) return undefined;
+    watch?.phase?.("recovering");
+    await sleep(this.#options.clock, RECOVERY_MS * NS_PER_MS);
+    watch?.phase?.("final reads");
+    await this.#final();
+    return undefined;
+  }
+
+  #openClients(): Promise<string | undefined> {
+    const { plan, clock, workload, watch } = this.#options;
+    this.#clients = new Clients({
+      clock,
+      network: this.#network,
+      workload,
+      unmatched: this.#nodes.unmatched,
+      nodes: plan.nodes,
+      concurrency: plan.concurrency,
+      clientName: () => this.#clientName(),
+      write: (event) => {
+        this.#history.push(event);
+        this.#phase?.onEvent(event);
+        watch?.event?.(event);
+      },
+      onOpen: (id, node) => this.#nodeOf.set(id, node),
+      onBadResponse: (bad) => pushBounded(this.#badResponses, bad),
+      onIdle: (thread) => this.#phase?.onIdle(thread),
+    });
+    const setupRequest = workload.setupRequest?.();
+    if (setupRequest === undefined) return Promise.resolve(undefined);
+    const { responseType, ...content } = setupRequest;
+    return this.#clients.setUp(content, responseType);
+  }
+
+  async #main(): Promise<void> {
+    const { plan, clock, script } = this.#options;
+    const startNs = clock.nowNs();
+    this.#network.beginFaults();
+    const scheduled = [
+      ...plannedEvents(plan, this.#network.faults),
+      ...(script === undefined ? nemesisSchedule(plan) : []),
+    ];
+    // Generated fault times are relative to the start of the main phase, whereas replayed times are
+    // already absolute.
+    const faultEvents = scheduled.map((event) => ({ ...event, atNs: event.atNs + startNs }));
+    const cancels = [...faultEvents, ...(script?.faultEvents ?? [])].map((event) =>
+      clock.at(event.atNs, () => this.#inject(event)),
+    );
+    // End the faults at the time limit so that pending operations can still complete.
+    const finish = (): void => {
+      for (const cancel of cancels) cancel();
+      this.#phase?.end();
+      for (const event of this.#nodes.recoveryEvents(clock.nowNs())) this.#inject(event);
+    };
+    const limitNs = plan.timeLimitMs * NS_PER_MS;
+    if (script === undefined && plan.rate === 0) {
+      await sleep(clock, limitNs);
+    } else {
+      this.#phase = this.#mainPhase();
+      cancels.push(clock.at(startNs + limitNs, finish));
+      await this.#phase.finished;
+    }
+    finish();
+    this.#phase = undefined;
+  }
+
+  #mainPhase(): Phase {
+    const { plan, clock, workload, script } = this.#options;
+    const onInvoke = (operation: ScriptedInvocation): void =>
+      void this.#invocations.push(operation);
+    const common = { clock, clients: this.#clients!, onInvoke };
+    if (script !== undefined) return new Scripted({ ...common, script: script.operations });
+    const { rate, seed } = plan;
+    return new RateLimited({ ...common, source: workload.source(), rate, seed });
+  }
+
+  async #final(): Promise<void> {
+    const { plan, clock, workload } = this.#options;
+    this.#phase = new Unthrottled({
+      clock,
+      clients: this.#clients!,
+      source: workload.finalSource!(),
+      onInvoke: () => {},
+      seed: plan.seed,
+    });
+    const phase = this.#phase;
+    const cancel = clock.at(clock.nowNs() + FINAL_READS_TIMEOUT_MS * NS_PER_MS, () => phase.end());
+    await phase.finished;
+    cancel();
+    this.#phase = undefined;
+  }
+
+  /** Creates a network observer that aborts the run before a message flood exhausts memory. */
+  #floodDetector(): NetworkJournal {
+    let second = 0;
+    let messages = 0;
+    return {
+      sent: ({ src, dest, body }, atNs) => {
+        const now = Math.floor(atNs / NS_PER_S);
+        if (now !== second) messages = 0;
+        second = now;
+        messages += 1;
+        if (messages === FLOOD_MESSAGES) {
+          const last = `most recently from ${src} to ${dest}: ${stringifyJson(body).slice(0, QUOTED_MAX)}`;
+          this.#abort(`message flood: ${FLOOD_MESSAGES} messages in one second, ${last}`);
+        }
+      },
+      received: () => {},
+      lost: () => {},
+      duplicated: () => {},
+    };
+  }
+
+  #inject(event: FaultEvent): void {
+    // Ignore faults that fire after the nodes have been stopped.
+    if (!this.#nodes.inject(event)) return;
+    this.#faultEvents.push(event);
+    this.#options.watch?.fault?.(event);
+  }
+
+  #clientName(): string {
+    const name = `c${this.#clientNames.size}`;
+    this.#clientNames.add(name);
+    return name;
+  }
+}
+
+function pushBounded<T>(reports: T[], report: T): void {
+  if (reports.length < REPORTS_MAX) reports.push(report);
+}

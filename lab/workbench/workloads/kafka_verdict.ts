@@ -1,0 +1,126 @@
+/**
+ * Converts the kafka checker's output into Maelstrom-format results and problem descriptions.
+ *
+ * @module
+ */
+import type { HistoryEvent, Json, CheckMode } from "../../checkers/history.ts";
+import { identityOf } from "../../checkers/json_values.ts";
+import { kafka as checkKafka } from "../../checkers/kafka/kafka.ts";
+import type { LogAnomaly, LogFinding } from "../../checkers/kafka/findings.ts";
+import { NS_PER_S } from "../../clock/clock.ts";
+import type { Anomaly, WorkloadResult } from "../workload.ts";
+import { worstLag } from "./kafka_lag.ts";
+import { formatFinding } from "./kafka_format.ts";
+import { eventOf, limitProblems } from "./verdicts.ts";
+
+export function checkLog(history: readonly HistoryEvent[], judgement: CheckMode): WorkloadResult {
+  const { valid, errorTypes, badErrorTypes, anomalies, remarks } = checkKafka(history, judgement);
+  const lag = worstLag(history);
+  const entries = errorTypes.map(
+    (name) => [name, anomalyToJson(name, anomalies[name]!, history)] as const,
+  );
+  return {
+    valid,
+    results: {
+      "valid?": valid,
+      "error-types": errorTypes,
+      "bad-error-types": badErrorTypes,
+      "info-txn-causes": causesOf(history),
+      "worst-realtime-lag": {
+        process: lag?.process ?? null,
+        key: lag?.key ?? null,
+        time: (lag?.timeNs ?? 0) / NS_PER_S,
+        lag: (lag?.lagNs ?? 0) / NS_PER_S,
+      },
+      ...(remarks.length > 0 ? { remarks } : {}),
+      ...Object.fromEntries(entries),
+    },
+    problems: [
+      ...badErrorTypes.toSorted(bySeverity).flatMap((name) => {
+        const { count, shown: cases } = anomalies[name]!;
+        return limitProblems(
+          name,
+          count,
+          cases.map((finding) => problemOf(name, finding, history)),
+        );
+      }),
+      ...(valid === "unknown"
+        ? remarks.map((what) => ({ anomaly: "nothing-read", what, events: [] }))
+        : []),
+    ],
+  };
+}
+
+/**
+ * The order in which anomalies are reported, with likely root causes first. Anomalies that are not
+ * listed here come last.
+ */
+const WORST_FIRST = [
+  "lost-write",
+  "inconsistent-offsets",
+  "phantom",
+  "duplicate",
+  "G1a",
+  "committed-backwards",
+  "committed-unsent",
+  "precommitted-read",
+  "poll-skip",
+  "int-poll-skip",
+  "nonmonotonic-poll",
+  "int-nonmonotonic-poll",
+  "nonmonotonic-send",
+  "int-nonmonotonic-send",
+  "G1c",
+  "G1c-realtime",
+  "unseen",
+] as const;
+
+function bySeverity(a: string, b: string): number {
+  return rankOf(a) - rankOf(b);
+}
+
+function rankOf(name: string): number {
+  const rank = WORST_FIRST.findIndex((each) => each === name);
+  return rank === -1 ? WORST_FIRST.length : rank;
+}
+
+function problemOf(
+  anomaly: string,
+  finding: LogFinding,
+  history: readonly HistoryEvent[],
+): Anomaly {
+  const events = [...new Set(finding.operations)].toSorted((a, b) => a - b);
+  return { anomaly, what: formatFinding(anomaly, finding, history), events };
+}
+
+/**
+ * Converts an anomaly to the results.json format. For `unseen`, the per-key counts and message
+ * lists cover only the findings in `shown`.
+ */
+function anomalyToJson(
+  name: string,
+  { count, shown: findings }: LogAnomaly,
+  history: readonly HistoryEvent[],
+): Json {
+  if (name === "unseen") {
+    const ofKeys = findings.map(({ key = "", values = [] }) => [key, values] as const);
+    return {
+      unseen: Object.fromEntries(ofKeys.map(([key, values]) => [key, values.length])),
+      messages: Object.fromEntries(ofKeys),
+    };
+  }
+  const errs = findings.map(({ operations, ...finding }) => ({
+    ...(finding as { readonly [field: string]: Json }),
+    ops: operations.map((at) => eventOf(history, at)),
+  }));
+  return { count, errs };
+}
+
+/** Returns the distinct errors from indeterminate `send` and `poll` operations. */
+function causesOf(history: readonly HistoryEvent[]): Json[] {
+  const causes = new Map<number | string, Json>();
+  for (const { type, f, error } of history)
+    if (type === "info" && (f === "send" || f === "poll") && error !== undefined)
+      causes.set(identityOf(error), error);
+  return [...causes.values()];
+}

@@ -1,0 +1,87 @@
+/**
+ * Tests how strict mode uses real time to order a register's values. The verdicts are compared with
+ * those of the linearizability checker and a brute-force search.
+ */
+import { describe, expect, it } from "vitest";
+
+import type { HistoryEvent } from "../../../../lab/checkers/history.ts";
+import { checkLinearizability } from "../../../../lab/checkers/linearizability/linearizability.ts";
+import { casRegister } from "../../../../lab/checkers/register_model.ts";
+import { checkRwRegister } from "../../../../lab/checkers/transactions/rw_register.ts";
+import { loadCases } from "./oracle.ts";
+import { hasSerialOrder } from "./serial_order.ts";
+import { seededRandom } from "../../../../lib/random.ts";
+import type { Random } from "../../../../lib/random.ts";
+
+/** Generates a concurrent single-register history with occasional stale reads. */
+function register(random: Random, stale: number): HistoryEvent[] {
+  const history: HistoryEvent[] = [];
+  const states: (number | null)[] = [null];
+  const open = new Map<number, () => HistoryEvent>();
+  const clients = Array.from({ length: 3 }, (_, client) => client);
+  for (let step = 0; step < 40; step++) {
+    const at = Math.floor(random() * clients.length);
+    const process = clients[at]!;
+    const end = open.get(process);
+    const event = (type: HistoryEvent["type"], f: string, value: number | null): HistoryEvent => ({
+      process,
+      type,
+      f: "txn",
+      value: [[f, "x", value]],
+    });
+    if (end !== undefined) {
+      open.delete(process);
+      history.push(end());
+    } else if (random() < 0.5) {
+      history.push(event("invoke", "w", step));
+      // Choose at random whether the write takes effect when it is invoked or when it completes.
+      // One write in ten gets an unknown outcome.
+      const late = random() < 0.5;
+      if (!late) states.push(step);
+      const isLost = random() < 0.1;
+      if (isLost) clients[at] = process + 3;
+      open.set(process, () => {
+        if (late && !isLost) states.push(step);
+        return event(isLost ? "info" : "ok", "w", step);
+      });
+      if (isLost) history.push(open.get(process)!());
+    } else {
+      history.push(event("invoke", "r", null));
+      const back = random() < stale ? 1 + Math.floor(random() * 3) : 1;
+      const value = states.at(-back) ?? null;
+      open.set(process, () => event("ok", "r", value));
+    }
+  }
+  return history;
+}
+
+function isLinearizable(history: readonly HistoryEvent[]): boolean | "unknown" {
+  const steps = history.map((event): HistoryEvent => {
+    const [[f, , value]] = event.value as unknown as [[string, string, number | null]];
+    return { ...event, f: f === "r" ? "read" : "write", value };
+  });
+  return checkLinearizability(steps, { model: casRegister("strict") }).valid;
+}
+
+describe("single-operation transactions on one register", () => {
+  it("accepts a history as strictly serializable if and only if it is linearizable", () => {
+    const verdicts = { true: 0, false: 0 };
+    for (let seed = 0; seed < 300; seed++) {
+      const history = register(seededRandom(`${seed}`), (seed % 3) / 10);
+      const expected = isLinearizable(history);
+      const { valid, anomalies } = checkRwRegister(history, { mode: "strict" });
+      expect({ seed, valid, names: Object.keys(anomalies) }).toMatchObject({ valid: expected });
+      verdicts[`${expected as boolean}`] += 1;
+    }
+    expect(Math.min(...Object.values(verdicts))).toBeGreaterThan(50);
+  });
+});
+
+it("strict mode agrees with a brute-force search on all but two recorded histories", () => {
+  const wrong: number[] = [];
+  for (const { id, history } of loadCases("txn_rw_register")) {
+    const { valid } = checkRwRegister(history, { mode: "strict" });
+    if (valid !== hasSerialOrder(history)) wrong.push(id);
+  }
+  expect(wrong).toEqual([118, 460]);
+});

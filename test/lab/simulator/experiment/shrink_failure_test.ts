@@ -1,0 +1,88 @@
+/** Tests that shrinking a scenario preserves the original failure. */
+import { describe, expect, test } from "vitest";
+
+import { shrink } from "../../../../lab/simulator/experiment/shrink.ts";
+import { driveSync } from "../../../../lab/simulator/experiment/shrinking.ts";
+import { type Simulate, trial } from "../../../../lab/simulator/experiment/trial.ts";
+import { NO_EXCEPTION } from "../../../../lab/simulator/world/exceptions.ts";
+import type { Violation } from "../../../../lab/simulator/invariants/checker.ts";
+import type { SimulationOutcome } from "../../../../lab/simulator/world/outcome.ts";
+import { DEFAULT_SCENARIO, type Scenario } from "../../../../lab/simulator/world/scenario.ts";
+import { simulate } from "./fake_simulator.ts";
+
+const SCENARIO: Scenario = { ...DEFAULT_SCENARIO, faultsMs: 1000, convergenceRoundsMax: 50 };
+
+/** Returns the time at which a run that never converges is stopped. */
+function deadlineMs({ faultsMs, convergenceRoundsMax, gossipMs }: Scenario): number {
+  return faultsMs + Math.max(1, convergenceRoundsMax) * gossipMs;
+}
+
+function violations(...checkers: string[]): Violation[] {
+  return checkers.map((checker) => ({ checker, atMs: 700, robot: 0, what: "bad" }));
+}
+
+function shrinkWith(run: Simulate) {
+  return driveSync(shrink(SCENARIO), (scenario) => trial(scenario, run));
+}
+
+/** Returns `run` unchanged. Exists only to infer the parameter types of an inline function. */
+function simulator(run: Simulate): Simulate {
+  return run;
+}
+
+function outcomeOf(scenario: Scenario, overrides: Partial<SimulationOutcome>): SimulationOutcome {
+  return { ...simulate(scenario), virtualMs: 700, violations: [], ...overrides };
+}
+
+describe("shrinking a safety violation", () => {
+  test("reports the original violation even if the shrunk scenario also fails another checker", () => {
+    const run = simulator((scenario) => {
+      const checkers = scenario.robots > 3 ? ["a"] : scenario.robots > 2 ? ["b", "a"] : ["b"];
+      return outcomeOf(scenario, { violations: violations(...checkers) });
+    });
+    const { scenario, violation } = shrinkWith(run)!;
+    expect(scenario.robots).toBe(3);
+    expect(violation.checker).toBe("a");
+  });
+
+  test("truncates the run without turning the failure into a timeout", () => {
+    const run = simulator((scenario) => {
+      const inTime = scenario.words > 8;
+      return outcomeOf(scenario, {
+        virtualMs: inTime ? 700 : deadlineMs(scenario),
+        violations: violations("a"),
+      });
+    });
+    const { scenario } = shrinkWith(run)!;
+    expect(scenario).toMatchObject({ words: 9, robots: 1, convergenceRoundsMax: 0 });
+  });
+});
+
+test("keeps the convergence deadline when shrinking a liveness violation", () => {
+  const run = simulator((scenario) =>
+    outcomeOf(scenario, {
+      virtualMs: deadlineMs(scenario),
+      violations: scenario.robots > 1 ? violations("convergence") : [],
+    }),
+  );
+  const { scenario } = shrinkWith(run)!;
+  expect(scenario).toMatchObject({ robots: 2, words: 1, convergenceRoundsMax: 50 });
+});
+
+test("shrinks a scenario that throws an exception", () => {
+  const run = simulator((scenario) => {
+    if (scenario.words > 2) throw new TypeError("no");
+    return outcomeOf(scenario, {});
+  });
+  const { scenario, violation } = shrinkWith(run)!;
+  expect(scenario).toMatchObject({ words: 3, robots: 1 });
+  expect(violation).toMatchObject({
+    checker: NO_EXCEPTION,
+    what: expect.stringContaining("TypeError: no"),
+  });
+});
+
+test("returns undefined for a passing scenario", () => {
+  const run = simulator((scenario) => outcomeOf(scenario, {}));
+  expect(shrinkWith(run)).toBeUndefined();
+});

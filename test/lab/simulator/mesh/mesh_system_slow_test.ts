@@ -1,0 +1,23 @@
+/**
+ * Runs the real mesh against the oracle in random deployments.
+ */
+import { expect, test } from "vitest";
+
+import { deploymentScenario } from "../../../../lab/simulator/deployment/deployment_scenario.ts";
+import { simulate } from "../../../../lab/simulator/mesh/mesh_system.ts";
+import { runs, seeds } from "../../../support/runs.ts";
+
+const NODES_MAX = runs(4, 8);
+
+test.each(seeds(12, 200))("keeps every guarantee with seed %s", async (seed) => {
+  const nodes = 1 + (Number(seed) % NODES_MAX);
+  const { violations } = await simulate(deploymentScenario(seed, { nodes }));
+  expect(violations).toEqual([]);
+});
+
+test("checks flushed transactions and produces the same outcome for the same seed", async () => {
+  const scenario = deploymentScenario("1", { nodes: 3, faultsMs: 10_000 });
+  const outcome = await simulate(scenario);
+  expect(outcome.counters?.["flushed"]).toBeGreaterThan(0);
+  expect(await simulate(scenario)).toEqual(outcome);
+});

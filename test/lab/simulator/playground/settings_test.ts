@@ -1,0 +1,80 @@
+/**
+ * Tests that settings round-trip through the URL and that a malformed URL cannot break the
+ * playground.
+ */
+import * as fc from "fast-check";
+import { describe, expect, it } from "vitest";
+
+import { LESSON } from "../../../../lab/simulator/playground/lesson.ts";
+import {
+  toFragment,
+  DEFAULT_SETTINGS,
+  variantsOf,
+  LIMITS,
+  scenarioOf,
+  parseFragment,
+  activeFault,
+  toggleFault,
+} from "../../../../lab/simulator/playground/settings.ts";
+import { parsePlan } from "../../../../lib/faults/plan_schema.ts";
+
+describe("URL fragment", () => {
+  it.each(LESSON.map(({ title, settings }) => [title, settings] as const))(
+    "round-trips the settings of lesson step %s",
+    (_, step) => {
+      const settings = { ...DEFAULT_SETTINGS, ...step };
+      expect(parseFragment(toFragment(settings))).toEqual(settings);
+    },
+  );
+
+  it("parseFragment() returns valid settings for any URL fragment", () => {
+    const name = fc.constantFrom(...Object.keys(DEFAULT_SETTINGS), "cut", "kill");
+    const value = fc.oneof(
+      fc.string(),
+      fc.integer().map(String),
+      fc.constantFrom("r1:5-9", "r0:1-", "r999:1-2", "9-5", "0-0", "99999-", "NaN", "1e9"),
+    );
+    fc.assert(
+      fc.property(fc.array(fc.tuple(name, value)), (pairs) => {
+        const settings = parseFragment(new URLSearchParams(pairs).toString());
+        for (const [each, [min, max]] of Object.entries(LIMITS)) {
+          const given = settings[each as keyof typeof LIMITS];
+          expect(given).toBeGreaterThanOrEqual(min);
+          expect(given).toBeLessThanOrEqual(max);
+        }
+        expect(parseFragment(toFragment(settings))).toEqual(settings);
+        for (const variant of variantsOf(settings)) {
+          expect(parsePlan(scenarioOf(settings, variant).plan)).toMatchObject({ ok: true });
+        }
+      }),
+    );
+  });
+});
+
+describe("manual fault", () => {
+  const faults = [
+    { kind: "cut", fromMs: 100, toMs: 200 },
+    { kind: "kill", robot: 2, fromMs: 50 },
+  ] as const;
+  const settings = { ...DEFAULT_SETTINGS, faults };
+
+  it("a fault is active from its start time (inclusive) to its end time (exclusive)", () => {
+    const now = (nowMs: number): unknown => activeFault(settings, "cut", undefined, nowMs);
+    expect([now(99), now(100), now(199), now(200)]).toEqual([
+      undefined,
+      faults[0],
+      faults[0],
+      undefined,
+    ]);
+    expect(activeFault(settings, "kill", 1, 60)).toBeUndefined();
+    expect(activeFault(settings, "kill", 2, 60)).toBe(faults[1]);
+  });
+
+  it("toggling ends an active fault, and a new fault replaces the later ones it overlaps", () => {
+    expect(toggleFault(settings, "kill", 2, 9000)).toEqual([
+      faults[0],
+      { ...faults[1], toMs: 9000 },
+    ]);
+    expect(toggleFault(settings, "cut", 0, 20)).toEqual([faults[1], { kind: "cut", fromMs: 20 }]);
+  });
+});

@@ -1,0 +1,47 @@
+import { expect, onTestFinished, test, vi } from "vitest";
+import { testNode } from "../../../lab/testing/mod.ts";
+import noRetry from "../../workbench/broken/broadcast_no_retry.ts";
+import echo from "../../workbench/correct/echo.ts";
+
+const ECHO = { workload: "echo", nodeCount: 1, timeLimitMs: 2000 } as const;
+
+test("finds a bug only under faults, identically in concurrent runs", async () => {
+  const options = { workload: "broadcast", timeLimitMs: 5000 } as const;
+  const lossy = { ...options, faults: { rules: [{ kind: "loss", rate: 0.8 }] } } as const;
+  const [healthy, first, second] = await Promise.all(
+    [options, lossy, lossy].map((each) => testNode(noRetry, { ...each, strict: true })),
+  );
+  expect(healthy!.valid).toBe(true);
+  expect(first).toMatchObject({ valid: false, explanation: expect.stringMatching(/^INVALID/) });
+  expect(second).toEqual(first);
+});
+
+test("lets a node use the test runner's console, which reads the clock", async () => {
+  const log = vi.spyOn(console, "log").mockImplementation(() => void Date.now());
+  onTestFinished(() => log.mockRestore());
+  const { valid, explanation } = await testNode((node) => {
+    console.log("starting");
+    echo(node);
+  }, ECHO);
+  expect(valid, explanation).toBe(true);
+});
+
+test("reports a node's unhandled rejection in the verdict, not to the test runner", async () => {
+  const { valid, explanation } = await testNode((node) => {
+    echo(node);
+    node.after(500, () => void Promise.reject(new Error("detached")));
+  }, ECHO);
+  expect(valid).toBe(false);
+  expect(explanation).toContain("detached");
+});
+
+test.each<[object, string]>([
+  [{ nemesys: ["kill"] }, "nemesys"],
+  [{ nemesis: ["kil"] }, "nemesis[0]"],
+  [{ workload: undefined }, "workload"],
+  [{ rate: 0 }, "rate"],
+  [{ consistencyModels: ["causal"] }, "expected an isolation level"],
+  [{ faults: { rules: [{ kind: "loss", rate: 1, to: ["n9"] }] } }, "unknown node n9"],
+])("rejects the options %j", async (options, message) => {
+  await expect(testNode(echo, { ...ECHO, ...options })).rejects.toThrow(message);
+});

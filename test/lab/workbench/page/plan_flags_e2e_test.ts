@@ -1,0 +1,26 @@
+/** Tests that the reproduction command can be pasted into a shell. */
+import { execFileSync } from "node:child_process";
+import { expect, test } from "vitest";
+
+import { commandOf } from "../../../../lab/workbench/page/plan_flags.ts";
+import { shellQuote } from "../../../../ui/terminal/printable.ts";
+import { DEFAULT_PLAN } from "../../../../lab/workbench/plan.ts";
+
+test("quoted arguments round-trip through a shell", () => {
+  const words = ["/a b/node.ts", "it's", '"$HOME" `x`', "", "./plain.ts", "*"];
+  const output = execFileSync("sh", ["-c", `printf '%s\\n' ${words.map(shellQuote).join(" ")}`], {
+    encoding: "utf8",
+  });
+  expect(output.split("\n").slice(0, -1)).toEqual(words);
+  expect(shellQuote("./plain.ts")).toBe("./plain.ts");
+});
+
+test("quotes a path that contains a space", () => {
+  const command = commandOf(DEFAULT_PLAN, `--module ${shellQuote("/a b/node.ts")}`);
+  expect(command).toContain("--module '/a b/node.ts' ");
+});
+
+test("includes --delivery only when it differs from the default", () => {
+  expect(commandOf({ ...DEFAULT_PLAN, delivery: "maelstrom" })).toContain(" --delivery maelstrom ");
+  expect(commandOf(DEFAULT_PLAN)).not.toContain("--delivery");
+});
