@@ -11,7 +11,7 @@
  */
 import { isRpcError } from "../../lab/node/message.ts";
 import type { Node } from "../../lab/node/node.ts";
-import { generationName } from "../../robots/gossip/generation_name.ts";
+import { generationName } from "./gossip/generation_name.ts";
 import { LocalCount, parseStoredCount } from "./local_count.ts";
 import { SharedReads } from "./shared_reads.ts";
 

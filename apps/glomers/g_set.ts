@@ -11,8 +11,8 @@
 import { GSet } from "../../crdt/types/g_set.ts";
 import { parseJson, stringifyJson } from "../../lib/json.ts";
 import type { Node } from "../../lab/node/node.ts";
-import { startGossip } from "../../robots/gossip/start_gossip.ts";
-import { gossipOptions } from "../../robots/gossip/options.ts";
+import { startGossip } from "./gossip/start_gossip.ts";
+import { gossipOptions } from "./gossip/options.ts";
 
 export default (node: Node): void => {
   const set = new GSet();

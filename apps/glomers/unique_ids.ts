@@ -10,7 +10,7 @@
  * @module
  */
 import type { Node } from "../../lab/node/node.ts";
-import { generationName } from "../../robots/gossip/generation_name.ts";
+import { generationName } from "./gossip/generation_name.ts";
 
 /** Base 36 keeps ids short and readable. */
 const RADIX = 36;

@@ -4,7 +4,7 @@
  * @module
  */
 import type { Browser } from "playwright-core";
-import { watchMesh } from "../../coordinator/run/watch/watch_mesh.ts";
+import { watchMesh } from "../../apps/dashboard/watch_mesh.ts";
 import { Mesh } from "../../mesh/mod.ts";
 import { sleep } from "../../lib/platform/deadline.ts";
 

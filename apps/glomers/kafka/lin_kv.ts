@@ -17,7 +17,7 @@
 import type { Node } from "../../../lab/node/node.ts";
 import { ChainReplica } from "./chain_replica.ts";
 import { commitPastEndError, serveLogs } from "./requests.ts";
-import { generationName } from "../../../robots/gossip/generation_name.ts";
+import { generationName } from "../gossip/generation_name.ts";
 import { parseOptions, integerOption } from "../../../lab/node/options.ts";
 
 const PERIOD_MS_MAX = 5000;

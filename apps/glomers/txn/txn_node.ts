@@ -9,9 +9,9 @@
  * @module
  */
 import type { Node } from "../../../lab/node/node.ts";
-import { startGossip } from "../../../robots/gossip/start_gossip.ts";
-import { gossipOptions } from "../../../robots/gossip/options.ts";
-import { generationName } from "../../../robots/gossip/generation_name.ts";
+import { startGossip } from "../gossip/start_gossip.ts";
+import { gossipOptions } from "../gossip/options.ts";
+import { generationName } from "../gossip/generation_name.ts";
 import { parseTransaction, TxnReplica } from "./replica.ts";
 
 /**

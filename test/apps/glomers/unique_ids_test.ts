@@ -2,7 +2,7 @@
 import { describe, expect, it } from "vitest";
 
 import { seededRandom } from "../../../lib/random.ts";
-import { generationName } from "../../../robots/gossip/generation_name.ts";
+import { generationName } from "../../../apps/glomers/gossip/generation_name.ts";
 import uniqueIds from "../../../apps/glomers/unique_ids.ts";
 import { KILLS_AND_PAUSES, PARTITIONS, trial } from "../../workbench/parts/trial.ts";
 import { type NodeHarness, startInitializedNode } from "../../lab/node/fixture.ts";

@@ -2,10 +2,10 @@
 import type { Browser, Page } from "playwright-core";
 import { afterAll, beforeAll, expect, it, onTestFinished } from "vitest";
 
-import { watchMesh } from "../../../../coordinator/run/watch/watch_mesh.ts";
-import { Mesh } from "../../../../mesh/mod.ts";
-import { openWatched, startChromium } from "../../../../tools/chromium.ts";
-import { eventually } from "../../../support/eventually.ts";
+import { watchMesh } from "../../../apps/dashboard/watch_mesh.ts";
+import { Mesh } from "../../../mesh/mod.ts";
+import { openWatched, startChromium } from "../../../tools/chromium.ts";
+import { eventually } from "../../support/eventually.ts";
 
 const LISTEN = { port: 0, host: "127.0.0.1" };
 

@@ -3,13 +3,13 @@
  *
  * @module
  */
-import { STRATEGY_NAMES } from "../../crdt/reconcile/strategy.ts";
+import { STRATEGY_NAMES } from "../../../crdt/reconcile/strategy.ts";
 import {
   type GossipOptions,
   PERIOD_MS_DEFAULT,
   PUSH_MS_DEFAULT,
-} from "../../crdt/gossip/gossip.ts";
-import { oneOf, parseOptions, integerOption } from "../../lab/node/options.ts";
+} from "../../../crdt/gossip/gossip.ts";
+import { oneOf, parseOptions, integerOption } from "../../../lab/node/options.ts";
 
 /**
  * Upper bound for intervals. A test run lasts about a minute, so longer timers would never fire.

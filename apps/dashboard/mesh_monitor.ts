@@ -3,11 +3,11 @@
  *
  * @module
  */
-import { mergeVersions } from "../../../lib/version_vector.ts";
-import type { Member } from "../../../mesh/membership/member.ts";
-import { formatMeshMetrics } from "../../../mesh/monitoring/metrics.ts";
-import type { NodeSample } from "../../../mesh/monitoring/node_sample.ts";
-import { formatMetric, samplesBy } from "../../../lib/platform/prometheus.ts";
+import { mergeVersions } from "../../lib/version_vector.ts";
+import type { Member } from "../../mesh/membership/member.ts";
+import { formatMeshMetrics } from "../../mesh/monitoring/metrics.ts";
+import type { NodeSample } from "../../mesh/monitoring/node_sample.ts";
+import { formatMetric, samplesBy } from "../../lib/platform/prometheus.ts";
 import { NodeMonitor, type NodeReading } from "./node_monitor.ts";
 
 /** A replica counts as behind after this long. It allows for several rounds of anti-entropy. */

@@ -4,15 +4,15 @@
  */
 import { describe, expect, it } from "vitest";
 
-import { isRobotId, type RobotId } from "../../../lib/ids.ts";
-import { ClusterClock } from "../../../robots/gossip/cluster_clock.ts";
-import { NodeTransport, RobotNames } from "../../../robots/gossip/node_transport.ts";
-import type { Message } from "../../../lab/node/message.ts";
-import type { Content, Handler } from "../../../lab/node/node.ts";
-import { MESSAGE_BYTES_MAX, TransportClosedError } from "../../../lib/transport/transport.ts";
-import { type Harness, join, message } from "../../conformance/harness.ts";
-import { faultConformance } from "../../conformance/fault_conformance.ts";
-import { stateConformance } from "../../conformance/state_conformance.ts";
+import { isRobotId, type RobotId } from "../../../../lib/ids.ts";
+import { ClusterClock } from "../../../../apps/glomers/gossip/cluster_clock.ts";
+import { NodeTransport, RobotNames } from "../../../../apps/glomers/gossip/node_transport.ts";
+import type { Message } from "../../../../lab/node/message.ts";
+import type { Content, Handler } from "../../../../lab/node/node.ts";
+import { MESSAGE_BYTES_MAX, TransportClosedError } from "../../../../lib/transport/transport.ts";
+import { type Harness, join, message } from "../../../conformance/harness.ts";
+import { faultConformance } from "../../../conformance/fault_conformance.ts";
+import { stateConformance } from "../../../conformance/state_conformance.ts";
 
 const NAMES = "abcdefgh".split("");
 

@@ -1,15 +1,15 @@
 /** Tests the verdict on whether replicas agree, with real nodes in virtual time. */
 import { expect, test } from "vitest";
 
-import { MeshDashboard } from "../../../../coordinator/run/watch/mesh_dashboard.ts";
+import { MeshDashboard } from "../../../apps/dashboard/mesh_dashboard.ts";
 import {
   formatViewMetrics,
   MeshMonitor,
   type MeshView,
-} from "../../../../coordinator/run/watch/mesh_monitor.ts";
-import { type Mesh, MeshObserver } from "../../../../mesh/mod.ts";
-import { parseMeshMetrics } from "../../../support/metrics.ts";
-import { type MeshSimulation, simulateMesh } from "../../../support/simulated_mesh.ts";
+} from "../../../apps/dashboard/mesh_monitor.ts";
+import { type Mesh, MeshObserver } from "../../../mesh/mod.ts";
+import { parseMeshMetrics } from "../../support/metrics.ts";
+import { type MeshSimulation, simulateMesh } from "../../support/simulated_mesh.ts";
 
 /** Returns one view per second, while each of `writers` writes four times per second. */
 type Watch = (seconds: number, writers?: readonly Mesh[]) => Promise<MeshView[]>;

@@ -1,22 +1,22 @@
 /** Tests CRDT gossip over node messages: batched pushes, anti-entropy repair and idle traffic. */
 import { describe, expect, it } from "vitest";
 
-import { equalStates } from "../../../crdt/types/entries.ts";
-import { GSet } from "../../../crdt/types/g_set.ts";
-import { LwwMap } from "../../../crdt/types/lww_map.ts";
-import { robotId } from "../../../lib/ids.ts";
-import { SYNC_CODEC } from "../../../crdt/gossip/state_replica.ts";
-import type { Gossip, GossipOptions } from "../../../crdt/gossip/gossip.ts";
-import { startGossip } from "../../../robots/gossip/start_gossip.ts";
-import { badLinks } from "../../../lab/workbench/plan.ts";
-import { gossipOptions } from "../../../robots/gossip/options.ts";
-import { GossipReplica } from "../../../crdt/gossip/gossip_replica.ts";
-import type { Body } from "../../../lab/node/message.ts";
-import type { Node } from "../../../lab/node/node.ts";
-import { decodeMessage } from "../../../robots/runtime/envelope.ts";
-import { STRATEGY_NAMES } from "../../../crdt/reconcile/strategy.ts";
-import { nodes, trial } from "../../workbench/parts/trial.ts";
-import { NodeHarness, startInitializedNode } from "../../lab/node/fixture.ts";
+import { equalStates } from "../../../../crdt/types/entries.ts";
+import { GSet } from "../../../../crdt/types/g_set.ts";
+import { LwwMap } from "../../../../crdt/types/lww_map.ts";
+import { robotId } from "../../../../lib/ids.ts";
+import { SYNC_CODEC } from "../../../../crdt/gossip/state_replica.ts";
+import type { Gossip, GossipOptions } from "../../../../crdt/gossip/gossip.ts";
+import { startGossip } from "../../../../apps/glomers/gossip/start_gossip.ts";
+import { badLinks } from "../../../../lab/workbench/plan.ts";
+import { gossipOptions } from "../../../../apps/glomers/gossip/options.ts";
+import { GossipReplica } from "../../../../crdt/gossip/gossip_replica.ts";
+import type { Body } from "../../../../lab/node/message.ts";
+import type { Node } from "../../../../lab/node/node.ts";
+import { decodeMessage } from "../../../../robots/runtime/envelope.ts";
+import { STRATEGY_NAMES } from "../../../../crdt/reconcile/strategy.ts";
+import { nodes, trial } from "../../../workbench/parts/trial.ts";
+import { NodeHarness, startInitializedNode } from "../../../lab/node/fixture.ts";
 
 const PEER = robotId("n2");
 const FROM_PEER = { from: PEER, generation: 1, seq: 1 };

@@ -8,18 +8,18 @@
  *
  * @module
  */
-import { InvalidValueError } from "../../lib/errors.ts";
-import { isRobotId, type RobotId, robotId } from "../../lib/ids.ts";
-import { stringifyJson } from "../../lib/json.ts";
-import type { Message } from "../../lab/node/message.ts";
-import type { Node } from "../../lab/node/node.ts";
+import { InvalidValueError } from "../../../lib/errors.ts";
+import { isRobotId, type RobotId, robotId } from "../../../lib/ids.ts";
+import { stringifyJson } from "../../../lib/json.ts";
+import type { Message } from "../../../lab/node/message.ts";
+import type { Node } from "../../../lab/node/node.ts";
 import {
   MESSAGE_BYTES_MAX,
   messageTooLargeError,
   type Transport,
   TransportClosedError,
   type TransportHandlers,
-} from "../../lib/transport/transport.ts";
+} from "../../../lib/transport/transport.ts";
 import type { ClusterClock } from "./cluster_clock.ts";
 
 const GOSSIP_TYPE = "gossip";

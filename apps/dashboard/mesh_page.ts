@@ -4,16 +4,16 @@
  * @module
  */
 import { readFileSync } from "node:fs";
-import { html } from "../../../ui/web/html.ts";
-import { renderDocument } from "../../../ui/web/page.ts";
-import { loadPageScript } from "../../../ui/web/page_script.ts";
-import { MESSAGES, playerElements } from "../../../ui/web/player_markup.ts";
+import { html } from "../../ui/web/html.ts";
+import { renderDocument } from "../../ui/web/page.ts";
+import { loadPageScript } from "../../ui/web/page_script.ts";
+import { MESSAGES, playerElements } from "../../ui/web/player_markup.ts";
 
 export async function meshPage(title: string): Promise<string> {
   return renderDocument({
     title: `hearsay: ${title}`,
     style: readFileSync(new URL("mesh_page.css", import.meta.url), "utf8"),
-    script: await loadPageScript(new URL("../../../ui/web/client/mesh.ts", import.meta.url)),
+    script: await loadPageScript(new URL("../../ui/web/client/mesh.ts", import.meta.url)),
     main: html`<main>
       <h1 id="title">${title}</h1>
       <p class="hint"><span id="status" role="status">Connecting…</span></p>

@@ -3,9 +3,9 @@
  *
  * @module
  */
-import { formatList, formatThousands, pluralize } from "../../../lib/format.ts";
-import { type Html, html, type HtmlPart } from "../../../ui/web/html.ts";
-import { TrendChart } from "../../../ui/web/trend_chart.ts";
+import { formatList, formatThousands, pluralize } from "../../lib/format.ts";
+import { type Html, html, type HtmlPart } from "../../ui/web/html.ts";
+import { TrendChart } from "../../ui/web/trend_chart.ts";
 import { BEHIND_AFTER_MS, type MeshView, type NodeView } from "./mesh_monitor.ts";
 import type { NodeReading } from "./node_monitor.ts";
 

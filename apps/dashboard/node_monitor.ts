@@ -6,9 +6,9 @@
  *
  * @module
  */
-import { type VersionVector, versionOf } from "../../../lib/version_vector.ts";
-import type { ScalarMetric } from "../../../mesh/monitoring/metrics.ts";
-import type { NodeSample } from "../../../mesh/monitoring/node_sample.ts";
+import { type VersionVector, versionOf } from "../../lib/version_vector.ts";
+import type { ScalarMetric } from "../../mesh/monitoring/metrics.ts";
+import type { NodeSample } from "../../mesh/monitoring/node_sample.ts";
 
 /** Nodes send a sample every second, so this tolerates a few lost ones. */
 const STALE_AFTER_MS = 5000;

@@ -5,8 +5,8 @@
  *
  * @module
  */
-import { randomBelow } from "../../lib/random.ts";
-import type { Node } from "../../lab/node/node.ts";
+import { randomBelow } from "../../../lib/random.ts";
+import type { Node } from "../../../lab/node/node.ts";
 
 const RADIX = 36;
 

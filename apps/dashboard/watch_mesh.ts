@@ -3,11 +3,11 @@
  *
  * @module
  */
-import { MeshObserver, type MeshObserverOptions } from "../../../mesh/mod.ts";
-import { monotonicNowMs } from "../../../lib/platform/clock.ts";
-import type { ListenOptions, PageServer } from "../../../ui/web/http_server.ts";
-import { LiveFeed } from "../../../ui/web/live_feed.ts";
-import { serveLive } from "../../../ui/web/live_server.ts";
+import { MeshObserver, type MeshObserverOptions } from "../../mesh/mod.ts";
+import { monotonicNowMs } from "../../lib/platform/clock.ts";
+import type { ListenOptions, PageServer } from "../../ui/web/http_server.ts";
+import { LiveFeed } from "../../ui/web/live_feed.ts";
+import { serveLive } from "../../ui/web/live_server.ts";
 import { MeshDashboard } from "./mesh_dashboard.ts";
 import { formatViewMetrics, MeshMonitor } from "./mesh_monitor.ts";
 import { meshPage } from "./mesh_page.ts";
