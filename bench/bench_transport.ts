@@ -7,7 +7,7 @@
 import { close, connect, whenReady } from "../robots/redis/connect.ts";
 import type { RobotId } from "../lib/ids.ts";
 import { FaultyTransport } from "../lib/faults/faulty_transport.ts";
-import { RedisStreamsTransport } from "../robots/transport/redis/redis_streams.ts";
+import { RedisStreamsTransport } from "../robots/transport/redis_streams.ts";
 import type { Transport } from "../lib/transport/transport.ts";
 
 /**

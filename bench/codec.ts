@@ -8,7 +8,7 @@
  * @module
  */
 import { deepStrictEqual } from "node:assert";
-import { Bitset } from "../robots/crdt/bitset.ts";
+import { Bitset } from "../robots/secret/bitset.ts";
 import { secretCodec } from "../robots/secret/codec.ts";
 import { atLeast, atMost, type BenchContext, type Benchmark, type Row } from "./benchmark.ts";
 import { json, protobuf, type WireMessage } from "./codec_contenders.ts";

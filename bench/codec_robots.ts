@@ -5,10 +5,10 @@
  * @module
  */
 import { crc32 } from "node:zlib";
-import { Bitset } from "../robots/crdt/bitset.ts";
+import { Bitset } from "../robots/secret/bitset.ts";
 import { isRobotId } from "../lib/ids.ts";
 import type { Message } from "../robots/engine/message.ts";
-import { decodeMessage, encodeMessage } from "../robots/runtime/envelope.ts";
+import { decodeMessage, encodeMessage } from "../robots/engine/envelope.ts";
 import { secretCodec } from "../robots/secret/codec.ts";
 import type { SecretSummary, SecretUpdate } from "../robots/secret/secret_replica.ts";
 import { json, type WireMessage } from "./codec_contenders.ts";

@@ -14,7 +14,7 @@
 import type { RedisClient } from "../robots/redis/client.ts";
 import { connect, whenReady } from "../robots/redis/connect.ts";
 import { messageId } from "../lib/ids.ts";
-import { decodeMessage, encodeMessage } from "../robots/runtime/envelope.ts";
+import { decodeMessage, encodeMessage } from "../robots/engine/envelope.ts";
 import { withDeadline } from "../lib/platform/deadline.ts";
 import type { Transport, TransportHandlers } from "../lib/transport/transport.ts";
 import { openTransport } from "./bench_transport.ts";

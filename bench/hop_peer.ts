@@ -4,7 +4,7 @@
  * @module
  */
 import { messageId } from "../lib/ids.ts";
-import { decodeMessage, encodeMessage } from "../robots/runtime/envelope.ts";
+import { decodeMessage, encodeMessage } from "../robots/engine/envelope.ts";
 import { openTransport } from "./bench_transport.ts";
 import { bytesCodec, RECEIVER, SENDER } from "./payload.ts";
 import { serve, peerSettings } from "./peer.ts";

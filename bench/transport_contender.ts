@@ -6,7 +6,7 @@
 import { Redis } from "ioredis";
 import { messageId } from "../lib/ids.ts";
 import { monotonicNowMs } from "../lib/platform/clock.ts";
-import { decodeMessage, encodeMessage } from "../robots/runtime/envelope.ts";
+import { decodeMessage, encodeMessage } from "../robots/engine/envelope.ts";
 import { openTransport } from "./bench_transport.ts";
 import { bytesCodec, PAYLOAD_BYTES, payloadMessage, RECEIVER, SENDER } from "./payload.ts";
 

@@ -39,7 +39,7 @@
  * @module
  */
 export { AppendLog } from "./types/append_log.ts";
-export { Bitset } from "../robots/crdt/bitset.ts";
+export { Bitset } from "../robots/secret/bitset.ts";
 export {
   type Entries,
   encodeState,
@@ -63,7 +63,7 @@ export { PnCounter } from "./types/pn_counter.ts";
 export { TxnRegister } from "./types/txn_register.ts";
 export { compareClocks, mergeClocks, tick, type VectorClock } from "./types/vector_clock.ts";
 export { compareVersions, mergeVersions, type VersionVector } from "../lib/version_vector.ts";
-export { WriteOnceMap } from "../robots/crdt/write_once_map.ts";
+export { WriteOnceMap } from "../robots/secret/write_once_map.ts";
 export { type MessageId, messageId, type Origin, type RobotId, robotId } from "../lib/ids.ts";
 export { emptyDraft, type Message } from "../robots/engine/message.ts";
 export { hash32, KeyedRandom, type Random, seededRandom } from "../lib/random.ts";
@@ -85,8 +85,8 @@ export type { StrategyChoice } from "./reconcile/choose.ts";
 export { type SyncOptions, SyncSessions } from "./reconcile/sync_sessions.ts";
 export { Reconcilable } from "./reconcile/reconcilable.ts";
 export { STRATEGY_NAMES, type StrategyName } from "./reconcile/strategy.ts";
-export { Driver } from "../robots/runtime/driver.ts";
-export { decodeMessage, encodeMessage } from "../robots/runtime/envelope.ts";
+export { Driver } from "../robots/engine/driver.ts";
+export { decodeMessage, encodeMessage } from "../robots/engine/envelope.ts";
 export { EventBuffer, type HearsayEvent } from "../lib/events.ts";
 export { secretCodec } from "../robots/secret/codec.ts";
 export { SecretReplica } from "../robots/secret/secret_replica.ts";

@@ -1,1 +1,1 @@
-export * from "../robots/transport/redis/redis_streams.ts";
+export * from "../robots/transport/redis_streams.ts";

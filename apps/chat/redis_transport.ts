@@ -6,7 +6,7 @@
  */
 import { type RobotId, robotId } from "../../lib/ids.ts";
 import { FaultyTransport } from "../../lib/faults/faulty_transport.ts";
-import { RedisStreamsTransport } from "../../robots/transport/redis/redis_streams.ts";
+import { RedisStreamsTransport } from "../../robots/transport/redis_streams.ts";
 import { close, connect, whenReady } from "../../robots/redis/connect.ts";
 import { type RunName, runKeys } from "../../robots/redis/keys.ts";
 import type { OpenTransport } from "./transports.ts";

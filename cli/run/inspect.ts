@@ -21,7 +21,7 @@ import { checkRobotOrGroup } from "../../coordinator/run/nemesis/change_faults.t
 import { commandOnRun, type OpenRun, type RunFlags, withRun } from "./open_run.ts";
 import { exitOnClosedPipe } from "../shared/signals.ts";
 import { compareIds, newestEntries, newestId } from "../../robots/redis/scan_stream.ts";
-import type { StreamEntry } from "../../robots/transport/redis/stream_entry.ts";
+import type { StreamEntry } from "../../robots/transport/stream_entry.ts";
 import { robotId, integerInRange } from "../shared/values.ts";
 
 const STREAMS = ["events", "quarantine", "inbox", "all"] as const;

@@ -8,10 +8,10 @@
 import { hearsay } from "../../proto/gen/hearsay.js";
 import { messageId } from "../../lib/ids.ts";
 import type { ReplicaCodec } from "../../robots/engine/replica.ts";
-import { decodeMessage } from "../../robots/runtime/envelope.ts";
+import { decodeMessage } from "../../robots/engine/envelope.ts";
 import type { HearsayEvent } from "../../lib/events.ts";
 import type { SecretSummary, SecretUpdate } from "../../robots/secret/secret_replica.ts";
-import type { StreamEntry } from "../../robots/transport/redis/stream_entry.ts";
+import type { StreamEntry } from "../../robots/transport/stream_entry.ts";
 import { textOrHex } from "../../ui/terminal/printable.ts";
 import { eventOf } from "../../robots/redis/event_stream.ts";
 import { entryTimeMs } from "../../robots/redis/redis_clock.ts";

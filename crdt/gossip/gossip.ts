@@ -18,7 +18,7 @@ import { Roster } from "../../robots/engine/roster.ts";
 import { SYNC_CODEC } from "./state_replica.ts";
 import type { Cancel, Environment } from "../../lib/environment.ts";
 import type { StrategyName } from "../reconcile/strategy.ts";
-import { Driver } from "../../robots/runtime/driver.ts";
+import { Driver } from "../../robots/engine/driver.ts";
 import { EventBuffer } from "../../lib/events.ts";
 import type { Journal } from "../../lib/storage/journal_contract.ts";
 import { rejectKeys, type Transport } from "../../lib/transport/transport.ts";

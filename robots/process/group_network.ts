@@ -14,7 +14,7 @@ import {
 import type { FaultPlan } from "../../lib/faults/plan.ts";
 import type { RedisClient } from "../redis/client.ts";
 import { groupOf, groupSize } from "../redis/robot_groups.ts";
-import { RedisStreamsTransport } from "../transport/redis/redis_streams.ts";
+import { RedisStreamsTransport } from "../transport/redis_streams.ts";
 import type { MessageSource, Transport, TransportHandlers } from "../../lib/transport/transport.ts";
 import type { GroupContext } from "./context.ts";
 import { Quarantine } from "./quarantine.ts";

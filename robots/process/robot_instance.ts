@@ -10,7 +10,7 @@ import { Robot } from "../engine/robot.ts";
 import type { Roster } from "../engine/roster.ts";
 import { monotonicNowMs } from "../../lib/platform/clock.ts";
 import { retryFor } from "../../lib/platform/deadline.ts";
-import { Driver } from "../runtime/driver.ts";
+import { Driver } from "../engine/driver.ts";
 import {
   SecretReplica,
   type SecretSummary,

@@ -6,7 +6,7 @@
 import { onPrimaryChange, primaryOf, type RedisClient } from "./client.ts";
 import { decodeEvent, encodeEvent, type HearsayEvent } from "../../lib/events.ts";
 import type { RobotId } from "../../lib/ids.ts";
-import type { StreamEntry } from "../transport/redis/stream_entry.ts";
+import type { StreamEntry } from "../transport/stream_entry.ts";
 import { monotonicNowMs } from "../../lib/platform/clock.ts";
 import { execAll } from "./pipeline.ts";
 import type { RunKeys } from "./keys.ts";

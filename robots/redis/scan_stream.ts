@@ -4,7 +4,7 @@
  * @module
  */
 import type { RedisClient } from "./client.ts";
-import { StreamEntry } from "../transport/redis/stream_entry.ts";
+import { StreamEntry } from "../transport/stream_entry.ts";
 
 /** Number of stream entries to fetch per request. A full page is a few hundred kilobytes. */
 const PAGE_ENTRIES = 1000;

@@ -5,7 +5,7 @@
  * @module
  */
 import { sleep } from "../../lib/platform/deadline.ts";
-import type { StreamEntry } from "../transport/redis/stream_entry.ts";
+import type { StreamEntry } from "../transport/stream_entry.ts";
 import { hashSlot, type RedisClient } from "./client.ts";
 import { close, connect, whenReady } from "./connect.ts";
 import { nextEntries } from "./scan_stream.ts";

@@ -4,7 +4,7 @@
  * @module
  */
 import { hearsay } from "../../proto/gen/hearsay.js";
-import { Bitset } from "../crdt/bitset.ts";
+import { Bitset } from "./bitset.ts";
 import type { ReplicaCodec } from "../engine/replica.ts";
 import type { SecretSummary, SecretUpdate, Word } from "./secret_replica.ts";
 

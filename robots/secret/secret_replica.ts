@@ -3,8 +3,8 @@
  *
  * @module
  */
-import type { Bitset } from "../crdt/bitset.ts";
-import { type IndexedValue, WriteOnceMap } from "../crdt/write_once_map.ts";
+import type { Bitset } from "./bitset.ts";
+import { type IndexedValue, WriteOnceMap } from "./write_once_map.ts";
 import { messageId, type Origin, type RobotId } from "../../lib/ids.ts";
 import {
   InvariantViolation,
@@ -12,7 +12,7 @@ import {
   type Progress,
   type Replica,
 } from "../engine/replica.ts";
-import { pickMissing } from "../reconcile/bitset_digest.ts";
+import { pickMissing } from "./bitset_digest.ts";
 
 export type Word = IndexedValue;
 

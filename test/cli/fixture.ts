@@ -15,7 +15,7 @@ import { sha256 } from "../../lib/storage/write_atomically.ts";
 import { hearsay as proto } from "../../proto/gen/hearsay.js";
 import { messageId, type RobotId, robotId } from "../../lib/ids.ts";
 import type { Message } from "../../robots/engine/message.ts";
-import { encodeMessage } from "../../robots/runtime/envelope.ts";
+import { encodeMessage } from "../../robots/engine/envelope.ts";
 import { encodeUpdate, secretCodec } from "../../robots/secret/codec.ts";
 import {
   SecretReplica,

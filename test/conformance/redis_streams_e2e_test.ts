@@ -4,7 +4,7 @@ import type { RedisClient } from "../../robots/redis/client.ts";
 
 import { close, connect, whenReady } from "../../robots/redis/connect.ts";
 import { runKeys } from "../../robots/redis/keys.ts";
-import { RedisStreamsTransport } from "../../robots/transport/redis/redis_streams.ts";
+import { RedisStreamsTransport } from "../../robots/transport/redis_streams.ts";
 import { freshRun, redisUrl } from "../support/redis.ts";
 import type { Harness } from "./harness.ts";
 import { transportConformance } from "./transport_conformance.ts";

@@ -15,7 +15,7 @@ import { SYNC_CODEC, StateReplica } from "../../crdt/gossip/state_replica.ts";
 import { FaultyTransport } from "../../lib/faults/faulty_transport.ts";
 import type { FaultPlan } from "../../lib/faults/plan.ts";
 import { STRATEGY_NAMES, type StrategyName } from "../../crdt/reconcile/strategy.ts";
-import { Driver } from "../../robots/runtime/driver.ts";
+import { Driver } from "../../robots/engine/driver.ts";
 import { EventBuffer } from "../../lib/events.ts";
 import { eventually } from "../support/eventually.ts";
 import type { Harness } from "./harness.ts";

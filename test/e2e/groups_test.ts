@@ -9,7 +9,7 @@ import { hearsay as wire } from "../../proto/gen/hearsay.js";
 import { robotId } from "../../lib/ids.ts";
 import { EventReader } from "../../robots/redis/event_stream.ts";
 import { claimWinner } from "../../robots/redis/winner_key.ts";
-import { encodeMessage } from "../../robots/runtime/envelope.ts";
+import { encodeMessage } from "../../robots/engine/envelope.ts";
 import type { HearsayEvent } from "../../lib/events.ts";
 import { secretCodec } from "../../robots/secret/codec.ts";
 import { sha256 } from "../../lib/storage/write_atomically.ts";

@@ -11,7 +11,7 @@ import { connect, whenReady } from "../../robots/redis/connect.ts";
 import { RunStore } from "../../robots/redis/run_store.ts";
 import { hearsay as wire } from "../../proto/gen/hearsay.js";
 import { robotId } from "../../lib/ids.ts";
-import { encodeMessage } from "../../robots/runtime/envelope.ts";
+import { encodeMessage } from "../../robots/engine/envelope.ts";
 import type { HearsayEvent } from "../../lib/events.ts";
 import { secretCodec } from "../../robots/secret/codec.ts";
 import { blockWinnerKey } from "../support/blocked_run.ts";

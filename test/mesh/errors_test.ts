@@ -21,7 +21,7 @@ import {
 import { MemoryNetwork, TransportClosedError } from "../../crdt/mod.ts";
 import { FileDisk } from "../../lib/storage/file_disk.ts";
 import * as http from "../../mesh/transport/http/http_transport.ts";
-import * as redis from "../../robots/transport/redis/redis_streams.ts";
+import * as redis from "../../robots/transport/redis_streams.ts";
 import * as udp from "../../mesh/transport/udp/udp_transport.ts";
 import { tempDirectory } from "../support/hearsay.ts";
 

@@ -1,5 +1,5 @@
 /**
- * Anti-entropy between two broadcast nodes, using robots/reconcile sync sessions encoded as base64
+ * Anti-entropy between two broadcast nodes, using crdt/reconcile sync sessions encoded as base64
  * in JSON. Every message carries the sender's digest, so both sides detect convergence. The
  * initiator retries with backoff until then.
  *

@@ -10,8 +10,8 @@
  *
  * @module
  */
-import type { Bitset } from "../../../robots/crdt/bitset.ts";
-import type { IndexedValue } from "../../../robots/crdt/write_once_map.ts";
+import type { Bitset } from "../../../robots/secret/bitset.ts";
+import type { IndexedValue } from "../../../robots/secret/write_once_map.ts";
 import type { RobotId } from "../../../lib/ids.ts";
 import type { Checker, RobotView, SecretMessage, GroundTruth } from "./checker.ts";
 import { Findings, indexesOf, sameBytes, formatWords } from "./findings.ts";

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import type { Bitset } from "../../../robots/crdt/bitset.ts";
+import type { Bitset } from "../../../robots/secret/bitset.ts";
 import { formatList } from "../../../lib/format.ts";
 import type { Violation } from "./checker.ts";
 

@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { Bitset } from "../../../robots/crdt/bitset.ts";
+import { Bitset } from "../../../robots/secret/bitset.ts";
 import type { Checker, RobotView, SecretMessage, GroundTruth } from "./checker.ts";
 import { Findings } from "./findings.ts";
 import { robotName } from "../../../lib/ids.ts";

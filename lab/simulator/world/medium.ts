@@ -9,7 +9,7 @@ import type { Message } from "../../../robots/engine/message.ts";
 import type { ReplicaCodec } from "../../../robots/engine/replica.ts";
 import type { MessageContext } from "../../../lib/faults/outcome.ts";
 import type { FaultInjector } from "../../../lib/faults/fault_injector.ts";
-import { encodeMessage } from "../../../robots/runtime/envelope.ts";
+import { encodeMessage } from "../../../robots/engine/envelope.ts";
 import { EVENT, LOOKAHEAD_US } from "./events.ts";
 import { InFlight } from "./in_flight.ts";
 import type { Population } from "./population.ts";

@@ -10,7 +10,7 @@ import { InvariantViolation } from "../../../robots/engine/replica.ts";
 import type { RobotEvent } from "../../../robots/engine/robot.ts";
 import type { RobotId } from "../../../lib/ids.ts";
 import { ON_TIME } from "../../../lib/faults/tick_faults.ts";
-import { decodeMessage } from "../../../robots/runtime/envelope.ts";
+import { decodeMessage } from "../../../robots/engine/envelope.ts";
 import type { Cancel } from "../../../lib/environment.ts";
 import { EVENT, LOOKAHEAD_US } from "./events.ts";
 import { SimulatedProcesses } from "./processes.ts";

@@ -9,7 +9,7 @@ import { expect, test } from "vitest";
 import { sendControl } from "../../../coordinator/run/host/control.ts";
 import { eventOf } from "../../../robots/redis/event_stream.ts";
 import { robotId } from "../../../lib/ids.ts";
-import { StreamEntry } from "../../../robots/transport/redis/stream_entry.ts";
+import { StreamEntry } from "../../../robots/transport/stream_entry.ts";
 import { eventually } from "../../support/eventually.ts";
 import { tempDirectory, startHearsay } from "../../support/hearsay.ts";
 import { redisUrl } from "../../support/redis.ts";

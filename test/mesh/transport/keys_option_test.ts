@@ -11,7 +11,7 @@ import {
   replicate,
   type Transport,
 } from "../../../crdt/mod.ts";
-import { RedisStreamsTransport } from "../../../robots/transport/redis/redis_streams.ts";
+import { RedisStreamsTransport } from "../../../robots/transport/redis_streams.ts";
 
 /** Typed loosely, as for a JavaScript caller. */
 const KEYS: object = { keys: ["a long passphrase"] };

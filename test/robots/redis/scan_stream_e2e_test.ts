@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 
 import { scanEntries, newestEntries, newestId } from "../../../robots/redis/scan_stream.ts";
 import type { RunStore } from "../../../robots/redis/run_store.ts";
-import type { StreamEntry } from "../../../robots/transport/redis/stream_entry.ts";
+import type { StreamEntry } from "../../../robots/transport/stream_entry.ts";
 import { freshRun } from "../../support/redis.ts";
 import { openStore } from "../../cli/fixture.ts";
 

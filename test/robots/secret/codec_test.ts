@@ -7,7 +7,7 @@
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { hearsay } from "../../../proto/gen/hearsay.js";
-import { Bitset } from "../../../robots/crdt/bitset.ts";
+import { Bitset } from "../../../robots/secret/bitset.ts";
 import { encodeUpdate, secretCodec } from "../../../robots/secret/codec.ts";
 import type { SecretUpdate } from "../../../robots/secret/secret_replica.ts";
 

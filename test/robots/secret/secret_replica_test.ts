@@ -5,7 +5,7 @@
  */
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
-import { Bitset } from "../../../robots/crdt/bitset.ts";
+import { Bitset } from "../../../robots/secret/bitset.ts";
 import { robotId } from "../../../lib/ids.ts";
 import { InvariantViolation } from "../../../robots/engine/replica.ts";
 import { encodeUpdate } from "../../../robots/secret/codec.ts";

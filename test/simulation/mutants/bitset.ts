@@ -5,7 +5,7 @@
  */
 import { inFile, type Mutant } from "./mutant.ts";
 
-export const BITSET: readonly Mutant[] = inFile("robots/crdt/bitset.ts", [
+export const BITSET: readonly Mutant[] = inFile("robots/secret/bitset.ts", [
   {
     name: "has-skips-last",
     find: "return index < this.#size && (",
@@ -207,7 +207,7 @@ export const BITSET: readonly Mutant[] = inFile("robots/crdt/bitset.ts", [
 ]);
 
 export const BITSET_ON_THE_WIRE: readonly Mutant[] = inFile(
-  "robots/crdt/bitset.ts",
+  "robots/secret/bitset.ts",
   [
     {
       name: "bytes-of-wrong-word",

@@ -6,7 +6,7 @@
  */
 import { inFile, type Mutant } from "./mutant.ts";
 
-const MAP = "robots/crdt/write_once_map.ts";
+const MAP = "robots/secret/write_once_map.ts";
 const REPLICA = "robots/secret/secret_replica.ts";
 
 export const REPLICA_MUTANTS: readonly Mutant[] = [
@@ -79,7 +79,7 @@ export const REPLICA_MUTANTS: readonly Mutant[] = [
     ],
     { setup: "conflict" },
   ),
-  ...inFile("robots/reconcile/bitset_digest.ts", [
+  ...inFile("robots/secret/bitset_digest.ts", [
     {
       name: "digest-skips-first",
       find: "let index = local.nextBeyond(remote, 0);",

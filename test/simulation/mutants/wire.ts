@@ -9,7 +9,7 @@ const WIRE = { wire: true } as const;
 
 export const WIRE_MUTANTS: readonly Mutant[] = [
   ...inFile(
-    "robots/runtime/envelope.ts",
+    "robots/engine/envelope.ts",
     [
       {
         name: "envelope-checksum-shifted",

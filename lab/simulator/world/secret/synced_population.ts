@@ -1,5 +1,5 @@
 /**
- * Simulated robots that synchronize with a strategy from robots/reconcile instead of exchanging
+ * Simulated robots that synchronize with a strategy from crdt/reconcile instead of exchanging
  * bitsets.
  *
  * @module

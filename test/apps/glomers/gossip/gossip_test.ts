@@ -13,7 +13,7 @@ import { gossipOptions } from "../../../../apps/glomers/gossip/options.ts";
 import { GossipReplica } from "../../../../crdt/gossip/gossip_replica.ts";
 import type { Body } from "../../../../lab/node/message.ts";
 import type { Node } from "../../../../lab/node/node.ts";
-import { decodeMessage } from "../../../../robots/runtime/envelope.ts";
+import { decodeMessage } from "../../../../robots/engine/envelope.ts";
 import { STRATEGY_NAMES } from "../../../../crdt/reconcile/strategy.ts";
 import { nodes, trial } from "../../../workbench/parts/trial.ts";
 import { NodeHarness, startInitializedNode } from "../../../lab/node/fixture.ts";

@@ -6,7 +6,7 @@
 import { describe, expect, test } from "vitest";
 import type { SecretMessage, GroundTruth } from "../../../../lab/simulator/invariants/checker.ts";
 import { ExchangeModel } from "../../../../lab/simulator/invariants/exchange.ts";
-import { Bitset } from "../../../../robots/crdt/bitset.ts";
+import { Bitset } from "../../../../robots/secret/bitset.ts";
 import { robotId } from "../../../../lib/ids.ts";
 import { FakeRobot, entriesOf, violationMessages, messageFrom, setOf, truth } from "./fixtures.ts";
 

@@ -9,8 +9,8 @@ import type {
   SecretMessage,
   GroundTruth,
 } from "../../../../lab/simulator/invariants/checker.ts";
-import { Bitset } from "../../../../robots/crdt/bitset.ts";
-import type { IndexedValue } from "../../../../robots/crdt/write_once_map.ts";
+import { Bitset } from "../../../../robots/secret/bitset.ts";
+import type { IndexedValue } from "../../../../robots/secret/write_once_map.ts";
 import { type RobotId, robotId } from "../../../../lib/ids.ts";
 
 /** Returns the secret's word at `index`. */

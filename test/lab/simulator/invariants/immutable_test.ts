@@ -5,8 +5,8 @@
  */
 import { expect, test } from "vitest";
 import { Immutable } from "../../../../lab/simulator/invariants/immutable.ts";
-import { Bitset } from "../../../../robots/crdt/bitset.ts";
-import type { IndexedValue } from "../../../../robots/crdt/write_once_map.ts";
+import { Bitset } from "../../../../robots/secret/bitset.ts";
+import type { IndexedValue } from "../../../../robots/secret/write_once_map.ts";
 import {
   FakeRobot,
   deliverWords,

@@ -5,7 +5,7 @@
  */
 import { describe, expect, test } from "vitest";
 import { Monotone } from "../../../../lab/simulator/invariants/monotone.ts";
-import { Bitset } from "../../../../robots/crdt/bitset.ts";
+import { Bitset } from "../../../../robots/secret/bitset.ts";
 import {
   FakeRobot,
   deliverWords,

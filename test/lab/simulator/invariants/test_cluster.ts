@@ -9,8 +9,8 @@ import type {
   SecretMessage,
   GroundTruth,
 } from "../../../../lab/simulator/invariants/checker.ts";
-import type { Bitset } from "../../../../robots/crdt/bitset.ts";
-import type { IndexedValue } from "../../../../robots/crdt/write_once_map.ts";
+import type { Bitset } from "../../../../robots/secret/bitset.ts";
+import type { IndexedValue } from "../../../../robots/secret/write_once_map.ts";
 import { type RobotId, robotId } from "../../../../lib/ids.ts";
 import { emptyDraft } from "../../../../robots/engine/message.ts";
 import type { Random } from "../../../../lib/random.ts";

@@ -4,7 +4,7 @@ import { expect, test } from "vitest";
 
 import { InFlight } from "../../../../lab/simulator/world/in_flight.ts";
 import { Inboxes } from "../../../../lab/simulator/world/inboxes.ts";
-import { Bitset } from "../../../../robots/crdt/bitset.ts";
+import { Bitset } from "../../../../robots/secret/bitset.ts";
 import { robotId } from "../../../../lib/ids.ts";
 import { emptyDraft, type Message } from "../../../../robots/engine/message.ts";
 import type { SecretSummary, SecretUpdate } from "../../../../robots/secret/secret_replica.ts";

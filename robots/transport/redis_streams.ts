@@ -9,11 +9,11 @@
  * @module
  */
 import type { Cluster, Redis } from "ioredis";
-import { InvalidValueError } from "../../../lib/errors.ts";
-import { hearsay } from "../../../proto/gen/hearsay.js";
-import type { RobotId } from "../../../lib/ids.ts";
+import { InvalidValueError } from "../../lib/errors.ts";
+import { hearsay } from "../../proto/gen/hearsay.js";
+import type { RobotId } from "../../lib/ids.ts";
 import { FieldWriter } from "./field_writer.ts";
-import { Outbox, type OutboxBatch, type OutboxEntry } from "../../../lib/transport/outbox.ts";
+import { Outbox, type OutboxBatch, type OutboxEntry } from "../../lib/transport/outbox.ts";
 import type { StreamEntry } from "./stream_entry.ts";
 import { StreamReader } from "./stream_reader.ts";
 import {
@@ -26,10 +26,10 @@ import {
   type Transport,
   TransportClosedError,
   type TransportHandlers,
-} from "../../../lib/transport/transport.ts";
+} from "../../lib/transport/transport.ts";
 
-export { InvalidValueError } from "../../../lib/errors.ts";
-export { TransportClosedError } from "../../../lib/transport/transport.ts";
+export { InvalidValueError } from "../../lib/errors.ts";
+export { TransportClosedError } from "../../lib/transport/transport.ts";
 
 const { Batch } = hearsay.v1;
 

@@ -4,14 +4,14 @@
  *
  * @module
  */
-import type { RedisClient } from "../../../../robots/redis/client.ts";
+import type { RedisClient } from "../../../robots/redis/client.ts";
 import { expect, onTestFinished, test } from "vitest";
-import { close, connect, whenReady } from "../../../../robots/redis/connect.ts";
-import { runKeys } from "../../../../robots/redis/keys.ts";
-import { robotId } from "../../../../lib/ids.ts";
-import { StreamReader } from "../../../../robots/transport/redis/stream_reader.ts";
-import { BOUNDED_MS, eventually } from "../../../support/eventually.ts";
-import { freshRun, redisUrl, startRedis } from "../../../support/redis.ts";
+import { close, connect, whenReady } from "../../../robots/redis/connect.ts";
+import { runKeys } from "../../../robots/redis/keys.ts";
+import { robotId } from "../../../lib/ids.ts";
+import { StreamReader } from "../../../robots/transport/stream_reader.ts";
+import { BOUNDED_MS, eventually } from "../../support/eventually.ts";
+import { freshRun, redisUrl, startRedis } from "../../support/redis.ts";
 
 interface ReceivedEntry {
   readonly id: string;

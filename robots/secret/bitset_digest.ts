@@ -4,7 +4,7 @@
  *
  * @module
  */
-import type { Bitset } from "../crdt/bitset.ts";
+import type { Bitset } from "./bitset.ts";
 
 /**
  * Selects items that are in `local` but not in `remote`, in index order, up to `bytesMax` in total.

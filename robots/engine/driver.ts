@@ -5,10 +5,10 @@
  *
  * @module
  */
-import { emptyDraft, type Message } from "../engine/message.ts";
+import { emptyDraft, type Message } from "./message.ts";
 import type { Random } from "../../lib/random.ts";
-import { InvariantViolation, type ReplicaCodec } from "../engine/replica.ts";
-import type { Effects, Robot, RobotEvent } from "../engine/robot.ts";
+import { InvariantViolation, type ReplicaCodec } from "./replica.ts";
+import type { Effects, Robot, RobotEvent } from "./robot.ts";
 import type { LossReason, MessageSource, Transport } from "../../lib/transport/transport.ts";
 import { messageId, type RobotId } from "../../lib/ids.ts";
 import { decodeMessage, encodeMessage, kindOf } from "./envelope.ts";

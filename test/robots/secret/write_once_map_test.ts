@@ -6,7 +6,7 @@
 import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { equalBytes } from "../../../lib/bytes.ts";
-import { type IndexedValue, WriteOnceMap } from "../../../robots/crdt/write_once_map.ts";
+import { type IndexedValue, WriteOnceMap } from "../../../robots/secret/write_once_map.ts";
 
 const SIZE = 20;
 

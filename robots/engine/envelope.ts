@@ -5,8 +5,8 @@
  */
 import { hearsay } from "../../proto/gen/hearsay.js";
 import { isRobotId } from "../../lib/ids.ts";
-import type { Message } from "../engine/message.ts";
-import type { ReplicaCodec } from "../engine/replica.ts";
+import type { Message } from "./message.ts";
+import type { ReplicaCodec } from "./replica.ts";
 import { MESSAGE_BYTES_MAX } from "../../lib/transport/transport.ts";
 import { checksumOf } from "../../lib/checksum.ts";
 

@@ -5,8 +5,8 @@
  */
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
-import { Bitset } from "../../../robots/crdt/bitset.ts";
-import { pickMissing } from "../../../robots/reconcile/bitset_digest.ts";
+import { Bitset } from "../../../robots/secret/bitset.ts";
+import { pickMissing } from "../../../robots/secret/bitset_digest.ts";
 
 const SIZE = 40;
 

@@ -10,8 +10,8 @@ import { seededRandom } from "../../../lib/random.ts";
 import type { InvariantViolation } from "../../../robots/engine/replica.ts";
 import { type Exchange, Robot } from "../../../robots/engine/robot.ts";
 import { Roster } from "../../../robots/engine/roster.ts";
-import { Driver } from "../../../robots/runtime/driver.ts";
-import { decodeMessage, encodeMessage } from "../../../robots/runtime/envelope.ts";
+import { Driver } from "../../../robots/engine/driver.ts";
+import { decodeMessage, encodeMessage } from "../../../robots/engine/envelope.ts";
 import { EventBuffer, type EventKind } from "../../../lib/events.ts";
 import { secretCodec } from "../../../robots/secret/codec.ts";
 import {

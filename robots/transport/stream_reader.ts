@@ -7,7 +7,7 @@
  * @module
  */
 import type { Cluster, Redis } from "ioredis";
-import { DeadlineExceededError, sleep, withDeadline } from "../../../lib/platform/deadline.ts";
+import { DeadlineExceededError, sleep, withDeadline } from "../../lib/platform/deadline.ts";
 import { StreamEntry } from "./stream_entry.ts";
 
 /** How long each XREAD command waits for new entries. */

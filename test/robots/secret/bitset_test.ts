@@ -5,7 +5,7 @@
  */
 import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { Bitset } from "../../../robots/crdt/bitset.ts";
+import { Bitset } from "../../../robots/secret/bitset.ts";
 
 /**
  * Generates a bitset size, biased toward byte and word boundaries, together with valid indexes for
