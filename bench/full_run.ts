@@ -11,7 +11,7 @@ import { close, connect, whenReady } from "../robots/redis/connect.ts";
 import { runKeys, type RunName } from "../robots/redis/keys.ts";
 import { RunStore } from "../robots/redis/run_store.ts";
 import { sleep } from "../lib/platform/deadline.ts";
-import { watchRun } from "../coordinator/run/watch/watch_run.ts";
+import { watchRun } from "../coordinator/watch/watch_run.ts";
 import { atMost, type BenchContext, type Row } from "./benchmark.ts";
 import { CpuMeter } from "./proc.ts";
 import { median } from "../tools/statistics.ts";

@@ -7,10 +7,10 @@ import { mkdtemp } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { Redis } from "ioredis";
-import { redisOnPath } from "../coordinator/run/redis_server/binary.ts";
-import { type GuardedProcess, spawnGuarded } from "../coordinator/run/redis_server/guard.ts";
-import { findFreePort } from "../coordinator/run/redis_server/private_server.ts";
-import { cachedRedis } from "../coordinator/run/redis_server/unpack.ts";
+import { redisOnPath } from "../coordinator/redis_server/binary.ts";
+import { type GuardedProcess, spawnGuarded } from "../coordinator/redis_server/guard.ts";
+import { findFreePort } from "../coordinator/redis_server/private_server.ts";
+import { cachedRedis } from "../coordinator/redis_server/unpack.ts";
 import { sum } from "../tools/statistics.ts";
 import { waitFor } from "./poll.ts";
 

@@ -8,7 +8,7 @@ import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { promisify } from "node:util";
-import type { RunResult } from "../coordinator/run/observe/run_result.ts";
+import type { RunResult } from "../coordinator/observe/run_result.ts";
 import { close, connect, whenReady } from "../robots/redis/connect.ts";
 import { EventReader } from "../robots/redis/event_stream.ts";
 import type { RunName } from "../robots/redis/keys.ts";

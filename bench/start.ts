@@ -5,8 +5,8 @@
  * @module
  */
 import { join } from "node:path";
-import { RobotBundle } from "../coordinator/run/host/robot_bundle.ts";
-import { robotProgram } from "../coordinator/run/host/robot_program.ts";
+import { RobotBundle } from "../coordinator/host/robot_bundle.ts";
+import { robotProgram } from "../coordinator/host/robot_program.ts";
 import { sleep } from "../lib/platform/deadline.ts";
 import { atMost, type BenchContext, type Benchmark, type Row } from "./benchmark.ts";
 import { writePlainJavascript } from "./plain_javascript.ts";

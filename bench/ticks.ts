@@ -7,8 +7,8 @@
  *
  * @module
  */
-import { TickRelay } from "../coordinator/run/host/tick_relay.ts";
-import { Ticks } from "../coordinator/run/bullmq/ticks.ts";
+import { TickRelay } from "../coordinator/host/tick_relay.ts";
+import { Ticks } from "../coordinator/bullmq/ticks.ts";
 import { makeLogger } from "../lib/platform/logger.ts";
 import { sleep } from "../lib/platform/deadline.ts";
 import { atMost, type BenchContext, type Benchmark, type Row } from "./benchmark.ts";

@@ -9,8 +9,8 @@ import { join } from "node:path";
 import { promisify } from "node:util";
 import { type Browser, type BrowserContextOptions, chromium, type Page } from "playwright-core";
 
-import { libraryDirectories } from "../coordinator/run/redis_server/binary.ts";
-import { unpackProgram } from "../coordinator/run/redis_server/debian_packages.ts";
+import { libraryDirectories } from "../coordinator/redis_server/binary.ts";
+import { unpackProgram } from "../coordinator/redis_server/debian_packages.ts";
 import { findOnPath, isExecutable } from "../lib/platform/executable.ts";
 import { writeAtomically } from "../lib/storage/write_atomically.ts";
 

@@ -6,7 +6,7 @@
 import { monotonicNowMs } from "../../lib/platform/clock.ts";
 import type { HearsayEvent } from "../../lib/events.ts";
 import type { LiveFeed } from "../../ui/web/live_feed.ts";
-import { LiveRun } from "../../coordinator/run/watch/live_run.ts";
+import { LiveRun } from "../../coordinator/watch/live_run.ts";
 import type { MeshView } from "./mesh_monitor.ts";
 
 export class MeshReplay {

@@ -16,7 +16,7 @@ import { describeRule } from "../../lib/faults/describe.ts";
 import { UserError } from "../../lib/platform/user_error.ts";
 import type { ChatNode } from "../../apps/chat/chat_node.ts";
 import { completenessText, gapText, presenceText } from "../../apps/chat/screen.ts";
-import { checkPlan } from "../../coordinator/run/nemesis/change_faults.ts";
+import { checkPlan } from "../../coordinator/nemesis/change_faults.ts";
 import { type FaultFlags, faultOptions, readPlan, rulesOf } from "../shared/fault_flags.ts";
 import { GOSSIP_MS } from "./open.ts";
 

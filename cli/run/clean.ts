@@ -9,7 +9,7 @@ import { execEach } from "../../robots/redis/pipeline.ts";
 import { scanRunKeys } from "../../robots/redis/run_keyspace.ts";
 import { sleep } from "../../lib/platform/deadline.ts";
 import type { RunName } from "../../robots/redis/keys.ts";
-import { RENEW_MS } from "../../coordinator/run/host/leases.ts";
+import { RENEW_MS } from "../../coordinator/host/leases.ts";
 import type { RunStore } from "../../robots/redis/run_store.ts";
 import { hasEnded } from "../../robots/redis/run_config.ts";
 import { UserError } from "../../lib/platform/user_error.ts";

@@ -12,7 +12,7 @@ import {
   changeFaults,
   checkPlan,
   withoutPartitions,
-} from "../../coordinator/run/nemesis/change_faults.ts";
+} from "../../coordinator/nemesis/change_faults.ts";
 import {
   type FaultFlags,
   faultOptions,

@@ -5,7 +5,7 @@
  */
 import { availableParallelism, totalmem } from "node:os";
 import { Option } from "commander";
-import { machineFit } from "../../coordinator/run/policy/machine_fit.ts";
+import { machineFit } from "../../coordinator/policy/machine_fit.ts";
 import { UserError } from "../../lib/platform/user_error.ts";
 import { type GroupLayout, ROBOTS_PER_PROCESS_MAX } from "../../robots/redis/robot_groups.ts";
 import { integerInRange } from "../shared/values.ts";

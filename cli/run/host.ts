@@ -5,9 +5,9 @@
  */
 import { Argument, Command, Option } from "commander";
 import { type LogLevel, makeLogger } from "../../lib/platform/logger.ts";
-import { Host } from "../../coordinator/run/host/host.ts";
+import { Host } from "../../coordinator/host/host.ts";
 import type { RunName } from "../../robots/redis/keys.ts";
-import { checkRequirements, CONNECTIONS } from "../../coordinator/run/redis_server/requirements.ts";
+import { checkRequirements, CONNECTIONS } from "../../coordinator/redis_server/requirements.ts";
 import { UserError } from "../../lib/platform/user_error.ts";
 import { onSignals } from "../shared/signals.ts";
 import {

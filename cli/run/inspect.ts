@@ -17,7 +17,7 @@ import {
   type StreamRecord,
 } from "./inspect_records.ts";
 import { describeRecord } from "./inspect_text.ts";
-import { checkRobotOrGroup } from "../../coordinator/run/nemesis/change_faults.ts";
+import { checkRobotOrGroup } from "../../coordinator/nemesis/change_faults.ts";
 import { commandOnRun, type OpenRun, type RunFlags, withRun } from "./open_run.ts";
 import { exitOnClosedPipe } from "../shared/signals.ts";
 import { compareIds, newestEntries, newestId } from "../../robots/redis/scan_stream.ts";

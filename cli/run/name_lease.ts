@@ -10,7 +10,7 @@ import { robotId } from "../../lib/ids.ts";
 import { pollUntil } from "../../lib/platform/deadline.ts";
 import { close, connect, whenReady } from "../../robots/redis/connect.ts";
 import type { RunName } from "../../robots/redis/keys.ts";
-import { LEASE_MS, Leases, RENEW_MS } from "../../coordinator/run/host/leases.ts";
+import { LEASE_MS, Leases, RENEW_MS } from "../../coordinator/host/leases.ts";
 import { RunStore } from "../../robots/redis/run_store.ts";
 import { UserError } from "../../lib/platform/user_error.ts";
 import { removeKeys } from "./clean.ts";

@@ -6,7 +6,7 @@
  */
 import { Argument, Command } from "commander";
 import { close, connect, whenReady } from "../../robots/redis/connect.ts";
-import type { FoundRedis } from "../../coordinator/run/redis_server/find.ts";
+import type { FoundRedis } from "../../coordinator/redis_server/find.ts";
 import type { RunName } from "../../robots/redis/keys.ts";
 import { type RunDescription, RunStore } from "../../robots/redis/run_store.ts";
 import { UserError } from "../../lib/platform/user_error.ts";

@@ -7,18 +7,18 @@ import { type Command, Option } from "commander";
 import type { RobotId } from "../../lib/ids.ts";
 import { type LogLevel, makeLogger } from "../../lib/platform/logger.ts";
 import { close, connect, whenReady } from "../../robots/redis/connect.ts";
-import type { FoundRedis } from "../../coordinator/run/redis_server/find.ts";
+import type { FoundRedis } from "../../coordinator/redis_server/find.ts";
 import type { RunName } from "../../robots/redis/keys.ts";
-import { Leases } from "../../coordinator/run/host/leases.ts";
-import { checkRequirements, CONNECTIONS } from "../../coordinator/run/redis_server/requirements.ts";
+import { Leases } from "../../coordinator/host/leases.ts";
+import { checkRequirements, CONNECTIONS } from "../../coordinator/redis_server/requirements.ts";
 import { RunStore } from "../../robots/redis/run_store.ts";
 import { EXIT_PANIC } from "../../robots/process/host_protocol.ts";
 import type { GroupEnd } from "../../robots/process/robot_group.ts";
 import { hasEnded } from "../../robots/redis/run_config.ts";
 import { UserError } from "../../lib/platform/user_error.ts";
-import { ownHolder } from "../../coordinator/run/host/lease_holder.ts";
-import { StandaloneRobot } from "../../coordinator/run/host/standalone_robot.ts";
-import { checkRobotOrGroup } from "../../coordinator/run/nemesis/change_faults.ts";
+import { ownHolder } from "../../coordinator/host/lease_holder.ts";
+import { StandaloneRobot } from "../../coordinator/host/standalone_robot.ts";
+import { checkRobotOrGroup } from "../../coordinator/nemesis/change_faults.ts";
 import { commandOnRun, type OpenRun, type RunFlags, unknownRun, withStore } from "./open_run.ts";
 import { hostNameOption, logLevelOption, booleanFromEnv } from "../shared/shared_options.ts";
 import {
@@ -26,7 +26,7 @@ import {
   type SlotClaimant,
   claimAnySlot,
   claimSlot,
-} from "../../coordinator/run/host/claim_slot.ts";
+} from "../../coordinator/host/claim_slot.ts";
 import { robotId, integerInRange } from "../shared/values.ts";
 import { onSignals } from "../shared/signals.ts";
 import { RetryUntil } from "./retry_until.ts";

@@ -10,24 +10,21 @@ import { RUNS_FROM_SOURCE } from "../../lib/platform/paths.ts";
 import { DELAY_MS_MAX, DUPLICATE_COPIES_MAX } from "../../lib/faults/plan.ts";
 import { CHUNK_BYTES_MAX, SECRET_BYTES_MAX } from "../../robots/secret/split.ts";
 import type { RunName } from "../../robots/redis/keys.ts";
-import {
-  checkRequirements,
-  runRequirements,
-} from "../../coordinator/run/redis_server/requirements.ts";
-import { HEALTHY_MS, killEveryMsMin } from "../../coordinator/run/policy/restart_policy.ts";
+import { checkRequirements, runRequirements } from "../../coordinator/redis_server/requirements.ts";
+import { HEALTHY_MS, killEveryMsMin } from "../../coordinator/policy/restart_policy.ts";
 import {
   checkOutput,
   currentTimestamp,
   repeatDirectoryName,
-} from "../../coordinator/run/run_directory.ts";
-import { DEFAULT_SECRET, type RunOptions } from "../../coordinator/run/options.ts";
-import { BULLMQ_PERIOD_MS_MIN } from "../../coordinator/run/bullmq/ticks.ts";
+} from "../../coordinator/run_directory.ts";
+import { DEFAULT_SECRET, type RunOptions } from "../../coordinator/options.ts";
+import { BULLMQ_PERIOD_MS_MIN } from "../../coordinator/bullmq/ticks.ts";
 import { UserError } from "../../lib/platform/user_error.ts";
-import type { RunWatcher } from "../../coordinator/run/observe/run_view.ts";
-import { makeWatcher } from "../../coordinator/run/observe/watcher.ts";
-import { expandRanges } from "../../coordinator/run/nemesis/change_faults.ts";
+import type { RunWatcher } from "../../coordinator/observe/run_view.ts";
+import { makeWatcher } from "../../coordinator/observe/watcher.ts";
+import { expandRanges } from "../../coordinator/nemesis/change_faults.ts";
 import { type FaultFlags, plannedFaults } from "../shared/fault_flags.ts";
-import { defaultChunkBytes } from "../../coordinator/run/shares.ts";
+import { defaultChunkBytes } from "../../coordinator/shares.ts";
 import { discoverRobots } from "./discover.ts";
 import { readInput } from "../shared/read_input.ts";
 import { allowedHostsOption } from "../shared/serve.ts";

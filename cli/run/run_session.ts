@@ -3,18 +3,18 @@
  *
  * @module
  */
-import { ownHolder } from "../../coordinator/run/host/lease_holder.ts";
-import { printOutcome } from "../../coordinator/run/observe/outcome.ts";
-import { STOP_REASON } from "../../coordinator/run/observe/run_result.ts";
-import type { RunWatcher } from "../../coordinator/run/observe/run_view.ts";
-import type { RunOptions } from "../../coordinator/run/options.ts";
-import { Run } from "../../coordinator/run/run.ts";
-import { repeatDirectoryName } from "../../coordinator/run/run_directory.ts";
+import { ownHolder } from "../../coordinator/host/lease_holder.ts";
+import { printOutcome } from "../../coordinator/observe/outcome.ts";
+import { STOP_REASON } from "../../coordinator/observe/run_result.ts";
+import type { RunWatcher } from "../../coordinator/observe/run_view.ts";
+import type { RunOptions } from "../../coordinator/options.ts";
+import { Run } from "../../coordinator/run.ts";
+import { repeatDirectoryName } from "../../coordinator/run_directory.ts";
 import {
   type SessionCommand,
   type WatchedRun,
   watchRun,
-} from "../../coordinator/run/watch/watch_run.ts";
+} from "../../coordinator/watch/watch_run.ts";
 import type { ListenOptions } from "../../ui/web/http_server.ts";
 import { pollUntil } from "../../lib/platform/deadline.ts";
 import { makeLogger } from "../../lib/platform/logger.ts";

@@ -8,7 +8,7 @@ import type { Command } from "commander";
 import { formatList, formatThousands, pluralize } from "../../lib/format.ts";
 import { monotonicNowMs } from "../../lib/platform/clock.ts";
 import { hasEnded } from "../../robots/redis/run_config.ts";
-import { formatSeconds } from "../../coordinator/run/observe/footer.ts";
+import { formatSeconds } from "../../coordinator/observe/footer.ts";
 import { printable } from "../../ui/terminal/printable.ts";
 import { type RobotStatus, type RunStatus, takeSnapshot } from "./status_snapshot.ts";
 import { type Cell, type Column, type TableStyle, styled, table } from "../../ui/terminal/table.ts";

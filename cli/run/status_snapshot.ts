@@ -6,9 +6,9 @@
 import type { RobotId } from "../../lib/ids.ts";
 import { describeRule } from "../../lib/faults/describe.ts";
 import { monotonicNowMs } from "../../lib/platform/clock.ts";
-import { inboxSizes } from "../../coordinator/run/observe/backlogs.ts";
-import { RunTally } from "../../coordinator/run/observe/run_tally.ts";
-import { Leases } from "../../coordinator/run/host/leases.ts";
+import { inboxSizes } from "../../coordinator/observe/backlogs.ts";
+import { RunTally } from "../../coordinator/observe/run_tally.ts";
+import { Leases } from "../../coordinator/host/leases.ts";
 import { eventOf } from "../../robots/redis/event_stream.ts";
 import { primaryOf } from "../../robots/redis/client.ts";
 import { fetchRedisOffsetMs } from "../../robots/redis/redis_clock.ts";
@@ -23,7 +23,7 @@ import { groupNames } from "../../robots/redis/robot_groups.ts";
 import type { Claim } from "../../robots/secret/winner_protocol.ts";
 import { readWinner } from "../../robots/redis/winner_key.ts";
 import type { OpenRun } from "./open_run.ts";
-import { sortRobots } from "../../coordinator/run/host/robot_order.ts";
+import { sortRobots } from "../../coordinator/host/robot_order.ts";
 import { scanEntries } from "../../robots/redis/scan_stream.ts";
 
 /** Status of one robot, or of a group that shares a process. Unknown or missing values are `null`. */

@@ -4,10 +4,10 @@
  * @module
  */
 import { pollUntil } from "../../lib/platform/deadline.ts";
-import { LEASE_MS, Leases } from "../../coordinator/run/host/leases.ts";
+import { LEASE_MS, Leases } from "../../coordinator/host/leases.ts";
 import type { RunStore } from "../../robots/redis/run_store.ts";
 import type { RobotId } from "../../lib/ids.ts";
-import { sortRobots } from "../../coordinator/run/host/robot_order.ts";
+import { sortRobots } from "../../coordinator/host/robot_order.ts";
 
 /**
  * How long to wait for all leases to end: 2.5 s for the robots to exit, plus time for unreleased

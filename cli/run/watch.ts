@@ -12,11 +12,11 @@ import {
   recordedRun,
   type RecordedRun,
   readRunRecord,
-} from "../../coordinator/run/run_directory.ts";
+} from "../../coordinator/run_directory.ts";
 import type { ListenOptions } from "../../ui/web/http_server.ts";
-import { serveReport } from "../../coordinator/run/watch/serve_report.ts";
+import { serveReport } from "../../coordinator/watch/serve_report.ts";
 import { watchMesh } from "../../apps/dashboard/watch_mesh.ts";
-import { watchRun } from "../../coordinator/run/watch/watch_run.ts";
+import { watchRun } from "../../coordinator/watch/watch_run.ts";
 import { InvalidValueError } from "../../lib/errors.ts";
 import { isLoopback } from "../../lib/platform/host_check.ts";
 import { UserError } from "../../lib/platform/user_error.ts";

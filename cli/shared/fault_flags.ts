@@ -12,7 +12,7 @@ import {
 } from "../../lib/faults/plan.ts";
 import { networkRules } from "../../lib/faults/network_rules.ts";
 import { UserError } from "../../lib/platform/user_error.ts";
-import { checkPlan } from "../../coordinator/run/nemesis/change_faults.ts";
+import { checkPlan } from "../../coordinator/nemesis/change_faults.ts";
 import { readInput } from "./read_input.ts";
 import { rate, integerInRange } from "./values.ts";
 

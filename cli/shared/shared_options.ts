@@ -9,10 +9,10 @@ import { type Exchange, EXCHANGES } from "../../robots/engine/robot.ts";
 import { cacheDirectory } from "../../lib/platform/paths.ts";
 import { LOG_LEVELS } from "../../lib/platform/logger.ts";
 import { shellQuote } from "../../ui/terminal/printable.ts";
-import { type FoundRedis, findRedis, LOCAL_URL } from "../../coordinator/run/redis_server/find.ts";
+import { type FoundRedis, findRedis, LOCAL_URL } from "../../coordinator/redis_server/find.ts";
 import type { RunName } from "../../robots/redis/keys.ts";
 import { UserError } from "../../lib/platform/user_error.ts";
-import { recordedRun } from "../../coordinator/run/run_directory.ts";
+import { recordedRun } from "../../coordinator/run_directory.ts";
 import { hostName } from "./values.ts";
 
 export const redisOption = (): Option =>

@@ -4,7 +4,7 @@
  * @module
  */
 import type { Command } from "commander";
-import { robotsInPlan } from "../../coordinator/run/nemesis/change_faults.ts";
+import { robotsInPlan } from "../../coordinator/nemesis/change_faults.ts";
 import {
   type DeploymentOptions,
   isDatagramRule,

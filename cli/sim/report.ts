@@ -12,7 +12,7 @@ import { robotName } from "../../lib/ids.ts";
 import { scenarioOf } from "../../lab/simulator/experiment/series.ts";
 import type { SweepResult } from "../../lab/simulator/experiment/sweep.ts";
 import type { RuleCount, Tally } from "../../lab/simulator/experiment/tally.ts";
-import { formatSeconds } from "../../coordinator/run/observe/footer.ts";
+import { formatSeconds } from "../../coordinator/observe/footer.ts";
 import { pluralize, formatThousands } from "../../lib/format.ts";
 import { type SavedFailure, describeSize } from "./failure.ts";
 import { whySweepIsInconclusive } from "./inconclusive.ts";

@@ -4,7 +4,7 @@
  * @module
  */
 import type { FaultPlan } from "../../lib/faults/plan.ts";
-import { formatSeconds } from "../../coordinator/run/observe/footer.ts";
+import { formatSeconds } from "../../coordinator/observe/footer.ts";
 import { pluralize, formatThousands } from "../../lib/format.ts";
 import { simulateVector, type VectorOptions } from "../../lab/simulator/world/secret/vector.ts";
 import { UserError } from "../../lib/platform/user_error.ts";

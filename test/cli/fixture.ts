@@ -8,7 +8,7 @@ import { onTestFinished, vi } from "vitest";
 import { main } from "../../cli/main.ts";
 import { close, connect, whenReady } from "../../robots/redis/connect.ts";
 import type { RunName } from "../../robots/redis/keys.ts";
-import { Leases } from "../../coordinator/run/host/leases.ts";
+import { Leases } from "../../coordinator/host/leases.ts";
 import { RunStore } from "../../robots/redis/run_store.ts";
 import type { RunConfig } from "../../robots/redis/run_config.ts";
 import { sha256 } from "../../lib/storage/write_atomically.ts";

@@ -11,8 +11,8 @@ import { runKeys } from "../../robots/redis/keys.ts";
 import {
   checkRequirements,
   requiredCommands,
-} from "../../coordinator/run/redis_server/requirements.ts";
-import type { PrivateServer } from "../../coordinator/run/redis_server/private_server.ts";
+} from "../../coordinator/redis_server/requirements.ts";
+import type { PrivateServer } from "../../coordinator/redis_server/private_server.ts";
 import { eventually } from "../support/eventually.ts";
 import { tempDirectory, hearsay, type Running, startHearsay } from "../support/hearsay.ts";
 import { freshRun, startRedis } from "../support/redis.ts";

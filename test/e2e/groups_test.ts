@@ -4,7 +4,7 @@
  * @module
  */
 import { expect, test } from "vitest";
-import { sendControl } from "../../coordinator/run/host/control.ts";
+import { sendControl } from "../../coordinator/host/control.ts";
 import { hearsay as wire } from "../../proto/gen/hearsay.js";
 import { robotId } from "../../lib/ids.ts";
 import { EventReader } from "../../robots/redis/event_stream.ts";

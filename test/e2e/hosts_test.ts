@@ -5,7 +5,7 @@ import { expect, onTestFinished, test } from "vitest";
 
 import type { RunStatus } from "../../cli/run/status_snapshot.ts";
 import { connect, whenReady } from "../../robots/redis/connect.ts";
-import { sendControl } from "../../coordinator/run/host/control.ts";
+import { sendControl } from "../../coordinator/host/control.ts";
 import { RunStore } from "../../robots/redis/run_store.ts";
 import type { RobotId } from "../../lib/ids.ts";
 import type { FaultPlan } from "../../lib/faults/plan.ts";

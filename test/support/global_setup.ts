@@ -7,7 +7,7 @@
 import { join } from "node:path";
 import type { TestProject } from "vitest/node";
 
-import { findRedis } from "../../coordinator/run/redis_server/find.ts";
+import { findRedis } from "../../coordinator/redis_server/find.ts";
 
 declare module "vitest" {
   interface ProvidedContext {

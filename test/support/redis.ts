@@ -7,14 +7,14 @@ import { randomBytes } from "node:crypto";
 import { join } from "node:path";
 import { inject, onTestFinished } from "vitest";
 
-import { redisOnPath, type RedisBinary } from "../../coordinator/run/redis_server/binary.ts";
+import { redisOnPath, type RedisBinary } from "../../coordinator/redis_server/binary.ts";
 import { isRunName, type RunName } from "../../robots/redis/keys.ts";
 import {
   type PrivateServer,
   type PrivateServerOptions,
   startPrivateServer,
-} from "../../coordinator/run/redis_server/private_server.ts";
-import { cachedRedis } from "../../coordinator/run/redis_server/unpack.ts";
+} from "../../coordinator/redis_server/private_server.ts";
+import { cachedRedis } from "../../coordinator/redis_server/unpack.ts";
 
 /** Directory in which the downloaded redis-server binary is cached. */
 export const cacheDir = join(import.meta.dirname, "../../.cache");

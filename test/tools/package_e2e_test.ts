@@ -17,7 +17,7 @@ import { dirname, join } from "node:path";
 import { afterAll, beforeAll, describe, expect, inject, it } from "vitest";
 
 import { PUBLIC_MODULES } from "../../tools/entries.ts";
-import type { RunResult } from "../../coordinator/run/observe/run_result.ts";
+import type { RunResult } from "../../coordinator/observe/run_result.ts";
 import { eventually } from "../support/eventually.ts";
 import { freePorts } from "../support/free_ports.ts";
 import { examplesOf, normalizeOutput, expectedOutputOf } from "../support/examples.ts";

@@ -5,7 +5,7 @@
  * @module
  */
 import type { KeyedRandom } from "../../../lib/random.ts";
-import { RestartPolicy } from "../../../coordinator/run/policy/restart_policy.ts";
+import { RestartPolicy } from "../../../coordinator/policy/restart_policy.ts";
 import { EVENT, LOOKAHEAD_US } from "./events.ts";
 import type { Nodes } from "./population.ts";
 import type { TimingWheel } from "./timing_wheel.ts";

@@ -5,7 +5,7 @@
  */
 import { formatList } from "../../../lib/format.ts";
 import type { FaultPlan } from "../../../lib/faults/plan.ts";
-import { robotsInPlan } from "../../../coordinator/run/nemesis/change_faults.ts";
+import { robotsInPlan } from "../../../coordinator/nemesis/change_faults.ts";
 import { findUnsupportedRule } from "./node_rules.ts";
 
 /** Describes the first unknown node or unsupported rule in a plan, if there is one. */

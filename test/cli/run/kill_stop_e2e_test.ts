@@ -4,7 +4,7 @@
  */
 import { describe, expect, test } from "vitest";
 
-import { ControlReader } from "../../../coordinator/run/host/control.ts";
+import { ControlReader } from "../../../coordinator/host/control.ts";
 import { robotId } from "../../../lib/ids.ts";
 import type { RosterEntry } from "../../../robots/redis/run_config.ts";
 import { BOUNDED_MS, eventually } from "../../support/eventually.ts";

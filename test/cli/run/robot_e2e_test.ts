@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { describe, expect, test } from "vitest";
 
 import { scanEntries } from "../../../robots/redis/scan_stream.ts";
-import { RENEW_MS } from "../../../coordinator/run/host/leases.ts";
+import { RENEW_MS } from "../../../coordinator/host/leases.ts";
 import { entryTimeMs } from "../../../robots/redis/redis_clock.ts";
 import type { RunStore } from "../../../robots/redis/run_store.ts";
 import type { RosterEntry } from "../../../robots/redis/run_config.ts";

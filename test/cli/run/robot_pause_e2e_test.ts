@@ -6,7 +6,7 @@
 import { readFile } from "node:fs/promises";
 import { expect, test } from "vitest";
 
-import { sendControl } from "../../../coordinator/run/host/control.ts";
+import { sendControl } from "../../../coordinator/host/control.ts";
 import { eventOf } from "../../../robots/redis/event_stream.ts";
 import { robotId } from "../../../lib/ids.ts";
 import { StreamEntry } from "../../../robots/transport/stream_entry.ts";

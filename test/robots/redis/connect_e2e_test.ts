@@ -6,7 +6,7 @@ import type { RedisClient } from "../../../robots/redis/client.ts";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
 
 import { close, connect, type ConnectOptions, whenReady } from "../../../robots/redis/connect.ts";
-import { probe } from "../../../coordinator/run/redis_server/probe.ts";
+import { probe } from "../../../coordinator/redis_server/probe.ts";
 import { UserError } from "../../../lib/platform/user_error.ts";
 import { createSelfSignedCertificate } from "../../support/certificate.ts";
 import { BOUNDED_MS, eventually } from "../../support/eventually.ts";

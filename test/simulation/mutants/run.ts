@@ -84,7 +84,7 @@ export const RUN_MUTANTS: readonly Mutant[] = [
     },
   ]),
   ...inFile(
-    "coordinator/run/policy/restart_policy.ts",
+    "coordinator/policy/restart_policy.ts",
     [
       {
         name: "restart-never",

@@ -7,7 +7,7 @@ import {
   endMsMax,
 } from "../../../../lab/simulator/experiment/limits.ts";
 import { scenarioSchema } from "../../../../lab/simulator/experiment/scenario_schema.ts";
-import { robotsInPlan } from "../../../../coordinator/run/nemesis/change_faults.ts";
+import { robotsInPlan } from "../../../../coordinator/nemesis/change_faults.ts";
 import {
   convergenceRounds,
   DEFAULT_SCENARIO,

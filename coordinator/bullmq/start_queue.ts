@@ -1,0 +1,135 @@
+/**
+ * Queue of requests to start robots. Each request is a short, idempotent BullMQ job that any host
+ * can process.
+ *
+ * A job completes as soon as its robot has started. It does not stay active while the robot runs,
+ * because BullMQ by default fails a job after its worker has been killed twice. Delayed jobs are
+ * not used, since they require synchronized clocks.
+ *
+ * @module
+ */
+import { type Job, Queue, WaitingError, Worker } from "bullmq";
+import type { RedisClient } from "../../robots/redis/client.ts";
+import type { RobotId } from "../../lib/ids.ts";
+import type { Logger } from "../../lib/platform/logger.ts";
+import { sleep, withDeadline } from "../../lib/platform/deadline.ts";
+import { close, connect } from "../../robots/redis/connect.ts";
+
+const QUEUE = "supervision";
+
+/** Number of jobs that one host processes concurrently. */
+const CONCURRENCY = 4;
+
+/**
+ * Duration of a job's lock. If a host dies, other hosts must wait up to this long to take over its
+ * jobs.
+ */
+const LOCK_MS = 2000;
+
+/**
+ * Number of times a job may stall before BullMQ fails it. The limit is very high because jobs are
+ * idempotent and always safe to retry.
+ */
+const STALLS_MAX = 1000;
+
+/** Backoff after a host declines a job because it is at capacity. */
+const FULL_BACKOFF_MS = 200;
+
+const CLOSE_TIMEOUT_MS = 1000;
+
+/** Timeout for adding jobs. BullMQ itself would wait for Redis forever. */
+const ENQUEUE_TIMEOUT_MS = 3000;
+
+/** The result of a request to start a robot. */
+export type StartOutcome = "started" | "running" | "full" | "ended";
+
+export interface SupervisionOptions {
+  readonly prefix: string;
+  readonly redisUrl: string;
+  readonly logger: Logger;
+}
+
+export class StartQueue {
+  readonly #queue: Queue<{ robot: RobotId }>;
+  readonly #redis: RedisClient;
+
+  constructor({ prefix, redisUrl, logger }: SupervisionOptions) {
+    this.#redis = connect(redisUrl, { role: "bullmq", name: "hearsay-bullmq" });
+    this.#queue = new Queue(QUEUE, {
+      prefix,
+      connection: this.#redis,
+      streams: { events: { maxLen: 1000 } },
+    });
+    this.#queue.on("error", (error) =>
+      logger.debug({ event: "queue-error", error: error.message }),
+    );
+  }
+
+  /**
+   * Enqueues a job to start each robot, skipping robots that already have one queued.
+   *
+   * @throws Error if Redis does not respond in time.
+   */
+  async ensure(robots: readonly RobotId[]): Promise<void> {
+    const added = this.#queue.addBulk(
+      robots.map((robot) => ({
+        name: "ensure-running",
+        data: { robot },
+        opts: { jobId: jobId(robot), removeOnComplete: true, removeOnFail: true },
+      })),
+    );
+    await withDeadline(added, ENQUEUE_TIMEOUT_MS, "enqueuing start jobs");
+  }
+
+  async close(): Promise<void> {
+    await withDeadline(this.#queue.close(), CLOSE_TIMEOUT_MS, "closing a queue").catch(() => {});
+    await close(this.#redis);
+  }
+}
+
+/**
+ * BullMQ worker that starts robots. It calls `ensure` for each request, so that callback must be
+ * fast and idempotent.
+ */
+export class StartWorker {
+  readonly #worker: Worker<{ robot: RobotId }>;
+  readonly #redis: RedisClient;
+
+  constructor(
+    { prefix, redisUrl, logger }: SupervisionOptions,
+    ensure: (robot: RobotId) => Promise<StartOutcome>,
+  ) {
+    this.#redis = connect(redisUrl, { role: "bullmq", name: "hearsay-bullmq" });
+    const work = async (job: Job<{ robot: RobotId }>, token?: string): Promise<StartOutcome> => {
+      const outcome = await ensure(job.data.robot);
+      if (outcome !== "full") return outcome;
+      await job.moveToWait(token);
+      await sleep(FULL_BACKOFF_MS);
+      throw new WaitingError();
+    };
+    this.#worker = new Worker(QUEUE, work, {
+      prefix,
+      connection: this.#redis,
+      concurrency: CONCURRENCY,
+      drainDelay: 1,
+      // Use a short lock duration so that another host takes over quickly if this one dies during a
+      // job.
+      lockDuration: LOCK_MS,
+      stalledInterval: LOCK_MS / 2,
+      maxStalledCount: STALLS_MAX,
+    });
+    this.#worker.on("error", (error) =>
+      logger.debug({ event: "worker-error", error: error.message }),
+    );
+  }
+
+  async close(): Promise<void> {
+    // Wait for active jobs to finish so that their locks are released.
+    await withDeadline(this.#worker.close(), CLOSE_TIMEOUT_MS, "closing a worker").catch(() => {});
+    await close(this.#redis);
+  }
+}
+
+function jobId(robot: RobotId): string {
+  return `ensure-${robot}`;
+}

@@ -1,0 +1,359 @@
+/**
+ * Supervises a run's robots on this machine: processes start jobs, spawns robots, renews their
+ * leases, relays ticks and restarts robots that die. It also enqueues start jobs for robots without
+ * a lease, so a run recovers from the loss of a host within seconds.
+ *
+ * @module
+ */
+import type { RedisClient } from "../../robots/redis/client.ts";
+import type { RobotId } from "../../lib/ids.ts";
+import { seededRandom } from "../../lib/random.ts";
+import { after, monotonicNowMs } from "../../lib/platform/clock.ts";
+import type { Logger, LogLevel } from "../../lib/platform/logger.ts";
+import { retryFor, sleep } from "../../lib/platform/deadline.ts";
+import { close, connect, whenReady } from "../../robots/redis/connect.ts";
+import { fairShares } from "../policy/fair_share.ts";
+import { type HostedRobot, HostedRobots, STOP_TIMEOUT_MS } from "../policy/hosted_robots.ts";
+import type { ControlCommand } from "./control.ts";
+import { CompletionBarrier } from "../../robots/redis/completion_barrier.ts";
+import { appendEvents } from "../../robots/redis/event_stream.ts";
+import { HostRegistry } from "./host_registry.ts";
+import type { RunName } from "../../robots/redis/keys.ts";
+import { Leases } from "./leases.ts";
+import { type RunDescription, RunStore } from "../../robots/redis/run_store.ts";
+import { ownHolder } from "./lease_holder.ts";
+import { LeaseKeeper } from "./lease_keeper.ts";
+import { type ChildExit, RobotChild } from "./robot_child.ts";
+import { EXIT_SUPERSEDED, EXIT_STOPPED } from "../../robots/process/host_protocol.ts";
+import { hasEnded, type RosterEntry, type RunConfig } from "../../robots/redis/run_config.ts";
+import { type StartOutcome, StartQueue, StartWorker } from "../bullmq/start_queue.ts";
+import { TickRelay } from "./tick_relay.ts";
+import { Ticks } from "../bullmq/ticks.ts";
+import { groupCount, groupOf, membersOf } from "../../robots/redis/robot_groups.ts";
+
+/** How long to keep retrying each startup step while Redis is unavailable. */
+const STARTUP_TIMEOUT_MS = 15_000;
+
+export interface HostOptions {
+  readonly redisUrl: string;
+  readonly run: RunName;
+  /** Display name of this machine. */
+  readonly name: string;
+  /** Maximum number of robots to run concurrently, rounded up to whole groups. */
+  readonly capacity: number | ((config: RunConfig) => number);
+  /** Results directory. */
+  readonly dir: string;
+  /** Absolute path of an additional output file, written if a robot on this host wins. */
+  readonly out?: string | undefined;
+  readonly logger: Logger;
+  readonly logLevel: LogLevel;
+  /** File descriptor for the robots' logs. @default "inherit" */
+  readonly stderr?: number | "inherit";
+}
+
+export class Host {
+  readonly #options: HostOptions;
+  readonly #id: string;
+  readonly #redis: RedisClient;
+  readonly #store: RunStore;
+  readonly #leases: Leases;
+  /** Shares of the secret, cached so that they can be restored after Redis loses its data. */
+  readonly #shares = new Map<RobotId, Uint8Array>();
+  readonly #robots: HostedRobots<RobotChild>;
+  readonly #relay = new TickRelay<RobotChild>((child) => child.tick());
+  readonly #ended = Promise.withResolvers<void>();
+  #run!: RunDescription;
+  #barrier!: CompletionBarrier;
+  #registry: HostRegistry | undefined;
+  #queue: StartQueue | undefined;
+  #worker: StartWorker | undefined;
+  #ticks: Ticks | undefined;
+  #keeper: LeaseKeeper | undefined;
+  #closed: Promise<void> | undefined;
+
+  /** Resolves when the run ends or overruns its timeout, or when the host is closed. */
+  readonly ended: Promise<void> = this.#ended.promise;
+
+  constructor(options: HostOptions) {
+    this.#options = options;
+    this.#id = ownHolder(options.name);
+    this.#redis = connect(options.redisUrl, { role: "commands", name: "hearsay-host" });
+    this.#store = new RunStore(this.#redis, options.run);
+    this.#leases = new Leases(this.#redis, this.#store.keys);
+    this.#robots = new HostedRobots({
+      nowMs: monotonicNowMs,
+      random: seededRandom(this.#id),
+      after,
+      requeue: (robot) => void this.#requeue(robot),
+    });
+  }
+
+  /** The robots currently running on this host. */
+  get robots(): RobotId[] {
+    return this.#robots.children.flatMap(({ robot }) => membersOf(robot));
+  }
+
+  /** Joins the run. @throws Error if Redis is unavailable or the run does not exist. */
+  async start(): Promise<void> {
+    const { redisUrl, run, logger } = this.#options;
+    await whenReady(this.#redis, STARTUP_TIMEOUT_MS);
+    const description = await retryFor(STARTUP_TIMEOUT_MS, () => this.#store.describeOpen());
+    if (description === undefined) throw new Error(`run ${run} not found`);
+    this.#run = { ...description, state: "running" };
+    this.#barrier = new CompletionBarrier(this.#store, description.config);
+    this.#registry = this.#createRegistry(description.config);
+    const bull = { prefix: this.#store.keys.bull, redisUrl, logger };
+    this.#queue = new StartQueue(bull);
+    if (description.config.ticks === "bullmq") {
+      const everyMs = description.config.gossipMs;
+      const onTick = (dueAtMs: number): void =>
+        this.#relay.spread(this.#robots.children, dueAtMs, everyMs);
+      const queue = this.#store.keys.ticks(this.#id);
+      const onLate = (): void => onTick(Date.now());
+      this.#ticks = new Ticks({ ...bull, queue, everyMs, onTick, onLate });
+      // Do not await this call, because BullMQ blocks during a Redis outage. If it fails, the
+      // watchdog restarts the ticks.
+      this.#ticks.start().catch(() => {});
+    }
+    const keeper = new LeaseKeeper({
+      store: this.#store,
+      leases: this.#leases,
+      holder: this.#id,
+      timeoutMs: description.config.timeoutMs,
+      logger,
+      robots: () => this.#robots.held,
+      execute: (command) => this.#onCommand(command),
+      onLeaseLost: (robot) => {
+        logger.warn({ event: "lease-lost", robot });
+        this.#robots.leaseLost(robot);
+      },
+      onOverdue: () => this.#ended.resolve(),
+      poll: () => this.#poll(keeper),
+    });
+    this.#keeper = keeper;
+    await retryFor(STARTUP_TIMEOUT_MS, () => keeper.refresh());
+    await retryFor(STARTUP_TIMEOUT_MS, async () => this.#balance((await this.#store.poll()).slots));
+    this.#worker = new StartWorker(bull, (robot) => this.#handleStartRequest(robot));
+    keeper.start();
+  }
+
+  /** Executes a command. Returns `false` if the robot is not running on this host. */
+  execute(control: ControlCommand): boolean {
+    const { command, robot, forMs = 0, forget = false, reason } = control;
+    const record = this.#robots.recordOf(groupOf(this.#run.config, robot));
+    if (forget) this.#shares.delete(robot);
+    const child = record.child;
+    if (child === undefined) return command === "resume" && this.#robots.restart(record);
+    // Avoid reporting a second fault for a process that is already dying.
+    if (child.isKilled) return true;
+    if (robot !== record.robot) {
+      child.forward(control);
+      return true;
+    }
+    if (command === "pause") child.pause(forMs);
+    else if (command === "resume") child.resume();
+    else {
+      record.downMs = forMs;
+      child.kill();
+    }
+    if (reason !== undefined) {
+      this.#report(robot, child.generation, "faulted", reason).catch(() => {});
+    }
+    return true;
+  }
+
+  /** Stops the robots, releases their leases and closes all connections. Idempotent. */
+  close(): Promise<void> {
+    return (this.#closed ??= this.#shutDown());
+  }
+
+  #createRegistry(config: RunConfig): HostRegistry {
+    const { capacity } = this.#options;
+    const robots = typeof capacity === "number" ? capacity : capacity(config);
+    const self = { id: this.#id, capacity: groupCount({ ...config, robots }) };
+    return new HostRegistry(this.#redis, this.#store.keys, self);
+  }
+
+  async #shutDown(): Promise<void> {
+    this.#keeper?.close();
+    this.#relay.close();
+    this.#robots.end();
+    const { held, children } = this.#robots;
+    for (const child of children) child.stop();
+    const all = Promise.all(children.map((child) => child.exited));
+    await Promise.race([all, sleep(STOP_TIMEOUT_MS)]);
+    for (const child of children) child.kill();
+    await all;
+    await Promise.all([this.#worker?.close(), this.#queue?.close(), this.#ticks?.close()]);
+    await this.#deregister(held).catch(() => {});
+    await close(this.#redis);
+    this.#ended.resolve();
+  }
+
+  /**
+   * Deregisters this host and releases its leases, so that other hosts can take over its robots
+   * immediately.
+   */
+  async #deregister(robots: readonly RobotId[]): Promise<void> {
+    await this.#registry?.deregister();
+    for (const robot of robots) await this.#leases.release(robot, this.#id);
+  }
+
+  /** Handles a queued request to start a robot. */
+  async #handleStartRequest(robot: RobotId): Promise<StartOutcome> {
+    const decision = this.#robots.request(robot);
+    if (decision !== "start") return decision;
+    const record = this.#robots.recordOf(robot);
+    try {
+      if (!(await this.#leases.acquire(robot, this.#id))) return "running";
+      await this.#spawn(record);
+      return "started";
+    } finally {
+      this.#robots.notStarted(record);
+    }
+  }
+
+  async #spawn(record: HostedRobot<RobotChild>): Promise<void> {
+    const { redisUrl, run, name, dir, out, logLevel, logger, stderr = "inherit" } = this.#options;
+    const { robot } = record;
+    const lastGeneration = (await this.#store.rosterEntry(robot))?.generation ?? 0;
+    const members = membersOf(robot);
+    const [generation, shares] = await Promise.all([
+      this.#store.nextGeneration(robot, Math.max(record.generation, lastGeneration)),
+      this.#store.shares(members),
+      this.#barrier.withdraw(robot),
+    ]);
+    record.generation = generation;
+    for (const [member, share] of shares) this.#shares.set(member, share);
+    if (this.#robots.isOver) return;
+    const shareCount = members.filter((member) => this.#shares.has(member)).length;
+    const settings = {
+      redisUrl,
+      run,
+      robot,
+      generation,
+      shareCount,
+      host: name,
+      dir,
+      out,
+      logLevel,
+    };
+    const child = new RobotChild(settings, stderr);
+    this.#robots.started(record, child);
+    void child.exited.then((exit) => this.#exited(record, child, exit));
+    logger.debug({ event: "robot-spawned", robot, generation, pid: child.pid });
+    await this.#updateRoster(child, "running");
+    if (generation > 1) await this.#report(robot, generation, "restarted");
+  }
+
+  async #exited(
+    record: HostedRobot<RobotChild>,
+    child: RobotChild,
+    exit: ChildExit,
+  ): Promise<void> {
+    // A robot exits cleanly on its own only when it has detected that the run is over.
+    if (exit.code === EXIT_STOPPED && record.state === "running") this.#robots.end();
+    if (exit.code === EXIT_SUPERSEDED) this.#robots.leaseLost(record.robot);
+    const next = this.#robots.exited(record, exit.uptimeMs);
+    if (next === undefined) return;
+    this.#barrier.withdraw(record.robot).catch(() => {});
+    const { code, signal, uptimeMs } = exit;
+    const logFields = {
+      robot: record.robot,
+      generation: child.generation,
+      code,
+      signal,
+      uptimeMs: Math.round(uptimeMs),
+    };
+    const state = next === "failed" ? next : "restarting";
+    if (next === "failed") this.#options.logger.error({ event: "robot-given-up", ...logFields });
+    else this.#options.logger.info({ event: "robot-ended", ...logFields, delayMs: next });
+    void this.#report(record.robot, child.generation, "died", signal ?? `exit code ${code}`).catch(
+      () => {},
+    );
+    // If Redis is unavailable, a host will restart the robot once its lease expires.
+    await this.#updateRoster(child, state).catch(() => {});
+    if (next === "failed") await this.#leases.release(record.robot, this.#id).catch(() => {});
+  }
+
+  async #poll(keeper: LeaseKeeper): Promise<void> {
+    const { state, epoch, slots } = await this.#store.poll();
+    if (hasEnded(state)) {
+      this.#robots.end();
+      this.#ended.resolve();
+      return;
+    }
+    if (this.#closed) return;
+    if (this.#store.hasLostData(epoch)) await this.#restoreAfterDataLoss();
+    await keeper.refresh();
+    await this.#balance(slots);
+    await this.#enqueueAbandonedRobots(slots);
+  }
+
+  async #restoreAfterDataLoss(): Promise<void> {
+    // If a robot has already detected that the run is over, restore the run's state as `won`
+    // instead of `running`.
+    const state = this.#robots.isOver ? "won" : "running";
+    await this.#store.restore({ ...this.#run, state }, this.#shares, async () => {
+      for (const child of this.#robots.children) await this.#updateRoster(child, "running");
+    });
+  }
+
+  #onCommand(command: ControlCommand): void {
+    if (!this.execute(command)) return;
+    this.#options.logger.info({ event: `${command.command}-executed`, robot: command.robot });
+  }
+
+  /** Computes how many robots this host should run and moves any surplus to other hosts. */
+  async #balance(robots: readonly RobotId[]): Promise<void> {
+    const hosts = await this.#registry!.announce(monotonicNowMs());
+    // Use the configured robot count as a minimum, because the list in Redis may be incomplete
+    // after data loss.
+    const slots = Math.max(robots.length, groupCount(this.#run.config));
+    const share = fairShares(hosts, slots).get(this.#id) ?? 0;
+    const robot = this.#robots.balance(share);
+    if (robot) this.#options.logger.info({ event: "robot-leaving", robot, share });
+  }
+
+  /**
+   * Releases a robot's lease and enqueues a job so that any host with spare capacity can start it.
+   */
+  async #requeue(robot: RobotId): Promise<void> {
+    try {
+      await this.#leases.release(robot, this.#id);
+      await this.#queue!.ensure([robot]);
+    } catch (error) {
+      // If Redis is unavailable, a host will restart the robot once its lease expires.
+      this.#options.logger.debug({ event: "robot-requeue-failed", robot, error: String(error) });
+    }
+  }
+
+  /**
+   * Enqueues start jobs for abandoned robots. A robot is abandoned once its lease has gone
+   * unclaimed for a while. Does nothing if this host is at capacity.
+   */
+  async #enqueueAbandonedRobots(robots: readonly RobotId[]): Promise<void> {
+    if (this.#robots.spareCapacity <= 0) return;
+    const abandoned = this.#robots.abandoned(await this.#leases.holders(robots));
+    if (abandoned.length === 0) return;
+    const roster = await this.#store.roster();
+    const restartable = abandoned.filter((robot) => roster.get(robot)?.state !== "failed");
+    if (restartable.length > 0) await this.#queue!.ensure(restartable);
+  }
+
+  async #updateRoster(child: RobotChild, state: RosterEntry["state"]): Promise<void> {
+    const { pid, generation, robot } = child;
+    await this.#store.setRoster(robot, { host: this.#options.name, pid, generation, state });
+  }
+
+  async #report(
+    robot: RobotId,
+    generation: number,
+    kind: "died" | "restarted" | "faulted",
+    reason = "",
+  ): Promise<void> {
+    const host = this.#options.name;
+    const event = { kind, robot, generation, host, count: 1, atMs: monotonicNowMs(), reason };
+    await appendEvents(this.#redis, this.#store.keys, [event]);
+  }
+}

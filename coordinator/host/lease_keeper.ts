@@ -1,0 +1,81 @@
+/**
+ * Renews the leases of local robots and dispatches control commands. Shared by hosts and standalone
+ * robots.
+ *
+ * @module
+ */
+import type { RobotId } from "../../lib/ids.ts";
+import { monotonicNowMs } from "../../lib/platform/clock.ts";
+import type { Logger } from "../../lib/platform/logger.ts";
+import { type ControlCommand, ControlReader } from "./control.ts";
+import { type Leases, RENEW_MS } from "./leases.ts";
+import type { RunStore } from "../../robots/redis/run_store.ts";
+
+/** How often leases are renewed and commands are read. */
+const POLL_MS = RENEW_MS / 2;
+
+/** How long a run may continue past its timeout before `onOverdue` is called. */
+const GRACE_MS = 10_000;
+
+export interface LeaseKeeperOptions {
+  readonly store: RunStore;
+  readonly leases: Leases;
+  readonly holder: string;
+  /** The run's timeout in milliseconds. */
+  readonly timeoutMs: number;
+  readonly logger: Logger;
+  /** Returns the robots whose leases should be renewed. */
+  readonly robots: () => readonly RobotId[];
+  readonly execute: (command: ControlCommand) => unknown;
+  /** Called when another process has taken a robot's lease. The local instance must exit. */
+  readonly onLeaseLost: (robot: RobotId) => unknown;
+  /** Called on every poll once the run has exceeded its timeout and the grace period. */
+  readonly onOverdue: () => void;
+  /** The work to do on each poll. @default {@linkcode LeaseKeeper.refresh} */
+  readonly poll?: () => Promise<void>;
+}
+
+export class LeaseKeeper {
+  readonly #options: LeaseKeeperOptions;
+  readonly #control: ControlReader;
+  // When this process joined the run. Used for the run timeout, because the recorded start time may
+  // come from another machine's clock.
+  readonly #joinedMs = monotonicNowMs();
+  #timer: NodeJS.Timeout | undefined;
+  #polling = false;
+
+  constructor(options: LeaseKeeperOptions) {
+    this.#options = options;
+    this.#control = new ControlReader(options.store.redis, options.store.keys);
+  }
+
+  start(): void {
+    this.#timer = setInterval(() => void this.#poll(), POLL_MS);
+  }
+
+  close(): void {
+    clearInterval(this.#timer);
+  }
+
+  /** Executes new control commands and renews the leases. */
+  async refresh(): Promise<void> {
+    const { leases, holder, robots, execute, onLeaseLost } = this.#options;
+    for (const command of await this.#control.read()) await execute(command);
+    const held = new Map(robots().map((robot) => [robot, holder]));
+    for (const robot of await leases.renew(held)) await onLeaseLost(robot);
+  }
+
+  async #poll(): Promise<void> {
+    if (this.#polling) return;
+    this.#polling = true;
+    const { timeoutMs, logger, onOverdue, poll = () => this.refresh() } = this.#options;
+    try {
+      await poll();
+    } catch (error) {
+      logger.debug({ event: "poll-failed", error: String(error) });
+    } finally {
+      this.#polling = false;
+      if (monotonicNowMs() > this.#joinedMs + timeoutMs + GRACE_MS) onOverdue();
+    }
+  }
+}

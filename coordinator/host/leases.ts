@@ -1,0 +1,74 @@
+/**
+ * Leases record which process runs each robot. They expire unless renewed.
+ *
+ * @module
+ */
+import type { RedisClient } from "../../robots/redis/client.ts";
+import type { RobotId } from "../../lib/ids.ts";
+import { execEach } from "../../robots/redis/pipeline.ts";
+import type { RunKeys } from "../../robots/redis/keys.ts";
+
+/** Lease TTL, which determines how long a dead host's robots stay down. */
+export const LEASE_MS = 3000;
+
+/**
+ * Maximum interval between lease renewals. This allows five renewal attempts before a lease
+ * expires.
+ */
+export const RENEW_MS = 500;
+
+/**
+ * Lua script that extends the caller's lease, or reacquires the lease if it has expired. Returns 0
+ * if another process holds the lease.
+ */
+const RENEW_SCRIPT = `
+local holder = redis.call('GET', KEYS[1])
+if holder == false or holder == ARGV[1] then
+  redis.call('SET', KEYS[1], ARGV[1], 'PX', ARGV[2])
+  return 1
+end
+return 0`;
+
+const RELEASE_SCRIPT = `
+if redis.call('GET', KEYS[1]) == ARGV[1] then return redis.call('DEL', KEYS[1]) end
+return 0`;
+
+export class Leases {
+  readonly #redis: RedisClient;
+  readonly #keys: RunKeys;
+
+  constructor(redis: RedisClient, keys: RunKeys) {
+    this.#redis = redis;
+    this.#keys = keys;
+  }
+
+  /** Acquires a lease if it is free. Safe to retry after a lost reply. */
+  async acquire(robot: RobotId, holder: string): Promise<boolean> {
+    const key = this.#keys.lease(robot);
+    if ((await this.#redis.set(key, holder, "PX", LEASE_MS, "NX")) === "OK") return true;
+    return (await this.#redis.get(key)) === holder;
+  }
+
+  /**
+   * Renews the given leases and returns the robots whose leases are now held by another process.
+   */
+  async renew(holders: ReadonlyMap<RobotId, string>): Promise<RobotId[]> {
+    const robots = [...holders];
+    const keys = robots.map(([robot]) => this.#keys.lease(robot));
+    const replies = await execEach(this.#redis, keys, (pipeline, key, i) =>
+      pipeline.eval(RENEW_SCRIPT, 1, key, robots[i]![1], LEASE_MS),
+    );
+    return robots.filter((_, i) => replies[i] === 0).map(([robot]) => robot);
+  }
+
+  async release(robot: RobotId, holder: string): Promise<void> {
+    await this.#redis.eval(RELEASE_SCRIPT, 1, this.#keys.lease(robot), holder);
+  }
+
+  /** Returns the holder of each robot's lease, or `undefined` for a free lease. */
+  async holders(robots: readonly RobotId[]): Promise<Map<RobotId, string | undefined>> {
+    const keys = robots.map((robot) => this.#keys.lease(robot));
+    const replies = await execEach(this.#redis, keys, (pipeline, key) => pipeline.get(key));
+    return new Map(robots.map((robot, i) => [robot, (replies[i] as string | null) ?? undefined]));
+  }
+}

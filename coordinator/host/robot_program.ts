@@ -1,0 +1,47 @@
+/**
+ * Command-line arguments and environment for spawning a robot process.
+ *
+ * @module
+ */
+import { join } from "node:path";
+import { fileURLToPath } from "node:url";
+import { cacheDirectory, RUNS_FROM_SOURCE } from "../../lib/platform/paths.ts";
+import { RobotBundle } from "./robot_bundle.ts";
+
+/**
+ * Robots per megabyte of V8 semi-space. A machine may run a hundred processes, and most memory
+ * that an idle Node process reserves is young-generation space. `--optimize-for-size` would save
+ * another 5 MB out of 28 MB, but would make startup a third slower. Old space is not limited,
+ * because the secret may be large.
+ */
+const ROBOTS_PER_SEMI_SPACE_MB = 625;
+
+/**
+ * V8 lets a busy heap grow to four times its live size between collections, which would double the
+ * memory of a large group.
+ */
+const GROUP_FLAGS = ["--heap-growing-percent=50"];
+
+const PROGRAM = fileURLToPath(new URL("../../robots/main.ts", import.meta.url));
+
+let bundle: RobotBundle | undefined;
+
+/**
+ * Returns the arguments and environment for `process.execPath`. In a source checkout, the first
+ * call starts bundling in the background; robots run from source until the bundle is ready.
+ */
+export function robotProgram(robots = 1): { args: string[]; env: Record<string, string> } {
+  if (RUNS_FROM_SOURCE && bundle === undefined) {
+    bundle = new RobotBundle(join(import.meta.dirname, "../.."));
+    // If bundling fails (no bundler, read-only directory), robots keep running from source.
+    bundle.build().catch(() => {});
+  }
+  return {
+    args: [
+      `--max-semi-space-size=${Math.ceil(robots / ROBOTS_PER_SEMI_SPACE_MB)}`,
+      ...(robots > 1 ? GROUP_FLAGS : []),
+      bundle?.exists ? bundle.path : PROGRAM,
+    ],
+    env: { NODE_COMPILE_CACHE: join(cacheDirectory(), "compile") },
+  };
+}

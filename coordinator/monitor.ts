@@ -1,0 +1,160 @@
+/**
+ * Monitors a run: reads its events and state, updates the view, enforces the timeout, and restores
+ * the run if Redis loses its data.
+ *
+ * @module
+ */
+import { monotonicNowMs } from "../lib/platform/clock.ts";
+import { sleep } from "../lib/platform/deadline.ts";
+import { EventReader } from "../robots/redis/event_stream.ts";
+import { hasEnded, type RunState } from "../robots/redis/run_config.ts";
+import type { HearsayEvent } from "../lib/events.ts";
+import { Backlogs } from "./observe/backlogs.ts";
+import { explainTimeout, STOP_REASON } from "./observe/run_result.ts";
+import { RunTally } from "./observe/run_tally.ts";
+import { RejectionDetector } from "./rejection_detector.ts";
+import type { RunContext } from "./setup.ts";
+
+const POLL_MS = 100;
+
+/** How long to wait for the robots' final events after the run ends. */
+const DRAIN_TIMEOUT_MS = 3000;
+
+/** Records how a run ends. It starts out empty and is updated during monitoring and teardown. */
+export interface Termination {
+  /** Why the run is ending early. Setting it makes {@linkcode RunMonitor.waitForEnd} return. */
+  interruption?: string | undefined;
+  /** Present only if the run ended early because it timed out. */
+  timeout?: { readonly redisProblem: string | undefined } | undefined;
+  /**
+   * The run's final state. If Redis loses its data, this state is written back so that a finished
+   * run does not appear to be running again.
+   */
+  state?: RunState | undefined;
+}
+
+interface PollResult {
+  /** The run's state, or `undefined` if Redis is unavailable or has lost the run's data. */
+  readonly state: RunState | undefined;
+  readonly eventCount: number;
+  readonly redisUnavailable: boolean;
+}
+
+/** Polls Redis for one run and aggregates its events in `tally`. */
+export class RunMonitor {
+  readonly tally: RunTally;
+  readonly #context: RunContext;
+  readonly #termination: Termination;
+  readonly #onEvent: (event: HearsayEvent) => void;
+  readonly #reader: EventReader;
+  readonly #backlogs: Backlogs | undefined;
+
+  constructor(
+    context: RunContext,
+    termination: Termination,
+    onEvent: (event: HearsayEvent) => void,
+  ) {
+    const { slots, store, blocking, watcher } = context;
+    this.tally = new RunTally(slots, context.config);
+    this.#context = context;
+    this.#termination = termination;
+    this.#onEvent = onEvent;
+    this.#reader = new EventReader(blocking, store.keys);
+    if (watcher.wantsBacklogs) this.#backlogs = new Backlogs(store.redis, store.keys);
+  }
+
+  /** Polls until the run ends, times out or is interrupted, and returns the end time. */
+  async waitForEnd(): Promise<number> {
+    const { startedAtMs, config, redisUrl, store } = this.#context;
+    const termination = this.#termination;
+    const interrupt = (reason: string): void => void (termination.interruption ??= reason);
+    const rejections = new RejectionDetector(redisUrl, store.run, interrupt);
+    const deadlineMs = startedAtMs + config.timeoutMs;
+    while (termination.interruption === undefined) {
+      const { state, redisUnavailable } = await this.#poll();
+      rejections.check(this.tally);
+      if (state === "stopped") interrupt(STOP_REASON);
+      if (hasEnded(state)) {
+        termination.state = state;
+        break;
+      }
+      if (monotonicNowMs() >= deadlineMs && termination.interruption === undefined) {
+        const outage = redisUnavailable ? "Redis is not responding" : undefined;
+        termination.timeout = { redisProblem: rejections.reason ?? outage };
+        this.#updateTimeoutReason();
+      }
+    }
+    return monotonicNowMs();
+  }
+
+  /**
+   * Reads the robots' final events. The wait for remote robots is bounded, because a killed robot
+   * never reports that it stopped.
+   *
+   * @param hostClosed Resolves once the local robots have flushed their events and exited.
+   */
+  async drainEvents(hostClosed: Promise<void> | undefined): Promise<void> {
+    const deadlineMs = monotonicNowMs() + DRAIN_TIMEOUT_MS;
+    const { hostName } = this.#context.options;
+    const hasRemoteRobots = (): boolean =>
+      [...this.tally.robots.values()].some((robot) => !robot.stopped && robot.host !== hostName);
+    await hostClosed;
+    do {
+      const { eventCount } = await this.#poll();
+      if (eventCount === 0 && !hasRemoteRobots()) break;
+    } while (monotonicNowMs() < deadlineMs);
+    this.#updateTimeoutReason();
+  }
+
+  async #poll(): Promise<PollResult> {
+    const { store, slots } = this.#context;
+    // Ignore a failure to read events. The run's state is polled over a separate connection, which
+    // may still work.
+    const events = await this.#reader.read(POLL_MS).catch(() => sleep(POLL_MS).then(() => []));
+    let state: RunState | undefined;
+    try {
+      for (const event of events) {
+        this.tally.apply(event);
+        this.#onEvent(event);
+      }
+      void this.#backlogs?.refresh(new Set([...slots, ...this.tally.robots.keys()]));
+      const description = await store.describe();
+      state = description?.state;
+      if (!hasEnded(state) && store.hasLostData(description?.epoch)) await this.#restore();
+      this.#updateView(state, events);
+      return { state, eventCount: events.length, redisUnavailable: false };
+    } catch {
+      this.#updateView(undefined, []);
+      await sleep(POLL_MS);
+      return { state, eventCount: events.length, redisUnavailable: true };
+    }
+  }
+
+  /**
+   * Restores the run in Redis after data loss. This includes the secret shares of robots that have
+   * not started yet.
+   */
+  async #restore(): Promise<void> {
+    const { store, config, startedAtMs, shares } = this.#context;
+    const { state = "running" } = this.#termination;
+    await store.restore({ config, state, startedAtMs }, shares);
+  }
+
+  #updateView(state: RunState | undefined, events: readonly HearsayEvent[]): void {
+    const { watcher, config, store, startedAtMs, slots, rules } = this.#context;
+    const view = { config, run: store.run, tally: this.tally, startedAtMs, slots, rules, state };
+    watcher.update({ ...view, ...(this.#backlogs && { backlogs: this.#backlogs.sizes }) }, events);
+  }
+
+  /**
+   * Updates the timeout message based on the events read so far. Does nothing if the run did not
+   * time out.
+   */
+  #updateTimeoutReason(): void {
+    const { timeout } = this.#termination;
+    if (timeout === undefined) return;
+    const { config } = this.#context;
+    const cause = timeout.redisProblem === undefined ? "" : `; ${timeout.redisProblem}`;
+    this.#termination.interruption = `${explainTimeout(this.tally, config.timeoutMs)}${cause}`;
+  }
+}

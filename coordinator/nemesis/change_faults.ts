@@ -1,0 +1,122 @@
+/**
+ * Changes the fault plan of an active run, for both the CLI and the web page.
+ *
+ * @module
+ */
+import { formatList } from "../../lib/format.ts";
+import type { RobotId } from "../../lib/ids.ts";
+import { type FaultPlan, isPartitionRule, NO_FAULTS } from "../../lib/faults/plan.ts";
+import { parsePlan } from "../../lib/faults/plan_schema.ts";
+import { UserError } from "../../lib/platform/user_error.ts";
+import { sortRobots } from "../host/robot_order.ts";
+import { hasEnded, type RunConfig } from "../../robots/redis/run_config.ts";
+import { groupSize, membersOf } from "../../robots/redis/robot_groups.ts";
+import type { RunStore } from "../../robots/redis/run_store.ts";
+
+const NAMES_MAX = 20;
+
+/**
+ * Activates a new fault plan and returns it.
+ *
+ * @param change Maps the current plan to the new one.
+ * @throws UserError if the run has ended or the plan is invalid for it.
+ */
+export async function changeFaults(
+  store: RunStore,
+  change: (current: FaultPlan, config: RunConfig) => FaultPlan,
+): Promise<FaultPlan> {
+  const [description, { plan: current = NO_FAULTS }] = await Promise.all([
+    store.describe(),
+    store.faults(),
+  ]);
+  if (description === undefined || hasEnded(description.state)) {
+    throw new UserError(
+      `cannot change the fault plan of run ${store.run}: the run is not active (state: ${description?.state ?? "gone"})`,
+    );
+  }
+  const plan = expandRanges(change(current, description.config));
+  await checkRobots(store, robotsInPlan(plan), "cannot use this fault plan");
+  await store.setFaults(plan);
+  return plan;
+}
+
+/**
+ * Replaces each group name or other range in a plan, such as `r1-r10`, with its robots.
+ *
+ * @throws UserError (exit code 2) if the resulting plan is invalid.
+ */
+export function expandRanges(plan: FaultPlan): FaultPlan {
+  const rules = plan.rules.map((rule) => ({
+    ...rule,
+    ...("from" in rule && rule.from && { from: expandNames(rule.from) }),
+    ...("to" in rule && rule.to && { to: expandNames(rule.to) }),
+    ...("robots" in rule && rule.robots && { robots: expandNames(rule.robots) }),
+    ...("groups" in rule && { groups: rule.groups.map(expandNames) }),
+  }));
+  return checkPlan({ ...plan, rules }, "cannot use this fault plan");
+}
+
+function expandNames(names: readonly string[]): RobotId[] {
+  return names.flatMap((name) => membersOf(name as RobotId));
+}
+
+/** Removes the `partition` and `cut` rules from a plan and keeps the others. */
+export function withoutPartitions(plan: FaultPlan): FaultPlan {
+  return { ...plan, rules: plan.rules.filter((rule) => !isPartitionRule(rule)) };
+}
+
+/**
+ * Validates `content` as a fault plan.
+ *
+ * @throws UserError (exit code 2) if the plan is invalid. The message starts with `action`.
+ */
+export function checkPlan(content: unknown, action: string): FaultPlan {
+  const parsed = parsePlan(content);
+  if (parsed.ok) return parsed.plan;
+  throw new UserError(`${action}: ${parsed.problem}`, 2);
+}
+
+/**
+ * Checks that all of `robots` belong to the run.
+ *
+ * @param action Prefix of the error message, such as `cannot kill`.
+ * @throws UserError listing the valid robot names.
+ */
+async function checkRobots(
+  store: RunStore,
+  robots: readonly string[],
+  action: string,
+): Promise<RobotId[]> {
+  const members = sortRobots(await store.robots());
+  const known = new Set<string>(members);
+  const unknown = robots.find((robot) => !known.has(robot));
+  if (unknown === undefined) return robots as RobotId[];
+  const names = formatList(members, NAMES_MAX) || "none";
+  throw new UserError(`${action}: run ${store.run} has no robot ${unknown} (robots: ${names})`);
+}
+
+/** Like {@linkcode checkRobots} for a single name, which may also be that of a group. */
+export async function checkRobotOrGroup(
+  store: RunStore,
+  name: string,
+  action: string,
+): Promise<RobotId> {
+  const slots = await store.slots();
+  if (slots.includes(name as RobotId)) return name as RobotId;
+  if (groupSize(name) > 1) {
+    const groups = sortRobots(slots.filter((slot) => groupSize(slot) > 1));
+    const names = formatList(groups, NAMES_MAX) || "none";
+    throw new UserError(`${action}: run ${store.run} has no group ${name} (groups: ${names})`);
+  }
+  await checkRobots(store, [name], action);
+  return name as RobotId;
+}
+
+export function robotsInPlan({ rules }: FaultPlan): string[] {
+  return rules.flatMap((rule) => [
+    ...(("from" in rule && rule.from) || []),
+    ...(("to" in rule && rule.to) || []),
+    ...(("robots" in rule && rule.robots) || []),
+    ...("groups" in rule ? rule.groups.flat() : []),
+  ]);
+}

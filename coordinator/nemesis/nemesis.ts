@@ -1,0 +1,76 @@
+/**
+ * Injects faults from outside the robot processes: random kills (`--kill-every-ms`) and the faults
+ * scheduled by the fault plan.
+ *
+ * @module
+ */
+import { seededRandom } from "../../lib/random.ts";
+import type { HearsayEvent } from "../../lib/events.ts";
+import { FaultNemesis, type FaultNemesisOptions } from "./planned_faults.ts";
+import type { Host } from "../host/host.ts";
+import { DisruptionBudget, startRandomKills } from "./random_kills.ts";
+import { type ControlCommand, sendControl } from "../host/control.ts";
+import { membersOf } from "../../robots/redis/robot_groups.ts";
+
+export interface NemesesOptions extends Omit<FaultNemesisOptions, "executeLocally"> {
+  /** The host in this process, if any. Commands for its robots bypass Redis. */
+  readonly host: Host | undefined;
+  readonly killEveryMs: number | undefined;
+  /** Names of the run's initial robot processes. */
+  readonly slots: readonly string[];
+}
+
+export class Nemeses {
+  readonly #options: NemesesOptions;
+  readonly #faults: FaultNemesis;
+  readonly #budget: DisruptionBudget;
+  #stopKilling: (() => void) | undefined;
+
+  constructor(options: NemesesOptions) {
+    this.#options = options;
+    this.#budget = new DisruptionBudget(options.slots);
+    this.#faults = new FaultNemesis({
+      ...options,
+      executeLocally: (command) => this.#executeLocally(command),
+    });
+  }
+
+  /** Number of times an injected fault deleted the winner key from Redis. */
+  get deletedClaims(): number {
+    return this.#faults.deletedClaims;
+  }
+
+  start(): void {
+    const { killEveryMs: everyMs, host, store, config } = this.#options;
+    this.#faults.start();
+    if (everyMs === undefined) return;
+    this.#stopKilling = startRandomKills({
+      everyMs,
+      budget: this.#budget,
+      random: seededRandom(`${config.seed}:nemesis`),
+      victims: async () => host?.robots ?? [...(await store.roster()).keys()].flatMap(membersOf),
+      kill: async (robot) => {
+        const command = { command: "kill", robot } as const;
+        if (!this.#executeLocally(command)) await sendControl(store.redis, store.keys, command);
+      },
+    });
+  }
+
+  /** Passes an event to the fault injector. Call this for every event of the run. */
+  onEvent(event: HearsayEvent): void {
+    // After a failover, the winner must stay up for several seconds before it can end the run.
+    if (event.kind === "written") this.#stopKilling?.();
+    this.#budget.onEvent(event);
+    this.#faults.onEvent(event);
+  }
+
+  /** Stops injecting faults and waits for any injection in progress. Idempotent. */
+  async stop(): Promise<void> {
+    this.#stopKilling?.();
+    await this.#faults.stop();
+  }
+
+  #executeLocally(command: ControlCommand): boolean {
+    return this.#options.host?.execute(command) ?? false;
+  }
+}

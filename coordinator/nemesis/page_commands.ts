@@ -1,0 +1,67 @@
+/**
+ * Executes commands from a run's web page, using the same mechanisms as `hearsay faults` and
+ * `hearsay kill`.
+ *
+ * @module
+ */
+import { isDeepStrictEqual } from "node:util";
+import { z } from "zod";
+import { DELAY_MS_MAX, type FaultPlan, type Rule } from "../../lib/faults/plan.ts";
+import { withNetwork } from "../../lib/faults/network_rules.ts";
+import { UserError } from "../../lib/platform/user_error.ts";
+import { sortRobots } from "../host/robot_order.ts";
+import { sendControl } from "../host/control.ts";
+import type { RunStore } from "../../robots/redis/run_store.ts";
+import { changeFaults, checkRobotOrGroup, withoutPartitions } from "./change_faults.ts";
+
+/** Automatic restart delay for a robot killed from the web page. */
+const DOWN_MS = 30_000;
+
+const rate = z.number().min(0).max(1);
+
+const commandSchema = z.discriminatedUnion("kind", [
+  /** `cut` partitions the robots into two halves. */
+  z.strictObject({ kind: z.enum(["cut", "heal"]) }),
+  z.strictObject({ kind: z.enum(["kill", "revive"]), robot: z.string() }),
+  z.strictObject({
+    kind: z.literal("network"),
+    loss: rate,
+    duplicate: rate,
+    delayMs: z.int().min(0).max(DELAY_MS_MAX),
+  }),
+]);
+
+/**
+ * Validates and executes a command.
+ *
+ * @throws UserError if it is malformed or does not apply to this run.
+ */
+export async function executePageCommand(store: RunStore, input: unknown): Promise<void> {
+  const { success, data: request } = commandSchema.safeParse(input);
+  if (!success) throw new UserError("invalid control command");
+  if (request.kind === "kill" || request.kind === "revive") {
+    const robot = await checkRobotOrGroup(
+      store,
+      request.robot,
+      `cannot ${request.kind} ${request.robot}`,
+    );
+    const control =
+      request.kind === "kill"
+        ? ({ command: "kill", forMs: DOWN_MS } as const)
+        : ({ command: "resume" } as const);
+    return sendControl(store.redis, store.keys, { ...control, robot });
+  }
+  const robots = sortRobots(await store.robots());
+  await changeFaults(store, (plan) => {
+    if (request.kind === "heal") return withoutPartitions(plan);
+    if (request.kind === "network") return withNetwork(plan, request);
+    return withPartition(plan, robots.slice(0, robots.length >> 1));
+  });
+}
+
+/** Separates `side` from the other robots. Idempotent, because several viewers may request it. */
+function withPartition(plan: FaultPlan, side: readonly string[]): FaultPlan {
+  const partition: Rule = { kind: "partition", groups: [side] };
+  const exists = plan.rules.some((rule) => isDeepStrictEqual(rule, partition));
+  return exists ? plan : { ...plan, rules: [...plan.rules, partition] };
+}

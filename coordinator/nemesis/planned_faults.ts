@@ -1,0 +1,275 @@
+/**
+ * Injects scheduled faults from outside the robots: kills, pauses, and deletion of a secret share
+ * or the winner key from Redis. Kills and pauses are reported by the process that performs them.
+ *
+ * @module
+ */
+import { isRobotId, type RobotId } from "../../lib/ids.ts";
+import { describeRule } from "../../lib/faults/describe.ts";
+import { LifecycleFaults } from "../../lib/faults/lifecycle_faults.ts";
+import { type FaultPlan, NO_FAULTS } from "../../lib/faults/plan.ts";
+import {
+  type ProcessFault,
+  type RuleSchedule,
+  schedulesOf,
+} from "../../lib/faults/process_schedule.ts";
+import { monotonicNowMs } from "../../lib/platform/clock.ts";
+import type { HearsayEvent } from "../../lib/events.ts";
+import type { Logger } from "../../lib/platform/logger.ts";
+import { isShareRedundant } from "../policy/share_redundancy.ts";
+import { slotNames, robotsInOrder } from "../../robots/redis/robot_names.ts";
+import { type ControlCommand, sendControl } from "../host/control.ts";
+import { appendEvents } from "../../robots/redis/event_stream.ts";
+import { execAll } from "../../robots/redis/pipeline.ts";
+import type { RunStore } from "../../robots/redis/run_store.ts";
+import type { RunConfig } from "../../robots/redis/run_config.ts";
+import { readWinner } from "../../robots/redis/winner_key.ts";
+import { groupOf, membersOf } from "../../robots/redis/robot_groups.ts";
+
+const TICK_MS = 50;
+
+/**
+ * Number of ticks between checks for a new fault plan, chosen to match the robots' polling
+ * interval.
+ */
+const TICKS_PER_PLAN_POLL = 5;
+
+export interface FaultNemesisOptions {
+  readonly store: RunStore;
+  readonly config: RunConfig;
+  /** Start time of the run; see `RunDescription`. */
+  readonly startedAtMs: number;
+  /** Executes a command in this process. Returns `false` if the robot runs elsewhere. */
+  readonly executeLocally: (command: ControlCommand) => boolean;
+  /** Called when a robot's share of the secret is permanently deleted and must not be restored. */
+  readonly onShareDeleted: (robot: RobotId) => void;
+  readonly logger: Logger;
+}
+
+/** The next scheduled crash of a robot in a crash loop. */
+interface ScheduledCrash {
+  readonly atMs: number;
+  readonly robot: RobotId;
+  /** Checks that the robot has not restarted since the crash was scheduled. */
+  readonly isCurrent: () => boolean;
+  readonly downMs: number;
+  readonly reason: string;
+}
+
+export class FaultNemesis {
+  readonly #options: FaultNemesisOptions;
+  #version: string | undefined;
+  #plan: FaultPlan = NO_FAULTS;
+  #robots: readonly RobotId[];
+  #schedules: readonly RuleSchedule[] = [];
+  #loops: LifecycleFaults | undefined;
+  /** Index of the crash-loop rule that fired most recently. */
+  #crashLoopRule = 0;
+  #crashes: ScheduledCrash[] = [];
+  /** Time at which each paused robot resumes, in milliseconds since the run started. */
+  readonly #pausedUntilMs = new Map<RobotId, number>();
+  /** Time at which each killed robot may restart, in milliseconds since the run started. */
+  readonly #downUntilMs = new Map<RobotId, number>();
+  readonly #generations = new Map<string, number>();
+  /** All faults scheduled up to this time have been processed. */
+  #processedUntilMs = 0;
+  #ticks = 0;
+  #deletedClaims = 0;
+  #timer: NodeJS.Timeout | undefined;
+  #pendingTick: Promise<void> | undefined;
+
+  constructor(options: FaultNemesisOptions) {
+    this.#options = options;
+    this.#robots = slotNames(options.config.robots);
+  }
+
+  /** Number of times fault injection deleted the Redis key that records the winner. */
+  get deletedClaims(): number {
+    return this.#deletedClaims;
+  }
+
+  start(): void {
+    this.#timer = setInterval(() => this.#tick(), TICK_MS);
+  }
+
+  /** Stops injecting faults and waits for any injection in progress. */
+  async stop(): Promise<void> {
+    clearInterval(this.#timer);
+    await this.#pendingTick;
+  }
+
+  /** Schedules the next crash when a robot in a crash loop starts. */
+  onEvent({ kind, robot, generation }: HearsayEvent): void {
+    if (!generation || !isRobotId(robot)) return;
+    // A robot that shares its process is named only when it restarts alone.
+    const isGroup = groupOf(this.#options.config, robot) === robot;
+    if (kind !== (isGroup ? "started" : "restarted")) return;
+    if (generation <= (this.#generations.get(robot) ?? 0)) return;
+    this.#generations.set(robot, generation);
+    const members = new Set(membersOf(robot));
+    const isCurrent = (): boolean => this.#generations.get(robot) === generation;
+    for (const [slot, member] of this.#robots.entries()) {
+      if (members.has(member)) this.#scheduleCrash(slot, member, isCurrent);
+    }
+  }
+
+  #scheduleCrash(slot: number, robot: RobotId, isCurrent: () => boolean): void {
+    const sinceMs = this.#sinceStartMs();
+    const crash = this.#loops?.crashAfterStart(slot, sinceMs);
+    if (crash === undefined) return;
+    const { afterMs, downMs } = crash;
+    const reason = describeRule(this.#plan.rules[this.#crashLoopRule]!);
+    this.#crashes.push({ atMs: sinceMs + afterMs, robot, isCurrent, downMs, reason });
+  }
+
+  #tick(): void {
+    this.#pendingTick ??= this.#injectDueFaults()
+      .catch((error: unknown) => {
+        this.#options.logger.debug({ event: "nemesis-failed", error: String(error) });
+      })
+      .finally(() => {
+        this.#pendingTick = undefined;
+      });
+  }
+
+  async #injectDueFaults(): Promise<void> {
+    if (this.#ticks++ % TICKS_PER_PLAN_POLL === 0) await this.#pollPlan();
+    const fromMs = this.#processedUntilMs;
+    const untilMs = this.#sinceStartMs();
+    // A fault that cannot be injected is not retried, since more faults are scheduled anyway.
+    this.#processedUntilMs = untilMs;
+    for (const ruleSchedule of this.#schedules) {
+      for (const fault of ruleSchedule.schedule.between(fromMs, untilMs)) {
+        await this.#inject(ruleSchedule, fault);
+      }
+    }
+    const due = this.#crashes.filter(({ atMs }) => atMs <= untilMs);
+    this.#crashes = this.#crashes.filter(({ atMs }) => atMs > untilMs);
+    for (const crash of due) await this.#crash(crash);
+  }
+
+  async #pollPlan(): Promise<void> {
+    const { store } = this.#options;
+    const version = await store.redis.hget(store.keys.faults, "version");
+    // If Redis has lost the fault plan, keep using the most recently loaded plan.
+    if (version === null || version === this.#version) return;
+    const isFirst = this.#version === undefined;
+    const { plan } = await store.faults();
+    this.#version = version;
+    if (plan === undefined) return;
+    if (!isFirst) await this.#resumeRobots();
+    await this.#activate(plan);
+  }
+
+  async #activate(plan: FaultPlan): Promise<void> {
+    const { store, config } = this.#options;
+    const robots = await store.robots();
+    this.#plan = plan;
+    this.#robots = robotsInOrder(slotNames(config.robots), robots);
+    this.#schedules = schedulesOf(plan, config.seed, this.#robots);
+    this.#loops = undefined;
+    if (plan.rules.some(({ kind }) => kind === "crash-loop")) {
+      const onFired = (rule: number): void => {
+        this.#crashLoopRule = rule;
+      };
+      this.#loops = new LifecycleFaults(plan, config.seed, this.#robots, onFired);
+    }
+  }
+
+  /** Resumes the robots that the previous fault plan paused or killed. */
+  async #resumeRobots(): Promise<void> {
+    const sinceMs = this.#sinceStartMs();
+    for (const [robot, untilMs] of [...this.#pausedUntilMs, ...this.#downUntilMs]) {
+      if (untilMs > sinceMs) await this.#dispatch({ command: "resume", robot });
+    }
+    this.#pausedUntilMs.clear();
+    this.#downUntilMs.clear();
+    this.#crashes = [];
+  }
+
+  async #inject({ rule }: RuleSchedule, { robot: slot, forMs }: ProcessFault): Promise<void> {
+    const reason = describeRule(rule);
+    if (rule.kind === "store-amnesia") return this.#deleteWinnerKey(reason);
+    const robot = this.#robots[slot];
+    if (robot === undefined || !(await this.#isAlive(robot))) return;
+    const untilMs = this.#sinceStartMs() + forMs;
+    if (rule.kind === "pause") {
+      if ((this.#pausedUntilMs.get(robot) ?? 0) > this.#sinceStartMs()) return;
+      this.#pausedUntilMs.set(robot, untilMs);
+      return this.#dispatch({ command: "pause", robot, forMs, reason });
+    }
+    if (rule.kind === "crash-amnesia") return this.#deleteShare(robot, forMs, reason);
+    await this.#kill({ command: "kill", robot, forMs, reason });
+  }
+
+  async #crash({ robot, isCurrent, downMs: forMs, reason }: ScheduledCrash): Promise<void> {
+    if (!isCurrent() || !(await this.#isAlive(robot))) return;
+    await this.#kill({ command: "kill", robot, forMs, reason });
+  }
+
+  /**
+   * Kills a robot and deletes its share of the secret, unless the share holds the only copy of a
+   * word.
+   */
+  async #deleteShare(robot: RobotId, forMs: number, reason: string): Promise<void> {
+    const { store, config, onShareDeleted } = this.#options;
+    const shares = await store.redis.hgetallBuffer(store.keys.shares);
+    if (!isShareRedundant(new Map(Object.entries(shares)), robot, config.secret.wordCount)) return;
+    onShareDeleted(robot);
+    await store.redis.hdel(store.keys.shares, robot);
+    // Broadcast the command, because any host may have cached the robot's share of the secret.
+    this.#downUntilMs.set(robot, this.#sinceStartMs() + forMs);
+    await sendControl(store.redis, store.keys, {
+      command: "kill",
+      robot,
+      forMs,
+      forget: true,
+      reason,
+    });
+  }
+
+  /**
+   * Deletes the winner key to simulate data loss. Also deletes the run's `epoch` field, so that
+   * every process detects the loss and writes its state back to Redis.
+   */
+  async #deleteWinnerKey(reason: string): Promise<void> {
+    const { store } = this.#options;
+    const held = await readWinner(store.redis, store.keys);
+    if (held === undefined) return;
+    const steps = store.redis.multi().del(store.keys.winner).hdel(store.keys.run, "epoch");
+    const [deleted] = await execAll(steps);
+    if (deleted !== 1) return;
+    this.#deletedClaims += 1;
+    const { claimant: robot, generation } = held;
+    const event = {
+      kind: "faulted" as const,
+      robot,
+      generation,
+      count: 1,
+      atMs: monotonicNowMs(),
+      reason,
+    };
+    await appendEvents(store.redis, store.keys, [event]);
+  }
+
+  async #kill(command: ControlCommand): Promise<void> {
+    this.#downUntilMs.set(command.robot, this.#sinceStartMs() + (command.forMs ?? 0));
+    // Killing a robot also ends its pause.
+    this.#pausedUntilMs.delete(command.robot);
+    await this.#dispatch(command);
+  }
+
+  async #dispatch(command: ControlCommand): Promise<void> {
+    const { store, executeLocally } = this.#options;
+    if (!executeLocally(command)) await sendControl(store.redis, store.keys, command);
+  }
+
+  async #isAlive(robot: RobotId): Promise<boolean> {
+    const { store, config } = this.#options;
+    return (await store.rosterEntry(groupOf(config, robot)))?.state === "running";
+  }
+
+  #sinceStartMs(): number {
+    return monotonicNowMs() - this.#options.startedAtMs;
+  }
+}

@@ -1,0 +1,123 @@
+/**
+ * Renders the footer of the live view, which shows convergence progress, message counts, injected
+ * faults and problems.
+ *
+ * @module
+ */
+import { pluralize, formatThousands } from "../../lib/format.ts";
+import type { RunView } from "./run_view.ts";
+import { type Glyphs, sparkline } from "../../ui/terminal/glyphs.ts";
+import { type TerminalLine, type TextSpan, span, wrapItems } from "../../ui/terminal/line.ts";
+import { formatRobotCount } from "./progress_text.ts";
+import { plainText } from "../../ui/terminal/text.ts";
+
+const LABEL_COLUMNS = 12;
+
+const SPARKLINE_COLUMNS_MIN = 8;
+const SPARKLINE_COLUMNS_MAX = 40;
+
+const FAULT_LINES_MAX = 4;
+
+/** Formats milliseconds as seconds with one decimal. */
+export function formatSeconds(timeMs: number): string {
+  return `${(Math.max(0, timeMs) / 1000).toFixed(1)} s`;
+}
+
+/** Returns the average fraction of the secret known per robot, from 0 to 1. */
+export function knownFraction({ tally, config }: RunView): number {
+  return tally.knownWords / Math.max(1, tally.expected * config.secret.wordCount);
+}
+
+export interface SpreadOptions {
+  readonly columns: number;
+  /** History of the robots' progress (0 to 1), oldest sample first. */
+  readonly trail: readonly number[];
+  readonly glyphs: Glyphs;
+}
+
+/** Renders a progress sparkline and the number of robots that know the whole secret. */
+export function convergenceLine(
+  view: RunView,
+  { trail, columns, glyphs }: SpreadOptions,
+): TerminalLine {
+  const { tally, startedAtMs } = view;
+  const all = tally.complete === tally.expected;
+  const { convergedAtMs } = tally;
+  const since =
+    convergedAtMs === undefined ? "" : `, all after ${formatSeconds(convergedAtMs - startedAtMs)}`;
+  const text = `  ${formatRobotCount(tally.complete, tally)} know every word${since}`;
+  const available = Math.max(SPARKLINE_COLUMNS_MIN, columns - LABEL_COLUMNS - text.length);
+  return [
+    label("knowledge"),
+    span(
+      sparkline(trail, Math.min(SPARKLINE_COLUMNS_MAX, available), glyphs),
+      all ? "green" : "cyan",
+    ),
+    span(text, all ? "green" : undefined),
+  ];
+}
+
+/** Renders the message counters, omitting fault counters that are zero. */
+export function messageLines({ tally }: RunView, columns: number, glyphs: Glyphs): TerminalLine[] {
+  const { sent, delivered, ...others } = tally.messages;
+  const items = [
+    span(`${formatThousands(sent)} sent`),
+    span(`${formatThousands(delivered)} delivered`),
+  ];
+  for (const [kind, count] of Object.entries(others)) {
+    if (count > 0) items.push(span(`${formatThousands(count)} ${kind}`, "yellow"));
+  }
+  return withLabel("messages", items, columns, glyphs);
+}
+
+/** Renders each fault rule and how many times it fired. */
+export function faultLines({ tally, rules }: RunView, { ellipsis, times }: Glyphs): TerminalLine[] {
+  const names = [...new Set([...rules, ...tally.fired.keys()])];
+  const counts = names.map((name) => tally.fired.get(name) ?? 0);
+  const visibleCount = names.length > FAULT_LINES_MAX ? FAULT_LINES_MAX - 1 : names.length;
+  const digits = Math.max(
+    0,
+    ...counts.slice(0, visibleCount).map((count) => formatThousands(count).length),
+  );
+  const lines = names.slice(0, visibleCount).map((name, i): TerminalLine => {
+    const count = counts[i]!;
+    return [
+      label(i === 0 ? "faults" : ""),
+      span(`${times}${formatThousands(count).padEnd(digits)}  `, count > 0 ? "yellow" : "dim"),
+      span(plainText(name), count > 0 ? undefined : "dim"),
+    ];
+  });
+  if (names.length > visibleCount) {
+    const fired = counts.slice(visibleCount).reduce((sum, count) => sum + count, 0);
+    const text = `${ellipsis} ${names.length - visibleCount} more rules, fired ${formatThousands(fired)} times`;
+    lines.push([label(""), span(text, "dim")]);
+  }
+  return lines;
+}
+
+export function healthLines({ tally }: RunView, columns: number, glyphs: Glyphs): TerminalLine[] {
+  const { restarts, violations, quarantined } = tally;
+  const items = [
+    span(pluralize(restarts, "restart"), restarts > 0 ? "yellow" : "dim"),
+    span(pluralize(violations, "violation"), violations > 0 ? "red" : "dim"),
+    span(`${formatThousands(quarantined)} quarantined`, quarantined > 0 ? "red" : "dim"),
+  ];
+  if (tally.claims > 1) items.push(span(`${tally.claims} robots claimed to be the winner`, "red"));
+  const reason = tally.violationReasons.at(-1);
+  const lines = withLabel("health", items, columns, glyphs);
+  return reason === undefined ? lines : [...lines, [label(""), span(plainText(reason), "red")]];
+}
+
+function withLabel(
+  name: string,
+  items: readonly TextSpan[],
+  columns: number,
+  glyphs: Glyphs,
+): TerminalLine[] {
+  const lines = wrapItems(items, columns - LABEL_COLUMNS, glyphs.separator);
+  return lines.map((line, i) => [label(i === 0 ? name : ""), ...line]);
+}
+
+function label(text: string): TextSpan {
+  return span(` ${text}`.padEnd(LABEL_COLUMNS), "dim");
+}

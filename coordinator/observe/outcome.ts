@@ -1,0 +1,119 @@
+/**
+ * Prints the outcome of a run.
+ *
+ * @module
+ */
+import { existsSync } from "node:fs";
+import { join, relative } from "node:path";
+import type { RunOutcome } from "./run_view.ts";
+import { pluralize, formatThousands } from "../../lib/format.ts";
+import type { Glyphs } from "../../ui/terminal/glyphs.ts";
+import { type TerminalLine, renderLine, type TextSpan, span } from "../../ui/terminal/line.ts";
+import { glyphsOf, hasColor } from "../../ui/terminal/terminal.ts";
+import { plainText } from "../../ui/terminal/text.ts";
+
+export interface OutcomeOptions {
+  readonly json: boolean;
+  readonly wallMs: number;
+}
+
+const LABEL_COLUMNS = 12;
+
+/**
+ * Shown if the robots never all knew the whole secret at once. This can happen even in a successful
+ * run, because killed robots lose their state.
+ */
+const NEVER_CONVERGED = "never (at least one robot was always missing words)";
+
+export function printOutcome(outcome: RunOutcome, { json, wallMs }: OutcomeOptions): void {
+  const { env, stdout, stderr } = process;
+  if (json) {
+    stdout.write(`${JSON.stringify(outcome.result)}\n`);
+  } else {
+    const color = hasColor(stdout, env);
+    const lines = outcomeLines(outcome, wallMs, glyphsOf(env));
+    stdout.write(lines.map((line) => `${renderLine(line, color)}\n`).join(""));
+  }
+  for (const line of diagnostics(outcome)) stderr.write(`hearsay: ${plainText(line)}\n`);
+}
+
+export function outcomeLines(outcome: RunOutcome, wallMs: number, glyphs: Glyphs): TerminalLine[] {
+  const { result, directory } = outcome;
+  const { messages, convergedMs } = result;
+  const list = (parts: readonly string[]): string => parts.join(glyphs.separator);
+  const { sent, delivered, ...others } = messages;
+  const robots = [
+    `${formatThousands(result.robots)} configured`,
+    `${formatThousands(result.robotsStarted)} started`,
+    `${formatThousands(result.robotsComplete)} complete`,
+    pluralize(result.restarts, "restart"),
+  ];
+  const health = [
+    pluralize(result.violations, "violation"),
+    `${formatThousands(result.quarantined)} quarantined`,
+  ];
+  return [
+    [],
+    headline(outcome, glyphs),
+    field("winner", result.winner ?? "none"),
+    field("file", describeFile(outcome)),
+    field("sha256", result.sha256 ?? "none"),
+    field(
+      "time",
+      `${formatThousands(result.elapsedMs)} ms (${formatThousands(Math.round(wallMs))} ms total)`,
+    ),
+    field(
+      "converged",
+      convergedMs === null ? NEVER_CONVERGED : `after ${formatThousands(convergedMs)} ms`,
+    ),
+    field(
+      "messages",
+      list([`${formatThousands(sent)} sent`, `${formatThousands(delivered)} delivered`]),
+    ),
+    field(
+      "faults",
+      list(Object.entries(others).map(([kind, n]) => `${formatThousands(n)} ${kind}`)),
+    ),
+    field("robots", list(robots)),
+    field("health", list(health)),
+    field("directory", displayPath(directory)),
+  ];
+}
+
+function describeFile({ result: { file, host, bytes }, hasRemoteRobots }: RunOutcome): string {
+  if (file === null) return "none";
+  // A path relative to this process's working directory would be meaningless on another host.
+  const location = hasRemoteRobots ? `${file} on host ${host ?? "unknown"}` : displayPath(file);
+  return bytes === null ? location : `${location} (${pluralize(bytes, "byte")})`;
+}
+
+function headline({ result, problems }: RunOutcome, glyphs: Glyphs): TerminalLine {
+  if (problems.length > 0) {
+    return [span(` ${glyphs.bad} the run failed`, "red")];
+  }
+  if (result.file === null) return [span(` ${glyphs.good} the run was stopped`, "green")];
+  return [
+    span(` ${glyphs.good} ${plainText(result.winner ?? "")} reconstructed the secret`, "green"),
+  ];
+}
+
+/** Returns the notes and errors to print on stderr. */
+function diagnostics({ neverFired, problems, directory }: RunOutcome): string[] {
+  const log = join(directory, "log.jsonl");
+  return [
+    ...neverFired.map((rule) => `note: this fault never fired: ${rule}`),
+    ...problems.map((problem) => `the run failed: ${problem}`),
+    ...(problems.length > 0 && existsSync(log) ? [`see the log in ${displayPath(log)}`] : []),
+  ];
+}
+
+function field(name: string, value: string): TerminalLine {
+  const label: TextSpan = span(`   ${name}`.padEnd(LABEL_COLUMNS + 2), "dim");
+  return [label, span(plainText(value))];
+}
+
+/** Shortens `path` to a relative path if it is inside the working directory. */
+function displayPath(path: string): string {
+  const short = relative(".", path) || ".";
+  return short.startsWith("..") ? path : short;
+}

@@ -1,0 +1,62 @@
+/**
+ * Prints a run's progress as plain lines, for pipes, logs and `--no-live`.
+ *
+ * @module
+ */
+import { monotonicNowMs } from "../../lib/platform/clock.ts";
+import type { HearsayEvent } from "../../lib/events.ts";
+import { knownFraction } from "./footer.ts";
+import { describeMissing, formatRobotCount } from "./progress_text.ts";
+import { groupSize } from "../../robots/redis/robot_groups.ts";
+import type { RunView, RunWatcher } from "./run_view.ts";
+import { plainText } from "../../ui/terminal/text.ts";
+
+const PROGRESS_MS = 1000;
+
+export class PlainView implements RunWatcher {
+  readonly #out: NodeJS.WritableStream;
+  #lastMs = 0;
+
+  constructor(out: NodeJS.WritableStream) {
+    this.#out = out;
+  }
+
+  note(line: string): void {
+    this.#out.write(`${plainText(line)}\n`);
+  }
+
+  update(view: RunView, events: readonly HearsayEvent[]): void {
+    for (const event of events) this.#print(view, event);
+    const nowMs = monotonicNowMs();
+    if (nowMs - this.#lastMs < PROGRESS_MS) return;
+    this.#lastMs = nowMs;
+    const { tally } = view;
+    const parts = [
+      `${formatRobotCount(tally.complete, tally)} know every word`,
+      describeMissing(tally),
+      `${Math.floor(100 * knownFraction(view))}% of words known`,
+    ];
+    this.#line(view, parts.filter(Boolean).join("; "));
+  }
+
+  close(): void {}
+
+  #print(view: RunView, event: HearsayEvent): void {
+    const { robot, kind } = event;
+    // A group emits `converged` repeatedly. The progress line counts its robots instead.
+    if (kind === "converged" && groupSize(robot) === 1)
+      this.#line(view, `${robot} knows every word`);
+    else if (kind === "winner") this.#line(view, `${robot} is the winner`);
+    else if (kind === "hindered") this.#line(view, `${robot} ${event.reason}`);
+    else if (kind === "written") this.#line(view, `${robot} wrote ${event.file?.path}`);
+    else if (kind === "died" && view.tally.isDown(robot)) this.#line(view, `${robot} is down`);
+    else if (kind === "restarted")
+      this.#line(view, `${robot} was restarted (generation ${event.generation})`);
+    else if (kind === "invariant-violated") this.#line(view, `${robot}: ${event.reason}`);
+  }
+
+  #line({ startedAtMs }: RunView, text: string): void {
+    const seconds = ((monotonicNowMs() - startedAtMs) / 1000).toFixed(1);
+    this.#out.write(`${seconds.padStart(6)} s  ${plainText(text)}\n`);
+  }
+}

@@ -1,0 +1,188 @@
+/**
+ * Renders the robot table, with one row per process. A group's row shows the mean progress of its
+ * robots. If not all rows fit, the table shows those with the least progress.
+ *
+ * @module
+ */
+import { groupOf } from "../../robots/redis/robot_groups.ts";
+import type { RunView } from "./run_view.ts";
+import { bar, type Glyphs } from "../../ui/terminal/glyphs.ts";
+import { type TerminalLine, type TextSpan, span } from "../../ui/terminal/line.ts";
+import { clipText, padText, plainText, textWidth } from "../../ui/terminal/text.ts";
+
+export interface RobotRow {
+  readonly name: string;
+  readonly known: number;
+  readonly total: number;
+  /** Number of entries in the inbox, or `undefined` before the first poll. */
+  readonly backlog: number | undefined;
+  readonly restarts: number;
+  readonly host: string;
+  readonly started: boolean;
+  readonly down: boolean;
+  readonly winner: boolean;
+}
+
+export interface TableSpace {
+  readonly columns: number;
+  readonly lines: number;
+  readonly glyphs: Glyphs;
+}
+
+const NAME_COLUMNS_MAX = 16;
+const HOST_COLUMNS_MAX = 20;
+const BAR_COLUMNS_MIN = 8;
+const BAR_COLUMNS_MAX = 40;
+const MARK_COLUMNS = "  * winner".length;
+
+/** Builds a table row for each robot: the initial robots first, then those that joined later. */
+export function robotRows({ tally, slots, config, backlogs }: RunView): RobotRow[] {
+  const names = new Set<string>([...slots, ...tally.robots.keys()]);
+  const winner = tally.winner && groupOf(config, tally.winner);
+  return [...names].map((name) => {
+    const robot = tally.robots.get(name);
+    return {
+      name: plainText(name),
+      known: robot?.known ?? 0,
+      total: robot?.total || config.secret.wordCount,
+      backlog: backlogs?.get(name),
+      restarts: robot?.restarts ?? 0,
+      host: plainText(robot?.host ?? ""),
+      started: robot !== undefined,
+      down: tally.isDown(name),
+      winner: winner === name,
+    };
+  });
+}
+
+function isComplete({ known, total }: RobotRow): boolean {
+  return total > 0 && known >= total;
+}
+
+/**
+ * Renders the robot table: a header, as many rows as fit, and a one-line summary of the omitted
+ * robots.
+ */
+export function robotLines(rows: readonly RobotRow[], space: TableSpace): TerminalLine[] {
+  const layout = layoutOf(rows, space);
+  const titles = titleLine(layout);
+  if (rows.length + 1 <= space.lines) return [titles, ...rows.map((row) => rowLine(row, layout))];
+  const visible = leastAdvanced(rows, Math.max(0, space.lines - 2));
+  const hidden = rows.filter((row) => !visible.has(row));
+  const complete = hidden.filter(isComplete).length;
+  const rest = ` ${space.glyphs.ellipsis} ${hidden.length} more, ${complete} complete`;
+  return [
+    titles,
+    ...rows.filter((row) => visible.has(row)).map((row) => rowLine(row, layout)),
+    [span(rest, "dim")],
+  ];
+}
+
+/**
+ * Picks `count` rows to display: the winner first, then the robots that have made the least
+ * progress.
+ */
+function leastAdvanced(rows: readonly RobotRow[], count: number): Set<RobotRow> {
+  const ranked = rows.toSorted(
+    (a, b) => Number(b.winner) - Number(a.winner) || progress(a) - progress(b),
+  );
+  return new Set(ranked.slice(0, count));
+}
+
+interface Layout {
+  readonly glyphs: Glyphs;
+  readonly name: number;
+  readonly bar: number;
+  readonly words: number;
+  readonly inbox: number;
+  /** Width of the host column, or 0 if all robots run on one host. */
+  readonly host: number;
+}
+
+function layoutOf(rows: readonly RobotRow[], { columns, glyphs }: TableSpace): Layout {
+  const hosts = [...new Set(rows.map(({ host }) => host))].filter((host) => host !== "");
+  const layout = {
+    glyphs,
+    name: widest(
+      rows.map((row) => row.name),
+      5,
+      NAME_COLUMNS_MAX,
+    ),
+    words: widest(
+      rows.map(({ total }) => `${total}/${total}`),
+      5,
+      21,
+    ),
+    inbox: widest(
+      rows.map(({ backlog }) => String(backlog ?? "")),
+      5,
+      9,
+    ),
+    host: hosts.length > 1 ? widest(hosts, 4, HOST_COLUMNS_MAX) + 2 : 0,
+  };
+  const others =
+    1 +
+    layout.name +
+    1 +
+    5 +
+    2 +
+    layout.words +
+    2 +
+    layout.inbox +
+    2 +
+    8 +
+    layout.host +
+    MARK_COLUMNS;
+  const free = Math.max(BAR_COLUMNS_MIN, columns - others);
+  return { ...layout, bar: Math.min(BAR_COLUMNS_MAX, free) };
+}
+
+/** Returns the width of the widest string, clamped to `min` and `max`. */
+function widest(texts: readonly string[], min: number, max: number): number {
+  return Math.min(max, Math.max(min, ...texts.map(textWidth)));
+}
+
+function titleLine(layout: Layout): TerminalLine {
+  const { name, bar: barColumns, words, inbox, host } = layout;
+  const text = [
+    ` ${"robot".padEnd(name)} ${"knows".padEnd(barColumns + 5)}`,
+    "words".padStart(words),
+    "inbox".padStart(inbox),
+    "restarts",
+    ...(host > 0 ? ["host"] : []),
+  ].join("  ");
+  return [span(text, "dim")];
+}
+
+function rowLine(row: RobotRow, layout: Layout): TerminalLine {
+  const { glyphs } = layout;
+  const { filled, left } = bar(progress(row), layout.bar, glyphs);
+  const complete = isComplete(row);
+  const name = clipText(row.name, layout.name, glyphs.ellipsis);
+  const percent = `${Math.floor(progress(row) * 100)}%`.padStart(5);
+  const words = `${row.known}/${row.total}`.padStart(layout.words);
+  const inbox = String(row.backlog ?? "").padStart(layout.inbox);
+  const host = clipText(row.host, layout.host - 2, glyphs.ellipsis);
+  return [
+    span(` ${padText(name, layout.name)} `, row.winner ? "bold" : undefined),
+    span(filled, complete ? "green" : "cyan"),
+    span(left, "gray"),
+    span(percent, complete ? "green" : undefined),
+    span(`  ${words}`, "dim"),
+    span(`  ${inbox}`, row.backlog ? undefined : "dim"),
+    span(`  ${String(row.restarts).padStart(8)}`, row.restarts > 0 ? "yellow" : "dim"),
+    ...(layout.host > 0 ? [span(`  ${padText(host, layout.host - 2)}`, "dim")] : []),
+    mark(row, glyphs),
+  ];
+}
+
+function mark(row: RobotRow, glyphs: Glyphs): TextSpan {
+  if (row.down) return span(`  ${glyphs.bad} down`, "red");
+  if (row.winner) return span(`  ${glyphs.crown} winner`, "yellow");
+  if (isComplete(row)) return span(`  ${glyphs.good}`, "green");
+  return row.started ? span("") : span("  starting", "dim");
+}
+
+function progress({ known, total }: RobotRow): number {
+  return total > 0 ? known / total : 0;
+}

@@ -1,0 +1,140 @@
+/**
+ * Computes the result of a run and checks it for problems. Performs no I/O.
+ *
+ * @module
+ */
+import { formatRobotCount } from "./progress_text.ts";
+import type { MessageCounts, RunTally } from "./run_tally.ts";
+import type { SecretManifest } from "../../robots/redis/run_config.ts";
+
+/** The interruption that is recorded when the user stops a run. */
+export const STOP_REASON = "stopped before any robot won";
+
+/** The output of `hearsay run --json`. Times are in milliseconds since the run started. */
+export interface RunResult {
+  readonly run: string;
+  readonly seed: string;
+  /** Number of robots configured with `--robots`. */
+  readonly robots: number;
+  /** Number of robots that started. It exceeds `robots` if additional robots joined. */
+  readonly robotsStarted: number;
+  /** Number of robots that knew the whole secret when the run ended. */
+  readonly robotsComplete: number;
+  readonly winner: string | null;
+  /** Name of the host that has `file`. */
+  readonly host: string | null;
+  readonly file: string | null;
+  readonly bytes: number | null;
+  readonly sha256: string | null;
+  readonly elapsedMs: number;
+  /** Time until all of the initial robots knew the whole secret, or null if that never happened. */
+  readonly convergedMs: number | null;
+  readonly messages: MessageCounts;
+  /** Number of sent messages that carried words of the secret. */
+  readonly payloadMessages: number;
+  readonly ticks: number;
+  readonly restarts: number;
+  readonly violations: number;
+  readonly quarantined: number;
+  readonly claims: number;
+}
+
+export interface RunEnding {
+  readonly run: string;
+  readonly seed: string;
+  readonly robots: number;
+  readonly secret: SecretManifest;
+  readonly tally: RunTally;
+  readonly startedAtMs: number;
+  readonly endedAtMs: number;
+  /** Why the run ended early, such as a timeout, signal or stop command. */
+  readonly interruption?: string;
+  /** Whether the run was meant to continue until the user stopped it. @default false */
+  readonly expectsStop?: boolean;
+  /** Number of times fault injection deleted the winner key. @default 0 */
+  readonly deletedClaims?: number;
+  /** The `--out` path. The file is written only if the winning robot runs on this machine. */
+  readonly out?: string;
+  /** SHA-256 of the result file, or `undefined` if the file is on another machine. */
+  readonly fileSha256?: string;
+}
+
+export function resultOf(ending: RunEnding): RunResult {
+  const { run, seed, robots, tally, startedAtMs, endedAtMs } = ending;
+  const { written, convergedAtMs } = tally;
+  return {
+    run,
+    seed,
+    robots,
+    robotsStarted: tally.started,
+    robotsComplete: tally.complete,
+    winner: tally.winner ?? null,
+    host: written?.host || null,
+    file: written?.path ?? null,
+    bytes: written?.bytes ?? null,
+    sha256: ending.fileSha256 ?? written?.sha256 ?? null,
+    elapsedMs: Math.round(endedAtMs - startedAtMs),
+    convergedMs: convergedAtMs === undefined ? null : Math.round(convergedAtMs - startedAtMs),
+    messages: { ...tally.messages },
+    payloadMessages: tally.payloadMessages,
+    ticks: tally.ticks,
+    restarts: tally.restarts,
+    violations: tally.violations,
+    quarantined: tally.quarantined,
+    claims: tally.claims,
+  };
+}
+
+/**
+ * Explains why a run timed out. If a robot won but could not finish, the explanation includes the
+ * reason that the robot reported.
+ */
+export function explainTimeout(tally: RunTally, timeoutMs: number): string {
+  const prefix = `timed out after ${timeoutMs} ms`;
+  if (tally.winner !== undefined) {
+    const reason = tally.processOf(tally.winner)?.blockedReason || "did not finish";
+    return `${prefix}: ${tally.winner} won but ${reason}`;
+  }
+  for (const [name, { blockedReason }] of tally.robots) {
+    if (blockedReason) return `${prefix}: ${name} ${blockedReason}`;
+  }
+  const progress = `no winner within ${timeoutMs} ms: ${formatRobotCount(tally.complete, tally)} knew every word`;
+  if (tally.missing === 0) return progress;
+  return `${progress}; ${formatRobotCount(tally.missing, tally)} never started (add robots with 'hearsay host' or 'hearsay robot', or lower --robots)`;
+}
+
+/** Lists the problems of a finished run, most important first. An empty list means success. */
+export function problemsOf(ending: RunEnding): string[] {
+  const { tally, secret, interruption, fileSha256 } = ending;
+  const problems: string[] = [];
+  const isExpected = ending.expectsStop === true && interruption === STOP_REASON;
+  if (interruption !== undefined && !isExpected) problems.push(interruption);
+  if (tally.claims > 1 + (ending.deletedClaims ?? 0)) problems.push(describeClaims(tally));
+  const { written } = tally;
+  if (written === undefined) {
+    if (interruption === undefined) problems.push("no robot wrote the file");
+  } else {
+    const found = fileSha256 ?? written.sha256;
+    if (found !== secret.sha256) {
+      problems.push(`${written.path} has sha256 ${found}, expected ${secret.sha256}`);
+    }
+    if (ending.out !== undefined && ending.out !== written.path) {
+      const host = written.host || "elsewhere";
+      problems.push(
+        `${ending.out} was not written because the winner is not hosted by this process; the result is in ${written.path} on host ${host}`,
+      );
+    }
+  }
+  if (tally.violations > 0) {
+    const last = tally.violationReasons.at(-1);
+    problems.push(`${tally.violations} invariant violation(s), most recently: ${last}`);
+  }
+  return problems;
+}
+
+function describeClaims({ claims, writers }: RunTally): string {
+  const problem = `${claims} robots claimed to be the winner`;
+  if (writers.size < 2) return problem;
+  const names = [...writers].sort().join(" and ");
+  return `${problem}; double write: ${names} each wrote the file because Redis lost the winner key`;
+}

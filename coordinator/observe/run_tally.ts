@@ -1,0 +1,297 @@
+/**
+ * Aggregates a run's events into counters and per-robot state. The result depends only on the
+ * events. Applying an event and reading a counter take constant time, whatever the number of robots.
+ *
+ * @module
+ */
+import { type GroupLayout, groupOf } from "../../robots/redis/robot_groups.ts";
+import type { HearsayEvent } from "../../lib/events.ts";
+import { progressOf } from "../../ui/recording/event_progress.ts";
+
+export interface MessageCounts {
+  /** Number of messages passed to a transport. */
+  sent: number;
+  /** Number of messages received and decoded, including duplicates. */
+  delivered: number;
+  /** Number of messages dropped by fault injection or reported lost by the transport. */
+  lost: number;
+  /** Number of duplicate messages created by fault injection. */
+  duplicated: number;
+  /** Number of messages delayed or reordered by fault injection. */
+  delayed: number;
+  /** Number of messages corrupted or truncated by fault injection. */
+  corrupted: number;
+  /** Number of messages rejected because the receiver's inbox was full. */
+  rejected: number;
+}
+
+/** The state of one robot process, which runs a single robot or a group of robots. */
+export interface RobotTally {
+  host: string;
+  generation: number;
+  /** Number of words known. For a group, the mean over its robots. */
+  known: number;
+  total: number;
+  /** Number of the process's robots that have started, in this generation or an earlier one. */
+  started: number;
+  /** Number of the process's robots that know the whole secret. */
+  complete: number;
+  restarts: number;
+  lamport: number;
+  /** Whether the robot's current process has reported that it stopped. */
+  stopped: boolean;
+  /**
+   * Reason why the robot's current process cannot claim the winner key or write the result file.
+   * Empty if the robot is not blocked.
+   */
+  blockedReason: string;
+}
+
+export interface WrittenFile {
+  readonly robot: string;
+  /** Host on which the file was written, or an empty string if unknown. */
+  readonly host: string;
+  readonly path: string;
+  readonly bytes: number;
+  readonly sha256: string;
+}
+
+/** Maximum number of invariant violation messages to keep. Older ones are discarded. */
+const VIOLATIONS_KEPT_MAX = 20;
+
+export class RunTally {
+  readonly messages: MessageCounts = {
+    sent: 0,
+    delivered: 0,
+    lost: 0,
+    duplicated: 0,
+    delayed: 0,
+    corrupted: 0,
+    rejected: 0,
+  };
+  /** State of each process, keyed by the name of its robot or group. */
+  readonly robots = new Map<string, RobotTally>();
+  /** Maps each fault rule's description to the number of times the rule fired. */
+  readonly fired = new Map<string, number>();
+  readonly violationReasons: string[] = [];
+  payloadMessages = 0;
+  ticks = 0;
+  restarts = 0;
+  violations = 0;
+  quarantined = 0;
+  /**
+   * Robots that have reported winning. A set is used because a winner reports its win again after a
+   * restart.
+   */
+  readonly claimants = new Set<string>();
+  /** Robots that have reported writing the result file. */
+  readonly writers = new Set<string>();
+  winner: string | undefined;
+  written: WrittenFile | undefined;
+  /** Time at which all of the initial robots first knew the whole secret. */
+  convergedAtMs: number | undefined;
+  /** Number of robots that have reported their progress, including those that joined later. */
+  started = 0;
+  /** Number of started robots that currently know the whole secret. */
+  complete = 0;
+  /** Sum of the words that each robot currently knows. */
+  knownWords = 0;
+  /** Number of initial robots that have not started. */
+  missing: number;
+  /** Number of initial robots that do not know the whole secret. */
+  #incomplete: number;
+  readonly #initialSlots: ReadonlySet<string>;
+  readonly #layout: GroupLayout;
+  /** The generation that died, for each process that is down. */
+  readonly #deadGenerations = new Map<string, number>();
+  readonly #lastSeqs = new Map<string, number>();
+
+  /**
+   * @param slots Robots or groups that must know the whole secret for the run to count as converged.
+   * @param layout Assignment of robots to processes. By default, each robot has its own process.
+   */
+  constructor(slots: readonly string[], layout: GroupLayout = { robots: slots.length }) {
+    this.#initialSlots = new Set(slots);
+    this.#layout = layout;
+    this.missing = layout.robots;
+    this.#incomplete = layout.robots;
+  }
+
+  /**
+   * Number of robots that reported winning. More than one means that Redis lost the winner key at
+   * some point.
+   */
+  get claims(): number {
+    return this.claimants.size;
+  }
+
+  /** Number of initial robots, started or not, plus the robots that joined later. */
+  get expected(): number {
+    return this.started + this.missing;
+  }
+
+  /** Returns the state of the process that runs `robot`, if that process has reported an event. */
+  processOf(robot: string): RobotTally | undefined {
+    return this.robots.get(groupOf(this.#layout, robot));
+  }
+
+  /** Returns whether a process has died and no successor has reported its progress yet. */
+  isDown(slot: string): boolean {
+    return this.#deadGenerations.has(slot);
+  }
+
+  apply(event: HearsayEvent): void {
+    if (event.kind === "planned" || this.#isDuplicate(event)) return;
+    const count = event.count ?? 1;
+    const slot = groupOf(this.#layout, event.robot);
+    const robot = this.robots.get(slot) ?? this.#addProcess(slot);
+    // A member of a group has its own generation and progress, which do not apply to the group.
+    const isMember = slot !== event.robot;
+    if (!isMember) this.#updateProcess(robot, event);
+    switch (event.kind) {
+      case "sent":
+        this.messages.sent += count;
+        this.payloadMessages += event.payloads ?? 0;
+        break;
+      case "received":
+        this.messages.delivered += count;
+        break;
+      case "lost":
+      case "duplicated":
+      case "rejected":
+        this.#fault(event.kind, event, count);
+        break;
+      case "delayed":
+      case "reordered":
+        this.#fault("delayed", event, count);
+        break;
+      case "corrupted":
+      case "truncated":
+        this.#fault("corrupted", event, count);
+        break;
+      case "ticked":
+        this.ticks += count;
+        break;
+      case "faulted":
+        this.#fire(event, count);
+        break;
+      case "restarted":
+        this.restarts += count;
+        robot.restarts += count;
+        break;
+      case "invariant-violated":
+        this.violations += count;
+        this.violationReasons.push(event.reason || event.violation?.what || "unknown");
+        this.violationReasons.splice(0, this.violationReasons.length - VIOLATIONS_KEPT_MAX);
+        break;
+      case "quarantined":
+        this.quarantined += count;
+        break;
+      case "winner":
+        this.claimants.add(event.robot);
+        this.winner ??= event.robot;
+        robot.blockedReason = "";
+        break;
+      case "hindered":
+        if (isMember || (event.generation ?? 0) === robot.generation)
+          robot.blockedReason = event.reason ?? "";
+        break;
+      case "written":
+        this.#recordFile(event);
+        robot.blockedReason = "";
+        break;
+      case "stopped":
+        // Ignore late events that the robot sent before its latest restart.
+        robot.stopped ||= !isMember && (event.generation ?? 0) === robot.generation;
+        break;
+      case "started":
+      case "died":
+      case "merged":
+      case "converged":
+      case "quiescent":
+        break;
+    }
+    if (this.#incomplete === 0) this.convergedAtMs ??= event.atMs ?? 0;
+  }
+
+  /**
+   * Detects duplicate events by sequence number. A robot resends its events if the reply from Redis
+   * is lost.
+   */
+  #isDuplicate({ robot, generation = 0, seq }: HearsayEvent): boolean {
+    if (!seq) return false;
+    const reporter = `${robot}-${generation}`;
+    if (seq <= (this.#lastSeqs.get(reporter) ?? 0)) return true;
+    this.#lastSeqs.set(reporter, seq);
+    return false;
+  }
+
+  #addProcess(slot: string): RobotTally {
+    const counters = { known: 0, total: 0, started: 0, complete: 0, restarts: 0, lamport: 0 };
+    const robot = { host: "", generation: 0, ...counters, stopped: false, blockedReason: "" };
+    this.robots.set(slot, robot);
+    return robot;
+  }
+
+  #updateProcess(robot: RobotTally, event: HearsayEvent): void {
+    const generation = event.generation ?? 0;
+    if (generation < robot.generation) return;
+    this.#addToTotals(event.robot, robot, -1);
+    if (generation > robot.generation) {
+      Object.assign(robot, {
+        generation,
+        known: 0,
+        complete: 0,
+        stopped: false,
+        blockedReason: "",
+      });
+    }
+    if (event.host) robot.host = event.host;
+    if (event.lamport) robot.lamport = event.lamport;
+    const progress = progressOf(event);
+    if (progress)
+      Object.assign(robot, progress, { started: Math.max(robot.started, progress.started) });
+    // Once the result is written, the run is ending and an exit no longer affects its progress.
+    if (event.kind === "died" && this.written === undefined)
+      this.#deadGenerations.set(event.robot, generation);
+    // The last events of a process can arrive after its host has reported the death.
+    if (this.#deadGenerations.get(event.robot) === generation)
+      Object.assign(robot, { known: 0, complete: 0 });
+    else if (progress) this.#deadGenerations.delete(event.robot);
+    this.#addToTotals(event.robot, robot, 1);
+  }
+
+  /** Adds a process's progress to the totals, or subtracts it if `sign` is -1. */
+  #addToTotals(slot: string, { known, started, complete }: RobotTally, sign: 1 | -1): void {
+    this.started += sign * started;
+    this.complete += sign * complete;
+    this.knownWords += sign * known * started;
+    if (!this.#initialSlots.has(slot)) return;
+    this.missing -= sign * started;
+    this.#incomplete -= sign * complete;
+  }
+
+  #fault(kind: keyof MessageCounts, event: HearsayEvent, count: number): void {
+    this.messages[kind] += count;
+    this.#fire(event, count);
+  }
+
+  #fire({ reason }: HearsayEvent, count: number): void {
+    if (reason) this.fired.set(reason, (this.fired.get(reason) ?? 0) + count);
+  }
+
+  #recordFile(event: HearsayEvent): void {
+    const { path, bytes, sha256 } = event.file ?? {};
+    // Several robots can win if Redis loses the winner key. Treat the robot that wrote the result
+    // file as the actual winner.
+    this.winner = event.robot;
+    this.writers.add(event.robot);
+    this.written = {
+      robot: event.robot,
+      host: event.host || this.processOf(event.robot)!.host,
+      path: path ?? "",
+      bytes: bytes ?? 0,
+      sha256: sha256 ?? "",
+    };
+  }
+}

@@ -1,0 +1,40 @@
+/**
+ * The options of `hearsay run`.
+ *
+ * @module
+ */
+import type { FaultPlan } from "../lib/faults/plan.ts";
+import type { LogLevel } from "../lib/platform/logger.ts";
+import type { RunName } from "../robots/redis/keys.ts";
+import type { RunConfig } from "../robots/redis/run_config.ts";
+
+export interface RunOptions extends Omit<RunConfig, "version" | "secret" | "copies"> {
+  readonly run: RunName;
+  readonly copies: number;
+  readonly secret: Uint8Array;
+  /** If set, the secret is split into chunks of this many bytes instead of into words. */
+  readonly chunkBytes: number | undefined;
+  /** Fault rules from the flags, followed by those from the plan file. */
+  readonly faults: FaultPlan;
+  readonly killEveryMs: number | undefined;
+  readonly hosted: number;
+  readonly redisUrl: string | undefined;
+  readonly out: string | undefined;
+  readonly dir: string;
+  readonly hostName: string;
+  readonly logLevel: LogLevel;
+  /** Whether the user controls the run from its page. Stopping it is then not a failure. */
+  readonly control?: boolean;
+  /** Command line that reproduces the run, shown in the report. It omits `--secret`. */
+  readonly command?: string;
+  /** Whether `--secret` was passed and therefore omitted from `command`. */
+  readonly hidesSecret?: boolean;
+}
+
+/** The secret used when neither `--secret` nor `--secret-file` is given. */
+export const DEFAULT_SECRET = `This text was split into words and distributed among a group of \
+robots. No robot started with all of it. On every tick, each robot picked a random peer, and the two \
+exchanged the words that the other was missing. Along the way, the network dropped, duplicated and \
+delayed their messages. Even so, they needed no leader and no reliable delivery. A robot only ever \
+adds to what it knows, so repeated gossip is enough to reconstruct the secret.
+`;

@@ -1,0 +1,220 @@
+/**
+ * A host's scheduling policy: which start requests to accept, when to restart a robot, which robot
+ * to move to another host, and which to kill after losing its lease. Processes, time, randomness
+ * and timers are injected. A group of robots in one process counts as one robot here.
+ *
+ * @module
+ */
+import type { RobotId } from "../../lib/ids.ts";
+import type { Cancel, Environment } from "../../lib/environment.ts";
+import { RestartPolicy } from "./restart_policy.ts";
+
+/**
+ * How long a robot can go without a lease before a host considers it abandoned and enqueues a start
+ * job.
+ */
+export const ABANDONED_MS = 1000;
+
+/** Grace period for a robot to exit before it is killed. */
+export const STOP_TIMEOUT_MS = 2500;
+
+/**
+ * State of a robot on this host.
+ * - `leaving`: asked to exit so that it can move to another host.
+ * - `superseded`: another host holds the lease, so the local process's exit is ignored.
+ * - `restarting`: waiting for a restart while this host keeps the lease.
+ */
+type State = "absent" | "starting" | "running" | "leaving" | "superseded" | "restarting";
+
+/** Handle to a robot process. Both methods return before the process exits. */
+export interface RobotProcess {
+  /** Asks the process to exit gracefully. */
+  stop(): void;
+  kill(): void;
+}
+
+/** A host's record of one robot. */
+export interface HostedRobot<Process extends RobotProcess> {
+  readonly robot: RobotId;
+  state: State;
+  /** The robot's process, set from start until exit. */
+  child?: Process | undefined;
+  /**
+   * Cancels the timer for the robot's pending restart or kill. A local timer is used because a
+   * delayed BullMQ job would depend on the clocks of two machines.
+   */
+  cancelTimer?: Cancel;
+  readonly restartPolicy: RestartPolicy;
+  /** The robot's highest generation number (start count) known to this host. */
+  generation: number;
+  /** Minimum downtime requested by a kill command. */
+  downMs: number;
+  /** Time at which the robot was first seen without a lease. */
+  unheldSinceMs?: number | undefined;
+}
+
+export interface HostedRobotsOptions extends Environment {
+  /**
+   * Releases a robot's lease and enqueues a job so that any host with spare capacity can start it.
+   */
+  readonly requeue: (robot: RobotId) => void;
+}
+
+export class HostedRobots<Process extends RobotProcess> {
+  readonly #options: HostedRobotsOptions;
+  readonly #records = new Map<RobotId, HostedRobot<Process>>();
+  /** Number of robots that this host should run. */
+  #share = 0;
+  #isOver = false;
+
+  constructor(options: HostedRobotsOptions) {
+    this.#options = options;
+  }
+
+  /** Returns a robot's record, creating it if necessary. */
+  recordOf(robot: RobotId): HostedRobot<Process> {
+    let record = this.#records.get(robot);
+    if (record === undefined) {
+      record = {
+        robot,
+        state: "absent",
+        restartPolicy: new RestartPolicy(),
+        generation: 0,
+        downMs: 0,
+      };
+      this.#records.set(robot, record);
+    }
+    return record;
+  }
+
+  /** The robot processes on this host, in start order. */
+  get children(): Process[] {
+    return [...this.#records.values()].flatMap(({ child }) => child ?? []);
+  }
+
+  /** The robots whose leases this host renews. */
+  get held(): RobotId[] {
+    return [...this.#records.values()]
+      .filter(({ child, state }) => child !== undefined || state === "restarting")
+      .map(({ robot }) => robot);
+  }
+
+  /**
+   * Number of additional robots that this host can start. Robots waiting for a restart do not use
+   * up capacity.
+   */
+  get spareCapacity(): number {
+    return this.#share - this.#in("starting", "running", "leaving", "superseded").length;
+  }
+
+  /** Whether the run has ended or this host is shutting down. */
+  get isOver(): boolean {
+    return this.#isOver;
+  }
+
+  /** Cancels pending restarts and rejects all further start requests. */
+  end(): void {
+    this.#isOver = true;
+    for (const record of this.#in("restarting")) record.cancelTimer?.();
+  }
+
+  /**
+   * Decides whether to accept a request to start a robot. If the result is `start`, the caller must
+   * acquire the lease and then call `started` or `notStarted`.
+   */
+  request(robot: RobotId): "start" | "running" | "full" | "ended" {
+    if (this.#isOver) return "ended";
+    const record = this.recordOf(robot);
+    if (record.state !== "absent") return "running";
+    if (this.spareCapacity <= 0) return "full";
+    record.state = "starting";
+    return "start";
+  }
+
+  started(record: HostedRobot<Process>, child: Process): void {
+    record.child = child;
+    record.state = "running";
+    // Reinsert the record to keep the map in start order.
+    this.#records.delete(record.robot);
+    this.#records.set(record.robot, record);
+  }
+
+  /**
+   * Records that a robot was not started, either because of an error or because another host holds
+   * its lease.
+   */
+  notStarted(record: HostedRobot<Process>): void {
+    if (record.state === "starting") record.state = "absent";
+  }
+
+  /**
+   * Handles a process exit. Returns the restart delay in milliseconds, `failed` if the restart
+   * budget is exhausted, or `undefined` if this host is no longer responsible for the robot.
+   */
+  exited(record: HostedRobot<Process>, uptimeMs: number): number | "failed" | undefined {
+    const { state, downMs, restartPolicy } = record;
+    record.cancelTimer?.();
+    [record.state, record.child, record.downMs] = ["absent", undefined, 0];
+    if (this.#isOver || state === "superseded") return undefined;
+    const { random, after } = this.#options;
+    const backoffMs = state === "leaving" ? 0 : restartPolicy.recordCrash(uptimeMs, random);
+    if (backoffMs === undefined) return "failed";
+    const delayMs = Math.max(backoffMs, downMs);
+    record.state = "restarting";
+    record.cancelTimer = after(delayMs, () => this.restart(record));
+    return delayMs;
+  }
+
+  /** Restarts a robot immediately. Returns `false` if it was not waiting for a restart. */
+  restart(record: HostedRobot<Process>): boolean {
+    if (record.state !== "restarting") return false;
+    record.cancelTimer?.();
+    record.state = "absent";
+    this.#options.requeue(record.robot);
+    return true;
+  }
+
+  /** Kills the robot or cancels its restart because another host has taken the lease. */
+  leaseLost(robot: RobotId): void {
+    const record = this.recordOf(robot);
+    if (record.state === "restarting") {
+      record.cancelTimer?.();
+      record.state = "absent";
+    } else if (record.child !== undefined) {
+      record.state = "superseded";
+      record.child.kill();
+    }
+  }
+
+  /**
+   * Sets how many robots this host should run. Surplus robots migrate to other hosts one at a time,
+   * because a migrating robot loses its in-memory state. Returns the robot selected for migration,
+   * if any.
+   */
+  balance(share: number): RobotId | undefined {
+    this.#share = share;
+    if (this.spareCapacity >= 0 || this.#in("leaving").length > 0) return undefined;
+    const record = this.#in("running").at(-1);
+    const child = record?.child;
+    if (record === undefined || child === undefined) return undefined;
+    record.state = "leaving";
+    child.stop();
+    // Kill the robot if it does not exit in time, so that it cannot block later migrations.
+    record.cancelTimer = this.#options.after(STOP_TIMEOUT_MS, () => child.kill());
+    return record.robot;
+  }
+
+  /** Returns the robots that have had no lease holder for at least `ABANDONED_MS`. */
+  abandoned(holders: ReadonlyMap<RobotId, string | undefined>): RobotId[] {
+    const nowMs = this.#options.nowMs();
+    return [...holders].flatMap(([robot, holder]) => {
+      const record = this.recordOf(robot);
+      record.unheldSinceMs = holder === undefined ? (record.unheldSinceMs ?? nowMs) : undefined;
+      return nowMs - (record.unheldSinceMs ?? nowMs) >= ABANDONED_MS ? robot : [];
+    });
+  }
+
+  #in(...states: State[]): HostedRobot<Process>[] {
+    return [...this.#records.values()].filter(({ state }) => states.includes(state));
+  }
+}

@@ -1,0 +1,171 @@
+/**
+ * A private Redis server that listens on loopback, persists nothing by default and exits with this
+ * process.
+ *
+ * @module
+ */
+import { rm, mkdtemp } from "node:fs/promises";
+import { createServer, type AddressInfo } from "node:net";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
+
+import { UserError } from "../../lib/platform/user_error.ts";
+import type { RedisBinary } from "./binary.ts";
+import { spawnGuarded, type GuardedProcess } from "./guard.ts";
+import { probe } from "./probe.ts";
+import type { RedisInfo } from "./server_info.ts";
+
+export interface PrivateServerOptions {
+  /** Port to listen on. @default an ephemeral port */
+  readonly port?: number;
+  /** Directory for the append-only file (AOF). Set this to persist data across server restarts. */
+  readonly persistence?: string;
+  /** Password to require. It is included in {@linkcode PrivateServer.url}. */
+  readonly password?: string;
+  /** Extra redis-server arguments, which override the defaults. */
+  readonly extraArgs?: readonly string[];
+}
+
+export interface PrivateServer {
+  readonly url: string;
+  readonly port: number;
+  /** PID of the redis-server process. Exposed so that tests can kill or pause the server. */
+  readonly pid: number;
+  readonly info: RedisInfo;
+  /** Resolves with the last log lines once the server has exited and its directory is removed. */
+  readonly exited: Promise<string>;
+  /** Stops the server within 3 s, using SIGKILL if necessary. Idempotent; never rejects. */
+  readonly stop: () => Promise<void>;
+}
+
+/**
+ * The Redis `hz` setting: how many times per second Redis checks blocked clients for timeouts. At
+ * 100, a tick scheduled with BullMQ is at most 10 ms late.
+ */
+const PRIVATE_HZ = 100;
+/**
+ * Startup timeout. Redis normally starts in 10 to 50 ms, but a busy machine may need a hundred
+ * times as long.
+ */
+const START_TIMEOUT_MS = 10_000;
+const START_POLL_MS = 5;
+/**
+ * Timeout for one readiness probe. It is short because the port may belong to an unrelated program
+ * that never responds.
+ */
+const PROBE_TIMEOUT_MS = 500;
+/**
+ * Maximum number of ports to try. Another program can take a free port before the server binds it.
+ */
+const PORT_ATTEMPTS_MAX = 5;
+
+/**
+ * Starts `binary` and waits until it accepts commands.
+ *
+ * @throws UserError if it does not start within 10 s or cannot listen on the requested port.
+ */
+export async function startPrivateServer(
+  binary: RedisBinary,
+  options: PrivateServerOptions = {},
+): Promise<PrivateServer> {
+  for (let attempt = 1; ; attempt++) {
+    try {
+      return await startOnce(binary, options.port ?? (await findFreePort()), options);
+    } catch (error) {
+      const canRetry = options.port === undefined && attempt < PORT_ATTEMPTS_MAX;
+      if (!(error instanceof PortInUseError)) throw error;
+      if (!canRetry) throw new UserError(error.message);
+    }
+  }
+}
+
+class PortInUseError extends Error {}
+
+async function startOnce(
+  binary: RedisBinary,
+  port: number,
+  options: PrivateServerOptions,
+): Promise<PrivateServer> {
+  const { password, persistence } = options;
+  const user = password === undefined ? "" : `:${encodeURIComponent(password)}@`;
+  const url = `redis://${user}127.0.0.1:${port}`;
+  const directory = await mkdtemp(join(tmpdir(), "hearsay-redis-"));
+  let server: GuardedProcess | undefined;
+  try {
+    const args = serverArgs(port, persistence ?? directory, options);
+    server = await spawnGuarded(binary, args, directory);
+    const info = await waitUntilReady(server, url, port);
+    const { pid, exited } = server;
+    return { url, port, pid, info, exited, stop: server.stop };
+  } catch (error) {
+    await server?.stop();
+    await rm(directory, { recursive: true, force: true });
+    throw error;
+  }
+}
+
+function serverArgs(port: number, directory: string, options: PrivateServerOptions): string[] {
+  const settings = {
+    port: String(port),
+    bind: "127.0.0.1",
+    daemonize: "no",
+    dir: directory,
+    save: "",
+    appendonly: options.persistence === undefined ? "no" : "yes",
+    "maxmemory-policy": "noeviction",
+    hz: String(PRIVATE_HZ),
+    ...(options.password !== undefined && { requirepass: options.password }),
+  };
+  const args = Object.entries(settings).flatMap(([name, value]) => [`--${name}`, value]);
+  return [...args, ...(options.extraArgs ?? [])];
+}
+
+/**
+ * Waits until `server` responds on `port`. The PID check rules out another Redis server on the same
+ * port.
+ */
+async function waitUntilReady(
+  server: GuardedProcess,
+  url: string,
+  port: number,
+): Promise<RedisInfo> {
+  const deadlineMs = performance.now() + START_TIMEOUT_MS;
+  let ended: string | undefined;
+  void server.exited.then((logTail) => (ended = logTail));
+  let last = "no response";
+  while (performance.now() < deadlineMs) {
+    if (ended !== undefined) {
+      if (/Address already in use/i.test(ended)) {
+        throw new PortInUseError(`cannot start a private Redis server: port ${port} is in use`);
+      }
+      const [line = ""] = ended.trim().split("\n").slice(-1);
+      throw new UserError(
+        `cannot start a private Redis server: ${line || "the server exited immediately"}`,
+      );
+    }
+    try {
+      const info = await probe(url, PROBE_TIMEOUT_MS);
+      if (info.pid === server.pid) return info;
+      last = "another Redis server is listening on the port";
+    } catch (error) {
+      last = (error as Error).message;
+      if (/the server is Redis/.test(last)) throw error;
+    }
+    await sleep(START_POLL_MS);
+  }
+  throw new UserError(
+    `cannot start a private Redis server within ${START_TIMEOUT_MS} ms (last error: ${last})`,
+  );
+}
+
+/** Finds a free loopback port. The port is not reserved. */
+export async function findFreePort(): Promise<number> {
+  const { promise, resolve, reject } = Promise.withResolvers<number>();
+  const server = createServer().once("error", reject);
+  server.listen(0, "127.0.0.1", () => {
+    const { port } = server.address() as AddressInfo;
+    server.close(() => resolve(port));
+  });
+  return promise;
+}

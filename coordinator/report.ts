@@ -1,0 +1,115 @@
+/**
+ * Builds a run's report.html, with the outcome and a replay of the robots' events.
+ *
+ * @module
+ */
+import { pluralize, formatThousands } from "../lib/format.ts";
+import { familyOf } from "../lib/faults/plan.ts";
+import type { HearsayEvent } from "../lib/events.ts";
+import { buildRealRunMetadata } from "../ui/recording/run_metadata.ts";
+import { EventRecording } from "../ui/recording/event_recording.ts";
+import { shellQuote } from "../ui/terminal/printable.ts";
+import type { RunResult } from "./observe/run_result.ts";
+import type { RunConfig } from "../robots/redis/run_config.ts";
+import type { RunOptions } from "./options.ts";
+import { reportPage } from "../ui/web/report_page.ts";
+
+/**
+ * Placeholder for `--secret-file` in the reproduction command, used if no result file was written.
+ */
+const SECRET_PLACEHOLDER = "secret.txt";
+
+export interface RunReportOptions extends Pick<
+  RunOptions,
+  "command" | "hidesSecret" | "killEveryMs" | "faults"
+> {
+  readonly config: RunConfig;
+  /** Start time, on the same clock as the events. */
+  readonly startedAtMs: number;
+  readonly names: readonly string[];
+}
+
+export class RunReport {
+  readonly #options: RunReportOptions;
+  readonly #recording: EventRecording;
+
+  constructor(options: RunReportOptions) {
+    this.#options = options;
+    this.#recording = new EventRecording({ ...options, layout: options.config });
+  }
+
+  onEvent(event: HearsayEvent): void {
+    this.#recording.apply(event);
+  }
+
+  page(result: RunResult, problems: readonly string[]): Promise<string> {
+    const { config } = this.#options;
+    const { winner, elapsedMs, convergedMs, messages, restarts } = result;
+    const block = this.#recording.take();
+    const metadata = buildRealRunMetadata(
+      config,
+      this.#recording.plans,
+      elapsedMs,
+      this.#recording.gossipStartMs,
+    );
+    const { messageCount, isGrouped } = this.#recording;
+    const samplingNote = `The diagrams omit some of the ${pluralize(messages.sent, "message")} because busy robots report only a sample.`;
+    return reportPage({
+      title: `${result.run}: ${pluralize(config.robots, "robot")}, seed ${result.seed}`,
+      isGood: problems.length === 0,
+      verdict: winner === null ? "No winner" : `${winner} won`,
+      remarks: [
+        ...problems,
+        ...(!isGrouped && messageCount < messages.sent ? [samplingNote] : []),
+        ...this.#reproductionCaveats(result),
+      ],
+      figures: [
+        ["robots started", formatThousands(result.robotsStarted)],
+        ["complete", formatThousands(result.robotsComplete)],
+        ["time to converge", convergedMs === null ? "never" : seconds(convergedMs)],
+        ["duration", seconds(elapsedMs)],
+        ["messages sent", formatThousands(messages.sent)],
+        ["lost", formatThousands(messages.lost)],
+        ["restarts", formatThousands(restarts)],
+      ],
+      command: this.#command(result),
+      metadata: { ...metadata, ...this.#recording.nodeMetadata },
+      blocks: [block],
+    });
+  }
+
+  #command({ file }: RunResult): string {
+    const { config, hidesSecret, command = `hearsay run --seed ${config.seed}` } = this.#options;
+    // Have the command read the secret from the run's output file, so that the report does not
+    // reveal the secret.
+    return hidesSecret
+      ? `${command} --secret-file ${shellQuote(file ?? SECRET_PLACEHOLDER)}`
+      : command;
+  }
+
+  /** Lists the caveats to show next to the command that reproduces the run. */
+  #reproductionCaveats({ file, restarts }: RunResult): string[] {
+    const { hidesSecret, killEveryMs, faults } = this.#options;
+    const hasKills =
+      killEveryMs !== undefined || faults.rules.some(({ kind }) => familyOf(kind) === "process");
+    const { hasChanged } = this.#recording.plans;
+    const interventions = [
+      ...(hasChanged ? ["the fault plan was changed"] : []),
+      ...(restarts > 0 && !hasKills ? ["robots were killed or crashed"] : []),
+    ];
+    return [
+      ...(interventions.length > 0
+        ? [
+            `During the run, ${interventions.join(" and ")}. The command below does not reproduce these events.`,
+          ]
+        : []),
+      ...(hidesSecret && file === null
+        ? [`To reproduce the run, first write the secret to ${SECRET_PLACEHOLDER}.`]
+        : []),
+    ];
+  }
+}
+
+function seconds(timeMs: number): string {
+  return `${(timeMs / 1000).toFixed(2)} s`;
+}

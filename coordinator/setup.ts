@@ -1,0 +1,173 @@
+/**
+ * Sets up a run: reserves its name, distributes the shares of the secret, and creates the local
+ * host and the fault injectors.
+ *
+ * @module
+ */
+import { join } from "node:path";
+import type { RedisClient } from "../robots/redis/client.ts";
+import type { RobotId } from "../lib/ids.ts";
+import { describeRule } from "../lib/faults/describe.ts";
+import { retryFor } from "../lib/platform/deadline.ts";
+import type { Logger } from "../lib/platform/logger.ts";
+import { UserError } from "../lib/platform/user_error.ts";
+import { close, connect, whenReady } from "../robots/redis/connect.ts";
+import { groupNames } from "../robots/redis/robot_groups.ts";
+import type { RunConfig } from "../robots/redis/run_config.ts";
+import { RunStore } from "../robots/redis/run_store.ts";
+import { toStoredRunConfig } from "../robots/redis/stored_json.ts";
+import { redactRedisUrl } from "../robots/redis/url.ts";
+import { StartQueue } from "./bullmq/start_queue.ts";
+import { Host } from "./host/host.ts";
+import { Nemeses } from "./nemesis/nemesis.ts";
+import { LogFile } from "./observe/log_file.ts";
+import type { RunWatcher } from "./observe/run_view.ts";
+import type { RunOptions } from "./options.ts";
+import { RunDirectory } from "./run_directory.ts";
+import { createRunConfig, createShares, splitSecret } from "./shares.ts";
+
+/** How long to keep retrying the setup while Redis is unavailable. */
+const SETUP_TIMEOUT_MS = 15_000;
+
+/** The options and dependencies that the caller provides for a run. */
+export interface RunInputs {
+  readonly options: RunOptions;
+  readonly redisUrl: string;
+  readonly watcher: RunWatcher;
+  readonly logger: Logger;
+}
+
+/** The data and open resources of a run that has been set up. */
+export interface RunContext extends RunInputs {
+  readonly config: RunConfig;
+  readonly slots: readonly RobotId[];
+  /**
+   * Each robot's initial share of the secret, cached so that it can be restored after Redis loses
+   * its data.
+   */
+  readonly shares: Map<RobotId, Uint8Array>;
+  /** Descriptions of the initial fault rules. */
+  readonly rules: readonly string[];
+  /** Start time on the `monotonicNowMs` clock. */
+  readonly startedAtMs: number;
+  readonly store: RunStore;
+  /** Dedicated connection for blocking reads of the event stream. */
+  readonly blocking: RedisClient;
+  readonly directory: RunDirectory;
+  /** File that receives the logs while the live view occupies the terminal. */
+  readonly logFile: LogFile | undefined;
+}
+
+/**
+ * Reserves the run name and stores the shares, after which robots can join.
+ *
+ * @param beforeStart Called with the results directory once the name is reserved. The run's clock
+ *   starts after it resolves.
+ * @throws UserError if the run cannot start. The results directory is removed in that case.
+ */
+export async function setUpRun(
+  inputs: RunInputs,
+  beforeStart: (directory: string) => Promise<void>,
+): Promise<RunContext> {
+  const { options, redisUrl, watcher } = inputs;
+  const { run, hostName: host, logLevel, faults } = options;
+  const words = splitSecret(options);
+  const config = createRunConfig(options, words.length);
+  const shares = createShares(words, config);
+  const directory = new RunDirectory(options.dir, run, options.directory);
+  const commands = connect(redisUrl, { role: "commands", name: "hearsay-run" });
+  const blocking = connect(redisUrl, { role: "blocking", name: "hearsay-watch" });
+  const store = new RunStore(commands, run);
+  try {
+    await directory.create();
+    await Promise.all([whenReady(commands), whenReady(blocking)]);
+    if (!(await store.create(config))) {
+      throw new UserError(
+        `cannot start: the run name is in use (${run} exists in Redis); pass --again to replace the existing run, remove it with 'hearsay clean ${run}', or choose another name with --run`,
+      );
+    }
+    const logFile = watcher.ownsTerminal
+      ? new LogFile(join(directory.path, "log.jsonl"), logLevel, { run, host })
+      : undefined;
+    await beforeStart(directory.path);
+    // These steps are idempotent, so they are safe to retry.
+    const startedAtMs = await retryFor(SETUP_TIMEOUT_MS, async () => {
+      await store.setFaults(faults);
+      await store.storeShares(shares);
+      return store.open();
+    });
+    const context: RunContext = {
+      ...inputs,
+      logger: logFile?.logger ?? inputs.logger,
+      config,
+      slots: groupNames(config),
+      shares,
+      rules: faults.rules.map(describeRule),
+      startedAtMs,
+      store,
+      blocking,
+      directory,
+      logFile,
+    };
+    await directory.record(runSettings(context));
+    return context;
+  } catch (error) {
+    await directory.discard();
+    await Promise.all([close(commands), close(blocking)]);
+    watcher.close();
+    throw error;
+  }
+}
+
+/** Creates the host for this machine's robots. Returns `undefined` with `--hosted 0`. */
+export function createHost({ options, redisUrl, logger, logFile }: RunContext): Host | undefined {
+  const { run, hostName: name, hosted: capacity, dir, out, logLevel } = options;
+  if (capacity === 0) return undefined;
+  const stderr = logFile?.fd ?? "inherit";
+  return new Host({ redisUrl, run, name, capacity, dir, out, logger, logLevel, stderr });
+}
+
+/** Creates the external fault injectors without starting them. */
+export function createNemeses(context: RunContext, host: Host | undefined): Nemeses {
+  const { options, store, config, startedAtMs, slots, shares, logger } = context;
+  return new Nemeses({
+    slots,
+    store,
+    config,
+    startedAtMs,
+    killEveryMs: options.killEveryMs,
+    host,
+    onShareDeleted: (robot) => void shares.delete(robot),
+    logger,
+  });
+}
+
+/** Enqueues a job to start each of the initial robots. Any host may process these jobs. */
+export async function enqueueStartJobs({
+  store,
+  slots,
+  redisUrl,
+  logger,
+}: RunContext): Promise<void> {
+  const queue = new StartQueue({ prefix: store.keys.bull, logger, redisUrl });
+  try {
+    await queue.ensure(slots);
+  } catch (error) {
+    // This error is not fatal: after a short delay, hosts start any robot that has no lease.
+    logger.warn({ event: "start-jobs-failed", error: String(error) });
+  } finally {
+    await queue.close();
+  }
+}
+
+/**
+ * Returns the settings to write to run.json. Together with the secret, they are enough to reproduce
+ * the run.
+ */
+export function runSettings(context: RunContext): Record<string, unknown> {
+  const { run, seed, faults, chunkBytes, killEveryMs, hosted, out } = context.options;
+  const config = { ...toStoredRunConfig(context.config), chunkBytes, killEveryMs, hosted, out };
+  const startedAt = new Date(context.startedAtMs).toISOString();
+  // Record the Redis URL so that other CLI commands can find the run without `--redis`.
+  return { run, seed, startedAt, config, faults, redis: redactRedisUrl(context.redisUrl) };
+}

@@ -1,0 +1,133 @@
+/**
+ * Converts the events of an active run into data blocks for the live web page and counters for
+ * Prometheus.
+ *
+ * @module
+ */
+import { networkOf, type NetworkFaults } from "../../lib/faults/network_rules.ts";
+import { monotonicNowMs } from "../../lib/platform/clock.ts";
+import type { HearsayEvent } from "../../lib/events.ts";
+import { EventRecording, type EventRecordingOptions } from "../../ui/recording/event_recording.ts";
+import { RunTally } from "../observe/run_tally.ts";
+import type { RunMetadata } from "../../ui/web/client/run.ts";
+import type { LiveFeed } from "../../ui/web/live_feed.ts";
+
+/**
+ * How long events are buffered so that late arrivals can be put in order. Robots report five times
+ * a second.
+ */
+const REORDER_WINDOW_MS = 500;
+
+const FLUSH_MS = 100;
+
+/**
+ * The page warns about stale data after this long without events. Normally, several events arrive
+ * each second.
+ */
+const STALE_AFTER_MS = 5000;
+
+export interface LiveRunOptions extends EventRecordingOptions {
+  readonly feed: LiveFeed;
+  readonly title: string;
+  /** Returns the run's current metadata. */
+  readonly metadata: (recording: EventRecording) => Omit<RunMetadata, "nodes">;
+}
+
+/** Metadata sent to browsers at the start and whenever it changes, such as when a robot joins. */
+export interface LiveMetadata {
+  readonly title: string;
+  readonly metadata: RunMetadata;
+  /** Whether the browser should discard everything it received earlier. */
+  readonly isFresh: boolean;
+  /** Network faults that apply to all links. */
+  readonly network: NetworkFaults;
+}
+
+export class LiveRun {
+  readonly tally: RunTally;
+  readonly #options: LiveRunOptions;
+  readonly #recording: EventRecording;
+  readonly #timer: NodeJS.Timeout;
+  /** Inputs to the last metadata message, used for change detection. */
+  #sentInputs: readonly unknown[] = [];
+  #ending: string | undefined;
+  #lastEventMs = monotonicNowMs();
+  #isSilent = false;
+  /** Time at which the retained event history begins. */
+  #historyStartMs: number;
+
+  constructor(options: LiveRunOptions) {
+    this.#options = options;
+    this.#recording = new EventRecording(options);
+    this.tally = new RunTally(options.names, options.layout);
+    this.#historyStartMs = options.startedAtMs;
+    this.#sendMetadata(true, monotonicNowMs() - REORDER_WINDOW_MS);
+    this.#timer = setInterval(
+      () => this.#flush(monotonicNowMs() - REORDER_WINDOW_MS),
+      FLUSH_MS,
+    ).unref();
+  }
+
+  /** Description of the outcome, or `undefined` while the run is active. */
+  get ending(): string | undefined {
+    return this.#ending;
+  }
+
+  onEvent(event: HearsayEvent): void {
+    this.#lastEventMs = monotonicNowMs();
+    this.#recording.apply(event);
+    this.tally.apply(event);
+  }
+
+  /** Flushes the remaining events and sends the outcome to browsers. */
+  end(outcome: string): void {
+    if (this.#ending !== undefined) return;
+    this.#ending = outcome;
+    this.close();
+    this.#flush(monotonicNowMs());
+    this.#options.feed.publish("over", outcome);
+  }
+
+  /** Stops publishing without announcing an outcome. */
+  close(): void {
+    clearInterval(this.#timer);
+  }
+
+  #flush(untilMs: number): void {
+    const { feed, startedAtMs } = this.#options;
+    if (untilMs < startedAtMs) return;
+    if (feed.isFull || this.#recording.isTruncated) {
+      feed.clearHistory();
+      this.#recording.restart(untilMs);
+      this.#historyStartMs = untilMs;
+      this.#sendMetadata(true, untilMs);
+    }
+    const block = this.#recording.take(untilMs);
+    // Send changed metadata first, because event blocks refer to robots by their index in the
+    // metadata.
+    if (this.#metadataInputs().some((each, i) => each !== this.#sentInputs[i]))
+      this.#sendMetadata(false, untilMs);
+    const { messages, restarts, missing } = this.tally;
+    const figures = { sent: messages.sent, lost: messages.lost, restarts, missing };
+    feed.publish("block", { untilS: (untilMs - startedAtMs) / 1000, block, figures });
+    const isSilent = monotonicNowMs() - this.#lastEventMs > STALE_AFTER_MS;
+    if (isSilent !== this.#isSilent) feed.publish("silence", isSilent);
+    this.#isSilent = isSilent;
+  }
+
+  #sendMetadata(isFresh: boolean, untilMs: number): void {
+    const { feed, title, metadata, startedAtMs } = this.#options;
+    const { nodeMetadata, plans } = this.#recording;
+    this.#sentInputs = this.#metadataInputs();
+    const knownFromS = (this.#historyStartMs - startedAtMs) / 1000;
+    const endS = Math.max(0, untilMs - startedAtMs) / 1000;
+    const all = { ...metadata(this.#recording), ...nodeMetadata, knownFromS, endS };
+    const network = networkOf(plans.last);
+    feed.publish("metadata", { title, metadata: all, isFresh, network } satisfies LiveMetadata);
+  }
+
+  #metadataInputs(): readonly unknown[] {
+    const { names, gossipStartMs, plans } = this.#recording;
+    return [names.length, gossipStartMs, plans.last];
+  }
+}

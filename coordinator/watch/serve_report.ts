@@ -1,0 +1,21 @@
+/**
+ * Serves the report of a finished run over HTTP, for browsers that cannot open the file directly.
+ *
+ * @module
+ */
+import { readFile } from "node:fs/promises";
+import { join } from "node:path";
+import { UserError } from "../../lib/platform/user_error.ts";
+import { type ListenOptions, type PageServer, servePages } from "../../ui/web/http_server.ts";
+
+/** Starts the server. @throws UserError if the report is missing or the port is unavailable. */
+export async function serveReport(directory: string, options: ListenOptions): Promise<PageServer> {
+  const path = join(directory, "report.html");
+  const page = await readFile(path).catch(() => {
+    throw new UserError(`cannot serve the report: ${path} not found`);
+  });
+  return servePages(async ({ url }, response) => {
+    response.writeHead(url === "/" ? 200 : 404, { "Content-Type": "text/html; charset=utf-8" });
+    response.end(url === "/" ? page : "");
+  }, options);
+}

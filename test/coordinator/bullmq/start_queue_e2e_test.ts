@@ -1,0 +1,166 @@
+/**
+ * Tests that each request to start a robot is processed exactly once, by a host with spare
+ * capacity.
+ *
+ * @module
+ */
+import { expect, onTestFinished, test, vi } from "vitest";
+import { runKeys } from "../../../robots/redis/keys.ts";
+import {
+  StartQueue,
+  StartWorker,
+  type StartOutcome,
+} from "../../../coordinator/bullmq/start_queue.ts";
+import { type RobotId, robotId } from "../../../lib/ids.ts";
+import { makeLogger } from "../../../lib/platform/logger.ts";
+import { BOUNDED_MS, eventually } from "../../support/eventually.ts";
+import { freshRun, redisUrl, startRedis } from "../../support/redis.ts";
+
+const [R1, R2, LAST] = ["r1", "r2", "last"].map(robotId) as [RobotId, RobotId, RobotId];
+
+type Ensure = (robot: RobotId) => StartOutcome | Promise<StartOutcome>;
+
+function fixture(url = redisUrl) {
+  const options = {
+    prefix: runKeys(freshRun()).bull,
+    redisUrl: url,
+    logger: makeLogger("silent"),
+  };
+  const queue = new StartQueue(options);
+  onTestFinished(() => queue.close());
+  return {
+    queue,
+    /** Starts a worker and records which robots it is asked to start. */
+    host: (ensure: Ensure = () => "started") => {
+      const requested: RobotId[] = [];
+      const worker = new StartWorker(options, async (robot) => {
+        requested.push(robot);
+        return ensure(robot);
+      });
+      onTestFinished(() => worker.close());
+      return { requested, worker };
+    },
+  };
+}
+
+test("does not enqueue duplicate jobs for a robot", async () => {
+  const { queue, host } = fixture();
+  for (let i = 0; i < 5; i++) await queue.ensure([R1, R2, R1]);
+  await queue.ensure([LAST]);
+  const { requested } = host();
+  await eventually(() => requested.includes(LAST));
+  expect([...requested].sort()).toEqual([LAST, R1, R2]);
+});
+
+test("accepts a new job for a robot once the previous job has completed", async () => {
+  const { queue, host } = fixture();
+  const { requested } = host(() => "running");
+  for (let times = 1; times <= 3; times++) {
+    await eventually(async () => {
+      await queue.ensure([R1]);
+      return requested.length >= times;
+    });
+  }
+  expect(new Set(requested)).toEqual(new Set([R1]));
+});
+
+test("hands a job to another host when the first is full", async () => {
+  const { queue, host } = fixture();
+  const full = host(() => "full");
+  await queue.ensure([R1]);
+  await eventually(() => full.requested.length > 0);
+  const available = host();
+  await eventually(() => available.requested.length > 0);
+  expect(available.requested).toEqual([R1]);
+});
+
+test("hands a declined job to another host despite clock skew", async () => {
+  const { queue, host } = fixture();
+  const { now } = Date;
+  const clock = vi.spyOn(Date, "now").mockImplementation(() => now() + 600_000);
+  onTestFinished(() => clock.mockRestore());
+  const full = host(() => "full");
+  await queue.ensure([R1]);
+  await eventually(() => full.requested.length > 0);
+  await full.worker.close();
+  clock.mockRestore();
+  const { requested } = host();
+  await eventually(() => requested.length > 0);
+  expect(requested).toEqual([R1]);
+});
+
+test("retries a job until the host has spare capacity", async () => {
+  const { queue, host } = fixture();
+  let capacity = 0;
+  const { requested } = host(() => (capacity > 0 ? "started" : "full"));
+  await queue.ensure([R1]);
+  await eventually(() => requested.length >= 2);
+  capacity = 1;
+  const before = requested.length;
+  await eventually(() => requested.length === before + 1);
+  expect(new Set(requested)).toEqual(new Set([R1]));
+});
+
+test("delivers each job exactly once when three hosts share the queue", async () => {
+  const { queue, host } = fixture();
+  const robots = Array.from({ length: 50 }, (_, i) => robotId(`r${i}`));
+  const hosts = [host(), host(), host()];
+  await queue.ensure(robots);
+  const requested = () => hosts.flatMap((it) => it.requested);
+  await eventually(() => requested().length >= robots.length);
+  expect(requested().sort()).toEqual([...robots].sort());
+});
+
+test("accepts a new job for a robot after its previous job failed", async () => {
+  const { queue, host } = fixture();
+  let failures = 2;
+  const { requested } = host(() => {
+    failures -= 1;
+    if (failures >= 0) throw new Error("Redis is unavailable");
+    return "started";
+  });
+  await eventually(async () => {
+    await queue.ensure([R1]);
+    return failures < 0;
+  });
+  expect(requested.length).toBeGreaterThanOrEqual(3);
+});
+
+test("reassigns a job to another host if the original worker dies", async () => {
+  const { queue, host } = fixture();
+  const dying = host(() => new Promise(() => {}));
+  await queue.ensure([R1]);
+  await eventually(() => dying.requested.length === 1);
+  await dying.worker.close();
+  const next = host();
+  await eventually(() => next.requested.length > 0);
+  expect(next.requested).toEqual([R1]);
+});
+
+test("once Redis recovers, processes the jobs that were enqueued during the outage", async () => {
+  const first = await startRedis();
+  const { queue, host } = fixture(first.url);
+  const { requested } = host();
+  await queue.ensure([R1]);
+  await eventually(() => requested.length === 1);
+  process.kill(first.pid, "SIGKILL");
+  await first.exited;
+  const waiting = queue.ensure([R2]);
+  await startRedis({ port: first.port });
+  await waiting;
+  await eventually(() => requested.length === 2);
+  expect(requested).toEqual([R1, R2]);
+});
+
+test("close() does not hang while Redis is down", async () => {
+  const { url, pid, exited } = await startRedis();
+  const { queue, host } = fixture(url);
+  const { worker, requested } = host();
+  await queue.ensure([R1]);
+  await eventually(() => requested.length === 1);
+  process.kill(pid, "SIGKILL");
+  await exited;
+  const beforeMs = performance.now();
+  await Promise.all([queue.close(), worker.close()]);
+  expect(performance.now() - beforeMs).toBeLessThan(BOUNDED_MS);
+});

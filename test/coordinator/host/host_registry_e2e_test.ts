@@ -1,0 +1,82 @@
+/**
+ * Tests that heartbeat counters are used to detect failed hosts.
+ *
+ * @module
+ */
+import type { RedisClient } from "../../../robots/redis/client.ts";
+import { expect, onTestFinished, test } from "vitest";
+import { close, connect, whenReady } from "../../../robots/redis/connect.ts";
+import { HostRegistry } from "../../../coordinator/host/host_registry.ts";
+import { runKeys } from "../../../robots/redis/keys.ts";
+import { LEASE_MS } from "../../../coordinator/host/leases.ts";
+import { freshRun, redisUrl } from "../../support/redis.ts";
+import { BOUNDED_MS } from "../../support/eventually.ts";
+
+async function fixture(...hosts: string[]) {
+  const redis: RedisClient = connect(redisUrl);
+  onTestFinished(() => close(redis));
+  await whenReady(redis, BOUNDED_MS);
+  const keys = runKeys(freshRun());
+  return {
+    redis,
+    keys,
+    registries: hosts.map((id, i) => new HostRegistry(redis, keys, { id, capacity: 10 * (i + 1) })),
+  };
+}
+
+/** Sends a heartbeat and returns the IDs of all live hosts. */
+async function liveHosts(registry: HostRegistry, nowMs: number): Promise<string[]> {
+  return (await registry.announce(nowMs)).map(({ id }) => id).sort();
+}
+
+test("announce() returns all registered hosts and their capacities", async () => {
+  const { registries } = await fixture("a/1", "b/2");
+  expect(await registries[0]!.announce(0)).toEqual([{ id: "a/1", capacity: 10 }]);
+  const both = await registries[1]!.announce(0);
+  expect(both).toContainEqual({ id: "a/1", capacity: 10 });
+  expect(both).toContainEqual({ id: "b/2", capacity: 20 });
+});
+
+test("evicts a host on heartbeat timeout and readmits it on recovery", async () => {
+  const { registries } = await fixture("a/1", "b/2");
+  const [a, b] = registries as [HostRegistry, HostRegistry];
+  await b.announce(0);
+  expect(await liveHosts(a, 1000)).toEqual(["a/1", "b/2"]);
+  expect(await liveHosts(a, 1000 + LEASE_MS - 1)).toEqual(["a/1", "b/2"]);
+  expect(await liveHosts(a, 1000 + LEASE_MS)).toEqual(["a/1"]);
+  await b.announce(0);
+  expect(await liveHosts(a, 1000 + LEASE_MS)).toEqual(["a/1", "b/2"]);
+});
+
+test("considers a host alive as long as it sends heartbeats, regardless of clock skew", async () => {
+  const { registries } = await fixture("a/1", "b/2");
+  const [a, b] = registries as [HostRegistry, HostRegistry];
+  for (let beat = 0; beat < 5; beat++) {
+    await b.announce(1e12 - beat * LEASE_MS);
+    expect(await liveHosts(a, beat * LEASE_MS)).toEqual(["a/1", "b/2"]);
+  }
+});
+
+test("removes a deregistered host immediately and lets it rejoin", async () => {
+  const { registries } = await fixture("a/1", "b/2");
+  const [a, b] = registries as [HostRegistry, HostRegistry];
+  await b.announce(0);
+  await b.deregister();
+  expect(await liveHosts(a, 0)).toEqual(["a/1"]);
+  await b.announce(0);
+  expect(await liveHosts(a, 0)).toEqual(["a/1", "b/2"]);
+});
+
+test("re-registers after Redis loses its data", async () => {
+  const { redis, keys, registries } = await fixture("a/1");
+  await liveHosts(registries[0]!, 0);
+  await redis.del(keys.hosts);
+  expect(await liveHosts(registries[0]!, 1)).toEqual(["a/1"]);
+  expect(await redis.hkeys(keys.hosts)).toEqual(["a/1"]);
+});
+
+test("announce() throws if the Redis connection is closed", async () => {
+  const { redis, registries } = await fixture("a/1");
+  await close(redis);
+  await expect(registries[0]!.announce(0)).rejects.toThrow(Error);
+});

@@ -1,0 +1,64 @@
+/**
+ * Tests lease renewal, lease loss and command dispatch in LeaseKeeper.
+ *
+ * @module
+ */
+import { expect, onTestFinished, test } from "vitest";
+import { LeaseKeeper } from "../../../coordinator/host/lease_keeper.ts";
+import { sendControl } from "../../../coordinator/host/control.ts";
+import { LEASE_MS } from "../../../coordinator/host/leases.ts";
+import type { RobotId } from "../../../lib/ids.ts";
+import { makeLogger } from "../../../lib/platform/logger.ts";
+import { eventually } from "../../support/eventually.ts";
+import { makeRun, r1, r2 } from "../../cli/fixture.ts";
+
+async function fixture(timeoutMs = 60_000) {
+  const { store, leases } = await makeRun({ robots: 2 });
+  const [lost, commands]: [RobotId[], string[]] = [[], []];
+  let isOverdue = false;
+  const keeper = new LeaseKeeper({
+    store,
+    leases,
+    holder: "here/1",
+    timeoutMs,
+    logger: makeLogger("silent"),
+    robots: () => [r1, r2].filter((robot) => !lost.includes(robot)),
+    execute: ({ command, robot }) => commands.push(`${command} ${robot}`),
+    onLeaseLost: (robot) => lost.push(robot),
+    onOverdue: () => (isOverdue = true),
+  });
+  onTestFinished(() => keeper.close());
+  return { store, leases, keeper, lost, commands, isOverdue: () => isOverdue };
+}
+
+test("renews its leases and reports any lease that another process has taken", async () => {
+  const { store, leases, keeper, lost } = await fixture();
+  await leases.acquire(r1, "here/1");
+  await store.redis.pexpire(store.keys.lease(r1), LEASE_MS / 2);
+  keeper.start();
+  await eventually(async () => (await store.redis.pttl(store.keys.lease(r1))) > LEASE_MS / 2);
+  expect(lost).toEqual([]);
+  await store.redis.set(store.keys.lease(r2), "there/1");
+  await eventually(() => lost.length > 0);
+  expect(lost).toEqual([r2]);
+  expect((await leases.holders([r1])).get(r1)).toBe("here/1");
+});
+
+test("ignores commands sent before the first refresh and dispatches later ones exactly once", async () => {
+  const { store, keeper, commands } = await fixture();
+  await sendControl(store.redis, store.keys, { command: "kill", robot: r1 });
+  await keeper.refresh();
+  await sendControl(store.redis, store.keys, { command: "pause", robot: r1 });
+  await sendControl(store.redis, store.keys, { command: "resume", robot: r2 });
+  await keeper.refresh();
+  await keeper.refresh();
+  expect(commands).toEqual([`pause ${r1}`, `resume ${r2}`]);
+});
+
+test("reports a run timeout even while Redis is unavailable", async () => {
+  const { store, keeper, isOverdue } = await fixture(-60_000);
+  store.redis.disconnect();
+  keeper.start();
+  await eventually(isOverdue);
+  expect(store.redis.status).not.toBe("ready");
+});

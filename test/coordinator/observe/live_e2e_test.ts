@@ -1,0 +1,111 @@
+/**
+ * Tests that the live view draws only complete lines and restores the cursor. A real run writes to
+ * a pseudoterminal, and its output is replayed in a terminal emulator.
+ */
+import { existsSync, readFileSync } from "node:fs";
+import { join } from "node:path";
+import { describe, expect, onTestFinished, test } from "vitest";
+import { tempDirectory, onSharedRedis } from "../../support/hearsay.ts";
+import { eventually } from "../../support/eventually.ts";
+import {
+  startInTerminal,
+  noPseudoTerminal,
+  type PseudoTerminal,
+  type PseudoTerminalOptions,
+} from "../../support/pseudo_terminal.ts";
+import { freshRun } from "../../support/redis.ts";
+import { Screen } from "../../../tools/screen.ts";
+
+const SHIM = join(import.meta.dirname, "../../../bin/hearsay.mjs");
+const COLUMNS = 90;
+const ROWS = 24;
+
+function start(args: readonly string[], options: Partial<PseudoTerminalOptions> = {}) {
+  const command = [process.execPath, SHIM, "run", ...args];
+  const terminal = startInTerminal(command, { columns: COLUMNS, rows: ROWS, ...options });
+  onTestFinished(() => terminal.kill());
+  return terminal;
+}
+
+/** Replays the output and returns every frame and the final screen. */
+function replay({ chunks }: PseudoTerminal): { frames: string[][]; screen: Screen } {
+  const screen = new Screen(COLUMNS, ROWS);
+  const frames: string[][] = [];
+  screen.onUpdate = () => frames.push(screen.lines);
+  for (const { text } of chunks) screen.write(text);
+  return { frames, screen };
+}
+
+const printed = ({ chunks }: PseudoTerminal): string => chunks.map(({ text }) => text).join("");
+
+const LINES = [
+  /^$/,
+  /^run .*, seed /,
+  /^ hearsay {2}.* {2}\d+\.\d s$/,
+  /^ \d+ robots? · push-pull /,
+  /^ waiting for \d+ of \d+ robots to start$/,
+  /^ robot knows +words +inbox +restarts$/,
+  /^ r\d+ +[▏▎▍▌▋▊▉█]*░* +\d+% +\d+\/\d+ +\d* +\d+( {2}(✓|♛ winner|✗ down|starting))?$/,
+  /^ knowledge {2}[▁▂▃▄▅▆▇█]+ {2}\d+ of \d+ robots know every word(, all after \d+\.\d s)?$/,
+  /^ messages {3}\d/,
+  /^ (faults {4}| {10}) ×[\d,]+ +\S/,
+  /^ health {5}\d+ restarts? · \d+ violations? · \d+ quarantined$/,
+];
+
+describe.skipIf(noPseudoTerminal())("hearsay run on a terminal", () => {
+  test("redraws cleanly, logs to a file and prints the result last", async () => {
+    const run = freshRun();
+    const dir = tempDirectory();
+    const args = ["--robots", "5", "--quiet-ms", "500", "--kill-every-ms", "1500", "--seed", "s"];
+    const terminal = start([...onSharedRedis(run, dir), ...args, "--log-level", "debug"]);
+    expect(await terminal.ended, printed(terminal).slice(-1000)).toBe(0);
+    const { frames, screen } = replay(terminal);
+
+    expect(frames.length).toBeGreaterThan(3);
+    const torn = frames.flat().filter((line) => !LINES.some((known) => known.test(line)));
+    expect(torn).toEqual([]);
+    for (const frame of frames) {
+      const drawn = frame.filter((line) => line.startsWith(" hearsay")).length;
+      // The first frames contain only setup messages.
+      expect(drawn).toBeLessThanOrEqual(1);
+    }
+    expect(screen.unknown).toEqual([]);
+    expect(screen.cursorVisible).toBe(true);
+    expect(screen.cursor.column).toBe(0);
+    const seen = [...screen.scrolledOff, ...screen.lines].join("\n");
+    expect(seen).toMatch(/✓ r\d reconstructed the secret/);
+    // Only one copy of the live view should remain on screen above the final result.
+    expect(seen.match(/^ hearsay {2}/gm)).toHaveLength(1);
+
+    const log = readFileSync(join(dir, run, "log.jsonl"), "utf8")
+      .trim()
+      .split("\n");
+    const events = log.map((line) => (JSON.parse(line) as { event: string }).event);
+    expect(events).toEqual(expect.arrayContaining(["robot-spawned", "robot-started"]));
+  });
+
+  test("restores the cursor on Ctrl-C", async () => {
+    const dir = tempDirectory();
+    const run = freshRun();
+    const terminal = start([...onSharedRedis(run, dir), "--robots", "2", "--quiet-ms", "60000"]);
+    await eventually(() => printed(terminal).includes("2 of 2 robots know every word"));
+    expect(replay(terminal).screen.cursorVisible).toBe(false);
+    terminal.type("\u0003");
+    expect(await terminal.ended).toBe(1);
+    const { screen } = replay(terminal);
+    expect(screen.cursorVisible).toBe(true);
+    const seen = [...screen.scrolledOff, ...screen.lines].join("\n");
+    expect(seen).toContain("interrupted by SIGINT");
+    expect(seen).not.toContain("^C");
+  });
+
+  test("--no-live disables the live view and the log file", async () => {
+    const run = freshRun();
+    const dir = tempDirectory();
+    const args = ["--robots", "2", "--quiet-ms", "100", "--no-live"];
+    const terminal = start([...onSharedRedis(run, dir), ...args]);
+    expect(await terminal.ended).toBe(0);
+    expect(printed(terminal)).not.toContain("\u001b[?25l");
+    expect(existsSync(join(dir, run, "log.jsonl"))).toBe(false);
+  });
+});

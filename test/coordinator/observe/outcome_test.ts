@@ -1,0 +1,95 @@
+/** Tests the summary printed at the end of a run. */
+import { join } from "node:path";
+import { expect, test } from "vitest";
+import { ASCII, UNICODE } from "../../../ui/terminal/glyphs.ts";
+import { outcomeLines } from "../../../coordinator/observe/outcome.ts";
+import type { RunOutcome } from "../../../coordinator/observe/run_view.ts";
+import type { RunResult } from "../../../coordinator/observe/run_result.ts";
+
+const DIRECTORY = join(process.cwd(), "runs", "demo");
+
+const RESULT: RunResult = {
+  run: "demo",
+  seed: "5eed",
+  robots: 10,
+  robotsStarted: 9,
+  robotsComplete: 8,
+  host: "yonder",
+  winner: "r7",
+  file: join(DIRECTORY, "secret.txt"),
+  bytes: 1448,
+  sha256: "ab".repeat(32),
+  elapsedMs: 2345,
+  convergedMs: 1234,
+  messages: {
+    sent: 1234,
+    delivered: 1000,
+    lost: 234,
+    duplicated: 1,
+    delayed: 2,
+    corrupted: 0,
+    rejected: 0,
+  },
+  payloadMessages: 99,
+  ticks: 100,
+  restarts: 1,
+  violations: 0,
+  quarantined: 0,
+  claims: 1,
+};
+
+function draw(outcome: Partial<RunOutcome>, glyphs = UNICODE): string[] {
+  const complete = {
+    result: RESULT,
+    problems: [],
+    hasRemoteRobots: false,
+    neverFired: [],
+    directory: DIRECTORY,
+    ...outcome,
+  };
+  return outcomeLines(complete, 2999.6, glyphs).map((line) =>
+    line.map(({ text }) => text).join(""),
+  );
+}
+
+test("formats the summary of a successful run", () => {
+  expect(draw({})).toEqual([
+    "",
+    " ✓ r7 reconstructed the secret",
+    "   winner     r7",
+    "   file       runs/demo/secret.txt (1,448 bytes)",
+    `   sha256     ${"ab".repeat(32)}`,
+    "   time       2,345 ms (3,000 ms total)",
+    "   converged  after 1,234 ms",
+    "   messages   1,234 sent · 1,000 delivered",
+    "   faults     234 lost · 1 duplicated · 2 delayed · 0 corrupted · 0 rejected",
+    "   robots     10 configured · 9 started · 8 complete · 1 restart",
+    "   health     0 violations · 0 quarantined",
+    "   directory  runs/demo",
+  ]);
+});
+
+test("formats the summary of a failed run", () => {
+  const nothing = { winner: null, file: null, bytes: null, sha256: null, convergedMs: null };
+  const lines = draw({ result: { ...RESULT, ...nothing }, problems: ["no winner"] });
+  expect(lines).toContain(" ✗ the run failed");
+  expect(lines).toContain("   winner     none");
+  expect(lines).toContain("   file       none");
+  expect(lines).toContain("   sha256     none");
+  expect(lines).toContain("   converged  never (at least one robot was always missing words)");
+});
+
+test("outputs only ASCII characters when the ASCII glyph set is selected", () => {
+  expect(draw({}, ASCII).join("\n")).toMatch(/^[\x20-\x7e\n]*$/);
+});
+
+test("prints an absolute path for a file outside the working directory", () => {
+  const lines = draw({ result: { ...RESULT, file: "/elsewhere/copy" } });
+  expect(lines).toContain("   file       /elsewhere/copy (1,448 bytes)");
+});
+
+test("prints the host and the full path of the file when robots ran on other hosts", () => {
+  expect(draw({ hasRemoteRobots: true })).toContain(
+    `   file       ${RESULT.file} on host yonder (1,448 bytes)`,
+  );
+});

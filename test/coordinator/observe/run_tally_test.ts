@@ -1,0 +1,161 @@
+/** Tests how RunTally aggregates events. */
+import { describe, expect, test } from "vitest";
+import { RunTally } from "../../../coordinator/observe/run_tally.ts";
+import type { HearsayEvent } from "../../../lib/events.ts";
+import { merged } from "./views.ts";
+
+function tallyOf(...events: HearsayEvent[]): RunTally {
+  const tally = new RunTally(["r1", "r2"]);
+  for (const event of events) tally.apply(event);
+  return tally;
+}
+
+describe("RunTally", () => {
+  test("counts messages by outcome", () => {
+    const kinds = [
+      "sent",
+      "received",
+      "lost",
+      "duplicated",
+      "delayed",
+      "reordered",
+      "corrupted",
+      "truncated",
+      "rejected",
+    ] as const;
+    const tally = tallyOf(...kinds.map((kind, i) => ({ kind, robot: "r1", count: 10 ** i })));
+    expect(tally.messages).toEqual({
+      sent: 1,
+      delivered: 10,
+      lost: 100,
+      duplicated: 1000,
+      delayed: 110_000,
+      corrupted: 11_000_000,
+      rejected: 100_000_000,
+    });
+  });
+
+  test("counts how often each fault rule fired", () => {
+    const tally = tallyOf(
+      { kind: "lost", robot: "r1", count: 2, reason: "lose" },
+      { kind: "lost", robot: "r2", count: 3, reason: "lose" },
+      { kind: "delayed", robot: "r2", count: 1, reason: "delay" },
+      { kind: "faulted", robot: "r1", count: 4, reason: "stop" },
+      { kind: "lost", robot: "r2", count: 9 },
+    );
+    expect([...tally.fired]).toEqual([
+      ["lose", 5],
+      ["delay", 1],
+      ["stop", 4],
+    ]);
+  });
+
+  test("resets a restarted robot's progress and ignores its stale events", () => {
+    const tally = tallyOf(
+      merged("r1", 20, 20),
+      { kind: "restarted", robot: "r1", generation: 2, host: "other" },
+      merged("r1", 20, 20, { generation: 1 }),
+    );
+    expect(tally.robots.get("r1")).toMatchObject({
+      generation: 2,
+      known: 0,
+      restarts: 1,
+      host: "other",
+    });
+    expect(tally.complete).toBe(0);
+  });
+
+  test("records when the initial robots first converged", () => {
+    const tally = tallyOf(merged("r1", 20, 20, { atMs: 5 }));
+    expect(tally.convergedAtMs).toBeUndefined();
+    tally.apply(merged("r2", 20, 20, { atMs: 7 }));
+    tally.apply(merged("r2", 20, 20, { atMs: 9 }));
+    expect(tally.convergedAtMs).toBe(7);
+  });
+
+  test("clears blockedReason only when the robot makes progress or restarts", () => {
+    const hindered = { kind: "hindered", robot: "r1", reason: "cannot claim" } as const;
+    const blockedReason = (...events: HearsayEvent[]): string | undefined =>
+      tallyOf({ ...hindered, generation: 1 }, ...events).robots.get("r1")?.blockedReason;
+    const first = merged("r1", 20, 20, { generation: 1 });
+    expect(tallyOf(first, { ...hindered, generation: 1 }).robots.get("r1")?.blockedReason).toBe(
+      "cannot claim",
+    );
+    expect(blockedReason({ kind: "ticked", robot: "r1", generation: 1 })).toBe("cannot claim");
+    expect(blockedReason({ kind: "winner", robot: "r1", generation: 1 })).toBe("");
+    expect(blockedReason({ kind: "written", robot: "r1", generation: 1, file: {} })).toBe("");
+    expect(blockedReason({ kind: "restarted", robot: "r1", generation: 2 })).toBe("");
+    const late = { ...hindered, generation: 1 };
+    expect(blockedReason({ kind: "restarted", robot: "r1", generation: 2 }, late)).toBe("");
+  });
+
+  test("records the winner and its result file", () => {
+    const file = { path: "/f", bytes: 3, sha256: "abc" };
+    const tally = tallyOf(
+      { kind: "winner", robot: "r1", count: 1 },
+      { kind: "written", robot: "r1", file },
+    );
+    expect(tally).toMatchObject({ winner: "r1", claims: 1, written: { robot: "r1", ...file } });
+  });
+
+  test("keeps only the 20 most recent violation reasons", () => {
+    const events = Array.from({ length: 30 }, (_, i): HearsayEvent => {
+      return { kind: "invariant-violated", robot: "r1", reason: `reason ${i}` };
+    });
+    const tally = tallyOf(...events);
+    expect(tally.violations).toBe(30);
+    expect(tally.violationReasons).toHaveLength(20);
+    expect(tally.violationReasons.at(-1)).toBe("reason 29");
+  });
+});
+
+describe("RunTally with groups", () => {
+  const gauges = { robotsStarted: 5000, robotsComplete: 1200 };
+
+  function groupTallyOf(...events: HearsayEvent[]): RunTally {
+    const tally = new RunTally(["r1-r5000", "r5001"], { robots: 5001, robotsPerProcess: 5000 });
+    for (const event of [merged("r1-r5000", 15, 20, gauges), ...events]) tally.apply(event);
+    return tally;
+  }
+
+  test("counts a group that joined later without reducing the missing robots", () => {
+    const tally = groupTallyOf(merged("r5002-r10001", 15, 20, gauges));
+    expect(tally).toMatchObject({ started: 10_000, complete: 2400, missing: 1, expected: 10_001 });
+  });
+
+  test.each([
+    ["r7", 1200],
+    ["r1-r5000", 0],
+  ])("a restart of %s leaves %i robots complete", (robot, complete) => {
+    const tally = groupTallyOf({ kind: "restarted", robot, generation: 2 });
+    expect(tally).toMatchObject({ started: 5000, complete, restarts: 1 });
+    expect([...tally.robots.keys()]).toEqual(["r1-r5000"]);
+  });
+
+  test("converges when the last robot of the last group is complete", () => {
+    const tally = groupTallyOf(
+      merged("r5001", 20, 20, { atMs: 5 }),
+      merged("r1-r5000", 20, 20, { ...gauges, robotsComplete: 5000, atMs: 7 }),
+    );
+    expect(tally.convergedAtMs).toBe(7);
+  });
+});
+
+describe("RunTally with a dead process", () => {
+  const group = { robot: "r1-r5", generation: 1 };
+  const progress = { known: 8, total: 8, robotsStarted: 5, robotsComplete: 5 };
+  const converged: HearsayEvent = { kind: "converged", ...group, ...progress };
+  const died: HearsayEvent = { kind: "died", ...group };
+
+  test.each<[string, number, HearsayEvent[]]>([
+    ["a death", 0, [died]],
+    ["a late event of the dead process", 0, [died, converged]],
+    ["a restart", 5, [died, { ...converged, generation: 2 }]],
+    ["a late report of the death", 5, [{ ...converged, generation: 2 }, died]],
+    ["an exit at the end of the run", 5, [{ kind: "written", robot: "r1" }, died]],
+  ])("after %s, counts %i complete robots", (_, complete, events) => {
+    const tally = new RunTally(["r1-r5"], { robots: 5, robotsPerProcess: 5 });
+    for (const event of [converged, ...events]) tally.apply(event);
+    expect(tally).toMatchObject({ started: 5, complete, knownWords: 8 * complete });
+  });
+});
