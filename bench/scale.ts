@@ -1,5 +1,5 @@
 /**
- * Measures real runs with up to 10,000 robots and regenerates docs/scale.md.
+ * Measures real runs with up to 10,000 robots and regenerates docs/results/scale.md.
  *
  * @module
  */
@@ -39,7 +39,7 @@ const PROCESSES = 2;
 
 export const scale: Benchmark = {
   name: "scale",
-  description: "real runs with up to 10,000 robots; regenerates docs/scale.md",
+  description: "real runs with up to 10,000 robots; regenerates docs/results/scale.md",
   async run(context) {
     const results = await measure(context);
     const largestRuns = results.runs.filter(

@@ -1,5 +1,5 @@
 /**
- * Generates the charts and tables of docs/scale.md.
+ * Generates the charts and tables of docs/results/scale.md.
  *
  * @module
  */

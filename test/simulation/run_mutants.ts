@@ -1,5 +1,5 @@
 /**
- * Runs the full mutation test and regenerates docs/mutants.md, which takes several minutes.
+ * Runs the full mutation test and regenerates docs/results/mutants.md, which takes several minutes.
  *
  * Options: `--seeds N` (per mutant), `--jobs N`, and `--only TEXT`, which runs the mutants whose
  * name contains TEXT and does not write the page.
@@ -16,7 +16,7 @@ import { editsOf, type Mutant } from "./mutants/mutant.ts";
 /** Time limit for shrinking one failure. */
 const SHRINK_MS = 20_000;
 
-const PAGE = new URL("../../docs/mutants.md", import.meta.url);
+const PAGE = new URL("../../docs/results/mutants.md", import.meta.url);
 
 const { values } = parseArgs({
   options: {

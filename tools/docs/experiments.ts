@@ -1,6 +1,6 @@
 /**
  * `npm run experiments`: measures rumor spreading and regenerates the charts and tables of
- * docs/theory.md. The output is deterministic.
+ * docs/results/theory.md. The output is deterministic.
  *
  * @module
  */
@@ -10,7 +10,7 @@ import { FULL_PLAN, QUICK_PLAN, trialsOf } from "./theory_plan.ts";
 import { tablesOf, withTables } from "./theory_table.ts";
 import { runTrials, trialKey } from "./theory_trials.ts";
 
-const ABOUT = "Measure the speed and message cost of rumor spreading for docs/theory.md.";
+const ABOUT = "Measure the speed and message cost of rumor spreading for docs/results/theory.md.";
 
 await pageCommand("experiments", ABOUT, (quick, directory) => {
   const plan = quick ? QUICK_PLAN : FULL_PLAN;

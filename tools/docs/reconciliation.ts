@@ -1,6 +1,6 @@
 /**
  * `npm run reconciliation`: measures the cost of each strategy and regenerates the chart and tables
- * of docs/reconciliation.md. The output is deterministic.
+ * of docs/results/reconciliation.md. The output is deterministic.
  *
  * @module
  */
@@ -16,7 +16,7 @@ import {
   withReconciliationTables,
 } from "./reconciliation_page.ts";
 
-const ABOUT = `Measure the bytes and round trips of each reconciliation strategy for docs/reconciliation.md.`;
+const ABOUT = `Measure the bytes and round trips of each reconciliation strategy for docs/results/reconciliation.md.`;
 
 await pageCommand("reconciliation", ABOUT, (quick, directory) => {
   const plan = quick ? QUICK_PLAN : FULL_PLAN;

@@ -1,5 +1,5 @@
 /**
- * Formats measurements as the chart and tables of docs/reconciliation.md.
+ * Formats measurements as the chart and tables of docs/results/reconciliation.md.
  *
  * @module
  */

@@ -1,5 +1,5 @@
 /**
- * Draws the charts of docs/theory.md. Lines are predictions and points are measurements.
+ * Draws the charts of docs/results/theory.md. Lines are predictions and points are measurements.
  *
  * @module
  */

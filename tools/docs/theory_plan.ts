@@ -1,5 +1,5 @@
 /**
- * Defines the trials for docs/theory.md.
+ * Defines the trials for docs/results/theory.md.
  *
  * @module
  */
@@ -40,7 +40,7 @@ export interface Plan {
   readonly wordRobots: number;
 }
 
-/** The full set of trials for docs/theory.md. Running it takes a few minutes on two cores. */
+/** The full set of trials for docs/results/theory.md. Running it takes a few minutes on two cores. */
 export const FULL_PLAN: Plan = {
   rounds: new Map([
     [100, 101],

@@ -1,5 +1,5 @@
 /**
- * Formats the tables of docs/theory.md.
+ * Formats the tables of docs/results/theory.md.
  *
  * @module
  */

@@ -1,6 +1,6 @@
 /**
  * Measures each strategy across replica sizes and difference counts, for the benchmark and
- * docs/reconciliation.md. Counts only bytes and round trips, so the results are
+ * docs/results/reconciliation.md. Counts only bytes and round trips, so the results are
  * machine-independent.
  *
  * @module

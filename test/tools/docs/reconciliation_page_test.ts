@@ -1,4 +1,4 @@
-/** Tests the generator of docs/reconciliation.md with a small measurement plan. */
+/** Tests the generator of docs/results/reconciliation.md with a small measurement plan. */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { beforeAll, describe, expect, test } from "vitest";
@@ -17,7 +17,7 @@ import {
 import { STRATEGY_NAMES, type StrategyName } from "../../../crdt/reconcile/strategy.ts";
 
 const ROOT = join(import.meta.dirname, "../../..");
-const PAGE = readFileSync(join(ROOT, "docs/reconciliation.md"), "utf8");
+const PAGE = readFileSync(join(ROOT, "docs/results/reconciliation.md"), "utf8");
 
 let results: StrategyCost[];
 beforeAll(() => {

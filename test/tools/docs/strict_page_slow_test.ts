@@ -1,12 +1,12 @@
-/** Tests that docs/strict.md is up to date. */
+/** Tests that docs/results/strict.md is up to date. */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, it } from "vitest";
 
 import { strictPage } from "../../../tools/docs/strict_page.ts";
 
-it("docs/strict.md matches the output of npm run strict", () => {
-  expect(readFileSync(join(import.meta.dirname, "../../../docs/strict.md"), "utf8")).toBe(
+it("docs/results/strict.md matches the output of npm run strict", () => {
+  expect(readFileSync(join(import.meta.dirname, "../../../docs/results/strict.md"), "utf8")).toBe(
     strictPage(),
   );
 });

@@ -1,5 +1,5 @@
 /**
- * Tests the generator of docs/theory.md with a small measurement plan.
+ * Tests the generator of docs/results/theory.md with a small measurement plan.
  *
  * @module
  */
@@ -111,7 +111,7 @@ describe("theory page", () => {
   });
 
   test("replaces the tables and preserves the surrounding text", () => {
-    const page = readFileSync(join(ROOT, "docs/theory.md"), "utf8");
+    const page = readFileSync(join(ROOT, "docs/results/theory.md"), "utf8");
     const changed = withTables(page, SMALL_PLAN, results);
     expect(changed).toContain(tablesOf(SMALL_PLAN, results));
     expect(withTables(changed, SMALL_PLAN, results)).toBe(changed);
@@ -122,8 +122,8 @@ describe("theory page", () => {
   });
 });
 
-test("docs/theory.md links to every chart and shows measurements close to the predictions", () => {
-  const page = readFileSync(join(ROOT, "docs/theory.md"), "utf8");
+test("docs/results/theory.md links to every chart and shows measurements close to the predictions", () => {
+  const page = readFileSync(join(ROOT, "docs/results/theory.md"), "utf8");
   const ratios = /ratio .*: ([\d.]+) synchronous, ([\d.]+) asynchronous/.exec(page);
   expect(Number(ratios?.[1])).toBeLessThanOrEqual(RATIO_MAX);
   expect(Number(ratios?.[2])).toBeLessThanOrEqual(RATIO_MAX);
