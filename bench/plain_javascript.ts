@@ -32,7 +32,7 @@ export function writePlainJavascript(): PlainProgram {
   const remove = (): void => rmSync(directory, { recursive: true, force: true });
   process.once("exit", remove);
   withoutWarnings(() => {
-    for (const path of globSync("{robots,coordinator,apps,cli}/**/*.ts", { cwd: ROOT })) {
+    for (const path of globSync("{robots,lib}/**/*.ts", { cwd: ROOT })) {
       const source = readFileSync(join(ROOT, path), "utf8");
       const code = stripTypeScriptTypes(source).replaceAll(IMPORT, '$1$2.js"');
       write(join(directory, path.replace(/\.ts$/, ".js")), code);

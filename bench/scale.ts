@@ -47,7 +47,7 @@ export const scale: Benchmark = {
     );
     const rows = [...largestRuns.flatMap(runRows), ...tickRows(results), ...heapRows(results)];
     if (!context.quick) {
-      const docs = new PageDirectory(join(import.meta.dirname, "../docs"));
+      const docs = new PageDirectory(join(import.meta.dirname, "../docs/results"));
       writeScalePage(docs, context.machine, results, rows);
     }
     return rows;

@@ -17,7 +17,13 @@ import { type LineCoverage, lineCoverage } from "./line_coverage.ts";
 const ROOT = new URL("../../", import.meta.url);
 const TARGET_PERCENT = 90;
 
-const COMPONENTS = ["mesh", "mesh/dots", "lib/storage", "robots/transport/{datagrams,udp}"];
+/** Maps each row of the report to the files that it covers. */
+const COMPONENTS = {
+  mesh: "mesh/{*.ts,{collections,discovery,expiry,membership,monitoring,replication}/*.ts}",
+  "mesh/dots": "mesh/dots/*.ts",
+  "lib/storage": "lib/storage/*.ts",
+  "mesh/transport/{datagrams,udp}": "mesh/transport/{datagrams,udp}/*.ts",
+};
 
 /** Storage for workbench nodes and for the secret's output file, which the mesh never imports. */
 const EXCLUDED = [
@@ -42,8 +48,8 @@ await simulateSeeds();
 const { result: scripts } = await session.post("Profiler.takePreciseCoverage");
 session.disconnect();
 
-const rows = COMPONENTS.map((component) => {
-  const files = globSync(`${component}/**/*.ts`, { cwd: fileURLToPath(ROOT) })
+const rows = Object.entries(COMPONENTS).map(([component, pattern]) => {
+  const files = globSync(pattern, { cwd: fileURLToPath(ROOT) })
     .sort()
     .map(measure);
   const used = summarize(files.filter(({ file }) => !EXCLUDED.includes(file)));

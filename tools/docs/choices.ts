@@ -14,12 +14,14 @@ import {
   measureLog,
   withChoices,
 } from "./choices_page.ts";
-import { pageCommand } from "./page_command.ts";
+import { pageCommand, type PageDirectory } from "./page_command.ts";
 
 const ABOUT =
   "Compare configurations of the broadcast and replicated log programs, and update docs/glomers.md.";
 
-await pageCommand("choices", ABOUT, async (quick, directory) => {
+await pageCommand("choices", ABOUT, measure, "docs");
+
+async function measure(quick: boolean, directory: PageDirectory | undefined): Promise<void> {
   const choices = quick ? 2 : Infinity;
   const broadcasts: BroadcastResult[] = [];
   for (const choice of BROADCAST_CONFIGS.slice(0, choices)) {
@@ -33,4 +35,4 @@ await pageCommand("choices", ABOUT, async (quick, directory) => {
   }
   directory?.write("glomers.svg", choicesChart(broadcasts));
   directory?.update("glomers.md", (page) => withChoices(page, broadcasts, logs));
-});
+}

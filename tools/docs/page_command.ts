@@ -7,13 +7,16 @@ import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
 
-const DOCS = join(import.meta.dirname, "../../docs");
+const ROOT = join(import.meta.dirname, "../..");
 
 /** Output directory for generated pages and charts. */
 export class PageDirectory {
   readonly #directory: string;
+  readonly #originals: string;
 
-  constructor(directory: string) {
+  /** @param originals The directory of the committed pages, if the output goes elsewhere. */
+  constructor(directory: string, originals: string = directory) {
+    this.#originals = originals;
     this.#directory = directory;
     mkdirSync(directory, { recursive: true });
   }
@@ -24,11 +27,11 @@ export class PageDirectory {
 
   /**
    * Applies `change` to a Markdown page and saves the result. If the page is not in the output
-   * directory yet, it is read from docs/.
+   * directory yet, the committed page is read.
    */
   update(name: string, change: (page: string) => string): void {
     const page = join(this.#directory, name);
-    const before = existsSync(page) ? page : join(DOCS, name);
+    const before = existsSync(page) ? page : join(this.#originals, name);
     this.write(name, change(readFileSync(before, "utf8")));
   }
 }
@@ -40,11 +43,13 @@ export class PageDirectory {
  * @param about Description for `--help`.
  * @param measure Runs the measurements. Its `directory` is `undefined` if no files should be
  *   written.
+ * @param home The directory of the page, relative to the repository root.
  */
 export async function pageCommand(
   name: string,
   about: string,
   measure: (quick: boolean, directory: PageDirectory | undefined) => void | Promise<void>,
+  home = "docs/results",
 ): Promise<void> {
   process.exitCode = 2;
   try {
@@ -59,11 +64,15 @@ ${about}
 Takes a few minutes. The output is deterministic.
 
   --quick        run a small, less accurate subset; writes files only with --out
-  --out DIR      output directory (default: docs/)
+  --out DIR      output directory (default: ${home}/)
 `);
     } else {
-      const directory = out ?? (quick ? undefined : DOCS);
-      await measure(quick, directory === undefined ? undefined : new PageDirectory(directory));
+      const originals = join(ROOT, home);
+      const directory = out ?? (quick ? undefined : originals);
+      await measure(
+        quick,
+        directory === undefined ? undefined : new PageDirectory(directory, originals),
+      );
     }
     process.exitCode = 0;
   } catch (error) {

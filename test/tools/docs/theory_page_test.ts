@@ -130,7 +130,7 @@ test("docs/results/theory.md links to every chart and shows measurements close t
   for (const robots of ["1,000", "10,000", "100,000"]) expect(page).toContain(`| ${robots} |`);
   for (const chart of chartFiles(FULL_PLAN, placeholderResults()).keys()) {
     expect(page).toContain(`(${chart})`);
-    const svg = readFileSync(join(ROOT, "docs", chart), "utf8");
+    const svg = readFileSync(join(ROOT, "docs/results", chart), "utf8");
     expect(svg).toMatch(/^<svg [^]*prefers-color-scheme:dark[^]*<\/svg>\n$/);
   }
 });
