@@ -7,8 +7,6 @@
 export interface BenchContext {
   /** URL of the Redis server that was started for the benchmarks. */
   readonly redisUrl: string;
-  /** PID of the Redis server, for measuring its CPU usage. */
-  readonly redisPid: number;
   /** One line with the date, the CPU and the software versions. */
   readonly machine: string;
   /**

@@ -10,12 +10,8 @@ import { withDeadline } from "../lib/platform/deadline.ts";
 import { UserError } from "../lib/platform/user_error.ts";
 import { PageDirectory } from "../tools/docs/page_command.ts";
 import { type Benchmark, type BenchContext, meetsTarget, type Row } from "./benchmark.ts";
-import { chat } from "./chat.ts";
 import { checkers } from "./checkers.ts";
-import { codec } from "./codec.ts";
 import { hop } from "./hop.ts";
-import { journal } from "./journal.ts";
-import { pages } from "./pages.ts";
 import { failureDetection } from "./failure_detection.ts";
 import { MESH_BENCHMARKS } from "./mesh/mod.ts";
 import { killChildren } from "./peer.ts";
@@ -28,30 +24,22 @@ import { scale } from "./scale.ts";
 import { scores } from "./scores.ts";
 import { simulator } from "./simulator.ts";
 import { start } from "./start.ts";
-import { ticks } from "./ticks.ts";
 import { transport } from "./transport.ts";
-import { udp } from "./udp.ts";
 import { workbench } from "./workbench.ts";
 
 const BENCHMARKS: readonly Benchmark[] = [
   ...MESH_BENCHMARKS,
   transport,
   hop,
-  udp,
-  codec,
-  ticks,
   start,
   scale,
   simulator,
   reconcile,
   workbench,
   checkers,
-  journal,
-  pages,
   failureDetection,
   rateLimit,
   scores,
-  chat,
 ];
 
 const NAMES = BENCHMARKS.map(({ name }) => name);
@@ -144,7 +132,6 @@ async function measure({ benchmarks, json, quick }: Options): Promise<void> {
       const progress = progressLine(name);
       const context: BenchContext = {
         redisUrl: redis.url,
-        redisPid: redis.info.pid ?? 0,
         machine,
         quick,
         progress,

@@ -13,7 +13,7 @@ export const PAYLOAD_BYTES = 64;
 export const SENDER = robotId("r1");
 export const RECEIVER = robotId("r2");
 
-/** Pass-through codec. Payload encoding is measured separately in codec.ts. */
+/** Pass-through codec, so that only the envelope is encoded. */
 export const bytesCodec: ReplicaCodec<Uint8Array, Uint8Array> = {
   encodeSummary: (bytes) => bytes,
   decodeSummary: (bytes) => bytes,

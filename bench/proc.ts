@@ -28,26 +28,6 @@ export function machineCpuMs(): number {
   return (Number(user) + Number(nice) + Number(system)) * TICK_MS;
 }
 
-/** Measures the CPU usage of a set of processes. Measurement starts on construction. */
-export class CpuMeter {
-  readonly #startedMs = performance.now();
-  readonly #beforeMs: ReadonlyMap<number, number>;
-
-  constructor(pids: readonly number[]) {
-    this.#beforeMs = new Map(pids.map((pid) => [pid, cpuMs(pid)]));
-  }
-
-  /**
-   * Returns the processes' combined CPU usage as a percentage of one core. Processes that have
-   * exited are ignored.
-   */
-  percent(): number {
-    let usedMs = 0;
-    for (const [pid, beforeMs] of this.#beforeMs) usedMs += cpuMs(pid) - beforeMs || 0;
-    return (100 * usedMs) / (performance.now() - this.#startedMs);
-  }
-}
-
 /**
  * Returns the proportional set size (private memory plus a share of shared memory) in megabytes.
  */

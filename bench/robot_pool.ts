@@ -27,10 +27,10 @@ export interface Program {
   readonly env: Readonly<Record<string, string>>;
 }
 
-/** Robot startup timeout. It allows for 100 robots starting on one machine. */
+/** Robot startup timeout, long enough for a busy machine. */
 const START_TIMEOUT_MS = 30_000;
 
-/** At the default of 100 ms, the running robots can saturate two cores before the last one starts. */
+/** Slower than the default, so that the running robots do not delay those that are starting. */
 const GOSSIP_MS = 500;
 
 const DAY_MS = 86_400_000;

@@ -13,52 +13,17 @@ export interface ScoresPeerSettings {
   readonly players: number;
 }
 
-/**
- * Request from the parent process. If `pages` is set, the child makes that many leaderboard
- * requests and measures their latency. Otherwise, it starts the server.
- */
-export interface ScoresRequest {
-  readonly pages?: number;
-}
-
 export interface ScoresReply {
   readonly url: string;
-  /** Latency of each page request. */
-  readonly pagesMs?: readonly number[];
 }
 
 const { name, players } = peerSettings() as ScoresPeerSettings;
 
-let server: ScoresServer;
-
-serve(async ({ pages }: ScoresRequest): Promise<ScoresReply> => {
-  if (pages !== undefined) return { url: server.url, pagesMs: await timePageRequests(pages) };
-  return name === "scores" ? openScores() : openHono();
-});
-
-/**
- * Times each leaderboard page request. Takes the best of three to exclude noise from other
- * processes.
- */
-async function timePageRequests(pages: number): Promise<number[]> {
-  const timesMs: number[] = [];
-  for (let i = 0; i < pages; i++) {
-    const path = `leaderboard?around=player${(i * 7919) % players}`;
-    let leastMs = Infinity;
-    for (let tries = 0; tries < 3; tries++) {
-      const request = new Request(server.url + path);
-      const startedMs = performance.now();
-      await (await server.handle(request)).text();
-      leastMs = Math.min(leastMs, performance.now() - startedMs);
-    }
-    timesMs.push(leastMs);
-  }
-  return timesMs;
-}
+serve(() => (name === "scores" ? openScores() : openHono()));
 
 async function openScores(): Promise<ScoresReply> {
   const address = { host: "127.0.0.1", port: 0, peers: [], intervalMs: 2000 };
-  server = await ScoresServer.open({ id: "node1", ...address });
+  const server = await ScoresServer.open({ id: "node1", ...address });
   const all = Array.from(
     { length: players },
     (_, i) => `"player${i}":{"score":${(i * 7919) % players},"timestamp":${i}}`,

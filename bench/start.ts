@@ -20,12 +20,8 @@ const ROOT = join(import.meta.dirname, "..");
 /** Number of robots in a typical run. */
 const TYPICAL_ROBOT_COUNT = 12;
 
-const LARGE_ROBOT_COUNT = 100;
-
 /** Number of robots started concurrently, the same as in `hearsay host`. */
 const START_CONCURRENCY = 4;
-
-const LARGE_RUN_GB_MAX = 4;
 
 /** How long robots gossip before their memory is measured. */
 const SETTLE_MS = 3000;
@@ -50,7 +46,7 @@ async function run({ redisUrl, quick, progress }: BenchContext): Promise<Row[]> 
   } satisfies Record<string, Program>;
   const pool = new RobotPool(redisUrl, "bench-start");
   try {
-    await pool.prepare(LARGE_ROBOT_COUNT);
+    await pool.prepare(TYPICAL_ROBOT_COUNT);
     progress("one robot at a time");
     // Warm up the compile cache by starting and cleanly stopping each program. Node writes the
     // cache only on a normal exit.
@@ -73,7 +69,7 @@ async function run({ redisUrl, quick, progress }: BenchContext): Promise<Row[]> 
       ours: await measureMemory(pool, programs.ours, TYPICAL_ROBOT_COUNT),
       plain: await measureMemory(pool, programs.plain, TYPICAL_ROBOT_COUNT),
     };
-    const rows: Row[] = [
+    return [
       {
         label: "spawn to first inbox read",
         ours: inMs(ms.ours),
@@ -92,20 +88,6 @@ async function run({ redisUrl, quick, progress }: BenchContext): Promise<Row[]> 
         ours: `${mb.ours.toFixed(1)} MB`,
         baseline: `${mb.plain.toFixed(1)} MB plain JavaScript`,
         value: mb.ours / mb.plain,
-      },
-    ];
-    if (quick) return rows;
-    progress(`${LARGE_ROBOT_COUNT} robots`);
-    const manyMb = await measureMemory(pool, programs.ours, LARGE_ROBOT_COUNT);
-    return [
-      ...rows,
-      {
-        label: `PSS of ${LARGE_ROBOT_COUNT} gossiping robots`,
-        ours: `${manyMb.toFixed(1)} MB each`,
-        baseline: "",
-        value: (manyMb * LARGE_ROBOT_COUNT) / 1024,
-        unit: "GB",
-        target: atMost(LARGE_RUN_GB_MAX),
       },
     ];
   } finally {

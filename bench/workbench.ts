@@ -27,18 +27,12 @@ const NODES = ["n0", "n1"];
 /** Number of messages kept in flight, chosen so that neither node is ever idle. */
 const MESSAGES_IN_FLIGHT = 1000;
 
-/** Number of clients. The same number was used to measure the Maelstrom baseline. */
-const CLIENT_COUNT = 40;
-
 /** Simulated network latency. */
 const LATENCY_MS = 10;
 /** Maximum pause between two latency measurements. */
 const PAUSE_MS = 10;
 
 const REPLY_TIMEOUT_MS = 30_000;
-
-/** Maelstrom's results on comparable hardware. */
-const MAELSTROM_BASELINE = { messagesPerS: 11_400, echoesPerS: 5700 };
 
 export const workbench: Benchmark = {
   name: "workbench",
@@ -52,11 +46,9 @@ async function run({ quick, progress }: BenchContext): Promise<Row[]> {
   const rates = await interleave(quick ? 1 : 3, {
     ours: () => measureRoutedRate(ms),
     direct: () => measureDirectRate(ms),
-    echoes: () => measureEchoRate(ms),
   });
   progress("latency");
   const trips = quick ? 50 : 600;
-  const zero = await measureOverheadMs(0, trips);
   const ten = await measureOverheadMs(LATENCY_MS, trips);
   return [
     {
@@ -68,20 +60,6 @@ async function run({ quick, progress }: BenchContext): Promise<Row[]> {
       range: range(rates.ours.map((each) => each / 1000)),
       target: atLeast(50),
     },
-    {
-      label: "vs. Maelstrom on comparable hardware",
-      ours: `${perSecond(rates.ours)}/s`,
-      baseline: `${MAELSTROM_BASELINE.messagesPerS}/s`,
-      value: median(rates.ours) / MAELSTROM_BASELINE.messagesPerS,
-    },
-    {
-      label: `echo on one node, ${CLIENT_COUNT} closed-loop clients`,
-      ours: `${perSecond(rates.echoes)}/s`,
-      baseline: `${MAELSTROM_BASELINE.echoesPerS}/s Maelstrom`,
-      value: median(rates.echoes) / MAELSTROM_BASELINE.echoesPerS,
-    },
-    latencyRow("one-way latency, p50", zero, 0.5),
-    latencyRow("one-way latency, p99", zero, 0.99),
     latencyRow(`overhead at ${LATENCY_MS} ms latency, p50`, ten, 0.5),
     { ...latencyRow(`overhead at ${LATENCY_MS} ms latency, p99`, ten, 0.99), target: atMost(1) },
   ];
@@ -199,30 +177,6 @@ async function measureDirectRate(ms: number): Promise<number> {
 
 function asLine(src: string, dest: string, body: object): string {
   return `${JSON.stringify({ src, dest, body })}\n`;
-}
-
-/**
- * Measures echo requests completed per second. Each client sends its next request as soon as it
- * gets a reply.
- */
-function measureEchoRate(ms: number): Promise<number> {
-  return withBench(0, async ({ network }) => {
-    let answered = 0;
-    for (let i = 0; i < CLIENT_COUNT; i++) {
-      const name = `c${i}`;
-      const sendRequest = (): void => {
-        const body = { type: "echo", echo: `please echo ${answered}`, msg_id: answered };
-        network.send({ src: name, dest: "n0", body });
-      };
-      const deliver = (): void => {
-        answered += 1;
-        sendRequest();
-      };
-      network.attach(name, { kind: "client", deliver });
-      sendRequest();
-    }
-    return await measureRate(ms, () => answered);
-  });
 }
 
 /**

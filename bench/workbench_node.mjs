@@ -21,9 +21,6 @@ const handlers = {
     id = body.node_id;
     send(src, { type: "init_ok", in_reply_to: body.msg_id });
   },
-  echo({ src, body }) {
-    send(src, { type: "echo_ok", echo: body.echo, in_reply_to: body.msg_id });
-  },
   // Keeps `window` messages in flight until a `stop` message arrives.
   flood({ body }) {
     for (let i = 0; i < body.window; i++) send(body.to, { type: "ping", msg_id: i });

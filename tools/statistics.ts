@@ -22,11 +22,6 @@ export function mean(samples: readonly number[]): number {
   return sum(samples) / samples.length;
 }
 
-export function standardDeviation(samples: readonly number[]): number {
-  const center = mean(samples);
-  return Math.sqrt(mean(samples.map((sample) => (sample - center) ** 2)));
-}
-
 /** Returns the sum of `samples`, or 0 if there are none. */
 export function sum(samples: readonly number[]): number {
   return samples.reduce((total, sample) => total + sample, 0);

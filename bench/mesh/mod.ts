@@ -4,7 +4,6 @@
  * @module
  */
 import type { Benchmark } from "../benchmark.ts";
-import { churnRows } from "./churn.ts";
 import { importTime } from "./import_time.ts";
 import { keys } from "./keys.ts";
 import { loss } from "./loss.ts";
@@ -22,9 +21,4 @@ export const MESH_BENCHMARKS: readonly Benchmark[] = [
   transfer,
   loss,
   membership,
-  {
-    name: "mesh:churn",
-    description: "cost of replacing 504 nodes, in virtual time",
-    run: churnRows,
-  },
 ];

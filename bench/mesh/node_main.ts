@@ -9,7 +9,6 @@ import { setImmediate } from "node:timers/promises";
 import { sleep } from "../../lib/platform/deadline.ts";
 import { serve } from "../peer.ts";
 import { cpuMs as processCpuMs } from "../proc.ts";
-import { cpuMs } from "../timing.ts";
 import { indexOfKey, isValueAt, keyAt, type KeyRange, valueAt } from "./dataset.ts";
 import { liveBytes, machineNowMs, StallMeter } from "./meters.ts";
 import type { Entry, OpenStore, Store, StoreOptions } from "./stores/store.ts";
@@ -138,7 +137,8 @@ class NodeCommands {
   /** Returns the CPU time used so far. May be called before `open`. */
   cpuMs(): number {
     const serverPid = this.#store?.serverPid;
-    return cpuMs() + (serverPid === undefined ? 0 : processCpuMs(serverPid));
+    const { user, system } = process.cpuUsage();
+    return (user + system) / 1000 + (serverPid === undefined ? 0 : processCpuMs(serverPid));
   }
 
   liveBytes(): number {

@@ -1,7 +1,7 @@
 /** Tests that replacing nodes does not make a mesh more expensive over time. */
 import { expect, test } from "vitest";
 
-import { measureChurn, REPLACEMENTS_PER_HOUR } from "../../bench/mesh/churn.ts";
+import { measureChurn, REPLACEMENTS_PER_HOUR } from "./churn.ts";
 import { runs } from "../support/runs.ts";
 
 const REPLACEMENTS = runs(8, REPLACEMENTS_PER_HOUR);

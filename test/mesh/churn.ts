@@ -7,7 +7,6 @@
 import { SimulatedCluster } from "../../lab/simulator/cluster/simulated_cluster.ts";
 import type { SimulatedProcess } from "../../lab/simulator/cluster/simulated_process.ts";
 import { Mesh, type MeshOptions } from "../../mesh/mod.ts";
-import { atMost, type BenchContext, type Row } from "../benchmark.ts";
 
 /** Six periods of one hour with this many replacements each replace 504 nodes. */
 export const REPLACEMENTS_PER_HOUR = 84;
@@ -25,7 +24,6 @@ const PORT = 7946;
 
 /** The cost of one period, and the state of the mesh at its end. */
 export interface ChurnPeriod {
-  readonly cpuMs: number;
   /** Number of timers and deliveries, which is a deterministic measure of work. */
   readonly events: number;
   /** Bytes that all nodes sent during the idle windows. */
@@ -60,35 +58,6 @@ export function measureChurn(
   });
 }
 
-export async function churnRows({ quick, progress }: BenchContext): Promise<Row[]> {
-  progress("node churn");
-  const replacements = quick ? 4 : REPLACEMENTS_PER_HOUR;
-  const [second, last] = await measureChurn(replacements);
-  return [
-    {
-      label: `${PERIOD_COUNT * replacements} nodes replaced: CPU in virtual hour 6`,
-      ours: `${Math.round(last.cpuMs)} ms`,
-      baseline: `${Math.round(second.cpuMs)} ms in hour 2`,
-      value: last.cpuMs / second.cpuMs,
-      target: atMost(1.5),
-    },
-    {
-      label: "  idle traffic",
-      ours: `${Math.round(last.idleBytes / 1000)} kB`,
-      baseline: `${Math.round(second.idleBytes / 1000)} kB in hour 2`,
-      value: last.idleBytes / second.idleBytes,
-      target: atMost(1.5),
-    },
-    {
-      label: "  state growth per node, with its counter contribution",
-      ours: `${Math.round(last.stateBytes / 1000)} kB`,
-      baseline: `${Math.round(second.stateBytes / 1000)} kB in hour 2`,
-      value: (last.stateBytes - second.stateBytes) / (last.starts - second.starts),
-      unit: "bytes",
-    },
-  ];
-}
-
 interface ChurnNode {
   readonly mesh: Mesh;
   readonly process: SimulatedProcess;
@@ -112,7 +81,7 @@ class Churn {
   }
 
   async runPeriod(replacements: number): Promise<ChurnPeriod> {
-    const [cpuBefore, eventsBefore] = [process.cpuUsage(), this.#cluster.events];
+    const eventsBefore = this.#cluster.events;
     let idleBytes = 0;
     for (let i = 0; i < replacements; i++) {
       await this.#replaceWorker();
@@ -121,10 +90,8 @@ class Churn {
       await this.#cluster.sleep(IDLE_WINDOW_MS);
       idleBytes += this.#total("bytesSent") - bytesBefore;
     }
-    const { user, system } = process.cpuUsage(cpuBefore);
     const { mesh } = this.#nodes[0]!;
     return {
-      cpuMs: (user + system) / 1000,
       events: this.#cluster.events - eventsBefore,
       idleBytes,
       timers: this.#total("timers"),
