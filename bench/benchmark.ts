@@ -7,8 +7,6 @@
 export interface BenchContext {
   /** URL of the Redis server that was started for the benchmarks. */
   readonly redisUrl: string;
-  /** One line with the date, the CPU and the software versions. */
-  readonly machine: string;
   /**
    * Whether to run as a smoke test, with fewer and shorter measurements. Results in this mode are
    * unreliable.
@@ -21,9 +19,24 @@ export interface BenchContext {
 export interface Benchmark {
   /** Either `NAME` or `GROUP:PART`. On the command line, a group selects all of its parts. */
   readonly name: string;
-  /** One-line description for `--help`. */
+  /** Description for `--help`, at most 56 characters long. */
   readonly description: string;
-  run(context: BenchContext): Promise<Row[]>;
+  /**
+   * Number of leading rows that are headline results. `npm run bench` without arguments runs the
+   * benchmarks that have any. @default 0
+   */
+  readonly headlineRowCount?: number;
+  /** Page in docs/results/ that records the results. @default "benchmarks.md" */
+  readonly page?: string;
+  run(context: BenchContext): Promise<Measurement>;
+}
+
+export interface Measurement {
+  readonly rows: readonly Row[];
+  /** SVG images by file name, which are saved next to the benchmark's page. */
+  readonly charts?: Readonly<Record<string, string>>;
+  /** Markdown for further generated sections of the benchmark's page, by section name. */
+  readonly sections?: Readonly<Record<string, string>>;
 }
 
 export interface Target {
@@ -31,41 +44,40 @@ export interface Target {
   readonly limit: number;
 }
 
-export interface Row {
+/** One result. Only a ratio or a count can have a target, since neither assumes a machine speed. */
+export type Row = RatioRow | CountRow | AbsoluteRow;
+
+interface RowFields {
+  /** Description of the measurement, including its size. */
   readonly label: string;
+  /** Hearsay's result with its unit. */
   readonly ours: string;
-  /** Baseline result with its unit, or an empty string if there is none. */
-  readonly baseline: string;
-  /**
-   * The number that is checked against the performance target. Usually the ratio of hearsay's
-   * result to the baseline.
-   */
   readonly value: number;
-  /** Unit of `value`, where "x" denotes a ratio. @default "x" */
-  readonly unit?:
-    | "x"
-    | "%"
-    | "GB"
-    | "kB"
-    | "bytes"
-    | "s"
-    | "ms"
-    | "round trips"
-    | "M/s"
-    | "seeds/min"
-    | "thousand/s"
-    | "frames/s";
   /** Minimum and maximum of `value` across the measurement rounds. */
   readonly range?: readonly [number, number];
-  /** Performance target that `value` must meet. Omitted for results that are only informational. */
-  readonly target?: Target;
-  /**
-   * Whether bench/README.md lists this row. If a benchmark marks none, its first row with a target
-   * is listed. Missed targets are always listed.
-   */
-  readonly isHeadline?: boolean;
   /** Reason why the result cannot be measured on this machine. */
   readonly skipReason?: string;
+}
+
+/** A comparison with a real alternative or a physical floor. `value` is the ratio of the two. */
+interface RatioRow extends RowFields {
+  /** The baseline's result and name. It must come from the same run, never from a constant. */
+  readonly baseline: string;
+  readonly unit?: never;
+  readonly target?: Target;
+}
+
+interface CountRow extends RowFields {
+  readonly baseline?: never;
+  readonly unit: "round trips";
+  readonly target?: Target;
+}
+
+/** A time or a load, which is reported for information only. */
+export interface AbsoluteRow extends RowFields {
+  readonly baseline?: never;
+  readonly unit: "s" | "ms" | "%";
+  readonly target?: never;
 }
 
 /** Returns whether a result meets its target, or `undefined` if it has none or was skipped. */

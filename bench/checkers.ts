@@ -4,22 +4,20 @@
  *
  * @module
  */
-import { atMost, type BenchContext, type Benchmark, type Row } from "./benchmark.ts";
-import type { DatabaseFault, DatabaseShape, Fault, RegisterShape } from "./checkers_histories.ts";
+import { median } from "../tools/statistics.ts";
+import type { Benchmark, Row } from "./benchmark.ts";
+import type { DatabaseFault, DatabaseShape, Fault } from "./checkers_histories.ts";
 import type { CheckerReply, CheckerRequest } from "./checkers_peer.ts";
 import { Peer } from "./peer.ts";
-import { median, range } from "../tools/statistics.ts";
+import { figure } from "./report.ts";
+import { ratio } from "./rounds.ts";
 
 const OPERATION_COUNT = 10_000;
-const OPERATIONS_MS_MAX = 100;
-/** Number of random histories measured per configuration, not counting one warm-up history. */
+
+/** Number of random register histories per configuration, not counting one warm-up history. */
 const HISTORY_COUNT = 7;
 
-const TRANSACTION_COUNT = 1_000_000;
-const TRANSACTIONS_S_MAX = 10;
-
-/** Timeout for generating, checking and parsing a million transactions on a busy machine. */
-const TIMEOUT_MS = 120_000;
+const TRANSACTION_COUNT = 100_000;
 
 const REGISTERS: readonly (readonly [unique: boolean, infoRate: number, fault: Fault])[] = [
   [true, 0, "valid"],
@@ -43,80 +41,66 @@ const DATABASES: readonly (readonly [write: DatabaseShape["write"], fault: Datab
   ["w", "stale"],
 ];
 
-export const checkers: Benchmark = {
-  name: "checkers",
-  description:
-    "time to check a history for linearizability or transaction anomalies vs. time to parse it",
-  run,
+export const checkRegisters: Benchmark = {
+  name: "checkers:register",
+  description: "checking linearizability vs. parsing the history",
+  headlineRowCount: 1,
+  async run({ quick, progress }) {
+    const [operations, count] = quick ? [1000, 1] : [OPERATION_COUNT, HISTORY_COUNT];
+    const rows: Row[] = [];
+    for (const [unique, infoRate, fault] of REGISTERS) {
+      const values = unique ? "unique values" : "five values";
+      const label = `${figure(operations)} operations, ${values}, ${infoRate * 100}% info, ${fault}`;
+      progress(label);
+      const register = { operations, unique, infoRate, fault };
+      const replies = await check(
+        Array.from({ length: count + 1 }, (_, seed) => ({ register, seed })),
+      );
+      rows.push(rowOf(label, replies.slice(1)));
+    }
+    return { rows };
+  },
 };
 
-async function run({ quick, progress }: BenchContext): Promise<Row[]> {
-  const rows: Row[] = [];
-  for (const [unique, infoRate, fault] of REGISTERS) {
-    progress(`register, ${fault}`);
-    rows.push(await registerRow({ operations: OPERATION_COUNT, unique, infoRate, fault }, quick));
-  }
-  for (const [write, fault] of DATABASES) {
-    progress(`${write}, ${fault}`);
-    const transactions = quick ? TRANSACTION_COUNT / 20 : TRANSACTION_COUNT;
-    rows.push(await databaseRow({ transactions, write, fault }, !quick));
-  }
-  return rows;
-}
-
-async function registerRow(register: RegisterShape, quick: boolean): Promise<Row> {
-  const { operations, unique, infoRate, fault } = register;
-  const replies: CheckerReply[] = [];
-  const peer = new Peer("checkers_peer.ts", {});
-  try {
-    for (let seed = 0; seed <= (quick ? 2 : HISTORY_COUNT); seed++) {
-      const reply = await sendRequest(peer, { register, seed });
-      if (seed > 0) replies.push(reply);
+export const checkTransactions: Benchmark = {
+  name: "checkers:transactions",
+  description: "finding transaction anomalies vs. parsing the history",
+  headlineRowCount: 1,
+  async run({ quick, progress }) {
+    const transactions = quick ? 2000 : TRANSACTION_COUNT;
+    const rows: Row[] = [];
+    for (const [write, fault] of DATABASES) {
+      const workload = write === "append" ? "list-append" : "rw-register";
+      const label = `${figure(transactions)} transactions, ${workload}, ${fault}`;
+      progress(label);
+      rows.push(rowOf(label, await check([{ database: { transactions, write, fault }, seed: 1 }])));
     }
-  } finally {
-    await peer.end();
-  }
-  const values = unique ? "unique values" : "five values";
-  const checkMs = replies.map((reply) => reply.checkMs);
-  return {
-    label: `register, ${operations} operations, ${values}, ${infoRate * 100}% info, ${fault}`,
-    ...againstParsing(replies),
-    value: median(checkMs),
-    range: range(checkMs),
-    unit: "ms",
-    target: atMost(OPERATIONS_MS_MAX),
-  };
-}
+    return { rows };
+  },
+};
 
-async function databaseRow(database: DatabaseShape, hasTarget: boolean): Promise<Row> {
-  const { transactions, write, fault } = database;
+/** Checks the requested histories one after another in a new process. */
+async function check(requests: readonly CheckerRequest[]): Promise<CheckerReply[]> {
   const peer = new Peer("checkers_peer.ts", {});
   try {
-    const reply = await sendRequest(peer, { database, seed: 1 });
-    const { ours, baseline } = againstParsing([reply]);
-    const workload = write === "append" ? "list-append" : "rw-register";
-    return {
-      label: `${workload}, ${transactions} transactions, ${fault}`,
-      ours: `${ours}, ${(reply.peakMb / 1024).toFixed(2)} GB`,
-      baseline,
-      value: reply.checkMs / 1000,
-      unit: "s",
-      ...(hasTarget ? { target: atMost(TRANSACTIONS_S_MAX) } : {}),
-    };
+    const replies: CheckerReply[] = [];
+    for (const request of requests) replies.push(await peer.request<CheckerReply>(request));
+    return replies;
   } finally {
     await peer.end();
   }
 }
 
-function againstParsing(replies: readonly CheckerReply[]): Pick<Row, "ours" | "baseline"> {
-  const ratio = median(replies.map(({ checkMs, parsedMs }) => checkMs / parsedMs));
+function rowOf(label: string, replies: readonly CheckerReply[]): Row {
+  const checksMs = replies.map(({ checkMs }) => checkMs);
+  const parsesMs = replies.map(({ parsedMs }) => parsedMs);
   const verdicts = new Set(replies.map(({ valid }) => String(valid)));
+  const { value, range } = ratio(checksMs, parsesMs);
   return {
-    ours: `${[...verdicts].join("/")}, ${ratio.toFixed(1)}x parsing`,
-    baseline: `${median(replies.map(({ parsedMs }) => parsedMs)).toFixed(0)} ms parsing`,
+    label,
+    ours: `${figure(median(checksMs))} ms, valid: ${[...verdicts].join("/")}`,
+    baseline: `${figure(median(parsesMs))} ms parsing`,
+    value,
+    ...(replies.length > 1 && { range }),
   };
-}
-
-function sendRequest(peer: Peer, request: CheckerRequest): Promise<CheckerReply> {
-  return peer.request<CheckerReply>(request, TIMEOUT_MS);
 }

@@ -1,5 +1,5 @@
 /**
- * Child process that checks histories on request, so that peak memory can be measured per history.
+ * Child process that checks histories on request, so that each kind starts with an empty heap.
  *
  * @module
  */
@@ -26,8 +26,6 @@ export interface CheckerReply {
   readonly checkMs: number;
   /** Baseline: time to run `JSON.parse` on every line of the history. */
   readonly parsedMs: number;
-  /** Peak RSS after the check, in megabytes. */
-  readonly peakMb: number;
 }
 
 /**
@@ -45,8 +43,7 @@ serve((request: CheckerRequest): CheckerReply => {
   const startedMs = performance.now();
   const { valid } = check(request, history);
   const checkMs = performance.now() - startedMs;
-  const peakMb = process.resourceUsage().maxRSS / 1024;
-  return { valid, checkMs, peakMb, parsedMs: measureParseMs(history) };
+  return { valid, checkMs, parsedMs: measureParseMs(history) };
 });
 
 function check(

@@ -19,8 +19,8 @@ const TIMEOUT_MS = 600_000;
 const POLL_INTERVAL_MS = 100;
 
 export const failureDetection: Benchmark = {
-  name: "detection",
-  description: "mesh failure detection at 20 and 50 nodes, in virtual time",
+  name: "mesh:detection",
+  description: "time to detect mass failures, in virtual time",
   async run({ quick, progress }) {
     const rows: Row[] = [];
     for (const size of quick ? [10] : [20, 50]) {
@@ -32,10 +32,10 @@ export const failureDetection: Benchmark = {
           timesS.push((await measureDetectionMs(size, deaths, trial)) / 1000);
         const value = median(timesS);
         const ours = `${value.toFixed(1)} s`;
-        rows.push({ label, ours, baseline: "", value, range: range(timesS), unit: "s" });
+        rows.push({ label, ours, value, range: range(timesS), unit: "s" });
       }
     }
-    return rows;
+    return { rows };
   },
 };
 

@@ -18,7 +18,7 @@ import { decodeMessage, encodeMessage } from "../robots/engine/envelope.ts";
 import { withDeadline } from "../lib/platform/deadline.ts";
 import type { Transport, TransportHandlers } from "../lib/transport/transport.ts";
 import { openTransport } from "./bench_transport.ts";
-import { atMost, type BenchContext, type Benchmark, type Row } from "./benchmark.ts";
+import { atMost, type BenchContext, type Benchmark, type Measurement } from "./benchmark.ts";
 import { bytesCodec, PAYLOAD_BYTES, payloadMessage, RECEIVER, SENDER } from "./payload.ts";
 import { Peer } from "./peer.ts";
 import { interleave, ratio } from "./rounds.ts";
@@ -32,11 +32,12 @@ const ROUND_TRIPS = 1000;
 
 export const hop: Benchmark = {
   name: "hop",
-  description: "latency of a single message vs. a Redis PING",
+  description: "latency of one message through Redis vs. PING",
+  headlineRowCount: 1,
   run,
 };
 
-async function run({ redisUrl, quick, progress }: BenchContext): Promise<Row[]> {
+async function run({ redisUrl, quick, progress }: BenchContext): Promise<Measurement> {
   const peer = new Peer("hop_peer.ts", { redisUrl });
   const pinging = connect(redisUrl);
   const reading = connect(redisUrl, { role: "blocking" });
@@ -70,13 +71,13 @@ async function run({ redisUrl, quick, progress }: BenchContext): Promise<Row[]> 
       ours: readonly number[],
       baseline: readonly number[],
       name = "PING",
-    ): Row => ({
-      label,
+    ) => ({
+      label: `${PAYLOAD_BYTES}-byte message, ${label}`,
       ours: formatMicroseconds(ours),
       baseline: `${formatMicroseconds(baseline)} ${name}`,
       ...ratio(ours, baseline),
     });
-    return [
+    const rows = [
       { ...row("one way, p50", p50.near, p50.ping), target: atMost(1.3) },
       row("one way, p50", p50.near, p50.bare, "bare ioredis, XADD to XREAD BLOCK"),
       row("one way, p99", p99.near, p99.ping),
@@ -84,6 +85,7 @@ async function run({ redisUrl, quick, progress }: BenchContext): Promise<Row[]> 
       row("half a round trip to another process, p50", p50.far, p50.ping),
       row("half a round trip to another process, p99", p99.far, p99.ping),
     ];
+    return { rows };
   } finally {
     await Promise.all([near.end(), far.end(), sender.end(), peer.end()]);
     pinging.disconnect();

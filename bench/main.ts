@@ -5,72 +5,25 @@
  * @module
  */
 import { cpus } from "node:os";
-import { parseArgs } from "node:util";
+import { join } from "node:path";
 import { withDeadline } from "../lib/platform/deadline.ts";
 import { UserError } from "../lib/platform/user_error.ts";
-import { PageDirectory } from "../tools/docs/page_command.ts";
-import { type Benchmark, type BenchContext, meetsTarget, type Row } from "./benchmark.ts";
-import { checkers } from "./checkers.ts";
-import { hop } from "./hop.ts";
-import { failureDetection } from "./failure_detection.ts";
-import { MESH_BENCHMARKS } from "./mesh/mod.ts";
+import { type Benchmark, type BenchContext, type Measurement, meetsTarget } from "./benchmark.ts";
+import { BENCHMARKS, HELP, type Options, parseOptions } from "./command_line.ts";
 import { killChildren } from "./peer.ts";
-import { rateLimit } from "./rate_limit.ts";
-import { updateReadme } from "./readme.ts";
+import { record, summarize } from "./record.ts";
 import { startRedis } from "./redis_server.ts";
 import { report } from "./report.ts";
-import { reconcile } from "./reconcile.ts";
-import { scale } from "./scale.ts";
-import { scores } from "./scores.ts";
-import { simulator } from "./simulator.ts";
-import { start } from "./start.ts";
-import { transport } from "./transport.ts";
-import { workbench } from "./workbench.ts";
 
-const BENCHMARKS: readonly Benchmark[] = [
-  ...MESH_BENCHMARKS,
-  transport,
-  hop,
-  start,
-  scale,
-  simulator,
-  reconcile,
-  workbench,
-  checkers,
-  failureDetection,
-  rateLimit,
-  scores,
-];
+const ROOT = join(import.meta.dirname, "..");
 
 const NAMES = BENCHMARKS.map(({ name }) => name);
 
-/** Timeout for one benchmark. The longest takes about half of it. */
+/** Timeout for one benchmark. The longest takes five to eight minutes. */
 const BENCHMARK_TIMEOUT_MS = 600_000;
 
-const HELP = `npm run bench [-- [--json] [--quick] [NAME …]]
-
-Measures hearsay against baselines in the same run. A full run takes about 50 minutes.
-Each benchmark updates its rows in bench/README.md. The name "mesh" selects all mesh parts.
-
-${BENCHMARKS.map(({ name, description }) => `  ${name.padEnd(17)}${description}`).join("\n")}
-
-  --json      print one JSON object instead of tables
-  --quick     run fewer, shorter rounds and update no documents (smoke test)
-  --help      show this help
-
-Exit codes: 0 completed (even if a target is missed), 1 measurement failed, 2 usage error.
-`;
-
-interface Options {
-  readonly benchmarks: readonly Benchmark[];
-  readonly json: boolean;
-  readonly quick: boolean;
-  readonly help: boolean;
-}
-
-interface Result {
+interface Result extends Measurement {
   readonly name: string;
-  readonly rows: readonly Row[];
   /** The error message, if the benchmark failed. */
   readonly error?: string;
 }
@@ -92,65 +45,42 @@ async function main(args: string[]): Promise<number> {
   }
 }
 
-function parseOptions(args: string[]): Options {
-  const flag = { type: "boolean", default: false } as const;
-  let parsed;
-  try {
-    parsed = parseArgs({
-      args,
-      options: { json: flag, quick: flag, help: flag },
-      allowPositionals: true,
-    });
-  } catch (error) {
-    throw new UserError((error as Error).message.split("\n")[0]!, 2);
-  }
-  const { values, positionals } = parsed;
-  for (const selector of positionals) {
-    if (NAMES.some((name) => matches(name, selector))) continue;
-    throw new UserError(`unknown benchmark ${selector}: expected one of ${NAMES.join(", ")}`, 2);
-  }
-  const isSelected = (name: string): boolean =>
-    positionals.length === 0 || positionals.some((selector) => matches(name, selector));
-  return { ...values, benchmarks: BENCHMARKS.filter(({ name }) => isSelected(name)) };
-}
-
-function matches(name: string, selector: string): boolean {
-  return name === selector || name.startsWith(`${selector}:`);
-}
-
-async function measure({ benchmarks, json, quick }: Options): Promise<void> {
+async function measure({ benchmarks, isSummary, json, quick }: Options): Promise<void> {
   // Exit explicitly so that the "exit" handlers run and kill all child processes.
   for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"]) process.on(signal, () => process.exit(1));
   const redis = await startRedis();
+  const date = new Date().toISOString().slice(0, 10);
   const machine = describeMachine(redis.info.version);
   const results: Result[] = [];
   try {
     if (!json)
       process.stdout.write(`${machine}${quick ? ", quick mode: results are not reliable" : ""}\n`);
-    for (const benchmark of benchmarks) {
+    for (const [i, benchmark] of benchmarks.entries()) {
       const { name } = benchmark;
-      const progress = progressLine(name);
-      const context: BenchContext = {
-        redisUrl: redis.url,
-        machine,
-        quick,
-        progress,
-      };
+      const progress = progressLine(`[${i + 1}/${benchmarks.length}] ${name}`);
       const startMs = performance.now();
-      const result = await runOne(benchmark, context);
+      const result = await runOne(benchmark, { redisUrl: redis.url, quick, progress });
       const title = `${name} (${Math.round((performance.now() - startMs) / 1000)} s)`;
       results.push(result);
       if (result.error !== undefined) {
         process.stderr.write(`\n${title} failed: ${result.error}\n`);
         continue;
       }
-      if (!json) process.stdout.write(`\n${report(title, result.rows)}\n`);
-      if (!quick) saveResult(result, machine);
+      const { headline, missed } = summarize(benchmark, result.rows);
+      const shown = isSummary ? [...headline, ...missed] : result.rows;
+      if (!json) process.stdout.write(`\n${report(title, shown)}\n\n`);
+      if (!quick && !record(benchmark, result, { root: ROOT, names: NAMES, date, machine })) {
+        const { skipReason } = result.rows.find((row) => row.skipReason !== undefined)!;
+        process.stderr.write(`${name} was not recorded: ${skipReason}\n`);
+      }
     }
   } finally {
     await redis.stop();
   }
-  if (json) process.stdout.write(`${JSON.stringify(asJson(machine, quick, results))}\n`);
+  if (json) {
+    const output = { date, machine, quick, benchmarks: results.map(asJson) };
+    process.stdout.write(`${JSON.stringify(output)}\n`);
+  }
   const failed = results.filter(({ error }) => error !== undefined).map(({ name }) => name);
   if (failed.length > 0) throw new Error(`${failed.join(", ")} failed`);
 }
@@ -161,8 +91,9 @@ async function runOne(benchmark: Benchmark, context: BenchContext): Promise<Resu
   const { promise: crash, reject } = Promise.withResolvers<never>();
   process.on("uncaughtException", reject);
   try {
+    context.progress("starting");
     const running = Promise.race([benchmark.run(context), crash]);
-    return { name, rows: await withDeadline(running, BENCHMARK_TIMEOUT_MS, name) };
+    return { name, ...(await withDeadline(running, BENCHMARK_TIMEOUT_MS, name)) };
   } catch (error) {
     return { name, rows: [], error: String(error) };
   } finally {
@@ -172,34 +103,24 @@ async function runOne(benchmark: Benchmark, context: BenchContext): Promise<Resu
   }
 }
 
-function saveResult({ name, rows }: Result, machine: string): void {
-  new PageDirectory(import.meta.dirname).update("README.md", (page) =>
-    updateReadme(page, NAMES, { name, rows, machine, date: today() }),
-  );
-}
-
-function today(): string {
-  return new Date().toISOString().slice(0, 10);
-}
-
 function describeMachine(redisVersion: string): string {
   const cores = cpus();
   const model = cores[0]?.model ?? "unknown";
-  return `${today()}, ${cores.length} cores (${model}), Node ${process.versions.node}, Redis ${redisVersion}`;
+  return `${cores.length} cores (${model}), Node ${process.versions.node}, Redis ${redisVersion}`;
 }
 
-function asJson(machine: string, quick: boolean, results: readonly Result[]): object {
-  const benchmarks = results.map(({ rows, ...result }) => ({
-    ...result,
-    rows: rows.map((row) => ({ ...row, reached: meetsTarget(row) ?? null })),
-  }));
-  return { machine, quick, benchmarks };
+function asJson({ name, rows, error }: Result): object {
+  return { name, error, rows: rows.map((row) => ({ ...row, reached: meetsTarget(row) ?? null })) };
 }
 
-/** Returns a function that displays the current benchmark step. It prints only to a terminal. */
-function progressLine(name: string): (step: string) => void {
+/**
+ * Returns a function that displays the current step on stderr. A terminal shows only the latest
+ * step, which an empty string erases. A log gets one line per step.
+ */
+function progressLine(prefix: string): (step: string) => void {
   return (step) => {
-    if (!process.stderr.isTTY) return;
-    process.stderr.write(step === "" ? "\r\x1b[K" : `\r\x1b[K${name}: ${step}…`);
+    const text = step === "" ? "" : `${prefix}: ${step}`;
+    if (process.stderr.isTTY) process.stderr.write(`\r\x1b[K${text}`);
+    else if (text !== "") process.stderr.write(`${text}\n`);
   };
 }

@@ -19,8 +19,8 @@ const SCENARIOS = [
 ];
 
 export const rateLimit: Benchmark = {
-  name: "rate-limit",
-  description: `overshoot of the example rate limiter on ${SERVERS} Express servers`,
+  name: "mesh:rate-limit",
+  description: "overshoot of the example rate limiter",
   async run({ quick, progress }) {
     const cluster = new RateLimitCluster();
     const rows: Row[] = [];
@@ -32,12 +32,12 @@ export const rateLimit: Benchmark = {
         const admitted: number[] = [];
         for (let trial = 0; trial < (quick ? 1 : TRIALS); trial++)
           admitted.push(await cluster.exhaust(crypto.randomUUID(), concurrency));
-        rows.push(rowOf(label, admitted));
+        rows.push(rowOf(`${SERVERS} servers, ${label}`, admitted));
       }
     } finally {
       await cluster.stop();
     }
-    return rows;
+    return { rows };
   },
 };
 

@@ -25,7 +25,7 @@ export const reconcile: Benchmark = {
     const costs = [...measureStrategies(plan, progress)];
     const trees = costs.filter(({ strategy }) => strategy === "merkle");
     const riblts = costs.filter(({ strategy }) => strategy === "riblt");
-    return Promise.resolve(riblts.flatMap((riblt, i) => rowsOf(riblt, trees[i]!)));
+    return Promise.resolve({ rows: riblts.flatMap((riblt, i) => rowsOf(riblt, trees[i]!)) });
   },
 };
 
@@ -52,7 +52,6 @@ function rowsOf(riblt: StrategyCost, tree: StrategyCost): Row[] {
     {
       label: `${size}: round trips`,
       ours: String(discoveryTrips),
-      baseline: "",
       value: discoveryTrips,
       unit: "round trips",
       target: atMost(1),

@@ -1,10 +1,9 @@
 /**
- * Formats benchmark results as a text or Markdown table.
+ * Formats benchmark results as tables.
  *
  * @module
  */
 import { table } from "../ui/terminal/table.ts";
-import { markdownTable } from "../tools/docs/markdown_parts.ts";
 import { meetsTarget, type Row } from "./benchmark.ts";
 
 export const COLUMNS = ["ours", "baseline", "value", "target", ""];
@@ -12,10 +11,6 @@ export const COLUMNS = ["ours", "baseline", "value", "target", ""];
 export function report(name: string, rows: readonly Row[]): string {
   const columns = [name, ...COLUMNS].map((title) => ({ title }));
   return table(columns, rows.map(cells), process.stdout).join("\n");
-}
-
-export function markdownReport(name: string, rows: readonly Row[]): string {
-  return markdownTable([name, ...COLUMNS], rows.map(cells));
 }
 
 /** Formats a number with thousands separators and at most `digits` significant digits. */
@@ -34,15 +29,15 @@ export function cells(row: Row): string[] {
   return [
     label,
     ours,
-    baseline || "–",
+    baseline ?? "–",
     `${valueWithUnit(row, value)}${spread ?? ""}`,
     limit,
     reached === undefined ? "" : reached ? "reached" : "MISSED",
   ];
 }
 
-function valueWithUnit({ unit = "x" }: Row, value: number): string {
-  return unit === "x" ? `${formatNumber(value)}x` : `${formatNumber(value)} ${unit}`;
+function valueWithUnit({ unit }: Row, value: number): string {
+  return unit === undefined ? `${formatNumber(value)}x` : `${formatNumber(value)} ${unit}`;
 }
 
 function formatNumber(value: number): string {

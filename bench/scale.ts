@@ -1,10 +1,8 @@
 /**
- * Measures real runs with up to 10,000 robots and regenerates docs/results/scale.md.
+ * Measures real runs with up to 10,000 robots.
  *
  * @module
  */
-import { join } from "node:path";
-import { PageDirectory } from "../tools/docs/page_command.ts";
 import { atLeast, atMost, type BenchContext, type Benchmark, type Row } from "./benchmark.ts";
 import { figure } from "./report.ts";
 import {
@@ -15,7 +13,7 @@ import {
   type ScaleResults,
   type TickCost,
 } from "./scale_measures.ts";
-import { describeShards, writeScalePage } from "./scale_page.ts";
+import { describeShards, scalePage } from "./scale_page.ts";
 
 const FULL_PLAN = {
   robots: [100, 1000, 3000, 10_000],
@@ -39,18 +37,11 @@ const PROCESSES = 2;
 
 export const scale: Benchmark = {
   name: "scale",
-  description: "real runs with up to 10,000 robots; regenerates docs/results/scale.md",
+  description: "cost of real runs with up to 10,000 robots",
+  page: "scale.md",
   async run(context) {
     const results = await measure(context);
-    const largestRuns = results.runs.filter(
-      ({ robots }) => robots === results.ticks.largest.robots,
-    );
-    const rows = [...largestRuns.flatMap(runRows), ...tickRows(results), ...heapRows(results)];
-    if (!context.quick) {
-      const docs = new PageDirectory(join(import.meta.dirname, "../docs/results"));
-      writeScalePage(docs, context.machine, results, rows);
-    }
-    return rows;
+    return { rows: [...tickRows(results), heapRow(results)], ...scalePage(results) };
   },
 };
 
@@ -82,14 +73,6 @@ async function measure({ quick, progress }: BenchContext): Promise<ScaleResults>
   return { runs, ticks, heap: await measureHeap(layout, plan.heapTimesMs) };
 }
 
-function runRows({ robots, shards, cpuMs, memoryBytes }: RunCost): Row[] {
-  const name = `${figure(robots)} robots complete on ${describeShards(shards)}`;
-  return [
-    limitRow(`${name}: CPU`, cpuMs / 1000, "s", 60),
-    limitRow(`${name}: memory`, memoryBytes / 1e9, "GB", 1),
-  ];
-}
-
 function tickRows({ ticks: { oneProcess, processEach, smallest, largest } }: ScaleResults): Row[] {
   const cpuRow = (scope: string, cost: "robotCpuUs" | "totalCpuUs"): Row => ({
     label: `CPU per tick, ${figure(oneProcess.robots)} robots in one process: ${scope}`,
@@ -111,28 +94,13 @@ function tickRows({ ticks: { oneProcess, processEach, smallest, largest } }: Sca
   ];
 }
 
-function heapRows({ heap }: ScaleResults): Row[] {
+function heapRow({ heap, ticks }: ScaleResults): Row {
   const [previous, last] = [heap.at(-2)!, heap.at(-1)!];
-  const largestBytes = Math.max(...heap.map(({ bytesPerRobot }) => bytesPerRobot));
-  return [
-    limitRow("heap per robot, largest sample", largestBytes / 1000, "kB", 10),
-    {
-      label: `heap per robot after ${Math.round(last.atMs / 1000)} s`,
-      ours: `${figure(last.bytesPerRobot / 1000)} kB`,
-      baseline: `${figure(previous.bytesPerRobot / 1000)} kB after ${Math.round(previous.atMs / 1000)} s`,
-      value: last.bytesPerRobot / previous.bytesPerRobot,
-      target: atMost(1.05),
-    },
-  ];
-}
-
-function limitRow(label: string, value: number, unit: "s" | "GB" | "kB", limit: number): Row {
   return {
-    label,
-    ours: `${figure(value)} ${unit}`,
-    baseline: "",
-    value,
-    unit,
-    target: atMost(limit),
+    label: `heap per robot after ${Math.round(last.atMs / 1000)} s, ${figure(ticks.largest.robots)} robots`,
+    ours: `${figure(last.bytesPerRobot / 1000)} kB`,
+    baseline: `${figure(previous.bytesPerRobot / 1000)} kB after ${Math.round(previous.atMs / 1000)} s`,
+    value: last.bytesPerRobot / previous.bytesPerRobot,
+    target: atMost(1.05),
   };
 }

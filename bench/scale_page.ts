@@ -3,12 +3,11 @@
  *
  * @module
  */
-import { markdownTable, replaceGeneratedSection } from "../tools/docs/markdown_parts.ts";
-import type { PageDirectory } from "../tools/docs/page_command.ts";
+import { markdownTable } from "../tools/docs/markdown_parts.ts";
 import { type Panel, plotSvg } from "../tools/docs/plot.ts";
 import { linearAxis } from "./axes.ts";
-import type { Row } from "./benchmark.ts";
-import { figure, markdownReport } from "./report.ts";
+import type { Measurement } from "./benchmark.ts";
+import { figure } from "./report.ts";
 import type { RunCost, ScaleResults, TickCost } from "./scale_measures.ts";
 
 interface Metric {
@@ -45,31 +44,20 @@ const TABLE_METRICS: readonly Metric[] = [
 /** The estimate is for this many robots at the default gossip rate. */
 const ESTIMATE = { robots: 1e6, ticksPerSecond: 1e7 };
 
-/** Writes the charts and replaces the generated sections of the page. */
-export function writeScalePage(
-  directory: PageDirectory,
-  machine: string,
-  results: ScaleResults,
-  rows: readonly Row[],
-): void {
-  for (const [file, metrics] of Object.entries(CHARTS)) {
-    directory.write(file, chart(results.runs, metrics));
-  }
-  const images = Object.entries(CHARTS).map(
-    ([file, metrics]) => `![${chartTitle(metrics)}](${file})`,
-  );
-  const sections = {
-    runs: [...images, runTable(results.runs), `Measured on ${machine}.`].join("\n\n"),
-    ticks: tickTable(Object.values(results.ticks)),
-    heap: heapTable(results),
-    targets: markdownReport("measurement", rows),
-    estimate: estimateTable(results),
+export function scalePage(results: ScaleResults): Omit<Measurement, "rows"> {
+  const files = Object.entries(CHARTS);
+  const images = files.map(([file, metrics]) => `![${chartTitle(metrics)}](${file})`);
+  return {
+    charts: Object.fromEntries(
+      files.map(([file, metrics]) => [file, chart(results.runs, metrics)]),
+    ),
+    sections: {
+      runs: [...images, runTable(results.runs)].join("\n\n"),
+      ticks: tickTable(Object.values(results.ticks)),
+      heap: heapTable(results),
+      estimate: estimateTable(results),
+    },
   };
-  for (const [name, text] of Object.entries(sections)) {
-    directory.update("scale.md", (page) =>
-      replaceGeneratedSection(page, `the scale benchmark (${name})`, text),
-    );
-  }
 }
 
 export function describeShards(shards: number): string {

@@ -3,7 +3,13 @@
  *
  * @module
  */
-import { atLeast, type BenchContext, type Benchmark, type Row } from "./benchmark.ts";
+import {
+  atLeast,
+  type BenchContext,
+  type Benchmark,
+  type Measurement,
+  type Row,
+} from "./benchmark.ts";
 import { sendRequests } from "./http_load.ts";
 import { Peer } from "./peer.ts";
 import { cpuMs } from "./proc.ts";
@@ -15,7 +21,8 @@ const PLAYERS = 100_000;
 
 export const scores: Benchmark = {
   name: "scores",
-  description: "leaderboard server with 100,000 players vs. a minimal Hono server",
+  description: "requests per second with 100,000 players vs. bare Hono",
+  headlineRowCount: 2,
   run,
 };
 
@@ -27,7 +34,7 @@ function formatRequestRate(perMs: readonly number[]): string {
   return `${median(perMs).toFixed(1)} k/s`;
 }
 
-async function run({ quick, progress }: BenchContext): Promise<Row[]> {
+async function run({ quick, progress }: BenchContext): Promise<Measurement> {
   const peers = (["scores", "hono"] as const).map((name) => {
     const settings: ScoresPeerSettings = { name, players: PLAYERS };
     return new Peer("scores_peer.ts", settings);
@@ -45,23 +52,24 @@ async function run({ quick, progress }: BenchContext): Promise<Row[]> {
         await sendRequests(url, count, pathOf);
         return count / (cpuMs(peer.pid) - beforeMs);
       };
-      const measured = await interleave(quick ? 1 : 7, {
+      const measured = await interleave(quick ? 1 : 5, {
         ours: () => rate(peers[0]!, ours),
         hono: () => rate(peers[1]!, hono),
       });
       return {
-        label,
+        label: `${label}, 100,000 players`,
         ours: formatRequestRate(measured.ours),
-        baseline: `${formatRequestRate(measured.hono)} bare hono`,
+        baseline: `${formatRequestRate(measured.hono)} bare Hono`,
         ...ratio(measured.ours, measured.hono),
         target: atLeast(0.6),
       };
     };
     const playerOf = (i: number): string => `player${(i * 7919) % PLAYERS}`;
-    return [
+    const rows = [
       await measure("updates", (i) => `/update?playerId=${playerOf(i)}&score=${i}`),
       await measure("player and rank lookups", (i) => `/players/${playerOf(i)}`),
     ];
+    return { rows };
   } finally {
     await Promise.all(peers.map((peer) => peer.end()));
   }

@@ -7,7 +7,7 @@
  * @module
  */
 import { median } from "../tools/statistics.ts";
-import { atLeast, type BenchContext, type Benchmark, type Row } from "./benchmark.ts";
+import { atLeast, type BenchContext, type Benchmark, type Measurement } from "./benchmark.ts";
 import { Peer } from "./peer.ts";
 import { figure } from "./report.ts";
 import { interleave, ratio } from "./rounds.ts";
@@ -22,10 +22,11 @@ const LARGE_HEAP_ENV = { NODE_OPTIONS: "--max-old-space-size=12000 --max-semi-sp
 export const simulator: Benchmark = {
   name: "simulator",
   description: "event rate with 100,000 robots vs. typed arrays",
+  headlineRowCount: 1,
   run,
 };
 
-async function run({ quick, progress }: BenchContext): Promise<Row[]> {
+async function run({ quick, progress }: BenchContext): Promise<Measurement> {
   const { robots, rounds } = quick ? QUICK_PLAN : FULL_PLAN;
   progress(`${figure(robots)} robots`);
   const peer = new Peer("simulator_peer.ts", {}, LARGE_HEAP_ENV);
@@ -37,7 +38,7 @@ async function run({ quick, progress }: BenchContext): Promise<Row[]> {
   };
   try {
     const rates = await interleave(rounds, { ours: rate("engine"), ceiling: rate("ceiling") });
-    return [
+    const rows = [
       {
         label: `events, ${figure(robots)} robots, 64 words`,
         ours: `${figure(median(rates.ours))} M/s`,
@@ -46,6 +47,7 @@ async function run({ quick, progress }: BenchContext): Promise<Row[]> {
         target: atLeast(0.1),
       },
     ];
+    return { rows };
   } finally {
     await peer.end();
   }

@@ -8,7 +8,7 @@ import { join } from "node:path";
 import { RobotBundle } from "../coordinator/host/robot_bundle.ts";
 import { robotProgram } from "../coordinator/host/robot_program.ts";
 import { sleep } from "../lib/platform/deadline.ts";
-import { atMost, type BenchContext, type Benchmark, type Row } from "./benchmark.ts";
+import { atMost, type BenchContext, type Benchmark, type Measurement } from "./benchmark.ts";
 import { writePlainJavascript } from "./plain_javascript.ts";
 import { pssMb } from "./proc.ts";
 import { type Program, RobotPool } from "./robot_pool.ts";
@@ -29,10 +29,11 @@ const SETTLE_MS = 3000;
 export const start: Benchmark = {
   name: "start",
   description: "robot startup time and memory vs. plain JavaScript",
+  headlineRowCount: 1,
   run,
 };
 
-async function run({ redisUrl, quick, progress }: BenchContext): Promise<Row[]> {
+async function run({ redisUrl, quick, progress }: BenchContext): Promise<Measurement> {
   await new RobotBundle(ROOT).build();
   const plain = writePlainJavascript();
   const ours = robotProgram();
@@ -69,16 +70,16 @@ async function run({ redisUrl, quick, progress }: BenchContext): Promise<Row[]> 
       ours: await measureMemory(pool, programs.ours, TYPICAL_ROBOT_COUNT),
       plain: await measureMemory(pool, programs.plain, TYPICAL_ROBOT_COUNT),
     };
-    return [
+    const rows = [
       {
-        label: "spawn to first inbox read",
+        label: "one robot, spawn to first inbox read",
         ours: inMs(ms.ours),
         baseline: `${inMs(ms.plain)} plain JavaScript`,
         ...ratio(ms.ours, ms.plain),
         target: atMost(0.7),
       },
       {
-        label: "spawn to first inbox read, unbundled TypeScript",
+        label: "one robot, spawn to first inbox read, unbundled TypeScript",
         ours: inMs(ms.source),
         baseline: `${inMs(ms.plain)} plain JavaScript`,
         ...ratio(ms.source, ms.plain),
@@ -90,6 +91,7 @@ async function run({ redisUrl, quick, progress }: BenchContext): Promise<Row[]> 
         value: mb.ours / mb.plain,
       },
     ];
+    return { rows };
   } finally {
     await pool.end();
     plain.remove();

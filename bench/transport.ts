@@ -8,7 +8,13 @@
  *
  * @module
  */
-import { atLeast, type BenchContext, type Benchmark, type Row } from "./benchmark.ts";
+import {
+  atLeast,
+  type BenchContext,
+  type Benchmark,
+  type Measurement,
+  type Row,
+} from "./benchmark.ts";
 import { PAYLOAD_BYTES } from "./payload.ts";
 import { Peer } from "./peer.ts";
 import { interleave, ratio } from "./rounds.ts";
@@ -25,11 +31,12 @@ const MESSAGES_PER_ROUND: Readonly<Record<ContenderName, number>> = {
 
 export const transport: Benchmark = {
   name: "transport",
-  description: "Redis transport throughput, with and without message batching, vs. plain ioredis",
+  description: "messages per second through Redis vs. bare ioredis",
+  headlineRowCount: 2,
   run,
 };
 
-async function run({ redisUrl, quick, progress }: BenchContext): Promise<Row[]> {
+async function run({ redisUrl, quick, progress }: BenchContext): Promise<Measurement> {
   const streams = {
     unpacked: new ProcessPair("unpacked", redisUrl),
     packed: new ProcessPair("packed", redisUrl),
@@ -49,10 +56,11 @@ async function run({ redisUrl, quick, progress }: BenchContext): Promise<Row[]> 
       ...ratio(rates[name], rates.bare),
       target: atLeast(target),
     });
-    return [
+    const rows = [
       row("one message per entry", "unpacked", 0.85),
       row("messages packed into entries", "packed", 5),
     ];
+    return { rows };
   } finally {
     await Promise.all(Object.values(streams).map((stream) => stream.end()));
   }

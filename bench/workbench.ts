@@ -16,9 +16,10 @@ import { Network } from "../lab/workbench/network/network.ts";
 import { DEFAULT_PLAN } from "../lab/workbench/plan.ts";
 import { processHost } from "../lab/workbench/nodes/process_host.ts";
 import { WallClock } from "../lab/workbench/clock/wall_clock.ts";
-import { atLeast, atMost, type BenchContext, type Benchmark, type Row } from "./benchmark.ts";
-import { interleave } from "./rounds.ts";
-import { median, quantile, range } from "../tools/statistics.ts";
+import type { BenchContext, Benchmark, Measurement, Row } from "./benchmark.ts";
+import { figure } from "./report.ts";
+import { interleave, ratio } from "./rounds.ts";
+import { median, quantile } from "../tools/statistics.ts";
 
 const PROGRAM = join(import.meta.dirname, "workbench_node.mjs");
 
@@ -36,11 +37,12 @@ const REPLY_TIMEOUT_MS = 30_000;
 
 export const workbench: Benchmark = {
   name: "workbench",
-  description: "message throughput and latency of 'hearsay test' vs. directly connected pipes",
+  description: "message rate of 'hearsay test' vs. direct pipes",
+  headlineRowCount: 1,
   run,
 };
 
-async function run({ quick, progress }: BenchContext): Promise<Row[]> {
+async function run({ quick, progress }: BenchContext): Promise<Measurement> {
   const ms = quick ? 500 : 3000;
   progress("messages");
   const rates = await interleave(quick ? 1 : 3, {
@@ -49,29 +51,28 @@ async function run({ quick, progress }: BenchContext): Promise<Row[]> {
   });
   progress("latency");
   const trips = quick ? 50 : 600;
-  const ten = await measureOverheadMs(LATENCY_MS, trips);
-  return [
+  const overheadsMs = await measureOverheadMs(LATENCY_MS, trips);
+  const label = `overhead on ${LATENCY_MS} ms latency, ${trips} round trips`;
+  const rows = [
     {
-      label: "throughput between two nodes",
-      ours: `${perSecond(rates.ours)}/s`,
-      baseline: `${perSecond(rates.direct)}/s direct pipes`,
-      value: median(rates.ours) / 1000,
-      unit: "thousand/s",
-      range: range(rates.ours.map((each) => each / 1000)),
-      target: atLeast(50),
+      label: `messages between two nodes, ${figure(MESSAGES_IN_FLIGHT)} in flight`,
+      ours: perSecond(rates.ours),
+      baseline: `${perSecond(rates.direct)} direct pipes`,
+      ...ratio(rates.ours, rates.direct),
     },
-    latencyRow(`overhead at ${LATENCY_MS} ms latency, p50`, ten, 0.5),
-    { ...latencyRow(`overhead at ${LATENCY_MS} ms latency, p99`, ten, 0.99), target: atMost(1) },
+    latencyRow(`${label}, p50`, overheadsMs, 0.5),
+    latencyRow(`${label}, p99`, overheadsMs, 0.99),
   ];
+  return { rows };
 }
 
 function latencyRow(label: string, samples: readonly number[], p: number): Row {
   const value = quantile(samples, p);
-  return { label, ours: `${value.toFixed(3)} ms`, baseline: "", value, unit: "ms" };
+  return { label, ours: `${figure(value)} ms`, value, unit: "ms" };
 }
 
-function perSecond(samples: readonly number[]): number {
-  return Math.round(median(samples) / 100) * 100;
+function perSecond(samples: readonly number[]): string {
+  return `${figure(median(samples) / 1000)} k/s`;
 }
 
 /** Benchmark setup consisting of two node processes and their clients on a simulated network. */

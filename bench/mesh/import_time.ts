@@ -10,18 +10,17 @@ import { join } from "node:path";
 import { promisify } from "node:util";
 import { bundleMesh } from "../../tools/bundle_mesh.ts";
 import { ROOT } from "../../tools/entries.ts";
-import { atMost } from "../benchmark.ts";
+import { atMost, type Benchmark } from "../benchmark.ts";
 import { interleave } from "../rounds.ts";
-import { documented } from "./page.ts";
 import { compare } from "./rows.ts";
 
 /** Inside the project, so that dependencies resolve. */
 const PACKAGE = join(ROOT, ".cache/bench_package");
 
-export const importTime = documented(
-  "mesh:import",
-  "import time of the packaged hearsay/mesh vs. Yjs",
-  async ({ quick, progress }) => {
+export const importTime: Benchmark = {
+  name: "mesh:import",
+  description: "import time of the packaged hearsay/mesh vs. Yjs",
+  async run({ quick, progress }) {
     progress("building the package");
     await buildPackage();
     progress("importing");
@@ -32,7 +31,7 @@ export const importTime = documented(
     const label = "import time of the packaged hearsay/mesh";
     return { rows: [compare(label, "ms", mesh, ["Yjs", yjs], atMost(1.2))] };
   },
-);
+};
 
 /** Writes the files of the package that `hearsay/mesh` resolves through and loads. */
 async function buildPackage(): Promise<void> {

@@ -9,11 +9,11 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { atMost, type Row } from "../benchmark.ts";
+import { atMost, type Benchmark, type Row } from "../benchmark.ts";
 import { figure } from "../report.ts";
+import { chart, type Metric } from "./charts.ts";
 import { Cluster, type Contender, CONTENDERS } from "./cluster.ts";
 import type { KeyRange } from "./dataset.ts";
-import { documented, type Metric, type Sweep } from "./page.ts";
 import { compare, compareAll } from "./rows.ts";
 
 const FULL_SIZES = [1000, 10_000, 100_000, 1_000_000];
@@ -38,10 +38,11 @@ interface Costs {
 
 const NOT_MEASURED: StepCost = { cpuS: Number.NaN, stallMs: Number.NaN };
 
-export const keys = documented(
-  "mesh:keys",
-  "join, restart, stalls and heap up to a million keys vs. Yjs and Redis",
-  async ({ quick, progress }) => {
+export const keys: Benchmark = {
+  name: "mesh:keys",
+  description: "join, restart and heap up to 1M keys vs. Yjs and Redis",
+  headlineRowCount: 4,
+  async run({ quick, progress }) {
     const sizes = quick ? QUICK_SIZES : FULL_SIZES;
     const costs = new Map(CONTENDERS.map((name) => [name, [] as Costs[]]));
     for (const count of sizes) {
@@ -54,10 +55,10 @@ export const keys = documented(
     }
     return {
       rows: rowsOf(sizes.at(-1)!, (name) => costs.get(name)!.at(-1)!),
-      sweeps: sweepsOf(sizes, [...costs.values()]),
+      charts: chartsOf(sizes, [...costs.values()]),
     };
   },
-);
+};
 
 async function measure(name: Contender, count: number, dir: string): Promise<Costs> {
   const cluster = await Cluster.start(name, 0);
@@ -123,8 +124,10 @@ function rowsOf(count: number, costsOf: (name: Contender) => Costs): Row[] {
     const baseline = ["Yjs snapshot", yjs.snapshot.stallMs] as const;
     return compare(`longest stall, ${size}: ${step}`, "ms", stallMs, baseline, atMost(0.25));
   };
+  const joins = compareAll(`CPU to join, ${size}`, "s", joinCpu, { Yjs: atMost(1.5) });
+  const heapLabel = `heap per key, ${size}`;
   return [
-    ...compareAll(`CPU to join, ${size}`, "s", joinCpu, { Yjs: atMost(1.5) }),
+    joins.yjs,
     compare(
       `CPU to restart, ${size}`,
       "s",
@@ -132,31 +135,32 @@ function rowsOf(count: number, costsOf: (name: Contender) => Costs): Row[] {
       ["Yjs", yjs.restart.cpuS],
       atMost(1.5),
     ),
+    compare(heapLabel, "B", heap("mesh"), ["Yjs", heap("Yjs")], atMost(HEAP_RATIO_MAX)),
     stallRow("join", mesh.join),
     stallRow("snapshot", mesh.snapshot),
     stallRow("mass delete", mesh.deletion),
-    compare("heap per key", "B", heap("mesh"), ["Yjs", heap("Yjs")], atMost(HEAP_RATIO_MAX)),
-    compare("heap per key", "B", heap("mesh"), ["Redis client", heap("Redis")]),
+    joins.encrypted,
+    joins.redis,
+    compare(heapLabel, "B", heap("mesh"), ["Redis client", heap("Redis")]),
   ];
 }
 
-function sweepsOf(sizes: readonly number[], costs: readonly Costs[][]): Sweep[] {
+function chartsOf(sizes: readonly number[], costs: readonly Costs[][]): Record<string, string> {
   const metric = (title: string, unit: string, of: (cost: Costs) => number): Metric => ({
     title,
     unit,
     values: costs.map((results) => results.map(of)),
   });
-  const charts = {
-    "mesh-keys-cpu.svg": [
+  const draw = (...metrics: Metric[]): string =>
+    chart({ variable: "keys", sizes, contenders: CONTENDERS, metrics });
+  return {
+    "mesh-keys-cpu.svg": draw(
       metric("CPU to join", "seconds", (cost) => cost.join.cpuS),
       metric("CPU to restart", "seconds", (cost) => cost.restart.cpuS),
-    ],
-    "mesh-keys-memory.svg": [
+    ),
+    "mesh-keys-memory.svg": draw(
       metric("Longest stall during a join", "ms", (cost) => cost.join.stallMs),
       metric("Heap after a join", "MB", (cost) => cost.heapBytes / 1e6),
-    ],
+    ),
   };
-  return Object.entries(charts).map(([file, metrics]) => {
-    return { file, variable: "keys", sizes, contenders: CONTENDERS, metrics };
-  });
 }

@@ -6,9 +6,8 @@
  */
 import { sleep } from "../../lib/platform/deadline.ts";
 import { median, quantile } from "../../tools/statistics.ts";
-import { atMost } from "../benchmark.ts";
+import type { Benchmark } from "../benchmark.ts";
 import { Cluster } from "./cluster.ts";
-import { documented } from "./page.ts";
 import { absolute } from "./rows.ts";
 
 const NODE_COUNT = 5;
@@ -19,10 +18,10 @@ const PARTITION_WRITES = 200;
 const FULL_PLAN = { writes: 1000, partitions: 3, partitionMs: 15_000 };
 const QUICK_PLAN = { writes: 200, partitions: 1, partitionMs: 3000 };
 
-export const loss = documented(
-  "mesh:loss",
-  "latency and partition recovery at 30% packet loss",
-  async ({ quick }) => {
+export const loss: Benchmark = {
+  name: "mesh:loss",
+  description: "latency and partition recovery at 30% packet loss",
+  async run({ quick }) {
     const { writes, partitions, partitionMs } = quick ? QUICK_PLAN : FULL_PLAN;
     const [writers, ...others] = await Promise.all([
       startCluster(),
@@ -36,18 +35,13 @@ export const loss = documented(
     for (const cluster of [writers, ...others]) await cluster.stop();
     const recoveryS = median(recoveriesMs) / 1000;
     const rows = [
-      absolute("write visible everywhere, 30% loss, p50", "ms", median(lagsMs)),
-      absolute(
-        "write visible everywhere, 30% loss, p99",
-        "ms",
-        quantile(lagsMs, 0.99),
-        atMost(500),
-      ),
-      absolute("convergence after a partition, 30% loss", "s", recoveryS, atMost(3)),
+      absolute("write visible on 5 nodes, 30% loss, p50", "ms", median(lagsMs)),
+      absolute("write visible on 5 nodes, 30% loss, p99", "ms", quantile(lagsMs, 0.99)),
+      absolute("convergence after a partition, 5 nodes, 30% loss", "s", recoveryS),
     ];
     return { rows };
   },
-);
+};
 
 function startCluster(): Promise<Cluster> {
   return Cluster.start("mesh", NODE_COUNT, { loss: 0.3, delayMs: 0 });

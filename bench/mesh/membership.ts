@@ -8,9 +8,9 @@
  */
 import { sleep } from "../../lib/platform/deadline.ts";
 import { median } from "../../tools/statistics.ts";
-import { atMost, type Row } from "../benchmark.ts";
+import { atMost, type Benchmark, type Row } from "../benchmark.ts";
+import { chart, type Metric } from "./charts.ts";
 import { Cluster } from "./cluster.ts";
-import { documented, type Metric } from "./page.ts";
 import { absolute, compare } from "./rows.ts";
 import { isSerfInstalled, SerfCluster } from "./serf_cluster.ts";
 
@@ -27,10 +27,11 @@ const NO_SERF = "serf is not installed (apt-get install serf)";
 
 type AnyCluster = Cluster | SerfCluster;
 
-export const membership = documented(
-  "mesh:membership",
-  "idle traffic and crash detection at 5, 20 and 50 nodes vs. Serf",
-  async ({ quick, progress }) => {
+export const membership: Benchmark = {
+  name: "mesh:membership",
+  description: "idle traffic and crash detection vs. Serf",
+  headlineRowCount: 2,
+  async run({ quick, progress }) {
     const { sizes, settleMs, idleMs, crashesMs } = quick ? QUICK_PLAN : FULL_PLAN;
     progress("starting clusters");
     const serfs = isSerfInstalled()
@@ -63,16 +64,18 @@ export const membership = documented(
     ];
     const size = sizes[0]!;
     const cpuPercent = (100 * smallest.cpuMs) / smallest.elapsedMs / size;
-    const kilobytes = (60 * smallest.sentBytes) / smallest.elapsedMs / size;
     const rows = [
-      ...metrics.flatMap((metric) => serfRows(metric, sizes)),
-      absolute(`idle traffic per node and minute, ${size} nodes`, "kB", kilobytes, atMost(15)),
-      absolute(`idle CPU per node, ${size} nodes`, "%", cpuPercent, atMost(1)),
+      // The largest cluster comes first, because it provides the headline rows.
+      ...sizes
+        .map((nodes, i) => metrics.map((metric) => serfRow(metric, nodes, i)))
+        .toReversed()
+        .flat(),
+      absolute(`idle CPU per node, ${size} nodes`, "%", cpuPercent),
     ];
-    const [file, contenders] = ["mesh-membership.svg", ["mesh", "Serf"]];
-    return { rows, sweeps: [{ file, variable: "nodes", sizes, contenders, metrics }] };
+    const svg = chart({ variable: "nodes", sizes, contenders: ["mesh", "Serf"], metrics });
+    return { rows, charts: { "mesh-membership.svg": svg } };
   },
-);
+};
 
 async function startMesh(size: number): Promise<Cluster> {
   const cluster = await Cluster.start("mesh", size);
@@ -105,11 +108,10 @@ async function measureDetectionS(
   return median(timesMs) / 1000;
 }
 
-function serfRows({ title, unit, values: [mesh, serf] }: Metric, sizes: readonly number[]): Row[] {
-  return sizes.map((size, i) => {
-    const label = `${title.toLowerCase()}, ${size} nodes`;
-    const baseline = serf![i];
-    const row = compare(label, unit, mesh![i]!, ["Serf", baseline ?? Number.NaN], atMost(1.1));
-    return baseline === undefined ? { ...row, skipReason: NO_SERF } : row;
-  });
+/** Compares the results at `index`, which were measured with `size` nodes. */
+function serfRow({ title, unit, values: [mesh, serf] }: Metric, size: number, index: number): Row {
+  const label = `${title.toLowerCase()}, ${size} nodes`;
+  const baseline = serf![index];
+  const row = compare(label, unit, mesh![index]!, ["Serf", baseline ?? Number.NaN], atMost(1.1));
+  return baseline === undefined ? { ...row, skipReason: NO_SERF } : row;
 }

@@ -8,10 +8,10 @@
  */
 import { sleep } from "../../lib/platform/deadline.ts";
 import { median } from "../../tools/statistics.ts";
-import { atMost } from "../benchmark.ts";
+import { atMost, type Benchmark } from "../benchmark.ts";
+import { chart } from "./charts.ts";
 import { Cluster, type Contender, CONTENDERS } from "./cluster.ts";
 import type { Pace } from "./node_main.ts";
-import { documented } from "./page.ts";
 import { compare, compareAll } from "./rows.ts";
 
 const FULL_PLAN = { sizes: [5, 20, 50], rounds: 3, writes: 100, settleMs: 3000 };
@@ -25,10 +25,10 @@ interface WriteCost {
   readonly latencyMs: number[];
 }
 
-export const nodes = documented(
-  "mesh:nodes",
-  "cost of a write at 5, 20 and 50 nodes vs. Yjs and Redis",
-  async ({ quick, progress }) => {
+export const nodes: Benchmark = {
+  name: "mesh:nodes",
+  description: "cost of a write at up to 50 nodes vs. Yjs and Redis",
+  async run({ quick, progress }) {
     const plan = quick ? QUICK_PLAN : FULL_PLAN;
     const { sizes } = plan;
     const costs = new Map<Contender, WriteCost[]>();
@@ -41,7 +41,7 @@ export const nodes = documented(
       const label = `bytes per write, ${size} nodes`;
       const target = i === 0 ? undefined : atMost(1.5);
       return size === sizes.at(-1)
-        ? compareAll(label, "kB", traffic, { Redis: target })
+        ? Object.values(compareAll(label, "kB", traffic, { Redis: target }))
         : [compare(label, "kB", traffic("mesh"), ["Redis", traffic("Redis")], target)];
     });
     const values = (field: keyof WriteCost): number[][] =>
@@ -50,10 +50,10 @@ export const nodes = documented(
       { title: "Traffic per write", unit: "kB", values: values("kilobytes") },
       { title: "Write visible everywhere, median", unit: "ms", values: values("latencyMs") },
     ];
-    const file = "mesh-nodes.svg";
-    return { rows, sweeps: [{ file, variable: "nodes", sizes, contenders: CONTENDERS, metrics }] };
+    const svg = chart({ variable: "nodes", sizes, contenders: CONTENDERS, metrics });
+    return { rows, charts: { "mesh-nodes.svg": svg } };
   },
-);
+};
 
 /** Grows one cluster through all sizes. */
 async function measure(

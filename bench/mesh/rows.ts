@@ -4,7 +4,7 @@
  * @module
  */
 import { median } from "../../tools/statistics.ts";
-import type { Row, Target } from "../benchmark.ts";
+import type { AbsoluteRow, Row, Target } from "../benchmark.ts";
 import { figure } from "../report.ts";
 import { ratio } from "../rounds.ts";
 import type { Contender } from "./cluster.ts";
@@ -13,7 +13,7 @@ import { NO_NAMESPACES } from "./network.ts";
 /** One measurement, or one per round. NaN stands for bytes that could not be counted. */
 type Samples = number | readonly number[];
 
-/** Compares the mesh with a baseline. A comparison that has a target is a headline result. */
+/** Compares the mesh with a baseline. */
 export function compare(
   label: string,
   unit: string,
@@ -29,7 +29,7 @@ export function compare(
     baseline: `${figure(median(theirs))} ${unit} ${name}`,
     value,
     ...(ours.length > 1 && { range }),
-    ...(target && { target, isHeadline: true }),
+    ...(target && { target }),
     ...(ours.some(Number.isNaN) && { skipReason: NO_NAMESPACES }),
   };
 }
@@ -40,28 +40,16 @@ export function compareAll(
   unit: string,
   of: (name: Contender) => Samples,
   targets: Partial<Record<"Yjs" | "Redis", Target | undefined>>,
-): Row[] {
-  return [
-    compare(label, unit, of("mesh"), ["Yjs", of("Yjs")], targets.Yjs),
-    compare(label, unit, of("mesh"), ["Redis", of("Redis")], targets.Redis),
-    compare(`${label}, encrypted`, unit, of("encrypted mesh"), ["unencrypted", of("mesh")]),
-  ];
+): Record<"yjs" | "redis" | "encrypted", Row> {
+  const mesh = of("mesh");
+  return {
+    yjs: compare(label, unit, mesh, ["Yjs", of("Yjs")], targets.Yjs),
+    redis: compare(label, unit, mesh, ["Redis", of("Redis")], targets.Redis),
+    encrypted: compare(`${label}, encrypted`, unit, of("encrypted mesh"), ["unencrypted", mesh]),
+  };
 }
 
 /** Reports a result that has no baseline. */
-export function absolute(
-  label: string,
-  unit: NonNullable<Row["unit"]>,
-  value: number,
-  target?: Target,
-): Row {
-  return {
-    label,
-    ours: `${figure(value)} ${unit}`,
-    baseline: "",
-    value,
-    unit,
-    ...(target && { target }),
-    ...(Number.isNaN(value) && { skipReason: NO_NAMESPACES }),
-  };
+export function absolute(label: string, unit: AbsoluteRow["unit"], value: number): Row {
+  return { label, ours: `${figure(value)} ${unit}`, value, unit };
 }

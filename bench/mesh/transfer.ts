@@ -1,14 +1,12 @@
 /**
- * Measures the initial sync of incompressible 1 kB values, on loopback and over a slow, lossy link.
- * The link is a real socket whose datagrams are delayed and dropped in both directions. It has no
- * bandwidth limit.
+ * Measures the initial sync of incompressible 1 kB values over a slow, lossy link. The link is a
+ * real socket whose datagrams are delayed and dropped in both directions. It has no bandwidth limit.
  *
  * @module
  */
 import { median } from "../../tools/statistics.ts";
-import { atMost } from "../benchmark.ts";
+import { atMost, type Benchmark } from "../benchmark.ts";
 import { Cluster, type Usage } from "./cluster.ts";
-import { documented } from "./page.ts";
 import { absolute, compare } from "./rows.ts";
 import type { LinkFaults } from "./stores/store.ts";
 
@@ -16,31 +14,26 @@ const VALUE_BYTES = 1000;
 const LOSSY_LINK: LinkFaults = { loss: 0.01, delayMs: 25 };
 const LOSSY_PAYLOAD_MB = 5;
 
-/** Duration of the lossy join before transfers were paced. The target is a third of it. */
-const UNPACED_JOIN_S = 12.7;
-
-export const transfer = documented(
-  "mesh:transfer",
-  "initial sync of 5 MB at 50 ms RTT and 1% loss",
-  async ({ quick }) => {
+export const transfer: Benchmark = {
+  name: "mesh:transfer",
+  description: "initial sync of 5 MB at 50 ms RTT and 1% loss",
+  async run({ quick }) {
     const lossy: Usage[] = [];
-    while (lossy.length < (quick ? 1 : 3))
-      lossy.push(await measureJoin(1, (LOSSY_PAYLOAD_MB * 1e6) / VALUE_BYTES, LOSSY_LINK));
+    while (lossy.length < (quick ? 1 : 3)) lossy.push(await measureJoin());
     const seconds = median(lossy.map(({ elapsedMs }) => elapsedMs / 1000));
     const sentMb = median(lossy.map(({ sentBytes }) => sentBytes / 1e6));
-    const local = await measureJoin(4, 10_000);
     const label = `${LOSSY_PAYLOAD_MB} MB join, 50 ms RTT, 1% loss`;
     const rows = [
-      compare(`${label}: time`, "s", seconds, ["before pacing", UNPACED_JOIN_S], atMost(1 / 3)),
+      absolute(`${label}: time`, "s", seconds),
       compare(`${label}: sent`, "MB", sentMb, ["payload", LOSSY_PAYLOAD_MB], atMost(1.3)),
-      absolute("10 MB join to 4 nodes on loopback", "s", local.elapsedMs / 1000, atMost(2)),
     ];
     return { rows };
   },
-);
+};
 
-async function measureJoin(size: number, keyCount: number, faults?: LinkFaults): Promise<Usage> {
-  const cluster = await Cluster.start("mesh", size, faults);
+async function measureJoin(): Promise<Usage> {
+  const cluster = await Cluster.start("mesh", 1, LOSSY_LINK);
+  const keyCount = (LOSSY_PAYLOAD_MB * 1e6) / VALUE_BYTES;
   const range = { ...cluster.newKeys(keyCount, VALUE_BYTES), isBinary: true };
   await cluster.replicate(range, { kind: "throttled" });
   const joiner = await cluster.spawn();

@@ -6,12 +6,11 @@
  * @module
  */
 import { median, quantile } from "../../tools/statistics.ts";
-import { atLeast, atMost, type BenchContext, type Row } from "../benchmark.ts";
+import { atLeast, atMost, type BenchContext, type Benchmark, type Row } from "../benchmark.ts";
 import { figure } from "../report.ts";
 import { interleave } from "../rounds.ts";
 import { Cluster, type Contender, CONTENDERS, type Replication } from "./cluster.ts";
 import type { Pace } from "./node_main.ts";
-import { documented } from "./page.ts";
 import { compare, compareAll } from "./rows.ts";
 
 const NODE_COUNT = 5;
@@ -22,17 +21,18 @@ const QUICK_PLAN = { rounds: 1, bulkWrites: 5000, singleWrites: 25, overloadWrit
 /** Slow enough that each write has arrived before the next one is made. */
 const SINGLE: Pace = { kind: "single", intervalMs: 20 };
 
-export const writes = documented(
-  "mesh:writes",
-  "throughput and latency on 5 nodes vs. Yjs and Redis",
-  async (context) => ({ rows: await writeRows(context) }),
-);
+export const writes: Benchmark = {
+  name: "mesh:writes",
+  description: "throughput and latency on 5 nodes vs. Yjs and Redis",
+  headlineRowCount: 3,
+  run: async (context) => ({ rows: await writeRows(context) }),
+};
 
-export const overload = documented(
-  "mesh:overload",
-  "replication lag at full speed, with and without writable()",
-  async (context) => ({ rows: await overloadRows(context) }),
-);
+export const overload: Benchmark = {
+  name: "mesh:overload",
+  description: "lag of writers at full speed vs. Yjs",
+  run: async (context) => ({ rows: await overloadRows(context) }),
+};
 
 async function writeRows({ quick, progress }: BenchContext): Promise<Row[]> {
   const { rounds, bulkWrites, singleWrites } = quick ? QUICK_PLAN : FULL_PLAN;
@@ -55,11 +55,21 @@ async function writeRows({ quick, progress }: BenchContext): Promise<Row[]> {
   const cpu = (name: Contender) => bulk[name].map(({ cpuMs }) => (1000 * cpuMs) / bulkWrites);
   const bytes = (name: Contender) => bulk[name].map(({ sentBytes }) => sentBytes / bulkWrites);
   const latency = (name: Contender) => single[name].map(({ lagsMs }) => median(lagsMs));
+  const [bulkLabel, singleLabel] = [
+    `${figure(bulkWrites)} replicated writes, ${NODE_COUNT} nodes`,
+    `write visible on ${NODE_COUNT} nodes, median`,
+  ];
+  const rates = compareAll(bulkLabel, "k/s", rate, { Yjs: atLeast(0.6) });
+  const latencies = compareAll(singleLabel, "ms", latency, { Yjs: atMost(1.5) });
   return [
-    ...compareAll(`replicated writes, ${NODE_COUNT} nodes`, "k/s", rate, { Yjs: atLeast(0.6) }),
+    rates.yjs,
+    rates.encrypted,
+    latencies.yjs,
+    latencies.encrypted,
+    rates.redis,
+    latencies.redis,
     compare("CPU per batched write", "us", cpu("mesh"), ["Yjs", cpu("Yjs")]),
     compare("bytes per batched write", "B", bytes("mesh"), ["Yjs", bytes("Yjs")]),
-    ...compareAll("write visible everywhere, median", "ms", latency, { Yjs: atMost(1.5) }),
   ];
 }
 

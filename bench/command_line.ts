@@ -1,0 +1,125 @@
+/**
+ * Lists the benchmarks and selects them from the arguments of `npm run bench`.
+ *
+ * @module
+ */
+import { parseArgs } from "node:util";
+import { UserError } from "../lib/platform/user_error.ts";
+import type { Benchmark } from "./benchmark.ts";
+import { checkRegisters, checkTransactions } from "./checkers.ts";
+import { failureDetection } from "./failure_detection.ts";
+import { hop } from "./hop.ts";
+import { importTime } from "./mesh/import_time.ts";
+import { keys } from "./mesh/keys.ts";
+import { loss } from "./mesh/loss.ts";
+import { membership } from "./mesh/membership.ts";
+import { nodes } from "./mesh/nodes.ts";
+import { transfer } from "./mesh/transfer.ts";
+import { overload, writes } from "./mesh/writes.ts";
+import { rateLimit } from "./rate_limit.ts";
+import { reconcile } from "./reconcile.ts";
+import { scale } from "./scale.ts";
+import { scores } from "./scores.ts";
+import { simulator } from "./simulator.ts";
+import { start } from "./start.ts";
+import { transport } from "./transport.ts";
+import { workbench } from "./workbench.ts";
+
+export const BENCHMARKS: readonly Benchmark[] = [
+  transport,
+  hop,
+  start,
+  scale,
+  writes,
+  overload,
+  nodes,
+  loss,
+  keys,
+  transfer,
+  importTime,
+  membership,
+  failureDetection,
+  rateLimit,
+  scores,
+  reconcile,
+  simulator,
+  workbench,
+  checkRegisters,
+  checkTransactions,
+];
+
+export const HELP = `Usage: npm run bench [-- [OPTION...] [NAME...]]
+
+Measures hearsay against baselines in the same run, and records the results in
+bench/README.md and docs/results/. Without a name, runs the headline benchmarks
+(*), which take about 15 minutes on two cores.
+
+Benchmarks:
+${BENCHMARKS.map(helpLine).join("\n")}
+
+Options:
+  --all    run every benchmark, which takes about 35 minutes
+  --quick  smoke test: use small sizes and record nothing
+  --json   print one JSON object with every row instead of tables
+  --help   show this help
+
+Examples:
+  npm run bench                     the headline results
+  npm run bench -- mesh:writes hop  every row of two benchmarks
+  npm run bench -- mesh             every benchmark of a group
+  npm run bench -- --quick hop      check that a benchmark still works
+
+Exit codes: 0 completed (even if a target is missed), 1 a benchmark failed,
+2 invalid usage.
+`;
+
+export interface Options {
+  readonly benchmarks: readonly Benchmark[];
+  /** Whether the tables show only the headline rows and missed targets. */
+  readonly isSummary: boolean;
+  readonly json: boolean;
+  readonly quick: boolean;
+  readonly help: boolean;
+}
+
+/** Parses the command line. @throws UserError for an unknown option or benchmark. */
+export function parseOptions(args: string[]): Options {
+  const { values, positionals: selectors } = parseFlags(args);
+  const { all, ...flags } = values;
+  const unknown = selectors.find((selector) => !BENCHMARKS.some((each) => matches(each, selector)));
+  if (unknown !== undefined) throw usageError(`unknown benchmark "${unknown}"`);
+  if (all && selectors.length > 0) throw usageError("cannot combine --all with benchmark names");
+  const isSummary = !all && selectors.length === 0;
+  const benchmarks = BENCHMARKS.filter((each) =>
+    isSummary ? isHeadline(each) : all || selectors.some((selector) => matches(each, selector)),
+  );
+  return { ...flags, benchmarks, isSummary };
+}
+
+function parseFlags(args: string[]) {
+  const flag = { type: "boolean", default: false } as const;
+  const options = { all: flag, json: flag, quick: flag, help: flag };
+  try {
+    return parseArgs({ args, options, allowPositionals: true });
+  } catch (error) {
+    // Node's later sentences explain how to pass a name that starts with a dash.
+    throw usageError((error as Error).message.split(". ")[0]!);
+  }
+}
+
+function usageError(problem: string): UserError {
+  return new UserError(`${problem}; see npm run bench -- --help`, 2);
+}
+
+function matches({ name }: Benchmark, selector: string): boolean {
+  return name === selector || name.startsWith(`${selector}:`);
+}
+
+function isHeadline({ headlineRowCount = 0 }: Benchmark): boolean {
+  return headlineRowCount > 0;
+}
+
+function helpLine(benchmark: Benchmark): string {
+  const mark = isHeadline(benchmark) ? "*" : " ";
+  return `${mark} ${benchmark.name.padEnd(22)}${benchmark.description}`;
+}

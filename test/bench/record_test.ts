@@ -1,0 +1,75 @@
+/** Tests how benchmark results are recorded, on a copy of the real pages. */
+import { cpSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { afterEach, beforeEach, expect, expectTypeOf, it } from "vitest";
+import { atMost, type Row, type Target } from "../../bench/benchmark.ts";
+import { BENCHMARKS } from "../../bench/command_line.ts";
+import { record } from "../../bench/record.ts";
+
+const README = "bench/README.md";
+const RESULTS = "docs/results/benchmarks.md";
+const NAMES = BENCHMARKS.map(({ name }) => name);
+
+let root: string;
+
+beforeEach(() => {
+  root = mkdtempSync(join(tmpdir(), "hearsay-test-"));
+  for (const path of [README, "docs/results"])
+    cpSync(join(import.meta.dirname, "../..", path), join(root, path), { recursive: true });
+});
+
+afterEach(() => rmSync(root, { recursive: true }));
+
+function row(label: string, limit: number): Row {
+  return { label, ours: "1 s", baseline: "1 s floor", value: 1, target: atMost(limit) };
+}
+
+function recordRows(name: string, rows: Row[]): boolean {
+  const options = { root, names: NAMES, date: "today", machine: "a laptop" };
+  return record(BENCHMARKS[NAMES.indexOf(name)]!, { rows }, options);
+}
+
+function read(path: string): string {
+  return readFileSync(join(root, path), "utf8");
+}
+
+it("lists the headline rows and other missed targets in the README, and every row in the results", () => {
+  recordRows("hop", [row("headline", 2), row("detail", 2), row("slow detail", 0.5)]);
+  const tables = read(README).split("## Other missed targets");
+  expect(tables.map((table) => table.match(/^\| hop .*/gm))).toEqual([
+    ["| hop | headline | 1 s | 1 s floor | 1x | <= 2x | reached | today |"],
+    ["| hop | slow detail | 1 s | 1 s floor | 1x | <= 0.5x | MISSED | today |"],
+  ]);
+  expect(read(RESULTS)).toContain("| detail | 1 s |");
+  expect(read(RESULTS)).toContain("`npm run bench -- hop` on today: a laptop.");
+});
+
+it("keeps the recorded results of the benchmarks that did not run", () => {
+  const others = (): string[] => [
+    read(README).replaceAll(/^\| hop .*\n/gm, ""),
+    read(RESULTS).replace(/made by the hop benchmark[^]*made by the hop benchmark/, ""),
+  ];
+  const before = others();
+  recordRows("hop", [row("headline", 2), row("slow detail", 0.5)]);
+  expect(others()).toEqual(before);
+});
+
+it("keeps the recorded results of a benchmark that skipped a row", () => {
+  const before = [read(README), read(RESULTS)];
+  expect(recordRows("hop", [row("a", 2), { ...row("b", 2), skipReason: "no serf" }])).toBe(false);
+  expect([read(README), read(RESULTS)]).toEqual(before);
+});
+
+it("finds a section for every benchmark", () => {
+  for (const name of NAMES) expect(recordRows(name, [row("result", 2)])).toBe(true);
+});
+
+it("allows a target only on a ratio or a count", () => {
+  type WithTarget = { label: string; ours: string; value: number; target: Target };
+  expectTypeOf<WithTarget & { baseline: string }>().toExtend<Row>();
+  expectTypeOf<WithTarget & { unit: "round trips" }>().toExtend<Row>();
+  expectTypeOf<WithTarget>().not.toExtend<Row>();
+  expectTypeOf<WithTarget & { unit: "ms" }>().not.toExtend<Row>();
+  expectTypeOf<WithTarget & { unit: "ms"; baseline: string }>().not.toExtend<Row>();
+});
