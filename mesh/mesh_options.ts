@@ -4,6 +4,7 @@
  * @module
  */
 import { InvalidTypeError, InvalidValueError } from "../lib/errors.ts";
+import { parsePlan } from "../lib/faults/parse_plan.ts";
 import { quote } from "../lib/format.ts";
 import { isRobotId } from "../lib/ids.ts";
 import { NODE_PLATFORM } from "../lib/platform/platform.ts";
@@ -116,10 +117,11 @@ const ADDRESS_PATTERN = /^[^\s/,]+(?<!:):\d{1,5}$/;
  */
 export function checkOptions(options: MeshOptions, allowedNames = OPTION_NAMES): void {
   checkNames(options, allowedNames);
-  const { id, transport, logger, peers = [], keys = [], retry = {} } = options;
+  const { id, transport, logger, faults, peers = [], keys = [], retry = {} } = options;
   if (id !== undefined) checkId(id);
   checkSeeds("peers", peers, options);
   if (logger !== undefined) checkLogger(logger);
+  if (faults !== undefined) parsePlan(faults, "faults");
   checkArray("keys must be an array of strings or Uint8Arrays", keys, isKey);
   if (typeof retry !== "object" || retry === null)
     throw new InvalidTypeError(`retry must be an object, got ${describeType(retry)}`);

@@ -118,7 +118,12 @@ export interface UdpOptions {
   readonly insecure?: boolean;
   /** Retransmission timeouts and retry limit. */
   readonly retry?: RetryOptions;
-  /** Faults to inject into outgoing datagrams, for testing (see docs/faults.md). @default none */
+  /**
+   * Faults to inject into outgoing datagrams, for testing (see docs/faults.md). An invalid plan is
+   * rejected with `InvalidValueError`.
+   *
+   * @default none
+   */
   readonly faults?: FaultPlan;
   /** Clocks, randomness, network and disk, for simulation. @default the real operating system */
   readonly platform?: Platform;

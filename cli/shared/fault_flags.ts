@@ -101,7 +101,9 @@ export async function plannedFaults(
   const rules = rulesOf(flags, flags.gossipMs);
   if (flags.faults === undefined) return { rules };
   const plan = await readPlan(flags.faults);
-  return { ...plan, rules: [...rules, ...plan.rules] };
+  // The rules from the flags may take the plan over the limit on the number of rules.
+  const combined = { ...plan, rules: [...rules, ...plan.rules] };
+  return checkPlan(combined, `cannot use the fault plan ${flags.faults}`);
 }
 
 /**

@@ -22,6 +22,7 @@ import {
   type LatencyDistribution,
   type TestPlan,
 } from "../../lab/workbench/plan.ts";
+import { checkPlan } from "../../coordinator/nemesis/change_faults.ts";
 import { readPlan } from "../shared/fault_flags.ts";
 import { readReplay } from "../shared/read_input.ts";
 
@@ -108,7 +109,9 @@ export async function withFaultFile(
   const problem = findFaultPlanProblem(faults, plan.nodes, module !== undefined);
   if (problem !== undefined)
     throw new UserError(`cannot use the fault plan ${path}: ${problem}`, 2);
-  return { ...plan, faults: { ...faults, rules: [...plan.faults.rules, ...faults.rules] } };
+  // The rules from the flags may take the plan over the limit on the number of rules.
+  const combined = { ...faults, rules: [...plan.faults.rules, ...faults.rules] };
+  return { ...plan, faults: checkPlan(combined, `cannot use the fault plan ${path}`) };
 }
 
 /**

@@ -6,7 +6,7 @@
 import { formatList } from "../../lib/format.ts";
 import type { RobotId } from "../../lib/ids.ts";
 import { type FaultPlan, isPartitionRule, NO_FAULTS } from "../../lib/faults/plan.ts";
-import { parsePlan } from "../../lib/faults/plan_schema.ts";
+import { tryParsePlan } from "../../lib/faults/parse_plan.ts";
 import { UserError } from "../../lib/platform/user_error.ts";
 import { sortRobots } from "../host/robot_order.ts";
 import { hasEnded, type RunConfig } from "../../robots/redis/run_config.ts";
@@ -71,7 +71,7 @@ export function withoutPartitions(plan: FaultPlan): FaultPlan {
  * @throws UserError (exit code 2) if the plan is invalid. The message starts with `action`.
  */
 export function checkPlan(content: unknown, action: string): FaultPlan {
-  const parsed = parsePlan(content);
+  const parsed = tryParsePlan(content);
   if (parsed.ok) return parsed.plan;
   throw new UserError(`${action}: ${parsed.problem}`, 2);
 }

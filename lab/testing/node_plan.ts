@@ -5,7 +5,9 @@
  */
 import { z } from "zod";
 import { InvalidValueError } from "../../lib/errors.ts";
-import { locateIssue, planSchema } from "../../lib/faults/plan_schema.ts";
+import { tryParsePlan } from "../../lib/faults/parse_plan.ts";
+import { NO_FAULTS } from "../../lib/faults/plan.ts";
+import { locateIssue } from "../simulator/experiment/replay_file.ts";
 import { isCheckable, MODELS } from "../checkers/transactions/models.ts";
 import { findFaultPlanProblem } from "../workbench/network/fault_plan_problem.ts";
 import { DEFAULT_PLAN, FAULT_KINDS, type TestPlan, WORKLOADS } from "../workbench/plan.ts";
@@ -22,7 +24,7 @@ const OPTIONS = z.strictObject({
   latencyMs: z.number().min(0).default(DEFAULT_PLAN.latency.meanMs),
   nemesis: z.array(z.enum(FAULT_KINDS)).default([]),
   nemesisIntervalMs: z.number().min(1).default(DEFAULT_PLAN.nemesis.intervalMs),
-  faults: planSchema.default({ rules: [] }),
+  faults: z.unknown().default(NO_FAULTS),
   consistencyModels: z
     .array(z.enum(MODELS).refine(isCheckable, "expected an isolation level such as serializable"))
     .min(1)
@@ -44,12 +46,15 @@ export function planOf(options: Omit<TestNodeOptions, "signal">, isVirtual: bool
   const { nodeCount, concurrency, latencyMs, nemesis, nemesisIntervalMs, strict, ...rest } =
     parsed.data;
   const nodes = Array.from({ length: nodeCount }, (_, i) => `n${i}`);
-  const problem = findFaultPlanProblem(rest.faults, nodes, isVirtual);
+  const faults = tryParsePlan(rest.faults);
+  if (!faults.ok) throw invalidOption("faults", faults.problem);
+  const problem = findFaultPlanProblem(faults.plan, nodes, isVirtual);
   if (problem !== undefined) throw invalidOption("faults", problem);
   return {
     ...DEFAULT_PLAN,
     ...rest,
     nodes,
+    faults: faults.plan,
     concurrency: concurrency ?? nodeCount,
     latency: { ...DEFAULT_PLAN.latency, meanMs: latencyMs },
     nemesis: { faults: nemesis, intervalMs: nemesisIntervalMs },

@@ -19,6 +19,7 @@ import {
   type TransportHandlers,
 } from "../transport/transport.ts";
 import { type Fault, faultOf } from "./fault.ts";
+import { parsePlan } from "./parse_plan.ts";
 import { type FaultPlan, NO_FAULTS } from "./plan.ts";
 import { type Copy, FaultInjector } from "./fault_injector.ts";
 
@@ -40,7 +41,7 @@ export type Timers = Pick<Environment, "nowMs" | "after">;
 export interface FaultyTransportOptions {
   /** The transport to wrap. */
   readonly inner: Transport;
-  /** The initial fault plan. @default NO_FAULTS */
+  /** The initial fault plan (see docs/faults.md). @default NO_FAULTS */
   readonly plan?: FaultPlan;
   /**
    * Seed to use if the plan has none. Use a different seed after each restart to vary the faults.
@@ -88,7 +89,11 @@ export class FaultyTransport implements Transport {
   #handlers: TransportHandlers | undefined;
   #closed = false;
 
-  /** Wraps `options.inner` without starting it. */
+  /**
+   * Wraps `options.inner` without starting it.
+   *
+   * @throws InvalidValueError if the plan is invalid.
+   */
   constructor(options: FaultyTransportOptions) {
     rejectKeys(options, "FaultyTransport", "pass them to the inner transport");
     this.self = options.inner.self;
@@ -100,7 +105,8 @@ export class FaultyTransport implements Transport {
     this.#startedAtMs = options.startedAtMs ?? this.#timers.nowMs();
     this.#heldMessagesMax = options.heldMessagesMax ?? HELD_MESSAGES_MAX;
     this.#onFault = options.onFault;
-    this.#injector = this.#createInjector(options.plan ?? NO_FAULTS);
+    const { plan = NO_FAULTS } = options;
+    this.#injector = this.#createInjector(plan);
   }
 
   /**
@@ -116,7 +122,11 @@ export class FaultyTransport implements Transport {
     return this.#cancels.size;
   }
 
-  /** Applies `plan` to subsequent messages. Messages that are already delayed are unaffected. */
+  /**
+   * Applies `plan` to subsequent messages. Messages that are already delayed are unaffected.
+   *
+   * @throws InvalidValueError if the plan is invalid. The previous plan then stays active.
+   */
   setPlan(plan: FaultPlan): void {
     this.#injector = this.#createInjector(plan);
   }
@@ -182,7 +192,8 @@ export class FaultyTransport implements Transport {
     return this.#inner.close();
   }
 
-  #createInjector(plan: FaultPlan): FaultInjector {
+  #createInjector(input: FaultPlan): FaultInjector {
+    const plan = parsePlan(input, "plan");
     return new FaultInjector(plan, this.#seed, this.#robots, this.#sharedSeed, LINKS_MAX);
   }
 

@@ -1,7 +1,6 @@
 /**
  * Fault plans specify which faults to inject, where, when and how often. The same plan works with
- * every transport and with the simulator. Validation is in `plan_schema.ts`, so that robots do not
- * load the validator at startup.
+ * every transport and with the simulator. `parse_plan.ts` validates plans.
  *
  * @module
  */

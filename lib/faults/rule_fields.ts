@@ -1,6 +1,6 @@
 /**
- * Describes the fields of fault rules. This module derives their TypeScript types. Validators are
- * built separately in `rule_schemas.ts`, so that robots do not have to load the validation library.
+ * Describes the fields of fault rules. This module derives their TypeScript types, and
+ * `parse_plan.ts` validates plans against them.
  *
  * @module
  */

@@ -8,8 +8,8 @@ import { randomUUID } from "node:crypto";
 import { primaryOf, type RedisClient } from "./client.ts";
 import { isRobotId, type RobotId } from "../../lib/ids.ts";
 import { describeRule } from "../../lib/faults/describe.ts";
-import { familyOf, type FaultPlan, NO_FAULTS } from "../../lib/faults/plan.ts";
-import { FaultInjector } from "../../lib/faults/fault_injector.ts";
+import { type FaultPlan, NO_FAULTS } from "../../lib/faults/plan.ts";
+import { decodePlan } from "../../lib/faults/parse_plan.ts";
 import { monotonicNowMs } from "../../lib/platform/clock.ts";
 import { appendEvents } from "./event_stream.ts";
 import type { RosterEntry, RunConfig, RunState } from "./run_config.ts";
@@ -318,7 +318,7 @@ export class RunStore {
     const [version, plan] = await this.redis.hmget(this.keys.faults, "version", "plan");
     return {
       version: version ?? undefined,
-      plan: plan ? parseStoredPlan(plan) : NO_FAULTS,
+      plan: plan ? decodePlan(plan) : NO_FAULTS,
     };
   }
 
@@ -389,20 +389,4 @@ function* shareBatches(shares: ReadonlyMap<RobotId, Uint8Array>): Generator<(str
 
 function planFields(plan: FaultPlan): { plan: string; inWords: string } {
   return { plan: JSON.stringify(plan), inWords: plan.rules.map(describeRule).join("; ") };
-}
-
-/**
- * Parses a stored plan with basic checks, in case it was edited by hand. The CLI validates plans
- * fully before storing them.
- */
-function parseStoredPlan(json: string): FaultPlan | undefined {
-  try {
-    const plan = JSON.parse(json) as FaultPlan;
-    if (plan.rules.some(({ kind }) => familyOf(kind) === undefined)) return undefined;
-    // Describing a rule throws if a field has the wrong shape.
-    plan.rules.map(describeRule);
-    return new FaultInjector(plan, "").plan;
-  } catch {
-    return undefined;
-  }
 }

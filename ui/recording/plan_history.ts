@@ -4,6 +4,7 @@
  * @module
  */
 import { describeRule } from "../../lib/faults/describe.ts";
+import { decodePlan } from "../../lib/faults/parse_plan.ts";
 import { type FaultPlan, isPartitionRule, type Rule } from "../../lib/faults/plan.ts";
 import type { HearsayEvent } from "../../lib/events.ts";
 
@@ -53,7 +54,8 @@ export class PlanHistory {
   }
 
   apply({ reason, atMs }: HearsayEvent): void {
-    const plan = parsePlan(reason ?? "");
+    // The plan is untrusted, because any client can write to the event stream.
+    const plan = decodePlan(reason ?? "");
     if (plan === undefined) return;
     this.#hasChanged ||=
       this.#first !== undefined && JSON.stringify(plan) !== JSON.stringify(this.#last);
@@ -75,19 +77,5 @@ export class PlanHistory {
       return { rule, fromMs: Math.max(nowMs, afterMs), toMs: untilMs };
     });
     this.#partitions = [...before, ...added].filter(({ fromMs, toMs }) => fromMs < toMs);
-  }
-}
-
-/**
- * Parses a fault plan, or returns `undefined` if it is malformed. The input is untrusted because
- * any client can write to the event stream.
- */
-function parsePlan(json: string): FaultPlan | undefined {
-  try {
-    const plan = JSON.parse(json) as FaultPlan;
-    plan.rules.map(describeRule);
-    return plan;
-  } catch {
-    return undefined;
   }
 }

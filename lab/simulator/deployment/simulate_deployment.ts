@@ -7,6 +7,7 @@
 import { robotName } from "../../../lib/ids.ts";
 import { seededRandom } from "../../../lib/random.ts";
 import { InvalidValueError } from "../../../lib/errors.ts";
+import { parsePlan } from "../../../lib/faults/parse_plan.ts";
 import { FaultInjector } from "../../../lib/faults/fault_injector.ts";
 import { SimulatedCluster } from "../cluster/simulated_cluster.ts";
 import type { Violation } from "../invariants/checker.ts";
@@ -37,7 +38,8 @@ const CHECK_MS_MAX = 3_600_000;
 
 /**
  * Returns a simulator for a workload. It stops at the first violation, and rejects with
- * `InvalidValueError` if the scenario has no deployment. Run one scenario at a time per thread.
+ * `InvalidValueError` if the scenario has no deployment or an invalid fault plan. Run one scenario
+ * at a time per thread.
  */
 export function simulateDeployment<App>(
   createWorkload: WorkloadFactory<App>,
@@ -71,6 +73,7 @@ class DeploymentRun<App> {
     const { deployment, seed, plan, faultsMs, latencyMs, latencyJitterMs } = scenario;
     if (deployment === undefined)
       throw new InvalidValueError("cannot simulate: the scenario has no deployment");
+    parsePlan(plan, "scenario.plan");
     const timeLimitMs = faultsMs + CHECK_MS_MAX + 2 * TRANSITION_MS_MAX;
     const ids = deployment.nodes.map((_, index) => robotName(index));
     this.#scenario = scenario;

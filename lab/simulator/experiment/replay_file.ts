@@ -9,7 +9,7 @@ import { dirname } from "node:path";
 import { z } from "zod";
 import { quote } from "../../../lib/format.ts";
 import { isObject, parseJson, stringifyJson } from "../../../lib/json.ts";
-import { locateIssue } from "../../../lib/faults/plan_schema.ts";
+import { tryParsePlan } from "../../../lib/faults/parse_plan.ts";
 import { UserError } from "../../../lib/platform/user_error.ts";
 import { VERSION } from "../../../lib/platform/version.ts";
 
@@ -32,6 +32,17 @@ const header = {
   /** Trace hash of the failing run. */
   trace: z.string(HASH_RULE).regex(/^[0-9a-f]{16}$/, HASH_RULE),
 };
+
+/** Message of the issue that {@linkcode planSchema} reports. */
+const PLAN_RULE = "a fault plan";
+
+/** Schema of a field that holds a fault plan. It leaves all checks to {@linkcode tryParsePlan}. */
+export const planSchema = z.unknown().transform((input, context) => {
+  const parsed = tryParsePlan(input);
+  if (parsed.ok) return parsed.plan;
+  context.addIssue(PLAN_RULE);
+  return z.NEVER;
+});
 
 /** The kind and schema of a replay file. */
 export interface ReplayFormat<T> {
@@ -76,11 +87,34 @@ export function parseReplay<T>(text: string, { kind, schema }: ReplayFormat<T>):
   if (parsed.success) return { ok: true, replay: parsed.data };
   const issue = parsed.error.issues[0]!;
   const { field, given } = locateIssue(issue, content, "the file");
+  if (issue.message === PLAN_RULE) {
+    // Parse the plan again now that its location is known, so that the message has the full path.
+    const plan = tryParsePlan(given, field);
+    if (!plan.ok) return plan;
+  }
   const problem =
     issue.code === "unrecognized_keys"
       ? `not have the field ${quote(issue.keys[0], QUOTE_CHARS_MAX)}`
       : `be ${issue.message}, got ${quote(given, QUOTE_CHARS_MAX)}`;
   return { ok: false, problem: `${field} must ${problem}` };
+}
+
+/**
+ * Returns the invalid field's path (such as `scenario.robots`) and value.
+ *
+ * @param rootName Name to use when the issue concerns `input` itself.
+ */
+export function locateIssue(
+  { path }: z.core.$ZodIssue,
+  input: unknown,
+  rootName: string,
+): { readonly field: string; readonly given: unknown } {
+  const keys = path.map((key) => (typeof key === "number" ? `[${key}]` : `.${String(key)}`));
+  const given = path.reduce<unknown>(
+    (value, key) => (value as Record<PropertyKey, unknown> | undefined)?.[key],
+    input,
+  );
+  return { field: keys.join("").replace(/^\./, "") || rootName, given };
 }
 
 /** Describes the expected value of a field whose schema has no custom message. */

@@ -5,10 +5,10 @@
  */
 import { z } from "zod";
 import { EXCHANGES } from "../../../robots/engine/robot.ts";
-import { planSchema } from "../../../lib/faults/plan_schema.ts";
 import { type Deployment, SIMPLE_STEP_KINDS } from "../world/deployment.ts";
 import { WORD_STRATEGIES } from "../world/scenario.ts";
 import { ROBOTS_MAX, VIRTUAL_MS_MAX, WORDS_MAX } from "./limits.ts";
+import { planSchema } from "./replay_file.ts";
 
 /** Upper bound for counts; larger values make no practical difference. */
 const COUNT_MAX = 1_000_000;

@@ -4,7 +4,7 @@
  * @module
  */
 import type { Rule } from "../../../lib/faults/plan.ts";
-import { parsePlan } from "../../../lib/faults/plan_schema.ts";
+import { tryParsePlan } from "../../../lib/faults/parse_plan.ts";
 import { robotName } from "../../../lib/ids.ts";
 import type { Scenario } from "../world/scenario.ts";
 import { firstThatFails, type Trials } from "./delta_debugging.ts";
@@ -144,6 +144,6 @@ function filterNames(
 
 /** Parses `fields` as a rule; returns an empty array if they are invalid. */
 function parseRule(fields: Fields): Rule[] {
-  const parsed = parsePlan({ rules: [fields] });
+  const parsed = tryParsePlan({ rules: [fields] });
   return parsed.ok ? [...parsed.plan.rules] : [];
 }

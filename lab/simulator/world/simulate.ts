@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { parsePlan } from "../../../lib/faults/parse_plan.ts";
 import type { Message } from "../../../robots/engine/message.ts";
 import type { ReplicaCodec } from "../../../robots/engine/replica.ts";
 import { SYNC_CODEC } from "../../../crdt/gossip/state_replica.ts";
@@ -63,8 +64,11 @@ export interface SimulateOptions {
 
 /**
  * Runs `scenario` until it completes, reaches its convergence deadline or violates an invariant.
+ *
+ * @throws InvalidValueError if the fault plan is invalid.
  */
 export function simulate(scenario: Scenario, options: SimulateOptions = {}): SimulationOutcome {
+  parsePlan(scenario.plan, "scenario.plan");
   const { recorder, checked = true } = options;
   const { strategy, words } = scenario;
   if (strategy !== undefined) {

@@ -4,10 +4,9 @@
  * @module
  */
 import { z } from "zod";
-import { planSchema } from "../../../lib/faults/plan_schema.ts";
 import type { Json } from "../../checkers/history.ts";
 import { MODELS } from "../../checkers/transactions/models.ts";
-import { replayFormat } from "../../simulator/experiment/replay_file.ts";
+import { planSchema, replayFormat } from "../../simulator/experiment/replay_file.ts";
 import {
   DELIVERIES,
   FAULT_KINDS,

@@ -261,7 +261,7 @@ test("end() keeps the first outcome and returns it to later callers", async () =
 test("faults() distinguishes an invalid plan from a missing plan", async () => {
   const store = await freshStore();
   expect((await store.faults()).plan).toEqual({ rules: [] });
-  for (const plan of ["{", "{}", '{"rules":[null]}', '{"rules":[{"kind":"loss","from":"r1"}]}']) {
+  for (const plan of ["{", "{}", '{"rules":[null]}', '{"rules":[{"kind":"loss","rate":30}]}']) {
     await store.redis.hset(store.keys.faults, { version: plan, plan });
     expect(await store.faults(), plan).toEqual({ version: plan, plan: undefined });
   }

@@ -31,6 +31,7 @@ import { SystemPopulation } from "./system_population.ts";
  *   apply. A run without a client operation has a `no_operations` violation.
  * @throws InvalidTypeError if `system` is malformed. The returned function throws it if the
  *   scenario or an invariant is malformed, or if a hook is asynchronous or returns the wrong type.
+ * @throws InvalidValueError from the returned function if the scenario's fault plan is invalid.
  */
 export function simulateSystem<M, Operation, Node extends SystemNode<M, Operation>>(
   system: System<M, Operation, Node>,

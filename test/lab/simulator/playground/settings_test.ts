@@ -16,7 +16,7 @@ import {
   activeFault,
   toggleFault,
 } from "../../../../lab/simulator/playground/settings.ts";
-import { parsePlan } from "../../../../lib/faults/plan_schema.ts";
+import { tryParsePlan } from "../../../../lib/faults/parse_plan.ts";
 
 describe("URL fragment", () => {
   it.each(LESSON.map(({ title, settings }) => [title, settings] as const))(
@@ -44,7 +44,7 @@ describe("URL fragment", () => {
         }
         expect(parseFragment(toFragment(settings))).toEqual(settings);
         for (const variant of variantsOf(settings)) {
-          expect(parsePlan(scenarioOf(settings, variant).plan)).toMatchObject({ ok: true });
+          expect(tryParsePlan(scenarioOf(settings, variant).plan)).toMatchObject({ ok: true });
         }
       }),
     );

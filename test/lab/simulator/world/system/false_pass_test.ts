@@ -133,10 +133,6 @@ test.each<[string, object]>([
 test.each<[string, object]>([
   ['unknown property "faults"', { faults: [] }],
   ["robots must be a number", { robots: "3" }],
-  ['unknown property "rule"', { plan: { rules: [], rule: [] } }],
-  ["kind must be a kind of fault rule", { plan: { rules: [{ kind: "los" }] } }],
-  ['unknown property "ratio"', { plan: { rules: [{ kind: "loss", ratio: 1 }] } }],
-  ["rate must be a number", { plan: { rules: [{ kind: "loss" }] } }],
 ])("rejects a malformed scenario: %s", (problem, scenario) => {
   expect(() => run({}, scenario)).toThrow(problem);
 });

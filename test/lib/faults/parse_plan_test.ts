@@ -3,10 +3,9 @@
  *
  * @module
  */
-import { describe, expect, expectTypeOf, test } from "vitest";
-import type { z } from "zod";
-import { type FaultPlan, type Rule, RULE_KINDS, type RuleKind } from "../../../lib/faults/plan.ts";
-import { parsePlan, type planSchema } from "../../../lib/faults/plan_schema.ts";
+import { describe, expect, test } from "vitest";
+import { type Rule, RULE_KINDS } from "../../../lib/faults/plan.ts";
+import { tryParsePlan } from "../../../lib/faults/parse_plan.ts";
 import { examplePlan } from "../../support/example_plan.ts";
 
 const KINDS = RULE_KINDS.join(", ");
@@ -27,14 +26,14 @@ const EVERY_RULE: Rule[] = [
 
 /** Returns the validation error for a plan with `rules`, or "none". */
 function problem(...rules: unknown[]): string {
-  const parsed = parsePlan({ rules });
+  const parsed = tryParsePlan({ rules });
   return parsed.ok ? "none" : parsed.problem;
 }
 
 test("accepts an example rule of every kind, both before and after a JSON round trip", () => {
   const plan = examplePlan();
-  expect(parsePlan(structuredClone(plan))).toEqual({ ok: true, plan });
-  expect(parsePlan(JSON.parse(JSON.stringify(plan)))).toEqual({ ok: true, plan });
+  expect(tryParsePlan(structuredClone(plan))).toEqual({ ok: true, plan });
+  expect(tryParsePlan(JSON.parse(JSON.stringify(plan)))).toEqual({ ok: true, plan });
 });
 
 test("rejects missing required fields, mistyped fields and unknown fields for every rule kind", () => {
@@ -58,21 +57,24 @@ test("rejects missing required fields, mistyped fields and unknown fields for ev
 
 test("accepts boundary values and an empty rule list", () => {
   const plan = { seed: "7", rules: EVERY_RULE };
-  expect(parsePlan(structuredClone(plan))).toEqual({ ok: true, plan });
-  expect(parsePlan({ rules: [] })).toEqual({ ok: true, plan: { rules: [] } });
+  expect(tryParsePlan(structuredClone(plan))).toEqual({ ok: true, plan });
+  expect(tryParsePlan({ rules: [] })).toEqual({ ok: true, plan: { rules: [] } });
 });
 
-test("the schema's output type matches FaultPlan field by field", () => {
-  type Parsed = z.output<typeof planSchema>;
-  type Fields<R> = R extends { kind: infer K extends RuleKind }
-    ? `${K}.${keyof R & string}`
-    : never;
-  expectTypeOf<Parsed>().toExtend<FaultPlan>();
-  expectTypeOf<FaultPlan>().toExtend<Parsed>();
-  // Compare the field names too. The checks above would miss an optional field that exists only in
-  // the schema or only in `FaultPlan`.
-  expectTypeOf<Fields<Parsed["rules"][number]>>().toEqualTypeOf<Fields<Rule>>();
-  expectTypeOf<keyof Parsed>().toEqualTypeOf<keyof FaultPlan>();
+test("treats an optional field that is undefined as absent", () => {
+  const input = { seed: undefined, rules: [{ kind: "loss", rate: 1, carrying: undefined }] };
+  const plan = { rules: [{ kind: "loss", rate: 1 }] };
+  expect(tryParsePlan(input)).toStrictEqual({ ok: true, plan });
+});
+
+test("rejects holes in arrays and circular references", () => {
+  const withHole: unknown[] = [];
+  withHole.length = 1;
+  expect(tryParsePlan({ rules: withHole })).toMatchObject({ ok: false });
+  expect(problem({ kind: "deaf", robots: withHole })).toMatch(/^rules\[0\].robots\[0\] must be/);
+  const circular: Record<string, unknown> = { kind: "loss" };
+  circular["rate"] = circular;
+  expect(problem(circular)).toMatch(/^rules\[0\].rate must be a number/);
 });
 
 describe("validation messages", () => {
@@ -90,6 +92,8 @@ describe("validation messages", () => {
       'rules[0].kind must be a rule kind such as burst-loss, got "Burst_Loss"',
     ],
     [{ kind: "earthquake" }, `rules[0].kind must be one of ${KINDS}, got "earthquake"`],
+    [{ kind: "constructor" }, `rules[0].kind must be one of ${KINDS}, got "constructor"`],
+    [{ kind: ["loss"], rate: 1 }, `rules[0].kind must be one of ${KINDS}, got ["loss"]`],
     [{ kind: 7 }, `rules[0].kind must be one of ${KINDS}, got 7`],
     [{}, `rules[0].kind must be one of ${KINDS}, got undefined`],
     [7, "rules[0] must be an object with a kind, got 7"],
@@ -109,7 +113,22 @@ describe("validation messages", () => {
       { kind: "corrupt", rate: 1, bytes: 0 },
       "rules[0].bytes must be an integer from 1 to 1024, got 0",
     ],
-    [{ kind: "loss", rate: 0, afterMs: -1 }, "rules[0].afterMs must be a number >= 0, got -1"],
+    [
+      { kind: "loss", rate: 0, afterMs: -1 },
+      "rules[0].afterMs must be a finite number >= 0, got -1",
+    ],
+    [
+      { kind: "loss", rate: 0, untilMs: Infinity },
+      "rules[0].untilMs must be a finite number >= 0, got Infinity",
+    ],
+    [
+      { kind: "partition", groups: ["r1"] },
+      'rules[0].groups[0] must be an array of at least one robot, got "r1"',
+    ],
+    [
+      { kind: "store-amnesia", everyMs: 5, toString: 1 },
+      'rules[0] must have only the fields kind, afterMs, untilMs, everyMs, got "toString"',
+    ],
     [
       { kind: "loss", rate: 0, afterMs: 5, untilMs: 5 },
       "rules[0].untilMs must be later than afterMs (5), got 5",
@@ -139,7 +158,7 @@ describe("validation messages", () => {
       'rules[0].groups must be disjoint groups, got [["r1"],["r1"]]',
     ],
     [
-      { kind: "loss", rate: 0, rat: 1 },
+      { kind: "loss", rat: 1 },
       'rules[0] must have only the fields kind, from, to, afterMs, untilMs, carrying, rate, got "rat"',
     ],
     [
@@ -203,7 +222,7 @@ test.each([
   [{ rules: [], sed: "7" }, 'the plan must have only the fields seed, rules, got "sed"'],
   [{ rules: [], seed: 7 }, "seed must be a string, got 7"],
 ])("rejects the invalid plan %j", (input, expected) => {
-  expect(parsePlan(input)).toEqual({ ok: false, problem: expected });
+  expect(tryParsePlan(input)).toEqual({ ok: false, problem: expected });
 });
 
 test("the error message is one short line even if the invalid value is long or multiline", () => {
