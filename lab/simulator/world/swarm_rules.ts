@@ -6,10 +6,12 @@
 import {
   familyOf,
   type Rule,
+  RULE_DEFINITIONS,
   type RuleKind,
   type RuleOf,
   type Scope,
 } from "../../../lib/faults/plan.ts";
+import type { Fields } from "../../../lib/faults/rule_fields.ts";
 import type { SwarmRandom } from "./swarm_random.ts";
 
 type Generators = {
@@ -122,7 +124,16 @@ const GENERATORS: Generators = {
 
 /** Generates a rule of the given kind. The rule has no time window. */
 export function drawRule(kind: RuleKind, random: SwarmRandom): Rule {
-  return { kind, ...drawTargets(kind, random), ...GENERATORS[kind](random) } as Rule;
+  const targets = drawTargets(kind, random);
+  const values: Record<string, unknown> = GENERATORS[kind](random);
+  const fields: Fields = RULE_DEFINITIONS[kind].fields;
+  // Many values scale with the gossip period, so an extreme period can push them out of range.
+  for (const [name, value] of Object.entries(values)) {
+    const field = fields[name]!;
+    if (field.takes === "number")
+      values[name] = Math.max(field.min, Math.min(field.max, value as number));
+  }
+  return { kind, ...targets, ...values } as Rule;
 }
 
 /** Restricts `rule` to a random part of the fault phase. */

@@ -19,6 +19,7 @@ import {
   swarmScenario,
 } from "../../../../lab/simulator/world/swarm.ts";
 import { hash32 } from "../../../../lib/random.ts";
+import { parsePlan } from "../../../../lib/faults/parse_plan.ts";
 import { RULE_KINDS } from "../../../../lib/faults/plan.ts";
 
 function scenarios(
@@ -64,6 +65,16 @@ describe("swarmScenario", () => {
       expect(new Set(own).size).toBe(own.length);
     }
   });
+
+  test.each([0.001, 60_000, 1_000_000])(
+    "generates valid plans for a period of %d ms",
+    (gossipMs) => {
+      for (let seed = 1; seed <= 100; seed++) {
+        const { plan } = swarmScenario({ ...DEFAULT_SCENARIO, gossipMs }, String(seed));
+        expect(parsePlan(plan)).toEqual(plan);
+      }
+    },
+  );
 
   test("generates valid scenarios with a fault phase of 5 to 15 gossip periods", () => {
     for (const scenario of SCENARIOS) {
