@@ -14,7 +14,10 @@ export class EventQueue {
   readonly #deliveries: (() => void)[] = [];
   #isHeld = false;
 
-  /** Calls `deliver` after all earlier events, which is immediately unless the queue is held. */
+  /**
+   * Calls `deliver` after all earlier events have been delivered. That happens immediately, unless
+   * another delivery or a call to {@linkcode hold} is in progress.
+   */
   add(deliver: () => void): void {
     if (this.#isHeld) this.#deliveries.push(deliver);
     else this.hold(() => this.#deliveries.push(deliver));

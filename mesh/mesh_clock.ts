@@ -41,7 +41,10 @@ export class MeshClock {
   #offsetMs: number;
   #originMs: number;
   #epoch = 0;
-  /** Whether the most recent majority disagreed with this node's wall clock. */
+  /**
+   * Whether this node's wall clock disagreed with the majority the last time that there was one. If
+   * so, the node does not return to its wall clock when it loses all peers.
+   */
   #isOutvoted = false;
 
   /**
@@ -96,7 +99,9 @@ export class MeshClock {
     const local = this.time;
     const aheadMs = remote.nowMs - local.nowMs;
     if (remote.epoch === local.epoch && remote.originMs === local.originMs) {
-      // A report that seems to be behind was only delayed. One that is ahead reveals local drift.
+      // Both nodes follow the same clock. A report that is behind was only delayed by the network,
+      // so ignore it. A report that is ahead means that the local monotonic clock is slow, so catch
+      // up with it.
       this.#offsetMs += Math.max(0, aheadMs);
       this.#peerSkewsMs.set(id, remote.skewMs);
     } else {
@@ -157,7 +162,11 @@ function isSkewed(offsetMs: number): boolean {
   return Math.abs(offsetMs) >= SKEW_THRESHOLD_MS;
 }
 
-/** Orders two clocks: the higher epoch wins, then the longer uptime, then the earlier origin. */
+/**
+ * Returns whether clock `a` should replace clock `b`. The clock with the higher epoch wins. If the
+ * epochs are equal, the clock that has been running longer wins, and then the one that started at
+ * the earlier time.
+ */
 function takesPrecedence(a: MeshTime, b: MeshTime): boolean {
   if (a.epoch !== b.epoch) return a.epoch > b.epoch;
   const olderByMs = a.nowMs - a.originMs - (b.nowMs - b.originMs);

@@ -31,13 +31,23 @@ import { Replicator } from "./replication/replicator.ts";
 import { SendBacklog } from "./send_backlog.ts";
 import { TimerGroup } from "./timer_group.ts";
 
-/** Randomness in a writer name. A collision among a million names has a probability of 1e-10. */
+/**
+ * Number of random bytes in a writer name. A collision among a million names has a probability of
+ * 1e-10.
+ */
 const WRITER_NAME_BYTES = 9;
 
-/** Direct pushes cost no more bytes in total than a tree, and no peer can delay another. */
+/**
+ * Default number of peers that a node pushes a write to. It is high so that most meshes need no
+ * forwarding: direct pushes send no more bytes in total than a tree does, and a slow peer cannot
+ * delay the others.
+ */
 const FANOUT_DEFAULT = 64;
 
-/** Limit per peer on messages that the transport has not handed off. It may have none of its own. */
+/**
+ * Maximum size of the messages to one peer whose `send()` has not resolved yet. Further messages
+ * are dropped. The mesh needs its own limit because a custom transport may not have one.
+ */
 const SEND_BACKLOG_BYTES_MAX = 8 * 1024 * 1024;
 
 /** The resources that `Mesh.open()` acquires for a node. */
@@ -272,7 +282,8 @@ export class MeshCore {
     if (this.#isClosed || this.blocked === "all") return;
     if (this.blocked.size > 0 && this.blocked.has(senderOf(message) ?? "")) return;
     const [type, body] = [message[0], message.subarray(1)];
-    // Hold events, so that listeners never run while the member list is partly updated.
+    // Delay events until the whole message has been handled, so that listeners never see a partly
+    // updated member list.
     if (type === MEMBERSHIP) this.store.events.hold(() => this.membership.receive(body));
     else if (type === REPLICATION) this.replicator.receive(body);
     else if (type === OBSERVE) this.observers.receive(body);
@@ -323,7 +334,10 @@ export class MeshCore {
     if (payload.attachment) this.#effects.onAttachment(id, payload.attachment);
   }
 
-  /** Contacts a member that has failed or left, without adopting another node at its address. */
+  /**
+   * Contacts a member that has failed or left. If a different node now has the member's address,
+   * the handshake fails, so that node is not added to the mesh by accident.
+   */
   #reconnect({ id, address }: Member): void {
     if (this.#transport.reconnect === undefined) this.membership.ping(id);
     else tryAdvertisedAddress(address, (at) => this.#transport.reconnect!(id as RobotId, at));

@@ -53,7 +53,10 @@ export interface MeshOptions extends UdpOptions, MembershipOptions {
 /** Mesh options with the default ID filled in. */
 export type NodeOptions = MeshOptions & { readonly id: string };
 
-/** Randomness in a default ID. A collision among 1,000 members has a probability of 2e-9. */
+/**
+ * Number of random bytes in a default ID. A collision among 1,000 members has a probability of
+ * 2e-9.
+ */
 const DEFAULT_ID_BYTES = 6;
 
 const LOGGER_METHODS = ["info", "warn", "error"] as const;

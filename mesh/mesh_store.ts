@@ -24,7 +24,10 @@ import {
   type Value,
 } from "./values.ts";
 
-/** A change to the siblings of a stored key. Siblings are ordered newest first. */
+/**
+ * A change to the siblings of a stored key. Siblings are the concurrent writes to the key that no
+ * later write has replaced, ordered newest first.
+ */
 export interface StoredChange {
   /** The key, without the collection's prefix. */
   readonly key: string;
@@ -153,7 +156,7 @@ export class MeshStore {
   /** Like {@linkcode delete}, but returns false for an absent or expired key, even after closing. */
   deleteIfPresent(key: string): boolean {
     if (this.siblings(key).length > 0) return this.delete(key);
-    // An entry that has expired here may still be visible to peers, if this node's clock is fast.
+    // Delete an expired entry too. If this node's clock is fast, peers may still show the entry.
     if (!this.#isClosed) this.delete(key);
     return false;
   }
@@ -249,7 +252,9 @@ export class MeshStore {
     const { index } = this.#replica;
     for (const key of outdatedKeys) index.onChange(key, index.get(key));
     if (evictable.length > 0) {
-      // A sum's siblings are versions of one contribution. Evicting only a baseline would undo a delete.
+      // In a `sum` map, the siblings of a stored key are versions of one contribution, and one of
+      // them may record a delete. Evict them together, because evicting only that version would
+      // bring the deleted amount back.
       const removals = removalOf(
         evictable.flatMap((entry) =>
           entry.key.startsWith(KIND.sum) ? index.get(entry.key) : entry,
@@ -262,8 +267,9 @@ export class MeshStore {
   }
 
   /**
-   * Persists the retention times if most entries are waiting for eviction. Otherwise, a node that
-   * restarts more often than its TTLs would never evict anything.
+   * Persists the remaining retention times if most entries have expired and are waiting for
+   * eviction. A restart resumes from the persisted times, so without this, a node that restarts
+   * more often than its TTLs would never evict anything.
    */
   #checkpoint(): void {
     if (2 * this.#expiries.hiddenCount > this.#replica.size) this.#effects.compact();

@@ -11,7 +11,10 @@ export const MEMBERSHIP = 1;
 export const OBSERVE = 3;
 /** Report from a member to a subscribed observer. */
 export const REPORT = 4;
-/** Frame of the replication protocol. Type 2 was its incompatible predecessor. */
+/**
+ * Frame of the replication protocol. Do not reuse type 2, which belonged to an earlier,
+ * incompatible protocol.
+ */
 export const REPLICATION = 5;
 
 /** Prepends the type byte to a message body. */

@@ -1,5 +1,6 @@
 /**
- * Measures backpressure: the bytes per peer that the transport has not handed off yet.
+ * Measures backpressure: for each peer, the total size of the messages whose `send()` has not
+ * resolved yet.
  *
  * @module
  */

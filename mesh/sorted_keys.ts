@@ -116,7 +116,10 @@ function emptyLeaf(): TreeNode {
   return { keys: [], children: undefined, version: 0 };
 }
 
-/** Returns the index of the child that covers `key`, or of a leaf's last key up to `key`, or -1. */
+/**
+ * For a branch, returns the index of the child whose range contains `key`. For a leaf, returns the
+ * index of the last key that does not sort after `key`, or -1 if there is none.
+ */
 function floorIndex({ keys, children }: TreeNode, key: string): number {
   let low = children === undefined ? 0 : 1;
   for (let high = keys.length; low < high;) {

@@ -15,7 +15,8 @@ export class ArrivalOrder {
   constructor(initial: Iterator<string, void>, initialCount: number) {
     this.#unread = initial;
     this.#initialCount = initialCount;
-    // Start the iterator now, so that it excludes later arrivals.
+    // The iterator takes its snapshot on the first read. Read now, so that the snapshot does not
+    // include entries that arrive later.
     if (initialCount > 0) this.at(0);
   }
 

@@ -1,8 +1,8 @@
 /**
- * Storage for maps with an idempotent merge rule, such as `max`. A read merges the siblings of a
- * key, and a write replaces them with the merged value, so no state is kept per writer.
- * The exception is a writer's expiring contribution. It stays a separate sibling, because merging it
- * with others would change the lifetime of their values.
+ * Storage for maps with an idempotent merge rule, such as `max`. A read merges the siblings
+ * (concurrent writes) of a key, and a write replaces them with the merged value, so no state is
+ * kept per writer. Values that are added with a TTL are the exception. Each writer keeps those in a
+ * sibling of its own, because merging them with other values would change when those values expire.
  *
  * @module
  */

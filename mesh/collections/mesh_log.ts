@@ -139,7 +139,8 @@ export class MeshLog<V extends MeshInput = Value> {
     const end = this.#arrivals.length;
     let position = 0;
     for (const id of this.#store.keys(this.#prefix)) {
-      // The cursor stops before the first arrival that has not been yielded yet.
+      // A cursor is a position in arrival order, which can differ from log order. Advance it only
+      // past entries that have been yielded, so that resuming from it never skips an entry.
       while (position < end && this.#arrivals.at(position) <= id) position += 1;
       const entry = this.#read(id, position);
       if (entry !== undefined) yield entry;
@@ -173,7 +174,10 @@ export class MeshLog<V extends MeshInput = Value> {
     return `${this.#cursorScope}:${position}`;
   }
 
-  /** Returns the number of arrivals that a cursor has passed. */
+  /**
+   * Returns the position in arrival order at which `cursor` resumes. A cursor from another log,
+   * node or generation resumes at 0.
+   */
   #parseCursor(cursor: string): number {
     const [, scope, position] = /^([\w-]+):(\d+)$/.exec(cursor) ?? [];
     if (scope === undefined && cursor !== "")

@@ -2,8 +2,9 @@
  * Storage for counters and `sum` maps. Each writer's contribution to a key is stored under that key
  * followed by the writer's name, so concurrent additions never overwrite each other.
  *
- * An expiring contribution uses a one-time writer name, so it never merges with versions or
- * baselines of an earlier one. Its baselines inherit its deadline and are evicted with it.
+ * A contribution with a TTL is stored under a writer name that is used only once, so that it is
+ * never merged with an earlier contribution that has expired. Deleting the key writes a baseline
+ * (see `dots/contribution.ts`), which keeps the contribution's deadline and is evicted with it.
  *
  * @module
  */
@@ -33,11 +34,17 @@ export class Sums implements MergedValues<number> {
   readonly #prefix: string;
   /** For each key, the amount that each writer has added since the key was last deleted. */
   readonly #amounts = new ChurnMap<string, Map<string, number>>();
-  /** The keys of `#amounts`. The store also lists deleted keys, and each key once per writer. */
+  /**
+   * The keys of `#amounts`, in sorted order. The store's own key list is unsuitable, because it
+   * includes deleted keys and repeats each key for every writer.
+   */
   readonly #keys = new SortedKeys();
   /** Keys whose writers have to be sorted before their amounts are added up. */
   readonly #unsorted = new Set<string>();
-  /** Reported sums that already omit an expired contribution that is still in `#amounts`. */
+  /**
+   * The sum that listeners last received for a key, if it differs from the sum of `#amounts`. This
+   * happens when a contribution has passed its deadline but the store has not yet reported that.
+   */
   readonly #reportedEarly = new Map<string, number | undefined>();
   #lastSerial = 0;
 
@@ -92,7 +99,10 @@ export class Sums implements MergedValues<number> {
     return sum;
   }
 
-  /** Returns whether a contribution is past its deadline, which the cache reflects only later. */
+  /**
+   * Returns whether a contribution is past its deadline. `#amounts` keeps such a contribution until
+   * the store reports its expiry.
+   */
   #hasExpired(key: string, writer: string): boolean {
     if (!writer.includes(SERIAL_SEPARATOR)) return false;
     return this.#store.siblings(this.#storedKey(key, writer)).length === 0;

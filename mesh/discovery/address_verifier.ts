@@ -1,7 +1,8 @@
 /**
- * Verifies the advertised address of a member that sends from a different address. With a wrong one,
- * the member appears healthy to its seeds, but other nodes cannot connect to it. The member cannot
- * test this itself, because many NATs do not loop traffic back to its sender.
+ * Verifies the advertised address of a member whose datagrams come from a different address. If the
+ * advertised address is wrong, the member appears healthy to its seeds, but other nodes cannot
+ * connect to it. The member cannot test this itself, because many NATs do not loop traffic back to
+ * its sender.
  *
  * @module
  */

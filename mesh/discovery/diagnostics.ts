@@ -23,7 +23,10 @@ export interface MeshLogger {
   error(fields: object, message: string): void;
 }
 
-/** Limit on logged rejections per window. Strangers can trigger them at any rate. */
+/**
+ * Maximum number of refused handshakes that are logged per window. Anyone who can reach the port
+ * can cause them at any rate.
+ */
 const REJECTIONS_PER_WINDOW_MAX = 10;
 const REJECTION_WINDOW_MS = 60_000;
 
@@ -69,7 +72,8 @@ export class Diagnostics {
     const { reason, message } = rejectionError(rejection);
     if (messages.size >= REJECTIONS_PER_WINDOW_MAX || messages.has(message)) return;
     messages.add(message);
-    // Retrying a member that has stopped or been replaced fails routinely.
+    // A node keeps trying to reach members that have stopped or been replaced, so these failures
+    // are expected and need no warning.
     const isRoutine = reason === "identity" || OUTAGE_REASONS.has(reason);
     this.#log(isRoutine ? "info" : "warn", "handshake_rejected", rejection, message);
   }

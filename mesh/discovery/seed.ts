@@ -14,7 +14,10 @@ import {
   type SeedStatus,
 } from "./seed_status.ts";
 
-/** Pause between lookups at startup, when the records of other nodes are about to appear. */
+/**
+ * Initial pause between DNS lookups. It is short because nodes often start together, and the
+ * records of the other nodes may be about to appear.
+ */
 const LOOKUP_DELAY_MS_MIN = 250;
 /** Longest pause between lookups while the node has no peer. */
 const ALONE_LOOKUP_DELAY_MS_MAX = 4000;
@@ -83,15 +86,17 @@ export class Seed {
 
   get #lookupDelayMsMax(): number {
     if (!this.#context.isAlone()) return LOOKUP_DELAY_MS_MAX;
-    // Do not back off while the node is about to start a new mesh based on the answer.
+    // This node may soon start a new mesh because DNS lists no other node. Keep the lookups
+    // frequent until then, so that it does not decide on an outdated answer.
     const isDeciding =
       !this.#hasTimedOut || this.#records.some(({ isSelf, hasTimedOut }) => isSelf && !hasTimedOut);
     return isDeciding ? LOOKUP_DELAY_MS_MIN : ALONE_LOOKUP_DELAY_MS_MAX;
   }
 
   /**
-   * The records that should respond. A name such as `localhost` has both IPv4 and IPv6 records even
-   * if its nodes listen on only one, so a silent family is disregarded once the other responds.
+   * The records at which a node is expected to respond. A name such as `localhost` has both IPv4
+   * and IPv6 records even if its nodes listen on only one of them. Once a record of one address
+   * family has responded, the records of a silent family are therefore ignored.
    */
   get #expectedRecords(): readonly SeedRecord[] {
     const families = new Set(
@@ -137,7 +142,8 @@ export class Seed {
   /** Replaces the records. Known ones keep their order, because name servers shuffle answers. */
   #setRecords(records: readonly AddressRecord[]): void {
     const latest = new Map(records.map((record) => [record.address, record]));
-    // Caches can disagree, so wait for a pending record even if this answer omits it.
+    // DNS caches can disagree with each other. Keep a record whose response is still awaited, even
+    // if this answer omits it.
     const kept = this.#records.filter(({ address, isPending }) => latest.has(address) || isPending);
     for (const { address } of kept) latest.delete(address);
     const added = [...latest.values()].map((record) => new SeedRecord(record, this.#context));

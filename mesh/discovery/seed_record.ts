@@ -9,7 +9,10 @@ import { isLive, type Member } from "../membership/member.ts";
 import type { MeshTransport } from "../mesh_transport.ts";
 import { type SeedError, timeoutError } from "./seed_status.ts";
 
-/** How long a problem must last to count as a failure. Nodes that start together stay below it. */
+/**
+ * Time for which a seed must be unreachable before it is reported as failed. Nodes that are started
+ * together normally find each other sooner.
+ */
 export const FAILURE_DELAY_MS = 3500;
 
 /** The dependencies that all seeds of a node share. */

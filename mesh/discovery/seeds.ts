@@ -13,7 +13,10 @@ import { rejectionError, type SeedStatus } from "./seed_status.ts";
 
 export const SEED_TIMEOUT_MS_DEFAULT = 5000;
 
-/** Length of the grace period as a fraction of the seed timeout. */
+/**
+ * Length of the grace period as a fraction of the seed timeout. During the grace period, the
+ * initial sync waits for every seed, even if it has already received data from another peer.
+ */
 const GRACE_FRACTION = 0.1;
 
 /** How often to contact and check the seeds while the node is trying to join the mesh. */
@@ -117,7 +120,10 @@ export class Seeds {
     return [...this.#seeds.values()].flatMap(({ records }) => records);
   }
 
-  /** @param elapsedMs The nominal interval, so that a blocked event loop does not fail a seed. */
+  /**
+   * @param elapsedMs The scheduled interval. Using the measured time would report seeds as failed
+   *   whenever the event loop had been blocked.
+   */
   #tick(elapsedMs: number): void {
     const { after, nowMs } = this.#context.environment;
     const isAlone = this.#context.isAlone();
@@ -134,14 +140,16 @@ export class Seeds {
     this.#contactedAtMs = nowMs();
     const reached = this.#records.filter(({ isReached }) => isReached);
     for (const record of this.#records) if (!record.isReached) record.connect();
-    // Behind a load balancer, a known address can lead to an unknown node. Trying only one keeps
-    // idle traffic independent of the number of records.
+    // Also contact one address that has already responded, because behind a load balancer it can
+    // lead to a different node. Contacting only one keeps idle traffic independent of the number of
+    // records.
     if (reached.length > 0) reached[randomBelow(random, reached.length)]!.connect();
   }
 
   #onRejected(rejection: Rejection): void {
     const records = this.#records.filter(({ address }) => address === rejection.address);
-    // An identity mismatch concerns a former member. Any node is acceptable as a seed.
+    // An `identity` rejection comes from an attempt to reach a specific former member at this
+    // address. It is not a problem with the seed, where any node may respond.
     if (records.length === 0 || rejection.reason === "identity")
       this.#diagnostics.onRejected(rejection);
     else for (const record of records) record.onRejected(rejectionError(rejection));

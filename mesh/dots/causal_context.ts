@@ -1,6 +1,8 @@
 /**
- * The set of dots that a replica has seen. Deltas are merged in causal order, so the set has no
- * gaps and a version vector represents it exactly.
+ * The causal context: the set of changes that a replica has seen. Each change is identified by a
+ * dot, which is the name of its writer and that writer's sequence number. Deltas are merged in
+ * causal order, so the set has no gaps, and the highest sequence number of each writer (a version
+ * vector) represents it exactly.
  *
  * @module
  */

@@ -8,7 +8,10 @@
  * @module
  */
 
-/** Vacant slots are freed when they exceed this share of all slots. Chains stay near its inverse. */
+/**
+ * The slots of deleted keys are freed once they exceed this share of all slots. A key can then
+ * leave only about 64 dead entries in its hash bucket before V8 rehashes the `Map`.
+ */
 const VACANT_SHARE_MAX = 1 / 64;
 
 export class ChurnMap<K, V extends object> {

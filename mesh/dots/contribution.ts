@@ -40,7 +40,8 @@ export function amountOf(contribution: Contribution): number | undefined {
 /** Adds `amount` to a contribution. Only the contribution's own writer may do this. */
 export function increment(contribution: Contribution, amount: number): Contribution {
   const [version, total, baselineVersion, baselineTotal] = contribution;
-  // Restart from zero after a reset, because subtracting a large baseline would lose precision.
+  // After a reset, start the total and the baseline again from zero. Subtracting a large baseline
+  // from a large total would lose precision.
   if (version === baselineVersion) return [version + 2, amount, version + 1, 0];
   return [version + 1, total + amount, baselineVersion, baselineTotal];
 }

@@ -36,7 +36,10 @@ export interface Entry extends HlcTimestamp {
   readonly seq: number;
   readonly key: string;
   readonly value: EntryValue;
-  /** Absent if the entry is permanent. Its holder may substitute an expiry that counts down. */
+  /**
+   * The entry's expiry, which is absent if the entry is permanent. The node that stores the entry
+   * replaces this field with a `Countdown`, whose `retentionMs` decreases over time.
+   */
   expiry?: Expiry;
 }
 
@@ -65,7 +68,10 @@ const PAGE_BYTES = 32 * 1024;
 /** Limit on the names of writers and nodes, which are repeated on every page. */
 const NAME_LENGTH_MAX = 256;
 
-/** Limit on an encoded key and value. A larger entry could be received but not sent on. */
+/**
+ * Maximum size of an encoded key and value. This node could receive a larger entry, but could not
+ * fit it in a message to another peer.
+ */
 const ENTRY_BYTES_MAX = 125 * 1024;
 
 /** Limit on a received retention time, so that arithmetic on it stays within safe integers. */
@@ -78,7 +84,10 @@ const TEXT_ENTRY = 3;
 const BYTES_ENTRY = 4;
 const EXPIRY = 5;
 
-/** Returns a delta without changes that a replica can merge only once it has seen `context`. */
+/**
+ * Returns a delta that has no changes and depends on every dot in `context`. Requests such as
+ * `pull` use it to send a context to a peer.
+ */
 export function requirement(context: VersionVector): Delta {
   return Array.from(context, ([writer, requires]) => ({
     writer,

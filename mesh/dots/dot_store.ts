@@ -72,7 +72,10 @@ export class DotStore {
     return this.#size;
   }
 
-  /** A summary of the context: a replica that has seen these dots has seen all the others too. */
+  /**
+   * The heads: the latest dots, on which no other change in the context depends. A replica that has
+   * seen them has seen the whole context, so they serve as a short summary of it.
+   */
   get heads(): VersionVector {
     return this.#heads;
   }
@@ -104,8 +107,9 @@ export class DotStore {
   }
 
   /**
-   * Applies a section's removals without replicating them. Peers may later take the entries for
-   * deleted ones, so they must have expired.
+   * Removes the entries that a section lists as removed, without recording a change for peers. Use
+   * it only for expired entries: a peer that later syncs with this replica finds the entries
+   * missing, and concludes that they were deleted.
    */
   evict({ writer, removed }: DeltaSection): void {
     for (const range of removed)
@@ -177,7 +181,8 @@ export class DotStore {
     if (!this.isNew(delta)) return;
     const unseen: AppliedSection[] = [];
     for (const section of delta) unseen.push(yield* this.#unseenPart(section));
-    // Advance before changing entries, so that a commit during a pause depends on the entire delta.
+    // Advance the context before changing any entry, so that a commit that is made during a pause
+    // depends on the entire delta.
     this.#advance(unseen);
     yield* this.#addEntries(unseen);
     yield* this.#applyRemovals(unseen);
@@ -241,7 +246,10 @@ export class DotStore {
     }
   }
 
-  /** Adds a delta's dots to the context. They replace the heads that the delta depends on. */
+  /**
+   * Adds a delta's dots to the context and makes them heads. Existing heads that the delta depends
+   * on are no longer needed to summarize the context, so they are removed.
+   */
   #advance(delta: readonly AppliedSection[]): void {
     for (const { writer, requires, seq } of delta) {
       if (requires >= versionOf(this.#heads, writer)) this.#heads.delete(writer);
@@ -256,7 +264,10 @@ export class DotStore {
     return this.#byWriter.get(writer)?.within(range) ?? [];
   }
 
-  /** Adds an entry. It replaces the siblings that `unlink` has unlinked. */
+  /**
+   * Adds an entry. `unlink` is called for each existing entry of the same key, and returns true if
+   * it has removed that entry from this store. The key index then drops that entry too.
+   */
   #add(entry: Entry, unlink: (sibling: Entry) => boolean): void {
     const entries = this.#byWriter.get(entry.writer) ?? new WriterEntries();
     if (entries.isEmpty) this.#byWriter.set(entry.writer, entries);

@@ -66,7 +66,8 @@ function toSiblings(stored: Entry | Entry[] | undefined): readonly Entry[] {
 function shardOf(key: string): number {
   let hash = 0;
   for (let i = 0; i < key.length; i++) hash = (Math.imul(hash, 31) + key.charCodeAt(i)) | 0;
-  // The square root makes the shards differ in size, so that they do not all rehash together.
+  // The square root gives the shards different sizes, so that they do not all rehash at the same
+  // time.
   return Math.floor(Math.sqrt(hash & (SHARD_COUNT * SHARD_COUNT - 1)));
 }
 

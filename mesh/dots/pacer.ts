@@ -7,7 +7,10 @@
 /** Number of entries or ranges that are processed between pauses, which takes about 10 ms. */
 const ITEMS_PER_STEP = 2048;
 
-/** Pauses within a large merge, and after a series of small ones. A small merge is never split. */
+/**
+ * Counts merged items, and requests a pause during a large merge or after a series of small ones.
+ * It never interrupts a small merge, so readers see all of its changes at once.
+ */
 export class Pacer {
   #itemsInMerge = 0;
   #itemsSincePause = 0;

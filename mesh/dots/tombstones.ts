@@ -11,7 +11,10 @@ import type { DeltaSection, SeqRange } from "./delta.ts";
 /** Limit on the retained ranges and version numbers, which use about 100 bytes each. */
 const SIZE_MAX = 16_384;
 
-/** The limit for an empty store. */
+/**
+ * Number of ranges and version numbers that even an empty store retains. The limit grows with the
+ * store, up to `SIZE_MAX`.
+ */
 const SIZE_BASE = 256;
 
 /** Removed ranges of sequence numbers, keyed by writer. */
@@ -24,7 +27,10 @@ export interface AppliedSection extends DeltaSection {
 
 /** The removals of one delta. */
 interface Batch {
-  /** A replica that has seen these dots has also applied the removals. */
+  /**
+   * The dots of the delta that made the removals. A replica that has seen these dots has also
+   * applied the removals.
+   */
   readonly cause: readonly (readonly [writer: string, seq: number])[];
   readonly removed: readonly (readonly [writer: string, ranges: readonly SeqRange[]])[];
   readonly rangeCount: number;

@@ -1,5 +1,5 @@
 /**
- * The running expiry of a stored entry, and a queue that orders such entries by time.
+ * The countdown to the eviction of an entry with a TTL, and a queue that orders countdowns by time.
  *
  * @module
  */
@@ -17,7 +17,7 @@ export class Countdown implements Expiry {
   readonly deadlineMs: number;
   /** Monotonic time at which the retention ends. */
   readonly evictAtMs: number;
-  /** Whether the entry was last published to watchers as expired. */
+  /** Whether the store's watchers have been told that the entry has expired. */
   isHidden = false;
   readonly #monotonicMs: () => number;
 

@@ -19,7 +19,10 @@ export function hasExpiry({ expiry }: Entry): boolean {
   return expiry !== undefined;
 }
 
-/** Omits the siblings that were past their deadline at their last {@linkcode ExpiryIndex.update}. */
+/**
+ * Returns the siblings that are not hidden. A sibling is hidden if it was past its deadline when
+ * {@linkcode ExpiryIndex.update} was last called for its key.
+ */
 export function withoutHidden(siblings: readonly Entry[]): readonly Entry[] {
   return siblings.filter((entry) => !countdownOf(entry)?.isHidden);
 }
@@ -30,7 +33,12 @@ export class ExpiryIndex {
   readonly #visible = new CountdownQueue(deadlineOf);
   readonly #hidden = new CountdownQueue(deadlineOf);
   readonly #retained = new CountdownQueue(({ evictAtMs }) => evictAtMs);
-  /** By collection prefix, the last sibling to expire of each key that has no permanent one. */
+  /**
+   * For each collection prefix, a queue with one countdown per key that will expire. A key can have
+   * several concurrent writes (siblings) and exists until all of them have expired, so the queue
+   * holds the sibling with the latest deadline. Keys that have a sibling without a TTL are left
+   * out. This lets {@linkcode countExpiredKeys} count without scanning the collection.
+   */
   readonly #lastSiblings = new Map<string, CountdownQueue>();
   #addedCount = 0;
 

@@ -8,13 +8,19 @@ import type { Entry } from "../dots/delta.ts";
 import type { Cancel, Environment } from "../../lib/environment.ts";
 import type { ExpiryIndex } from "./expiry_index.ts";
 
-/** Number of entries that one sweep hides, and that it evicts, which takes about 10 ms. */
+/**
+ * Number of entries that one sweep hides, and also the number that it evicts. Such a sweep takes
+ * about 10 ms.
+ */
 const BATCH_SIZE = 1024;
 
 /** Longest pause between sweeps. Mesh time can jump, so a longer timer could miss a deadline. */
 const DELAY_MS_MAX = 1000;
 
-/** Uptime at the first checkpoint. It then doubles, so a crash loses at most half of the progress. */
+/**
+ * Uptime at which the remaining retention times are first persisted. Each later checkpoint happens
+ * at twice the previous uptime, so a crash forgets at most half of the time that has elapsed.
+ */
 const FIRST_CHECKPOINT_MS = 10_000;
 
 export interface ExpirySweeperEffects {
@@ -31,7 +37,10 @@ export class ExpirySweeper {
   readonly #startedAtMs: number;
   #checkpointUptimeMs = FIRST_CHECKPOINT_MS;
   #timer: { readonly atMs: number; readonly cancel: Cancel } | undefined;
-  /** The index's `addedCount` at the previous sweep, if that sweep left a backlog. */
+  /**
+   * The value of the index's `addedCount` after the previous sweep, or `undefined` if that sweep
+   * processed every entry that was due.
+   */
   #addedCountAtBacklog: number | undefined;
 
   constructor(index: ExpiryIndex, environment: Environment, effects: ExpirySweeperEffects) {
@@ -49,7 +58,8 @@ export class ExpirySweeper {
 
   #sweepWithin(delayMs: number): void {
     const atMs = this.#environment.nowMs() + delayMs;
-    // Timers have a resolution of one millisecond.
+    // Keep the current timer unless the new one would fire at least a millisecond earlier, which is
+    // the resolution of timers.
     if (this.#timer !== undefined && this.#timer.atMs < atMs + 1) return;
     this.#timer?.cancel();
     this.#timer = { atMs, cancel: this.#environment.after(delayMs, () => this.#sweep()) };
@@ -58,7 +68,9 @@ export class ExpirySweeper {
   #sweep(): void {
     this.#timer = undefined;
     const { addedCount } = this.#index;
-    // A fixed batch size would never catch up with a caller that writes more than that per turn.
+    // Enlarge the batch by the number of entries that were added since the last sweep. With a fixed
+    // size, sweeps would never catch up with a caller that writes more than one batch per turn of
+    // the event loop.
     const limit = BATCH_SIZE + addedCount - (this.#addedCountAtBacklog ?? addedCount);
     const [keys, evictable] = [this.#index.outdatedKeys(limit), this.#index.evictable(limit)];
     const hasBacklog = Math.max(keys.length, evictable.length) >= limit;

@@ -6,12 +6,13 @@
 import type { Expiry } from "../dots/delta.ts";
 import { InvalidValueError } from "../../lib/errors.ts";
 
-/** About 4,000 years, so that every deadline is a safe integer. */
+/** Maximum TTL, about 4,000 years. It ensures that every deadline is a safe integer. */
 const TTL_MS_MAX = 2 ** 47;
 
 /**
- * Time for which an expired entry is still stored. It covers the skew between nodes, so that a
- * write still replaces an entry that has expired on its own node but not yet on a peer.
+ * Time for which an entry is still stored after its deadline. Clocks differ slightly, so a peer may
+ * still show an entry that has expired on this node. A new write can replace the peer's copy only
+ * while this node still stores the entry.
  */
 const GRACE_MS = 1000;
 

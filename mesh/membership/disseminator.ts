@@ -1,6 +1,6 @@
 /**
- * SWIM's dissemination component. Membership updates are piggybacked on probes, and are also sent
- * in gossip rounds that run only while updates are queued.
+ * SWIM's dissemination component. Membership updates, also called rumors, are piggybacked on
+ * probes. They are also sent in gossip rounds, which run only while updates are queued.
  *
  * @module
  */

@@ -2,9 +2,10 @@
  * Cluster membership: SWIM with indirect probes, suspicion and Lifeguard's local health awareness.
  * Performs no I/O; the network, clock, randomness and timers are injected.
  *
- * Each member probes one peer per interval. If no ack arrives, it requests indirect probes and then
- * marks the peer as suspect. A suspect must refute with a higher incarnation or is declared dead.
- * Dead and departed members are reaped after a timeout.
+ * Each member probes one peer per interval. If no ack arrives, it asks other members to probe the
+ * peer, and then marks the peer as suspect. A suspect must refute the suspicion by announcing a
+ * higher incarnation number, or it is declared dead. Members that are dead or have left are reaped
+ * (removed from the member list) after a timeout.
  *
  * @module
  */
@@ -184,7 +185,10 @@ export class Membership {
     return sampleMembers(this.#table.livePeers.filter(filter), count, this.#environment.random);
   }
 
-  /** Joins through those of the given peers that are not live. Retries them for a minute. */
+  /**
+   * Requests the member list from each of the given peers that is not yet a live member. A peer
+   * that does not respond is retried for a minute.
+   */
   join(ids: readonly string[]): void {
     for (const id of ids) {
       if (this.#table.isLive(id)) continue;
@@ -275,8 +279,9 @@ export class Membership {
   }
 
   /**
-   * Merges a record received from a peer. A reported death counts only as a suspicion, because the
-   * reporter may be the one that was cut off. Each node thus waits for a refutation itself.
+   * Merges a record received from a peer. A report that a live member is dead counts only as a
+   * suspicion, because the reporter may be the node that was cut off. Each node therefore gives the
+   * member time to refute it before declaring the member dead.
    */
   #mergeReport(report: Member, reporter: string): void {
     const { id, status } = report;
@@ -397,7 +402,10 @@ export class Membership {
     this.#reconnector.tick();
   }
 
-  /** Sends one record without rumors, which could trigger an endless chain of corrections. */
+  /**
+   * Sends one member record. No other updates are piggybacked, because the recipient might correct
+   * those in turn, and the exchange of corrections might never end.
+   */
   #sendRecord(to: string, member: Member): void {
     const head = { kind: RUMORS, sender: this.self, seq: 0, target: "", payload: new Uint8Array() };
     this.#effects.send(to, encodeMembership(head, [encodeMember(member)]), true);
@@ -418,8 +426,9 @@ export class Membership {
     const member = this.#table.get(id);
     if (member === undefined || !isLive(member)) return;
     const suspect: Member = { ...member, status: "suspect", accuser: this.self.id };
-    // Each member times a suspicion itself, so every gossip round would add to the detection time.
-    // A busy or overloaded mesh relies on gossip alone, which batches updates.
+    // Each member starts its own timeout when it hears of a suspicion, so notifying members
+    // directly detects a failure sooner than gossip would. Skip this if the mesh is overloaded or
+    // already spreading other updates, because gossip batches updates into fewer messages.
     if (member.status === "alive" && isHealthy && this.#disseminator.isIdle) {
       const others = this.sample(SUSPICION_FANOUT, (each) => each.id !== id);
       for (const recipient of [member, ...others]) this.#sendRecord(recipient.id, suspect);

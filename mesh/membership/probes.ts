@@ -10,7 +10,10 @@ import { RoundTrips } from "./round_trips.ts";
 /** Maximum local health score. Probe timeouts are multiplied by `score + 1`. */
 const HEALTH_SCORE_MAX = 8;
 
-/** Lifeguard's local health multiplier. The score is 0 when healthy and rises with missed acks. */
+/**
+ * A node's estimate of its own health (Lifeguard's "local health multiplier"). The score is 0 for a
+ * healthy node and rises with each missed ack.
+ */
 class LocalHealth {
   #score = 0;
 

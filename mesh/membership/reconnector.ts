@@ -2,9 +2,10 @@
  * Keeps contacting nodes that are not live members, because they may be partitioned or may have
  * restarted without seeds. The rate is bounded, however many such nodes there are.
  *
- * Members that started before this node ("older" members) get half of all attempts. They were
- * all running when this node started, so later churn cannot add to their number. Of any two nodes
- * that a partition separates, one is older, and the other therefore retries it frequently.
+ * Members that started before this node ("older" members) get half of all attempts, and the others
+ * ("younger" members) get the other half. Nodes that start and stop later can only add to the
+ * younger group, so they cannot crowd out the older one. If a partition separates two nodes, one of
+ * them is older than the other, so the younger one keeps retrying it frequently.
  *
  * @module
  */
@@ -13,10 +14,16 @@ import { type Random, randomBelow } from "../../lib/random.ts";
 import type { Member } from "./member.ts";
 import type { MemberTable } from "./member_table.ts";
 
-/** How long to retry a silent seed. Configured seeds are added again before this time is up. */
+/**
+ * How long to retry a seed that does not respond. Configured seeds are added again before this time
+ * is up, so they are retried indefinitely.
+ */
 const SEED_RETRY_PERIOD_MS = 60_000;
 
-/** Maximum number of silent seeds. Every handshake adds one, so strangers could add many. */
+/**
+ * Maximum number of seeds that have not responded yet. Every node that completes a handshake is
+ * added as a seed, so an attacker could otherwise add any number.
+ */
 const SEEDS_MAX = 256;
 
 /** Maximum number of reaped members to retry. A larger sample would retry each one too rarely. */
@@ -25,13 +32,19 @@ const REAPED_MAX = 256;
 /** Limit on reaped members that left gracefully, so that they cannot displace partitioned ones. */
 const DEPARTED_MAX = 32;
 
-/** Probe intervals between attempts to reach a member that is still listed, per age group. */
+/**
+ * Number of probe intervals between attempts to reach members that have failed or left but are
+ * still in the member list. Each attempt contacts one older and one younger member.
+ */
 const LISTED_INTERVAL_TICKS = 2;
 
-/** Probe intervals between attempts to reach a reaped member, per age group. */
+/** Number of probe intervals between attempts to reach members that have been reaped. */
 const REAPED_INTERVAL_TICKS = 5;
 
-/** With this exponent, half of all attempts go to the most recent eighth of the candidates. */
+/**
+ * Exponent that biases the random choice toward recently added candidates. With 3, half of all
+ * attempts go to the most recent eighth of them.
+ */
 const RECENCY_BIAS = 3;
 
 export interface ReconnectorEffects {
@@ -101,7 +114,10 @@ export class Reconnector {
     }
   }
 
-  /** Picks from the larger age group at random, so that nodes retain different members. */
+  /**
+   * Picks a reaped member to stop retrying, from the older or the younger group, whichever is
+   * larger. The choice is random, so that different nodes keep retrying different members.
+   */
   #pickToEvict(members: readonly Member[]): Member {
     const [older, younger] = this.#splitByAge(members);
     const group = older.length > younger.length ? older : younger;

@@ -58,8 +58,9 @@ export class Suspicions {
   }
 
   /**
-   * IDs of the suspects to ask for a refutation directly, because gossip has not delivered one.
-   * Every suspicion passes through this phase before it can expire.
+   * IDs of the suspects whose refutation should have arrived by gossip by now. The caller contacts
+   * them directly. A suspect is listed until the minimum timeout has passed, so it is contacted
+   * before it can be declared dead.
    */
   get overdue(): string[] {
     const [nowMs, minTimeoutMs] = [this.#environment.nowMs(), this.#minTimeoutMs()];

@@ -27,7 +27,10 @@ export interface NodeSample {
   readonly metrics: MeshMetrics;
   /** A hash of the changes seen. Replicas with equal digests have equal entries. */
   readonly digest: number;
-  /** Changes seen per group of writers. A member with a lower count than another is missing some. */
+  /**
+   * Number of changes that the member has seen from each group of writers. If a member has a lower
+   * count than another member for some group, it is missing changes.
+   */
   readonly versions: ReadonlyMap<string, number>;
 }
 
@@ -40,10 +43,16 @@ const OPTIONAL_COUNTERS = [
   "diskBacklogBytes",
 ] as const;
 
-/** Durable writer names are random base64, so this prefix divides them into 4,096 groups. */
+/**
+ * Writers are grouped by this many leading characters of their names. The names of durable writers
+ * are random base64, so there are at most 4,096 groups.
+ */
 const GROUP_PREFIX_LENGTH = 2;
 
-/** Bounds the size of a context, which gains a writer with every restart, by adding up groups. */
+/**
+ * Summarizes a context by adding up the sequence numbers in each group of writers. A context gains
+ * a writer with every restart, whereas the summary has a bounded size.
+ */
 export function groupVersions(context: VersionVector): VersionVector {
   const groups = new Map<string, number>();
   for (const [writer, seq] of context) {

@@ -1,19 +1,31 @@
 /**
- * Detects missed changes by comparing digests with peers (Demers et al. 1987). A digest has a fixed
- * size, so idle traffic does not grow with the causal context. A peer whose digest differs is asked
- * for its heads, and gap repair pulls whatever they show to be missing.
+ * Detects missed changes by comparing digests with peers (Demers et al. 1987). A digest is a
+ * fixed-size hash of the causal context, so idle traffic does not grow with the context.
+ *
+ * If a peer's digest differs, this node asks for the peer's heads, which identify the latest
+ * changes that the peer has seen (see `DotStore.heads`). If this node has not seen them,
+ * `GapRepair` pulls the missing changes.
  *
  * @module
  */
 import type { Environment } from "../../lib/environment.ts";
 
-/** Rounds stop after this long without a change. Probes also carry digests, and never stop. */
+/**
+ * Anti-entropy rounds stop once the local state has not changed for this long. Differences are
+ * still detected afterward, because the failure detector's probes also carry digests.
+ */
 const IDLE_AFTER_MS = 5000;
 
-/** Time allowed for the local digest to catch up before the peer is asked for its heads. */
+/**
+ * Minimum delay before asking a peer for its heads. Changes that are already in flight often arrive
+ * in this time, which makes the request unnecessary.
+ */
 const SETTLE_MS = 50;
 
-/** Digests rarely match during concurrent writes, so requests back off to this many intervals. */
+/**
+ * Maximum number of sync intervals between two requests for heads. While nodes keep writing, their
+ * digests rarely match even if nothing was lost, so the requests become less frequent.
+ */
 const BACKOFF_MAX = 4;
 
 /** Number of past local digests to remember. */
@@ -29,7 +41,10 @@ export class AntiEntropy {
   readonly #environment: Environment;
   readonly #intervalMs: number;
   readonly #effects: AntiEntropyEffects;
-  /** Recent local digests. A peer that reports one of them has nothing new. */
+  /**
+   * Recent digests of the local state. A peer that reports one of them is in a state that this node
+   * has already passed through, so it has no changes that this node lacks.
+   */
   readonly #history = new Set<number>();
   #changedAtMs = -Infinity;
   #requestedAtMs = -Infinity;

@@ -5,7 +5,10 @@
  */
 import type { Cancel, Environment } from "../../lib/environment.ts";
 
-/** Enough to keep a local network busy, and about 20 ms of work for a receiver. */
+/**
+ * Backlog above which writers wait. It is enough to keep a local network busy, and takes a receiver
+ * about 20 ms to process.
+ */
 export const HIGH_WATER_MARK_BYTES: number = 256 * 1024;
 
 /** Committed changes that are still on their way; see `Mesh.writable()`. */
@@ -45,7 +48,8 @@ export class Backpressure {
   /** Releases the writers whose backlogs are low. Call it whenever a backlog may have shrunk. */
   update(): void {
     for (const [onWritable, backlogs] of this.#waiting) {
-      // Later writers wait for at least the same data.
+      // Stop at the first writer that must keep waiting. Later writers wait for the same data and
+      // more, so they cannot be ready either.
       if (backlogs.some((sizeBytes) => sizeBytes() > HIGH_WATER_MARK_BYTES)) return;
       this.#waiting.delete(onWritable);
       onWritable();

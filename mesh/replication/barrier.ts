@@ -1,16 +1,24 @@
 /**
- * Waits for the messages that peers have already sent to this node. A reply to a barrier queues
- * behind them, so the wait adapts to the round-trip time, the bandwidth and the load on both sides.
+ * Waits for the messages that peers have already sent to this node. The node sends each peer a
+ * `barrier` request, which the peer answers immediately. The reply queues behind the peer's earlier
+ * messages, so those have normally arrived by the time it does. Unlike a fixed delay, this wait
+ * adapts to the round-trip time, the bandwidth and the load on both sides.
  *
  * @module
  */
 import type { Cancel, Environment } from "../../lib/environment.ts";
 import { RequestIds } from "./request_ids.ts";
 
-/** A peer that sends nothing for this long is not waited for. One page takes 1.6 s at 20 kB/s. */
+/**
+ * Time after which the wait ends if no pending peer has sent any data. It allows for one page on a
+ * slow link, which takes 1.6 s at 20 kB/s.
+ */
 const SILENCE_MS = 2000;
 
-/** Limit on requests to a peer that keeps sending data, because it may be unable to receive. */
+/**
+ * Maximum number of requests in one wait. A peer that keeps sending data but cannot receive the
+ * requests would otherwise prolong the wait forever.
+ */
 const ATTEMPTS_MAX = 4;
 
 interface Round {

@@ -1,6 +1,8 @@
 /**
- * Pushes commits to peers: directly if the cluster is within the fanout, and otherwise down a tree.
- * A node takes over the children of a peer that is suspected or has fallen behind.
+ * Pushes commits (batches of local writes) to peers. If the node has at most `fanout` peers, it
+ * sends each commit to all of them. Otherwise the members form a tree, and each forwards the commit
+ * to its children. If a child is suspected of having failed or has fallen behind, its parent also
+ * sends the commit to that child's children.
  *
  * @module
  */
@@ -10,7 +12,10 @@ import { sizeOf } from "./channel.ts";
 import type { Partners } from "./partners.ts";
 import { SendWindow } from "./send_window.ts";
 
-/** Larger commits (over about 1 MiB) are skipped, and peers pull them at their own pace. */
+/**
+ * Maximum number of pages in a pushed commit, about 1 MiB. A larger commit is not pushed, and peers
+ * pull it at their own pace instead.
+ */
 const PUSH_PAGES_MAX = 32;
 
 export interface BroadcasterEffects {

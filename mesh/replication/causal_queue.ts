@@ -8,10 +8,16 @@
 import type { Delta } from "../dots/delta.ts";
 import type { Environment } from "../../lib/environment.ts";
 
-/** Limit on the waiting tasks. Dropping one is safe, because anti-entropy repairs the loss. */
+/**
+ * Maximum total size of the waiting tasks. Beyond it, the oldest task is dropped, which is safe
+ * because anti-entropy repairs the loss.
+ */
 const WAITING_BYTES_MAX = 16 * 1024 * 1024;
 
-/** Smaller tasks count as this size, which limits the search for a ready task to 2,048 of them. */
+/**
+ * Minimum size that a task counts for. Finding a ready task scans the whole queue, and this minimum
+ * limits the queue to 2,048 tasks.
+ */
 const TASK_BYTES_MIN = 8 * 1024;
 
 /** Size of the tasks that may start in one turn of the event loop: about 10 ms of work. */

@@ -2,6 +2,10 @@
  * Sends and receives replication messages of any size over a best-effort transport. A message is
  * delivered only when it is complete, so an interrupted transfer has no effect.
  *
+ * A message is split into pages. `send()` transmits all pages at once. For a large reply, `offer()`
+ * only announces the message, and the recipient fetches the pages at its own pace. Such a transfer
+ * is called an upload on the sender and a download on the recipient.
+ *
  * @module
  */
 import { type Delta, encodeDelta, type Page } from "../dots/delta.ts";
@@ -12,13 +16,19 @@ import { Download, Reassembly, type ReceivedDelta, WINDOW_PAGES_MAX } from "./do
 import { decodeFrame, encodeFrame, type Frame, type Header } from "./frame.ts";
 import { TransferTable } from "./transfer_table.ts";
 
-/** Limit on partly received messages: the largest push from each of 64 peers. */
+/**
+ * Maximum total size of partly received messages. It allows 64 peers to send a push of the maximum
+ * size at the same time.
+ */
 const INCOMING_BYTES_MAX = 64 * 1024 * 1024;
 
 /** Limit on the memory of uploads, which allows about 25 peers to fetch a million entries each. */
 const UPLOAD_BYTES_MAX = 256 * 1024 * 1024;
 
-/** An upload shares its entries with the replica, and holds only a reference to each. */
+/**
+ * Estimated memory use of an upload per entry. An upload does not copy the replica's entries; it
+ * holds only a reference to each.
+ */
 const REFERENCE_BYTES = 8;
 
 /** A partial message that has not grown for this long is no longer considered in flight. */
@@ -98,7 +108,7 @@ export class Channel {
     const message = { ...this.#self, seq: ++this.#lastSeq, header };
     const frames = Array.from(pages, (page, index) => encodePage(message, index, page));
     for (const to of recipients) this.#effects.onSent(message, to);
-    // A retransmitted digest would be outdated.
+    // Send digests without retransmission, because a digest that arrives late is outdated.
     for (const frame of frames) this.#effects.send(recipients, frame, "digest" in header);
   }
 

@@ -1,6 +1,7 @@
 /**
- * Waits for a peer to confirm that it has stored this node's state. The target is captured once per
- * call, so later writes do not delay it.
+ * Waits for a peer to confirm that it has stored this node's state. Each request has a target,
+ * which identifies the changes that this node had seen when the request was made. Later writes are
+ * not part of the target, so they do not delay the confirmation.
  *
  * @module
  */
@@ -23,7 +24,10 @@ export class Confirmations {
   /** Callbacks by ascending request ID. Each request's target includes all earlier targets. */
   readonly #waiting = new Map<number, () => void>();
   #latest: Request | undefined;
-  /** Repeated until it is answered, because a lagging peer may never reach the latest target. */
+  /**
+   * The request that is being retried. It is not replaced by newer requests while a caller waits
+   * for it, because under constant writes a lagging peer might never reach the newest target.
+   */
   #retried: Request | undefined;
   #isRetryScheduled = false;
 

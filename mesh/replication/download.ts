@@ -13,8 +13,9 @@ const WINDOW_PAGES_MIN = 8;
 export const WINDOW_PAGES_MAX = 32;
 
 /**
- * The window holds as many pages as arrived during this period. That keeps a fast link busy, and
- * limits how long other messages queue behind pages on a slow one.
+ * Period that sizes the window of outstanding page requests: the window equals the number of pages
+ * that arrived in the last period. That keeps a fast link busy, and on a slow link it limits how
+ * long other messages queue behind pages.
  */
 const WINDOW_MS = 2000;
 
@@ -113,8 +114,9 @@ export class Download {
   }
 
   /**
-   * Shortens the timeout. The download continues while pages arrive, because on a slow link it can
-   * itself crowd out the probes and make its source appear dead.
+   * Shortens the timeout, because the sender is reported to have failed or left. The download is
+   * not canceled: on a slow link, its own pages can delay the failure detector's probes and make a
+   * healthy sender appear dead.
    */
   suspectSource(): void {
     this.#timeoutMs = SUSPECT_TIMEOUT_MS;
@@ -134,7 +136,8 @@ export class Download {
       const isSilent = this.#environment.nowMs() - this.#receivedAtMs >= this.#timeoutMs;
       if (isSilent) return this.#effects.onEnd(undefined);
       const first = this.#pages.nextIndex;
-      // Pages beyond the highest one received may still be queued behind the missing page.
+      // Request the first missing page and any gaps up to the highest page received. Later pages
+      // may not be lost, but only queued behind the missing one.
       for (let index = first; index <= Math.max(first, this.#highestIndex); index++)
         if (!this.#pages.has(index)) this.#effects.fetch(index);
       this.#scheduleRetry(stalledMs + delayMs);

@@ -28,17 +28,26 @@ export interface JoinStatus {
 export type Header =
   /** The delta is a commit made by the node `root`. */
   | { readonly kind: "push"; readonly root: string }
-  /** Requests everything that is missing from the context that the delta requires. */
+  /**
+   * Requests the changes that the sender lacks. The delta has no entries, and only carries the
+   * sender's context.
+   */
   | { readonly kind: "pull"; readonly requestId: number }
   | { readonly kind: "pullReply"; readonly requestId: number; readonly status: JoinStatus }
-  /** Requests a reply once the recipient has stored everything that the delta requires. */
+  /** Requests a reply once the recipient has stored the changes that the delta depends on. */
   | { readonly kind: "confirm"; readonly requestId: number }
   | { readonly kind: "confirmReply"; readonly requestId: number }
-  /** Requests a reply once the recipient has merged what the delta requires; see `SendWindow`. */
+  /**
+   * Requests a reply once the recipient has merged the changes that the delta depends on. It is
+   * used for flow control; see `SendWindow`.
+   */
   | { readonly kind: "checkpoint" | "checkpointReply"; readonly offset: number }
   /** Requests an immediate reply; see `Barrier`. */
   | { readonly kind: "barrier" | "barrierReply"; readonly requestId: number }
-  /** Requests a reply whose delta requires everything that the recipient has seen. */
+  /**
+   * Requests the recipient's heads, which identify the latest changes that it has seen. The reply
+   * carries them as the dependencies of an empty delta.
+   */
   | { readonly kind: "heads" | "headsReply" }
   /** Reports the digest of the sender's context. The recipient replies if its own differs. */
   | { readonly kind: "digest" | "digestReply"; readonly digest: number };

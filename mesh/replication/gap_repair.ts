@@ -1,6 +1,10 @@
 /**
- * Pulls the dependencies of a blocked message, after barriers have shown that they are not in
- * flight. A pull would otherwise fetch a second copy of everything that is merely late.
+ * Pulls missing changes from a peer when a received message is blocked, which means that it depends
+ * on changes that this node has not seen.
+ *
+ * The missing changes may only be late, and a pull would then fetch a second copy of them. The
+ * repair therefore first waits for the messages that the likely senders have in flight (see
+ * `Barrier`), and pulls only if the message is still blocked.
  *
  * @module
  */
@@ -13,16 +17,25 @@ import type { Channel } from "./channel.ts";
 import type { MeshReplica } from "./mesh_replica.ts";
 import type { SyncScheduler } from "./sync_scheduler.ts";
 
-/** Time allowed for ordinary reordering before any message is sent. */
+/**
+ * Delay before a repair starts. Messages that were merely reordered normally arrive within this
+ * time, so they cause no extra traffic.
+ */
 const REORDER_MS = 50;
 
-/** The second barrier leaves the transport a round trip in which to retransmit. */
+/**
+ * Number of barriers to wait for before pulling. The second one gives the transport another round
+ * trip in which to retransmit a lost datagram.
+ */
 const BARRIER_ROUNDS = 2;
 
-/** Limit on the peers in one barrier, because one loss can block the commits of every writer. */
+/**
+ * Maximum number of peers that one barrier waits for. A single lost commit can block the later
+ * commits of every writer, and each repair would then contact every member.
+ */
 const BARRIER_PEERS_MAX = 4;
 
-/** Number of writers whose source is remembered. */
+/** Maximum number of writers for which the peer that last pushed their commits is remembered. */
 const SOURCES_MAX = 2048;
 
 export interface GapRepairOptions {
@@ -63,7 +76,8 @@ export class GapRepair {
     this.#isRunning = true;
     environment.after(REORDER_MS, () => {
       const blocked = tasks.filter((task) => this.#isBlocked(task));
-      // Choose a random sender, so that one that has crashed cannot hold up the others.
+      // Choose the sender to pull from at random. Always choosing the same one would stall all
+      // repairs if that sender had crashed.
       const groups = [...Map.groupBy(blocked, ({ from }) => from).values()];
       if (groups.length === 0) return this.#restart();
       const [task] = groups[randomBelow(environment.random, groups.length)]!;

@@ -1,8 +1,13 @@
 /**
- * Decides when a node has joined the mesh. The node pulls from every seed that responds. Other
- * newcomers prove nothing, so unless some peer has joined and has data, the node also pulls from
- * the other members and waits for silent seeds to time out. Each peer must also report its clock,
- * because reads and writes with a TTL are wrong until the node has adopted mesh time.
+ * Decides when a node has joined the mesh, which is when it has received the existing data.
+ *
+ * The node pulls from every seed that responds. A peer that has just started itself may not have
+ * the data yet, so an empty reply from it does not show that the mesh is empty. Until the node has
+ * synced with a peer that has joined and has data, it therefore also pulls from the other members,
+ * and waits for the seeds that have not responded to time out.
+ *
+ * Each peer must also report its clock, because reads and writes with a TTL are wrong until the
+ * node has adopted mesh time.
  *
  * @module
  */
@@ -33,7 +38,10 @@ export interface InitialSyncOptions {
 interface PeerProgress {
   pulls: number;
   unanswered: number;
-  /** The peer's phase at the time of its conclusive reply, if it has sent one. */
+  /**
+   * The peer's join phase when this node finished syncing with it. It is absent while the peer's
+   * replies leave open whether the mesh has more data.
+   */
   syncedPhase?: JoinStatus["phase"];
   hasReportedClock?: boolean;
 }
@@ -72,7 +80,7 @@ export class InitialSync {
   update(): void {
     if (this.#hasJoined) return;
     const [next] = this.#remainingPeers();
-    // Data that is already arriving counts even if its source is no longer a live member.
+    // Wait for a transfer that is in progress, even if its sender is no longer a live member.
     const isReceiving = !this.#hasSource && this.#options.isReceiving();
     if (!isReceiving && this.#isComplete()) this.#complete();
     else if (isReceiving || next !== undefined)
@@ -88,7 +96,8 @@ export class InitialSync {
     if (this.#hasJoined) return;
     if (phase === "joined" && hasData) this.#hasSource = true;
     const { membership, seeds } = this.#options;
-    // Another newcomer may know of a member with data that this node has not discovered yet.
+    // A peer that is still joining may know of a member with data that this node has not discovered
+    // yet. Rely on its reply only if both have the same member list, or after the seed timeout.
     const knowsSameMembers = roster === membership.roster || seeds.hasTimedOut;
     const progress = this.#progressOf(peer);
     progress.unanswered = 0;
@@ -137,7 +146,8 @@ export class InitialSync {
     const isReachable = (id: string): boolean => this.#progressOf(id).unanswered <= UNANSWERED_MAX;
     const awaitsSeeds = seeds.isPending && (!this.#hasSource || seeds.isInGracePeriod);
     if (awaitsSeeds || this.#remainingPeers().some(isReachable)) return false;
-    // A live peer whose replies do not arrive must not look like an empty mesh.
+    // If there are live peers, require a completed sync with at least one of them. Otherwise a node
+    // that receives no replies would conclude that the mesh is empty.
     const isAlone = this.#options.membership.size === 1;
     return (
       (isAlone && seeds.canStartAlone) || this.#progress.values().some((each) => each.syncedPhase)

@@ -1,6 +1,7 @@
 /**
  * Measures replication lag: the time on the mesh clock from a write until this node has applied it.
- * Each batch is measured once, by its oldest new value. Deletes have no timestamp.
+ * Each received delta gives one measurement, which is the age of its oldest new value. Deletes are
+ * not measured, because they have no timestamp.
  *
  * @module
  */
@@ -21,7 +22,10 @@ export class LagMeter {
     return { lagSumMs: this.#sumMs, lagCount: this.#count };
   }
 
-  /** Starts measuring the values outside `seen`. Call the result once the delta has been merged. */
+  /**
+   * Starts a measurement for the entries of `delta` that are not in the context `seen`. Call the
+   * returned function once the delta has been merged.
+   */
   start(delta: Delta, seen: VersionVector): () => void {
     let writtenAtMs = Infinity;
     for (const { writer, entries } of delta) {

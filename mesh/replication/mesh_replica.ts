@@ -31,7 +31,10 @@ export interface StorageStatus {
 export interface MeshReplicaOptions {
   /** ID of this node. */
   readonly id: string;
-  /** Name for durable writes. It is random, so neither a restore nor a wrong clock can repeat it. */
+  /**
+   * Writer name for this node's durable writes. It must never be reused, so it is random: a stored
+   * counter could repeat after restoring a backup, and a timestamp after the clock is set back.
+   */
   readonly writer: string;
   /** Generation name under which this node owns ephemeral entries. */
   readonly owner: string;

@@ -64,7 +64,10 @@ export class ReplicaJournal {
   readonly #effects: ReplicaJournalEffects;
   #appendedBytes = 0;
   #backlogBytes = 0;
-  /** Total size of the records that have left the backlog. */
+  /**
+   * Total size of the records that were in the backlog and whose write has since succeeded or
+   * failed.
+   */
   #settledBytes = 0;
   #snapshotBytes = 0;
   #snapshotEntries = 0;
@@ -150,8 +153,9 @@ export class ReplicaJournal {
   }
 
   /**
-   * Appends the records of a delta that is about to be merged. If it holds most of the state, as
-   * after a join, it counts as the latest snapshot, because compaction would only write it again.
+   * Appends the records of a received delta that is about to be merged. After a join, such a delta
+   * holds most of the state, and compacting the journal would only write the same data again. In
+   * that case the delta is counted as the latest snapshot, which postpones the next compaction.
    */
   appendReceived(records: readonly Uint8Array[], delta: Delta): void {
     this.append(records);
@@ -200,7 +204,9 @@ export class ReplicaJournal {
   }
 
   #compactIfLarge(): void {
-    // Deletes append very little, but they shrink the next snapshot.
+    // Scale the limit by the share of the snapshot's entries that still exist. Deletes add few
+    // bytes to the journal, so they would otherwise never trigger the compaction that frees their
+    // space.
     const liveShare = Math.min(1, (this.#effects.entryCount() + 1) / (this.#snapshotEntries + 1));
     const limitBytes = COMPACTION_THRESHOLD_BYTES + 3 * liveShare * this.#snapshotBytes;
     const isLarge = this.#snapshotBytes + this.#appendedBytes > limitBytes;
@@ -239,7 +245,8 @@ export class ReplicaJournal {
 
   #resume(): void {
     this.#isFailing = false;
-    // Watch the records that were appended during the retry.
+    // Records that were appended during the retry have not been flushed. An empty append flushes
+    // them and detects a new failure.
     this.append([]);
   }
 }

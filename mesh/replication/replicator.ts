@@ -1,7 +1,10 @@
 /**
- * The replication protocol. Local changes are committed and pushed to peers. A node that misses a
- * push notices a missing dependency or a differing digest, and pulls the difference from a peer.
- * Membership only selects the recipients; it never affects durable data.
+ * The replication protocol. Local changes are batched into commits, and each commit is pushed to
+ * peers as a delta. A node that misses a push finds out when a later message depends on the missing
+ * changes, or when a peer's digest differs from its own. It then pulls the missing changes from a
+ * peer. Membership only selects the recipients; it never affects durable data.
+ *
+ * `frame.ts` lists the messages, and `dots/dot_store.ts` explains dots, contexts and heads.
  *
  * @module
  */
@@ -29,10 +32,16 @@ import { Partners } from "./partners.ts";
 import { encodeRecords, ReplicaJournal, toRecords } from "./replica_journal.ts";
 import { SyncScheduler } from "./sync_scheduler.ts";
 
-/** Above this journal backlog, commits and merges wait, so that overwritten values coalesce. */
+/**
+ * Journal backlog above which commits and merges wait for the disk. Values that are overwritten
+ * locally during the wait never reach the journal, which helps the disk to catch up.
+ */
 const DISK_BACKLOG_BYTES_MAX = 16 * 1024 * 1024;
 
-/** Limit on confirmations that wait for the disk. Requesters repeat the ones that are dropped. */
+/**
+ * Maximum number of `confirm` requests from peers that wait for the disk. Further requests are
+ * dropped, and their senders retry them.
+ */
 const CONFIRMING_MAX = 1024;
 
 /** Number of peers asked to confirm a flush. The first reply is enough. */
@@ -144,7 +153,10 @@ export class Replicator {
     return this.#confirmations.request(heads, onConfirmed);
   }
 
-  /** Commits, and calls `onWritable` in a later turn once the backlog so far is low. */
+  /**
+   * Commits the local changes, and calls `onWritable` once the current backlog has fallen to the
+   * high-water mark. The call always happens in a later turn of the event loop.
+   */
   whenWritable(onWritable: () => void): Cancel {
     this.commit();
     const backlogs = this.#broadcaster.trackBacklogs();
@@ -250,7 +262,8 @@ export class Replicator {
       case "pull":
         return this.#enqueue(message, [], () => this.#onPull(from, header.requestId, delta));
       case "pullReply":
-        // A reply omits what the requester had, so it is valid only for the process that asked.
+        // A reply omits the changes that the requester already had. Ignore a reply to a request
+        // from before a restart, because this process may lack those changes.
         if (!this.#scheduler.requestIds.has(header.requestId)) return;
         return this.#enqueue(message, durablePart(delta), () =>
           this.#onPullReply(message, header.requestId, header.status),
@@ -266,7 +279,8 @@ export class Replicator {
       case "heads":
         return this.#sendContext([from], { kind: "headsReply" }, this.#replica.allHeads);
       case "headsReply":
-        // There is nothing to run, but gap repair pulls what a queued message is missing.
+        // The reply depends on the peer's heads. If this node has not seen them, the message stays
+        // in the queue, and gap repair pulls the missing changes. It needs no other handling.
         return this.#enqueue(message, delta, () => {});
       case "digest":
       case "digestReply":
@@ -288,7 +302,8 @@ export class Replicator {
   ): void {
     const isReady = (): boolean =>
       this.#diskBytes <= diskBytesMax && this.#replica.canMerge(dependencies);
-    // A download may exceed the queue's limit, and must not be dropped for that.
+    // Count a downloaded message as empty. It can be larger than the queue's size limit, and would
+    // otherwise be dropped after the whole transfer.
     const sizeBytes = isDownload ? 0 : sizeOf(pages);
     this.#queue.add({ from, dependencies, sizeBytes, isReady, run });
     this.#gapRepair.start();
@@ -303,14 +318,17 @@ export class Replicator {
   #onCheckpoint(message: Message, offset: number): void {
     const reply = (): void =>
       this.#channel.send([message.from], { kind: "checkpointReply", offset });
-    // Withholding the reply passes the backpressure of a slow disk on to the writer.
+    // Reply only once the journal's backlog is low, so that a slow disk on this node slows down the
+    // writer.
     this.#enqueue(message, message.delta, reply, HIGH_WATER_MARK_BYTES);
   }
 
   #onPull(from: string, requestId: number, request: Delta): void {
     this.commit();
     const hasData = this.#replica.durable.size > 0;
-    // A node that started an empty mesh may have found a peer with data since then.
+    // This node may have started as an empty mesh and only now be downloading data from a peer.
+    // Report that it is still joining, so that the requester does not conclude that the mesh is
+    // empty.
     const phase = !hasData && this.#channel.isDownloading ? "discovering" : this.initialSync.phase;
     const status = { phase, hasData, roster: this.#options.membership.roster };
     const delta = this.#replica.deltaSince(requiredContext(request));
@@ -324,7 +342,8 @@ export class Replicator {
     status: JoinStatus,
   ): Generator<void, void> {
     yield* this.#merge(from, delta, pages);
-    // Prompt the peer to pull whatever this node wrote or loaded before joining.
+    // Send the local digest, so that the peer notices and pulls any data that this node wrote or
+    // loaded from disk before it joined.
     if (this.initialSync.phase !== "joined") this.#sendDigest([from], "digestReply");
     this.antiEntropy.resetBackoff();
     this.initialSync.onReply(from, status);

@@ -1,8 +1,11 @@
 /**
  * End-to-end flow control for the commits pushed to one peer. The sender inserts checkpoints into
- * the stream of commits, and the peer acknowledges each one after merging everything before it.
- * Commits that do not fit in the window are skipped instead of queued. The next checkpoint then
- * makes the peer pull the current state, which omits overwritten values.
+ * the stream of commits, and the peer acknowledges each one after merging everything before it. The
+ * window is the amount of data that may be unacknowledged.
+ *
+ * A commit that does not fit in the window is skipped instead of queued. The next checkpoint
+ * depends on the skipped commits, so the peer pulls what it is missing. A pull transfers only the
+ * current values, which lets a slow peer catch up.
  *
  * @module
  */
@@ -10,13 +13,19 @@ import type { Cancel, Environment } from "../../lib/environment.ts";
 import { randomBelow } from "../../lib/random.ts";
 import { HIGH_WATER_MARK_BYTES } from "./backpressure.ts";
 
-/** Distance between checkpoints. Occasional small writes need no acknowledgment. */
+/**
+ * Number of pushed bytes between two checkpoints. Occasional small writes therefore cause no
+ * acknowledgments.
+ */
 const CHECKPOINT_BYTES = 32 * 1024;
 
 /** Limit on unacknowledged pushes. A writer that respects the high-water mark stays below it. */
 const WINDOW_BYTES = HIGH_WATER_MARK_BYTES + 2 * CHECKPOINT_BYTES;
 
-/** Limit on pushes to a suspected peer. If it is cut off, they only pile up in the transport. */
+/**
+ * Maximum number of bytes pushed to a peer while it is suspected of having failed. If the peer is
+ * unreachable, further pushes would only pile up in the transport.
+ */
 const SUSPECT_WINDOW_BYTES = 512;
 
 /** Time without an acknowledgment after which another checkpoint is sent. */
@@ -31,14 +40,20 @@ export interface SendWindowEffects {
   onChange(): void;
 }
 
-/** Offsets are byte positions in the stream of commits, including the skipped ones. */
+/**
+ * The flow control state for one peer. Each offset is a byte position in the stream of commits,
+ * including the skipped ones.
+ */
 export class SendWindow {
   readonly #environment: Environment;
   readonly #effects: SendWindowEffects;
   #endOffset: number;
   /** Commits before this offset no longer occupy the window. */
   #startOffset: number;
-  /** The peer must acknowledge this offset: the last checkpoint or skipped commit. */
+  /**
+   * The offset that the peer must acknowledge to have no backlog. It is the position of the last
+   * checkpoint or the end of the last skipped commit, whichever is later.
+   */
   #dueOffset: number;
   #ackedOffset: number;
   #checkpointOffset = 0;
@@ -69,7 +84,10 @@ export class SendWindow {
     return this.backlogBytes > 0 && this.#environment.nowMs() - this.#progressAtMs >= STALL_MS;
   }
 
-  /** Returns a function that reports how much of the current backlog writers still wait for. */
+  /**
+   * Returns a function that reports how many bytes of the current backlog are still unacknowledged.
+   * It reports 0 once the peer has stalled, so that writers stop waiting for that peer.
+   */
   trackBacklog(): () => number {
     const offset = this.#dueOffset;
     return () => (this.isStalled ? 0 : offset - this.#ackedOffset);
@@ -109,8 +127,9 @@ export class SendWindow {
   }
 
   /**
-   * Records that the peer is catching up. Only an acknowledgment ends a stall, because a peer whose
-   * disk hangs keeps fetching data and would otherwise block the writers again and again.
+   * Records that the peer is catching up, which postpones the time at which it counts as stalled.
+   * Once it has stalled, only an acknowledgment makes writers wait for it again. A peer whose disk
+   * hangs keeps fetching data, and would otherwise block the writers repeatedly.
    */
   onProgress(): void {
     if (!this.isStalled) this.#progressAtMs = this.#environment.nowMs();

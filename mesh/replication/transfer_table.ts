@@ -7,8 +7,9 @@
 import { TRANSFER_TIMEOUT_MS } from "./download.ts";
 
 /**
- * Every member may transfer at once, whatever the fanout, and a dropped download stalls until it
- * times out. This count is therefore generous, and the limit on bytes protects memory.
+ * Maximum number of unfinished transfers. It is generous, because all members may transfer at the
+ * same time regardless of the fanout, and a peer whose transfer is dropped waits until its download
+ * times out. The separate limit on bytes is what bounds memory use.
  */
 const TRANSFERS_MAX = 1024;
 

@@ -23,7 +23,11 @@ import { LogReader, Mirror } from "./subscribers.ts";
 /** The keys on which clients conflict. */
 export const HOT_KEYS = ["a", "b", "ü/c"];
 
-/** The mesh applies thousands of keys over several turns. A change this large may be one of them. */
+/**
+ * Change in the size of the bulk map from which the client assumes that a merge is in progress. The
+ * mesh applies a delta with thousands of keys over several turns of the event loop, and reads
+ * between those turns see only part of the delta.
+ */
 const LARGE_MERGE_KEYS = 1000;
 
 /** Upper bound on the pause between two turns of a large merge. */

@@ -1,6 +1,9 @@
 /**
- * Limits the work that replayed HELLOs can cause. Beyond a fixed rate, a HELLO must contain a recent
- * cookie. The cookie is public, but only a holder of the cluster key can put it under the MAC.
+ * Limits the work that an attacker can cause by replaying recorded HELLO datagrams, each of which
+ * costs a key exchange. Once HELLOs exceed a fixed rate, the responder sends a cookie (a random
+ * number that changes regularly) in a RETRY, and accepts only HELLOs that repeat it. The cookie is
+ * not secret, but a HELLO's MAC covers it, so only a holder of the cluster key can add it to a
+ * HELLO.
  *
  * @module
  */
@@ -10,7 +13,10 @@ import type { HandshakeOptions } from "./handshake_options.ts";
 /** Length of a rate limit window. A cookie is valid in its own window and the next one. */
 const WINDOW_MS = 4000;
 
-/** HELLOs per window that need no cookie. Answering them takes 1 to 2% of a core. */
+/**
+ * Number of HELLOs per window that are accepted without a cookie. Answering them takes 1 to 2% of a
+ * core.
+ */
 const UNPROVEN_PER_WINDOW_MAX = 64;
 
 export class Admission {

@@ -1,7 +1,8 @@
 /**
- * Congestion control. Bulk data is paced at the measured delivery rate, after BBR (Cardwell et al.,
- * "BBR: Congestion-Based Congestion Control", 2016), so random packet loss does not slow it down.
- * There are two differences from BBR:
+ * Congestion control. Bulk data is paced (spread out over time) at the measured delivery rate, as
+ * in BBR (Cardwell et al., "BBR: Congestion-Based Congestion Control", 2016), so random packet loss
+ * does not slow it down. Measurements are taken in rounds of about one round-trip time (RTT). There
+ * are two differences from BBR:
  *
  * - A small loss-based window (RFC 5681) is exempt from pacing. Short bursts are not delayed, and a
  *   busy event loop, which distorts the measurements, cannot throttle the link.
@@ -13,7 +14,10 @@
 import { ACK_DELAY_MS, type RoundTripEstimator } from "./round_trip.ts";
 import { CONTENT_BYTES_MAX, DATAGRAM_BYTES_MAX } from "./segment.ts";
 
-/** Initial and maximum unpaced window, in full datagrams. Node reads 32 per event loop turn. */
+/**
+ * Initial and maximum size of the unpaced window, which is the number of full datagrams that may be
+ * in flight before pacing starts. Node reads 32 datagrams per turn of the event loop.
+ */
 const UNPACED_WINDOW_MAX = 32;
 
 /** Minimum unpaced window after loss without queueing delay, which is probably random. */
@@ -22,13 +26,20 @@ const UNPACED_WINDOW_LOSSY = 16;
 /** Minimum unpaced window under congestion. */
 const UNPACED_WINDOW_MIN = 2;
 
-/** Pacing gain that doubles the rate every round, until the path is full. */
+/**
+ * Pacing gain during startup. The gain is the ratio of the sending rate to the estimated bandwidth.
+ * This value doubles the rate every round, until the bandwidth of the path is reached.
+ */
 const STARTUP_GAIN = 2 / Math.LN2;
 
-/** Number of rounds without growth after which the path is considered full. */
+/** Startup ends after this many rounds in which the delivery rate has not grown. */
 const STARTUP_ROUNDS = 3;
 
-/** Pacing gains of consecutive rounds: probe for bandwidth, drain the queue, then cruise. */
+/**
+ * Pacing gains of consecutive rounds after startup. The first round sends faster to test for more
+ * bandwidth, the second sends more slowly to drain the queue that this built up, and the others
+ * send at the estimated bandwidth.
+ */
 const GAIN_CYCLE = [1.5, 0.6, 1, 1, 1, 1];
 const DRAIN_PHASE = 1;
 
@@ -38,7 +49,10 @@ const GROWTH_MIN = 1.2;
 /** Limit on data in flight, as a multiple of the bandwidth-delay product. */
 const WINDOW_GAIN = 2;
 
-/** Average loss rate that is tolerated despite queueing delay, which a busy peer also causes. */
+/**
+ * Average loss rate up to which the path is never considered congested, even if the RTT has risen.
+ * A busy peer also raises the RTT, so delay alone does not prove congestion.
+ */
 const LIGHT_LOSS_RATE = 0.04;
 
 /** Approximate number of segments that the average loss rate covers. */
@@ -50,7 +64,10 @@ const HEAVY_LOSS_RATE = 0.15;
 /** Factor by which the cap on data in flight rises in each round without congestion. */
 const CEILING_GROWTH = 1.1;
 
-/** Sending time that may go out as one burst when a full window opens or new data arrives. */
+/**
+ * Maximum burst, measured as milliseconds of data at the current pacing rate. A sender that has
+ * been idle or blocked by a full window may send this much at once.
+ */
 const BURST_MS = 4;
 
 /** One transmission of a segment, and the delivery counters at that time. */
@@ -66,7 +83,7 @@ export interface Transmission {
 
 /** Measurements of a round, which ends when a segment sent during it is acknowledged. */
 interface Round {
-  /** Order of the last transmission before the round. */
+  /** The `order` of the last transmission before the round began. */
   readonly afterOrder: number;
   /** Highest delivery rate. */
   bytesPerMs: number;
@@ -95,7 +112,10 @@ export class CongestionControl {
   /** Cap on data in flight, set to what the path delivered in the last congested round. */
   #ceilingBytes = Infinity;
   #pacedAtMs = -Infinity;
-  /** Whether only pacing delays the next transmission. */
+  /**
+   * Whether the sender has more data and room in the window, so that it is only waiting for the
+   * pacing timer.
+   */
   #isWaitingForTimer = false;
   #averageLossRate = 0;
 
@@ -143,7 +163,10 @@ export class CongestionControl {
     this.#inFlightBytes = 0;
   }
 
-  /** Records that the sender ran out of data, so a low rate says nothing about the path. */
+  /**
+   * Records that the sender ran out of data. A low delivery rate in this round then does not mean
+   * that the path is slow.
+   */
   onApplicationLimited(): void {
     this.#round.isApplicationLimited = true;
     this.#isWaitingForTimer = false;
@@ -168,7 +191,9 @@ export class CongestionControl {
 
   #pace(bytes: number, nowMs: number): void {
     const gain = this.#isStartup ? STARTUP_GAIN : GAIN_CYCLE[this.#phase % GAIN_CYCLE.length]!;
-    // Make up for a late timer. Otherwise, a busy sender would measure an ever lower rate.
+    // If the pacing timer fired late, allow the sender to catch up on all of the lost time.
+    // Otherwise, a busy sender would send below the pacing rate, measure that lower rate as the
+    // bandwidth, and slow down further in every round.
     const earliestMs = this.#isWaitingForTimer ? -Infinity : nowMs - BURST_MS;
     const startMs = Math.min(nowMs, Math.max(this.#pacedAtMs, earliestMs));
     this.#pacedAtMs = startMs + bytes / (gain * this.#bytesPerMs);
@@ -176,7 +201,9 @@ export class CongestionControl {
   }
 
   #endRound(round: Round): void {
-    // Losses are detected a round late, when the sender may have little left in flight.
+    // A loss is detected one round after the segment was sent, and by then the sender may have
+    // little data in flight. Compare the losses with the larger of the two rounds, so that the loss
+    // rate is not overestimated.
     const deliveredBytes = Math.max(round.deliveredBytes, this.#previousRoundBytes);
     const lossRate = round.lostBytes / (round.lostBytes + deliveredBytes);
     const hasQueue = round.roundTripMsMin > GROWTH_MIN * this.#roundTrip.minimumMs + ACK_DELAY_MS;

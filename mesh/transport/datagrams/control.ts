@@ -26,8 +26,9 @@ import { CHECKSUM_BYTES, type ClusterKey, TAG_BYTES } from "./seal.ts";
 export const PROTOCOL_VERSION = 2;
 
 /**
- * The first handshake message. Version 1, which had no version field, used this number for DATA. It
- * responds with a HELLO of its own, which {@linkcode isVersion1Hello} recognizes.
+ * The first handshake message. Protocol version 1 had no version field and used this number for
+ * DATA. A version 1 node therefore responds with a HELLO of its own, which
+ * {@linkcode isVersion1Hello} recognizes so that the mismatch can be reported.
  */
 export const HELLO = 3;
 export const HELLO_REPLY = 4;

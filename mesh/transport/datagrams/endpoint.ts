@@ -101,7 +101,8 @@ export class Endpoint {
     } else if (peer === undefined) {
       handlers.lost(to, 1, "unreachable");
     } else if (unreliable && hasFailedToConnect(peer)) {
-      // Pinging a dead peer must cost one datagram, not a full series of handshake attempts.
+      // Make a single handshake attempt instead of a series with retries, so that pinging a dead
+      // peer costs only one datagram.
       this.reconnect(to, peer.route.advertised ?? peer.route.address);
     } else if (!unreliable || !peer.link.sendUnreliable(message)) {
       if (!peer.link.send(message)) handlers.lost(to, 1, "outbox-full");
@@ -199,8 +200,10 @@ export class Endpoint {
   }
 
   /**
-   * Discards the state of a peer's other generations. That includes half-open sessions, which an
-   * attacker could otherwise complete with a withheld datagram to displace the running process.
+   * Discards the state of a peer's other generations. That includes half-open sessions, whose
+   * handshake this node has answered but not yet seen completed. An attacker could otherwise
+   * complete one by releasing a datagram that it had held back, and this node would switch from the
+   * peer's running process to one that has exited.
    */
   #setGeneration(peer: Peer, generation: string): void {
     if (peer.generation !== undefined) this.#lost(peer.id, peer.link.reset());

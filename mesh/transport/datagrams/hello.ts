@@ -15,12 +15,18 @@ export const GENERATION_BYTES_MAX = 128;
 
 export const NO_COOKIE = 0;
 
-/** Minimum body size of a HELLO with a cookie. No reply has a larger body. */
+/**
+ * Size to which the body of a HELLO with a cookie is padded. A responder never sends more bytes
+ * than it received, and this size is enough for the largest reply.
+ */
 const PADDED_BYTES = 256;
 
 export interface Hello {
   readonly isEncrypted: boolean;
-  /** Checksum of the cluster name. It only explains a mismatch, which the prologue enforces. */
+  /**
+   * Checksum of the cluster name, which lets the responder report that the names differ. It is not
+   * a security check; the Noise prologue is what makes the handshake fail for another name.
+   */
   readonly clusterTag: number;
   /** The value of the responder's last RETRY, which proves that the HELLO is recent. */
   readonly cookie: number;

@@ -64,7 +64,10 @@ export interface ConnectOptions {
   readonly triesMax?: number;
   /** Called after each attempt that times out, with the number of attempts so far. */
   readonly onTimeout?: (tries: number, isLast: boolean) => void;
-  /** Callbacks that receive the ID of the responder. Set only if the application dialed. */
+  /**
+   * Callbacks that receive the ID of the responder. They are set only if the application requested
+   * the handshake (dialed), and not if the endpoint started it to deliver a message.
+   */
   readonly listeners?: ((id: RobotId) => void)[];
 }
 
@@ -79,7 +82,10 @@ interface PendingHandshake extends ConnectOptions {
   readonly startedAtMs: number;
   offer: Offer;
   cookie: number;
-  /** Cookies sent in this attempt. The first may be another node's, relayed by an attacker. */
+  /**
+   * Cookies that have been sent in this attempt. Each new cookie is tried, because an attacker may
+   * have relayed the HELLO to another node, whose RETRY then arrives before the real one.
+   */
   readonly triedCookies: Set<number>;
   hasReachedSelf: boolean;
   /** Whether the attempts have ended, so that the handshake only waits for a late reply. */
@@ -228,7 +234,8 @@ export class Initiator {
       message: offer.noise.message,
     });
     const datagram = encodeControl(HELLO, token, body, offer.key);
-    // A dialed node need not be a peer, so the medium must not store a route for it.
+    // Omit the ID if the application requested the handshake. The medium stores a route for every
+    // ID that it is given, and the node at that address may never become a peer.
     const to = listeners === undefined ? handshake.to : undefined;
     for (const address of new Set(addresses())) {
       for (let copy = 0; copy < copies; copy++) this.#options.transmit(datagram, address, to);

@@ -92,7 +92,8 @@ export class Link {
    */
   sendUnreliable(message: Uint8Array): boolean {
     if (!this.#isOpen || message.length >= CONTENT_BYTES_MAX) return false;
-    // Without acknowledgments, a path that drops large datagrams would go unnoticed.
+    // Always split the message into small datagrams. It is not acknowledged, so the sender would
+    // not notice if the path dropped large ones.
     this.#path.sendSliced(this.#startDatagram().fixed(UNRELIABLE, 1).bytes(message).view(0));
     return true;
   }
@@ -265,7 +266,8 @@ export class Link {
     const { nowMs, after } = this.#options.environment;
     const delayMs = Math.max(0, atMs - nowMs());
     this.#cancelWake();
-    // An immediate wake-up is never rescheduled.
+    // Record an immediate wake-up as the earliest possible time, so that later calls do not cancel
+    // and restart its timer.
     this.#wakeAtMs = delayMs === 0 ? -Infinity : atMs;
     this.#cancelWake = after(delayMs, this.#pump);
   }

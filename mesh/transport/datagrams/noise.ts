@@ -161,7 +161,8 @@ class SymmetricState {
     const initial = name.length > digest.length ? digest : Buffer.concat([name], digest.length);
     const state = new SymmetricState(suite, initial, initial);
     state.#mixHash(prologue);
-    // Skip the third output of MixKeyAndHash, a cipher key that the `e` token replaces unused.
+    // The specification's MixKeyAndHash also derives a cipher key. Skip it, because the `e` token
+    // that follows replaces that key before it is used.
     const [chainingKey, hashInput] = state.#hkdf(psk);
     state.#chainingKey = chainingKey;
     state.#mixHash(hashInput);

@@ -12,7 +12,10 @@ import { REPLAY_WINDOW_SIZE } from "./replay_window.ts";
 import { type RetryOptions, RoundTripEstimator } from "./round_trip.ts";
 import type { QueuedSegment, SendQueue } from "./send_queue.ts";
 
-/** Bounds of the time allowed for reordering, in round trips. The minimum is also the increment. */
+/**
+ * Bounds of the time for which a segment may be late before it counts as lost, in round trips. The
+ * time grows by the minimum whenever a segment that was declared lost turns out to have arrived.
+ */
 const REORDER_TRIPS_MIN = 0.25;
 const REORDER_TRIPS_MAX = 2;
 
@@ -49,7 +52,7 @@ export class Outgoing {
   #probes: SentSegment[] = [];
   #first: number;
   #next: number;
-  /** Order of the latest transmission that is known to have arrived. */
+  /** The `order` of the latest transmission that is known to have arrived. */
   #deliveredOrder = 0;
   #reorderTrips = REORDER_TRIPS_MIN;
   #lossAtMs = Infinity;

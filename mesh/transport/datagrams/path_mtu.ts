@@ -2,9 +2,10 @@
  * Detects a path that silently drops large datagrams and falls back to small ones, after RFC 8899
  * (Packetization Layer Path MTU Discovery). Each direction is tested separately.
  *
- * A round sends one full-size and one small probe. Only a round in which the small probe alone is
- * acknowledged counts against the path, so an outage changes nothing. One acknowledged full-size
- * probe ends the fallback. Rounds are triggered by traffic, so an idle link sends none.
+ * Each round of the test sends one full-size and one small probe. A round fails only if the small
+ * probe is acknowledged and the full-size one is not, so an outage that drops both has no effect.
+ * After several failed rounds, the link splits its datagrams into small slices, until a full-size
+ * probe is acknowledged again. Rounds are triggered by traffic, so an idle link sends no probes.
  *
  * ```text
  * probe   0, MTU_PROBE, FULL_SIZE or SMALL, padding
@@ -19,7 +20,10 @@ import { SLICE_BYTES_MAX, SliceAssembler, sliceBody } from "./slices.ts";
 const SMALL = 0;
 const FULL_SIZE = 1;
 
-/** Failed rounds that indicate a black hole. RFC 8899 suggests 3, which heavy loss often reaches. */
+/**
+ * Number of failed rounds after which the path is assumed to drop all large datagrams (a "black
+ * hole"). RFC 8899 suggests 3, but heavy random loss often fails 3 rounds in a row.
+ */
 const FAILED_ROUNDS_MAX = 5;
 
 /** Minimum time before traffic triggers another round. */

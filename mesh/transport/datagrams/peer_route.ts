@@ -26,7 +26,10 @@ export class PeerRoute {
   advertised: string | undefined;
   readonly #options: PeerRouteOptions;
   #address: string;
-  /** The address that replaces the current one unless that responds. */
+  /**
+   * A new source address of the peer. It replaces the current address if the probes of the current
+   * address go unanswered.
+   */
   #candidate: string | undefined;
   #cancelTimer: Cancel | undefined;
   #probeCount = 0;
@@ -60,7 +63,10 @@ export class PeerRoute {
     if (this.#cancelTimer === undefined) this.#probe();
   }
 
-  /** Records the source of a duplicate, which is the original if an attacker's copy was faster. */
+  /**
+   * Records the source of a duplicate datagram. If an attacker's copy arrived first, the duplicate
+   * is the original, and it shows that the current address still works.
+   */
   onDuplicate(source: string): void {
     if (source === this.#address) this.reset(source);
   }

@@ -1,6 +1,8 @@
 /**
  * The responder's side of the handshake. A HELLO may be a replay, so it only creates a half-open
- * session. Checks run from cheapest to most expensive, and no response is larger than its HELLO.
+ * session, which becomes established when the initiator's first data arrives. Checks run from
+ * cheapest to most expensive. No response is larger than its HELLO, so an attacker who forges the
+ * source address cannot use this node to amplify traffic.
  *
  * @module
  */
@@ -34,7 +36,8 @@ import type { SessionTable } from "./session_table.ts";
 
 /**
  * Maximum number of cached replies, and therefore of half-open sessions. At the rate that
- * {@linkcode Admission} allows, replays need a minute to evict one.
+ * {@linkcode Admission} allows, an attacker who replays HELLOs needs a minute to push a genuine
+ * handshake out of the cache.
  */
 const REPLIES_MAX = 1024;
 
@@ -91,7 +94,8 @@ export class Responder {
   #accept(request: Request, hello: Hello, key: ClusterKey): boolean {
     const { self, generation, randomBytes } = this.#options;
     const noise = acceptNoise(noiseOptionsOf(key, this.#cluster), hello.message);
-    // The MAC has confirmed the key and the version, which leaves the name in the prologue.
+    // The MAC has confirmed the key and the protocol version. The only other input of the Noise
+    // handshake that can differ is the cluster name.
     if (noise === undefined) return this.#reject(request, "cluster");
     const peer = decodeIdentity(noise.payload);
     if (peer === undefined) return false;

@@ -31,14 +31,16 @@ export const RETRY_DEFAULTS: Required<RetryOptions> = {
 export const ACK_DELAY_MS = 5;
 
 /**
- * The minimum RTT covers the last two periods of this length that had traffic, so that a longer
- * route is not mistaken for a queue forever.
+ * Length of a measurement period. The minimum RTT is taken over the last two periods that had
+ * traffic. If older samples counted, a switch to a longer route would look like queueing delay
+ * forever.
  */
 const PERIOD_MS = 10_000;
 
 /**
- * Number of consecutive ambiguous acknowledgments that doubles the timeout. Karn's algorithm would
- * double it after each one, which stalls a link with random packet loss.
+ * Number of consecutive ambiguous acknowledgments that doubles the timeout. An acknowledgment is
+ * ambiguous if it is for a retransmitted segment, because it may answer either copy. Karn's
+ * algorithm would double the timeout after each one, which stalls a link with random packet loss.
  */
 const AMBIGUOUS_ACKS_PER_BACKOFF = 16;
 

@@ -76,7 +76,11 @@ export class Session {
     return this.#sealing.seal(head, this.#nonceOf(head), body);
   }
 
-  /** Returns the content of a datagram. A duplicate is authentic and within the replay window. */
+  /**
+   * Authenticates a datagram and returns its content. Returns `"duplicate"` for an authentic
+   * datagram that was already received, and `"invalid"` for one that fails authentication or is
+   * older than the replay window.
+   */
   open(datagram: Uint8Array): Uint8Array | "duplicate" | "invalid" {
     if (datagram.length < DATA_HEAD_BYTES) return "invalid";
     const nonce = this.#nonceOf(datagram);

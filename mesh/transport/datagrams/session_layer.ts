@@ -2,8 +2,9 @@
  * The entry point for untrusted datagrams: runs handshakes and authenticates data. The initiator
  * considers a session established when the reply arrives, the responder when the first data does.
  *
- * A handshake only ever goes to an address that the application or an authenticated peer supplied.
- * A stranger can therefore neither obtain a HELLO to relay nor introduce two nodes to each other.
+ * This node sends a HELLO only to addresses that the application or an authenticated peer supplied.
+ * An attacker without the key therefore cannot request a HELLO and relay it to another node, which
+ * would connect two nodes that were not meant to meet.
  *
  * @module
  */
@@ -87,7 +88,8 @@ export class SessionLayer {
   /** Notifies the sender that its session is gone, for example because this node restarted. */
   #sendReset(datagram: Uint8Array, source: string): void {
     const token = tokenOf(datagram);
-    // Ignore this node's own datagram if the network reflects it, as it would reflect the RESET.
+    // This node may have sent the datagram itself, and the network reflected it. Do not respond,
+    // because the RESET would be reflected too and would appear to come from the peer.
     if (this.sessions.byPeerToken(token) !== undefined) return;
     const reset = encodeControl(RESET, token);
     if (reset.length <= datagram.length) this.#options.transmit(reset, source, undefined);

@@ -1,5 +1,7 @@
 /**
- * The sessions of one node, indexed by token.
+ * The sessions of one node, indexed by token. A token is a random number that identifies a session
+ * in a datagram, and each side chooses the token that it receives. A session is half-open until the
+ * other side has proved that it has the session's keys.
  *
  * @module
  */
@@ -18,7 +20,10 @@ export class SessionTable {
     this.#randomBytes = randomBytes;
   }
 
-  /** Returns an unused token. It is unpredictable, because REJECT and RESET have no other proof. */
+  /**
+   * Returns an unused token. It must be unpredictable, because REJECT and RESET datagrams are not
+   * authenticated, and knowing the token is all that it takes to forge one.
+   */
   newToken(): number {
     let token: number;
     do token = new ByteReader(this.#randomBytes(4)).fixed();

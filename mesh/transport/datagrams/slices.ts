@@ -1,6 +1,7 @@
 /**
- * Splits a datagram body into slices that any path can carry, and reassembles them. Slicing happens
- * below sequence numbers, so it also works for segments that are already in flight.
+ * Splits a datagram body into slices that any path can carry, and reassembles them. Slices have no
+ * sequence numbers of their own, so a segment that was first sent whole can be retransmitted in
+ * slices.
  *
  * ```text
  * slice   0, SLICE, CRC-32 of the body (4), index, count, bytes

@@ -107,7 +107,10 @@ interface GossipResponse {
 export class HttpTransport extends DatagramTransport {
   readonly #medium: PostMedium;
   readonly #admission: Admission;
-  /** The request being delivered: the links it has reached, and the datagrams that reached none. */
+  /**
+   * State of the request whose datagrams are being delivered: the links that have received an
+   * authentic datagram, and the number of datagrams that were handshakes or invalid.
+   */
   #delivery: { readonly links: Set<Link>; unverified: number } | undefined;
 
   /**
@@ -185,7 +188,8 @@ export class HttpTransport extends DatagramTransport {
     if (method !== "POST") return errorResponse(405, "only POST is allowed", { allow: "POST" });
     if (header("content-type") !== CONTENT_TYPE)
       return errorResponse(415, `content type must be ${CONTENT_TYPE}`);
-    // Peers keep retrying a node that has left. A reused connection would keep its process alive.
+    // Close the connection. Peers keep retrying a node that has left, and their requests on a
+    // kept-alive connection would prevent its process from exiting.
     if (!this.#medium.isOpen)
       return errorResponse(503, "transport is not running", { connection: "close" });
     const sender = tryUrlOf(header(ADDRESS_HEADER));

@@ -91,7 +91,8 @@ export class PostMedium implements DatagramMedium {
     const addressAt = (ip: string): string => {
       if (ip === host) return url;
       this.#client.addServiceName(host);
-      // The advertised address lets a node recognize its own record without a handshake.
+      // If the record is this node's own, return the advertised address. The caller then recognizes
+      // the record as this node without a handshake.
       return withIp(url, ip) === this.address ? this.address : new URL(`#${ip}`, url).href;
     };
     const unreachableReason = (ip: string): string | undefined =>

@@ -1,6 +1,7 @@
 /**
- * Signs gossip requests and responses with the cluster keys. Datagrams authenticate themselves, but
- * not the sender's address, to which the receiver will send requests.
+ * Signs gossip requests and responses with the cluster keys. The datagrams in a body are already
+ * authenticated, but the header with the sender's address is not. It needs protection because the
+ * receiver will send its own requests to that address.
  *
  * A signature is the body's SHA-256 digest followed by one HMAC of address and digest per key, so
  * the receiver can refuse a stranger before reading the body.

@@ -81,7 +81,8 @@ export function unreachableReason(
     return `it is an IPv${isIP(ip)} host, but this node is bound to an IPv${isIP(socket.host)} address; set the host in \`bind\` to [::] to use both`;
   if (!isLoopbackIp(advertisedIp) || isOwnIp(ip)) return undefined;
   if (socket.isLoopback) return describeLoopbackBind(socket);
-  // A wildcard socket defaults to loopback while the machine is offline, which may be temporary.
+  // A socket that is bound to all interfaces advertises a loopback address while the machine has no
+  // network. That may be temporary, so do not rule out the peer.
   if (advertisedIp === socket.host) return undefined;
   return `this node advertises the loopback address ${advertisedIp}; set \`advertise\` to an address that other machines can reach`;
 }
