@@ -3,7 +3,7 @@
  *
  * @module
  */
-import type { Completion, HistoryEvent, Json } from "../lab/checkers/history.ts";
+import type { CompletionType, HistoryEvent, Json } from "../lab/checkers/history.ts";
 import { type Random, randomBelow, seededRandom } from "../lib/random.ts";
 
 const CLIENT_COUNT = 10;
@@ -85,7 +85,7 @@ export function registerHistory(shape: RegisterShape, seed: string): HistoryEven
         result = writtenValues[randomBelow(random, writtenValues.length - 2 * CLIENT_COUNT)]!;
       if (invoked > badReadAfter) badReadAfter = Infinity;
     }
-    const type: Completion = isUnknown ? "info" : result === undefined ? "fail" : "ok";
+    const type: CompletionType = isUnknown ? "info" : result === undefined ? "fail" : "ok";
     history.push({ process, type, f: client.f, value: type === "ok" ? result! : client.argument });
     if (isUnknown) client.process = processes++;
   }

@@ -4,7 +4,7 @@
  * @module
  */
 import { robotId } from "../lib/ids.ts";
-import type { Message } from "../robots/engine/message.ts";
+import type { GossipMessage } from "../robots/engine/message.ts";
 import type { ReplicaCodec } from "../robots/engine/replica.ts";
 
 /** Payload size of both our messages and the baseline's stream entries. */
@@ -21,7 +21,10 @@ export const bytesCodec: ReplicaCodec<Uint8Array, Uint8Array> = {
   decodeUpdate: (bytes) => bytes,
 };
 
-export function payloadMessage(seq: number, update: Uint8Array): Message<Uint8Array, Uint8Array> {
+export function payloadMessage(
+  seq: number,
+  update: Uint8Array,
+): GossipMessage<Uint8Array, Uint8Array> {
   return {
     from: SENDER,
     generation: 1,

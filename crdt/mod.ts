@@ -65,7 +65,7 @@ export { compareClocks, mergeClocks, tick, type VectorClock } from "./types/vect
 export { compareVersions, mergeVersions, type VersionVector } from "../lib/version_vector.ts";
 export { WriteOnceMap } from "../robots/secret/write_once_map.ts";
 export { type MessageId, messageId, type Origin, type RobotId, robotId } from "../lib/ids.ts";
-export { emptyDraft, type Message } from "../robots/engine/message.ts";
+export { emptyDraft, type GossipMessage as Message } from "../robots/engine/message.ts";
 export { hash32, KeyedRandom, type Random, seededRandom } from "../lib/random.ts";
 export {
   InvariantViolation,

@@ -26,7 +26,7 @@ declare global {
 /** A JSON number. Integers outside the safe range are `bigint`s. */
 export type JsonNumber = number | bigint;
 
-/** Any JSON value. */
+/** A JSON value. Integers beyond 2^53 are represented as `bigint`. */
 export type Json =
   | null
   | boolean

@@ -31,7 +31,7 @@ import {
   checkSeeds,
   chooseId,
   type MeshOptions,
-  type NodeOptions,
+  type ResolvedMeshOptions,
 } from "./mesh_options.ts";
 import type { MeshEvents, MeshPeer, MeshStatus } from "./mesh_status.ts";
 import type { StoredChange } from "./mesh_store.ts";
@@ -72,7 +72,7 @@ const EVENTS = ["change", "peer", "probePayload", "conflict", "nameConflict", "e
 export class Mesh implements AsyncDisposable {
   /** This node's ID. */
   readonly id: string;
-  readonly #options: NodeOptions;
+  readonly #options: ResolvedMeshOptions;
   readonly #resources: MeshResources;
   readonly #core: MeshCore;
   readonly #collections: CollectionRegistry;
@@ -84,7 +84,7 @@ export class Mesh implements AsyncDisposable {
   readonly #changeQueues = new Set<ChangeQueue<Change>>();
   #closing: Promise<void> | undefined;
 
-  private constructor(options: NodeOptions, resources: MeshResources) {
+  private constructor(options: ResolvedMeshOptions, resources: MeshResources) {
     this.id = options.id;
     this.#options = options;
     this.#resources = resources;

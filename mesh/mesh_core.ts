@@ -17,7 +17,7 @@ import { SEED_TIMEOUT_MS_DEFAULT, Seeds } from "./discovery/seeds.ts";
 import { isLive, type Member } from "./membership/member.ts";
 import { type MemberEventKind, Membership } from "./membership/membership.ts";
 import { MeshClock } from "./mesh_clock.ts";
-import type { NodeOptions } from "./mesh_options.ts";
+import type { ResolvedMeshOptions } from "./mesh_options.ts";
 import { MeshStore } from "./mesh_store.ts";
 import { type MeshPeerInfo, type MeshTransport, tryAdvertisedAddress } from "./mesh_transport.ts";
 import { MEMBERSHIP, OBSERVE, REPLICATION, REPORT, senderOf, withType } from "./message.ts";
@@ -84,7 +84,7 @@ export class MeshCore {
   blocked: ReadonlySet<string> | "all" = new Set();
   /** Returns the application data to attach to pings and acks. */
   getAttachment: (() => Uint8Array) | undefined;
-  readonly #options: NodeOptions;
+  readonly #options: ResolvedMeshOptions;
   readonly #platform: Platform;
   readonly #transport: MeshTransport;
   readonly #effects: MeshCoreEffects;
@@ -96,7 +96,7 @@ export class MeshCore {
   #isClosed = false;
 
   /** @throws StorageCorruptError or StorageVersionError if the journal cannot be replayed. */
-  constructor(options: NodeOptions, resources: MeshResources, effects: MeshCoreEffects) {
+  constructor(options: ResolvedMeshOptions, resources: MeshResources, effects: MeshCoreEffects) {
     const { id, dir = "", fanout = FANOUT_DEFAULT, syncIntervalMs = 500 } = options;
     const { platform, transport, journal, generation } = resources;
     this.#options = options;

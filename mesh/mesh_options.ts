@@ -51,7 +51,7 @@ export interface MeshOptions extends UdpOptions, MembershipOptions {
 }
 
 /** Mesh options with the default ID filled in. */
-export type NodeOptions = MeshOptions & { readonly id: string };
+export type ResolvedMeshOptions = MeshOptions & { readonly id: string };
 
 /**
  * Number of random bytes in a default ID. A collision among 1,000 members has a probability of

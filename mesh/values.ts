@@ -12,17 +12,9 @@ import { InvalidTypeError, InvalidValueError } from "../lib/errors.ts";
 import { utf8 } from "../lib/bytes.ts";
 import type { EntryValue } from "./dots/delta.ts";
 import { quote } from "../lib/format.ts";
-import { isObject, parseJson, stringifyJson } from "../lib/json.ts";
+import { isObject, type Json, parseJson, stringifyJson } from "../lib/json.ts";
 
-/** A JSON value. Integers beyond 2^53 are represented as `bigint`. */
-export type Json =
-  | null
-  | boolean
-  | number
-  | bigint
-  | string
-  | readonly Json[]
-  | { readonly [key: string]: Json };
+export type { Json };
 
 /** A stored value: JSON or bytes. */
 export type Value = Json | Uint8Array;

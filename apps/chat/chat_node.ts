@@ -24,10 +24,10 @@ import type { WaitOptions } from "../../mesh/pending_operations.ts";
 import { NODE_PLATFORM, type Platform } from "../../lib/platform/platform.ts";
 import { Archive } from "./archive.ts";
 import { Persistence } from "./persistence.ts";
-import { Channel } from "./replication/channel.ts";
+import { ChatChannel } from "./replication/channel.ts";
 import { EventReplicator } from "./replication/event_replicator.ts";
 import type { ChatTransport, OpenTransport } from "./transports.ts";
-import { BoundedQueue, type Handler, Worker, type WorkerControl } from "./worker.ts";
+import { BoundedQueue, type ItemHandler, Worker, type WorkerControl } from "./worker.ts";
 
 export interface ChatNodeOptions {
   readonly open: OpenTransport;
@@ -71,7 +71,7 @@ interface Resources {
   readonly identity: Identity;
   readonly author: string;
   readonly transport: ChatTransport;
-  readonly channel: Channel;
+  readonly channel: ChatChannel;
   readonly archive: Archive | undefined;
   readonly stored: readonly ChatRecord[];
 }
@@ -85,7 +85,7 @@ export class ChatNode implements AsyncDisposable {
   readonly chat: Chat;
   readonly mesh: Mesh;
   readonly #transport: ChatTransport;
-  readonly #channel: Channel;
+  readonly #channel: ChatChannel;
   readonly #options: ChatNodeOptions;
   readonly #platform: Platform;
   /** All events in arrival order. */
@@ -190,7 +190,7 @@ export class ChatNode implements AsyncDisposable {
     const { id } = identity;
     const author = generationName({ id, generation: newGeneration(wallMs(), random) });
     const transport = await options.open(id, author);
-    const channel = await Channel.open({
+    const channel = await ChatChannel.open({
       id,
       platform,
       transport: transport.transport,
@@ -336,7 +336,7 @@ export class ChatNode implements AsyncDisposable {
     await this.#projections.wake();
   }
 
-  #moderate(): Handler<PendingCommand> {
+  #moderate(): ItemHandler<PendingCommand> {
     const moderator = this.#options.moderator();
     return ({ command, respond }) => {
       const moderated = moderate(command, moderator);
@@ -348,7 +348,7 @@ export class ChatNode implements AsyncDisposable {
   /**
    * Rebuilds the projections from the events applied so far and returns the handler for new events.
    */
-  #project(): Handler<ChatEvent> {
+  #project(): ItemHandler<ChatEvent> {
     this.chat.rebuild(this.#events.slice(0, this.#projectedCount));
     return (event) => {
       this.chat.receive(event);

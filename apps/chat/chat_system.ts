@@ -15,7 +15,7 @@ import type {
   LifecycleEvent,
   NodeGeneration,
   RunningNode,
-  Workload,
+  DeploymentWorkload,
   WorkloadContext,
 } from "../../lab/simulator/deployment/workload.ts";
 import { nodeOf } from "../../lib/generation_name.ts";
@@ -59,7 +59,7 @@ const ATTACK_RATE = 0.3;
 
 type Participant = RunningNode<ChatNode>;
 
-class ChatWorkload implements Workload<ChatNode> {
+class ChatWorkload implements DeploymentWorkload<ChatNode> {
   readonly #context: WorkloadContext<ChatNode>;
   readonly #acknowledgments = new Acknowledgments();
   /** Includes exited nodes, because their flush acknowledgments may still be in flight. */

@@ -10,7 +10,7 @@ import { type ChatEvent, eventKey, type Joined } from "./core/event.ts";
 import { encodeEntry, HASH_BYTES } from "./core/event_set.ts";
 import { Identity } from "./core/identity.ts";
 import { encodeRecord } from "./core/record.ts";
-import { Channel } from "./replication/channel.ts";
+import { ChatChannel } from "./replication/channel.ts";
 import type { OpenTransport } from "./transports.ts";
 
 export const ATTACKS = [
@@ -26,11 +26,11 @@ export const ATTACKS = [
 export type Attack = (typeof ATTACKS)[number];
 
 export class MaliciousMember {
-  readonly channel: Channel;
+  readonly channel: ChatChannel;
   readonly #identity: Identity;
   #generation = 0;
 
-  private constructor(channel: Channel, identity: Identity) {
+  private constructor(channel: ChatChannel, identity: Identity) {
     this.channel = channel;
     this.#identity = identity;
     // Claim to have the same events as any peer that asks.
@@ -43,7 +43,10 @@ export class MaliciousMember {
     const identity = Identity.create(platform.randomBytes);
     const { id } = identity;
     const { transport, peers } = await open(id, generationName({ id, generation: 0 }));
-    return new MaliciousMember(await Channel.open({ id, platform, transport, peers }), identity);
+    return new MaliciousMember(
+      await ChatChannel.open({ id, platform, transport, peers }),
+      identity,
+    );
   }
 
   get id(): string {

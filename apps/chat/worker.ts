@@ -13,14 +13,14 @@ export interface WorkerOptions<Item> {
   /** Returns the next item, or `undefined` if there is none. */
   readonly take: () => Item | undefined;
   /** Creates the item handler with fresh state. Called at startup and after each failure. */
-  readonly createHandler: () => Handler<Item> | Promise<Handler<Item>>;
+  readonly createHandler: () => ItemHandler<Item> | Promise<ItemHandler<Item>>;
   /** Receives a one-line notice after each failure, and after the restart that follows `crash()`. */
   readonly onNotice: (line: string) => void;
   /** Called when an item has failed on every attempt. */
   readonly onGiveUp: (item: Item, reason: string) => void;
 }
 
-export type Handler<Item> = (item: Item) => void | Promise<void>;
+export type ItemHandler<Item> = (item: Item) => void | Promise<void>;
 
 /**
  * Maximum number of attempts per item. Retrying lets the worker ride out transient disk or file
@@ -45,7 +45,7 @@ export type WorkerControl = Pick<Worker<unknown>, "name" | "isCrashed" | "crash"
 
 export class Worker<Item> {
   readonly #options: WorkerOptions<Item>;
-  #handler: Handler<Item> | undefined;
+  #handler: ItemHandler<Item> | undefined;
   #running: Promise<void> | undefined;
   #isCrashed = false;
 

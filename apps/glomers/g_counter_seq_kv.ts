@@ -11,13 +11,13 @@
  */
 import { isRpcError } from "../../lab/node/message.ts";
 import type { Node } from "../../lab/node/node.ts";
-import { generationName } from "./gossip/generation_name.ts";
+import { randomGenerationName } from "./gossip/generation_name.ts";
 import { LocalCount, parseStoredCount } from "./local_count.ts";
 import { SharedReads } from "./shared_reads.ts";
 
 export default (node: Node): void => {
   const store = node.kv("seq-kv");
-  const generation = generationName(node);
+  const generation = randomGenerationName(node);
   let tokens = 0;
   const token = (): string => `${generation}-${tokens++}`;
   const refresh = (): Promise<void> => store.write(`fresh ${node.id}`, token());

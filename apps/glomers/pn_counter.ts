@@ -9,10 +9,10 @@ import { PnCounter } from "../../crdt/types/pn_counter.ts";
 import type { Node } from "../../lab/node/node.ts";
 import { startGossip } from "./gossip/start_gossip.ts";
 import { gossipOptions } from "./gossip/options.ts";
-import { generationName } from "./gossip/generation_name.ts";
+import { randomGenerationName } from "./gossip/generation_name.ts";
 
 export default (node: Node): void => {
-  const counter = new PnCounter(generationName(node));
+  const counter = new PnCounter(randomGenerationName(node));
   const gossip = startGossip(node, counter, { ...gossipOptions(node.args), isPersistent: true });
   node.on<{ delta: number }>("add", ({ body: { delta } }) => {
     if (!Number.isSafeInteger(delta))

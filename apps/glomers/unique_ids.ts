@@ -10,13 +10,13 @@
  * @module
  */
 import type { Node } from "../../lab/node/node.ts";
-import { generationName } from "./gossip/generation_name.ts";
+import { randomGenerationName } from "./gossip/generation_name.ts";
 
 /** Base 36 keeps ids short and readable. */
 const RADIX = 36;
 
 export default (node: Node): void => {
-  const generation = generationName(node);
+  const generation = randomGenerationName(node);
   let count = 0;
   node.on("generate", () => ({
     type: "generate_ok",

@@ -16,7 +16,7 @@ import type {
   LifecycleEvent,
   NodeGeneration,
   RunningNode,
-  Workload,
+  DeploymentWorkload,
   WorkloadContext,
 } from "../../lab/simulator/deployment/workload.ts";
 import { stringifyJson } from "../../lib/json.ts";
@@ -25,7 +25,7 @@ import type { MeshSet } from "../../mesh/collections/mesh_set.ts";
 import { Mesh } from "../../mesh/mesh.ts";
 import { SCORE_RULES, type ScoreRule } from "./core/shared_scores.ts";
 import { ScoresService } from "./service.ts";
-import { checkRanking, type Operation, ScoreModel } from "./simulation/score_model.ts";
+import { checkRanking, type ScoreOperation, ScoreModel } from "./simulation/score_model.ts";
 import {
   type Leaderboard,
   type LeaderboardEntry,
@@ -65,7 +65,7 @@ interface ScoresApp {
 
 type ScoresNode = RunningNode<ScoresApp>;
 
-class ScoresWorkload implements Workload<ScoresApp> {
+class ScoresWorkload implements DeploymentWorkload<ScoresApp> {
   readonly #context: WorkloadContext<ScoresApp>;
   readonly #rule: ScoreRule;
   readonly #model: ScoreModel;
@@ -151,7 +151,7 @@ class ScoresWorkload implements Workload<ScoresApp> {
   /** Sends a random request and records it in the model without waiting for the response. */
   async #execute(
     { index, app: { client } }: ScoresNode,
-    operation: Operation,
+    operation: ScoreOperation,
     current: LeaderboardEntry | undefined,
     random: Random,
   ): Promise<Response> {
@@ -178,7 +178,7 @@ class ScoresWorkload implements Workload<ScoresApp> {
     return response;
   }
 
-  async #flushToPeer({ app }: ScoresNode, { id, seen }: Operation): Promise<void> {
+  async #flushToPeer({ app }: ScoresNode, { id, seen }: ScoreOperation): Promise<void> {
     try {
       await app.mesh.flush();
     } catch {

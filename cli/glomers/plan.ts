@@ -5,13 +5,13 @@
  */
 import { addFaults, type FaultScenario } from "../../lab/workbench/challenges/fault_scenario.ts";
 import type { Challenge } from "../../lab/workbench/challenges/challenge.ts";
-import type { Delivery, TestPlan } from "../../lab/workbench/plan.ts";
+import type { DeliveryMode, TestPlan } from "../../lab/workbench/plan.ts";
 import { testCommand } from "../workbench/command.ts";
 import { planOf, type TestFlags } from "../workbench/request.ts";
 
 export interface RowRequest extends Omit<FaultScenario, "nemesisIntervalMs"> {
   readonly strict?: boolean;
-  readonly delivery: Delivery;
+  readonly delivery: DeliveryMode;
   /** Average time between fault injection events, in seconds. */
   readonly nemesisInterval?: number;
 }

@@ -11,7 +11,7 @@ import { type SimulateAsync, trialAsync } from "../../lab/simulator/experiment/t
 import type { SimulationOutcome } from "../../lab/simulator/world/outcome.ts";
 import type { Scenario } from "../../lab/simulator/world/scenario.ts";
 import type { RunBlock } from "../../ui/web/client/run.ts";
-import { type Report, reportPage } from "../../ui/web/report_page.ts";
+import { type ReportContent, reportPage } from "../../ui/web/report_page.ts";
 import { describeSize } from "./failure.ts";
 import { whyRunIsInconclusive } from "./inconclusive.ts";
 import { violationText } from "./report.ts";
@@ -40,7 +40,7 @@ export async function writeSimulationPage(
 function reportOf(
   scenario: Scenario,
   outcome: SimulationOutcome,
-): Omit<Report, "command" | "metadata" | "blocks"> {
+): Omit<ReportContent, "command" | "metadata" | "blocks"> {
   const { rounds, messages, payloads, generations, traceHash, violations } = outcome;
   const isSecret = scenario.system === SECRET;
   const hasRounds = scenario.deployment === undefined;

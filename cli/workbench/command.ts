@@ -8,7 +8,7 @@ import { Command, InvalidArgumentError, Option } from "commander";
 import {
   DEFAULT_PLAN,
   DELIVERIES,
-  type Delivery,
+  type DeliveryMode,
   FAULT_KINDS,
   LATENCY_DISTRIBUTIONS,
   type NemesisKind,
@@ -179,7 +179,7 @@ export const strictOption = (): Option =>
     "compat",
   );
 
-export const deliveryOption = (defaultMode: Delivery): Option =>
+export const deliveryOption = (defaultMode: DeliveryMode): Option =>
   choiceOption(
     "--delivery <mode>",
     "message delivery mode: 'exact' delivers each message at its scheduled time; 'maelstrom' lets a slow message delay later ones, as Maelstrom does",

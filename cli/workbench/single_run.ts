@@ -11,7 +11,7 @@ import { stringifyJson } from "../../lib/json.ts";
 import { NS_PER_S } from "../../lab/clock/clock.ts";
 import { replayText, writeReplay } from "../../lab/simulator/experiment/replay_file.ts";
 import { TEST_REPLAY } from "../../lab/workbench/run/case_file.ts";
-import type { Script, Watcher } from "../../lab/workbench/run/execute.ts";
+import type { Script, ProgressListener } from "../../lab/workbench/run/execute.ts";
 import type { NetworkJournal } from "../../lab/workbench/network/envelope.ts";
 import {
   fileSink,
@@ -41,7 +41,7 @@ export interface SingleRunOptions {
   readonly plan: TestPlan;
   readonly script?: Script;
   readonly signal: AbortSignal;
-  readonly watch?: Watcher;
+  readonly watch?: ProgressListener;
   readonly progress: (nowNs: number) => void;
   readonly journals?: readonly NetworkJournal[];
   /** Called with each line that a node writes to stderr. */

@@ -15,7 +15,7 @@ const PROCESS_BYTES = 35e6;
 /** Number of processes that saturate one core at the default gossip rate. */
 const PROCESSES_PER_CORE = 50;
 
-export interface Machine {
+export interface MachineResources {
   readonly memoryBytes: number;
   readonly cores: number;
 }
@@ -25,7 +25,10 @@ export type MachineFit =
   | { readonly kind: "slow" | "out-of-memory"; readonly problem: string };
 
 /** Checks the robots that one machine is to host. A problem names the option that solves it. */
-export function machineFit(hosted: GroupLayout, { memoryBytes, cores }: Machine): MachineFit {
+export function machineFit(
+  hosted: GroupLayout,
+  { memoryBytes, cores }: MachineResources,
+): MachineFit {
   const processes = groupCount(hosted);
   const size = Math.min(Math.ceil(hosted.robots / cores), ROBOTS_PER_PROCESS_MAX);
   const advice = `start the run with --robots-per-process ${size}`;

@@ -6,7 +6,7 @@
  */
 import type { Redis } from "ioredis";
 
-import type { Endpoint, Topology } from "../../robots/redis/url.ts";
+import type { RedisEndpoint, RedisTopology } from "../../robots/redis/url.ts";
 import type { RedisInfo } from "./server_info.ts";
 
 /** Advice for a URL that does not match the server, by the server's mode. */
@@ -17,7 +17,7 @@ const MODE_ADVICE: Readonly<Record<string, string>> = {
 };
 
 /** @throws Error if the server runs in a known mode other than `expected`. */
-export function requireMode({ mode }: RedisInfo, expected: Topology["kind"]): void {
+export function requireMode({ mode }: RedisInfo, expected: RedisTopology["kind"]): void {
   const advice = MODE_ADVICE[mode];
   if (mode === expected || advice === undefined) return;
   throw new Error(`the server is in ${mode} mode; ${advice}`);
@@ -28,12 +28,12 @@ export function requireMode({ mode }: RedisInfo, expected: Topology["kind"]): vo
  *
  * @throws Error if the server is not part of a working cluster.
  */
-export async function clusterPrimaries(node: Redis, info: RedisInfo): Promise<Endpoint[]> {
+export async function clusterPrimaries(node: Redis, info: RedisInfo): Promise<RedisEndpoint[]> {
   requireMode(info, "cluster");
   if (!(await node.cluster("INFO")).includes("cluster_state:ok")) {
     throw new Error("the server is part of a cluster that is down or has unassigned hash slots");
   }
-  const primaries = new Map<string, Endpoint>();
+  const primaries = new Map<string, RedisEndpoint>();
   for (const range of await node.cluster("SLOTS")) {
     const [host, port] = range[2]!;
     if (!host) throw new Error("the server announces no cluster address; set cluster-announce-ip");
@@ -43,7 +43,7 @@ export async function clusterPrimaries(node: Redis, info: RedisInfo): Promise<En
 }
 
 /** Asks a cluster node for the announced addresses of the primary and replicas of each slot range. */
-export async function clusterNodes(node: Redis): Promise<Endpoint[]> {
+export async function clusterNodes(node: Redis): Promise<RedisEndpoint[]> {
   const ranges = await node.cluster("SLOTS");
   return ranges
     .flatMap(([_start, _end, ...nodes]) => nodes)
@@ -59,7 +59,7 @@ export async function sentinelPrimary(
   sentinel: Redis,
   info: RedisInfo,
   name: string,
-): Promise<Endpoint> {
+): Promise<RedisEndpoint> {
   requireMode(info, "sentinel");
   const reply = await sentinel.call("SENTINEL", "GET-MASTER-ADDR-BY-NAME", name);
   if (!Array.isArray(reply)) throw new Error(`the server monitors no primary named ${name}`);

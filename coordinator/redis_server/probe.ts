@@ -11,7 +11,7 @@ import { close } from "../../robots/redis/connect.ts";
 import { explainFailure, RedisRejectedError } from "../../robots/redis/errors.ts";
 import { tlsOptions } from "../../robots/redis/tls.ts";
 import {
-  type Endpoint,
+  type RedisEndpoint,
   parseRedisUrl,
   redactRedisUrl,
   type RedisAddress,
@@ -64,7 +64,7 @@ export class Prober {
   }
 
   /** Returns the addresses of a cluster's primaries and replicas, possibly with duplicates. */
-  clusterNodes(): Promise<Endpoint[]> {
+  clusterNodes(): Promise<RedisEndpoint[]> {
     return this.#visitAny(this.#address.endpoints, "node", clusterNodes);
   }
 
@@ -74,7 +74,7 @@ export class Prober {
     await Promise.all(primaries.map((endpoint) => this.#visit(endpoint, "node", visitor)));
   }
 
-  async #primaries(): Promise<readonly Endpoint[]> {
+  async #primaries(): Promise<readonly RedisEndpoint[]> {
     const { endpoints, topology } = this.#address;
     if (topology.kind === "cluster") return this.#visitAny(endpoints, "node", clusterPrimaries);
     if (topology.kind !== "sentinel") return endpoints;
@@ -85,7 +85,7 @@ export class Prober {
 
   /** Returns the first successful result. If there is none, a rejection outranks an outage. */
   async #visitAny<T>(
-    endpoints: readonly Endpoint[],
+    endpoints: readonly RedisEndpoint[],
     kind: ServerKind,
     visitor: Visitor<T>,
   ): Promise<T> {
@@ -97,7 +97,7 @@ export class Prober {
     }
   }
 
-  async #visit<T>(endpoint: Endpoint, kind: ServerKind, visitor: Visitor<T>): Promise<T> {
+  async #visit<T>(endpoint: RedisEndpoint, kind: ServerKind, visitor: Visitor<T>): Promise<T> {
     const { db, tls, topology } = this.#address;
     const redis = this.#createClient(endpoint, kind);
     // `connect` always rejects with the generic message "Connection is closed.", so take the actual
@@ -133,7 +133,7 @@ export class Prober {
     }
   }
 
-  #createClient(endpoint: Endpoint, kind: ServerKind): Redis {
+  #createClient(endpoint: RedisEndpoint, kind: ServerKind): Redis {
     const { credentials, tls, topology } = this.#address;
     return new Redis({
       ...endpoint,

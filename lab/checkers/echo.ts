@@ -4,7 +4,7 @@
  * @module
  */
 import { operationsOf } from "./history.ts";
-import type { Completion, HistoryEvent, Json, CheckMode, Verdict } from "./history.ts";
+import type { CompletionType, HistoryEvent, Json, CheckMode, Verdict } from "./history.ts";
 import { identityOf, isRecord } from "./json_values.ts";
 
 /**
@@ -20,7 +20,7 @@ export interface EchoError {
   /** The response body, or the operation's recorded value if there was no response. */
   readonly received: Json;
   /** Outcome of the operation. A request that gets no response also counts as an echo error. */
-  readonly type: Completion;
+  readonly type: CompletionType;
 }
 
 export interface EchoResult {

@@ -11,7 +11,7 @@ import type { Json } from "../../lib/json.ts";
 export type { Json };
 
 /** An operation's outcome: it took effect (`ok`), did not (`fail`) or is indeterminate (`info`). */
-export type Completion = "ok" | "fail" | "info";
+export type CompletionType = "ok" | "fail" | "info";
 
 export interface HistoryEvent {
   /**
@@ -19,7 +19,7 @@ export interface HistoryEvent {
    * after an operation with an unknown outcome (`info`).
    */
   readonly process: number;
-  readonly type: "invoke" | Completion;
+  readonly type: "invoke" | CompletionType;
   /** The operation name, such as `read`, `broadcast` or `txn`. */
   readonly f: string;
   /** The operation's argument (in an `invoke` event) or its result (in an `ok` event). */
@@ -56,7 +56,7 @@ export interface Operation {
   readonly invokedAt: number;
   /** Index of the completion in the history, or Infinity if the operation never completed. */
   readonly completedAt: number;
-  readonly type: Completion;
+  readonly type: CompletionType;
   /** The argument that the operation was invoked with. */
   readonly argument: Json;
   /** The operation's result, or its argument if it never completed. */

@@ -7,7 +7,7 @@
  */
 import { stringifyJson } from "../../lib/json.ts";
 import { operationsOf } from "./history.ts";
-import type { Completion, HistoryEvent } from "./history.ts";
+import type { CompletionType, HistoryEvent } from "./history.ts";
 
 /** The quantiles that Maelstrom reports. */
 export const QUANTILES = ["0", "0.5", "0.95", "0.99", "1"] as const;
@@ -18,7 +18,7 @@ export type Quantiles = Readonly<Record<(typeof QUANTILES)[number], number>>;
 /** Latencies for one operation name and outcome. */
 export interface Latencies {
   readonly f: string;
-  readonly type: Completion;
+  readonly type: CompletionType;
   readonly count: number;
   readonly quantilesMs: Quantiles;
 }
@@ -38,7 +38,7 @@ export function quantiles(values: Iterable<number>): Quantiles | undefined {
  * @throws RangeError if the history is malformed.
  */
 export function latencies(history: readonly HistoryEvent[]): Latencies[] {
-  const groups = new Map<string, { f: string; type: Completion; ms: number[] }>();
+  const groups = new Map<string, { f: string; type: CompletionType; ms: number[] }>();
   for (const { f, type, invokedNs, completedNs } of operationsOf(history)) {
     if (completedNs === Infinity) continue;
     const name = stringifyJson([f, type]);

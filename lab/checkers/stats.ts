@@ -4,7 +4,7 @@
  *
  * @module
  */
-import type { Completion, HistoryEvent, Verdict } from "./history.ts";
+import type { CompletionType, HistoryEvent, Verdict } from "./history.ts";
 
 /** Counts of completed operations by outcome. */
 export interface OutcomeCounts {
@@ -49,7 +49,7 @@ export function stats(history: readonly HistoryEvent[], exempt: readonly string[
   return { ...countsOf(all), valid, byF };
 }
 
-type Tally = Record<Completion, number>;
+type Tally = Record<CompletionType, number>;
 
 function countsOf({ ok, fail, info }: Tally): OutcomeCounts {
   return {

@@ -32,7 +32,7 @@ export const DELIVERIES = ["exact", "maelstrom"] as const;
  * Delivery mode. `exact` delivers each message when it is due. `maelstrom` adds head-of-line
  * blocking (see network/delivery_order.ts). The modes are equivalent at zero latency.
  */
-export type Delivery = (typeof DELIVERIES)[number];
+export type DeliveryMode = (typeof DELIVERIES)[number];
 
 export const FAULT_KINDS = ["partition", "one-way", "kill", "pause"] as const;
 export type NemesisKind = (typeof FAULT_KINDS)[number];
@@ -55,7 +55,7 @@ export interface TestPlan {
   readonly concurrency: number;
   /** Latency of node-to-node and node-to-service links. Links to clients have no latency. */
   readonly latency: { readonly meanMs: number; readonly distribution: LatencyDistribution };
-  readonly delivery: Delivery;
+  readonly delivery: DeliveryMode;
   /**
    * Network and node faults. Per-message faults, such as loss, last for the whole run. All other
    * faults end at the time limit.

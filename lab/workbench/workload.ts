@@ -20,7 +20,7 @@ export interface Invocation {
 }
 
 /** Describes the client for which the next operation is being generated. */
-export interface Worker {
+export interface WorkerContext {
   /** Thread index, from 0 to concurrency - 1. */
   readonly thread: number;
   /**
@@ -37,7 +37,7 @@ export type Next = Invocation | "later" | "done";
 
 /** Generates operations from a caller-supplied random source. */
 export interface OperationGenerator {
-  next(worker: Worker, random: Random): Next;
+  next(worker: WorkerContext, random: Random): Next;
   /** Called for each event of the history, in order. */
   onEvent?(event: HistoryEvent): void;
 }
@@ -98,7 +98,7 @@ export interface Anomaly {
 export interface Workload {
   readonly name: WorkloadName;
   /** Creates the client for a process. Clients validate the fields of each response. */
-  newClient(worker: Worker): Client;
+  newClient(worker: WorkerContext): Client;
   source(): OperationGenerator;
   /**
    * Generates the operations that run after all faults heal. If omitted, there is no final phase.

@@ -17,7 +17,7 @@ import {
   type RuleOf,
   type Scope,
 } from "./plan.ts";
-import { type Roster, RandomPartition, indexRobots } from "./shapes.ts";
+import { type PartitionRoster, RandomPartition, indexRobots } from "./shapes.ts";
 
 /** Decides whether to drop a message. Used by rules that do not have a fixed drop rate. */
 interface Dropper {
@@ -102,7 +102,7 @@ export interface CompileContext {
    */
   readonly sharedDraws: KeyedRandom;
   /** Ordered list of all robots in the run. */
-  readonly roster: Roster;
+  readonly roster: PartitionRoster;
 }
 
 /** Compiles the message and partition rules, preserving plan order. */

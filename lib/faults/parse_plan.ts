@@ -20,7 +20,7 @@ import {
   type RuleKind,
   RULES_MAX,
 } from "./plan.ts";
-import type { Field, Fields, NumberField } from "./rule_fields.ts";
+import type { Field, RuleFields, NumberField } from "./rule_fields.ts";
 
 /** Maximum length of a value quoted in an error, to keep the message on one line. */
 const QUOTE_CHARS_MAX = 60;
@@ -83,7 +83,7 @@ export function decodePlan(json: string): FaultPlan | undefined {
 function parseRule(path: string, input: unknown): Rule {
   if (!isObject(input)) fail(path, "an object with a kind", input);
   const kind = parseKind(`${path}.kind`, input["kind"]);
-  const fields: Fields = RULE_DEFINITIONS[kind].fields;
+  const fields: RuleFields = RULE_DEFINITIONS[kind].fields;
   const names = Object.keys(fields);
   // Check the names first, so that a misspelled field is reported as such and not as a missing one.
   checkFieldNames(path, input, ["kind", ...names]);

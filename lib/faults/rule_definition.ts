@@ -4,7 +4,7 @@
  *
  * @module
  */
-import type { Fields, ValuesOf } from "./rule_fields.ts";
+import type { RuleFields, ValuesOf } from "./rule_fields.ts";
 
 /** The effect of a fault on a message. */
 export type FaultKind =
@@ -16,7 +16,7 @@ export type FaultKind =
   | "corrupted"
   | "truncated";
 
-export interface RuleDefinition<F extends Fields> {
+export interface RuleDefinition<F extends RuleFields> {
   /** The rule's fields, in display order. */
   readonly fields: F;
   /** The kind of fault reported to observers. It is set only for rules that affect messages. */
@@ -28,11 +28,11 @@ export interface RuleDefinition<F extends Fields> {
 }
 
 /** Returns `definition` unchanged. Exists for type inference. */
-export function define<F extends Fields>(definition: RuleDefinition<F>): RuleDefinition<F> {
+export function define<F extends RuleFields>(definition: RuleDefinition<F>): RuleDefinition<F> {
   return definition;
 }
 
-type Definitions = Readonly<Record<string, { readonly fields: Fields }>>;
+type Definitions = Readonly<Record<string, { readonly fields: RuleFields }>>;
 
 /** Union of the rule types defined in `D`. */
 export type RuleIn<D extends Definitions> = {

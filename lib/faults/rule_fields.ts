@@ -23,7 +23,7 @@ export type Field = (NumberField | RobotsField | { readonly takes: "groups" | "c
   readonly optional?: true;
 };
 
-export type Fields = Readonly<Record<string, Field>>;
+export type RuleFields = Readonly<Record<string, Field>>;
 
 interface Values {
   readonly number: number;
@@ -32,12 +32,12 @@ interface Values {
   readonly carrying: "summary" | "update";
 }
 
-type OptionalKey<F extends Fields> = {
+type OptionalKey<F extends RuleFields> = {
   [K in keyof F]: F[K] extends { readonly optional: true } ? K : never;
 }[keyof F];
 
 /** The object type described by the fields `F`. */
-export type ValuesOf<F extends Fields> = {
+export type ValuesOf<F extends RuleFields> = {
   readonly [K in Exclude<keyof F, OptionalKey<F>>]: Values[F[K]["takes"]];
 } & { readonly [K in OptionalKey<F>]?: Values[F[K]["takes"]] };
 

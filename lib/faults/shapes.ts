@@ -49,7 +49,7 @@ function receivesInRing(receiver: number, sender: number, size: number): boolean
 export type RobotIndexes = ReadonlyMap<string, number>;
 
 /** The robots to partition. Membership may change over time. */
-export interface Roster {
+export interface PartitionRoster {
   readonly indexes: RobotIndexes;
 }
 
@@ -62,7 +62,7 @@ export function indexRobots(robots: readonly string[]): RobotIndexes {
  * The list of all robots in a run. The map from name to index is built only when a partition rule
  * needs it.
  */
-export class RunRoster implements Roster {
+export class RunRoster implements PartitionRoster {
   #robots: readonly string[];
   #indexes: RobotIndexes | undefined;
 
@@ -89,12 +89,12 @@ export class RandomPartition {
   readonly #rule: ShapeRule;
   readonly #ruleKey: number;
   readonly #draws: KeyedRandom;
-  readonly #roster: Roster;
+  readonly #roster: PartitionRoster;
   /** Each robot's position in the shuffled order, by robot index. */
   #positions = new Int32Array();
   #period: number | undefined;
 
-  constructor(rule: ShapeRule, ruleKey: number, draws: KeyedRandom, roster: Roster) {
+  constructor(rule: ShapeRule, ruleKey: number, draws: KeyedRandom, roster: PartitionRoster) {
     this.#rule = rule;
     this.#ruleKey = ruleKey;
     this.#draws = draws;

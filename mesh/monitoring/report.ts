@@ -13,7 +13,7 @@ import { decodeEvent, encodeEvent, type HearsayEvent } from "../../lib/events.ts
 import { type Member, readMember, writeMember } from "../membership/member.ts";
 import { type NodeSample, readSample, writeSample } from "./node_sample.ts";
 
-export interface Report {
+export interface ObserverReport {
   /** Send time according to the mesh's shared clock. Event times use the same clock. */
   readonly nowMs: number;
   readonly members: readonly Member[];
@@ -26,7 +26,7 @@ const MEMBER_BYTES_MIN = 6;
 /** Minimum encoded size of an event. */
 const EVENT_BYTES_MIN = 2;
 
-export function encodeReport({ nowMs, members, events, sample }: Report): Uint8Array {
+export function encodeReport({ nowMs, members, events, sample }: ObserverReport): Uint8Array {
   const writer = new ByteWriter().number(Math.trunc(nowMs)).number(members.length);
   for (const member of members) writeMember(writer, member);
   writer.number(events.length);
@@ -36,7 +36,7 @@ export function encodeReport({ nowMs, members, events, sample }: Report): Uint8A
 }
 
 /** Decodes a report, or returns `undefined` if it is malformed. */
-export function decodeReport(bytes: Uint8Array): Report | undefined {
+export function decodeReport(bytes: Uint8Array): ObserverReport | undefined {
   const reader = new ByteReader(bytes);
   const nowMs = reader.number();
   const members = Array.from({ length: reader.count(MEMBER_BYTES_MIN) }, () => readMember(reader));

@@ -37,7 +37,7 @@ const IN_FLIGHT_MS = 2000;
 const NO_PAGE = new Uint8Array();
 
 /** A complete received message. */
-export interface Message extends Origin, ReceivedDelta {
+export interface ReplicationMessage extends Origin, ReceivedDelta {
   readonly header: Header;
   /** Whether this node fetched the message page by page, in which case its size is unlimited. */
   readonly isDownload: boolean;
@@ -47,7 +47,7 @@ export interface ChannelEffects {
   send(recipients: readonly string[], frame: Uint8Array, unreliable: boolean): void;
   /** Called once per message and recipient. */
   onSent(message: Origin & { readonly header: Header }, to: string): void;
-  onMessage(message: Message): void;
+  onMessage(message: ReplicationMessage): void;
   /** Called for each page of a push that arrives. */
   onPushPage(from: string): void;
   /** Called when a peer advances in fetching an offered message. */

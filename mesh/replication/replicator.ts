@@ -20,7 +20,7 @@ import { type Backlog, Backpressure, HIGH_WATER_MARK_BYTES } from "./backpressur
 import { Barrier } from "./barrier.ts";
 import { Broadcaster } from "./broadcaster.ts";
 import { CausalQueue, type Task } from "./causal_queue.ts";
-import { Channel, type Message, sizeOf } from "./channel.ts";
+import { Channel, type ReplicationMessage, sizeOf } from "./channel.ts";
 import { CommitTimer } from "./commit_timer.ts";
 import { Confirmations } from "./confirmations.ts";
 import type { Header, JoinStatus } from "./frame.ts";
@@ -249,7 +249,7 @@ export class Replicator {
     });
   }
 
-  #onMessage(message: Message): void {
+  #onMessage(message: ReplicationMessage): void {
     const { from, header, delta } = message;
     switch (header.kind) {
       case "push":
@@ -295,7 +295,7 @@ export class Replicator {
    * the journal's backlog is at most `diskBytesMax`.
    */
   #enqueue(
-    { from, pages, isDownload }: Message,
+    { from, pages, isDownload }: ReplicationMessage,
     dependencies: Delta,
     run: Task["run"],
     diskBytesMax = DISK_BACKLOG_BYTES_MAX,
@@ -309,13 +309,13 @@ export class Replicator {
     this.#gapRepair.start();
   }
 
-  *#onPush(root: string, { delta, pages, isDownload }: Message): Generator<void, void> {
+  *#onPush(root: string, { delta, pages, isDownload }: ReplicationMessage): Generator<void, void> {
     yield* this.#merge(root, delta, pages);
     if (!isDownload && root !== this.#options.membership.self.id)
       this.#broadcaster.broadcast(root, pages);
   }
 
-  #onCheckpoint(message: Message, offset: number): void {
+  #onCheckpoint(message: ReplicationMessage, offset: number): void {
     const reply = (): void =>
       this.#channel.send([message.from], { kind: "checkpointReply", offset });
     // Reply only once the journal's backlog is low, so that a slow disk on this node slows down the
@@ -337,7 +337,7 @@ export class Replicator {
   }
 
   *#onPullReply(
-    { from, delta, pages }: Message,
+    { from, delta, pages }: ReplicationMessage,
     requestId: number,
     status: JoinStatus,
   ): Generator<void, void> {

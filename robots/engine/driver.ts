@@ -5,7 +5,7 @@
  *
  * @module
  */
-import { emptyDraft, type Message } from "./message.ts";
+import { emptyDraft, type GossipMessage } from "./message.ts";
 import type { Random } from "../../lib/random.ts";
 import { InvariantViolation, type ReplicaCodec } from "./replica.ts";
 import type { Effects, Robot, RobotEvent } from "./robot.ts";
@@ -113,7 +113,7 @@ export class Driver<Summary, Update> {
     }
   }
 
-  #send(to: RobotId, message: Message<Summary, Update>): void {
+  #send(to: RobotId, message: GossipMessage<Summary, Update>): void {
     const { codec, transport, events, now, failed } = this.#options;
     const payload = message.update !== undefined;
     const id = messageId(message);

@@ -5,7 +5,7 @@
  */
 import { hearsay } from "../../proto/gen/hearsay.js";
 import { isRobotId } from "../../lib/ids.ts";
-import type { Message } from "./message.ts";
+import type { GossipMessage } from "./message.ts";
 import type { ReplicaCodec } from "./replica.ts";
 import { MESSAGE_BYTES_MAX } from "../../lib/transport/transport.ts";
 import { checksumOf } from "../../lib/checksum.ts";
@@ -21,7 +21,7 @@ const CHECKSUM_BYTES = 5;
  * preceding bytes.
  */
 export function encodeMessage<Summary, Update>(
-  message: Message<Summary, Update>,
+  message: GossipMessage<Summary, Update>,
   codec: ReplicaCodec<Summary, Update>,
 ): Uint8Array {
   const { from, generation, seq, lamport, wantsUpdate, offersUpdate, summary, update } = message;
@@ -49,7 +49,7 @@ export function encodeMessage<Summary, Update>(
 
 /** A decoded message, or the reason decoding failed. */
 export type DecodeOutcome<Summary, Update> =
-  | { readonly ok: true; readonly message: Message<Summary, Update> }
+  | { readonly ok: true; readonly message: GossipMessage<Summary, Update> }
   | { readonly ok: false; readonly problem: string };
 
 /**
@@ -76,7 +76,7 @@ export function decodeMessage<Summary, Update>(
   if (envelope.summary && summary === undefined) return failure("cannot decode the summary");
   const update = envelope.update ? codec.decodeUpdate(envelope.update) : undefined;
   if (envelope.update && update === undefined) return failure("cannot decode the update");
-  const message: Message<Summary, Update> = {
+  const message: GossipMessage<Summary, Update> = {
     from,
     generation,
     seq,
@@ -90,7 +90,7 @@ export function decodeMessage<Summary, Update>(
 }
 
 /** Returns the kind of content that a message carries: `summary`, `update` or `summary+update`. */
-export function kindOf(message: Message<unknown, unknown>): string {
+export function kindOf(message: GossipMessage<unknown, unknown>): string {
   if (message.update === undefined) return "summary";
   return message.summary === undefined ? "update" : "summary+update";
 }

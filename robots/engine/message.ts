@@ -6,7 +6,7 @@
 import type { Origin, RobotId } from "../../lib/ids.ts";
 
 /** One gossip message: a summary, an update, or both. */
-export interface Message<Summary, Update> extends Origin {
+export interface GossipMessage<Summary, Update> extends Origin {
   /** The sender's Lamport timestamp. */
   readonly lamport: number;
   /** Whether the sender is requesting the items that are missing from its `summary`. */
@@ -24,7 +24,7 @@ export interface Message<Summary, Update> extends Origin {
 
 /** A mutable message, reused to avoid an allocation per send. */
 export type Draft<Summary, Update> = {
-  -readonly [K in keyof Message<Summary, Update>]: Message<Summary, Update>[K];
+  -readonly [K in keyof GossipMessage<Summary, Update>]: GossipMessage<Summary, Update>[K];
 };
 
 /** Creates a reusable message object for `Effects.draft`. */

@@ -20,7 +20,7 @@
  */
 import type { RobotId } from "../../lib/ids.ts";
 import { afterReceiving, LAMPORT_START, tickLamport } from "./lamport.ts";
-import type { Draft, Message } from "./message.ts";
+import type { Draft, GossipMessage } from "./message.ts";
 import { samplePeers } from "../../lib/peer_sampling.ts";
 import { Quiescence } from "./quiescence.ts";
 import { type Random, randomBelow } from "../../lib/random.ts";
@@ -85,7 +85,7 @@ export interface Effects<Summary, Update> {
    *   needed later.
    * @param position Index of `to` in the peer list.
    */
-  send(to: RobotId, message: Message<Summary, Update>, position: number): void;
+  send(to: RobotId, message: GossipMessage<Summary, Update>, position: number): void;
   /** Reports a monitoring event. */
   event(event: RobotEvent): void;
   /**
@@ -202,7 +202,7 @@ export class Robot<Summary, Update> {
    *   unchanged.
    */
   receive(
-    message: Message<Summary, Update>,
+    message: GossipMessage<Summary, Update>,
     nowMs: number,
     effects: Effects<Summary, Update>,
     sender?: number,
@@ -270,7 +270,7 @@ export class Robot<Summary, Update> {
 
   /** Sends the replies produced by a sync session to the sender of `message`. */
   #reply(
-    message: Message<Summary, Update>,
+    message: GossipMessage<Summary, Update>,
     replies: readonly Update[],
     effects: Effects<Summary, Update>,
     sender: number | undefined,
@@ -289,7 +289,7 @@ export class Robot<Summary, Update> {
   }
 
   #respond(
-    message: Message<Summary, Update>,
+    message: GossipMessage<Summary, Update>,
     remote: Summary,
     effects: Effects<Summary, Update>,
     sender: number | undefined,

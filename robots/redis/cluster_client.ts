@@ -5,7 +5,7 @@
  */
 import { Cluster, type ClusterOptions } from "ioredis";
 
-import type { Endpoint } from "./url.ts";
+import type { RedisEndpoint } from "./url.ts";
 
 /**
  * Interval between slot map refreshes. Redirections update the map sooner, but a frozen or isolated
@@ -31,14 +31,14 @@ const SHARED_OPTIONS = {
 
 /** A cluster client that retries each command until it succeeds, as BullMQ requires. */
 export class RetryingCluster extends Cluster {
-  constructor(seeds: readonly Endpoint[], options: ConnectionOptions) {
+  constructor(seeds: readonly RedisEndpoint[], options: ConnectionOptions) {
     super([...seeds], { ...SHARED_OPTIONS, ...options, maxRedirections: Infinity });
   }
 }
 
 /** A cluster client that follows redirections but never resends a command that may have run. */
 export class SendOnceCluster extends Cluster {
-  constructor(seeds: readonly Endpoint[], options: ConnectionOptions) {
+  constructor(seeds: readonly RedisEndpoint[], options: ConnectionOptions) {
     super([...seeds], {
       ...SHARED_OPTIONS,
       ...options,

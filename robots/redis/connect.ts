@@ -20,7 +20,7 @@ import { parseRedisUrl, type RedisAddress } from "./url.ts";
  */
 export type RedisRole = "commands" | "blocking" | "bullmq";
 
-export interface ConnectOptions {
+export interface RedisConnectOptions {
   /** Purpose of the connection, which determines its timeouts and retries. @default "commands" */
   readonly role?: RedisRole;
   /** Connection name shown by `CLIENT LIST`. Must not contain spaces. */
@@ -92,11 +92,11 @@ const RECONNECT_AND_RESEND = 2;
  *
  * @throws UserError if `url` is invalid or a TLS file cannot be read.
  */
-export function connect(url: string, options: ConnectOptions = {}): RedisClient {
+export function connect(url: string, options: RedisConnectOptions = {}): RedisClient {
   return suppressWarnings(createClient(parseRedisUrl(url), options), options.onError);
 }
 
-function createClient(address: RedisAddress, options: ConnectOptions): RedisClient {
+function createClient(address: RedisAddress, options: RedisConnectOptions): RedisClient {
   const { endpoints, topology, credentials, db } = address;
   const isBullmq = options.role === "bullmq";
   const tls = address.tls && tlsOptions(options.env ?? process.env);
@@ -221,7 +221,7 @@ type RoleOptions = Pick<
   "commandTimeout" | "socketTimeout" | "maxRetriesPerRequest" | "enableOfflineQueue"
 >;
 
-function roleOptions(options: ConnectOptions): RoleOptions {
+function roleOptions(options: RedisConnectOptions): RoleOptions {
   const { role = "commands", commandTimeoutMs = COMMAND_TIMEOUT_MS } = options;
   if (role === "bullmq") {
     return { maxRetriesPerRequest: null, socketTimeout: BULLMQ_SOCKET_TIMEOUT_MS };

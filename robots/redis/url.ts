@@ -6,7 +6,7 @@
  */
 import { UserError } from "../../lib/platform/user_error.ts";
 
-export interface Endpoint {
+export interface RedisEndpoint {
   readonly host: string;
   readonly port: number;
 }
@@ -16,7 +16,7 @@ export interface Credentials {
   readonly password?: string;
 }
 
-export type Topology =
+export type RedisTopology =
   | { readonly kind: "standalone" | "cluster" }
   | {
       readonly kind: "sentinel";
@@ -29,8 +29,8 @@ export type Topology =
 /** The parts of `redis://[user:password@]host[:port][,...][/database][?cluster|?sentinel=NAME]`. */
 export interface RedisAddress {
   /** The single server, the seed nodes of a cluster, or the Sentinels. Never empty. */
-  readonly endpoints: readonly Endpoint[];
-  readonly topology: Topology;
+  readonly endpoints: readonly RedisEndpoint[];
+  readonly topology: RedisTopology;
   /** Database number, 0 by default. */
   readonly db: number;
   readonly tls: boolean;
@@ -119,7 +119,7 @@ export function redactRedisUrl(url: string): string {
  * Adds `?cluster` to the URL of a cluster node, and a `seed` parameter for each of `nodes` that it
  * does not list. {@linkcode redactRedisUrl} omits these parameters, so displayed URLs stay short.
  */
-export function toClusterUrl(url: string, nodes: readonly Endpoint[]): string {
+export function toClusterUrl(url: string, nodes: readonly RedisEndpoint[]): string {
   const { endpoints, topology } = parseRedisUrl(url);
   const seeds = new Set(nodes.map(formatEndpoint));
   for (const endpoint of endpoints) seeds.delete(formatEndpoint(endpoint));
@@ -138,7 +138,7 @@ function trim(url: string): string {
   return url.replaceAll(/^[\s"'`]+|[\s"'`]+$/g, "");
 }
 
-function parseEndpoint(text: string, defaultPort: number): Endpoint {
+function parseEndpoint(text: string, defaultPort: number): RedisEndpoint {
   const parts = ENDPOINT_PARTS.exec(text)?.groups ?? {};
   const host = parts["ipv6"] ?? parts["name"];
   const port = Number(parts["port"] || defaultPort);
@@ -146,11 +146,11 @@ function parseEndpoint(text: string, defaultPort: number): Endpoint {
   return { host, port };
 }
 
-function formatEndpoint({ host, port }: Endpoint): string {
+function formatEndpoint({ host, port }: RedisEndpoint): string {
   return host.includes(":") ? `[${host}]:${port}` : `${host}:${port}`;
 }
 
-function parseTopology(query: URLSearchParams, { password }: Credentials): Topology {
+function parseTopology(query: URLSearchParams, { password }: Credentials): RedisTopology {
   const isCluster = query.getAll("cluster").some((value) => !DISABLED.test(value));
   const name = query.get("sentinel");
   if (name === null) return { kind: isCluster ? "cluster" : "standalone" };

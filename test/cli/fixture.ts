@@ -14,7 +14,7 @@ import type { RunConfig } from "../../robots/redis/run_config.ts";
 import { sha256 } from "../../lib/storage/write_atomically.ts";
 import { hearsay as proto } from "../../proto/gen/hearsay.js";
 import { messageId, type RobotId, robotId } from "../../lib/ids.ts";
-import type { Message } from "../../robots/engine/message.ts";
+import type { GossipMessage } from "../../robots/engine/message.ts";
 import { encodeMessage } from "../../robots/engine/envelope.ts";
 import { encodeUpdate, secretCodec } from "../../robots/secret/codec.ts";
 import {
@@ -93,7 +93,10 @@ export const r2 = robotId("r2");
 export const r3 = robotId("r3");
 
 /** Builds a gossip message that contains the given words of the secret and a matching summary. */
-export function message(from: RobotId, update: SecretUpdate): Message<SecretSummary, SecretUpdate> {
+export function message(
+  from: RobotId,
+  update: SecretUpdate,
+): GossipMessage<SecretSummary, SecretUpdate> {
   const replica = new SecretReplica(from, WORDS.length);
   replica.merge(update, { from, generation: 1, seq: 1 });
   return {
@@ -112,7 +115,7 @@ export function message(from: RobotId, update: SecretUpdate): Message<SecretSumm
 export async function addToInbox(
   { redis, keys }: RunStore,
   to: RobotId,
-  messages: readonly Message<SecretSummary, SecretUpdate>[],
+  messages: readonly GossipMessage<SecretSummary, SecretUpdate>[],
 ): Promise<void> {
   const envelopes = messages.map((each) => encodeMessage(each, codec));
   const body = Buffer.from(proto.v1.Batch.encode({ envelopes }).finish());

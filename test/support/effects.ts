@@ -4,13 +4,17 @@
  * @module
  */
 import type { RobotId } from "../../lib/ids.ts";
-import { emptyDraft, type Message } from "../../robots/engine/message.ts";
+import { emptyDraft, type GossipMessage } from "../../robots/engine/message.ts";
 import type { Random } from "../../lib/random.ts";
 import type { Effects, Robot, RobotEvent } from "../../robots/engine/robot.ts";
 
 /** A recorded call to `Effects`. */
 export type Effect<Summary, Update> =
-  | { readonly kind: "send"; readonly to: RobotId; readonly message: Message<Summary, Update> }
+  | {
+      readonly kind: "send";
+      readonly to: RobotId;
+      readonly message: GossipMessage<Summary, Update>;
+    }
   | { readonly kind: "event"; readonly event: RobotEvent }
   | { readonly kind: "done" };
 
@@ -45,7 +49,7 @@ export function runTick<Summary, Update>(
 /** Delivers `message` to the robot and returns its effects. */
 export function runReceive<Summary, Update>(
   robot: Robot<Summary, Update>,
-  message: Message<Summary, Update>,
+  message: GossipMessage<Summary, Update>,
   nowMs: number,
 ): Effect<Summary, Update>[] {
   return effectsOf((effects) => robot.receive(message, nowMs, effects));
@@ -54,7 +58,7 @@ export function runReceive<Summary, Update>(
 /** Returns the sent messages. */
 export function sends<Summary, Update>(
   effects: readonly Effect<Summary, Update>[],
-): Message<Summary, Update>[] {
+): GossipMessage<Summary, Update>[] {
   return effects.flatMap((effect) => (effect.kind === "send" ? [effect.message] : []));
 }
 

@@ -4,7 +4,12 @@
  * @module
  */
 import type { Json } from "../../lab/checkers/history.ts";
-import type { Invocation, Client, Completion, Worker } from "../../lab/workbench/workload.ts";
+import type {
+  Invocation,
+  Client,
+  Completion,
+  WorkerContext,
+} from "../../lab/workbench/workload.ts";
 import type { Body } from "../../lab/node/message.ts";
 import type { Content } from "../../lab/node/node.ts";
 
@@ -41,6 +46,6 @@ export function perform(
 }
 
 /** Builds a worker like those that the workbench passes to a workload. */
-export function workerOf(thread = 0, overrides: Partial<Worker> = {}): Worker {
+export function workerOf(thread = 0, overrides: Partial<WorkerContext> = {}): WorkerContext {
   return { thread, process: thread, node: "n1", nowNs: 0, ...overrides };
 }

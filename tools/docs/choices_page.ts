@@ -7,7 +7,7 @@
 import { planForChallenge } from "../../cli/glomers/plan.ts";
 import { rowsNamed } from "../../lab/workbench/challenges/rows.ts";
 import { seedResult } from "../../lab/workbench/challenges/challenge_result.ts";
-import type { Delivery, TestPlan, TopologyName } from "../../lab/workbench/plan.ts";
+import type { DeliveryMode, TestPlan, TopologyName } from "../../lab/workbench/plan.ts";
 import type { TestOutcome } from "../../lab/workbench/record/record.ts";
 import { testInVirtualTime } from "../../lab/workbench/run/run_test.ts";
 import { formatMetric, formatLatency } from "../../lab/workbench/format.ts";
@@ -90,7 +90,7 @@ export interface BroadcastResult {
 
 export async function measureBroadcast(choice: BroadcastConfig): Promise<BroadcastResult> {
   const measure = async (
-    delivery: Delivery,
+    delivery: DeliveryMode,
   ): Promise<PropagationLatency & { messages: number }> => {
     const outcomes = await runAllSeeds(choice.program, {
       ...planOf("3d", delivery),
@@ -140,7 +140,7 @@ function okQuantile(
   return all.find((each) => each.f === f && each.type === "ok")?.quantilesMs[point];
 }
 
-function planOf(id: string, delivery: Delivery): TestPlan {
+function planOf(id: string, delivery: DeliveryMode): TestPlan {
   const [row] = rowsNamed([id]);
   return { ...planForChallenge(row!, "1", { ...NO_FAULTS, delivery }), expectations: [] };
 }

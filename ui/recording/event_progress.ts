@@ -6,7 +6,7 @@
 import { groupSize } from "../../robots/redis/robot_groups.ts";
 import type { HearsayEvent } from "../../lib/events.ts";
 
-export interface Progress {
+export interface RecordedProgress {
   /** Number of words known. For a group, the mean over its robots. */
   readonly known: number;
   readonly total: number;
@@ -17,7 +17,7 @@ export interface Progress {
 }
 
 /** Returns the progress of the event's robot or group, or `undefined` if the event has none. */
-export function progressOf(event: HearsayEvent): Progress | undefined {
+export function progressOf(event: HearsayEvent): RecordedProgress | undefined {
   const { robot, total, robotsStarted, robotsComplete } = event;
   if (!total) return undefined;
   const known = event.known ?? 0;

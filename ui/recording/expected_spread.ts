@@ -6,7 +6,7 @@
  */
 import type { TransferProbabilities } from "./theory.ts";
 
-export interface Expectation {
+export interface SpreadParameters {
   readonly robots: number;
   /** Number of robots that initially know each word. */
   readonly copies: number;
@@ -49,7 +49,7 @@ const PUSH_MESSAGES = 3;
  * ```
  */
 export function expectedShares(
-  { robots, copies, fanout, latency, probabilities }: Expectation,
+  { robots, copies, fanout, latency, probabilities }: SpreadParameters,
   periods: number,
 ): number[] {
   const informed = [Math.min(copies, robots)];

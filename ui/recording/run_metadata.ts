@@ -16,7 +16,7 @@ import type { FaultMetadata, RunMetadata } from "../web/client/run.ts";
 import {
   EXPECTED_PERIODS_MAX,
   EXPECTED_STEP,
-  type Expectation,
+  type SpreadParameters,
   expectedShares,
 } from "./expected_spread.ts";
 import { lossyProbabilities } from "./theory.ts";
@@ -124,7 +124,7 @@ function partitionMetadata(
  * Returns the inputs for the model that predicts how fast words spread. The model ignores
  * partitions and killed robots.
  */
-export function expectationOf(parameters: Omit<RunParameters, "faultsMs">): Expectation {
+export function expectationOf(parameters: Omit<RunParameters, "faultsMs">): SpreadParameters {
   const { robots, copies, exchange, fanout, gossipMs, latencyMs, latencyJitterMs } = parameters;
   const { rules } = parameters.plan;
   return {

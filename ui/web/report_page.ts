@@ -11,7 +11,7 @@ import { loadPageScript } from "./page_script.ts";
 import { dataElement, renderDocument } from "./page.ts";
 import { MESSAGES, playerElements, STATUS } from "./player_markup.ts";
 
-export interface Report {
+export interface ReportContent {
   readonly title: string;
   readonly isGood: boolean;
   /** One-sentence summary of the result. */
@@ -25,7 +25,7 @@ export interface Report {
   readonly blocks: Iterable<RunBlock>;
 }
 
-export async function reportPage(report: Report): Promise<string> {
+export async function reportPage(report: ReportContent): Promise<string> {
   const { title, isGood, verdict, remarks, figures, command, metadata, blocks } = report;
   const data = [dataElement('id="metadata"', pack(metadata))];
   for (const block of blocks) data.push(...runElements(block));
@@ -44,7 +44,7 @@ export async function reportPage(report: Report): Promise<string> {
   });
 }
 
-function figuresList(figures: Report["figures"]): Html {
+function figuresList(figures: ReportContent["figures"]): Html {
   const items = figures.map(
     ([name, value]) =>
       html`<div>

@@ -53,9 +53,9 @@ export type Joined = EventHeader & { readonly kind: "joined"; readonly name: str
 /** Event recording that a participant changed its display name. */
 export type Named = EventHeader & { readonly kind: "named"; readonly name: string };
 export type Left = EventHeader & { readonly kind: "left" };
-export type Message = EventHeader & { readonly kind: "message"; readonly text: string };
+export type ChatMessage = EventHeader & { readonly kind: "message"; readonly text: string };
 
-export type ChatEvent = Joined | Named | Left | Message;
+export type ChatEvent = Joined | Named | Left | ChatMessage;
 
 /** Returns an event's position in its author's log. Only a malicious author uses one twice. */
 export function eventKey({ author, seq }: Pick<ChatEvent, "author" | "seq">): string {

@@ -7,8 +7,8 @@
 import { utf8 } from "../../../lib/bytes.ts";
 import type { Environment } from "../../../lib/environment.ts";
 import type { EventSet } from "../core/event_set.ts";
-import type { Channel } from "./channel.ts";
-import type { Frame } from "./frame.ts";
+import type { ChatChannel } from "./channel.ts";
+import type { ChatFrame } from "./frame.ts";
 
 /** Events per frame. This many of the largest events fit in one transport message. */
 const BATCH_EVENTS_MAX = 8;
@@ -18,14 +18,14 @@ const RETRANSMIT_EVENTS_MAX = 256;
 
 export class Broadcast {
   readonly #events: EventSet;
-  readonly #channel: Channel;
+  readonly #channel: ChatChannel;
   readonly #after: Environment["after"];
   readonly #unsent: string[] = [];
   readonly #unacknowledged = new Set<string>();
   /** Last key of a retransmission that left events out. Its acknowledgment triggers the next one. */
   #windowEnd: string | undefined;
 
-  constructor(events: EventSet, channel: Channel, after: Environment["after"]) {
+  constructor(events: EventSet, channel: ChatChannel, after: Environment["after"]) {
     this.#events = events;
     this.#channel = channel;
     this.#after = after;
@@ -52,7 +52,7 @@ export class Broadcast {
     this.#push(peer, keys);
   }
 
-  onPush({ from, parts }: Frame): void {
+  onPush({ from, parts }: ChatFrame): void {
     const stored = parts
       .slice(0, BATCH_EVENTS_MAX)
       .filter((entry) => this.#events.join(entry) !== "malformed");
@@ -60,7 +60,7 @@ export class Broadcast {
     this.#channel.send(from, "ack", keys);
   }
 
-  onAck({ from, parts }: Frame): void {
+  onAck({ from, parts }: ChatFrame): void {
     for (const key of parts) this.#unacknowledged.delete(Buffer.from(key).toString());
     if (this.#windowEnd !== undefined && !this.#unacknowledged.has(this.#windowEnd))
       this.retransmit(from);

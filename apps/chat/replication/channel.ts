@@ -8,12 +8,12 @@ import { Mesh } from "../../../mesh/mesh.ts";
 import type { MeshOptions } from "../../../mesh/mesh_options.ts";
 import type { MeshTransport } from "../../../mesh/mesh_transport.ts";
 import { SendBacklog } from "../../../mesh/send_backlog.ts";
-import { decodeFrame, encodeFrame, type Frame } from "./frame.ts";
+import { decodeFrame, encodeFrame, type ChatFrame } from "./frame.ts";
 
-export class Channel {
+export class ChatChannel {
   readonly mesh: Mesh;
   /** Receives the frames of known members, unless `mesh.partition()` blocks them. */
-  onFrame: ((frame: Frame) => void) | undefined;
+  onFrame: ((frame: ChatFrame) => void) | undefined;
   readonly #transport: MeshTransport;
   readonly #backlog = new SendBacklog();
 
@@ -23,12 +23,12 @@ export class Channel {
   }
 
   /** Opens a mesh and its channel. Closing the mesh closes both. */
-  static async open(options: MeshOptions & { transport: MeshTransport }): Promise<Channel> {
-    let channel: Channel | undefined;
+  static async open(options: MeshOptions & { transport: MeshTransport }): Promise<ChatChannel> {
+    let channel: ChatChannel | undefined;
     const transport = divertFrames(options.transport, (frame) => {
       if (channel !== undefined) channel.#receive(frame);
     });
-    channel = new Channel(await Mesh.open({ ...options, transport }), options.transport);
+    channel = new ChatChannel(await Mesh.open({ ...options, transport }), options.transport);
     return channel;
   }
 
@@ -46,19 +46,22 @@ export class Channel {
   }
 
   /** Sends a frame. A send error is treated as packet loss. */
-  send(to: string, kind: Frame["kind"], parts: Frame["parts"]): void {
+  send(to: string, kind: ChatFrame["kind"], parts: ChatFrame["parts"]): void {
     const bytes = encodeFrame({ kind, from: this.mesh.id, parts });
     this.#backlog.track(to, bytes.length, this.#transport.send(to as RobotId, bytes));
   }
 
-  #receive(frame: Frame): void {
+  #receive(frame: ChatFrame): void {
     const isMember = this.mesh.peers.some(({ id }) => id === frame.from);
     if (isMember && !this.mesh.status().partitionedFrom.includes(frame.from)) this.onFrame?.(frame);
   }
 }
 
 /** Returns a view of `transport` that delivers chat frames to `onFrame` instead of its owner. */
-function divertFrames(transport: MeshTransport, onFrame: (frame: Frame) => void): MeshTransport {
+function divertFrames(
+  transport: MeshTransport,
+  onFrame: (frame: ChatFrame) => void,
+): MeshTransport {
   const start: MeshTransport["start"] = (handlers) =>
     transport.start({
       ...handlers,

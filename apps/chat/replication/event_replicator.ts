@@ -18,8 +18,8 @@ import type { ChatEvent } from "../core/event.ts";
 import type { EventSet } from "../core/event_set.ts";
 import { Broadcast } from "./broadcast.ts";
 import { CatchUp } from "./catch_up.ts";
-import type { Channel } from "./channel.ts";
-import type { Frame } from "./frame.ts";
+import type { ChatChannel } from "./channel.ts";
+import type { ChatFrame } from "./frame.ts";
 import { Sha256RangeSession } from "./sha256_range_session.ts";
 
 /** Anti-entropy interval, the same as the mesh's default. */
@@ -33,7 +33,7 @@ const LIMITS = { messageBytesMax: 32 * 1024, burstMessagesMax: BURST_MESSAGES_MA
 
 export interface EventReplicatorOptions {
   readonly events: EventSet;
-  readonly channel: Channel;
+  readonly channel: ChatChannel;
   readonly platform: Platform;
   /** Called after each frame and round while the node is not known to be behind its peers. */
   readonly onCaughtUp: () => void;
@@ -43,7 +43,7 @@ export class EventReplicator {
   /** Fault injection: whether to ignore every incoming frame except acknowledgments. */
   isDropping = false;
   readonly #options: EventReplicatorOptions;
-  readonly #channel: Channel;
+  readonly #channel: ChatChannel;
   readonly #timers: TimerGroup;
   readonly #session: Sha256RangeSession;
   readonly #broadcast: Broadcast;
@@ -138,7 +138,7 @@ export class EventReplicator {
     this.#channel.send(peer, "open", [this.#catchUp.tokenFor(peer), ...this.#session.begin()]);
   }
 
-  #receive(frame: Frame): void {
+  #receive(frame: ChatFrame): void {
     const { kind, from, parts } = frame;
     const [first, second] = parts;
     if (first === undefined || (this.isDropping && kind !== "ack")) return;

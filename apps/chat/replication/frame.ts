@@ -19,21 +19,21 @@ const CHAT = 64;
 
 const KINDS = ["push", "ack", "open", "equal", "sync"] as const;
 
-export interface Frame {
+export interface ChatFrame {
   readonly kind: (typeof KINDS)[number];
   /** The sender's ID. It is not authenticated. */
   readonly from: string;
   readonly parts: readonly Uint8Array[];
 }
 
-export function encodeFrame({ kind, from, parts }: Frame): Uint8Array {
+export function encodeFrame({ kind, from, parts }: ChatFrame): Uint8Array {
   const writer = new ByteWriter().fixed(CHAT, 1).number(KINDS.indexOf(kind)).text(from);
   writeEntries(writer, parts);
   return writer.finish();
 }
 
 /** Decodes a frame. Returns `undefined` for mesh messages and malformed input. */
-export function decodeFrame(bytes: Uint8Array): Frame | undefined {
+export function decodeFrame(bytes: Uint8Array): ChatFrame | undefined {
   if (bytes[0] !== CHAT) return undefined;
   const reader = new ByteReader(bytes.subarray(1));
   const [kind, from, parts] = [KINDS[reader.number()], reader.text(), readEntries(reader)];

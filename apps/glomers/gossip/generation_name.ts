@@ -17,7 +17,7 @@ const RADIX = 36;
 const SUFFIX_LENGTH = 8;
 
 /** Returns a new random generation name, such as `n0.4fzyo82m`. */
-export function generationName(node: Pick<Node, "id" | "random">): string {
+export function randomGenerationName(node: Pick<Node, "id" | "random">): string {
   const suffix = randomBelow(() => node.random(), RADIX ** SUFFIX_LENGTH).toString(RADIX);
   return `${node.id}.${suffix.padStart(SUFFIX_LENGTH, "0")}`;
 }

@@ -53,7 +53,7 @@ export interface LaneMessage {
   readonly echoMs: number | null;
 }
 
-export interface LinkOptions {
+export interface LaneLinkOptions {
   readonly lanes: LaneLog;
   readonly local: number;
   readonly remote: number;
@@ -86,7 +86,7 @@ export class LaneLink {
   readonly #roundTrip = new RoundTrip();
   #lastReceived: { readonly remoteMs: number; readonly atMs: number } | undefined;
 
-  constructor({ lanes, local, remote, periodMs }: LinkOptions) {
+  constructor({ lanes, local, remote, periodMs }: LaneLinkOptions) {
     this.#lanes = lanes;
     this.#local = local;
     this.#remote = remote;

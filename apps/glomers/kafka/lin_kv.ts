@@ -17,7 +17,7 @@
 import type { Node } from "../../../lab/node/node.ts";
 import { ChainReplica } from "./chain_replica.ts";
 import { commitPastEndError, serveLogs } from "./requests.ts";
-import { generationName } from "../gossip/generation_name.ts";
+import { randomGenerationName } from "../gossip/generation_name.ts";
 import { parseOptions, integerOption } from "../../../lab/node/options.ts";
 
 const PERIOD_MS_MAX = 5000;
@@ -31,7 +31,7 @@ export default (node: Node): void => {
   const replica = new ChainReplica({
     store: node.kv("lin-kv"),
     periodMs,
-    name: generationName(node),
+    name: randomGenerationName(node),
     now: () => node.now(),
     after: (delayMs, action) => void node.after(delayMs, action),
     sleep: (ms) => node.sleep(ms),

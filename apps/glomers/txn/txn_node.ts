@@ -11,7 +11,7 @@
 import type { Node } from "../../../lab/node/node.ts";
 import { startGossip } from "../gossip/start_gossip.ts";
 import { gossipOptions } from "../gossip/options.ts";
-import { generationName } from "../gossip/generation_name.ts";
+import { randomGenerationName } from "../gossip/generation_name.ts";
 import { parseTransaction, TxnReplica } from "./replica.ts";
 
 /**
@@ -22,7 +22,7 @@ const PUSH_MS = 50;
 
 export function txnNode(node: Node): void {
   // Use a new writer name after each restart, because transaction numbers start over.
-  const replica = new TxnReplica(generationName(node));
+  const replica = new TxnReplica(randomGenerationName(node));
   const gossip = startGossip(
     node,
     replica.registers,

@@ -10,7 +10,7 @@ import type { Conflict } from "../core/conflicts.ts";
 import type { ScoreRule } from "../core/shared_scores.ts";
 import type { Leaderboard, LeaderboardEntry } from "./scores_client.ts";
 
-export interface Operation {
+export interface ScoreOperation {
   readonly id: string;
   /** ID of the node that executed the operation. */
   readonly node: string;
@@ -19,7 +19,7 @@ export interface Operation {
   readonly seen: ReadonlySet<string>;
 }
 
-interface Write extends Operation {
+interface Write extends ScoreOperation {
   /** The submitted score, which must be unique within the run. */
   readonly score: number;
   readonly timestamp: bigint;
@@ -28,7 +28,7 @@ interface Write extends Operation {
 export class ScoreModel {
   readonly #rule: ScoreRule;
   readonly #writes: Write[] = [];
-  readonly #deletions: Operation[] = [];
+  readonly #deletions: ScoreOperation[] = [];
 
   constructor(rule: ScoreRule) {
     this.#rule = rule;
@@ -50,7 +50,7 @@ export class ScoreModel {
     if (this.#rule !== "last" || !isStale) this.submit(write);
   }
 
-  delete(operation: Operation): void {
+  delete(operation: ScoreOperation): void {
     this.#deletions.push(operation);
   }
 
@@ -91,7 +91,7 @@ export class ScoreModel {
 
   /** Returns the writes to a player that no operation in `seen` has replaced or deleted. */
   #liveWrites(player: string, seen: ReadonlySet<string>): Write[] {
-    const applies = (each: Operation): boolean => each.player === player && seen.has(each.id);
+    const applies = (each: ScoreOperation): boolean => each.player === player && seen.has(each.id);
     const writes = this.#writes.filter(applies);
     const removers = [...this.#deletions.filter(applies), ...(this.#rule === "sum" ? [] : writes)];
     return writes.filter(({ id }) => !removers.some((remover) => remover.seen.has(id)));

@@ -17,14 +17,14 @@ type Identity = number | string;
  * The messages observed at one offset. A correct log has only one; if there are several, their
  * order is ambiguous.
  */
-export interface LogEntry {
+export interface KafkaLogEntry {
   readonly offset: JsonNumber;
   readonly values: readonly { readonly identity: Identity; readonly value: Json }[];
 }
 
 /** The log of one key. Indexes start at 0 and, unlike offsets, have no gaps. */
 export interface Log {
-  readonly entries: readonly LogEntry[];
+  readonly entries: readonly KafkaLogEntry[];
   /** Returns a message's index in the log, or `undefined` if it is unknown. */
   indexOf(identity: Identity): number | undefined;
   /** The first index at which each message appears. */
@@ -123,7 +123,7 @@ export function checkLogs(
     }
     for (const [identity, index] of first) {
       if (last.get(identity) === index) continue;
-      const containsMessage = ({ values }: LogEntry) =>
+      const containsMessage = ({ values }: KafkaLogEntry) =>
         values.some((message) => message.identity === identity);
       findings.add("duplicate", () => ({
         key,

@@ -5,7 +5,7 @@
  */
 import { isNumber, type JsonNumber } from "../../../lib/json.ts";
 import { InvalidHistoryError, operationsOf } from "../history.ts";
-import type { Completion, HistoryEvent, Json } from "../history.ts";
+import type { CompletionType, HistoryEvent, Json } from "../history.ts";
 import { identityOf, isList, isRecord } from "../json_values.ts";
 
 export interface KafkaRecord {
@@ -19,7 +19,7 @@ export interface KafkaRecord {
 /** A parsed Kafka operation and its outcome. */
 export interface LogOperation {
   readonly process: number;
-  readonly type: Completion;
+  readonly type: CompletionType;
   /** Index of the invocation in the history. */
   readonly invokedAt: number;
   /** Index of the completion in the history, or Infinity if the operation never completed. */

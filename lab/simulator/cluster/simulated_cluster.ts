@@ -9,10 +9,10 @@ import { seededRandom } from "../../../lib/random.ts";
 import { NS_PER_MS } from "../../clock/clock.ts";
 import { VirtualClock } from "../../clock/virtual_clock.ts";
 import { SimulatedHost } from "./simulated_host.ts";
-import { type NetworkOptions, SimulatedNetwork } from "./simulated_network.ts";
+import { type SimulatedNetworkOptions, SimulatedNetwork } from "./simulated_network.ts";
 import type { Infrastructure } from "./simulated_process.ts";
 
-export interface ClusterOptions extends NetworkOptions {
+export interface ClusterOptions extends SimulatedNetworkOptions {
   /** Seed for all randomness. @default "1" */
   readonly seed?: string;
   /** Virtual time after which `run` fails instead of waiting forever. @default one hour */

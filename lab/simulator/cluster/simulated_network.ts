@@ -23,7 +23,7 @@ export interface NetworkObserver {
   onReceive(datagram: Datagram): void;
 }
 
-export interface NetworkOptions {
+export interface SimulatedNetworkOptions {
   /** Minimum one-way latency. @default 1 */
   readonly latencyMs?: number;
   /** Maximum additional latency, uniformly distributed. @default 1 */
@@ -46,7 +46,10 @@ export class SimulatedNetwork {
   #observer: NetworkObserver | undefined;
   #nextId = 1;
 
-  constructor(environment: Environment, { latencyMs = 1, latencyJitterMs = 1 }: NetworkOptions) {
+  constructor(
+    environment: Environment,
+    { latencyMs = 1, latencyJitterMs = 1 }: SimulatedNetworkOptions,
+  ) {
     this.#environment = environment;
     this.#latencyMs = latencyMs;
     this.#jitterMs = latencyJitterMs;

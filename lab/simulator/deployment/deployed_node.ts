@@ -13,14 +13,14 @@ import type {
   NodeGeneration,
   NodeOptions,
   RunningNode,
-  Workload,
+  DeploymentWorkload,
 } from "./workload.ts";
 
 export interface DeployedNodeOptions<App> {
   readonly index: number;
   readonly host: SimulatedHost;
   readonly config: Omit<NodeOptions, "platform">;
-  readonly application: Pick<Workload<App>, "open" | "close">;
+  readonly application: Pick<DeploymentWorkload<App>, "open" | "close">;
   readonly emit: (change: NodeChange) => void;
   readonly fail: (checker: string, message: string) => void;
 }

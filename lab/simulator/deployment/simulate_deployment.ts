@@ -26,8 +26,8 @@ import {
   type LifecycleEvent,
   OPERATIONS_COUNTER,
   type RunningNode,
-  type Workload,
-  type WorkloadFactory,
+  type DeploymentWorkload,
+  type DeploymentWorkloadFactory,
 } from "./workload.ts";
 
 /** Time allowed for opening or closing once faults have ended, far beyond any protocol timeout. */
@@ -42,7 +42,7 @@ const CHECK_MS_MAX = 3_600_000;
  * at a time per thread.
  */
 export function simulateDeployment<App>(
-  createWorkload: WorkloadFactory<App>,
+  createWorkload: DeploymentWorkloadFactory<App>,
 ): (scenario: Scenario, options?: SimulateOptions) => Promise<SimulationOutcome> {
   return (scenario, options = {}) =>
     runDeterministicallyAsync(
@@ -58,7 +58,7 @@ class DeploymentRun<App> {
   readonly #injector: FaultInjector;
   readonly #trace: RunTrace;
   readonly #nodes: readonly DeployedNode<App>[];
-  readonly #workload: Workload<App>;
+  readonly #workload: DeploymentWorkload<App>;
   readonly #counters: Record<string, number> = { [OPERATIONS_COUNTER]: 0 };
   readonly #violations: Violation[] = [];
   readonly #failed = Promise.withResolvers<void>();
@@ -67,7 +67,7 @@ class DeploymentRun<App> {
 
   constructor(
     scenario: Scenario,
-    createWorkload: WorkloadFactory<App>,
+    createWorkload: DeploymentWorkloadFactory<App>,
     { recorder }: SimulateOptions,
   ) {
     const { deployment, seed, plan, faultsMs, latencyMs, latencyJitterMs } = scenario;

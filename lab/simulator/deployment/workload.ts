@@ -83,7 +83,7 @@ export interface WorkloadContext<App> {
 }
 
 /** An application, its clients and its oracle, for one run. Any exception is a violation. */
-export interface Workload<App> {
+export interface DeploymentWorkload<App> {
   /** Opens the application without waiting for peers. Must pass storage errors on unchanged. */
   open(node: NodeGeneration): Promise<App>;
   /** Shuts down in an orderly way, leaving no timers or sockets. A kill may interrupt it. */
@@ -103,4 +103,6 @@ export interface Workload<App> {
 }
 
 /** Creates the workload for one run. */
-export type WorkloadFactory<App> = (context: WorkloadContext<App>) => Workload<App>;
+export type DeploymentWorkloadFactory<App> = (
+  context: WorkloadContext<App>,
+) => DeploymentWorkload<App>;

@@ -4,7 +4,7 @@
  * @module
  */
 import { Worker } from "node:worker_threads";
-import { type Report, SIGNAL, type Task, type WorkerSettings } from "./task.ts";
+import { type TaskResult, SIGNAL, type SimulationTask, type WorkerSettings } from "./task.ts";
 
 export interface SimThreadOptions {
   /**
@@ -38,7 +38,7 @@ const HEAP_MB_MIN = 4096;
 export class SimThread {
   readonly #worker: Worker;
   readonly #signals = new Int32Array(new SharedArrayBuffer(8));
-  #waiting: { onReport: (report: Report) => void; reject: (error: Error) => void } | undefined;
+  #waiting: { onReport: (report: TaskResult) => void; reject: (error: Error) => void } | undefined;
   #reason: string | undefined;
   #hasExited = false;
 
@@ -54,7 +54,7 @@ export class SimThread {
         maxYoungGenerationSizeMb: YOUNG_GENERATION_MB,
       },
     });
-    this.#worker.on("message", (report: Report) => this.#waiting?.onReport(report));
+    this.#worker.on("message", (report: TaskResult) => this.#waiting?.onReport(report));
     this.#worker.on("error", (error) => (this.#reason ??= String(error).split("\n", 1)[0]!));
     this.#worker.on("exit", () => this.#onExit());
   }
@@ -69,9 +69,9 @@ export class SimThread {
    *
    * @throws WorkerExitError (as a rejection) if the thread exits before responding.
    */
-  perform<K extends Task["kind"]>(
-    task: Extract<Task, { readonly kind: K }>,
-  ): Promise<Extract<Report, { readonly kind: K }>> {
+  perform<K extends SimulationTask["kind"]>(
+    task: Extract<SimulationTask, { readonly kind: K }>,
+  ): Promise<Extract<TaskResult, { readonly kind: K }>> {
     if (this.#hasExited) return Promise.reject(new WorkerExitError(this.#reason));
     return new Promise((resolve, reject) => {
       this.#waiting = {
@@ -79,7 +79,7 @@ export class SimThread {
         onReport: (report) => {
           this.#waiting = undefined;
           Atomics.store(this.#signals, SIGNAL.done, 0);
-          resolve(report as Extract<Report, { readonly kind: K }>);
+          resolve(report as Extract<TaskResult, { readonly kind: K }>);
         },
       };
       this.#worker.postMessage(task, []);

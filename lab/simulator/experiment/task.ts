@@ -8,7 +8,7 @@ import type { Scenario } from "../world/scenario.ts";
 import type { Series } from "./series.ts";
 import type { TallyData } from "./tally.ts";
 
-export type Task =
+export type SimulationTask =
   /**
    * Runs simulations for `count` consecutive seeds, starting at `first`. Ends early if the stop
    * flag is set.
@@ -21,8 +21,8 @@ export type Task =
     }
   | { readonly kind: "one"; readonly scenario: Scenario };
 
-/** A worker's response to a {@linkcode Task}. Its `kind` matches the task's `kind`. */
-export type Report =
+/** A worker's response to a {@linkcode SimulationTask}. Its `kind` matches the task's `kind`. */
+export type TaskResult =
   | { readonly kind: "seeds"; readonly done: number; readonly tally: TallyData }
   | { readonly kind: "one"; readonly outcome: SimulationOutcome };
 

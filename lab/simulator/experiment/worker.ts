@@ -9,7 +9,7 @@ import { TimingWheel } from "../world/timing_wheel.ts";
 import { loadSimulator } from "./load_simulator.ts";
 import { Tally } from "./tally.ts";
 import { scenarioOf, type Series } from "./series.ts";
-import { type Report, SIGNAL, type Task, type WorkerSettings } from "./task.ts";
+import { type TaskResult, SIGNAL, type SimulationTask, type WorkerSettings } from "./task.ts";
 import { trialAsync } from "./trial.ts";
 
 const { simulator, signals } = workerData as WorkerSettings;
@@ -21,17 +21,17 @@ const program = await loadSimulator(simulator);
  */
 const wheel = new TimingWheel();
 
-parentPort!.on("message", (task: Task) => void perform(task));
+parentPort!.on("message", (task: SimulationTask) => void perform(task));
 
-async function perform(task: Task): Promise<void> {
-  const report: Report =
+async function perform(task: SimulationTask): Promise<void> {
+  const report: TaskResult =
     task.kind === "one"
       ? { kind: "one", outcome: await trialAsync(task.scenario, program, { wheel }) }
       : await runSeeds(task.series, task.first, task.count);
   parentPort!.postMessage(report, []);
 }
 
-async function runSeeds(series: Series, first: number, count: number): Promise<Report> {
+async function runSeeds(series: Series, first: number, count: number): Promise<TaskResult> {
   const tally = new Tally();
   let done = 0;
   Atomics.store(shared, SIGNAL.done, 0);

@@ -7,7 +7,7 @@
 import type { Bitset } from "../../../robots/secret/bitset.ts";
 import type { IndexedValue } from "../../../robots/secret/write_once_map.ts";
 import type { RobotId } from "../../../lib/ids.ts";
-import type { Message } from "../../../robots/engine/message.ts";
+import type { GossipMessage } from "../../../robots/engine/message.ts";
 import type { Exchange } from "../../../robots/engine/robot.ts";
 
 /**
@@ -40,10 +40,10 @@ export interface RobotView {
 }
 
 /** A gossip message. The sender reuses the object, so copy any data you retain. */
-export type SecretMessage = Message<Bitset, readonly IndexedValue[]>;
+export type SecretMessage = GossipMessage<Bitset, readonly IndexedValue[]>;
 
 /** A gossip message whose `summary` and `update` fields may have any type. */
-export type AnyMessage = Message<unknown, unknown>;
+export type AnyMessage = GossipMessage<unknown, unknown>;
 
 /** Result of a robot's attempt to set the winner key. */
 export type ClaimResult = "won" | "resumed" | "lost";

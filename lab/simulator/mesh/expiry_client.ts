@@ -8,7 +8,12 @@ import { type Random, randomBelow } from "../../../lib/random.ts";
 import type { MergedMap, MeshMap } from "../../../mesh/mod.ts";
 import type { WorkloadContext } from "../deployment/workload.ts";
 import type { MeshClient } from "./client.ts";
-import { type ExpiringKey, EXPIRY_RULES, type ExpiryRule, type View } from "./expiry_model.ts";
+import {
+  type ExpiringKey,
+  EXPIRY_RULES,
+  type ExpiryRule,
+  type ExpiryView,
+} from "./expiry_model.ts";
 import type { Write } from "./history.ts";
 import { Mirror } from "./subscribers.ts";
 import { pick } from "./updates.ts";
@@ -82,7 +87,7 @@ export class ExpiryClient {
     this.#steadyFromMs = this.#context.cluster.nowMs() + CLOCK_STEP_LAG_MS + EVENT_LAG_MS;
   }
 
-  #write(model: ExpiringKey, view: View, value: number, ttlMs: number | undefined): void {
+  #write(model: ExpiringKey, view: ExpiryView, value: number, ttlMs: number | undefined): void {
     const { rule, key } = model;
     const map = this.#maps[rule];
     this.#client.transact("write", (transaction) => {
@@ -93,7 +98,7 @@ export class ExpiryClient {
     });
   }
 
-  #delete(model: ExpiringKey, view: View): void {
+  #delete(model: ExpiringKey, view: ExpiryView): void {
     this.#client.transact("delete", (transaction) => {
       this.#client.note(`deletes expiring ${model.rule}/${model.key}`);
       model.delete(transaction, view);
@@ -111,7 +116,7 @@ export class ExpiryClient {
     this.#checkEvents(view);
   }
 
-  #checkReads(view: View, counterPrefix: string): void {
+  #checkReads(view: ExpiryView, counterPrefix: string): void {
     for (const model of this.#predictableKeys(view)) {
       model.checkRead(view, read(this.#maps[model.rule], model.key), this.#client.fail);
       for (const [write, description] of model.casesOf(view))
@@ -119,7 +124,7 @@ export class ExpiryClient {
     }
   }
 
-  #checkEvents({ meshMs, trueMs }: View): void {
+  #checkEvents({ meshMs, trueMs }: ExpiryView): void {
     const hasExpiredWithin = (durationMs: number): boolean =>
       this.#keys.some((model) => model.hasDeadlineBetween(meshMs - durationMs, meshMs));
     if (trueMs < this.#steadyFromMs || hasExpiredWithin(EVENT_LAG_MS)) return;
@@ -130,14 +135,14 @@ export class ExpiryClient {
   }
 
   /** Returns the node's current view, and records whether its mesh time has stepped. */
-  #view(): View {
+  #view(): ExpiryView {
     const [meshMs, trueMs] = [this.#client.mesh.nowMs(), this.#context.cluster.nowMs()];
     if (Math.abs(meshMs - trueMs - this.#offsetMs) > EPSILON_MS) this.allowCatchUp();
     this.#offsetMs = meshMs - trueMs;
     return { seen: this.#client.observe(), meshMs, trueMs };
   }
 
-  #predictableKeys({ trueMs }: View): ExpiringKey[] {
+  #predictableKeys({ trueMs }: ExpiryView): ExpiringKey[] {
     return this.#keys.filter(({ rule }) => rule !== "sum" || trueMs >= this.#steadyFromMs);
   }
 

@@ -18,7 +18,7 @@ export const EXPIRY_RULES = ["last", "sum", "max"] as const;
 export type ExpiryRule = (typeof EXPIRY_RULES)[number];
 
 /** A node's knowledge and time at one moment. */
-export interface View {
+export interface ExpiryView {
   readonly seen: VersionVector;
   readonly meshMs: number;
   /** The simulator's time, which clock faults do not affect. */
@@ -59,12 +59,17 @@ export class ExpiringKey {
   }
 
   /** Returns false if a clock step has made it ambiguous which contribution an addition joins. */
-  canWrite(writer: string, view: View): boolean {
+  canWrite(writer: string, view: ExpiryView): boolean {
     const writes = this.#contributionOf(writer, view);
     return writes.every((each) => isRetained(each, view) && each.lifetime === writes[0]!.lifetime);
   }
 
-  write(transaction: Transaction, view: View, value: number, ttlMs: number | undefined): void {
+  write(
+    transaction: Transaction,
+    view: ExpiryView,
+    value: number,
+    ttlMs: number | undefined,
+  ): void {
     const requested = lifetimeOf(view, ttlMs);
     const contribution =
       ttlMs === undefined
@@ -83,12 +88,12 @@ export class ExpiringKey {
     });
   }
 
-  delete(transaction: Transaction, view: View): void {
+  delete(transaction: Transaction, view: ExpiryView): void {
     remove(this.rule === "sum" ? this.#unexpired(view) : this.#live(view.seen), transaction, view);
   }
 
   /** Checks the siblings of a plain key, or the single value of a merged one. */
-  checkRead(view: View, actual: readonly number[], fail: Fail): void {
+  checkRead(view: ExpiryView, actual: readonly number[], fail: Fail): void {
     const allowed = [...new Set([...this.#unexpired(view), ...this.#overdueAdditions(view)])];
     const required = allowed.filter((write) => isRetained(write, view));
     const read = `reads [${actual.join(", ")}] at expiring ${this.rule}/${this.key}`;
@@ -104,7 +109,7 @@ export class ExpiringKey {
   }
 
   /** Yields each expiring write that a read tests, with a description of the case. */
-  *casesOf(view: View): Generator<[write: Write, description: string]> {
+  *casesOf(view: ExpiryView): Generator<[write: Write, description: string]> {
     for (const write of this.#live(view.seen)) {
       if (isPermanent(write)) continue;
       if (!isExpired(write, view)) {
@@ -138,7 +143,7 @@ export class ExpiringKey {
     );
   }
 
-  #unexpired(view: View): TimedWrite[] {
+  #unexpired(view: ExpiryView): TimedWrite[] {
     return this.#live(view.seen).filter((write) => !isExpired(write, view));
   }
 
@@ -146,7 +151,7 @@ export class ExpiringKey {
    * Returns the additions to a sum that have outlived their TTL because of a wrong clock. They may
    * count even if they were deleted, because the record of the delete has the same TTL.
    */
-  #overdueAdditions(view: View): TimedWrite[] {
+  #overdueAdditions(view: ExpiryView): TimedWrite[] {
     if (this.rule !== "sum") return [];
     return this.#writes.filter(
       (write) =>
@@ -157,7 +162,7 @@ export class ExpiringKey {
   }
 
   /** Returns a writer's expiring additions that have not reached their deadline. */
-  #contributionOf(writer: string, view: View): TimedWrite[] {
+  #contributionOf(writer: string, view: ExpiryView): TimedWrite[] {
     if (this.rule === "last") return [];
     return this.#unexpired(view).filter(
       (write) => write.transaction.writer === writer && !isPermanent(write),
@@ -182,13 +187,13 @@ export class ExpiringKey {
   }
 }
 
-function lifetimeOf({ meshMs, trueMs }: View, ttlMs: number | undefined): Lifetime {
+function lifetimeOf({ meshMs, trueMs }: ExpiryView, ttlMs: number | undefined): Lifetime {
   if (ttlMs === undefined) return FOREVER;
   return { deadlineMs: Math.ceil(meshMs + ttlMs), reclaimAtMs: trueMs + ttlMs + SKEW_BOUND_MS };
 }
 
 /** Records a removal, except of writes that the removing node may have discarded already. */
-function remove(writes: readonly TimedWrite[], transaction: Transaction, view: View): void {
+function remove(writes: readonly TimedWrite[], transaction: Transaction, view: ExpiryView): void {
   for (const write of writes) if (isRetained(write, view)) write.removedBy.push(transaction);
 }
 
@@ -196,10 +201,10 @@ function isPermanent({ lifetime }: TimedWrite): boolean {
   return lifetime === FOREVER;
 }
 
-function isExpired({ lifetime }: TimedWrite, { meshMs }: View): boolean {
+function isExpired({ lifetime }: TimedWrite, { meshMs }: ExpiryView): boolean {
   return meshMs >= lifetime.deadlineMs;
 }
 
-function isRetained({ lifetime }: TimedWrite, { trueMs }: View): boolean {
+function isRetained({ lifetime }: TimedWrite, { trueMs }: ExpiryView): boolean {
   return trueMs < lifetime.reclaimAtMs;
 }

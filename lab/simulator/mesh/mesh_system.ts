@@ -11,7 +11,7 @@ import type {
   LifecycleEvent,
   NodeGeneration,
   RunningNode,
-  Workload,
+  DeploymentWorkload,
   WorkloadContext,
 } from "../deployment/workload.ts";
 import { nodesWithStep } from "../world/deployment.ts";
@@ -40,7 +40,7 @@ const TURN_MS = 2;
 /** The bulk map is too large to check after every operation. */
 const SMALL_COLLECTIONS = COLLECTION_NAMES.filter((name) => name !== "bulk");
 
-class MeshWorkload implements Workload<MeshClient> {
+class MeshWorkload implements DeploymentWorkload<MeshClient> {
   readonly #context: WorkloadContext<MeshClient>;
   readonly #oracle: MeshOracle;
   readonly #updates: UpdateGenerator;

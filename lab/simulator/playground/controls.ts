@@ -5,7 +5,7 @@
  */
 import { find } from "../../../ui/web/client/dom.ts";
 import { showSlider } from "../../../ui/web/client/fault_controls.ts";
-import { type Control, isRevealed } from "./lesson.ts";
+import { type ControlId, isRevealed } from "./lesson.ts";
 import type { Settings } from "./settings.ts";
 
 /**
@@ -24,7 +24,7 @@ const SLIDERS = [
   ["quietMs", " ms"],
 ] as const;
 
-const CONTROLS: readonly Control[] = [
+const CONTROLS: readonly ControlId[] = [
   ...SLIDERS.map(([name]) => name),
   "robots",
   "exchange",

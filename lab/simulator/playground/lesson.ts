@@ -6,14 +6,14 @@
 import { DEFAULT_SETTINGS, type ManualFault, type Settings } from "./settings.ts";
 
 /** The ID of a form control. */
-export type Control = Exclude<keyof Settings, "lesson" | "faults"> | ManualFault["kind"];
+export type ControlId = Exclude<keyof Settings, "lesson" | "faults"> | ManualFault["kind"];
 
 export interface LessonStep {
   readonly title: string;
   readonly text: string;
   readonly settings: Partial<Settings>;
   /** Controls that first appear in this step. */
-  readonly introduces: readonly Control[];
+  readonly introduces: readonly ControlId[];
 }
 
 /** Text shown after the tutorial ends, or when the user opens a shared link to a run. */
@@ -81,7 +81,7 @@ export function presetOf(lesson: number): Settings {
  * Returns whether to show a control: once the lesson has introduced it, or if a shared link uses it
  * earlier.
  */
-export function isRevealed(control: Control, settings: Settings): boolean {
+export function isRevealed(control: ControlId, settings: Settings): boolean {
   const { lesson, faults } = settings;
   if (lesson === 0) return true;
   if (LESSON.slice(0, lesson).some(({ introduces }) => introduces.includes(control))) return true;

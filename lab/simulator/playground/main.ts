@@ -8,8 +8,8 @@ import { robotName } from "../../../lib/ids.ts";
 import { element, find } from "../../../ui/web/client/dom.ts";
 import { labelButtons } from "../../../ui/web/client/fault_controls.ts";
 import { type MessageView, showMessages } from "../../../ui/web/client/message_view.ts";
-import { type Panel, Player } from "../../../ui/web/client/player.ts";
-import { Run } from "../../../ui/web/client/run.ts";
+import { type Panel, RunPlayer } from "../../../ui/web/client/player.ts";
+import { RunData } from "../../../ui/web/client/run.ts";
 import type { SimulationOutcome } from "../world/outcome.ts";
 import { listenToControls, showControls } from "./controls.ts";
 import { LESSON, presetOf } from "./lesson.ts";
@@ -31,13 +31,13 @@ import { Simulations } from "./simulations.ts";
 import type { SimulatedRun } from "./simulator.ts";
 
 class Playground {
-  readonly #player: Player;
+  readonly #player: RunPlayer;
   readonly #simulations: Simulations;
   #messages: MessageView | undefined;
   #settings = DEFAULT_SETTINGS;
 
   constructor() {
-    this.#player = new Player();
+    this.#player = new RunPlayer();
     this.#simulations = new Simulations((runs) => this.#show(runs));
     this.#player.playhead.onChange(() => this.#updateFaultButtons());
     listenToControls((changed) => this.#restart(changed));
@@ -98,7 +98,7 @@ class Playground {
   #show(runs: readonly SimulatedRun[]): void {
     const variants = variantsOf(this.#settings);
     const panels = runs.map(({ metadata, blocks, outcome }, i) => {
-      const run = new Run(metadata);
+      const run = new RunData(metadata);
       for (const block of blocks) run.add(block);
       run.messages.end(metadata.endS);
       if (runs.length === 1) return { name: "", run };

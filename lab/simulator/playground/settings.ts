@@ -15,9 +15,9 @@ import { roundsAllowed } from "../world/swarm.ts";
 const EXCHANGES: readonly Exchange[] = ["push", "pull", "push-pull"];
 
 /** A reconciliation strategy. With `known`, robots exchange bitsets of the words they know. */
-export type Strategy = "known" | Exclude<StrategyName, "delta">;
+export type StrategySetting = "known" | Exclude<StrategyName, "delta">;
 
-export const STRATEGY_LABELS: Readonly<Record<Strategy, string>> = {
+export const STRATEGY_LABELS: Readonly<Record<StrategySetting, string>> = {
   known: "known words",
   full_state: "full state",
   digest: "digest",
@@ -31,13 +31,13 @@ export const STRATEGY_LABELS: Readonly<Record<Strategy, string>> = {
  * Strategies shown in the side-by-side comparison. The others are left out because they delegate to
  * one of these or use a similar amount of bandwidth.
  */
-const COMPARED: readonly Strategy[] = ["known", "full_state", "merkle", "riblt"];
+const COMPARED: readonly StrategySetting[] = ["known", "full_state", "merkle", "riblt"];
 
 /** Settings that differ between runs shown side by side. */
 export interface Variant {
   readonly name: string;
   readonly exchange: Exchange;
-  readonly finding: Strategy;
+  readonly finding: StrategySetting;
 }
 
 /**
@@ -62,7 +62,7 @@ export interface Settings {
   /** Exchange mode; `all` compares every mode side by side. */
   readonly exchange: Exchange | "all";
   /** Reconciliation strategy; `all` compares several side by side. */
-  readonly finding: Strategy | "all";
+  readonly finding: StrategySetting | "all";
   /** Percentage of messages dropped. */
   readonly loss: number;
   readonly duplicate: number;
@@ -276,7 +276,7 @@ export function parseFragment(fragment: string): Settings {
     return Number.isInteger(value) ? Math.max(min, Math.min(max, value)) : DEFAULT_SETTINGS[name];
   };
   const exchange = [...EXCHANGES, "all" as const].find((each) => each === params.get("exchange"));
-  const strategies = ["all", ...Object.keys(STRATEGY_LABELS)] as (Strategy | "all")[];
+  const strategies = ["all", ...Object.keys(STRATEGY_LABELS)] as (StrategySetting | "all")[];
   const finding = strategies.find((each) => each === params.get("finding"));
   const robots = number("robots");
   const faults = [...params].flatMap(([name, value]) => parseFault(name, value, robots) ?? []);

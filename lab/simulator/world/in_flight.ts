@@ -5,7 +5,7 @@
  * @module
  */
 import { type MessageId, messageId, type RobotId } from "../../../lib/ids.ts";
-import type { Draft, Message } from "../../../robots/engine/message.ts";
+import type { Draft, GossipMessage } from "../../../robots/engine/message.ts";
 
 /** Initial number of message slots. The pool doubles in size whenever it is full. */
 const INITIAL_CAPACITY = 256;
@@ -43,7 +43,7 @@ export class InFlight<Summary, Update> {
   put(
     from: number,
     to: number,
-    message: Message<Summary, Update>,
+    message: GossipMessage<Summary, Update>,
     bytes: Uint8Array | undefined,
   ): number {
     const slot = this.#allocate();

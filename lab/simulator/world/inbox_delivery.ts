@@ -7,7 +7,7 @@
 import { EVENT, LOOKAHEAD_US } from "./events.ts";
 import type { InFlight } from "./in_flight.ts";
 import { Inboxes } from "./inboxes.ts";
-import type { Nodes } from "./population.ts";
+import type { UntypedPopulation } from "./population.ts";
 import type { Scenario } from "./scenario.ts";
 import type { TimingWheel } from "./timing_wheel.ts";
 import type { SimulationObserver } from "./observer.ts";
@@ -15,7 +15,7 @@ import type { WorldFaults } from "./world_faults.ts";
 
 export interface InboxDeliveryOptions {
   readonly scenario: Scenario;
-  readonly population: Nodes;
+  readonly population: UntypedPopulation;
   readonly wheel: TimingWheel;
   readonly faults: WorldFaults;
   readonly observer: Pick<SimulationObserver, "overflowed" | "queued">;

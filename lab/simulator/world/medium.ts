@@ -5,7 +5,7 @@
  * @module
  */
 import { KeyedRandom } from "../../../lib/random.ts";
-import type { Message } from "../../../robots/engine/message.ts";
+import type { GossipMessage } from "../../../robots/engine/message.ts";
 import type { ReplicaCodec } from "../../../robots/engine/replica.ts";
 import type { MessageContext } from "../../../lib/faults/outcome.ts";
 import type { FaultInjector } from "../../../lib/faults/fault_injector.ts";
@@ -47,7 +47,7 @@ export class Medium<Summary, Update> {
   readonly #jitterUs: number;
   readonly #context: MutableContext;
   #faulty: boolean;
-  #message: Message<Summary, Update> | undefined;
+  #message: GossipMessage<Summary, Update> | undefined;
   #messages = 0;
   #payloads = 0;
   #bytes = 0;
@@ -92,7 +92,7 @@ export class Medium<Summary, Update> {
   }
 
   /** Sends a copy of `message`. */
-  send(from: number, to: number, message: Message<Summary, Update>, nowUs: number): void {
+  send(from: number, to: number, message: GossipMessage<Summary, Update>, nowUs: number): void {
     const { population, observer, wire, codec } = this.#options;
     this.#messages += 1;
     const carriesWords = population.carriesWords?.(message) ?? message.update !== undefined;
@@ -103,7 +103,12 @@ export class Medium<Summary, Update> {
     else this.#scheduleArrival(from, to, to, message, 0, undefined, nowUs);
   }
 
-  #applyFaults(from: number, to: number, message: Message<Summary, Update>, nowUs: number): void {
+  #applyFaults(
+    from: number,
+    to: number,
+    message: GossipMessage<Summary, Update>,
+    nowUs: number,
+  ): void {
     const { injector, population, observer } = this.#options;
     const context = this.#context;
     context.from = population.ids[from]!;
@@ -147,7 +152,7 @@ export class Medium<Summary, Update> {
     from: number,
     to: number,
     receiver: number,
-    message: Message<Summary, Update>,
+    message: GossipMessage<Summary, Update>,
     delayMs: number,
     corrupted: Uint8Array | undefined,
     nowUs: number,
@@ -170,6 +175,6 @@ export class Medium<Summary, Update> {
 }
 
 /** Returns a message sequence number that is unique across sender restarts. */
-function sequence({ generation, seq }: Message<unknown, unknown>): number {
+function sequence({ generation, seq }: GossipMessage<unknown, unknown>): number {
   return (seq + Math.imul(generation - 1, MESSAGES_PER_GENERATION)) | 0;
 }

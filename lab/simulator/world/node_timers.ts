@@ -6,7 +6,7 @@
  */
 import type { Cancel } from "../../../lib/environment.ts";
 import { EVENT, LOOKAHEAD_US } from "./events.ts";
-import type { Nodes } from "./population.ts";
+import type { UntypedPopulation } from "./population.ts";
 import { type TimingWheel, WHEEL_US_MAX } from "./timing_wheel.ts";
 
 interface NodeTimer {
@@ -16,7 +16,7 @@ interface NodeTimer {
 }
 
 export interface NodeTimersOptions {
-  readonly population: Pick<Nodes, "generations">;
+  readonly population: Pick<UntypedPopulation, "generations">;
   readonly wheel: TimingWheel;
   readonly isActive: (robot: number) => boolean;
   /** Runs a timer's callback on the given node. */

@@ -4,7 +4,7 @@
  *
  * @module
  */
-import type { Message } from "../../../robots/engine/message.ts";
+import type { GossipMessage } from "../../../robots/engine/message.ts";
 import type { SecretSummary, SecretUpdate } from "../../../robots/secret/secret_replica.ts";
 import type { ClaimResult, RobotView, Violation } from "../invariants/checker.ts";
 import type { CheckerSet } from "../invariants/checker_set.ts";
@@ -47,13 +47,13 @@ type Untimed = SimulationStep extends infer S
 export interface SimulationObserverOptions<Summary, Update, View> {
   readonly population: Population<Summary, Update, View>;
   readonly faults: WorldFaults;
-  readonly checkerSet: CheckerSet<View, Message<Summary, Update>> | undefined;
+  readonly checkerSet: CheckerSet<View, GossipMessage<Summary, Update>> | undefined;
   readonly recorder: Recorder | undefined;
 }
 
 export class SimulationObserver<Summary = SecretSummary, Update = SecretUpdate, View = RobotView> {
   readonly #hash = new TraceHash();
-  readonly #checkerSet: CheckerSet<View, Message<Summary, Update>> | undefined;
+  readonly #checkerSet: CheckerSet<View, GossipMessage<Summary, Update>> | undefined;
   readonly #views: readonly View[];
   readonly #population: Population<Summary, Update, View>;
   readonly #recorder: Recorder | undefined;
@@ -137,20 +137,25 @@ export class SimulationObserver<Summary = SecretSummary, Update = SecretUpdate, 
     if (this.#recorder) this.#record({ kind: "tick-lost", robot });
   }
 
-  sent(robot: number, peer: number, message: Message<Summary, Update>): void {
+  sent(robot: number, peer: number, message: GossipMessage<Summary, Update>): void {
     this.#hash.add(TAG.sent ^ (message.lamport << 5), robot ^ (message.seq << 16), peer);
     this.#checkerSet?.sent(this.#views[robot]!, peer, message, this.#nowMs);
     if (this.#recorder)
       this.#record({ kind: "sent", ...this.#messageFields(robot, peer, message) });
   }
 
-  lost(robot: number, peer: number, message: Message<Summary, Update>, rule: number): void {
+  lost(robot: number, peer: number, message: GossipMessage<Summary, Update>, rule: number): void {
     this.#hash.add(TAG.lost, robot ^ (rule << 24), peer);
     if (this.#recorder)
       this.#record({ kind: "lost", rule, ...this.#messageFields(robot, peer, message) });
   }
 
-  rejected(robot: number, peer: number, message: Message<Summary, Update>, rule: number): void {
+  rejected(
+    robot: number,
+    peer: number,
+    message: GossipMessage<Summary, Update>,
+    rule: number,
+  ): void {
     this.#hash.add(TAG.rejected, robot, peer);
     if (this.#recorder) {
       this.#record({ kind: "rejected", rule, ...this.#messageFields(robot, peer, message) });
@@ -165,7 +170,7 @@ export class SimulationObserver<Summary = SecretSummary, Update = SecretUpdate, 
   altered(
     robot: number,
     peer: number,
-    message: Message<Summary, Update>,
+    message: GossipMessage<Summary, Update>,
     rule: number,
     count: number,
   ): void {
@@ -180,14 +185,14 @@ export class SimulationObserver<Summary = SecretSummary, Update = SecretUpdate, 
     this.#checkerSet?.queued(robot, backlog, this.#nowMs);
   }
 
-  receiving(robot: number, peer: number, message: Message<Summary, Update>): void {
+  receiving(robot: number, peer: number, message: GossipMessage<Summary, Update>): void {
     this.#hash.add(TAG.received ^ (message.seq << 5), robot, this.#nowUs);
     this.#checkerSet?.receiving(this.#views[robot]!, message, this.#nowMs);
     if (this.#recorder)
       this.#record({ kind: "received", ...this.#messageFields(robot, peer, message) });
   }
 
-  received(robot: number, message: Message<Summary, Update>): void {
+  received(robot: number, message: GossipMessage<Summary, Update>): void {
     this.#checkerSet?.received(this.#views[robot]!, message, this.#nowMs);
   }
 
@@ -272,7 +277,11 @@ export class SimulationObserver<Summary = SecretSummary, Update = SecretUpdate, 
     return knows === undefined ? {} : { knows };
   }
 
-  #messageFields(robot: number, peer: number, message: Message<Summary, Update>): MessageStep {
+  #messageFields(
+    robot: number,
+    peer: number,
+    message: GossipMessage<Summary, Update>,
+  ): MessageStep {
     return {
       robot,
       peer,

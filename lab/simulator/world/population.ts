@@ -4,7 +4,7 @@
  * @module
  */
 import type { RobotId } from "../../../lib/ids.ts";
-import type { Message } from "../../../robots/engine/message.ts";
+import type { GossipMessage } from "../../../robots/engine/message.ts";
 import type { Random } from "../../../lib/random.ts";
 import type { Effects } from "../../../robots/engine/robot.ts";
 import type { Cancel } from "../../../lib/environment.ts";
@@ -28,7 +28,7 @@ export interface Actor<Summary, Update> {
   start?(nowMs: number, effects: WorldEffects<Summary, Update>): void;
   tick(nowMs: number, random: Random, effects: Effects<Summary, Update>): void;
   receive(
-    message: Message<Summary, Update>,
+    message: GossipMessage<Summary, Update>,
     nowMs: number,
     effects: Effects<Summary, Update>,
     sender: number,
@@ -74,13 +74,13 @@ export interface Population<Summary, Update, View> {
    * Returns whether a message contains words of the secret. If this method is omitted, every
    * message with an `update` field is assumed to contain words.
    */
-  carriesWords?(message: Message<Summary, Update>): boolean;
+  carriesWords?(message: GossipMessage<Summary, Update>): boolean;
   /** Returns the content of a message, for display in traces. */
-  contentOf(message: Message<Summary, Update>): MessageContent;
+  contentOf(message: GossipMessage<Summary, Update>): MessageContent;
 }
 
 /** The part of {@linkcode Population} that does not depend on message types. */
-export type Nodes = Pick<
+export type UntypedPopulation = Pick<
   Population<unknown, unknown, unknown>,
   "size" | "ids" | "keys" | "generations" | "uptimeMs" | "begin" | "end" | "mayForget" | "forget"
 >;

@@ -7,7 +7,7 @@
 import type { KeyedRandom } from "../../../lib/random.ts";
 import { RestartPolicy } from "../../../coordinator/policy/restart_policy.ts";
 import { EVENT, LOOKAHEAD_US } from "./events.ts";
-import type { Nodes } from "./population.ts";
+import type { UntypedPopulation } from "./population.ts";
 import type { TimingWheel } from "./timing_wheel.ts";
 import type { SimulationObserver } from "./observer.ts";
 import type { RuleFault, WorldFaults } from "./world_faults.ts";
@@ -17,7 +17,7 @@ const UP = 1;
 const PAUSED = 2;
 
 export interface SimulatedProcessesOptions {
-  readonly population: Nodes;
+  readonly population: UntypedPopulation;
   readonly wheel: TimingWheel;
   readonly observer: Pick<
     SimulationObserver,

@@ -4,7 +4,7 @@
  * @module
  */
 import { parsePlan } from "../../../lib/faults/parse_plan.ts";
-import type { Message } from "../../../robots/engine/message.ts";
+import type { GossipMessage } from "../../../robots/engine/message.ts";
 import type { ReplicaCodec } from "../../../robots/engine/replica.ts";
 import { SYNC_CODEC } from "../../../crdt/gossip/state_replica.ts";
 import type { RobotView, GroundTruth } from "../invariants/checker.ts";
@@ -76,7 +76,7 @@ export function simulate(scenario: Scenario, options: SimulateOptions = {}): Sim
     const { secret } = population;
     const checkers = checked ? contentFreeCheckers(truthOf(scenario, secret)) : undefined;
     const checkerSet =
-      checkers && new CheckerSet<RobotView, Message<undefined, Uint8Array>>(checkers.all);
+      checkers && new CheckerSet<RobotView, GossipMessage<undefined, Uint8Array>>(checkers.all);
     const setup = { scenario, population, secret, codec: SYNC_CODEC, checkerSet };
     return runWorld(setup, checkers?.honesty, options);
   }
@@ -97,7 +97,7 @@ interface WorldSetup<Summary, Update> {
   /** The underlying population, which exposes each robot's words. */
   readonly secret: SecretPopulation;
   readonly codec: ReplicaCodec<Summary, Update>;
-  readonly checkerSet: CheckerSet<RobotView, Message<Summary, Update>> | undefined;
+  readonly checkerSet: CheckerSet<RobotView, GossipMessage<Summary, Update>> | undefined;
 }
 
 function runWorld<Summary, Update>(

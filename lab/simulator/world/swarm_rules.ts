@@ -11,7 +11,7 @@ import {
   type RuleOf,
   type Scope,
 } from "../../../lib/faults/plan.ts";
-import type { Fields } from "../../../lib/faults/rule_fields.ts";
+import type { RuleFields } from "../../../lib/faults/rule_fields.ts";
 import type { SwarmRandom } from "./swarm_random.ts";
 
 type Generators = {
@@ -126,7 +126,7 @@ const GENERATORS: Generators = {
 export function drawRule(kind: RuleKind, random: SwarmRandom): Rule {
   const targets = drawTargets(kind, random);
   const values: Record<string, unknown> = GENERATORS[kind](random);
-  const fields: Fields = RULE_DEFINITIONS[kind].fields;
+  const fields: RuleFields = RULE_DEFINITIONS[kind].fields;
   // Many values scale with the gossip period, so an extreme period can push them out of range.
   for (const [name, value] of Object.entries(values)) {
     const field = fields[name]!;

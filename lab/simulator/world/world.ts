@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { type Draft, emptyDraft, type Message } from "../../../robots/engine/message.ts";
+import { type Draft, emptyDraft, type GossipMessage } from "../../../robots/engine/message.ts";
 import { KeyedRandom } from "../../../lib/random.ts";
 import { InvariantViolation } from "../../../robots/engine/replica.ts";
 import type { RobotEvent } from "../../../robots/engine/robot.ts";
@@ -165,7 +165,7 @@ export class World<Summary, Update, View> implements WorldEffects<Summary, Updat
     observer.finish((robot) => this.processes.isAlive(robot));
   }
 
-  send(to: RobotId, message: Message<Summary, Update>, position: number): void {
+  send(to: RobotId, message: GossipMessage<Summary, Update>, position: number): void {
     const { observer, population } = this.#options;
     if (observer.isObserving && population.ids[position] !== to) {
       throw new Error(`cannot send message: recipient ${to} is not at roster position ${position}`);
@@ -342,7 +342,7 @@ export class World<Summary, Update, View> implements WorldEffects<Summary, Updat
     const robot = inFlight.to(slot);
     const sender = inFlight.from(slot);
     const bytes = inFlight.bytes(slot);
-    let message: Message<Summary, Update> = this.#incoming;
+    let message: GossipMessage<Summary, Update> = this.#incoming;
     if (bytes === undefined) {
       inFlight.load(slot, population.ids[sender]!, this.#incoming);
     } else {

@@ -25,7 +25,7 @@ import {
   type Completion,
   MalformedResponseError,
 } from "../workload.ts";
-import type { Worker, Workload } from "../workload.ts";
+import type { WorkerContext, Workload } from "../workload.ts";
 
 /** Timeout for client requests. Maelstrom uses the same value. */
 export const CLIENT_TIMEOUT_MS = 5000;
@@ -108,7 +108,7 @@ export class Clients {
     return this.#threads.filter(({ operation }) => operation !== undefined).length;
   }
 
-  worker(thread: number): Worker {
+  worker(thread: number): WorkerContext {
     const { index, process: client, node } = this.#threads[thread]!;
     return { thread: index, process: client, node, nowNs: this.#options.clock.nowNs() };
   }
@@ -237,7 +237,7 @@ export class Clients {
   #open(index: number, id: number, previousName?: string): Thread {
     const { nodes, network, workload, clientName, clock, onOpen } = this.#options;
     const node = nodes[id % nodes.length]!;
-    const worker: Worker = { thread: index, process: id, node, nowNs: clock.nowNs() };
+    const worker: WorkerContext = { thread: index, process: id, node, nowNs: clock.nowNs() };
     const thread: Thread = {
       index,
       process: id,

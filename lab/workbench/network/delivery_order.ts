@@ -10,18 +10,18 @@
  */
 import { TimerQueue } from "../../clock/timer_queue.ts";
 import type { Clock } from "../../clock/clock.ts";
-import type { Delivery } from "../plan.ts";
+import type { DeliveryMode } from "../plan.ts";
 
 export class DeliveryScheduler {
   readonly #clock: Clock;
-  readonly #delivery: Delivery;
+  readonly #delivery: DeliveryMode;
   /**
    * For each receiver, the messages waiting for the current delivery to finish. Idle receivers have
    * no entry.
    */
   readonly #queues = new Map<string, TimerQueue>();
 
-  constructor(clock: Clock, delivery: Delivery) {
+  constructor(clock: Clock, delivery: DeliveryMode) {
     this.#clock = clock;
     this.#delivery = delivery;
   }

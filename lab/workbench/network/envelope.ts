@@ -23,7 +23,7 @@ export interface Envelope extends Message {
 export type EnvelopeKind = "node" | "client" | "service";
 
 /** A receiver of messages. */
-export interface Endpoint {
+export interface Recipient {
   readonly kind: EnvelopeKind;
   deliver(envelope: Envelope): void;
 }

@@ -16,7 +16,7 @@ import type { Message } from "../../node/message.ts";
 import type { WorldFaults } from "../../simulator/world/world_faults.ts";
 import { DeliveryScheduler } from "./delivery_order.ts";
 import { type Clock, NS_PER_MS } from "../../clock/clock.ts";
-import type { Endpoint, Envelope, NetworkJournal, EnvelopeKind } from "./envelope.ts";
+import type { Recipient, Envelope, NetworkJournal, EnvelopeKind } from "./envelope.ts";
 import { faultsOf } from "./node_rules.ts";
 import type { TestPlan } from "../plan.ts";
 
@@ -40,7 +40,7 @@ export class Network {
   readonly #journal: NetworkJournal;
   readonly #scheduler: DeliveryScheduler;
   readonly #random: KeyedRandom;
-  readonly #endpoints = new Map<string, Endpoint>();
+  readonly #endpoints = new Map<string, Recipient>();
   readonly #links = new Map<string, Link>();
   /** For each receiver, the senders whose messages are blocked by the current partition. */
   #blocked = new Map<string, Set<string>>();
@@ -72,7 +72,7 @@ export class Network {
     return Math.max(0, this.#clock.nowNs() - this.#faultsFromNs) / 1000;
   }
 
-  attach(name: string, endpoint: Endpoint): void {
+  attach(name: string, endpoint: Recipient): void {
     this.#endpoints.set(name, endpoint);
   }
 

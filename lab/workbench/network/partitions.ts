@@ -11,7 +11,7 @@ import { firstSideSize, isSeparated, type Shape } from "../../../lib/faults/shap
 /** A directed link on which all messages are dropped. */
 export type BlockedLink = readonly [sender: string, receiver: string];
 
-export interface RandomPartition {
+export interface NetworkPartition {
   readonly cuts: readonly BlockedLink[];
   /** Human-readable description of the partition type and the groups of nodes. */
   readonly what: string;
@@ -34,7 +34,7 @@ export function randomPartition(
   nodes: readonly string[],
   oneWay: boolean,
   random: Random,
-): RandomPartition {
+): NetworkPartition {
   const order = shuffle([...nodes], random);
   const { length } = nodes;
   if (length < 2) return { cuts: [], what: "too few nodes to partition" };

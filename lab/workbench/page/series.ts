@@ -4,7 +4,7 @@
  * @module
  */
 import { niceStep } from "../../../ui/web/nice_step.ts";
-import type { Completion, Operation } from "../../checkers/history.ts";
+import type { CompletionType, Operation } from "../../checkers/history.ts";
 import { type Quantiles, quantiles } from "../../checkers/latency.ts";
 
 /**
@@ -73,12 +73,12 @@ export function latencyQuantiles(operations: readonly Operation[], endS: number)
 /** Statistics for one operation type. The latency quantiles cover only successful operations. */
 export interface OperationStats {
   readonly f: string;
-  readonly counts: Readonly<Record<Completion, number>>;
+  readonly counts: Readonly<Record<CompletionType, number>>;
   readonly quantilesMs: Quantiles | undefined;
 }
 
 export function statsByOperation(operations: readonly Operation[]): OperationStats[] {
-  const byF = new Map<string, { counts: Record<Completion, number>; latencies: number[] }>();
+  const byF = new Map<string, { counts: Record<CompletionType, number>; latencies: number[] }>();
   for (const { f, type, invokedNs, completedNs } of operations) {
     let stats = byF.get(f);
     if (stats === undefined) {

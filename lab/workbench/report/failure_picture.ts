@@ -52,14 +52,14 @@ export function drawDiagram(
 }
 
 /** An operation drawn as `text`, starting at column `from`. */
-export interface Bar {
+export interface TextBar {
   readonly operation: Operation;
   readonly from: number;
   readonly text: string;
 }
 
 /** Lays out the bars with the longest labels that fit. */
-function fitBars(entries: readonly DiagramEntry[], columns: number): Bar[] {
+function fitBars(entries: readonly DiagramEntry[], columns: number): TextBar[] {
   for (let textMax = LABEL_LENGTH_MAX; ; textMax--) {
     const bars = barsOf(entries, textMax);
     const width = Math.max(...bars.map(({ from, text }) => from + text.length));
@@ -68,7 +68,7 @@ function fitBars(entries: readonly DiagramEntry[], columns: number): Bar[] {
 }
 
 /** Lays out one bar per entry, with labels of at most `textMax` characters. */
-export function barsOf(entries: readonly DiagramEntry[], textMax: number): Bar[] {
+export function barsOf(entries: readonly DiagramEntry[], textMax: number): TextBar[] {
   const texts = entries.map(({ text }) => truncate(text, textMax));
   const starts = new Map(entries.map(({ operation }, index) => [operation.invokedAt, index]));
   const ends = new Map<number, number>();

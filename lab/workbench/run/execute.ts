@@ -63,11 +63,11 @@ export interface ExecuteOptions {
   readonly script?: Script;
   /** Aborts the run. */
   readonly signal?: AbortSignal;
-  readonly watch?: Watcher;
+  readonly watch?: ProgressListener;
 }
 
 /** Progress callbacks. */
-export interface Watcher {
+export interface ProgressListener {
   phase?(what: string): void;
   event?(event: HistoryEvent): void;
   fault?(event: FaultEvent): void;

@@ -6,7 +6,7 @@
 import type { NodeProgram } from "../../node/node.ts";
 import { VERSION } from "../../../lib/platform/version.ts";
 import type { Clock } from "../../clock/clock.ts";
-import { executeTest, type Script, type Watcher } from "./execute.ts";
+import { executeTest, type Script, type ProgressListener } from "./execute.ts";
 import type { NetworkJournal } from "../network/envelope.ts";
 import {
   allowNondeterminism,
@@ -39,7 +39,7 @@ export interface TestOptions {
   /** Additional observers of network events. */
   readonly journals?: readonly NetworkJournal[];
   readonly signal?: AbortSignal;
-  readonly watch?: Watcher;
+  readonly watch?: ProgressListener;
 }
 
 export interface VirtualTestOptions extends TestOptions {

@@ -9,7 +9,7 @@ import type { Random } from "../../../lib/random.ts";
 import type { JsonNumber } from "../../../lib/json.ts";
 import type { HistoryEvent, CheckMode } from "../../checkers/history.ts";
 import { NS_PER_MS } from "../../clock/clock.ts";
-import type { Next, OperationGenerator, Worker } from "../workload.ts";
+import type { Next, OperationGenerator, WorkerContext } from "../workload.ts";
 import { FROM_THE_BEGINNING } from "./kafka_client.ts";
 import { mergeOffsets, observedOffsets } from "./kafka_offsets.ts";
 import type { ClientOffsets } from "./kafka_offsets.ts";
@@ -43,7 +43,7 @@ export class FinalPolls implements OperationGenerator {
     this.#target = target;
   }
 
-  next({ thread, process: client, nowNs }: Worker, random: Random): Next {
+  next({ thread, process: client, nowNs }: WorkerContext, random: Random): Next {
     if (this.#target.size === 0) return "done";
     const progress = this.#threads.get(thread);
     if (progress === undefined) {

@@ -10,7 +10,7 @@ import type { JsonNumber } from "../../../lib/json.ts";
 import type { HistoryEvent } from "../../checkers/history.ts";
 import { NS_PER_S } from "../../clock/clock.ts";
 import type { TestPlan } from "../plan.ts";
-import type { Invocation, OperationGenerator, Worker } from "../workload.ts";
+import type { Invocation, OperationGenerator, WorkerContext } from "../workload.ts";
 import { mergeOffsets, observedOffsets } from "./kafka_offsets.ts";
 import type { ClientOffsets } from "./kafka_offsets.ts";
 import { TransactionGenerator } from "./transactions.ts";
@@ -70,7 +70,7 @@ export class LogSource implements OperationGenerator {
     });
   }
 
-  next(worker: Worker, random: Random): Invocation {
+  next(worker: WorkerContext, random: Random): Invocation {
     if (this.#crashIsDue(worker.nowNs, random)) return { f: "crash", value: null };
     return this.#strict ? this.#nextStrict(worker, random) : this.#generate(random);
   }
@@ -92,7 +92,7 @@ export class LogSource implements OperationGenerator {
    * Generates the next operation for strict mode. Clients fetch committed offsets before each
    * `assign` and commit after each poll.
    */
-  #nextStrict(worker: Worker, random: Random): Invocation {
+  #nextStrict(worker: WorkerContext, random: Random): Invocation {
     const pending = this.#pendingWorkOf(worker);
     const { assign, seen } = pending;
     if (seen.size > 0) {
@@ -137,7 +137,7 @@ export class LogSource implements OperationGenerator {
   /**
    * Returns the worker's pending work, which is reset when the worker starts a new client process.
    */
-  #pendingWorkOf({ thread, process: client }: Worker): PendingWork {
+  #pendingWorkOf({ thread, process: client }: WorkerContext): PendingWork {
     const before = this.#pendingWork.get(thread);
     if (before?.process === client) return before;
     if (before !== undefined) this.#threadOf.delete(before.process);

@@ -19,7 +19,7 @@ import type {
   Client,
   ClientProtocol,
   OperationGenerator,
-  Worker,
+  WorkerContext,
   Workload,
   WorkloadResult,
 } from "../workload.ts";
@@ -83,7 +83,7 @@ class RegisterSource implements OperationGenerator {
       });
   }
 
-  next({ thread, process: client }: Worker, random: Random): Invocation {
+  next({ thread, process: client }: WorkerContext, random: Random): Invocation {
     const full = 2 * this.#nodes;
     const group = this.#groups[Math.floor((thread % this.#concurrency) / full)]!;
     this.#admit(client, group);

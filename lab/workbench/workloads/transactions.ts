@@ -20,7 +20,7 @@ import type {
   Anomaly,
   ClientProtocol,
   OperationGenerator,
-  Worker,
+  WorkerContext,
   WorkloadResult,
 } from "../workload.ts";
 import { validateResponse, list } from "./response_schema.ts";
@@ -103,7 +103,7 @@ export class TransactionSource implements OperationGenerator {
     this.#generator = new TransactionGenerator(write, limits);
   }
 
-  next(_worker: Worker, random: Random): Invocation {
+  next(_worker: WorkerContext, random: Random): Invocation {
     return { f: "txn", value: this.#generator.next(random) };
   }
 }

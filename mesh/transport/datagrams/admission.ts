@@ -19,7 +19,7 @@ const WINDOW_MS = 4000;
  */
 const UNPROVEN_PER_WINDOW_MAX = 64;
 
-export class Admission {
+export class HandshakeAdmission {
   readonly #options: HandshakeOptions;
   #window = -Infinity;
   #unprovenCount = 0;

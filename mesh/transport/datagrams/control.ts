@@ -47,7 +47,7 @@ const VERSION_1_HELLO_PREFIX = Uint8Array.of(1, 0, 0, 0, 0);
 const VERSION_1_HELLO_BYTES_MIN = 44;
 
 /** A control datagram with a valid checksum. */
-export interface Control {
+export interface ControlDatagram {
   readonly kind: number;
   readonly token: number;
   readonly version: number;
@@ -70,7 +70,7 @@ export function encodeControl(
 }
 
 /** Decodes the envelope, or returns `undefined` if the datagram is truncated or corrupt. */
-export function decodeControl(datagram: Uint8Array): Control | undefined {
+export function decodeControl(datagram: Uint8Array): ControlDatagram | undefined {
   if (datagram.length < HEAD_BYTES + CHECKSUM_BYTES) return undefined;
   const reader = new ByteReader(datagram);
   const [kind, token, version] = [reader.fixed(1), reader.fixed(), reader.fixed(1)];
@@ -79,7 +79,7 @@ export function decodeControl(datagram: Uint8Array): Control | undefined {
   return reader.fixed() === crc32(bytes) ? { kind, token, version, body, bytes } : undefined;
 }
 
-export function hasValidMac({ body, bytes }: Control, key: ClusterKey): boolean {
+export function hasValidMac({ body, bytes }: ControlDatagram, key: ClusterKey): boolean {
   return (
     body.length >= TAG_BYTES &&
     timingSafeEqual(key.controlMac(bytes.subarray(0, -TAG_BYTES)), body.subarray(-TAG_BYTES))

@@ -35,7 +35,7 @@ export interface Hello {
 }
 
 /** The encrypted payload of both Noise messages, which describes their sender. */
-export interface Identity {
+export interface PeerIdentity {
   readonly id: RobotId;
   readonly generation: string;
   /** Session identifier that the recipient must include in each datagram. */
@@ -62,11 +62,11 @@ export function decodeHello(body: Uint8Array): Hello | undefined {
   return reader.ok ? hello : undefined;
 }
 
-export function encodeIdentity({ id, generation, token, to = "" }: Identity): Uint8Array {
+export function encodeIdentity({ id, generation, token, to = "" }: PeerIdentity): Uint8Array {
   return new ByteWriter().text(id).text(generation).fixed(token).text(to).finish();
 }
 
-export function decodeIdentity(payload: Uint8Array): Identity | undefined {
+export function decodeIdentity(payload: Uint8Array): PeerIdentity | undefined {
   const reader = new ByteReader(payload);
   const [id, generation, token, to] = [reader.text(), reader.text(), reader.fixed(), reader.text()];
   if (!reader.end || !isRobotId(id)) return undefined;

@@ -7,7 +7,7 @@ import { ByteReader } from "../../../lib/bytes.ts";
 import type { Cancel } from "../../../lib/environment.ts";
 import type { RobotId } from "../../../lib/ids.ts";
 import {
-  type Control,
+  type ControlDatagram,
   describeVersions,
   encodeControl,
   hasValidMac,
@@ -152,7 +152,7 @@ export class Initiator {
   }
 
   /** Handles a response to a HELLO. Returns false if it is invalid or unsolicited. */
-  receive(control: Control, source: string): boolean {
+  receive(control: ControlDatagram, source: string): boolean {
     const handshake = this.#pending.get(control.token);
     // Each copy of a HELLO gets a reply, so replies after the first one are not errors.
     if (handshake === undefined) return this.#sessions.byToken(control.token) !== undefined;
@@ -242,7 +242,11 @@ export class Initiator {
     }
   }
 
-  #onReject(handshake: PendingHandshake, { body, version }: Control, source: string): boolean {
+  #onReject(
+    handshake: PendingHandshake,
+    { body, version }: ControlDatagram,
+    source: string,
+  ): boolean {
     const reason = body.length === 1 ? REJECT_REASONS[body[0]!] : undefined;
     if (reason === undefined) return false;
     const dialed = handshake.addresses();

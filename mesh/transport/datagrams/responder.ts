@@ -8,9 +8,9 @@
  */
 import { ByteWriter } from "../../../lib/bytes.ts";
 import type { RobotId } from "../../../lib/ids.ts";
-import { Admission } from "./admission.ts";
+import { HandshakeAdmission } from "./admission.ts";
 import {
-  type Control,
+  type ControlDatagram,
   describeVersions,
   encodeControl,
   hasValidMac,
@@ -36,7 +36,7 @@ import type { SessionTable } from "./session_table.ts";
 
 /**
  * Maximum number of cached replies, and therefore of half-open sessions. At the rate that
- * {@linkcode Admission} allows, an attacker who replays HELLOs needs a minute to push a genuine
+ * {@linkcode HandshakeAdmission} allows, an attacker who replays HELLOs needs a minute to push a genuine
  * handshake out of the cache.
  */
 const REPLIES_MAX = 1024;
@@ -49,7 +49,7 @@ interface Reply {
 }
 
 /** A HELLO and the address that it came from. */
-interface Request extends Control {
+interface Request extends ControlDatagram {
   readonly source: string;
 }
 
@@ -60,7 +60,7 @@ export class Responder {
   readonly #cluster: string;
   readonly #sessions: SessionTable;
   readonly #onOwnHello: OwnHelloListener;
-  readonly #admission: Admission;
+  readonly #admission: HandshakeAdmission;
   /** Recent replies by the initiator's ephemeral key, oldest first. */
   readonly #replies = new Map<string, Reply>();
 
@@ -70,11 +70,11 @@ export class Responder {
     this.#cluster = options.cluster ?? DEFAULT_CLUSTER;
     this.#sessions = sessions;
     this.#onOwnHello = onOwnHello;
-    this.#admission = new Admission(options);
+    this.#admission = new HandshakeAdmission(options);
   }
 
   /** Handles a HELLO. Returns false if it is malformed or refused. */
-  receive(control: Control, source: string): boolean {
+  receive(control: ControlDatagram, source: string): boolean {
     const { keys } = this.#options;
     const request = { ...control, source };
     if (request.version !== PROTOCOL_VERSION) return this.#reject(request, "version");

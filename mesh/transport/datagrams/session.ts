@@ -12,7 +12,7 @@
  * @module
  */
 import { ByteReader } from "../../../lib/bytes.ts";
-import type { Identity } from "./hello.ts";
+import type { PeerIdentity } from "./hello.ts";
 import type { TransportKeys } from "./noise.ts";
 import { type ClusterKey, NONCE_BYTES, Seal } from "./seal.ts";
 import { REPLAY_WINDOW_SIZE, ReplayWindow } from "./replay_window.ts";
@@ -35,7 +35,7 @@ export interface SessionOptions {
   readonly keys: TransportKeys;
   /** Locally assigned session ID, which the peer includes in every datagram that it sends. */
   readonly token: number;
-  readonly peer: Identity;
+  readonly peer: PeerIdentity;
   /** Whether the local node initiated the handshake. */
   readonly isInitiator: boolean;
   /** Time at which this side sent its first handshake message. */
@@ -45,7 +45,7 @@ export interface SessionOptions {
 export class Session {
   readonly key: ClusterKey;
   readonly token: number;
-  readonly peer: Identity;
+  readonly peer: PeerIdentity;
   readonly isInitiator: boolean;
   /** Time at which this side sent its first handshake message. */
   readonly startedAtMs: number;

@@ -48,7 +48,7 @@ export interface RequestHead {
   readonly header: (name: string) => string | undefined;
 }
 
-export class Admission {
+export class RequestAdmission {
   readonly #keyring: Keyring;
   readonly #hostCheck: HostCheck;
   readonly #isInsecure: boolean;

@@ -12,7 +12,7 @@ import {
 } from "../datagrams/datagram_transport.ts";
 import type { Link } from "../datagrams/link.ts";
 import {
-  Admission,
+  RequestAdmission,
   type Refusal,
   REFUSAL_HEADER,
   rejectionFor,
@@ -106,7 +106,7 @@ interface GossipResponse {
  */
 export class HttpTransport extends DatagramTransport {
   readonly #medium: PostMedium;
-  readonly #admission: Admission;
+  readonly #admission: RequestAdmission;
   /**
    * State of the request whose datagrams are being delivered: the links that have received an
    * authentic datagram, and the number of datagrams that were handshakes or invalid.
@@ -136,7 +136,7 @@ export class HttpTransport extends DatagramTransport {
     this.#medium = medium;
     const names = allowedHosts ?? (this.keyring.first.isEncrypted ? ["*"] : []);
     const hostCheck = new HostCheck(connectHostOf(this.address), names);
-    this.#admission = new Admission(this.keyring, hostCheck, insecure);
+    this.#admission = new RequestAdmission(this.keyring, hostCheck, insecure);
   }
 
   /**

@@ -2,7 +2,7 @@
 import { describe, expect, it } from "vitest";
 
 import { seededRandom } from "../../../lib/random.ts";
-import { generationName } from "../../../apps/glomers/gossip/generation_name.ts";
+import { randomGenerationName } from "../../../apps/glomers/gossip/generation_name.ts";
 import uniqueIds from "../../../apps/glomers/unique_ids.ts";
 import { KILLS_AND_PAUSES, PARTITIONS, trial } from "../../workbench/parts/trial.ts";
 import { type NodeHarness, startInitializedNode } from "../../lab/node/fixture.ts";
@@ -24,7 +24,7 @@ describe("unique ids", () => {
 
   it("uses a different id prefix after each restart", () => {
     const random = seededRandom("generations");
-    const names = Array.from({ length: 10_000 }, () => generationName({ id: "n1", random }));
+    const names = Array.from({ length: 10_000 }, () => randomGenerationName({ id: "n1", random }));
     expect(new Set(names).size).toBe(10_000);
     expect(names.every((name) => /^n1\.[0-9a-z]{8}$/.test(name))).toBe(true);
   });

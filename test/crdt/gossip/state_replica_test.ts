@@ -7,7 +7,7 @@ import { encodeState } from "../../../crdt/types/entries.ts";
 import { GSet } from "../../../crdt/types/g_set.ts";
 import { KvMap } from "../../../crdt/types/kv_map.ts";
 import { type RobotId, robotId } from "../../../lib/ids.ts";
-import { emptyDraft, type Message } from "../../../robots/engine/message.ts";
+import { emptyDraft, type GossipMessage } from "../../../robots/engine/message.ts";
 import { randomBelow, seededRandom } from "../../../lib/random.ts";
 import { Robot } from "../../../robots/engine/robot.ts";
 import { Roster } from "../../../robots/engine/roster.ts";
@@ -15,7 +15,7 @@ import { StateReplica } from "../../../crdt/gossip/state_replica.ts";
 import { STRATEGY_NAMES } from "../../../crdt/reconcile/strategy.ts";
 import { type Effect, effectsOf, runReceive, sends, runTick } from "../../support/effects.ts";
 
-type SyncMessage = Message<undefined, Uint8Array>;
+type SyncMessage = GossipMessage<undefined, Uint8Array>;
 
 const TICKS_MAX = 3000;
 

@@ -5,7 +5,7 @@
  */
 import { readFileSync } from "node:fs";
 import { gunzipSync } from "node:zlib";
-import type { Completion, HistoryEvent, Json } from "../../../lab/checkers/history.ts";
+import type { CompletionType, HistoryEvent, Json } from "../../../lab/checkers/history.ts";
 
 /** A recorded history and the reference checker's results. */
 export interface OracleCase<Results> {
@@ -44,7 +44,7 @@ export function done(
   f: string,
   argument: Json,
   value: Json = argument,
-  type: Completion = "ok",
+  type: CompletionType = "ok",
   more: { readonly final?: boolean } = {},
 ): HistoryEvent[] {
   return [

@@ -7,7 +7,7 @@
 import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { messageId, type RobotId, robotId } from "../../../lib/ids.ts";
-import type { Message } from "../../../robots/engine/message.ts";
+import type { GossipMessage } from "../../../robots/engine/message.ts";
 import { type Random, randomBelow, seededRandom } from "../../../lib/random.ts";
 import { EXCHANGES, type Exchange, Robot } from "../../../robots/engine/robot.ts";
 import { Roster } from "../../../robots/engine/roster.ts";
@@ -41,7 +41,7 @@ class World {
   readonly trace: [RobotId, Effect<Summary, Update>][] = [];
   readonly #network: NetworkConfig;
   readonly #random: Random;
-  #inFlight: { to: RobotId; message: Message<Summary, Update> }[] = [];
+  #inFlight: { to: RobotId; message: GossipMessage<Summary, Update> }[] = [];
   #nowMs = 0;
 
   constructor(network: NetworkConfig, exchange: Exchange) {

@@ -5,7 +5,7 @@
  */
 import { expect, test } from "vitest";
 import { messageId, type RobotId, robotId } from "../../../lib/ids.ts";
-import type { Message } from "../../../robots/engine/message.ts";
+import type { GossipMessage } from "../../../robots/engine/message.ts";
 import { seededRandom } from "../../../lib/random.ts";
 import type { InvariantViolation } from "../../../robots/engine/replica.ts";
 import { type Exchange, Robot } from "../../../robots/engine/robot.ts";
@@ -136,7 +136,7 @@ function total(events: ReturnType<EventBuffer["drain"]>, kind: EventKind) {
 
 /** Encodes a message from r9, which is not a peer. */
 function forgeMessage(update: SecretUpdate, seq = 1): Uint8Array {
-  const message: Message<SecretSummary, SecretUpdate> = {
+  const message: GossipMessage<SecretSummary, SecretUpdate> = {
     from: robotId("r9"),
     generation: 1,
     seq,

@@ -9,7 +9,7 @@ import { expect, test } from "vitest";
 import { hearsay } from "../../../proto/gen/hearsay.js";
 import { Bitset } from "../../../robots/secret/bitset.ts";
 import { robotId } from "../../../lib/ids.ts";
-import type { Message } from "../../../robots/engine/message.ts";
+import type { GossipMessage } from "../../../robots/engine/message.ts";
 import { decodeMessage, encodeMessage, kindOf } from "../../../robots/engine/envelope.ts";
 import { secretCodec } from "../../../robots/secret/codec.ts";
 import type { SecretSummary, SecretUpdate } from "../../../robots/secret/secret_replica.ts";
@@ -17,7 +17,7 @@ import { MESSAGE_BYTES_MAX } from "../../../lib/transport/transport.ts";
 
 const { Envelope } = hearsay.v1;
 
-type SecretMessage = Message<SecretSummary, SecretUpdate>;
+type SecretMessage = GossipMessage<SecretSummary, SecretUpdate>;
 
 const WORDS = 40;
 const codec = secretCodec(WORDS);

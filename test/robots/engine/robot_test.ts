@@ -6,7 +6,7 @@
 import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { messageId, robotId } from "../../../lib/ids.ts";
-import { emptyDraft, type Message } from "../../../robots/engine/message.ts";
+import { emptyDraft, type GossipMessage } from "../../../robots/engine/message.ts";
 import { seededRandom } from "../../../lib/random.ts";
 import { InvariantViolation } from "../../../robots/engine/replica.ts";
 import { type Effects, type Exchange, Robot } from "../../../robots/engine/robot.ts";
@@ -21,7 +21,7 @@ const ALWAYS_FIRST = () => 0;
 
 type Summary = ReadonlySet<number>;
 type Update = readonly number[];
-type GossipMessage = Message<Summary, Update>;
+type TestMessage = GossipMessage<Summary, Update>;
 
 interface Setup {
   readonly id?: typeof A;
@@ -48,7 +48,7 @@ function robot(setup: Setup = {}) {
   return created;
 }
 
-function update(...items: number[]): GossipMessage {
+function update(...items: number[]): TestMessage {
   return {
     from: B,
     generation: 1,
@@ -136,8 +136,8 @@ describe("Robot exchange", () => {
  * Creates effect handlers that record sent messages. The `keep` callback transforms each message
  * before it is recorded.
  */
-function createRecorder(keep: (message: GossipMessage) => GossipMessage) {
-  const kept: GossipMessage[] = [];
+function createRecorder(keep: (message: TestMessage) => TestMessage) {
+  const kept: TestMessage[] = [];
   const effects: Effects<Summary, Update> = {
     draft: emptyDraft(),
     send: (_to, message) => void kept.push(keep(message)),

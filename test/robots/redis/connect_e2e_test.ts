@@ -5,7 +5,12 @@ import { createServer as createTlsServer } from "node:tls";
 import type { RedisClient } from "../../../robots/redis/client.ts";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
 
-import { close, connect, type ConnectOptions, whenReady } from "../../../robots/redis/connect.ts";
+import {
+  close,
+  connect,
+  type RedisConnectOptions,
+  whenReady,
+} from "../../../robots/redis/connect.ts";
 import { probe } from "../../../coordinator/redis_server/probe.ts";
 import { UserError } from "../../../lib/platform/user_error.ts";
 import { createSelfSignedCertificate } from "../../support/certificate.ts";
@@ -14,7 +19,7 @@ import { freshRun, redisUrl, startRedis } from "../../support/redis.ts";
 
 const READY_MS = 2 * BOUNDED_MS;
 
-async function open(url: string, options: ConnectOptions = {}): Promise<RedisClient> {
+async function open(url: string, options: RedisConnectOptions = {}): Promise<RedisClient> {
   const redis = connect(url, options);
   onTestFinished(() => redis.disconnect());
   await whenReady(redis, READY_MS);

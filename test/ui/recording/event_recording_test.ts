@@ -4,7 +4,7 @@
 import { describe, expect, it } from "vitest";
 
 import { EventRecording } from "../../../ui/recording/event_recording.ts";
-import { Run } from "../../../ui/web/client/run.ts";
+import { RunData } from "../../../ui/web/client/run.ts";
 import { robotId } from "../../../lib/ids.ts";
 import { describeRule } from "../../../lib/faults/describe.ts";
 import type { Rule } from "../../../lib/faults/plan.ts";
@@ -24,10 +24,10 @@ const PLANNED: HearsayEvent = {
   reason: JSON.stringify({ rules: [PARTITION] }),
 };
 
-function runOf(events: readonly HearsayEvent[]): Run {
+function runOf(events: readonly HearsayEvent[]): RunData {
   const recording = new EventRecording({ startedAtMs: 1000, names: METADATA.nodes });
   for (const event of events) recording.apply(event);
-  const run = new Run({ ...METADATA, gossip: { words: 4, payload: "words" } });
+  const run = new RunData({ ...METADATA, gossip: { words: 4, payload: "words" } });
   run.add(recording.take());
   run.messages.end(10);
   return run;
@@ -105,7 +105,7 @@ describe("EventRecording: groups", () => {
     recording.apply({ kind: "started", robot: "r1-r80", known: 2, total: 4, robotsComplete: 30 });
     recording.apply({ kind: "written", robot: "r7" });
     recording.apply({ kind: "died", robot: "r8" });
-    const run = new Run({
+    const run = new RunData({
       ...METADATA,
       ...recording.nodeMetadata,
       gossip: { words: 4, payload: "words" },

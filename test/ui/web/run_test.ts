@@ -6,7 +6,7 @@ import { BlockWriter } from "../../../ui/web/block_writer.ts";
 import { CONDITIONS } from "../../../ui/web/client/robots.ts";
 import { diagramHeight } from "../../../ui/web/client/diagram.ts";
 import { separateGroups, layOutRing } from "../../../ui/web/client/ring_layout.ts";
-import { carriesWords, Run } from "../../../ui/web/client/run.ts";
+import { carriesWords, RunData } from "../../../ui/web/client/run.ts";
 
 const METADATA = {
   endS: 10,
@@ -20,7 +20,7 @@ function body(): string {
   return '{"type":"words"}';
 }
 
-describe("Run", () => {
+describe("RunData", () => {
   it("returns each robot's state and word count at any point in time", () => {
     const change = fc.record({
       stepUs: fc.nat(100_000),
@@ -38,7 +38,7 @@ describe("Run", () => {
           writer.robot(atUs, robot, condition, known);
           if (atUs <= queryUs) expected[robot] = { condition, known };
         }
-        const run = new Run(METADATA);
+        const run = new RunData(METADATA);
         run.add(writer.take());
         const atS = queryUs / 1e6;
         expect(METADATA.nodes.map((_, robot) => run.robots.at(robot, atS))).toEqual(expected);
@@ -50,7 +50,7 @@ describe("Run", () => {
   });
 
   it("finds in-flight messages whose send and receive events are in different blocks", () => {
-    const run = new Run(METADATA);
+    const run = new RunData(METADATA);
     const writer = new BlockWriter();
     const count = 3000;
     const metadata = { src: "r1", dest: "r3", body };

@@ -4,8 +4,8 @@
  * @module
  */
 import { find } from "./dom.ts";
-import type { Player } from "./player.ts";
-import type { Run } from "./run.ts";
+import type { RunPlayer } from "./player.ts";
+import type { RunData } from "./run.ts";
 
 /** Element ID, display unit and display scale of each slider. */
 const SLIDERS = [
@@ -15,7 +15,7 @@ const SLIDERS = [
 ] as const;
 
 /** Faults applied to all links. Rates range from 0 to 1. */
-export type Network = Readonly<Record<(typeof SLIDERS)[number][0], number>>;
+export type NetworkSettings = Readonly<Record<(typeof SLIDERS)[number][0], number>>;
 
 /**
  * Request timeout. The server responds in milliseconds, but a browser queues requests while all its
@@ -50,7 +50,7 @@ export function showSlider(id: string, value: number, unit: string): void {
   find(`#${id}-shown`).textContent = `${value}${unit}`;
 }
 
-export function showNetwork(network: Network): void {
+export function showNetwork(network: NetworkSettings): void {
   for (const [name, unit, scale] of SLIDERS) {
     showSlider(name, Math.round(network[name] * scale), unit);
   }
@@ -62,8 +62,8 @@ export function showNetwork(network: Network): void {
  * @param currentRun Returns the latest state of the run.
  */
 export function bindFaultControls(
-  player: Player,
-  currentRun: () => Run | undefined,
+  player: RunPlayer,
+  currentRun: () => RunData | undefined,
   address: string,
 ): void {
   /** Sends a command and resolves to whether the server accepted it. */

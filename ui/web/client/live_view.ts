@@ -6,9 +6,9 @@
 import { pluralize, formatThousands } from "../../../lib/format.ts";
 import { find } from "./dom.ts";
 import { type MessageView, showMessages } from "./message_view.ts";
-import { bindFaultControls, type Network, showNetwork } from "./fault_controls.ts";
-import { Player } from "./player.ts";
-import { Run, type RunBlock, type RunMetadata } from "./run.ts";
+import { bindFaultControls, type NetworkSettings, showNetwork } from "./fault_controls.ts";
+import { RunPlayer } from "./player.ts";
+import { RunData, type RunBlock, type RunMetadata } from "./run.ts";
 import { subscribeToEvents, showStatus } from "./server_events.ts";
 
 interface TimedBlock {
@@ -40,11 +40,11 @@ const LIST_REFRESH_S = 1;
 export function startLiveView(
   handlers: Readonly<Record<string, (data: string) => void>> = {},
 ): void {
-  const player = new Player();
+  const player = new RunPlayer();
   const { playhead } = player;
   playhead.isLive = true;
   let blocks: TimedBlock[] = [];
-  let run: Run | undefined;
+  let run: RunData | undefined;
   let messages: MessageView | undefined;
   let listedS = 0;
   const listMessages = (): void => {
@@ -74,12 +74,12 @@ export function startLiveView(
       title: string;
       metadata: RunMetadata;
       isFresh: boolean;
-      network: Network;
+      network: NetworkSettings;
     };
     if (controls !== null) showNetwork(network);
     find("#title").textContent = title;
     if (isFresh) blocks = [];
-    run = new Run(metadata);
+    run = new RunData(metadata);
     for (const block of blocks) applyBlock(block);
     const { knownFromS = 0 } = metadata;
     playhead.startS = knownFromS;

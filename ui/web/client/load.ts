@@ -6,7 +6,7 @@
 import { find } from "./dom.ts";
 import type { MessageBlock } from "./messages.ts";
 import type { RobotBlock } from "./robots.ts";
-import { Run, type RunMetadata } from "./run.ts";
+import { RunData, type RunMetadata } from "./run.ts";
 
 /**
  * Decodes an element that contains base64-encoded, gzipped JSON, and removes the element to free
@@ -22,8 +22,8 @@ export async function unpack(block: Element): Promise<unknown> {
 }
 
 /** Loads the embedded run without its messages. */
-export async function loadRun(): Promise<Run> {
-  const run = new Run((await unpack(find("#metadata"))) as RunMetadata);
+export async function loadRun(): Promise<RunData> {
+  const run = new RunData((await unpack(find("#metadata"))) as RunMetadata);
   for (const block of unpackAll(".robots-block")) run.robots.add((await block) as RobotBlock);
   return run;
 }
@@ -32,7 +32,7 @@ export async function loadRun(): Promise<Run> {
  * Loads the embedded messages into `run`. This is a separate step because it is slow for large
  * runs.
  */
-export async function readMessages(run: Run): Promise<void> {
+export async function readMessages(run: RunData): Promise<void> {
   for (const block of unpackAll(".messages-block")) {
     run.addMessages((await block) as MessageBlock);
   }

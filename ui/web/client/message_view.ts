@@ -17,26 +17,26 @@ import { pluralize, formatThousands } from "../../../lib/format.ts";
 import { find } from "./dom.ts";
 import { describeDelivery, listDeliveries, search, stepThrough } from "./message_search.ts";
 import type { Playhead } from "./playhead.ts";
-import type { Run } from "./run.ts";
+import type { RunData } from "./run.ts";
 import { createStage } from "./stage.ts";
 import { formatSeconds, View } from "./view.ts";
 
 export interface MessageView {
   /** Switches to another run, or refreshes the current run after new events. */
-  readonly show: (run: Run) => void;
+  readonly show: (run: RunData) => void;
   readonly search: (query: string) => void;
 }
 
 /** Creates the interactive message view of a run. */
 export function showMessages(
   playhead: Playhead,
-  first: Run,
+  first: RunData,
   view: View = new View(first.endS),
 ): MessageView {
   const clients = find("#clients", HTMLSelectElement);
   const query = find("#query", HTMLInputElement);
   const lostOnly = find("#show", HTMLSelectElement);
-  const diagramOf = ({ messages, metadata }: Run, selected?: number): Diagram => {
+  const diagramOf = ({ messages, metadata }: RunData, selected?: number): Diagram => {
     // Groups of robots report only message counts, so there is nothing to draw.
     find("section:has(#diagram)").hidden = metadata.groupSizes !== undefined;
     const servers = new Set([...metadata.nodes, ...metadata.services]);

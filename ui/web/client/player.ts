@@ -1,5 +1,5 @@
 /**
- * Plays one or more {@linkcode Run}s side by side, each as a ring of robots, on a shared time axis.
+ * Plays one or more {@linkcode RunData}s side by side, each as a ring of robots, on a shared time axis.
  *
  * @module
  */
@@ -9,7 +9,7 @@ import { summarizeDelivery } from "./message_search.ts";
 import { Playhead } from "./playhead.ts";
 import { drawRing, hitTest } from "./ring.ts";
 import type { Moment } from "./ring_messages.ts";
-import type { Run } from "./run.ts";
+import type { RunData } from "./run.ts";
 import { createSurface } from "./surface.ts";
 import { axisTime, curveColor, drawTimeAxis } from "./time_axis.ts";
 import { REAL_TIME, SPEEDS } from "./speeds.ts";
@@ -48,10 +48,10 @@ export interface Panel {
   readonly name: string;
   /** Note displayed below the headline. */
   readonly remark?: string;
-  readonly run: Run;
+  readonly run: RunData;
 }
 
-export class Player {
+export class RunPlayer {
   readonly playhead: Playhead;
   /** Index of the selected robot, shared by all panels. */
   selected: number | undefined;
@@ -313,7 +313,7 @@ export class Player {
  * Returns the part of the headline that follows the robot count, such as "are up". Side-by-side
  * panels use a shorter form.
  */
-function headlineSuffix(name: string, { metadata }: Run): string {
+function headlineSuffix(name: string, { metadata }: RunData): string {
   const { words } = metadata.gossip ?? {};
   if (words === undefined) return "are up";
   if (name !== "") return words === 1 ? "know it" : "know all";

@@ -6,13 +6,13 @@
 import { find } from "./dom.ts";
 import { readMessages, loadRun } from "./load.ts";
 import { showMessages } from "./message_view.ts";
-import { Player } from "./player.ts";
+import { RunPlayer } from "./player.ts";
 
 async function start(): Promise<void> {
   const status = find("#status");
   try {
     const run = await loadRun();
-    const player = new Player();
+    const player = new RunPlayer();
     player.show([{ name: "", run }]);
     player.playhead.seek(run.metadata.endS);
     await new Promise<void>((resolve) => {

@@ -7,7 +7,7 @@ import { isUp, type Knowledge } from "./robots.ts";
 import { drawTraffic, type Moment, trafficAt, deliveryNear } from "./ring_messages.ts";
 import { separateGroups, type RingLayout, layOutRing } from "./ring_layout.ts";
 import { boundaryAngles, drawPartition, groupsOf } from "./ring_partition.ts";
-import type { Run } from "./run.ts";
+import type { RunData } from "./run.ts";
 import type { Surface } from "./surface.ts";
 
 /** Minimum radius in pixels at which a robot's circle is labeled. */
@@ -29,7 +29,7 @@ const PARTITION_GAP = 0.1;
  * Draws the ring of robots and their messages, sampling the messages if there are too many. Returns
  * the sampling interval, or 1 if all were drawn.
  */
-export function drawRing(run: Run, moment: Moment, sheet: Surface): number {
+export function drawRing(run: RunData, moment: Moment, sheet: Surface): number {
   const layout = layoutAt(run, moment, sheet);
   const traffic = trafficAt(run, moment, layout);
   sheet.context.translate(sheet.width / 2, sheet.height / 2);
@@ -41,7 +41,7 @@ export function drawRing(run: Run, moment: Moment, sheet: Surface): number {
 
 /** Returns the robot or message at a canvas position. */
 export function hitTest(
-  run: Run,
+  run: RunData,
   moment: Moment,
   sheet: Surface,
   canvasX: number,
@@ -59,7 +59,7 @@ export function hitTest(
 }
 
 function layoutAt(
-  { metadata }: Run,
+  { metadata }: RunData,
   { atS, fadeS }: Moment,
   { width, height }: Surface,
 ): RingLayout {
@@ -86,7 +86,7 @@ function layoutAt(
 }
 
 function drawRobots(
-  run: Run,
+  run: RunData,
   { atS, robot: selected }: Moment,
   layout: RingLayout,
   sheet: Surface,
@@ -155,7 +155,7 @@ const INACTIVE_OUTLINES = [
 ] as const;
 
 function drawNames(
-  { metadata, robots }: Run,
+  { metadata, robots }: RunData,
   states: readonly Knowledge[],
   layout: RingLayout,
   { context, color }: Surface,

@@ -7,7 +7,7 @@
 import { type DeliveryOutcome, isLost } from "./delivery_outcome.ts";
 import { distanceTo, type Line, shareBeforeRay } from "./line.ts";
 import type { RingLayout } from "./ring_layout.ts";
-import { carriesWords, type Run } from "./run.ts";
+import { carriesWords, type RunData } from "./run.ts";
 import type { Surface } from "./surface.ts";
 import type { Delivery } from "./delivery_table.ts";
 
@@ -46,7 +46,7 @@ export interface Traffic {
   readonly every: number;
 }
 
-export function trafficAt(run: Run, { atS, fadeS }: Moment, layout: RingLayout): Traffic {
+export function trafficAt(run: RunData, { atS, fadeS }: Moment, layout: RingLayout): Traffic {
   const { deliveries } = run.messages;
   const onRing = deliveries
     .within(atS - fadeS, atS)
@@ -87,7 +87,7 @@ export function shareTraveled(
 }
 
 export function drawTraffic(
-  run: Run,
+  run: RunData,
   { trails }: Traffic,
   { delivery: selected }: Moment,
   { radius }: RingLayout,

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import type { FaultMetadata, Run } from "./run.ts";
+import type { FaultMetadata, RunData } from "./run.ts";
 import type { Surface } from "./surface.ts";
 
 const LABEL = "partition";
@@ -11,7 +11,7 @@ const LABEL = "partition";
 const BARRIER_WIDTH = 0.05;
 
 /** Draws the partition that is active at `atS`, if any. The origin must be the ring's center. */
-export function drawPartition({ metadata, endS }: Run, atS: number, sheet: Surface): void {
+export function drawPartition({ metadata, endS }: RunData, atS: number, sheet: Surface): void {
   // A partition that never heals is recorded as ending with the run.
   const partition = metadata.faults.findLast(
     ({ kind, fromS, toS }) => kind === "cut" && fromS <= atS && (atS < toS || toS >= endS),

@@ -55,7 +55,7 @@ export interface RunBlock {
   readonly robots: RobotBlock;
 }
 
-export class Run {
+export class RunData {
   readonly metadata: RunMetadata;
   /** Duration of the run so far, in seconds. It keeps increasing while the run is live. */
   endS: number;
@@ -105,7 +105,7 @@ export class Run {
  * no secret.
  */
 export function carriesWords(
-  { metadata, messages }: Pick<Run, "metadata" | "messages">,
+  { metadata, messages }: Pick<RunData, "metadata" | "messages">,
   message: number,
 ): boolean {
   const { gossip } = metadata;

@@ -8,7 +8,7 @@
  * @module
  */
 import type { Outage } from "./robots.ts";
-import type { Run } from "./run.ts";
+import type { RunData } from "./run.ts";
 import { LEFT_MARGIN } from "./stage.ts";
 import type { Surface } from "./surface.ts";
 import { ticks } from "./view.ts";
@@ -34,7 +34,7 @@ export interface AxisMoment {
 /** A run and its label in comparison views. */
 export interface NamedRun {
   readonly name: string;
-  readonly run: Run;
+  readonly run: RunData;
 }
 
 export function drawTimeAxis(runs: readonly NamedRun[], moment: AxisMoment, sheet: Surface): void {
@@ -87,7 +87,7 @@ interface Plot {
 }
 
 function drawFaultLanes(
-  { metadata }: Run,
+  { metadata }: RunData,
   outages: readonly Outage[],
   moment: AxisMoment,
   { context, width, color }: Surface,
@@ -158,7 +158,7 @@ function labelYAxis(
   context.textAlign = "start";
 }
 
-function drawExpected({ metadata }: Run, moment: AxisMoment, plot: Plot, sheet: Surface): void {
+function drawExpected({ metadata }: RunData, moment: AxisMoment, plot: Plot, sheet: Surface): void {
   const expected = metadata.gossip?.expected;
   if (expected === undefined) return;
   const { context, width, color } = sheet;
@@ -175,7 +175,12 @@ function drawExpected({ metadata }: Run, moment: AxisMoment, plot: Plot, sheet: 
   context.setLineDash([]);
 }
 
-function drawProgressCurve({ robots }: Run, moment: AxisMoment, plot: Plot, sheet: Surface): void {
+function drawProgressCurve(
+  { robots }: RunData,
+  moment: AxisMoment,
+  plot: Plot,
+  sheet: Surface,
+): void {
   const { context, width } = sheet;
   context.lineWidth = 2.5;
   context.beginPath();
@@ -210,7 +215,7 @@ const RATE_FORMAT = new Intl.NumberFormat("en", { notation: "compact" });
  * Draws a histogram of sent messages. It replaces the progress curve for systems that have no
  * secret.
  */
-function drawActivity({ messages }: Run, moment: AxisMoment, plot: Plot, sheet: Surface): void {
+function drawActivity({ messages }: RunData, moment: AxisMoment, plot: Plot, sheet: Surface): void {
   const { context, width, color } = sheet;
   const sent = messages.activity(moment.endS, HISTOGRAM_BUCKETS);
   const maxCount = sent.reduce((a, b) => Math.max(a, b), 1);

@@ -18,7 +18,7 @@ import { validateText, TEXT_BYTES_MAX } from "../text_rules.ts";
 import { DEFAULT_WORDS } from "./default_words.ts";
 import { NormalizedText } from "./normalized_text.ts";
 import { type Span, WordMatcher } from "./word_matcher.ts";
-import { readWords, type Word } from "./words.ts";
+import { readWords, type ModeratedWord } from "./words.ts";
 
 export type ModerationVerdict =
   | { readonly kind: "pass" }
@@ -77,7 +77,7 @@ export class Moderator {
   readonly #censor = new TextCensor().setStrategy(asteriskCensorStrategy());
 
   /** @param words Custom rules, which override the built-in lists. */
-  constructor(words: readonly Word[] = []) {
+  constructor(words: readonly ModeratedWord[] = []) {
     this.#custom = new WordMatcher(words);
   }
 

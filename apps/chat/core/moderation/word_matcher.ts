@@ -4,7 +4,7 @@
  * @module
  */
 import { REPEATS_MAX, NormalizedText } from "./normalized_text.ts";
-import type { Verb, Word } from "./words.ts";
+import type { Verb, ModeratedWord } from "./words.ts";
 
 /** A character range; `end` is exclusive. */
 export interface Span {
@@ -20,7 +20,7 @@ const WORD_SEPARATOR = "[^\\p{L}\\p{N}]{1,3}";
 export class WordMatcher {
   readonly #patterns: ReadonlyMap<Verb, RegExp>;
 
-  constructor(words: readonly Word[]) {
+  constructor(words: readonly ModeratedWord[]) {
     const byVerb = Map.groupBy(words, ({ verb }) => verb);
     this.#patterns = new Map(
       Array.from(byVerb, ([verb, some]) => [verb, patternOf(some.map(({ text }) => text))]),

@@ -11,7 +11,7 @@ export const VERBS = ["censor", "reject", "allow"] as const;
 
 export type Verb = (typeof VERBS)[number];
 
-export interface Word {
+export interface ModeratedWord {
   readonly verb: Verb;
   readonly text: string;
 }
@@ -30,7 +30,7 @@ const LINES_MAX = 10_000;
  * console.log(readWords("# Spoilers\nreject the butler did it")); // [ { verb: 'reject', text: 'the butler did it' } ]
  * ```
  */
-export function readWords(list: string): Word[] {
+export function readWords(list: string): ModeratedWord[] {
   const lines = list.split(/\r?\n/);
   if (lines.length > LINES_MAX)
     throw new RangeError(`word list must have at most ${LINES_MAX} lines, got ${lines.length}`);

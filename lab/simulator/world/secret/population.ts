@@ -15,7 +15,7 @@ import type {
   SecretUpdate,
   Word,
 } from "../../../../robots/secret/secret_replica.ts";
-import type { Message } from "../../../../robots/engine/message.ts";
+import type { GossipMessage } from "../../../../robots/engine/message.ts";
 import type { Population } from "../population.ts";
 import type { SecretContent } from "../step.ts";
 import { type RobotStates, SharedState, PerRobotState, type SecretRobot } from "./robot_states.ts";
@@ -121,7 +121,7 @@ export class SecretPopulation implements Population<SecretSummary, SecretUpdate,
     return [...this.replica(index).known.values()];
   }
 
-  contentOf(message: Message<SecretSummary, SecretUpdate>): SecretContent {
+  contentOf(message: GossipMessage<SecretSummary, SecretUpdate>): SecretContent {
     const { lamport, wantsUpdate, offersUpdate, summary, update } = message;
     return {
       lamport,

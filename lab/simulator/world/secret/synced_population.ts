@@ -6,7 +6,7 @@
  */
 import { GSet } from "../../../../crdt/types/g_set.ts";
 import type { Origin, RobotId } from "../../../../lib/ids.ts";
-import type { Message } from "../../../../robots/engine/message.ts";
+import type { GossipMessage } from "../../../../robots/engine/message.ts";
 import type { MergeOutcome, Progress } from "../../../../robots/engine/replica.ts";
 import { Robot } from "../../../../robots/engine/robot.ts";
 import { StateReplica } from "../../../../crdt/gossip/state_replica.ts";
@@ -131,12 +131,12 @@ export class SyncedPopulation implements Population<undefined, Uint8Array, Robot
     return this.secret.view(index, clockMs);
   }
 
-  carriesWords({ update }: Message<undefined, Uint8Array>): boolean {
+  carriesWords({ update }: GossipMessage<undefined, Uint8Array>): boolean {
     const [strategy, kind] = update ?? [];
     return kind === ENTRIES || (strategy === STRATEGY_CODES.full_state && kind === LAST);
   }
 
-  contentOf(message: Message<undefined, Uint8Array>): MessageContent {
+  contentOf(message: GossipMessage<undefined, Uint8Array>): MessageContent {
     const type = this.carriesWords(message) ? "words" : "request";
     return { content: { type, bytes: message.update?.length ?? 0 } };
   }

@@ -5,7 +5,7 @@
  */
 import { InvalidValueError } from "../../../../lib/errors.ts";
 import type { RobotId } from "../../../../lib/ids.ts";
-import { emptyDraft, type Message } from "../../../../robots/engine/message.ts";
+import { emptyDraft, type GossipMessage } from "../../../../robots/engine/message.ts";
 import type { Random } from "../../../../lib/random.ts";
 import { InvariantViolation } from "../../../../robots/engine/replica.ts";
 import type { Effects } from "../../../../robots/engine/robot.ts";
@@ -81,7 +81,7 @@ export class NodeInstance<M, Operation, Node extends SystemNode<M, Operation>> i
     }
   }
 
-  receive({ from, update }: Message<undefined, M>, nowMs: number): void {
+  receive({ from, update }: GossipMessage<undefined, M>, nowMs: number): void {
     this.#wallMs = nowMs;
     try {
       this.#options.guard.call("receive()", () => this.node!.receive(update!, from));

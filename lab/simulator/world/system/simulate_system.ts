@@ -4,7 +4,7 @@
  * @module
  */
 import { parseJson, stringifyJson } from "../../../../lib/json.ts";
-import type { Message } from "../../../../robots/engine/message.ts";
+import type { GossipMessage } from "../../../../robots/engine/message.ts";
 import type { ReplicaCodec } from "../../../../robots/engine/replica.ts";
 import { CheckerSet } from "../../invariants/checker_set.ts";
 import { SimulationObserver } from "../observer.ts";
@@ -77,7 +77,7 @@ function runScenario<M, Operation, Node extends SystemNode<M, Operation>>(
     trueMs: () => world.nowUs / 1000,
   });
   const faults = new WorldFaults(scenario, population);
-  const checkerSet = new CheckerSet<number, Message<undefined, M>>(invariants.checkers);
+  const checkerSet = new CheckerSet<number, GossipMessage<undefined, M>>(invariants.checkers);
   const observer = new SimulationObserver<undefined, M, number>({
     population,
     faults,

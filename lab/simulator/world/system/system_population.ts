@@ -5,7 +5,7 @@
  * @module
  */
 import { type RobotId, robotName } from "../../../../lib/ids.ts";
-import type { Message } from "../../../../robots/engine/message.ts";
+import type { GossipMessage } from "../../../../robots/engine/message.ts";
 import { hash32, seededRandom } from "../../../../lib/random.ts";
 import { MemoryDisk } from "../../../../lib/storage/disk.ts";
 import type { Actor, Population } from "../population.ts";
@@ -131,7 +131,7 @@ export class SystemPopulation<
     return index;
   }
 
-  contentOf({ update }: Message<undefined, M>): MessageContent {
+  contentOf({ update }: GossipMessage<undefined, M>): MessageContent {
     return { content: update };
   }
 }

@@ -7,7 +7,7 @@
 import { find } from "../../../../ui/web/client/dom.ts";
 import { readMessages, loadRun, unpack } from "../../../../ui/web/client/load.ts";
 import { showMessages } from "../../../../ui/web/client/message_view.ts";
-import { Player } from "../../../../ui/web/client/player.ts";
+import { RunPlayer } from "../../../../ui/web/client/player.ts";
 import type { RunMetadata } from "../../../../ui/web/client/run.ts";
 import { createStage } from "../../../../ui/web/client/stage.ts";
 import { View } from "../../../../ui/web/client/view.ts";
@@ -35,7 +35,7 @@ async function start(): Promise<void> {
       for (const row of (await unpack(block)) as OperationRow[]) operations.push(row);
     }
     const view = new View(metadata.endS);
-    const player = new Player();
+    const player = new RunPlayer();
     const highlightOperations = startTimeline(view, metadata, operations);
     const { search: searchMessages } = showMessages(player.playhead, run, view);
     player.show([{ name: "", run }]);

@@ -4,7 +4,7 @@ import { expect, it } from "vitest";
 import {
   type ChatEvent,
   DEPENDENCIES_MAX,
-  type Message,
+  type ChatMessage,
 } from "../../../../apps/chat/core/event.ts";
 import { encodeEntry, EventSet, HASH_BYTES } from "../../../../apps/chat/core/event_set.ts";
 import { Identity, verifyEvent } from "../../../../apps/chat/core/identity.ts";
@@ -19,7 +19,7 @@ const alice = Identity.create((count) => new Uint8Array(count).fill(1));
 const mallory = Identity.create((count) => new Uint8Array(count).fill(2));
 const HELLO = signed(alice);
 
-function signed(by: Identity, fields: Partial<Message> = {}): Message {
+function signed(by: Identity, fields: Partial<ChatMessage> = {}): ChatMessage {
   const author = generationName({ id: by.id, generation: 1 });
   const header = { author, seq: 1, seen: {}, orderMs: 1, wallMs: 1, signature: "" };
   return by.sign({ kind: "message", ...header, text: "hello", ...fields });

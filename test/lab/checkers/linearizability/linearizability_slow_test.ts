@@ -8,7 +8,12 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { gunzipSync } from "node:zlib";
 import { describe, expect, test } from "vitest";
-import type { Completion, HistoryEvent, Json, Verdict } from "../../../../lab/checkers/history.ts";
+import type {
+  CompletionType,
+  HistoryEvent,
+  Json,
+  Verdict,
+} from "../../../../lab/checkers/history.ts";
 import { checkLinearizability } from "../../../../lab/checkers/linearizability/linearizability.ts";
 import { casRegister } from "../../../../lab/checkers/register_model.ts";
 import { anyHistory, prefixOf, isLinearizable, step } from "./brute_force.ts";
@@ -29,7 +34,7 @@ const complete = (
   process: number,
   f: string,
   value: Json,
-  type: Completion = "ok",
+  type: CompletionType = "ok",
 ): HistoryEvent => ({
   process,
   type,

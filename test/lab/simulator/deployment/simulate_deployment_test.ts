@@ -2,7 +2,7 @@
 import { expect, test } from "vitest";
 
 import { simulateDeployment } from "../../../../lab/simulator/deployment/simulate_deployment.ts";
-import type { Workload } from "../../../../lab/simulator/deployment/workload.ts";
+import type { DeploymentWorkload } from "../../../../lab/simulator/deployment/workload.ts";
 import type {
   DeploymentAction,
   SIMPLE_STEP_KINDS,
@@ -13,7 +13,7 @@ import { Mesh, StorageCorruptError } from "../../../../mesh/mod.ts";
 type Action = DeploymentAction | (typeof SIMPLE_STEP_KINDS)[number];
 
 /** Runs one action per second on a persistent node. Each operation increments a counter. */
-async function run(actions: readonly Action[], overrides: Partial<Workload<Mesh>> = {}) {
+async function run(actions: readonly Action[], overrides: Partial<DeploymentWorkload<Mesh>> = {}) {
   const events: string[] = [];
   const simulate = simulateDeployment<Mesh>(({ count }) => ({
     open: ({ options }) => Mesh.open(options),
@@ -77,7 +77,7 @@ test.each<[string, Action[], string[], number]>([
   expect(await run(actions)).toEqual({ events: [...events, "closed"], violations: [], final });
 });
 
-test.each<[string, string, Partial<Workload<Mesh>>]>([
+test.each<[string, string, Partial<DeploymentWorkload<Mesh>>]>([
   [
     "no_exception",
     "corruption has no injected cause",

@@ -6,7 +6,7 @@ import { RunRecording } from "../../../../lab/simulator/experiment/run_recording
 import { DEFAULT_SCENARIO, type Scenario } from "../../../../lab/simulator/world/scenario.ts";
 import { simulate } from "../../../../lab/simulator/world/simulate.ts";
 import type { SimulationStep } from "../../../../lab/simulator/world/step.ts";
-import { Run } from "../../../../ui/web/client/run.ts";
+import { RunData } from "../../../../ui/web/client/run.ts";
 
 it("records the same message and outage counts as the simulator under mixed faults", () => {
   const scenario: Scenario = {
@@ -33,9 +33,9 @@ it("records the same message and outage counts as the simulator under mixed faul
     const name = isPartition ? "cut" : step.kind;
     steps.set(name, count(name) + 1);
   };
-  let run: Run | undefined;
+  let run: RunData | undefined;
   const recording = new RunRecording(scenario, (block) => run!.add(block));
-  run = new Run(buildRunMetadata(scenario, 2000));
+  run = new RunData(buildRunMetadata(scenario, 2000));
   const { messages, virtualMs } = simulate(scenario, {
     recorder: (step) => {
       countStep(step);

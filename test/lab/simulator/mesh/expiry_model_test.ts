@@ -3,19 +3,25 @@
  */
 import { expect, test } from "vitest";
 
-import { ExpiringKey, type View } from "../../../../lab/simulator/mesh/expiry_model.ts";
+import { ExpiringKey, type ExpiryView } from "../../../../lab/simulator/mesh/expiry_model.ts";
 import { vector, violated } from "./fixtures.ts";
 
 /** Returns the view of a node that has seen every transaction. */
-function at(trueMs: number, meshMs = trueMs): View {
+function at(trueMs: number, meshMs = trueMs): ExpiryView {
   return { seen: vector({ a: 1, b: 1 }), meshMs, trueMs };
 }
 
-function write(key: ExpiringKey, writer: string, view: View, value: number, ttlMs?: number): void {
+function write(
+  key: ExpiringKey,
+  writer: string,
+  view: ExpiryView,
+  value: number,
+  ttlMs?: number,
+): void {
   key.write({ writer, seq: 1, seen: view.seen }, view, value, ttlMs);
 }
 
-function check(key: ExpiringKey, view: View, actual: number[]): string[] {
+function check(key: ExpiringKey, view: ExpiryView, actual: number[]): string[] {
   return violated((fail) => key.checkRead(view, actual, fail));
 }
 

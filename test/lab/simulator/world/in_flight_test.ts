@@ -6,10 +6,10 @@ import { InFlight } from "../../../../lab/simulator/world/in_flight.ts";
 import { Inboxes } from "../../../../lab/simulator/world/inboxes.ts";
 import { Bitset } from "../../../../robots/secret/bitset.ts";
 import { robotId } from "../../../../lib/ids.ts";
-import { emptyDraft, type Message } from "../../../../robots/engine/message.ts";
+import { emptyDraft, type GossipMessage } from "../../../../robots/engine/message.ts";
 import type { SecretSummary, SecretUpdate } from "../../../../robots/secret/secret_replica.ts";
 
-type SecretMessage = Message<SecretSummary, SecretUpdate>;
+type SecretMessage = GossipMessage<SecretSummary, SecretUpdate>;
 
 const R1 = robotId("r1");
 

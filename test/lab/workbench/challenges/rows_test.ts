@@ -5,7 +5,7 @@ import { planForChallenge, type RowRequest } from "../../../../cli/glomers/plan.
 import { maelstromCommand } from "../../../../lab/workbench/challenges/maelstrom.ts";
 import { ALL_FAULT_KINDS } from "../../../../lab/workbench/challenges/challenge.ts";
 import { ROWS, rowsNamed } from "../../../../lab/workbench/challenges/rows.ts";
-import { DEFAULT_PLAN, type Delivery, type TestPlan } from "../../../../lab/workbench/plan.ts";
+import { DEFAULT_PLAN, type DeliveryMode, type TestPlan } from "../../../../lab/workbench/plan.ts";
 import { PROGRAMS } from "../../../../apps/glomers/programs.ts";
 
 const { args: _args, expectations: _expectations, ...WITHOUT_FLAGS } = DEFAULT_PLAN;
@@ -167,7 +167,7 @@ const MAELSTROM_FLAGS = new Set([
 describe("program arguments", () => {
   it("selects args or exactArgs according to the delivery mode", () => {
     const [row] = rowsNamed(["3d"]);
-    const argsOf = (delivery: Delivery): readonly string[] =>
+    const argsOf = (delivery: DeliveryMode): readonly string[] =>
       planForChallenge(row!, "1", { ...NO_FAULTS, delivery }).args;
     expect(argsOf("maelstrom")).toEqual(row!.args);
     expect(argsOf("exact")).toEqual(row!.exactArgs);

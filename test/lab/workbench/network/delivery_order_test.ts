@@ -6,7 +6,7 @@ import { describe, expect, it } from "vitest";
 
 import { DeliveryScheduler } from "../../../../lab/workbench/network/delivery_order.ts";
 import { NS_PER_MS, sleep } from "../../../../lab/clock/clock.ts";
-import { DEFAULT_PLAN, type Delivery, type TestPlan } from "../../../../lab/workbench/plan.ts";
+import { DEFAULT_PLAN, type DeliveryMode, type TestPlan } from "../../../../lab/workbench/plan.ts";
 import { testInVirtualTime } from "../../../../lab/workbench/run/run_test.ts";
 import { VirtualClock } from "../../../../lab/clock/virtual_clock.ts";
 import type { Node } from "../../../../lab/node/node.ts";
@@ -19,7 +19,7 @@ interface Sent {
 }
 
 /** Returns each message's label and arrival time in ms, in arrival order. */
-async function arrivalsOf(delivery: Delivery, ...all: readonly Sent[]): Promise<string[]> {
+async function arrivalsOf(delivery: DeliveryMode, ...all: readonly Sent[]): Promise<string[]> {
   const clock = new VirtualClock();
   const arrivals = new DeliveryScheduler(clock, delivery);
   const arrived: string[] = [];
@@ -112,7 +112,7 @@ describe("broadcast over a 25-node tree at 100 operations per second with 100 ms
     timeLimitMs: 20_000,
     latency: { meanMs: 100, distribution: "constant" },
   };
-  const readLatencies = async (delivery: Delivery): Promise<Record<string, number>> => {
+  const readLatencies = async (delivery: DeliveryMode): Promise<Record<string, number>> => {
     const { outcome } = await testInVirtualTime({ plan: { ...plan, delivery }, program: flood });
     expect(outcome.valid).toBe(true);
     return outcome.latencies.find(({ f, type }) => f === "read" && type === "ok")!.quantilesMs;

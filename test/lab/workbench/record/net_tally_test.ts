@@ -9,7 +9,7 @@ import { DEFAULT_PLAN } from "../../../../lab/workbench/plan.ts";
 import { NetTally } from "../../../../lab/workbench/record/net_tally.ts";
 import { Network } from "../../../../lab/workbench/network/network.ts";
 import { VirtualClock } from "../../../../lab/clock/virtual_clock.ts";
-import type { Endpoint, Envelope } from "../../../../lab/workbench/network/envelope.ts";
+import type { Recipient, Envelope } from "../../../../lab/workbench/network/envelope.ts";
 
 const envelope = (id: number, src: string, dest: string): Envelope => ({
   id,
@@ -18,7 +18,7 @@ const envelope = (id: number, src: string, dest: string): Envelope => ({
   body: { type: "x" },
 });
 
-const NODE: Endpoint = { kind: "node", deliver: () => {} };
+const NODE: Recipient = { kind: "node", deliver: () => {} };
 
 test("counts client and server traffic separately, treating lin-kv as a server", () => {
   const tally = new NetTally();
