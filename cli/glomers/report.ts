@@ -198,7 +198,7 @@ function asJson(results: readonly ChallengeResult[], flags: SeededFlags): object
   return {
     "valid?": verdictOfAll(results),
     time: flags.virtual === true ? "virtual" : "real",
-    judgement: flags.strict === true ? "strict" : "compat",
+    checkMode: flags.strict === true ? "strict" : "compat",
     delivery: flags.delivery,
     seed: flags.seed,
     seeds: flags.seeds,

@@ -89,7 +89,7 @@ export function planOf(flags: TestFlags, args: readonly string[], seed: string):
     keyCount: flags.keyCount,
     maxTxnLength: flags.maxTxnLength,
     maxWritesPerKey: flags.maxWritesPerKey,
-    judgement: flags.strict === true ? "strict" : "compat",
+    checkMode: flags.strict === true ? "strict" : "compat",
     expectations: flags.expect === undefined ? [] : parseExpectations(flags.expect),
   };
 }

@@ -58,7 +58,7 @@ export function planOf(options: Omit<TestNodeOptions, "signal">, isVirtual: bool
     concurrency: concurrency ?? nodeCount,
     latency: { ...DEFAULT_PLAN.latency, meanMs: latencyMs },
     nemesis: { faults: nemesis, intervalMs: nemesisIntervalMs },
-    judgement: strict ? "strict" : "compat",
+    checkMode: strict ? "strict" : "compat",
   };
 }
 

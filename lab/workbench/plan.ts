@@ -69,7 +69,7 @@ export interface TestPlan {
   readonly keyCount: number | undefined;
   readonly maxTxnLength: number;
   readonly maxWritesPerKey: number;
-  readonly judgement: CheckMode;
+  readonly checkMode: CheckMode;
   readonly expectations: readonly Expectation[];
 }
 
@@ -92,7 +92,7 @@ export const DEFAULT_PLAN: TestPlan = {
   keyCount: undefined,
   maxTxnLength: 4,
   maxWritesPerKey: 16,
-  judgement: "compat",
+  checkMode: "compat",
   expectations: [],
 };
 

@@ -301,10 +301,10 @@ const ALL = WORKLOADS.flatMap((workload) =>
 /** Runs the workload against a faulty node once per seed and yields each result. */
 async function* trials(
   { file, workload, plan }: (typeof ALL)[number],
-  judgement: TestPlan["judgement"],
+  checkMode: TestPlan["checkMode"],
 ): AsyncGenerator<TestResult> {
   for (const seed of SEEDS)
-    yield await trial(`broken/${file}`, { ...plan, workload, judgement, seed });
+    yield await trial(`broken/${file}`, { ...plan, workload, checkMode, seed });
 }
 
 describe("faulty nodes", () => {

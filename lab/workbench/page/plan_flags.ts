@@ -46,7 +46,7 @@ export function commandOf(plan: TestPlan, program = "--bin PROGRAM"): string {
   const flags = pairs
     .filter(([, value, defaultValue]) => value !== undefined && value !== defaultValue)
     .map(([flag, value]) => `${flag} ${shellQuote(String(value))}`);
-  const strict = plan.judgement === "strict" ? ["--strict"] : [];
+  const strict = plan.checkMode === "strict" ? ["--strict"] : [];
   const args = plan.args.length === 0 ? [] : ["--", ...plan.args.map(shellQuote)];
   const head = `hearsay test -w ${plan.workload} ${program} ${nodesOf(plan)}`;
   return [head, ...flags, ...strict, ...args].join(" ");

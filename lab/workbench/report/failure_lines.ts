@@ -92,7 +92,7 @@ const asDetail = (text: string): ReportLine => ({ text, tone: "detail" });
 
 function verdictLine({ valid, record: { plan, abortReason } }: TestOutcome): ReportLine {
   const nodes = plan.nodes.length === 1 ? "1 node" : `${plan.nodes.length} nodes`;
-  const what = `${plan.workload} on ${nodes}, seed ${clip(plan.seed)}, ${plan.judgement} mode`;
+  const what = `${plan.workload} on ${nodes}, seed ${clip(plan.seed)}, ${plan.checkMode} mode`;
   const verdict = formatVerdict(valid);
   const reason =
     valid === "unknown" && abortReason === undefined

@@ -74,7 +74,8 @@ export function resultsOf(outcome: Omit<TestOutcome, "results">, version: string
       .slice(0, LISTED_MAX)
       .map(({ atNs, node, client }) => ({ time: atNs, node, client })),
     ...abortFields(record),
-    judgement: plan.judgement,
+    // Scripts read this file, so the field keeps the name that it was released with.
+    judgement: plan.checkMode,
     seed: plan.seed,
     hearsay: version,
   };

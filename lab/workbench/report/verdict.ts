@@ -76,7 +76,7 @@ export function checkRun(
     if (checked.valid !== false) problems.push(...never.splice(0));
     if (isComplete || history.length > 0) problems.push(...checked.problems);
   }
-  if (plan.judgement === "strict" && record.badResponses.length > 0) verdicts.push(false);
+  if (plan.checkMode === "strict" && record.badResponses.length > 0) verdicts.push(false);
   if (isComplete) {
     verdicts.push(measured.availability.valid, measured.stats.valid);
     verdicts.push(...expectations.map(({ met }) => met));
@@ -115,10 +115,10 @@ function availabilityOf(
   { plan, history }: RunRecord,
   unchecked: readonly string[],
 ): AvailabilityResult {
-  if (plan.judgement === "compat") return availability(history, plan.judgement, plan.availability);
+  if (plan.checkMode === "compat") return availability(history, plan.checkMode, plan.availability);
   const included = [...history.entries()].filter(([, { f }]) => !unchecked.includes(f));
   const events = included.map(([, event]) => event);
-  const result = availability(events, plan.judgement, plan.availability);
+  const result = availability(events, plan.checkMode, plan.availability);
   return { ...result, notOk: result.notOk.map((at) => included[at]![0]) };
 }
 

@@ -11,7 +11,7 @@ import { anything, validateResponse, list } from "./response_schema.ts";
 import { checkSet } from "./set_verdict.ts";
 import { withIncreasingValues, FINAL_READ, mixOf, oncePerThread, read } from "./sources.ts";
 
-export function broadcast({ judgement, nodes, topology }: TestPlan): Workload {
+export function broadcast({ checkMode, nodes, topology }: TestPlan): Workload {
   return {
     name: "broadcast",
     newClient: () => CLIENT,
@@ -23,7 +23,7 @@ export function broadcast({ judgement, nodes, topology }: TestPlan): Workload {
       responseType: "topology_ok",
     }),
     idempotent: ["read"],
-    check: (history) => checkSet(history, judgement),
+    check: (history) => checkSet(history, checkMode),
   };
 }
 

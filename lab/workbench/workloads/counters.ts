@@ -41,7 +41,7 @@ function addition(min: number): InvocationFactory {
 
 function counterOf(
   name: "g-counter" | "pn-counter",
-  { judgement }: TestPlan,
+  { checkMode }: TestPlan,
   source: () => OperationGenerator,
 ): Workload {
   return {
@@ -52,7 +52,7 @@ function counterOf(
     // As in Maelstrom, reads are not treated as idempotent: a read that times out is recorded as
     // indeterminate, and its client process is replaced.
     idempotent: [],
-    check: (history) => runChecker(() => checkCounter(history, judgement)),
+    check: (history) => runChecker(() => checkCounter(history, checkMode)),
   };
 }
 
@@ -78,9 +78,9 @@ const KINDS: readonly CounterErrorKind[] = [
 /** Checks a history of `add` and `read` operations on an eventually consistent counter. */
 export function checkCounter(
   history: readonly HistoryEvent[],
-  judgement: CheckMode,
+  checkMode: CheckMode,
 ): WorkloadResult {
-  const { valid, finalReads, acceptable, exact, errorCount, errors } = counter(history, judgement);
+  const { valid, finalReads, acceptable, exact, errorCount, errors } = counter(history, checkMode);
   const problems = KINDS.flatMap((kind) =>
     errors
       .filter((error) => error.kind === kind)

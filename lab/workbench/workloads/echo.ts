@@ -18,7 +18,7 @@ import { quote } from "../../../lib/format.ts";
 /** Number of distinct payloads, as in Maelstrom. */
 const PAYLOAD_COUNT = 128;
 
-export function echo({ judgement }: TestPlan): Workload {
+export function echo({ checkMode }: TestPlan): Workload {
   return {
     name: "echo",
     newClient: () => CLIENT,
@@ -29,7 +29,7 @@ export function echo({ judgement }: TestPlan): Workload {
       }),
     }),
     idempotent: [],
-    check: (history) => runChecker(() => checkHistory(history, judgement)),
+    check: (history) => runChecker(() => checkHistory(history, checkMode)),
   };
 }
 
@@ -41,8 +41,8 @@ const CLIENT: Client = {
   },
 };
 
-function checkHistory(history: readonly HistoryEvent[], judgement: CheckMode): WorkloadResult {
-  const { valid, errorCount, errors } = checkEcho(history, judgement);
+function checkHistory(history: readonly HistoryEvent[], checkMode: CheckMode): WorkloadResult {
+  const { valid, errorCount, errors } = checkEcho(history, checkMode);
   const all = errors.map((error) => problemOf(history, error));
   const problems = limitProblems("wrong-echo", errorCount, all);
   if (valid === "unknown")

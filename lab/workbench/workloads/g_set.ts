@@ -10,7 +10,7 @@ import { anything, validateResponse, list } from "./response_schema.ts";
 import { checkSet } from "./set_verdict.ts";
 import { withIncreasingValues, FINAL_READ, mixOf, oncePerThread, read } from "./sources.ts";
 
-export function gSet({ judgement }: TestPlan): Workload {
+export function gSet({ checkMode }: TestPlan): Workload {
   return {
     name: "g-set",
     newClient: () => CLIENT,
@@ -19,7 +19,7 @@ export function gSet({ judgement }: TestPlan): Workload {
     finalSource: () => oncePerThread(FINAL_READ),
     // Maelstrom treats reads as idempotent for broadcast but not for g-set.
     idempotent: [],
-    check: (history) => checkSet(history, judgement),
+    check: (history) => checkSet(history, checkMode),
   };
 }
 

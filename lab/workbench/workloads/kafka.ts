@@ -17,15 +17,15 @@ import { runChecker } from "./verdicts.ts";
  * for each key, so that the final polls know how far to read.
  */
 export function kafka(plan: TestPlan): Workload {
-  const { judgement } = plan;
+  const { checkMode } = plan;
   const known = new Map<string, number>();
   return {
     name: "kafka",
-    newClient: () => new LogClient(judgement, known),
+    newClient: () => new LogClient(checkMode, known),
     source: () => new LogSource(plan, known),
-    finalSource: () => new FinalPolls(new Map(known), judgement),
-    idempotent: judgement === "strict" ? ["assign", "list_committed_offsets"] : ["assign"],
+    finalSource: () => new FinalPolls(new Map(known), checkMode),
+    idempotent: checkMode === "strict" ? ["assign", "list_committed_offsets"] : ["assign"],
     unchecked: ["crash"],
-    check: (history) => runChecker(() => checkLog(history, judgement)),
+    check: (history) => runChecker(() => checkLog(history, checkMode)),
   };
 }

@@ -31,9 +31,9 @@ export class LogClient implements Client {
   #committed: ReadonlyMap<string, JsonNumber> = new Map();
 
   /** @param known Each key's highest observed offset, shared by all clients. Updated in place. */
-  constructor(judgement: CheckMode, known: Map<string, JsonNumber>) {
+  constructor(checkMode: CheckMode, known: Map<string, JsonNumber>) {
     this.#known = known;
-    this.#strict = judgement === "strict";
+    this.#strict = checkMode === "strict";
   }
 
   *perform(invocation: Invocation): ClientProtocol {

@@ -38,8 +38,8 @@ export class FinalPolls implements OperationGenerator {
   readonly #byProcess = new Map<number, Progress>();
 
   /** @param target Per-key offsets that every client thread must reach. */
-  constructor(target: ClientOffsets, judgement: CheckMode) {
-    this.#strict = judgement === "strict";
+  constructor(target: ClientOffsets, checkMode: CheckMode) {
+    this.#strict = checkMode === "strict";
     this.#target = target;
   }
 

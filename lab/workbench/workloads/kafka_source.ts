@@ -57,11 +57,11 @@ export class LogSource implements OperationGenerator {
 
   /** @param known Highest offset seen per key, maintained by the clients. */
   constructor(
-    { judgement, concurrency, keyCount, maxWritesPerKey }: TestPlan,
+    { checkMode, concurrency, keyCount, maxWritesPerKey }: TestPlan,
     known: ClientOffsets,
   ) {
     this.#known = known;
-    this.#strict = judgement === "strict";
+    this.#strict = checkMode === "strict";
     this.#concurrency = concurrency;
     this.#generator = new TransactionGenerator("append", {
       keyCount,

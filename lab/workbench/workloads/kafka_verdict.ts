@@ -13,8 +13,8 @@ import { worstLag } from "./kafka_lag.ts";
 import { formatFinding } from "./kafka_format.ts";
 import { eventOf, limitProblems } from "./verdicts.ts";
 
-export function checkLog(history: readonly HistoryEvent[], judgement: CheckMode): WorkloadResult {
-  const { valid, errorTypes, badErrorTypes, anomalies, remarks } = checkKafka(history, judgement);
+export function checkLog(history: readonly HistoryEvent[], checkMode: CheckMode): WorkloadResult {
+  const { valid, errorTypes, badErrorTypes, anomalies, remarks } = checkKafka(history, checkMode);
   const lag = worstLag(history);
   const entries = errorTypes.map(
     (name) => [name, anomalyToJson(name, anomalies[name]!, history)] as const,

@@ -137,10 +137,10 @@ class RegisterClient implements Client {
   }
 }
 
-function check(history: readonly HistoryEvent[], { judgement }: TestPlan): WorkloadResult {
+function check(history: readonly HistoryEvent[], { checkMode }: TestPlan): WorkloadResult {
   const { valid, failures, results } = checkLinearizability(
-    judgement === "strict" ? missingKeysAsNullReads(history) : history,
-    { model: casRegister(judgement), keyed: true },
+    checkMode === "strict" ? missingKeysAsNullReads(history) : history,
+    { model: casRegister(checkMode), keyed: true },
   );
   const byKey = results.map((result) => [keyOf(result.key), resultOf(result, history)] as const);
   return {

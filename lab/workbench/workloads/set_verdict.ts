@@ -19,12 +19,12 @@ import { formatProcesses, formatProcessAt } from "./format.ts";
 import { quote } from "../../../lib/format.ts";
 
 /** Checks a history of `read` operations and `broadcast` or `add` operations. */
-export function checkSet(history: readonly HistoryEvent[], judgement: CheckMode): WorkloadResult {
+export function checkSet(history: readonly HistoryEvent[], checkMode: CheckMode): WorkloadResult {
   return runChecker(() => {
-    const result = setFull(history, judgement);
+    const result = setFull(history, checkMode);
     return {
       valid: result.valid,
-      results: resultsOf(history, result, judgement),
+      results: resultsOf(history, result, checkMode),
       problems: [
         ...lostOf(history, result),
         ...result.breaches.flatMap((violation) => violationProblems(history, violation)),
@@ -37,12 +37,12 @@ export function checkSet(history: readonly HistoryEvent[], judgement: CheckMode)
 function resultsOf(
   history: readonly HistoryEvent[],
   result: SetFullResult,
-  judgement: CheckMode,
+  checkMode: CheckMode,
 ): Json {
   const { stableLatencies, lostLatencies, breaches } = result;
   // Report duplicates only in strict mode. Compat mode matches Jepsen, which never reports them
   // because of a bug (it tests `count < 1` instead of `count > 1`).
-  const duplicated = judgement === "strict" ? result.duplicated : [];
+  const duplicated = checkMode === "strict" ? result.duplicated : [];
   return {
     "valid?": result.valid,
     "attempt-count": result.attemptCount,

@@ -124,10 +124,10 @@ export class TransactionClient implements Client {
   readonly #read: ReadSchema;
   readonly #strict: boolean;
 
-  constructor(write: WriteName, read: ReadSchema, judgement: CheckMode) {
+  constructor(write: WriteName, read: ReadSchema, checkMode: CheckMode) {
     this.#write = write;
     this.#read = read;
-    this.#strict = judgement === "strict";
+    this.#strict = checkMode === "strict";
   }
 
   *perform({ f, value }: Invocation): ClientProtocol {

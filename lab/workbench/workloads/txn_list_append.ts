@@ -23,7 +23,7 @@ const READ_SCHEMA: ReadSchema = {
 
 /** Creates the `txn-list-append` workload. */
 export function txnListAppend(plan: TestPlan): Workload {
-  const { consistencyModels: models, judgement: mode } = plan;
+  const { consistencyModels: models, checkMode: mode } = plan;
   return {
     name: "txn-list-append",
     newClient: () => new TransactionClient("append", READ_SCHEMA, mode),

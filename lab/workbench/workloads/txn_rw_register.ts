@@ -19,7 +19,7 @@ const READ_SCHEMA: ReadSchema = { required: "a value", accepts: (value) => value
 
 /** Creates the `txn-rw-register` workload. */
 export function txnRwRegister(plan: TestPlan): Workload {
-  const { consistencyModels: models, judgement: mode } = plan;
+  const { consistencyModels: models, checkMode: mode } = plan;
   return {
     name: "txn-rw-register",
     newClient: () => new TransactionClient("w", READ_SCHEMA, mode),

@@ -13,13 +13,13 @@ import { PROBLEMS_MAX, runChecker, keyOf, limitProblems } from "./verdicts.ts";
 import { formatProcessAt } from "./format.ts";
 import { quote } from "../../../lib/format.ts";
 
-export function uniqueIds({ judgement }: TestPlan): Workload {
+export function uniqueIds({ checkMode }: TestPlan): Workload {
   return {
     name: "unique-ids",
     newClient: () => CLIENT,
     source: () => ({ next: () => ({ f: "generate", value: null }) }),
     idempotent: [],
-    check: (history) => runChecker(() => checkHistory(history, judgement)),
+    check: (history) => runChecker(() => checkHistory(history, checkMode)),
   };
 }
 
@@ -30,8 +30,8 @@ const CLIENT: Client = {
   },
 };
 
-function checkHistory(history: readonly HistoryEvent[], judgement: CheckMode): WorkloadResult {
-  const result = checkUniqueIds(history, judgement);
+function checkHistory(history: readonly HistoryEvent[], checkMode: CheckMode): WorkloadResult {
+  const result = checkUniqueIds(history, checkMode);
   const all = result.duplicated.map((duplicate) => problemOf(history, duplicate));
   const problems = limitProblems("duplicated", result.duplicatedCount, all);
   if (result.valid === "unknown") {

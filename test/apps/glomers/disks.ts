@@ -23,7 +23,7 @@ export function withoutDisk(program: NodeProgram): NodeProgram {
 
 /** Runs a three-node test in strict mode without persistent disks. */
 export function runDiskless(program: NodeProgram, plan: Plan): Promise<TestResult> {
-  const full = { ...DEFAULT_PLAN, nodes: nodes(3), judgement: "strict" as const, ...plan };
+  const full = { ...DEFAULT_PLAN, nodes: nodes(3), checkMode: "strict" as const, ...plan };
   return testInVirtualTime({ program: withoutDisk(program), plan: full });
 }
 

@@ -164,7 +164,7 @@ describe("--json", () => {
     expect(parsed).toMatchObject({
       "valid?": false,
       time: "real",
-      judgement: "compat",
+      checkMode: "compat",
       seed: 7,
       seeds: 2,
       rows: [

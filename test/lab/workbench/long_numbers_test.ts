@@ -90,9 +90,9 @@ describe("Kafka log that uses nanosecond timestamps as offsets", () => {
     });
   }
 
-  it.each(["compat", "strict"] as const)("passes in %s mode", async (judgement) => {
+  it.each(["compat", "strict"] as const)("passes in %s mode", async (checkMode) => {
     const { valid, descriptions, stats, script, trace } = await run(
-      { workload: "kafka", judgement },
+      { workload: "kafka", checkMode },
       log,
     );
     expect([valid, descriptions]).toEqual([true, []]);

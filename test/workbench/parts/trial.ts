@@ -53,7 +53,7 @@ export async function trial(file: string, plan: Plan): Promise<TestResult> {
       timeLimitMs: 3000,
       rate: 100,
       concurrency: 6,
-      judgement: "strict",
+      checkMode: "strict",
       ...plan,
     },
   });

@@ -52,7 +52,7 @@ export function runTrial(
     timeLimitMs: 20_000,
     rate: 100,
     latency: { meanMs: 100, distribution: "constant" },
-    judgement: "strict",
+    checkMode: "strict",
     ...plan,
   };
   return testInVirtualTime({ program, plan: full, journals: [journal], ...options }).then(

@@ -125,9 +125,9 @@ const SCENARIOS: readonly (readonly [label: string, plan: Partial<Plan>])[] = [
 
 describe("Kafka on lin-kv", () => {
   it.each(SCENARIOS)("passes the kafka workload %s", async (_, plan) => {
-    for (const judgement of ["compat", "strict"] as const)
+    for (const checkMode of ["compat", "strict"] as const)
       for (const seed of ["1", "2", "3", "4"]) {
-        const given = { workload: "kafka", judgement, seed, ...plan } as const;
+        const given = { workload: "kafka", checkMode, seed, ...plan } as const;
         const { outcome } = await trial("../../apps/glomers/kafka/lin_kv", given);
         expect({ seed, problems: outcome.problems }).toEqual({ seed, problems: [] });
         expect(outcome.valid).toBe(true);

@@ -143,7 +143,7 @@ describe("kafka-lanes with --ack all", () => {
           timeLimitMs: 9000,
           concurrency: 24,
           rate: 200,
-          judgement: "strict",
+          checkMode: "strict",
           args: ["--ack", "all"],
           seed,
         };

@@ -106,9 +106,9 @@ describe("kafka-lanes workload", () => {
     ["local", 0.1],
     ["all", 0.3],
   ])("--ack %s uses at most %f messages per operation", async (ack, limit) => {
-    for (const judgement of ["compat", "strict"] as const) {
+    for (const checkMode of ["compat", "strict"] as const) {
       const args = ["--ack", ack];
-      const { outcome } = await trial(LANES, { ...REFERENCE, judgement, args });
+      const { outcome } = await trial(LANES, { ...REFERENCE, checkMode, args });
       expect(outcome.valid).toBe(true);
       expect(outcome.net.servers.msgCount / outcome.stats.count).toBeLessThanOrEqual(limit);
     }

@@ -65,14 +65,14 @@ describe("KeyLogs", () => {
 describe("Kafka on one node", () => {
   it.each(["compat", "strict"] as const)(
     "passes the kafka workload in %s mode",
-    async (judgement) => {
+    async (checkMode) => {
       for (const seed of ["1", "2", "3"]) {
         const { outcome } = await trial("../../apps/glomers/kafka/single", {
           workload: "kafka",
           nodes: nodes(1),
           concurrency: 2,
           rate: 1000,
-          judgement,
+          checkMode,
           seed,
         });
         expect({ seed, problems: outcome.problems }).toEqual({ seed, problems: [] });

@@ -39,7 +39,7 @@ export function runTrial(
       rate: 50,
       concurrency: 2 * names.length,
       latency: { meanMs: 10, distribution: "constant" },
-      judgement: "strict",
+      checkMode: "strict",
       ...plan,
     },
     ...(script === undefined ? {} : { script }),

@@ -58,10 +58,10 @@ describe("txn-list-append on Raft", () => {
 
   it.each<CheckMode>(["compat", "strict"])(
     "remains strictly serializable with all faults enabled (checked in %s mode)",
-    async (judgement) => {
+    async (checkMode) => {
       for (let n = 1; n <= 10; n++) {
-        const seed = `${judgement} ${n}`;
-        const plan = { ...ALL_FAULTS, workload: "txn-list-append" as const, judgement, seed };
+        const seed = `${checkMode} ${n}`;
+        const plan = { ...ALL_FAULTS, workload: "txn-list-append" as const, checkMode, seed };
         const tested = await runTrial(txnListAppend, {
           ...plan,
           nodes: nodes(n % 2 === 0 ? 3 : 5),

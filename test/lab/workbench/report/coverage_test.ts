@@ -15,7 +15,7 @@ const REQUESTS = "echo generate broadcast add read write cas txn send poll".spli
 describe.each(WORKLOADS)("%s", (workload) => {
   test.each([{ rate: 0 }, { timeLimitMs: 0 }])("is not valid with %j", async (change) => {
     const file = `correct/${workload.replaceAll("-", "_")}`;
-    const { outcome } = await trial(file, { workload, judgement: "compat", ...change });
+    const { outcome } = await trial(file, { workload, checkMode: "compat", ...change });
     expect(outcome.valid).not.toBe(true);
   });
 

@@ -72,7 +72,7 @@ test("a malformed response invalidates the run only in strict mode", () => {
   const compat = check(recordOf({ history: validHistory, badResponses: [badResponse] }));
   expect([compat.valid, compat.found]).toEqual([true, []]);
   expect(compat.results).toMatchObject({ "bad-answer-count": 1 });
-  const plan = { judgement: "strict" as const };
+  const plan = { checkMode: "strict" as const };
   const strict = check(recordOf({ plan, history: validHistory, badResponses: [badResponse] }));
   expect([strict.valid, strict.found]).toEqual([false, ["malformed-answer"]]);
   expect(strict.problems[0]!.events).toEqual([2]);
@@ -118,7 +118,7 @@ describe("success requirements", () => {
       what: "2 of 3 operations succeeded, expected all",
       events: [4],
     });
-    const strict = { ...plan, judgement: "strict" as const };
+    const strict = { ...plan, checkMode: "strict" as const };
     expect(check(recordOf({ plan: strict, history }), workload).valid).toBe(true);
     const truncated = [
       ...operation(0, "cas", [0, 1], 1, 1, { type: "fail" }),
@@ -188,7 +188,7 @@ describe("aborted runs", () => {
 
 test("lists crashes first, then malformed responses, workload anomalies and unmet expectations", () => {
   const record = recordOf({
-    plan: { expectations: parseExpectations("p50<1"), availability: "total", judgement: "strict" },
+    plan: { expectations: parseExpectations("p50<1"), availability: "total", checkMode: "strict" },
     history: [...validHistory, ...operation(0, "cas", [4, 5], 1, 1, { type: "fail" })],
     crashes: [crash],
     badOutput: [badOutput],

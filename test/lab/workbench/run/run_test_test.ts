@@ -163,7 +163,7 @@ describe("clients", () => {
   });
 
   it("records a malformed response together with its request", async () => {
-    const tested = await run({ judgement: "strict" }, (node) => {
+    const tested = await run({ checkMode: "strict" }, (node) => {
       node.on("echo", ({ body }) => ({ type: "echo_ok", echo: body["echo"], extra: 1 }));
     });
     const { badResponses } = tested.outcome.record;

@@ -88,6 +88,14 @@ describe("replay files", () => {
     expect(again.trace).toBe(trace);
   });
 
+  it("reads a file in which the check mode has its earlier name", () => {
+    const plan = { ...PLAN, checkMode: "strict" } as const;
+    const script = { operations: [], faultEvents: [] };
+    const file = { plan, script, trace: "0".repeat(16), module: "n.ts", anomaly: "lost" };
+    const text = replayText(TEST_REPLAY, file).replace('"checkMode"', '"judgement"');
+    expect(read(text).plan).toEqual(plan);
+  });
+
   it.each([
     ["{", /^invalid JSON/],
     ["{}", /^version must be 2/],

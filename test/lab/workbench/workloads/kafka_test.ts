@@ -59,8 +59,8 @@ describe.each(runsOf("kf-"))("$name", ({ run, expected }) => {
 describe.each(SEEDS)("generator with seed %s", (seed) => {
   test.each(MODES)(
     "sends unique messages and finishes once all of them have been polled (%s mode)",
-    (judgement) => {
-      const plan = { ...PLAN, seed, judgement };
+    (checkMode) => {
+      const plan = { ...PLAN, seed, checkMode };
       const workload = kafka(plan);
       const { history, isOver } = play(workload, plan, 3000, logNode());
       expect(isOver).toBe(true);
@@ -72,7 +72,7 @@ describe.each(SEEDS)("generator with seed %s", (seed) => {
       const writes = sent.map(({ value }) => (value as [[string, string, number]])[0]);
       expect(Math.max(...writes.map(([, , message]) => message))).toBe(PLAN.maxWritesPerKey);
       const kinds = new Set(history.map(({ f }) => f));
-      const own = judgement === "strict" ? ["commit_offsets", "list_committed_offsets"] : [];
+      const own = checkMode === "strict" ? ["commit_offsets", "list_committed_offsets"] : [];
       expect(kinds).toEqual(new Set(["crash", "assign", "poll", "send", ...own]));
     },
   );
@@ -230,8 +230,8 @@ test("returns the verdict 'unknown' and a reason when the history is malformed",
   expect(problems[0]!.what).toContain("invalid history");
 });
 
-function runAndCheck(node: StubNode, judgement: CheckMode) {
-  const plan = { ...PLAN, judgement };
+function runAndCheck(node: StubNode, checkMode: CheckMode) {
+  const plan = { ...PLAN, checkMode };
   const workload = kafka(plan);
   return workload.check(play(workload, plan, 2000, node).history);
 }
@@ -248,15 +248,15 @@ function misreportingNode(change: (key: string, offset: number) => [string, numb
   };
 }
 
-function clientOf(judgement: CheckMode) {
-  return kafka({ ...PLAN, judgement }).newClient(workerOf());
+function clientOf(checkMode: CheckMode) {
+  return kafka({ ...PLAN, checkMode }).newClient(workerOf());
 }
 
 function requestsFor(
-  judgement: CheckMode,
+  checkMode: CheckMode,
   ...invocations: { f: string; value?: Json; hint?: Json }[]
 ) {
-  const client = clientOf(judgement);
+  const client = clientOf(checkMode);
   return invocations.flatMap((invocation) => perform(client, invocation, stubNode).requests);
 }
 

@@ -87,7 +87,7 @@ describe("generator", () => {
   test.each(["1", "2", "3"])(
     "produces a linearizable history on a single node with seed %s",
     (seed) => {
-      const plan: TestPlan = { ...PLAN, seed, judgement: "strict" };
+      const plan: TestPlan = { ...PLAN, seed, checkMode: "strict" };
       const { history } = play(linKv(plan), plan, 2000, registerNode());
       expect(linKv(plan).check(history)).toMatchObject({ valid: true, problems: [] });
       const oks = history.filter(({ type, f }) => type === "ok" && f === "cas").length;
@@ -184,11 +184,11 @@ function waitMs(meanMs: number) {
  * Runs the checker on a history in which key 3 is written and a later operation fails with a
  * key-does-not-exist error.
  */
-function checkMissingKey(judgement: CheckMode, f: string, value: Json) {
+function checkMissingKey(checkMode: CheckMode, f: string, value: Json) {
   const error = ["key-does-not-exist", "?"];
   const [invoked, ended] = done(1, f, value, value, "fail");
   const history = [...done(0, "write", [3, 1]), invoked!, { ...ended!, error }];
-  return linKv({ ...PLAN, judgement }).check(history);
+  return linKv({ ...PLAN, checkMode }).check(history);
 }
 
 function registerNode(): StubNode {

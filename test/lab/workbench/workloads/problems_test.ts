@@ -18,7 +18,7 @@ import { done } from "../../checkers/oracle.ts";
 const checkCompat = (factory: WorkloadFactory, history: readonly HistoryEvent[]) =>
   factory(DEFAULT_PLAN).check(history);
 const strict = (factory: WorkloadFactory, history: readonly HistoryEvent[]) =>
-  factory({ ...DEFAULT_PLAN, judgement: "strict" }).check(history);
+  factory({ ...DEFAULT_PLAN, checkMode: "strict" }).check(history);
 
 /** Returns a copy of the history with timestamps that are 250 ms apart. */
 const withTimestamps = (history: readonly HistoryEvent[]) =>

@@ -101,8 +101,8 @@ export function testOperations(factory: WorkloadFactory, write: string): void {
  * Returns a function that runs the given transaction on a new client with a stubbed node response.
  */
 export function responderFor(factory: WorkloadFactory, requested: Json) {
-  return (txn: Json, judgement: CheckMode = "compat"): PerformResult => {
-    const client = factory({ ...DEFAULT_PLAN, judgement }).newClient(workerOf());
+  return (txn: Json, checkMode: CheckMode = "compat"): PerformResult => {
+    const client = factory({ ...DEFAULT_PLAN, checkMode }).newClient(workerOf());
     return perform(client, { f: "txn", value: requested }, () => ({ type: "txn_ok", txn }));
   };
 }

@@ -88,7 +88,7 @@ test("only strict mode reports a read of a value that was never written", () => 
   ];
   const plan: TestPlan = { ...DEFAULT_PLAN, consistencyModels: ["read-uncommitted"] };
   expect(txnRwRegister(plan).check(history).valid).toBe(true);
-  const strict = txnRwRegister({ ...plan, judgement: "strict" }).check(history);
+  const strict = txnRwRegister({ ...plan, checkMode: "strict" }).check(history);
   expect(strict.valid).toBe(false);
   expect(strict.problems).toEqual([
     {
