@@ -1,6 +1,6 @@
 /**
  * Conflict-free replicated data types (CRDTs) and the gossip engine that synchronizes them, with
- * pluggable transports, six reconciliation strategies and fault injection.
+ * pluggable transports, five reconciliation strategies and fault injection.
  *
  * @example
  * ```ts

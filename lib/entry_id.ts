@@ -3,8 +3,7 @@
  * replica. The probability of a collision among a million entries is 1 in 37 million.
  *
  * The hash is a MurmurHash3 variant with two 32-bit lanes and is not cryptographic. If a malicious
- * writer creates two entries with the same ID, ID-based strategies transfer only one of them. The
- * delta strategy transfers both.
+ * writer creates two entries with the same ID, reconciliation transfers only one of them.
  *
  * @module
  */

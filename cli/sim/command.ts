@@ -5,11 +5,12 @@
  * @module
  */
 import { Command, InvalidArgumentError, Option } from "commander";
+import { STRATEGY_NAMES } from "../../crdt/reconcile/strategy.ts";
 import { ROBOTS_MAX, VIRTUAL_MS_MAX, WORDS_MAX } from "../../lab/simulator/experiment/limits.ts";
 import { loadSimulator } from "../../lab/simulator/experiment/load_simulator.ts";
 import { scenarioOf } from "../../lab/simulator/experiment/series.ts";
 import { parseSeeds, SEED_MAX, type SeedRange } from "../../lab/simulator/experiment/seeds.ts";
-import { DEFAULT_SCENARIO, WORD_STRATEGIES } from "../../lab/simulator/world/scenario.ts";
+import { DEFAULT_SCENARIO } from "../../lab/simulator/world/scenario.ts";
 import { faultOptions } from "../shared/fault_flags.ts";
 import { commandLine, choiceOption, exchangeOption, jsonOption } from "../shared/shared_options.ts";
 import { replayFailure, traceRun } from "./replay.ts";
@@ -76,7 +77,7 @@ export function simCommand(environment: SimEnvironment = {}): Command {
         "--strategy <name>",
         "algorithm that robots use to reconcile their sets of words (default: bitset comparison)",
       )
-        .choices(WORD_STRATEGIES)
+        .choices(STRATEGY_NAMES)
         .conflicts(["exchange", "model"]),
     )
     .option(

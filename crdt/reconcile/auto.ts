@@ -2,7 +2,7 @@
  * A session that responds to every strategy, so robots in one run can use different strategies. It
  * initiates with either a fixed strategy or, for `auto`, a handshake that lets the receiver choose.
  * If neither state has changed by the next handshake, the receiver tries another strategy, because
- * each has blind spots, such as a missing entry that version vectors count as seen.
+ * each has blind spots, such as two different entries whose truncated IDs are equal.
  *
  * ```text
  * handshake   strategy auto, 3, entry count, digest (8 bytes)
@@ -66,7 +66,7 @@ export class AutoSession extends BaseSession {
   }
 
   override begin(nowMs: number): readonly Uint8Array[] {
-    if (this.#opening !== "auto") return this.#sessionOf(this.#opening)!.begin(nowMs);
+    if (this.#opening !== "auto") return this.#sessionOf(this.#opening).begin(nowMs);
     const writer = message(STRATEGY_CODES.auto, HANDSHAKE).number(this.state.index.count);
     writeId(writer, this.state.index.digest);
     return [writer.finish()];
@@ -87,16 +87,14 @@ export class AutoSession extends BaseSession {
     const name = this.#strategies.find(
       (strategy) => STRATEGY_CODES[strategy.name] === bytes[0],
     )?.name;
-    if (name === undefined) return refused("malformed");
-    const session = this.#sessionOf(name);
-    return session === undefined ? refused("unsupported") : session.receive(bytes, nowMs);
+    return name === undefined ? refused("malformed") : this.#sessionOf(name).receive(bytes, nowMs);
   }
 
   #receiveHandshake(reader: ByteReader, nowMs: number): ReceiveResult {
     const remote = reader.number();
     const digest = readId(reader);
     if (!reader.end) return refused("malformed");
-    const { index, entries } = this.state;
+    const { index } = this.state;
     if (remote === index.count && equalIds(digest, index.digest)) return NO_REPLY;
     this.#trackProgress(index.digest, digest);
     const inputs = {
@@ -105,13 +103,12 @@ export class AutoSession extends BaseSession {
       entryBytes: index.count === 0 ? 0 : index.bytesTotal / index.count,
       // The states differ, so at least one entry is missing.
       expected: Math.max(1, this.#receivedCount),
-      origins: entries.versions?.seen().size,
     };
     this.#choice = chooseStrategy(inputs, this.#triedStrategies);
     if (this.#triedStrategies.has(this.#choice.strategy)) this.#triedStrategies.clear();
     this.#triedStrategies.add(this.#choice.strategy);
     this.#receivedCount = 0;
-    return accepted(this.#sessionOf(this.#choice.strategy)!.begin(nowMs));
+    return accepted(this.#sessionOf(this.#choice.strategy).begin(nowMs));
   }
 
   /** Allows all strategies to be tried again if the local or remote state has changed. */
@@ -122,17 +119,12 @@ export class AutoSession extends BaseSession {
     this.#lastDigests = { local, remote };
   }
 
-  /**
-   * Returns the session for a strategy, or `undefined` if the strategy is unknown or does not
-   * support this data type.
-   */
-  #sessionOf(name: StrategyName): SyncSession | undefined {
+  /** Returns the session for a strategy other than `auto`, creating it on first use. */
+  #sessionOf(name: StrategyName): SyncSession {
     const code = STRATEGY_CODES[name];
     const existing = this.#sessions.get(code);
     if (existing !== undefined) return existing;
-    const strategy = this.#strategies.find((candidate) => candidate.name === name);
-    if (strategy === undefined || strategy.unsupportedReason(this.state) !== undefined)
-      return undefined;
+    const strategy = this.#strategies.find((candidate) => candidate.name === name)!;
     const session = strategy.createSession(this.state, this.limits);
     this.#sessions.set(code, session);
     return session;

@@ -14,8 +14,6 @@ export interface CostInputs {
   readonly entryBytes: number;
   /** Estimated size of the symmetric difference between the replicas, in entries. */
   readonly expected: number;
-  /** Number of origins in the version vector, or `undefined` for unversioned types. */
-  readonly origins: number | undefined;
 }
 
 /** The reconciliation strategy selected in `auto` mode, and its estimated cost. */
@@ -34,7 +32,7 @@ export const RIBLT_ENTRIES_MAX = 10_000_000;
 /** Fixed cost per message, covering the envelope and transport overhead. */
 const MESSAGE_OVERHEAD_BYTES = 64;
 /** Number of messages per exchange for each strategy, excluding entry transfers. */
-const MESSAGES_PER_EXCHANGE = { full_state: 1, digest: 3, delta: 2, riblt: 3, range_based: 8 };
+const MESSAGES_PER_EXCHANGE = { full_state: 1, digest: 3, riblt: 3, range_based: 8 };
 
 /** Maximum number of differences that RIBLT can decode (coded_symbols.ts). */
 const RIBLT_DIFFERENCES_MAX = 1_000_000;
@@ -46,8 +44,6 @@ const RIBLT_DIFFERENCES_MAX = 1_000_000;
  */
 const FALLBACK_STRATEGIES: readonly StrategyName[] = ["riblt", "range_based"];
 
-/** Typical size of a version vector entry: a short name and a varint. */
-const ORIGIN_BYTES = 8;
 /** Estimated size of the message that opens a RIBLT exchange. */
 const RIBLT_OPENING_BYTES = 110;
 /**
@@ -84,7 +80,7 @@ export function chooseStrategy(
   inputs: CostInputs,
   excluded: ReadonlySet<StrategyName> = NONE,
 ): StrategyChoice {
-  const { local, remote, entryBytes, origins } = inputs;
+  const { local, remote, entryBytes } = inputs;
   const expected = Math.max(inputs.expected, Math.abs(local - remote));
   const all = local + remote;
   const larger = Math.max(local, remote);
@@ -92,9 +88,6 @@ export function chooseStrategy(
     ["full_state", Math.max(0, all - expected) * (entryBytes + 1), `all ${all} entries`],
     ["digest", larger * DIGEST_BYTES_PER_ENTRY, `${larger} ids`],
   ];
-  if (origins !== undefined) {
-    costs.push(["delta", 2 * origins * ORIGIN_BYTES, `the versions of ${origins} origins`]);
-  }
   if (larger <= RIBLT_ENTRIES_MAX && expected <= RIBLT_DIFFERENCES_MAX) {
     const bytes = RIBLT_OPENING_BYTES + expected * RIBLT_BYTES_PER_DIFFERENCE;
     costs.push(["riblt", bytes, `symbols for about ${expected} differences`]);

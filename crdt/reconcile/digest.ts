@@ -55,7 +55,6 @@ const OVERHEAD_BYTES = HEADER_BYTES + 1 + 5;
 
 export const digest: Strategy = {
   name: "digest",
-  unsupportedReason: () => undefined,
   createSession: (state, limits) => new DigestSession(state, limits),
 };
 

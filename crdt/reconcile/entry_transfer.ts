@@ -143,7 +143,7 @@ export function receiveEntries(
  * Converts a `MergeResult` to a `ReceiveResult`. A message counts as refused if at least one of its
  * entries was rejected and none was new.
  */
-export function resultOf(merged: MergeResult): ReceiveResult {
+function resultOf(merged: MergeResult): ReceiveResult {
   if (merged.kind === "malformed") return refused("malformed");
   if (merged.contradictions > 0 && merged.items === 0) return refused("contradictory");
   if (merged.ahead > 0 && merged.items === 0) return refused("ahead");

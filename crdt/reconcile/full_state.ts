@@ -46,7 +46,6 @@ const LAST_HEADER_BYTES_MAX = HEADER_BYTES + 1 + 5 + 4;
 
 export const fullState: Strategy = {
   name: "full_state",
-  unsupportedReason: () => undefined,
   createSession: (state, limits) => new FullStateSession(state, limits),
 };
 

@@ -84,7 +84,6 @@ interface Mismatches {
 
 export const merkle: Strategy = {
   name: "merkle",
-  unsupportedReason: () => undefined,
   createSession: (state, limits) => new MerkleSession(state, limits),
 };
 

@@ -65,7 +65,6 @@ type RangeSummary =
 
 export const rangeBased: Strategy = {
   name: "range_based",
-  unsupportedReason: () => undefined,
   createSession: (state, limits) => new RangeBasedSession(state, limits),
 };
 

@@ -88,7 +88,6 @@ const SYMBOL_LIMIT_HEADROOM = 1024;
 
 export const riblt: Strategy = {
   name: "riblt",
-  unsupportedReason: () => undefined,
   createSession: (state, limits) => new RibltSession(state, limits),
 };
 

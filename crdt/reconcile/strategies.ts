@@ -4,7 +4,6 @@
  * @module
  */
 import { AutoSession } from "./auto.ts";
-import { delta } from "./delta.ts";
 import { digest } from "./digest.ts";
 import { fullState } from "./full_state.ts";
 import { merkle } from "./merkle.ts";
@@ -13,14 +12,7 @@ import { riblt } from "./riblt.ts";
 import type { Limits, Strategy, StrategyName } from "./strategy.ts";
 import type { Reconcilable } from "./reconcilable.ts";
 
-const CONCRETE_STRATEGIES: readonly Strategy[] = [
-  fullState,
-  digest,
-  delta,
-  merkle,
-  rangeBased,
-  riblt,
-];
+const CONCRETE_STRATEGIES: readonly Strategy[] = [fullState, digest, merkle, rangeBased, riblt];
 
 /**
  * Creates a session that can respond to any strategy.
@@ -38,7 +30,6 @@ export function createAutoSession(
 /** Strategy that sends a handshake and lets the receiver choose one of the other strategies. */
 const auto: Strategy = {
   name: "auto",
-  unsupportedReason: () => undefined,
   createSession: (state, limits) => createAutoSession(state, limits, "auto"),
 };
 

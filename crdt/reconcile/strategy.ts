@@ -13,13 +13,12 @@ import type { Reconcilable } from "./reconcilable.ts";
 
 /**
  * Numeric code of each strategy, sent as the first byte of every message. Never reassign a code to
- * another strategy.
+ * another strategy. Code 4 is reserved: earlier releases used it for the `delta` strategy.
  */
 export const STRATEGY_CODES = {
   auto: 1,
   full_state: 2,
   digest: 3,
-  delta: 4,
   merkle: 5,
   range_based: 6,
   riblt: 7,
@@ -75,9 +74,7 @@ export type RefusalReason =
   /** The entries have timestamps impossibly far in the future. */
   | "ahead"
   /** The peer exceeded the message rate limit. */
-  | "rate_limited"
-  /** The data type does not support the message's strategy. */
-  | "unsupported";
+  | "rate_limited";
 
 /** Reconciliation state for one peer, reused across exchanges. */
 export interface SyncSession {
@@ -94,8 +91,6 @@ export interface SyncSession {
 
 export interface Strategy {
   readonly name: StrategyName;
-  /** Returns the reason this strategy cannot reconcile `state`, or `undefined` if it can. */
-  unsupportedReason(state: Reconcilable): string | undefined;
   /** Creates a session for one peer. Its memory use is bounded. */
   createSession(state: Reconcilable, limits: Limits): SyncSession;
 }

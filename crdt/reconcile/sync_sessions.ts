@@ -7,7 +7,7 @@ import { InvalidValueError } from "../../lib/errors.ts";
 import type { AutoSession } from "./auto.ts";
 import type { StrategyChoice } from "./choose.ts";
 import type { Reconcilable } from "./reconcilable.ts";
-import { createAutoSession, strategyOf } from "./strategies.ts";
+import { createAutoSession } from "./strategies.ts";
 import {
   BURST_MESSAGES_MAX,
   type ReceiveResult,
@@ -72,8 +72,7 @@ export class SyncSessions {
   /**
    * Creates a session manager for `state`.
    *
-   * @throws InvalidValueError if the strategy is unknown or does not support the data type, or if a
-   *   limit is out of range.
+   * @throws InvalidValueError if the strategy is unknown or a limit is out of range.
    */
   constructor(state: Reconcilable, options: SyncOptions = {}) {
     this.#state = state;
@@ -85,10 +84,6 @@ export class SyncSessions {
     if (!STRATEGY_NAMES.includes(this.#strategy)) {
       const known = STRATEGY_NAMES.join(", ");
       throw new InvalidValueError(`strategy must be one of ${known}, got ${this.#strategy}`);
-    }
-    const reason = strategyOf(this.#strategy).unsupportedReason(state);
-    if (reason !== undefined) {
-      throw new InvalidValueError(`cannot use the ${this.#strategy} strategy: ${reason}`);
     }
     validateMinimum("messageBytesMax", this.#limits.messageBytesMax, MESSAGE_BYTES_MIN);
     validateMinimum("burstMessagesMax", this.#limits.burstMessagesMax, 1);

@@ -8,14 +8,7 @@
  * @module
  */
 import { ByteReader, ByteWriter, equalBytes } from "../../lib/bytes.ts";
-import type {
-  Entries,
-  EntryWatcher,
-  JoinOutcome,
-  Versioned,
-  VersionRun,
-  Versions,
-} from "../../crdt/types/entries.ts";
+import type { Entries, EntryWatcher, JoinOutcome } from "../../crdt/types/entries.ts";
 import { mix32 } from "../../lib/entry_id.ts";
 import { type VersionVector, versionOf } from "../../lib/version_vector.ts";
 
@@ -31,25 +24,12 @@ interface OriginState {
 }
 
 export class NumberedEntries implements Entries {
-  readonly versions?: Versions;
   readonly #origins = new Map<string, OriginState>();
   #size = 0;
   #watcher: EntryWatcher | undefined;
 
-  /**
-   * @param counts Initial number of entries written by each node.
-   * @param exposesVersions Whether reconciliation strategies can read the version vector.
-   */
-  constructor(counts: VersionVector, exposesVersions: boolean) {
-    if (exposesVersions) {
-      this.versions = {
-        seen: () => this.#seen(),
-        beyond: () => this.#beyond(),
-        newer: (remote) => this.#newer(remote),
-        highestReferenced: (origin) => this.#highest(origin),
-        adopt: () => {},
-      };
-    }
+  /** @param counts Initial number of entries written by each node. */
+  constructor(counts: VersionVector) {
     for (const origin of [...counts.keys()].sort()) {
       const prefix = versionOf(counts, origin);
       this.#origins.set(origin, { prefix, later: new Set() });
@@ -148,41 +128,6 @@ export class NumberedEntries implements Entries {
     this.#origins.get(origin)!.later.delete(version);
     this.#size -= 1;
     this.#watcher?.changed(keyOf(origin, version), entryOf(origin, version), undefined);
-  }
-
-  #seen(): VersionVector {
-    const seen = new Map<string, number>();
-    for (const [origin, { prefix }] of this.#origins) if (prefix > 0) seen.set(origin, prefix);
-    return seen;
-  }
-
-  #highest(origin: string): number {
-    const state = this.#origins.get(origin);
-    return state === undefined ? 0 : Math.max(state.prefix, ...state.later);
-  }
-
-  #beyond(): VersionRun[] {
-    const runs: { origin: string; from: number; to: number }[] = [];
-    for (const [origin, { later }] of this.#origins) {
-      for (const version of [...later].sort((a, b) => a - b)) {
-        const last = runs.at(-1);
-        if (last?.origin === origin && last.to + 1 === version) last.to = version;
-        else runs.push({ origin, from: version, to: version });
-      }
-    }
-    return runs;
-  }
-
-  *#newer(remote: VersionVector): Iterable<Versioned> {
-    for (const [origin, { prefix, later }] of this.#origins) {
-      const from = versionOf(remote, origin) + 1;
-      for (let version = from; version <= prefix; version++) {
-        yield { origin, version, key: keyOf(origin, version) };
-      }
-      for (const version of [...later].sort((a, b) => a - b)) {
-        if (version >= from) yield { origin, version, key: keyOf(origin, version) };
-      }
-    }
   }
 }
 

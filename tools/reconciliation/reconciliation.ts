@@ -12,7 +12,7 @@ import { ENTRIES, REQUEST } from "../../crdt/reconcile/entry_transfer.ts";
 import { NumberedEntries } from "./numbered_entries.ts";
 
 /** IDs of the eight nodes that write entries. */
-export const ORIGINS = Array.from({ length: 8 }, (_, i) => `r${String(i).padStart(3, "0")}`);
+const ORIGINS = Array.from({ length: 8 }, (_, i) => `r${String(i).padStart(3, "0")}`);
 
 /**
  * Transport limits. The maximum message size matches the Redis Streams transport. One burst can
@@ -53,15 +53,11 @@ export class ReconciliationTrial {
   readonly #left: Reconcilable;
   readonly #right: Reconcilable;
 
-  /**
-   * @param exposesVersions Whether entries carry version numbers. The `delta` strategy requires
-   *   them, and the `digest` strategy uses them if they are available.
-   */
-  constructor(entries: number, exposesVersions: boolean) {
+  constructor(entries: number) {
     this.#entries = entries;
     const [countsOfA, countsOfB] = divergentVersions(entries, 0);
-    this.#a = new NumberedEntries(countsOfA, exposesVersions);
-    this.#b = new NumberedEntries(countsOfB, exposesVersions);
+    this.#a = new NumberedEntries(countsOfA);
+    this.#b = new NumberedEntries(countsOfB);
     this.#left = new Reconcilable(this.#a);
     this.#right = new Reconcilable(this.#b);
   }

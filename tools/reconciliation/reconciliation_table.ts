@@ -41,7 +41,7 @@ export interface StrategyCost extends Cost {
  */
 const TRIAL_COUNT = 15;
 /** Strategies whose cost does not depend on which IDs differ. */
-const FIXED_COST_STRATEGIES: readonly StrategyName[] = ["full_state", "digest", "delta"];
+const FIXED_COST_STRATEGIES: readonly StrategyName[] = ["full_state", "digest"];
 /**
  * If at least this many entries differ, only one trial is run. Large trials are slow, and their
  * results barely vary.
@@ -59,8 +59,7 @@ export function* measureStrategies(
 ): Generator<StrategyCost> {
   for (const entries of plan.sizes) {
     progress(`two replicas of ${entries} entries`);
-    const plain = new ReconciliationTrial(entries, false);
-    const numbered = new ReconciliationTrial(entries, true);
+    const trial = new ReconciliationTrial(entries);
     // Skip duplicates. An absolute count (1,000) can equal a relative count (10% of 10,000).
     for (const differences of new Set(plan.differences(entries))) {
       for (const strategy of STRATEGY_NAMES) {
@@ -69,7 +68,7 @@ export function* measureStrategies(
           strategy,
           entries,
           differences,
-          ...medianCost(strategy === "delta" ? numbered : plain, strategy, differences),
+          ...medianCost(trial, strategy, differences),
         };
       }
     }

@@ -4,9 +4,9 @@
  * @module
  */
 import { z } from "zod";
+import { STRATEGY_NAMES } from "../../../crdt/reconcile/strategy.ts";
 import { EXCHANGES } from "../../../robots/engine/robot.ts";
 import { type Deployment, SIMPLE_STEP_KINDS } from "../world/deployment.ts";
-import { WORD_STRATEGIES } from "../world/scenario.ts";
 import { ROBOTS_MAX, VIRTUAL_MS_MAX, WORDS_MAX } from "./limits.ts";
 import { planSchema } from "./replay_file.ts";
 
@@ -80,7 +80,7 @@ export const scenarioSchema = z
       words: integer(1, WORDS_MAX),
       copies: integer(1, ROBOTS_MAX),
       exchange: z.enum(EXCHANGES, `one of ${EXCHANGES.join(", ")}`),
-      strategy: z.enum(WORD_STRATEGIES, `one of ${WORD_STRATEGIES.join(", ")}`).exactOptional(),
+      strategy: z.enum(STRATEGY_NAMES, `one of ${STRATEGY_NAMES.join(", ")}`).exactOptional(),
       fanout: integer(1, COUNT_MAX),
       gossipMs: timeMs(1),
       quietMs: timeMs(0),

@@ -15,7 +15,7 @@ import { roundsAllowed } from "../world/swarm.ts";
 const EXCHANGES: readonly Exchange[] = ["push", "pull", "push-pull"];
 
 /** A reconciliation strategy. With `known`, robots exchange bitsets of the words they know. */
-export type StrategySetting = "known" | Exclude<StrategyName, "delta">;
+export type StrategySetting = "known" | StrategyName;
 
 export const STRATEGY_LABELS: Readonly<Record<StrategySetting, string>> = {
   known: "known words",

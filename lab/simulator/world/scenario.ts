@@ -5,7 +5,7 @@
  * @module
  */
 import type { Exchange } from "../../../robots/engine/robot.ts";
-import { STRATEGY_NAMES, type StrategyName } from "../../../crdt/reconcile/strategy.ts";
+import type { StrategyName } from "../../../crdt/reconcile/strategy.ts";
 import type { FaultPlan } from "../../../lib/faults/plan.ts";
 import type { Deployment } from "./deployment.ts";
 
@@ -16,14 +16,6 @@ export interface SkippedTick {
   /** Zero-based tick number, counted across restarts. */
   readonly tick: number;
 }
-
-/**
- * Reconciliation strategies that can synchronize the words of the secret. `delta` is excluded
- * because it needs updates with sequence numbers.
- */
-export const WORD_STRATEGIES: readonly StrategyName[] = STRATEGY_NAMES.filter(
-  (name) => name !== "delta",
-);
 
 /**
  * The complete input of a simulated run. To create one, copy {@linkcode DEFAULT_SCENARIO} and

@@ -12,13 +12,10 @@ const LARGE: CostInputs = {
   remote: 1_000_000,
   entryBytes: 40,
   expected: 1,
-  origins: undefined,
 };
 
 test.each([
   ["riblt for a small difference between large states", {}, "riblt"],
-  ["delta for versioned updates", { origins: 10 }, "delta"],
-  ["riblt when a million origins wrote once each", { origins: 1_000_000 }, "riblt"],
   ["full_state for tiny states", { local: 2, remote: 1 }, "full_state"],
   ["full_state when one side is empty", { local: 0 }, "full_state"],
   ["digest when most entries differ", { expected: 700_000 }, "digest"],
@@ -41,14 +38,14 @@ test("estimates a higher sync cost when replica sizes differ greatly", () => {
   expect(more.bytes).toBeGreaterThan(few.bytes + 1000);
 });
 
-test("tries 'delta', 'riblt' and 'range_based' in that order, then starts over", () => {
+test("tries 'full_state', 'riblt' and 'range_based' in that order for tiny states, then starts over", () => {
   const without = new Set<StrategyName>();
   const choices = Array.from({ length: 4 }, () => {
-    const { strategy } = chooseStrategy({ ...LARGE, origins: 5 }, without);
+    const { strategy } = chooseStrategy({ ...LARGE, local: 2, remote: 1 }, without);
     without.add(strategy);
     return strategy;
   });
-  expect(choices).toEqual(["delta", "riblt", "range_based", "delta"]);
+  expect(choices).toEqual(["full_state", "riblt", "range_based", "full_state"]);
 });
 
 test("avoids RIBLT when the estimated difference is too large to decode", () => {

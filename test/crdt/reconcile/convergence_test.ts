@@ -1,5 +1,5 @@
 /**
- * Tests that every data type converges to identical bytes under every supported strategy despite
+ * Tests that every data type converges to identical bytes under every strategy despite
  * message loss, duplication and reordering. Each seed selects the replica count, operations and
  * fault rates. Writes then stop while faults continue, and the replicas must converge within a
  * bounded number of rounds.
@@ -90,13 +90,7 @@ class World {
 
 for (const type of ANY_TYPE) {
   describe(`replicated ${type.name}`, () => {
-    const allowed = STRATEGY_NAMES.filter((name) => {
-      return (
-        strategyOf(name).unsupportedReason(new Reconcilable(type.make("n").state)) === undefined
-      );
-    });
-
-    test.each(allowed)("converges with %s", (strategy) => {
+    test.each(STRATEGY_NAMES)("converges with %s", (strategy) => {
       for (let seed = 1; seed <= SEED_COUNT; seed++) {
         const world = new World(type, strategy, seed);
         for (let round = 0; round < 6; round++) {
@@ -118,19 +112,3 @@ for (const type of ANY_TYPE) {
     });
   });
 }
-
-test("the delta strategy supports only data types with versioned updates", () => {
-  const allow = ANY_TYPE.filter((type) => {
-    return (
-      strategyOf("delta").unsupportedReason(new Reconcilable(type.make("n").state)) === undefined
-    );
-  });
-  expect(allow.map(({ name }) => name)).toEqual([
-    "g_counter",
-    "pn_counter",
-    "kv_map",
-    "event_log",
-    "append_log",
-    "txn_register",
-  ]);
-});

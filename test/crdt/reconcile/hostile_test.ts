@@ -123,13 +123,7 @@ function receiveAndCheck(
 }
 
 describe.each(STRATEGY_NAMES)("%s", (strategy) => {
-  const types = ANY_TYPE.filter((type) => {
-    return (
-      strategyOf(strategy).unsupportedReason(new Reconcilable(type.make("n").state)) === undefined
-    );
-  });
-
-  test.each(types.map((type) => [type.name, type] as const))(
+  test.each(ANY_TYPE.map((type) => [type.name, type] as const))(
     "handles fuzzed %s messages without throwing or exceeding its limits",
     (name, type) => {
       for (let seed = 1; seed <= SEED_COUNT; seed++) {
@@ -148,7 +142,7 @@ describe.each(STRATEGY_NAMES)("%s", (strategy) => {
   );
 
   test("rejects a message that is oversized, empty or truncated, or has an unknown strategy", () => {
-    const state = createRandomState(types[0]!, "n", 30, seededRandom("1"));
+    const state = createRandomState(ANY_TYPE[0]!, "n", 30, seededRandom("1"));
     const session = strategyOf(strategy).createSession(state, LIMITS);
     const code = STRATEGY_CODES[strategy];
     const huge = new Uint8Array(LIMITS.messageBytesMax + 1).fill(code);

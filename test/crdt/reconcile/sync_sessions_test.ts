@@ -11,11 +11,7 @@ import {
   PEERS_MAX,
 } from "../../../crdt/reconcile/sync_sessions.ts";
 import { Reconcilable } from "../../../crdt/reconcile/reconcilable.ts";
-import {
-  type SyncSession,
-  STRATEGY_CODES,
-  STRATEGY_NAMES,
-} from "../../../crdt/reconcile/strategy.ts";
+import { type SyncSession, STRATEGY_NAMES } from "../../../crdt/reconcile/strategy.ts";
 import { runExchange } from "../../support/sync_exchange.ts";
 
 function setOf(from: number, to: number): GSet {
@@ -37,9 +33,7 @@ function sessionOf(local: SyncSessions, peer: string): SyncSession {
 }
 
 describe("SyncSessions with mixed strategies", () => {
-  const forSets = STRATEGY_NAMES.filter((name) => name !== "delta");
-
-  test.each(forSets.flatMap((a) => forSets.map((b) => [a, b] as const)))(
+  test.each(STRATEGY_NAMES.flatMap((a) => STRATEGY_NAMES.map((b) => [a, b] as const)))(
     "peers using the %s and %s strategies converge regardless of which one initiates",
     (localStrategy, remoteStrategy) => {
       const [a, b] = [setOf(0, 300), setOf(200, 500)];
@@ -88,8 +82,9 @@ describe("auto strategy", () => {
 });
 
 describe("SyncSessions with an incorrect version vector", () => {
-  const all = STRATEGY_NAMES.filter((name) => name !== "delta");
-  test.each([1, 120].flatMap((count) => all.map((strategy) => [count, strategy] as const)))(
+  test.each(
+    [1, 120].flatMap((count) => STRATEGY_NAMES.map((strategy) => [count, strategy] as const)),
+  )(
     "propagates %i deletions that a replica has marked as seen without receiving them (%s)",
     (count, strategy) => {
       const [offline, online] = [new KvMap("a"), new KvMap("b")];
@@ -155,20 +150,14 @@ describe("SyncSessions limits", () => {
 
   test.each([
     ["an unknown strategy code", 99],
-    ["a strategy that the data type does not support", STRATEGY_CODES.delta],
+    ["the reserved code of the former delta strategy", 4],
   ])("rejects %s", (_label, code) => {
     const result = createSessions(setOf(0, 3)).receive("b", Uint8Array.from([code, 3, 0]), 0);
-    expect(result).toEqual({
-      kind: "refused",
-      reason: code === STRATEGY_CODES.delta ? "unsupported" : "malformed",
-    });
+    expect(result).toEqual({ kind: "refused", reason: "malformed" });
   });
 
   test("rejects invalid options with a descriptive error", () => {
     const set = setOf(0, 3);
-    expect(() => createSessions(set, { strategy: "delta" })).toThrow(
-      /^cannot use the delta strategy/,
-    );
     expect(() => createSessions(set, { messageBytesMax: 511 })).toThrow(
       "messageBytesMax must be an integer >= 512, got 511",
     );

@@ -42,12 +42,10 @@ describe("measureStrategies", () => {
     }
   });
 
-  test("overhead is under 2.5 times the lower bound for 'riblt' and under 10% for 'delta'", () => {
+  test("overhead is under 2.5 times the lower bound for 'riblt'", () => {
     const riblt = resultOf("riblt", 100);
     expect(riblt.discoveryBytes).toBeLessThan(2.5 * 100 * LOWER_BOUND_BYTES_PER_DIFFERENCE);
     expect(riblt.discoveryTrips).toBe(1);
-    const delta = resultOf("delta", 100);
-    expect(delta.missingBytes + delta.overheadBytes).toBeLessThan(1.1 * delta.missingBytes);
     expect(resultOf("full_state", 100).overheadBytes).toBeGreaterThan(2000 * 39 * 2 - 100 * 39);
   });
 });

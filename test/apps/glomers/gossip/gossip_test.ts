@@ -175,7 +175,7 @@ describe("anti-entropy", () => {
     expect([...reached.values()]).toEqual([100, 100, 100]);
   });
 
-  it.each(STRATEGY_NAMES.filter((name) => name !== "delta"))(
+  it.each(STRATEGY_NAMES)(
     "the %s strategy recovers entries after push messages are lost",
     async (strategy) => {
       const ids = ["n1", "n2"];

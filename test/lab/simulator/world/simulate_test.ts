@@ -4,13 +4,14 @@
  */
 import { describe, expect, test } from "vitest";
 
-import { DEFAULT_SCENARIO, WORD_STRATEGIES } from "../../../../lab/simulator/world/scenario.ts";
+import { DEFAULT_SCENARIO } from "../../../../lab/simulator/world/scenario.ts";
 import { simulate } from "../../../../lab/simulator/world/simulate.ts";
 import type { SimulationStep } from "../../../../lab/simulator/world/step.ts";
 import { swarmScenario } from "../../../../lab/simulator/world/swarm.ts";
 import { TimingWheel } from "../../../../lab/simulator/world/timing_wheel.ts";
 import { RULE_KINDS } from "../../../../lib/faults/plan.ts";
 import { runScenario, scenarioWith, stepsOf } from "./steps.ts";
+import { STRATEGY_NAMES } from "../../../../crdt/reconcile/strategy.ts";
 
 /** Kinds of steps that occur only when a fault is injected. */
 const FAULTS: ReadonlySet<SimulationStep["kind"]> = new Set([
@@ -32,7 +33,7 @@ function firstTickTimes(synchronous: boolean): Set<number> {
 }
 
 describe("reconciliation strategies", () => {
-  test.each(WORD_STRATEGIES)("%s converges under random faults", (strategy) => {
+  test.each(STRATEGY_NAMES)("%s converges under random faults", (strategy) => {
     for (let seed = 1; seed <= SEEDS / 6; seed++) {
       const base = { ...DEFAULT_SCENARIO, robots: 6, words: 30, strategy };
       const scenario = swarmScenario(base, String(seed));
