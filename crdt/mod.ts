@@ -38,7 +38,6 @@
  *
  * @module
  */
-export { AppendLog } from "./types/append_log.ts";
 export { Bitset } from "../robots/secret/bitset.ts";
 export {
   type Entries,
@@ -47,7 +46,6 @@ export {
   joinState,
   stateDigest,
 } from "./types/entries.ts";
-export { type EventId, EventLog, type LoggedEvent } from "./types/event_log.ts";
 export { GCounter } from "./types/g_counter.ts";
 export { GSet } from "./types/g_set.ts";
 export {
@@ -55,13 +53,10 @@ export {
   HybridLogicalClock,
   type HlcTimestamp,
 } from "../lib/hybrid_logical_clock.ts";
-export { type KvHistory, KvMap } from "./types/kv_map.ts";
-export type { KvValue } from "./types/kv_write.ts";
 export { LwwMap } from "./types/lww_map.ts";
 export { LwwRegister } from "./types/lww_register.ts";
 export { PnCounter } from "./types/pn_counter.ts";
 export { TxnRegister } from "./types/txn_register.ts";
-export { compareClocks, mergeClocks, tick, type VectorClock } from "./types/vector_clock.ts";
 export { compareVersions, mergeVersions, type VersionVector } from "../lib/version_vector.ts";
 export { WriteOnceMap } from "../robots/secret/write_once_map.ts";
 export { type MessageId, messageId, type Origin, type RobotId, robotId } from "../lib/ids.ts";

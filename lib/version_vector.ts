@@ -2,8 +2,7 @@
  * Version vectors: the summary that a replica gossips so that peers send only what it lacks.
  *
  * Vectors form a join-semilattice under {@linkcode mergeVersions}, so they tolerate delay,
- * duplication and reordering. A version vector describes a replica, whereas a vector clock
- * describes one value (vector_clock.ts).
+ * duplication and reordering.
  *
  * @module
  */

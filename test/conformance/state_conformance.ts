@@ -6,7 +6,7 @@
  */
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { encodeState } from "../../crdt/types/entries.ts";
-import { KvMap } from "../../crdt/types/kv_map.ts";
+import { LwwMap } from "../../crdt/types/lww_map.ts";
 import { robotId } from "../../lib/ids.ts";
 import { seededRandom } from "../../lib/random.ts";
 import { Robot } from "../../robots/engine/robot.ts";
@@ -51,9 +51,13 @@ export function stateConformance(open: () => Promise<Harness>): void {
   });
 
   /** Starts a robot that writes its own set of keys plus one key that all robots write. */
-  async function startRobot(name: string, strategy: StrategyName, plan: FaultPlan): Promise<KvMap> {
+  async function startRobot(
+    name: string,
+    strategy: StrategyName,
+    plan: FaultPlan,
+  ): Promise<LwwMap> {
     const id = robotId(name);
-    const state = new KvMap(name);
+    const state = new LwwMap(name);
     for (let i = 0; i < KEYS_PER_ROBOT; i++)
       state.set(`${name}${i}`, new Uint8Array([i]), 1000 + i);
     state.set("common", new TextEncoder().encode(name), 2000);
@@ -94,7 +98,7 @@ export function stateConformance(open: () => Promise<Harness>): void {
   test.each(cases)(
     "replicas converge using the %s strategy (%s)",
     async (strategy, _label, plan) => {
-      const states: KvMap[] = [];
+      const states: LwwMap[] = [];
       for (const name of ROBOTS) states.push(await startRobot(name, strategy, plan));
       const ticking = setInterval(() => {
         for (const driver of drivers) driver.tick();
@@ -110,6 +114,6 @@ export function stateConformance(open: () => Promise<Harness>): void {
   );
 }
 
-function hexOf(state: KvMap): string {
+function hexOf(state: LwwMap): string {
   return Buffer.from(encodeState(state)).toString("hex");
 }

@@ -5,9 +5,9 @@
  */
 import { ByteWriter } from "../../lib/bytes.ts";
 import type { Entries } from "../../crdt/types/entries.ts";
-import { EventLog } from "../../crdt/types/event_log.ts";
-import { KvMap } from "../../crdt/types/kv_map.ts";
+import { LwwMap } from "../../crdt/types/lww_map.ts";
 import { PnCounter } from "../../crdt/types/pn_counter.ts";
+import { TxnRegister } from "../../crdt/types/txn_register.ts";
 import { robotId } from "../../lib/ids.ts";
 import { seededRandom } from "../../lib/random.ts";
 import { InvalidValueError } from "../../lib/errors.ts";
@@ -27,14 +27,17 @@ type CreateReplica = (id: string) => {
 
 const REPLICAS: readonly CreateReplica[] = [
   (id) => {
-    const state = new KvMap(id);
+    const state = new LwwMap(id);
     return { state, write: (index) => state.set(`${id}${index}`, Uint8Array.of(index), index) };
   },
   (id) => {
-    const state = new EventLog(id);
+    const state = new TxnRegister(id);
     return {
       state,
-      write: (index) => [state.append(Uint8Array.of(index)), state.takeDelivered(), state.gaps()],
+      write: (index) => [
+        state.commit(new Map([[`${id}${index}`, Uint8Array.of(index)]]), index),
+        state.registers(),
+      ],
     };
   },
   (id) => {

@@ -17,12 +17,7 @@ import {
   WALL_MS_MAX,
   writeStamp,
 } from "../../lib/hybrid_logical_clock.ts";
-import {
-  compareClocks,
-  mergeClocks,
-  tick,
-  type VectorClock,
-} from "../../crdt/types/vector_clock.ts";
+import { exceedsVersions, mergeVersions, type VersionVector } from "../../lib/version_vector.ts";
 import { fromHex, hex } from "../support/crdt_histories.ts";
 
 /** Generates ordinary, negative, fractional and extreme wall times. */
@@ -164,10 +159,10 @@ test("preserves causal order under arbitrary clock skew", () => {
     fc.property(skews, steps, (skewMs, list) => {
       const nodes = ["a", "b", "c"].map((name) => ({
         hybrid: new HybridLogicalClock(name),
-        vector: new Map() as VectorClock,
+        vector: new Map() as VersionVector,
         last: undefined as HlcTimestamp | undefined,
       }));
-      const writes: { stamp: HlcTimestamp; vector: VectorClock }[] = [];
+      const writes: { stamp: HlcTimestamp; vector: VersionVector }[] = [];
       let trueMs = 0;
       for (const { at, syncPeer, afterMs } of list) {
         trueMs += afterMs;
@@ -175,7 +170,7 @@ test("preserves causal order under arbitrary clock skew", () => {
         const nowMs = trueMs + skewMs[at]!;
         if (syncPeer === undefined) {
           node.last = node.hybrid.next(nowMs);
-          node.vector = tick(node.vector, node.hybrid.node);
+          node.vector = new Map(node.vector).set(node.hybrid.node, writes.length + 1);
           writes.push({ stamp: node.last, vector: node.vector });
           continue;
         }
@@ -184,11 +179,11 @@ test("preserves causal order under arbitrary clock skew", () => {
         if (last !== undefined && (node.last === undefined || compareStamps(last, node.last) > 0)) {
           node.last = last;
         }
-        node.vector = mergeClocks(node.vector, vector);
+        node.vector = mergeVersions(node.vector, vector);
       }
       for (const a of writes) {
         for (const b of writes) {
-          const happenedBefore = compareClocks(a.vector, b.vector) === "before";
+          const happenedBefore = a !== b && !exceedsVersions(a.vector, b.vector);
           expect(!happenedBefore || compareStamps(a.stamp, b.stamp) < 0).toBe(true);
           // Timestamps must also be unique.
           expect(compareStamps(a.stamp, b.stamp) === 0).toBe(a === b);

@@ -3,12 +3,9 @@
  *
  * @module
  */
-import { AppendLog } from "../../crdt/types/append_log.ts";
 import type { Entries } from "../../crdt/types/entries.ts";
-import { EventLog } from "../../crdt/types/event_log.ts";
 import { GCounter } from "../../crdt/types/g_counter.ts";
 import { GSet } from "../../crdt/types/g_set.ts";
-import { KvMap } from "../../crdt/types/kv_map.ts";
 import { LwwMap } from "../../crdt/types/lww_map.ts";
 import { LwwRegister } from "../../crdt/types/lww_register.ts";
 import { PnCounter } from "../../crdt/types/pn_counter.ts";
@@ -71,41 +68,6 @@ export const ANY_TYPE: readonly AnyType[] = [
     make(node) {
       const state = new PnCounter(node);
       return { state, act: (random) => state.add(randomBelow(random, 19) - 9) };
-    },
-  },
-  {
-    name: "kv_map",
-    make(node) {
-      const state = new KvMap(node);
-      return {
-        state,
-        act(random, nowMs) {
-          if (random() < 0.3) state.delete(anyKey(random), nowMs);
-          else state.set(anyKey(random), anyBytes(random), nowMs);
-        },
-      };
-    },
-  },
-  {
-    name: "event_log",
-    make(node) {
-      const state = new EventLog(node);
-      return { state, act: (random) => state.append(anyBytes(random)) };
-    },
-  },
-  {
-    name: "append_log",
-    make(node) {
-      const state = new AppendLog();
-      return {
-        state,
-        act(random) {
-          // Each node appends only to its own logs, but all nodes commit offsets under the same
-          // keys.
-          if (random() < 0.7) state.append(`${node}${anyKey(random)}`, anyBytes(random));
-          else state.commit(anyKey(random), randomBelow(random, 100));
-        },
-      };
     },
   },
   {

@@ -5,7 +5,7 @@
 import { describe, expect, test } from "vitest";
 import { encodeState } from "../../../crdt/types/entries.ts";
 import { GSet } from "../../../crdt/types/g_set.ts";
-import { KvMap } from "../../../crdt/types/kv_map.ts";
+import { LwwMap } from "../../../crdt/types/lww_map.ts";
 import { type RobotId, robotId } from "../../../lib/ids.ts";
 import { emptyDraft, type GossipMessage } from "../../../robots/engine/message.ts";
 import { randomBelow, seededRandom } from "../../../lib/random.ts";
@@ -19,9 +19,9 @@ type SyncMessage = GossipMessage<undefined, Uint8Array>;
 
 const TICKS_MAX = 3000;
 
-function robotOf(name: string, state: GSet | KvMap, peers: readonly string[]) {
+function robotOf(name: string, state: GSet | LwwMap, peers: readonly string[]) {
   const id = robotId(name);
-  const replica = new StateReplica<GSet | KvMap>(state, { messageBytesMax: 512 });
+  const replica = new StateReplica<GSet | LwwMap>(state, { messageBytesMax: 512 });
   const robot = new Robot<undefined, Uint8Array>({
     id,
     generation: 1,
@@ -43,13 +43,13 @@ function messageFrom(from: string, update: Uint8Array): SyncMessage {
   };
 }
 
-describe("robots replicating a KvMap", () => {
+describe("robots replicating an LwwMap", () => {
   test.each(STRATEGY_NAMES)(
     "replicas converge with the %s strategy despite message loss, duplication and delay",
     (strategy) => {
       const random = seededRandom(strategy);
       const ids = ["a", "b", "c", "d"].map(robotId);
-      const states = ids.map((id) => new KvMap(id));
+      const states = ids.map((id) => new LwwMap(id));
       const robots = ids.map((id, i) => {
         const replica = new StateReplica(states[i]!, { strategy, messageBytesMax: 512 });
         const robot = new Robot({ id, generation: 1, replica, quietMs: 50, nowMs: 0 });

@@ -5,9 +5,9 @@
  */
 import { describe, expect, test } from "vitest";
 import { ByteReader, type ByteWriter } from "../../../lib/bytes.ts";
-import { EventLog } from "../../../crdt/types/event_log.ts";
 import { GSet } from "../../../crdt/types/g_set.ts";
-import { KvMap } from "../../../crdt/types/kv_map.ts";
+import { LwwMap } from "../../../crdt/types/lww_map.ts";
+import { TxnRegister } from "../../../crdt/types/txn_register.ts";
 import { seededRandom } from "../../../lib/random.ts";
 import { digest } from "../../../crdt/reconcile/digest.ts";
 import {
@@ -41,16 +41,16 @@ function setOf(from: number, to: number): Reconcilable {
 
 const CONTENT = new Uint8Array(20);
 
-/** Creates a log with the given number of events, all written by `node`. */
-function logOf(node: string, events: number): Reconcilable {
-  const log = new EventLog(node);
-  for (let i = 0; i < events; i++) log.append(CONTENT);
-  return new Reconcilable(log);
+/** Creates the given number of transactions, each of which writes its own register. */
+function transactionsOf(node: string, count: number): Reconcilable {
+  const registers = new TxnRegister(node);
+  for (let i = 0; i < count; i++) registers.commit(new Map([[`${node} ${i}`, CONTENT]]), 1000);
+  return new Reconcilable(registers);
 }
 
 /** Creates a map of the given size and overwrites half of its keys once. */
 function mapOf(node: string, keys: number): Reconcilable {
-  const map = new KvMap(node);
+  const map = new LwwMap(node);
   for (let i = 0; i < keys; i++) map.set(`${node} ${i}`, CONTENT, 1000);
   for (let i = 0; i < keys; i += 2) map.set(`${node} ${i}`, CONTENT, 1000);
   return new Reconcilable(map);
@@ -58,7 +58,7 @@ function mapOf(node: string, keys: number): Reconcilable {
 
 const PAIRS: readonly [string, (sizeOfB: number) => readonly [Reconcilable, Reconcilable]][] = [
   ["a set", (b) => [setOf(0, 400), setOf(400 - b, 400 + b)]],
-  ["a log", (b) => [logOf("r001", 400), logOf("r002", b)]],
+  ["transactions", (b) => [transactionsOf("r001", 400), transactionsOf("r002", b)]],
   ["a map", (b) => [mapOf("r001", 400), mapOf("r002", b)]],
 ];
 
@@ -164,9 +164,9 @@ test("lists every ID exactly once across pages", () => {
 });
 
 test("repairs an outdated entry even with a burst limit of 1", () => {
-  const b = new KvMap("b");
+  const b = new LwwMap("b");
   b.set("key", CONTENT, 1000);
-  const a = new KvMap("a");
+  const a = new LwwMap("a");
   a.join(b.entry("key")!, 1000);
   a.set("key", CONTENT, 2000);
   const pair = [new Reconcilable(a), new Reconcilable(b)] as const;

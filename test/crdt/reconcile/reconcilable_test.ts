@@ -1,9 +1,9 @@
 /** Tests Reconcilable.merge with new, malformed, conflicting and future-dated entries. */
 import { expect, test } from "vitest";
 import { encodeState, type Entries } from "../../../crdt/types/entries.ts";
-import { EventLog } from "../../../crdt/types/event_log.ts";
 import { FUTURE_MS_MAX } from "../../../lib/hybrid_logical_clock.ts";
 import { LwwMap } from "../../../crdt/types/lww_map.ts";
+import { TxnRegister } from "../../../crdt/types/txn_register.ts";
 import { Reconcilable } from "../../../crdt/reconcile/reconcilable.ts";
 import { lwwEntry } from "../../support/lww_entry.ts";
 
@@ -46,11 +46,11 @@ test.each([
 });
 
 test("skips a conflicting entry and merges the rest", () => {
-  const [honest, faulty] = [new EventLog("b"), new EventLog("b")];
-  honest.append(ONE);
-  faulty.append(new Uint8Array([2]));
-  faulty.append(new Uint8Array([3]));
-  const local = new Reconcilable(new EventLog("a"));
+  const [honest, faulty] = [new TxnRegister("b"), new TxnRegister("b")];
+  honest.commit(new Map([["x", ONE]]), 0);
+  faulty.commit(new Map([["x", Uint8Array.of(2)]]), 0);
+  faulty.commit(new Map([["y", Uint8Array.of(3)]]), 0);
+  const local = new Reconcilable(new TxnRegister("a"));
   local.merge(entriesOf(honest), 0);
   const [known] = entriesOf(local.entries);
   expect(local.merge(entriesOf(faulty), 0)).toMatchObject({ items: 1, contradictions: 1 });

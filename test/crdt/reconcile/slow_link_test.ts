@@ -1,10 +1,10 @@
 /** Tests that every strategy makes progress when the round-trip time exceeds the sync interval. */
 import { expect, test } from "vitest";
-import { KvMap } from "../../../crdt/types/kv_map.ts";
 import { Reconcilable } from "../../../crdt/reconcile/reconcilable.ts";
 import { strategyOf } from "../../../crdt/reconcile/strategies.ts";
 import { STRATEGY_NAMES } from "../../../crdt/reconcile/strategy.ts";
 import { areEqual, createSessionPair } from "../../support/sync_helpers.ts";
+import { LwwMap } from "../../../crdt/types/lww_map.ts";
 
 /** One-way latency, in sync intervals. */
 const LATENCY = 3;
@@ -12,7 +12,7 @@ const LATENCY = 3;
 const LIMITS = { messageBytesMax: 512, burstMessagesMax: 2 };
 
 function mapOf(node: string, keys: number): Reconcilable {
-  const map = new KvMap(node);
+  const map = new LwwMap(node);
   for (let key = 0; key < keys; key++) map.set(`${node} ${key}`, Uint8Array.of(1, 2, 3), 0);
   return new Reconcilable(map);
 }
