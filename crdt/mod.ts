@@ -57,7 +57,6 @@ export { LwwMap } from "./types/lww_map.ts";
 export { LwwRegister } from "./types/lww_register.ts";
 export { PnCounter } from "./types/pn_counter.ts";
 export { TxnRegister } from "./types/txn_register.ts";
-export { compareVersions, mergeVersions, type VersionVector } from "../lib/version_vector.ts";
 export { WriteOnceMap } from "../robots/secret/write_once_map.ts";
 export { type MessageId, messageId, type Origin, type RobotId, robotId } from "../lib/ids.ts";
 export { emptyDraft, type GossipMessage as Message } from "../robots/engine/message.ts";

@@ -14,8 +14,6 @@ import type { ByteReader, ByteWriter } from "./bytes.ts";
  */
 export type VersionVector = ReadonlyMap<string, number>;
 
-export type VectorOrder = "equal" | "before" | "after" | "concurrent";
-
 export function versionOf(vector: VersionVector, origin: string): number {
   return vector.get(origin) ?? 0;
 }
@@ -27,18 +25,6 @@ export function mergeVersions(a: VersionVector, b: VersionVector): VersionVector
     if (version > versionOf(merged, origin)) merged.set(origin, version);
   }
   return merged;
-}
-
-/**
- * Compares two version vectors. Returns `before` if `b` strictly dominates `a`, `after` if `a`
- * strictly dominates `b`, and otherwise `equal` or `concurrent`.
- */
-export function compareVersions(a: VersionVector, b: VersionVector): VectorOrder {
-  const more = exceedsVersions(a, b);
-  const less = exceedsVersions(b, a);
-  if (more && less) return "concurrent";
-  if (more) return "after";
-  return less ? "before" : "equal";
 }
 
 /** Returns whether `a` includes a version that `b` does not. */

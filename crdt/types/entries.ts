@@ -10,7 +10,6 @@
  */
 import { ByteReader, ByteWriter, equalBytes } from "../../lib/bytes.ts";
 import { entryId, hexOf } from "../../lib/entry_id.ts";
-import type { VersionVector } from "../../lib/version_vector.ts";
 
 /** Result of joining or checking an entry. Only `added` changes the state. */
 export type JoinOutcome =
@@ -41,47 +40,6 @@ export interface EntryWatcher {
   changed(key: string, before: Uint8Array | undefined, after: Uint8Array | undefined): void;
 }
 
-/** An entry's key, origin (writer) and version. */
-export interface Versioned {
-  readonly origin: string;
-  readonly version: number;
-  readonly key: string;
-}
-
-/** An inclusive range of versions from one origin. */
-export interface VersionRun {
-  readonly origin: string;
-  readonly from: number;
-  readonly to: number;
-}
-
-/** Version index of a CRDT whose updates have per-origin sequence numbers. */
-export interface Versions {
-  /**
-   * Returns this replica's version vector. Every update that the vector covers has been either
-   * received or superseded.
-   */
-  seen(): VersionVector;
-  /**
-   * Returns the ranges of versions that were received out of order. {@linkcode seen} excludes them
-   * because an earlier version is still missing. Each origin's ranges are in ascending order.
-   */
-  beyond(): readonly VersionRun[];
-  /** Returns the stored entries newer than `remote`, sorted by origin and version. */
-  newer(remote: VersionVector): Iterable<Versioned>;
-  /**
-   * Returns a writer's highest version referenced by any merged entry. No higher version is known
-   * to exist.
-   */
-  highestReferenced(origin: string): number;
-  /**
-   * Marks all versions in the peer's version vector `remote` as seen. Call this only after
-   * receiving all of the peer's entries for those versions. Do not call it if an entry was
-   * rejected, even temporarily, because that entry would never be requested again.
-   */
-  adopt(remote: VersionVector): void;
-}
-
 /**
  * A state-based CRDT, viewed as a set of independently joinable entries (Enes, Almeida, Baquero and
  * Leitão 2019, "Efficient Synchronization of State-based CRDTs").
@@ -89,10 +47,6 @@ export interface Versions {
 export interface Entries {
   /** Number of entries, including tombstones. */
   readonly size: number;
-  /**
-   * Index of the entries by version. Present only if the CRDT assigns sequence numbers to updates.
-   */
-  readonly versions?: Versions;
   /** Returns all entry keys, sorted by UTF-16 code units. */
   keys(): Iterable<string>;
   /** Returns the encoded entry at `key`, or `undefined` if there is none. */

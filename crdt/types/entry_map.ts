@@ -18,7 +18,6 @@ export type JoinResult<V> =
 interface Evaluation<V> {
   readonly outcome: JoinOutcome;
   readonly key?: string;
-  readonly remote?: V;
   readonly value?: V | undefined;
 }
 
@@ -41,12 +40,7 @@ export abstract class EntryMap<V> implements Entries {
    * Returns the least upper bound of two values. Must return the `local` object itself if `remote`
    * adds nothing.
    */
-  protected abstract joinValues(
-    local: V | undefined,
-    remote: V,
-    nowMs: number,
-    key: string,
-  ): JoinResult<V>;
+  protected abstract joinValues(local: V | undefined, remote: V, nowMs: number): JoinResult<V>;
   /** Writes the canonical encoding of a value. Equal values must produce equal bytes. */
   protected abstract writeValue(writer: ByteWriter, value: V): void;
   /**
@@ -84,9 +78,8 @@ export abstract class EntryMap<V> implements Entries {
 
   /** Joins one encoded entry into the state. @param nowMs Local time in Unix milliseconds. */
   join(entry: Uint8Array, nowMs: number): JoinOutcome {
-    const { outcome, key, remote, value } = this.#evaluate(entry, nowMs);
+    const { outcome, key, value } = this.#evaluate(entry, nowMs);
     if (outcome === "added") this.put(key!, value!);
-    if (outcome === "added" || outcome === "known") this.afterJoin(key!, remote!);
     return outcome;
   }
 
@@ -98,12 +91,6 @@ export abstract class EntryMap<V> implements Entries {
   protected valueAt(key: string): V | undefined {
     return this.#values.get(key.toWellFormed());
   }
-
-  /**
-   * Hook that runs after each accepted entry is joined. Subclasses use it to track which versions
-   * they have seen.
-   */
-  protected afterJoin(_key: string, _remote: V): void {}
 
   /** Returns all key-value pairs in unspecified order. */
   protected values(): Iterable<readonly [key: string, value: V]> {
@@ -135,10 +122,10 @@ export abstract class EntryMap<V> implements Entries {
     if (decoded === undefined) return { outcome: "malformed" };
     const { key, value } = decoded;
     const local = this.#values.get(key);
-    const joined = this.joinValues(local, value, nowMs, key);
+    const joined = this.joinValues(local, value, nowMs);
     if ("refused" in joined) return { outcome: joined.refused };
-    if (joined.value === local) return { outcome: "known", key, remote: value };
-    return { outcome: "added", key, remote: value, value: joined.value };
+    if (joined.value === local) return { outcome: "known" };
+    return { outcome: "added", key, value: joined.value };
   }
 
   #notify(key: string, before: V | undefined, after: V | undefined): void {

@@ -9,8 +9,6 @@
  */
 import { InvalidValueError } from "../../lib/errors.ts";
 import type { ByteReader, ByteWriter } from "../../lib/bytes.ts";
-import { CountVersions } from "./count_versions.ts";
-import type { Versions } from "./entries.ts";
 import { EntryMap, type JoinResult } from "./entry_map.ts";
 
 /**
@@ -34,8 +32,6 @@ import { EntryMap, type JoinResult } from "./entry_map.ts";
 export class GCounter extends EntryMap<number> {
   /** Name of this replica. */
   readonly node: string;
-  /** Version index used for syncing. Each node's count serves as its version number. */
-  readonly versions: Versions = new CountVersions(() => new Map(this.values()));
 
   /**
    * Creates a counter with value 0.

@@ -9,13 +9,11 @@
  */
 import { InvalidValueError } from "../../lib/errors.ts";
 import type { ByteReader, ByteWriter } from "../../lib/bytes.ts";
-import { CountVersions } from "./count_versions.ts";
-import type { Versions } from "./entries.ts";
 import { EntryMap, type JoinResult } from "./entry_map.ts";
 
 /**
- * Maximum value of a node's increment total or decrement total. The sum of the two totals serves as
- * the node's version, so it must be a safe integer.
+ * Maximum value of a node's increment total or decrement total. The limit is part of the entry
+ * format: replicas reject a larger total as malformed.
  */
 export const COUNT_MAX = 2 ** 52 - 1;
 
@@ -49,13 +47,6 @@ const ZERO: SignedCounts = { added: 0, subtracted: 0 };
 export class PnCounter extends EntryMap<SignedCounts> {
   /** Name of this replica. */
   readonly node: string;
-  /**
-   * Version index. A node's version is the sum of its increments and decrements, which grows with
-   * every update.
-   */
-  readonly versions: Versions = new CountVersions(
-    () => new Map([...this.values()].map(([node, counts]) => [node, versionOfCounts(counts)])),
-  );
 
   /**
    * Creates a counter with value 0.
@@ -141,15 +132,7 @@ export class PnCounter extends EntryMap<SignedCounts> {
   protected override readValue(reader: ByteReader, node: string): SignedCounts {
     const counts = { added: reader.number(), subtracted: reader.number() };
     if (counts.added > COUNT_MAX || counts.subtracted > COUNT_MAX) reader.fail();
-    if (versionOfCounts(counts) === 0 || node === "") reader.fail();
+    if (counts.added + counts.subtracted === 0 || node === "") reader.fail();
     return counts;
   }
-}
-
-/**
- * Returns the sum of a node's increments and decrements. The sum serves as a version number,
- * because each entry has a single writer and every update increases the sum.
- */
-function versionOfCounts({ added, subtracted }: SignedCounts): number {
-  return added + subtracted;
 }

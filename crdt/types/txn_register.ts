@@ -18,7 +18,6 @@
 import { InvalidValueError } from "../../lib/errors.ts";
 import { type ByteReader, type ByteWriter, equalBytes } from "../../lib/bytes.ts";
 import { EntryMap, type JoinResult } from "./entry_map.ts";
-import { SupersedingVersionIndex } from "./version_index.ts";
 import {
   compareStamps,
   HybridLogicalClock,
@@ -62,13 +61,13 @@ const WRITE_BYTES_MIN = 2;
 export class TxnRegister extends EntryMap<Transaction> {
   /** Name of this replica. */
   readonly node: string;
-  /** Index of the stored transactions by node and sequence number. */
-  readonly versions: SupersedingVersionIndex;
   readonly #clock: HybridLogicalClock;
   /** The latest transaction that wrote each register. */
   readonly #latest = new Map<string, Transaction>();
   /** Reference count per transaction: the number of registers that still hold its writes. */
   readonly #refCounts = new Map<Transaction, number>();
+  /** The highest sequence number of this node's transactions, including restored ones. */
+  #lastNumber = 0;
 
   /**
    * Creates an empty replica.
@@ -80,7 +79,7 @@ export class TxnRegister extends EntryMap<Transaction> {
     super();
     this.#clock = new HybridLogicalClock(node);
     this.node = this.#clock.node;
-    this.versions = new SupersedingVersionIndex(this.node);
+    if (node === "") throw new InvalidValueError("node name must not be empty");
   }
 
   /**
@@ -96,7 +95,12 @@ export class TxnRegister extends EntryMap<Transaction> {
     if (writes.size === 0) {
       throw new InvalidValueError("cannot commit transaction: it has no writes");
     }
-    const number = this.versions.nextOwn();
+    if (this.#lastNumber === Number.MAX_SAFE_INTEGER) {
+      throw new InvalidValueError(
+        `cannot commit transaction: node "${this.node}" has used all 2^53 - 1 sequence numbers`,
+      );
+    }
+    const number = this.#lastNumber + 1;
     const stamp = this.#clock.next(nowMs);
     // Replace lone surrogates in register names, as UTF-8 encoding does, so that names with the
     // same encoding refer to the same register.
@@ -144,18 +148,13 @@ export class TxnRegister extends EntryMap<Transaction> {
     return isAhead(remote.stamp, nowMs) ? { refused: "ahead" } : { value: remote };
   }
 
-  protected override afterJoin(_key: string, { stamp, number }: Transaction): void {
-    this.versions.markReferenced(stamp.node, number);
-    this.versions.markSeen(stamp.node, number);
-  }
-
   protected override put(key: string, { stamp, number, writes: borrowed }: Transaction): void {
     const writes = new Map<string, Uint8Array>();
     for (const [register, value] of borrowed) writes.set(register, new Uint8Array(value));
     const transaction = { stamp, number, writes };
     this.#clock.observe(stamp);
     super.put(key, transaction);
-    this.versions.add(stamp.node, number, key);
+    if (stamp.node === this.node) this.#lastNumber = Math.max(this.#lastNumber, number);
     for (const register of writes.keys()) {
       const before = this.#latest.get(register);
       if (before !== undefined && compareTransactions(transaction, before) < 0) continue;
@@ -194,11 +193,8 @@ export class TxnRegister extends EntryMap<Transaction> {
     const left = this.#refCounts.get(transaction)! - 1;
     this.#refCounts.set(transaction, left);
     if (left > 0) return;
-    const { stamp, number } = transaction;
-    const key = numberedKey(stamp.node, number);
     this.#refCounts.delete(transaction);
-    this.versions.remove(stamp.node, number, key);
-    this.drop(key);
+    this.drop(numberedKey(transaction.stamp.node, transaction.number));
   }
 }
 

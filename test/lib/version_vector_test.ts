@@ -8,7 +8,6 @@ import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { ByteReader, ByteWriter } from "../../lib/bytes.ts";
 import {
-  compareVersions,
   exceedsVersions,
   mergeVersions,
   readVersions,
@@ -80,10 +79,7 @@ function assertLatticeLaws(a: VersionVector, b: VersionVector, c: VersionVector)
   assertTrue(same(merge(a, merge(b, c)), merge(merge(a, b), c)), "merge is not associative");
   assertTrue(same(merge(a, a), a), "merge is not idempotent");
   const ahead = !same(merge(a, b), b);
-  const behind = !same(merge(a, b), a);
   assertTrue(exceedsVersions(a, b) === ahead, "exceeds and merge disagree");
-  const order = ahead ? (behind ? "concurrent" : "after") : behind ? "before" : "equal";
-  assertTrue(compareVersions(a, b) === order, `expected order ${order}`);
 }
 
 describe("merge and compare", () => {
@@ -123,7 +119,6 @@ describe("merge and compare", () => {
 
   test("an origin that is missing from a vector has version 0", () => {
     const zero = new Map([["a", 0]]);
-    expect(compareVersions(zero, new Map())).toBe("equal");
     expect(exceedsVersions(zero, new Map())).toBe(false);
     expect(hex(encode(zero))).toBe("00");
   });

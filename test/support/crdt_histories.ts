@@ -1,6 +1,6 @@
 /**
  * Generates random sequences of local operations and partial syncs on CRDT replicas. Watcher
- * notifications and version vectors are checked after every step.
+ * notifications are checked after every step.
  *
  * @module
  */
@@ -12,7 +12,6 @@ import {
   encodeState,
   joinState,
 } from "../../crdt/types/entries.ts";
-import { exceedsVersions, type VersionVector } from "../../lib/version_vector.ts";
 import { seededRandom, shuffle } from "../../lib/random.ts";
 
 /** A function that applies one local operation to a replica at time `nowMs`. */
@@ -89,12 +88,10 @@ export function histories<S extends Entries>(
 export class Group<S extends Entries> {
   readonly states: readonly S[];
   readonly #mirrors: readonly Mirror[];
-  readonly #seen: (VersionVector | undefined)[];
 
   constructor(type: TypeUnderTest<S>, replicas: number) {
     this.states = NODES.slice(0, replicas).map((node) => type.make(node));
     this.#mirrors = this.states.map((state) => new Mirror(state));
-    this.#seen = this.states.map((state) => state.versions?.seen());
   }
 
   /** Creates a group of replicas and replays `history` on them. */
@@ -157,10 +154,6 @@ export class Group<S extends Entries> {
         `the entry at "${key}" decodes to a different key`,
       );
     }
-    const seen = state.versions?.seen();
-    if (seen === undefined) return;
-    assertTrue(!exceedsVersions(this.#seen[at]!, seen), "the version vector moved backward");
-    this.#seen[at] = seen;
   }
 }
 

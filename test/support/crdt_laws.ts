@@ -23,7 +23,6 @@ import {
   shuffled,
   type TypeUnderTest,
 } from "./crdt_histories.ts";
-import { testVersionLaws } from "./crdt_version_laws.ts";
 import { runs } from "./runs.ts";
 
 export type { TypeUnderTest } from "./crdt_histories.ts";
@@ -217,8 +216,6 @@ export function testCrdtLaws<S extends Entries>(type: TypeUnderTest<S>): void {
       const later = 4 * type.sampleOperations.length;
       expect(tried).toBe(1 + first + first * later + first * later ** 2);
     });
-
-    if (type.make(OBSERVER).versions !== undefined) testVersionLaws(type);
   });
 }
 

@@ -14,8 +14,6 @@ import { hex, Mirror } from "../../support/crdt_histories.ts";
  * numbers above `nowMs` are rejected as `ahead`, and an absent key has the value 0.
  */
 class MaxMap extends EntryMap<{ readonly number: number }> {
-  readonly joins: [key: string, number: number, now: number | undefined][] = [];
-
   numberAt(key: string): number | undefined {
     return this.valueAt(key)?.number;
   }
@@ -37,10 +35,6 @@ class MaxMap extends EntryMap<{ readonly number: number }> {
     if (local === undefined) return { value: remote.number > 0 ? remote : undefined };
     if (local.number % 2 !== remote.number % 2) return { refused: "conflict" };
     return { value: remote.number > local.number ? remote : local };
-  }
-
-  protected override afterJoin(key: string, { number }: { readonly number: number }): void {
-    this.joins.push([key, number, this.numberAt(key)]);
   }
 
   protected override writeValue(writer: ByteWriter, { number }: { readonly number: number }): void {
@@ -127,21 +121,6 @@ test("returns 'known' for an obsolete entry and does not store it", () => {
   expect(map.check(entryOf("k", 0), 9)).toBe("known");
   expect(map.join(entryOf("k", 0), 9)).toBe("known");
   expect([map.size, map.entry("k"), changes]).toEqual([0, undefined, []]);
-});
-
-test("calls afterJoin after applying each accepted entry", () => {
-  const map = new MaxMap();
-  for (const number of [0, 4, 2, 3, 12, 6]) {
-    map.check(entryOf("k", number), 9);
-    map.join(entryOf("k", number), 9);
-  }
-  map.join(Uint8Array.of(), 9);
-  expect(map.joins).toEqual([
-    ["k", 0, undefined],
-    ["k", 4, 4],
-    ["k", 2, 4],
-    ["k", 6, 6],
-  ]);
 });
 
 describe("EntryMap.watch", () => {

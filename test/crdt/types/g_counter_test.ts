@@ -71,29 +71,6 @@ test("caps the counter value at 2^53 - 1 while per-node counts stay exact", () =
   expect(counter.countOf("e")).toBe(0);
 });
 
-test("uses each node's count as its version", () => {
-  const counter = new GCounter("b");
-  counter.increment(3);
-  counter.join(entryOf("a", 7), 0);
-  expect(counter.versions.seen()).toEqual(
-    new Map([
-      ["a", 7],
-      ["b", 3],
-    ]),
-  );
-  expect(counter.versions.beyond()).toEqual([]);
-  expect([
-    ...counter.versions.newer(
-      new Map([
-        ["a", 6],
-        ["b", 3],
-      ]),
-    ),
-  ]).toEqual([{ origin: "a", version: 7, key: "a" }]);
-  counter.versions.adopt(new Map([["a", 9]]));
-  expect(counter.versions.seen().get("a")).toBe(7);
-});
-
 test("matches the golden encoding and digest", () => {
   const counter = new GCounter("a");
   expect(hex(encodeState(counter))).toBe("00");

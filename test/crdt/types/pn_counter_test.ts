@@ -35,19 +35,6 @@ testCrdtLaws<PnCounter>({
 
 testCounterSum((node) => new PnCounter(node), fc.integer({ min: -1_000, max: 1_000 }), add);
 
-test("increases the version on both increments and decrements", () => {
-  fc.assert(
-    fc.property(fc.array(fc.integer({ min: -5, max: 5 })), (steps) => {
-      const counter = new PnCounter("a");
-      for (const by of steps) {
-        const before = counter.versions.seen().get("a") ?? 0;
-        counter.add(by);
-        expect(counter.versions.seen().get("a") ?? 0).toBe(before + Math.abs(by));
-      }
-    }),
-  );
-});
-
 test("rejects a delta that is not a safe integer", () => {
   for (const by of [0.5, Number.NaN, Number.NEGATIVE_INFINITY, MAX + 1, -MAX - 1]) {
     expect(() => new PnCounter("a").add(by)).toThrow(
@@ -76,7 +63,6 @@ test("enforces the per-node maximum separately for increments and decrements", (
     expect(encodeState(counter)).toEqual(before);
     counter.add(-sign * COUNT_MAX);
     expect(counter.value).toBe(0);
-    expect(counter.versions.seen().get("a")).toBe(2 * COUNT_MAX);
     const copy = new PnCounter("b");
     expect(joinState(copy, encodeState(counter), 0)).toBe("added");
   }

@@ -104,7 +104,7 @@ describe("TxnRegister", () => {
     expect([a.join(late, 0), read(a, "x"), a.size]).toEqual(["known", 2, 1]);
     const b = new TxnRegister("b");
     push(a, b);
-    expect([b.join(late, 0), b.versions.seen()]).toEqual(["known", new Map([["a", 2]])]);
+    expect([b.join(late, 0), b.size]).toEqual(["known", 1]);
   });
 
   test("commit() copies the caller's buffer", () => {
@@ -113,6 +113,26 @@ describe("TxnRegister", () => {
     a.commit(new Map([["x", value]]), 0);
     value[0] = 2;
     expect(read(a, "x")).toBe(1);
+  });
+
+  test("continues after its own highest sequence number once its state is restored", () => {
+    const a = new TxnRegister("a");
+    a.join(forgeEntry("a/a7", 5, [["x", 1]]), 9);
+    a.join(forgeEntry("a/a3", 4, [["y", 1]]), 9);
+    a.join(forgeEntry("b/a9", 5, [["z", 1]]), 9);
+    commit({ x: 2 })(a, 9);
+    expect([...a.keys()]).toEqual(["a/a3", "a/a8", "b/a9"]);
+  });
+
+  test("refuses to commit once its sequence numbers are used up", () => {
+    const a = new TxnRegister("a");
+    a.join(forgeEntry(`a/p${Number.MAX_SAFE_INTEGER}`, 5, [["x", 1]]), 9);
+    expect(() => commit({ x: 2 })(a, 9)).toThrow("has used all 2^53 - 1 sequence numbers");
+    expect(read(a, "x")).toBe(1);
+  });
+
+  test("rejects an empty node name", () => {
+    expect(() => new TxnRegister("")).toThrow("node name must not be empty");
   });
 
   test("rejects an empty transaction", () => {
