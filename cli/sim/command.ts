@@ -12,13 +12,12 @@ import { scenarioOf } from "../../lab/simulator/experiment/series.ts";
 import { parseSeeds, SEED_MAX, type SeedRange } from "../../lab/simulator/experiment/seeds.ts";
 import { DEFAULT_SCENARIO } from "../../lab/simulator/world/scenario.ts";
 import { faultOptions } from "../shared/fault_flags.ts";
-import { commandLine, choiceOption, exchangeOption, jsonOption } from "../shared/shared_options.ts";
+import { commandLine, exchangeOption, jsonOption } from "../shared/shared_options.ts";
 import { replayFailure, traceRun } from "./replay.ts";
 import { checkSimulation, type SimFlags, type SimEnvironment } from "./request.ts";
 import { writeSimulationPage } from "./page.ts";
 import { runSimulation } from "./run.ts";
 import { resolveSystem } from "./system.ts";
-import { simulateRounds } from "./vector.ts";
 import { integerInRange } from "../shared/values.ts";
 
 const JOBS_MAX = 1024;
@@ -78,7 +77,7 @@ export function simCommand(environment: SimEnvironment = {}): Command {
         "algorithm that robots use to reconcile their sets of words (default: bitset comparison)",
       )
         .choices(STRATEGY_NAMES)
-        .conflicts(["exchange", "model"]),
+        .conflicts("exchange"),
     )
     .option(
       "--fanout <n>",
@@ -118,14 +117,6 @@ export function simCommand(environment: SimEnvironment = {}): Command {
         "keep faults active for the whole run, with --fault-ms as its time limit; a run that does not converge is inconclusive (exit code 1)",
       ).conflicts("swarm"),
     )
-    .addOption(
-      choiceOption(
-        "--model <name>",
-        "simulation model; 'vector' is a simplified, synchronous model that scales to very large clusters",
-        ["engine", "vector"],
-        "engine",
-      ),
-    )
     .option("--replay <file>", "replay a saved failure step by step")
     .option("--no-shrink", "save the first failing scenario without reducing it to a minimal case")
     .option(
@@ -148,7 +139,6 @@ Examples:
   hearsay sim --loss 0.3 --report run.html           write an interactive report
   hearsay sim --system mesh --swarm --seeds 1..100   the mesh on simulated hosts
   hearsay sim --system ./counter.ts --swarm          custom system (docs/systems.md)
-  hearsay sim --robots 1000000 --model vector        simulate a million robots in synchronous rounds
 
 The first failing run is shrunk to a minimal scenario and saved as a replay file.
 Exit codes: 0 success, 1 violation found or inconclusive, 2 usage error, 130 interrupted.`,
@@ -171,7 +161,6 @@ async function perform(
     const run = await loadSimulator(simulator?.href);
     await writeSimulationPage(scenarioOf(simulation.series, 0), run, flags.report, line);
   }
-  if (flags.model === "vector") return simulateRounds(simulation, flags);
   if (flags.trace === true) return traceRun(simulation, flags, simulator);
   return runSimulation(command, simulation, flags, simulator);
 }

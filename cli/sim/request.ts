@@ -38,7 +38,6 @@ export interface SimFlags
   readonly swarm?: boolean;
   readonly faultMs?: number;
   readonly heal?: boolean;
-  readonly model: "engine" | "vector";
   readonly replay?: string;
   readonly shrink: boolean;
   readonly out?: string;
@@ -74,7 +73,6 @@ const SECRET_ONLY_FLAGS = new Set([
   "strategy",
   "fanout",
   "quietMs",
-  "model",
   "heal",
 ]);
 
@@ -126,9 +124,6 @@ export async function checkSimulation(
   for (const name of ["trace", "report"] as const) {
     if (flags[name] === undefined || seeds === undefined) continue;
     throw usageError(`cannot use --${name} with --seeds: select a single run with --seed`);
-  }
-  if (flags.report !== undefined && flags.model === "vector") {
-    throw usageError("cannot use --report with --model vector: the model does not record messages");
   }
   const sweepOption = findExplicitOption(command, (name) => SWEEP_FLAGS.has(name));
   if (flags.trace === true && sweepOption !== undefined) {
@@ -315,7 +310,6 @@ function checkVirtualTimeLimit(scenario: Scenario): void {
  */
 function chooseWorkerCount(base: Scenario, flags: SimFlags, memoryBytes: number): number {
   const requested = flags.jobs ?? availableParallelism();
-  if (flags.model === "vector") return requested;
   checkMemory(base, memoryBytes);
   return Math.max(1, Math.min(requested, Math.floor(memoryBytes / bytesNeeded(base))));
 }

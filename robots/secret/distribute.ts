@@ -19,33 +19,17 @@ export function distributeShares(
   random: Random,
 ): number[][] {
   const shares: number[][] = Array.from({ length: robots }, () => []);
-  assignWords(wordCount, robots, copies, random, (robot, index) => shares[robot]!.push(index));
-  for (const share of shares) share.sort((a, b) => a - b);
-  return shares;
-}
-
-/**
- * Streaming version of {@linkcode distributeShares} for very large clusters. Its cost does not
- * depend on the number of robots.
- *
- * @param assign Called for each copy of each word, in no particular order.
- */
-export function assignWords(
-  wordCount: number,
-  robots: number,
-  copies: number,
-  random: Random,
-  assign: (robot: number, index: number) => void,
-): void {
   const order = shuffle(
     Array.from({ length: wordCount }, (_, index) => index),
     random,
   );
   for (const [turn, index] of order.entries()) {
     const first = turn % robots;
-    assign(first, index);
-    for (const robot of sampleExcept(robots, first, copies - 1, random)) assign(robot, index);
+    shares[first]!.push(index);
+    for (const robot of sampleExcept(robots, first, copies - 1, random)) shares[robot]!.push(index);
   }
+  for (const share of shares) share.sort((a, b) => a - b);
+  return shares;
 }
 
 /** Samples `count` distinct integers from [0, `bound`), excluding `except`. */

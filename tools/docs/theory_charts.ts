@@ -15,7 +15,14 @@ import {
   UPDATES_LOST,
 } from "./theory_plan.ts";
 import { predictSpread } from "./theory_table.ts";
-import { type TrialResults, type TrialResult, type Trial, trialKey } from "./theory_trials.ts";
+import {
+  type TrialResults,
+  type TrialResult,
+  type Trial,
+  trialKey,
+  type Timing,
+  TIMINGS,
+} from "./theory_trials.ts";
 
 /** Number of curve points per decade (factor of 10) of cluster size. */
 const POINTS_PER_DECADE = 8;
@@ -71,15 +78,15 @@ function lossChart(plan: Plan, results: TrialResults): Chart {
         const loss = (i / LOSS_STEPS) * LOSS_RATES.at(-1)!;
         return [loss, predictSpread(robots, exchange, { loss, lossOf }).rounds] as const;
       });
-      const measured = (model: Trial["model"]): Series["points"] =>
+      const measured = (timing: Timing): Series["points"] =>
         LOSS_RATES.map((loss) => {
-          const trial = singleRumorTrial(model, robots, exchange, { loss, lossOf });
+          const trial = singleRumorTrial(timing, robots, exchange, { loss, lossOf });
           return [loss, resultOf(results, trial).rounds];
         });
       return [
         { color, style: "line", points: line },
-        { color, style: "dots", points: measured("rounds") },
-        { color, style: "rings", points: measured("robots") },
+        { color, style: "dots", points: measured("synchronous") },
+        { color, style: "rings", points: measured("asynchronous") },
       ];
     }),
   });
@@ -134,11 +141,11 @@ function points(
   loss: Loss,
   metric: Metric,
 ): Series[] {
-  return (["rounds", "robots"] as const).map((model) => ({
+  return TIMINGS.map((timing) => ({
     color,
-    style: model === "rounds" ? "dots" : "rings",
-    points: [...plan[model].keys()].map((robots) => {
-      return [robots, resultOf(results, singleRumorTrial(model, robots, exchange, loss))[metric]];
+    style: timing === "synchronous" ? "dots" : "rings",
+    points: [...plan.seeds.keys()].map((robots) => {
+      return [robots, resultOf(results, singleRumorTrial(timing, robots, exchange, loss))[metric]];
     }),
   }));
 }
@@ -175,8 +182,8 @@ function robotsAxis(plan: Plan): Axis {
   };
 }
 
-function decades({ rounds }: Plan): [number, number] {
-  const powers = [...rounds.keys()].map((robots) => Math.round(Math.log10(robots)));
+function decades({ seeds }: Plan): [number, number] {
+  const powers = [...seeds.keys()].map((robots) => Math.round(Math.log10(robots)));
   return [Math.min(...powers), Math.max(...powers)];
 }
 

@@ -22,7 +22,7 @@ import {
   type Plan,
   WORD_COUNTS,
 } from "./theory_plan.ts";
-import { type TrialResults, type TrialResult, type Trial, trialKey } from "./theory_trials.ts";
+import { type TrialResults, type TrialResult, trialKey, type Timing } from "./theory_trials.ts";
 
 /** Maximum acceptable ratio of measured to predicted rounds. */
 export const RATIO_MAX = 1.15;
@@ -51,14 +51,12 @@ export interface Comparison {
   readonly leading: number;
   readonly expected: SpreadPrediction;
   readonly classicPayloads: number;
-  readonly rounds: TrialResult;
-  readonly live: TrialResult;
+  readonly synchronous: TrialResult;
+  readonly asynchronous: TrialResult;
 }
 
 export function comparisons(plan: Plan, results: TrialResults): Comparison[] {
-  const robotCounts = TABLE_ROBOT_COUNTS.filter(
-    (robots) => plan.rounds.has(robots) && plan.robots.has(robots),
-  );
+  const robotCounts = TABLE_ROBOT_COUNTS.filter((robots) => plan.seeds.has(robots));
   return robotCounts.flatMap((robots) =>
     LOSSES.flatMap((loss) =>
       EXCHANGES.map((exchange) => {
@@ -70,8 +68,12 @@ export function comparisons(plan: Plan, results: TrialResults): Comparison[] {
           leading: leadingRounds(robots, probabilities(exchange, loss.loss)),
           expected: predictSpread(robots, exchange, loss),
           classicPayloads: classicPayloads(robots, exchange, loss.loss),
-          rounds: results.get(trialKey(singleRumorTrial("rounds", robots, exchange, loss)))!,
-          live: results.get(trialKey(singleRumorTrial("robots", robots, exchange, loss)))!,
+          synchronous: results.get(
+            trialKey(singleRumorTrial("synchronous", robots, exchange, loss)),
+          )!,
+          asynchronous: results.get(
+            trialKey(singleRumorTrial("asynchronous", robots, exchange, loss)),
+          )!,
         };
       }),
     ),
@@ -92,7 +94,7 @@ export function tablesOf(plan: Plan, results: TrialResults): string {
   const rows = comparisons(plan, results);
   return [
     roundsTable(rows),
-    `Largest ratio of measured to predicted rounds: ${maxRatio(rows, "rounds")} synchronous, ${maxRatio(rows, "live")} asynchronous. The target is at most ${RATIO_MAX}.`,
+    `Largest ratio of measured to predicted rounds: ${maxRatio(rows, "synchronous")} synchronous, ${maxRatio(rows, "asynchronous")} asynchronous. The target is at most ${RATIO_MAX}.`,
     payloadTable(rows),
     wordsTable(plan, results),
   ].join("\n\n");
@@ -115,10 +117,10 @@ function roundsTable(rows: readonly Comparison[]): string {
       ...labelCells(row),
       row.leading.toFixed(1),
       row.expected.rounds.toFixed(1),
-      String(row.rounds.rounds),
-      ratioOf(row, "rounds").toFixed(2),
-      row.live.rounds.toFixed(1),
-      ratioOf(row, "live").toFixed(2),
+      String(row.synchronous.rounds),
+      ratioOf(row, "synchronous").toFixed(2),
+      row.asynchronous.rounds.toFixed(1),
+      ratioOf(row, "asynchronous").toFixed(2),
     ]),
   );
 }
@@ -130,8 +132,8 @@ function payloadTable(rows: readonly Comparison[]): string {
       ...labelCells(row),
       row.classicPayloads.toFixed(1),
       row.expected.payloads.toFixed(2),
-      row.rounds.payloads.toFixed(2),
-      row.live.payloads.toFixed(2),
+      row.synchronous.payloads.toFixed(2),
+      row.asynchronous.payloads.toFixed(2),
     ]),
   );
 }
@@ -140,27 +142,27 @@ function labelCells({ robots, loss, exchange }: Comparison): string[] {
   return [robots.toLocaleString("en"), formatLoss(loss), exchange];
 }
 
-function ratioOf(row: Comparison, model: "rounds" | "live"): number {
-  return row[model].rounds / row.expected.rounds;
+function ratioOf(row: Comparison, timing: Timing): number {
+  return row[timing].rounds / row.expected.rounds;
 }
 
-function maxRatio(rows: readonly Comparison[], model: "rounds" | "live"): string {
-  return Math.max(...rows.map((row) => ratioOf(row, model))).toFixed(2);
+function maxRatio(rows: readonly Comparison[], timing: Timing): string {
+  return Math.max(...rows.map((row) => ratioOf(row, timing))).toFixed(2);
 }
 
 function wordsTable({ wordRobots }: Plan, results: TrialResults): string {
   const rows = WORD_COUNTS.map((words) => {
-    const resultOf = (model: Trial["model"]): TrialResult => {
-      const trial = { ...singleRumorTrial(model, wordRobots, "push-pull", NO_LOSS), words };
+    const resultOf = (timing: Timing): TrialResult => {
+      const trial = { ...singleRumorTrial(timing, wordRobots, "push-pull", NO_LOSS), words };
       return results.get(trialKey(trial))!;
     };
-    const [rounds, live] = [resultOf("rounds"), resultOf("robots")];
+    const [synchronous, asynchronous] = [resultOf("synchronous"), resultOf("asynchronous")];
     return [
       String(words),
-      String(rounds.rounds),
-      live.rounds.toFixed(1),
-      rounds.payloads.toFixed(2),
-      live.payloads.toFixed(2),
+      String(synchronous.rounds),
+      asynchronous.rounds.toFixed(1),
+      synchronous.payloads.toFixed(2),
+      asynchronous.payloads.toFixed(2),
     ];
   });
   return markdownTable(

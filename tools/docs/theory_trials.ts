@@ -5,18 +5,24 @@
  */
 import { DEFAULT_SCENARIO } from "../../lab/simulator/world/scenario.ts";
 import { simulate } from "../../lab/simulator/world/simulate.ts";
-import { simulateVector } from "../../lab/simulator/world/secret/vector.ts";
-import { type LossOf, lossPlan } from "../../lab/simulator/world/secret/vector_loss.ts";
 import type { Exchange } from "../../robots/engine/robot.ts";
 import { median } from "../statistics.ts";
+import type { FaultPlan } from "../../lib/faults/plan.ts";
+
+/**
+ * How the robots' ticks are timed. `synchronous` robots all tick at once and finish their exchanges
+ * before the next tick, as the theory assumes. `asynchronous` robots have independent timers and 1
+ * to 10 ms of latency. The gossip period is 100 ms in both cases.
+ */
+export const TIMINGS = ["synchronous", "asynchronous"] as const;
+
+export type Timing = (typeof TIMINGS)[number];
+
+/** The messages that can be dropped: all of them, or only those that carry words. */
+export type LossOf = "messages" | "updates";
 
 export interface Trial {
-  /**
-   * Simulation model. `rounds` is a synchronous, vectorized model that sends the same messages as
-   * the real engine. `robots` is an asynchronous model that simulates real robots with independent
-   * timers, a 100 ms gossip interval and 1 to 10 ms of latency.
-   */
-  readonly model: "rounds" | "robots";
+  readonly timing: Timing;
   readonly robots: number;
   readonly words: number;
   readonly exchange: Exchange;
@@ -35,9 +41,9 @@ export interface TrialResult {
 const ROUNDS_MAX = 5000;
 
 /** Returns a trial's lookup key. The number of seeds is not part of the key. */
-export function trialKey({ model, robots, words, exchange, loss, lossOf }: Trial): string {
+export function trialKey({ timing, robots, words, exchange, loss, lossOf }: Trial): string {
   const lost = loss === 0 ? "0" : `${loss} of ${lossOf}`;
-  return `${model}: ${robots} robots, ${words} words, ${exchange}, loss ${lost}`;
+  return `${timing}: ${robots} robots, ${words} words, ${exchange}, loss ${lost}`;
 }
 
 /** Measurements keyed by {@linkcode trialKey}. */
@@ -68,25 +74,10 @@ export function runTrial(trial: Trial): TrialResult {
   };
 }
 
-function runOnce(trial: Trial, seed: string): TrialResult {
-  const { robots } = trial;
-  const { rounds, payloads } =
-    trial.model === "rounds" ? runSynchronous(trial, seed) : runAsynchronous(trial, seed);
-  if (rounds === undefined)
-    throw new Error(`trial did not converge: ${trialKey(trial)}, seed ${seed}`);
-  return { rounds, payloads: payloads / robots };
-}
-
-interface Run {
-  readonly rounds: number | undefined;
-  readonly payloads: number;
-}
-
-function runSynchronous({ robots, words, exchange, loss, lossOf }: Trial, seed: string): Run {
-  return simulateVector({ robots, words, exchange, loss, lossOf, seed, roundsMax: ROUNDS_MAX });
-}
-
-function runAsynchronous({ robots, words, exchange, loss, lossOf }: Trial, seed: string): Run {
+/** Runs a trial with one seed. @throws Error if the run does not converge. */
+export function runOnce(trial: Trial, seed: string): TrialResult {
+  const { robots, words, exchange } = trial;
+  const synchronous = trial.timing === "synchronous";
   const scenario = {
     ...DEFAULT_SCENARIO,
     seed,
@@ -94,11 +85,23 @@ function runAsynchronous({ robots, words, exchange, loss, lossOf }: Trial, seed:
     words,
     copies: 1,
     exchange,
-    plan: lossPlan(loss, lossOf),
+    // Without jitter, all summaries of a round arrive before any update, so a robot cannot forward
+    // the rumor in the round in which it learns it.
+    ...(synchronous && { synchronous, latencyJitterMs: 0 }),
+    plan: lossPlan(trial),
     convergenceRoundsMax: ROUNDS_MAX,
   };
   const outcome = simulate(scenario, { checked: false, untilConverged: true });
-  const { rounds, virtualMs, payloads } = outcome;
-  // Report a fractional number of gossip rounds, because rounding up would bias the result.
-  return { rounds: rounds && virtualMs / scenario.gossipMs, payloads };
+  if (outcome.rounds === undefined) {
+    throw new Error(`trial did not converge: ${trialKey(trial)}, seed ${seed}`);
+  }
+  // Asynchronous rounds are fractional, because rounding up would bias the result.
+  const rounds = synchronous ? outcome.rounds : outcome.virtualMs / scenario.gossipMs;
+  return { rounds, payloads: outcome.payloads / robots };
+}
+
+function lossPlan({ loss, lossOf }: Trial): FaultPlan {
+  if (loss === 0) return { rules: [] };
+  const carrying = lossOf === "updates" ? { carrying: "update" as const } : {};
+  return { rules: [{ kind: "loss", rate: loss, ...carrying }] };
 }

@@ -230,7 +230,6 @@ const FLAGS: SimFlags = {
   fanout: 1,
   gossipMs: 100,
   quietMs: 300,
-  model: "engine",
   shrink: true,
 };
 

@@ -25,9 +25,8 @@ describe.each([
   });
 });
 
-test.each([
-  ["--no-heal --loss 0.1 --fault-ms 10000", 0],
-  ["--model vector --robots 10 --loss 0.999999", 1],
-])("%s exits with code %i", async (flags, code) => {
-  expect(await sim(flags.split(" "))).toMatchObject({ code });
+test("--no-heal exits with code 0 if the run converges", async () => {
+  expect(await sim(["--no-heal", "--loss", "0.1", "--fault-ms", "10000"])).toMatchObject({
+    code: 0,
+  });
 });

@@ -1,11 +1,11 @@
-/** Tests `hearsay sim --replay` and `--model vector`. */
+/** Tests `hearsay sim --replay`. */
 import { describe, expect, test } from "vitest";
 
 import { replayText } from "../../../lab/simulator/experiment/replay_file.ts";
 import { SCENARIO_REPLAY } from "../../../lab/simulator/experiment/scenario_replay.ts";
 import { DEFAULT_SCENARIO, type Scenario } from "../../../lab/simulator/world/scenario.ts";
 import { simulate } from "../../../lab/simulator/world/simulate.ts";
-import { writeTempFile, planFile, sim } from "./fixture.ts";
+import { writeTempFile, sim } from "./fixture.ts";
 
 describe("--replay", () => {
   const scenario = { ...DEFAULT_SCENARIO, robots: 3, words: 4, convergenceRoundsMax: 60 };
@@ -85,36 +85,3 @@ test.for([
     expect(stderr.trimEnd()).toMatch(problem);
   },
 );
-
-describe("--model vector", () => {
-  test("reports the same results in text and JSON output", async () => {
-    const args = ["--model", "vector", "--robots", "500", "--words", "3"];
-    const { code, stdout } = await sim(args);
-    expect(code).toBe(0);
-    expect(stdout).toMatch(/^seed 1: 500 robots, 3 words, push-pull: converged after \d+ rounds\n/);
-    const json = JSON.parse((await sim([...args, "--json"])).stdout) as Record<string, unknown>;
-    expect(json).toMatchObject({
-      model: "vector",
-      robots: 500,
-      words: 3,
-      seeds: "1",
-      seedsDone: 1,
-    });
-    expect(stdout).toContain(`trace       ${String(json["traceHash"])}\n`);
-  });
-
-  test("losing messages of every kind slows convergence more than losing only updates", async () => {
-    const lossless = await roundsToConverge();
-    const plan = planFile({ rules: [{ kind: "loss", rate: 0.5, carrying: "update" }] });
-    const updates = await roundsToConverge("--faults", plan);
-    const all = await roundsToConverge("--loss", "0.5");
-    expect(updates).toBeGreaterThan(lossless);
-    expect(all).toBeGreaterThan(updates);
-  });
-});
-
-/** Returns the number of rounds that 500 robots need to converge with the given flags. */
-async function roundsToConverge(...args: string[]): Promise<number> {
-  const { stdout } = await sim(["--model", "vector", "--robots", "500", "--json", ...args]);
-  return (JSON.parse(stdout) as { rounds: { median: number } }).rounds.median;
-}

@@ -8,7 +8,6 @@ describe("hearsay sim usage errors", () => {
     [["--copies", "11"], /--copies must not exceed --robots, got 11 copies and 10 robots$/],
     [["--trace", "--seeds", "1..3"], /cannot use --trace with --seeds/],
     [["--report", "a.html", "--seeds", "1..3"], /cannot use --report with --seeds/],
-    [["--report", "a.html", "--model", "vector"], /cannot use --report with --model vector/],
     [["--fault-ms", "10"], /cannot use --fault-ms without faults/],
     [["--no-heal", "--loss", "0.1"], /cannot use --no-heal without a time limit/],
     [["--duplicate-count", "3"], /without --duplicate/],
@@ -21,13 +20,6 @@ describe("hearsay sim usage errors", () => {
       ["--robots", "1000000"],
       /1,000,000 robots with 64 words: about 2.2 GB of memory is needed, but only 1.0 GB is available/,
     ],
-    [["--model", "vector", "--corrupt", "0.1"], /this fault plan with --model vector/],
-    [["--model", "vector", "--swarm"], /--swarm with --model vector/],
-    [["--model", "vector", "--seeds", "1..2"], /--seeds with --model vector/],
-    [["--model", "vector", "--fanout", "2"], /--fanout 2 with --model vector/],
-    [["--model", "vector", "--trace"], /--trace with --model vector/],
-    [["--model", "vector", "--loss", "0.1", "--fault-ms", "500"], /--fault-ms with --model vector/],
-    [["--model", "vector", "--jobs", "2"], /--jobs with --model vector/],
     [
       ["--out", "/nowhere/a.json"],
       /cannot write \/nowhere\/a.json: the parent directory does not exist$/,
@@ -62,20 +54,5 @@ describe("hearsay sim usage errors", () => {
     const { code, stderr } = await sim(["--faults", path]);
     expect(code).toBe(2);
     expect(stderr).toMatch(/rules\[0\].kind must be one of loss, .*, got "boom"$/m);
-  });
-
-  test.for([
-    { kind: "loss", rate: 0.1, carrying: "summary" },
-    { kind: "loss", rate: 0.1, from: ["r1"] },
-    { kind: "loss", rate: 0.1, untilMs: 500 },
-  ] as const)("rejects --model vector with the rule %j", async (rule) => {
-    const { code, stderr } = await sim([
-      "--model",
-      "vector",
-      "--faults",
-      planFile({ rules: [rule] }),
-    ]);
-    expect(code).toBe(2);
-    expect(stderr).toMatch(/^cannot use this fault plan with --model vector: /);
   });
 });

@@ -6,7 +6,7 @@
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { seededRandom } from "../../../lib/random.ts";
-import { distributeShares, assignWords } from "../../../robots/secret/distribute.ts";
+import { distributeShares } from "../../../robots/secret/distribute.ts";
 
 /** Generates inputs with no more copies than robots. */
 const inputs = fc
@@ -79,54 +79,6 @@ test("produces the same shares for the same seed and different shares otherwise"
     JSON.stringify(distributeShares(50, 5, 2, seededRandom(`${seed}`))),
   );
   expect(new Set(shares).size).toBe(3);
-});
-
-test("assignWords() and distributeShares() produce the same shares and RNG state", () => {
-  fc.assert(
-    fc.property(inputs, ({ words, robots, copies, seed }) => {
-      const [random, same] = [seededRandom(seed), seededRandom(seed)];
-      const shares: number[][] = Array.from({ length: robots }, () => []);
-      assignWords(words, robots, copies, random, (robot, index) => shares[robot]!.push(index));
-      for (const share of shares) share.sort((a, b) => a - b);
-      expect(shares).toEqual(distributeShares(words, robots, copies, same));
-      expect(random()).toBe(same());
-    }),
-  );
-});
-
-test("assignWords() uses the same number of random values regardless of the robot count", () => {
-  const drawn = [10, 1_000_000].map((robots) => {
-    const random = seededRandom("cost");
-    let numbers = 0;
-    const counting = () => {
-      numbers += 1;
-      return random();
-    };
-    let copies = 0;
-    assignWords(64, robots, 3, counting, () => (copies += 1));
-    expect(copies).toBe(64 * 3);
-    return numbers;
-  });
-  expect(drawn[0]).toBe(drawn[1]);
-});
-
-test("assignWords() gives the same result as distributeShares() and scales to 2^31 robots", () => {
-  fc.assert(
-    fc.property(inputs, ({ words, robots, copies, seed }) => {
-      const shares: number[][] = Array.from({ length: robots }, () => []);
-      assignWords(words, robots, copies, seededRandom(seed), (robot, index) => {
-        shares[robot]!.push(index);
-      });
-      for (const share of shares) share.sort((a, b) => a - b);
-      expect(shares).toEqual(distributeShares(words, robots, copies, seededRandom(seed)));
-    }),
-  );
-  const assigned: [number, number][] = [];
-  // With 2^31 robots, allocating a per-robot array would run out of memory.
-  assignWords(2, 2 ** 31, 2, seededRandom("x"), (robot, index) => assigned.push([robot, index]));
-  expect(assigned.map(([, index]) => index)).toEqual(expect.arrayContaining([0, 1]));
-  expect(assigned).toHaveLength(4);
-  expect(new Set(assigned.map(([robot]) => robot)).size).toBe(4);
 });
 
 test("assigns a word's second copy uniformly among the robots that lack the word", () => {

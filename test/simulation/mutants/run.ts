@@ -22,7 +22,7 @@ export const RUN_MUTANTS: readonly Mutant[] = [
     },
     {
       name: "distribute-omits-first-copy",
-      find: "    assign(first, index);\n",
+      find: "    shares[first]!.push(index);\n",
       replace: "",
       description: "does not assign the first copy of each word",
     },

@@ -15,6 +15,7 @@ import {
   runTrials,
   type Trial,
   trialKey,
+  TIMINGS,
 } from "../../../tools/docs/theory_trials.ts";
 
 const ROOT = join(import.meta.dirname, "../../..");
@@ -22,11 +23,7 @@ const ROOT = join(import.meta.dirname, "../../..");
 const TABLES = /<!-- begin: made[^]*<!-- end: made/;
 
 const SMALL_PLAN: Plan = {
-  rounds: new Map([
-    [100, 3],
-    [1000, 1],
-  ]),
-  robots: new Map([
+  seeds: new Map([
     [100, 1],
     [1000, 1],
   ]),
@@ -36,7 +33,7 @@ const SMALL_PLAN: Plan = {
 
 describe("rumor-spreading trials", () => {
   const trial: Trial = {
-    model: "rounds",
+    timing: "synchronous",
     robots: 300,
     words: 1,
     exchange: "push-pull",
@@ -45,9 +42,9 @@ describe("rumor-spreading trials", () => {
     seeds: 5,
   };
 
-  test.each(["rounds", "robots"] as const)("runTrial is deterministic in the %s model", (model) => {
-    const measured = runTrial({ ...trial, model });
-    expect(runTrial({ ...trial, model })).toEqual(measured);
+  test.each(TIMINGS)("runTrial is deterministic with %s robots", (timing) => {
+    const measured = runTrial({ ...trial, timing });
+    expect(runTrial({ ...trial, timing })).toEqual(measured);
     expect(measured.rounds).toBeGreaterThan(5);
     expect(measured.payloads).toBeGreaterThan(0.9);
   });
@@ -101,12 +98,12 @@ describe("theory page", () => {
   test("measured round and message counts are close to the predictions", () => {
     const rows = comparisons(SMALL_PLAN, results);
     expect(rows).toHaveLength(9);
-    for (const { rounds, live, expected } of rows) {
+    for (const { synchronous, asynchronous, expected } of rows) {
       // The bounds are loose because each trial uses only one seed.
-      expect(rounds.rounds / expected.rounds).toBeLessThan(1.5);
-      expect(rounds.rounds / expected.rounds).toBeGreaterThan(0.6);
-      expect(live.rounds).toBeLessThan(1.5 * expected.rounds);
-      expect(rounds.payloads / expected.payloads).toBeCloseTo(1, 0);
+      expect(synchronous.rounds / expected.rounds).toBeLessThan(1.5);
+      expect(synchronous.rounds / expected.rounds).toBeGreaterThan(0.6);
+      expect(asynchronous.rounds).toBeLessThan(1.5 * expected.rounds);
+      expect(synchronous.payloads / expected.payloads).toBeCloseTo(1, 0);
     }
   });
 

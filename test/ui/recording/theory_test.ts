@@ -14,9 +14,10 @@ import {
   spread,
   spreadLossy,
 } from "../../../ui/recording/theory.ts";
-import { simulateVector } from "../../../lab/simulator/world/secret/vector.ts";
 import { type Exchange, EXCHANGES } from "../../../robots/engine/robot.ts";
 import { type Random, randomBelow, seededRandom } from "../../../lib/random.ts";
+import { singleRumorTrial } from "../../../tools/docs/theory_plan.ts";
+import { runOnce } from "../../../tools/docs/theory_trials.ts";
 
 const RUNS = 60;
 
@@ -72,14 +73,13 @@ describe.each(EXCHANGES)("%s", (exchange) => {
     }
   });
 
-  test("matches the vector simulator when any message of an exchange can be dropped", () => {
+  test("matches synchronous robots when any message of an exchange can be dropped", () => {
     for (const loss of [0.1, 0.3]) {
-      const runs = Array.from({ length: 40 }, (_, i) =>
-        simulateVector({ robots: 1000, words: 1, exchange, loss, seed: String(i) }),
-      );
+      const trial = singleRumorTrial("synchronous", 1000, exchange, { loss, lossOf: "messages" });
+      const runs = Array.from({ length: 40 }, (_, seed) => runOnce(trial, String(seed)));
       const prediction = spreadLossy(1000, exchange, loss);
-      const rounds = mean(runs.map((run) => run.rounds!));
-      const payloads = mean(runs.map((run) => run.payloads / 1000));
+      const rounds = mean(runs.map((run) => run.rounds));
+      const payloads = mean(runs.map((run) => run.payloads));
       expect(Math.abs(rounds / prediction.rounds - 1), `loss ${loss}`).toBeLessThan(0.06);
       expect(Math.abs(payloads / prediction.payloads - 1), `loss ${loss}`).toBeLessThan(0.01);
     }
