@@ -8,7 +8,7 @@
  *
  * @module
  */
-import { ByteReader, ByteWriter, equalBytes } from "../../lib/bytes.ts";
+import { ByteReader, ByteWriter } from "../../lib/bytes.ts";
 import { entryId, hexOf } from "../../lib/entry_id.ts";
 
 /** Result of joining or checking an entry. Only `added` changes the state. */
@@ -122,10 +122,6 @@ export function joinAll(
   let added = false;
   for (const entry of entries) added = state.join(entry, nowMs) === "added" || added;
   return added ? "added" : "known";
-}
-
-export function equalStates(a: Entries, b: Entries): boolean {
-  return equalBytes(encodeState(a), encodeState(b));
 }
 
 /**

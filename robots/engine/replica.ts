@@ -16,8 +16,6 @@ export type MergeOutcome<Update = never> =
   | { readonly kind: "applied"; readonly items: number; readonly replies?: readonly Update[] }
   /** The update contained nothing new. */
   | { readonly kind: "known"; readonly replies?: readonly Update[] }
-  /** The update depends on a missing earlier update. The state is unchanged. */
-  | { readonly kind: "gap" }
   /** The update is invalid. The state is unchanged. */
   | { readonly kind: "refused"; readonly reason: string };
 

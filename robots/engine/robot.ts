@@ -217,7 +217,7 @@ export class Robot<Summary, Update> {
         this.#checkConvergence(effects);
       }
       if (outcome.kind === "refused") refusal = outcome.reason;
-      else if ("replies" in outcome && outcome.replies !== undefined) {
+      else if (outcome.replies !== undefined) {
         this.#reply(message, outcome.replies, effects, sender);
       }
     }

@@ -5,8 +5,9 @@ import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { expect, it } from "vitest";
 
-import { readJournal } from "../../apps/chat/core/chat_journal.ts";
+import { readRecords } from "../../apps/chat/core/chat_journal.ts";
 import { eventKey } from "../../apps/chat/core/event.ts";
+import { isEvent } from "../../apps/chat/core/record.ts";
 import { tempDirectory } from "../support/hearsay.ts";
 import { runs } from "../support/runs.ts";
 
@@ -29,7 +30,7 @@ it(`loses no acknowledged message across ${KILLS} kills`, async () => {
       if (++count === 20 + 7 * generation) writer.kill("SIGKILL");
     }
     expect(await exited).toEqual([null, "SIGKILL"]);
-    const persisted = new Set(Array.from(readJournal(directory), eventKey));
+    const persisted = new Set(Array.from(readRecords(directory).filter(isEvent), eventKey));
     expect([...acknowledged].filter((key) => !persisted.has(key))).toEqual([]);
   }
   expect(acknowledged.size).toBeGreaterThan(20 * KILLS);

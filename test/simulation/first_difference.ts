@@ -6,9 +6,10 @@
 import type { FaultPlan } from "../../lib/faults/plan.ts";
 import type { SimulationOutcome } from "../../lab/simulator/world/outcome.ts";
 import type { Scenario } from "../../lab/simulator/world/scenario.ts";
+import { simulate } from "../../lab/simulator/world/simulate.ts";
 import type { SimulationStep } from "../../lab/simulator/world/step.ts";
 import { narrate } from "../../lab/simulator/experiment/narrate.ts";
-import { type Simulate, trial } from "../../lab/simulator/experiment/trial.ts";
+import type { Simulate } from "../../lab/simulator/experiment/trial.ts";
 
 /** The steps and outcome of a run. */
 export interface RecordedRun {
@@ -18,9 +19,9 @@ export interface RecordedRun {
 }
 
 /** Runs a scenario and records every step. */
-export function recordRun(scenario: Scenario, run?: Simulate): RecordedRun {
+export function recordRun(scenario: Scenario, run: Simulate = simulate): RecordedRun {
   const steps: SimulationStep[] = [];
-  const outcome = trial(scenario, run, { recorder: (step) => steps.push(step) });
+  const outcome = run(scenario, { recorder: (step) => steps.push(step) });
   return { plan: scenario.plan, steps, outcome };
 }
 

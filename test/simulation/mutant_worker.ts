@@ -6,8 +6,8 @@
 import { parentPort } from "node:worker_threads";
 
 import { shrink } from "../../lab/simulator/experiment/shrink.ts";
-import { driveSync } from "../../lab/simulator/experiment/shrinking.ts";
-import { type Simulate, trial } from "../../lab/simulator/experiment/trial.ts";
+import { driveAsync } from "../../lab/simulator/experiment/shrinking.ts";
+import { type Simulate, trialAsync } from "../../lab/simulator/experiment/trial.ts";
 import type { Scenario } from "../../lab/simulator/world/scenario.ts";
 import type { SimulationStep } from "../../lab/simulator/world/step.ts";
 import { TimingWheel } from "../../lab/simulator/world/timing_wheel.ts";
@@ -41,12 +41,12 @@ async function testMutant({
   const run = wire ? withSerialization(simulate) : inMemory(simulate);
   for (let seed = 1; seed <= seeds; seed++) {
     const scenario = scenarioOfSeed(seed);
-    const [violation] = trial(scenario, run).violations;
+    const [violation] = (await trialAsync(scenario, run)).violations;
     if (violation === undefined) continue;
     const { checker, what } = violation;
     const elapsedMs = performance.now() - startMs;
     const found = { name, checker, what, seeds: seed, elapsedMs };
-    return shrinkMs > 0 ? { ...found, ...shrinkFailure(scenario, run, shrinkMs) } : found;
+    return shrinkMs > 0 ? { ...found, ...(await shrinkFailure(scenario, run, shrinkMs)) } : found;
   }
   const elapsedMs = performance.now() - startMs;
   return { name, checker: undefined, what: "no violation found", seeds, elapsedMs };
@@ -69,13 +69,16 @@ function withSerialization(simulate: Simulate): Simulate {
   };
 }
 
-function shrinkFailure(scenario: Scenario, run: Simulate, shrinkMs: number): Partial<MutantResult> {
+async function shrinkFailure(
+  scenario: Scenario,
+  run: Simulate,
+  shrinkMs: number,
+): Promise<Partial<MutantResult>> {
   const endMs = Date.now() + shrinkMs;
-  const result = driveSync(shrink(scenario, { shouldStop: () => Date.now() >= endMs }), (each) =>
-    trial(each, run),
-  )!;
+  const candidates = shrink(scenario, { shouldStop: () => Date.now() >= endMs });
+  const result = (await driveAsync(candidates, (each) => trialAsync(each, run)))!;
   let events = 0;
-  trial(result.scenario, run, { recorder: (step) => (events += isEvent(step) ? 1 : 0) });
+  await trialAsync(result.scenario, run, { recorder: (step) => (events += isEvent(step) ? 1 : 0) });
   return { shrunk: result, events };
 }
 

@@ -6,7 +6,7 @@
 import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { equalBytes } from "../../lib/bytes.ts";
-import { encodeState, equalStates } from "../../crdt/types/entries.ts";
+import { encodeState } from "../../crdt/types/entries.ts";
 import { GSet } from "../../crdt/types/g_set.ts";
 import { seededRandom } from "../../lib/random.ts";
 import type { IdRange } from "../../crdt/reconcile/id_range.ts";
@@ -20,6 +20,7 @@ import {
   STRATEGY_CODES,
 } from "../../crdt/reconcile/strategy.ts";
 import { FIRST_STRATEGY_KIND } from "../../crdt/reconcile/entry_transfer.ts";
+import { equalStates } from "./equal_states.ts";
 import { Highest } from "./highest.ts";
 import { type Link, runExchange } from "./sync_exchange.ts";
 import { runs } from "./runs.ts";

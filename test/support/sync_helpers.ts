@@ -5,7 +5,7 @@
  */
 import { expect } from "vitest";
 import { equalBytes } from "../../lib/bytes.ts";
-import { encodeState, equalStates } from "../../crdt/types/entries.ts";
+import { encodeState } from "../../crdt/types/entries.ts";
 import { randomBelow, type Random } from "../../lib/random.ts";
 import type { Reconcilable } from "../../crdt/reconcile/reconcilable.ts";
 import type { StateDigest } from "../../crdt/reconcile/state_digest.ts";
@@ -15,6 +15,7 @@ import type {
   SyncSession,
   Strategy,
 } from "../../crdt/reconcile/strategy.ts";
+import { equalStates } from "./equal_states.ts";
 import { type Link, type ExchangeStats, runExchange } from "./sync_exchange.ts";
 
 export const WIDE: Limits = { messageBytesMax: 64 * 1024, burstMessagesMax: 16 };

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { classicPayloads } from "../../ui/recording/theory.ts";
+import { classicPayloads } from "./theory.ts";
 import { EXCHANGES, type Exchange } from "../../robots/engine/robot.ts";
 import { type Axis, type Chart, type Panel, plotSvg, type Series } from "./plot.ts";
 import {

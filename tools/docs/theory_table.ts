@@ -7,11 +7,10 @@ import {
   classicProbabilities,
   classicPayloads,
   type SpreadPrediction,
-  lossyProbabilities,
   leadingRounds,
   spread,
   spreadLossy,
-} from "../../ui/recording/theory.ts";
+} from "./theory.ts";
 import { EXCHANGES, type Exchange } from "../../robots/engine/robot.ts";
 import { markdownTable, replaceGeneratedSection } from "./markdown_parts.ts";
 import {
@@ -23,6 +22,7 @@ import {
   WORD_COUNTS,
 } from "./theory_plan.ts";
 import { type TrialResults, type TrialResult, trialKey, type Timing } from "./theory_trials.ts";
+import { lossyProbabilities } from "../../ui/recording/expected_spread.ts";
 
 /** Maximum acceptable ratio of measured to predicted rounds. */
 export const RATIO_MAX = 1.15;

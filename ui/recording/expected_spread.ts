@@ -1,10 +1,20 @@
 /**
  * Models asynchronous gossip, in which robots tick independently and messages have latency. See
- * `theory.ts` for synchronous rounds.
+ * `tools/docs/theory.ts` for synchronous rounds.
  *
  * @module
  */
-import type { TransferProbabilities } from "./theory.ts";
+import type { Exchange } from "../../robots/engine/robot.ts";
+
+/**
+ * Probabilities that an exchange between an informed and an uninformed robot transfers the rumor.
+ */
+export interface TransferProbabilities {
+  /** Probability that the initiator learns the rumor from its peer. */
+  readonly pull: number;
+  /** Probability that the peer learns the rumor from the initiator. */
+  readonly push: number;
+}
 
 export interface SpreadParameters {
   readonly robots: number;
@@ -27,6 +37,17 @@ const STEPS_PER_PERIOD = 20;
 const PULL_MESSAGES = 2;
 /** Number of messages in a push exchange: a summary, a request and an update. */
 const PUSH_MESSAGES = 3;
+
+/**
+ * Returns the transfer probabilities when every message is dropped with probability `loss`. A pull
+ * takes two messages (summary, update) and a push three (summary, request, update).
+ */
+export function lossyProbabilities(exchange: Exchange, loss: number): TransferProbabilities {
+  return {
+    pull: exchange === "push" ? 0 : (1 - loss) ** 2,
+    push: exchange === "pull" ? 0 : (1 - loss) ** 3,
+  };
+}
 
 /**
  * Returns the expected fraction of robots that know a word, sampled every {@linkcode EXPECTED_STEP}

@@ -18,8 +18,8 @@ import {
   EXPECTED_STEP,
   type SpreadParameters,
   expectedShares,
+  lossyProbabilities,
 } from "./expected_spread.ts";
-import { lossyProbabilities } from "./theory.ts";
 
 /** Settings of a real or simulated run. The simulator's `Scenario` satisfies this interface. */
 export interface RunParameters {

@@ -10,8 +10,7 @@ import { UserError } from "../../../lib/platform/user_error.ts";
 import { FileDisk } from "../../../lib/storage/file_disk.ts";
 import { openJournal } from "../../../lib/storage/journal.ts";
 import type { Journal } from "../../../lib/storage/journal_contract.ts";
-import type { ChatEvent } from "./event.ts";
-import { type ChatRecord, decodeRecord, encodeRecord, isEvent } from "./record.ts";
+import { type ChatRecord, decodeRecord, encodeRecord } from "./record.ts";
 
 /** File name of the journal. */
 const JOURNAL_FILE = "chat";
@@ -22,14 +21,14 @@ const JOURNAL_FILE = "chat";
  * @example
  * ```ts
  * import { mkdtempSync } from "node:fs";
- * import { ChatJournal, readJournal } from "./chat_journal.ts";
+ * import { ChatJournal, readRecords } from "./chat_journal.ts";
  * const directory = mkdtempSync("/tmp/chat-");
  * const journal = await ChatJournal.open(directory);
  * const at = { seen: {}, orderMs: 5, wallMs: 5, signature: "" };
  * journal.append({ kind: "message", author: "ann", seq: 1, text: "hello", ...at });
  * await journal.flush(); // The event is now durable.
  * await journal.close();
- * for (const event of readJournal(directory)) console.log(event.author, event.kind); // ann message
+ * for (const record of readRecords(directory)) console.log(record.kind); // message
  * ```
  */
 export class ChatJournal {
@@ -86,11 +85,6 @@ export function* readRecords(directory: string): Generator<ChatRecord, void> {
     );
   }
   yield* decodeAll(new FileDisk(directory).records(JOURNAL_FILE));
-}
-
-/** Reads only the events; see {@linkcode readRecords}. */
-export function readJournal(directory: string): Iterable<ChatEvent> {
-  return readRecords(directory).filter(isEvent);
 }
 
 function* decodeAll(encoded: Iterable<Uint8Array>): Generator<ChatRecord, void> {

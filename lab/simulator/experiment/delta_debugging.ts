@@ -27,9 +27,10 @@ export function* firstThatFails<C>(candidates: Iterable<C>): Trials<C, boolean> 
  * @example
  * ```ts
  * import { minimize } from "./delta_debugging.ts";
- * import { driveSync } from "./shrinking.ts";
+ * import { driveAsync } from "./shrinking.ts";
  * const trials = minimize([1, 2, 3, 4, 5], (left) => [left]);
- * console.log(driveSync(trials, (left) => left.includes(2) && left.includes(5))); // [ 2, 5 ]
+ * const stillFails = async (left: readonly number[]) => left.includes(2) && left.includes(5);
+ * console.log(await driveAsync(trials, stillFails)); // [ 2, 5 ]
  * ```
  */
 export function* minimize<T, C>(

@@ -53,17 +53,7 @@ export function* searchSmaller<Candidate, Failure extends object>(
   return { ...best, attempts };
 }
 
-/** Runs a generator to completion synchronously, passing each yielded value to `respond`. */
-export function driveSync<Request, Response, Result>(
-  generator: Generator<Request, Result, Response>,
-  respond: (request: Request) => Response,
-): Result {
-  let next = generator.next();
-  while (next.done !== true) next = generator.next(respond(next.value));
-  return next.value;
-}
-
-/** Asynchronous version of {@linkcode driveSync}. */
+/** Runs a generator to completion, passing each yielded value to `respond`. */
 export async function driveAsync<Request, Response, Result>(
   generator: Generator<Request, Result, Response>,
   respond: (request: Request) => Promise<Response>,

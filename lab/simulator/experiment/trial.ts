@@ -7,9 +7,9 @@
 import { describeException, NO_EXCEPTION } from "../world/exceptions.ts";
 import type { SimulationOutcome } from "../world/outcome.ts";
 import type { Scenario } from "../world/scenario.ts";
-import { simulate, type SimulateOptions } from "../world/simulate.ts";
+import type { SimulateOptions } from "../world/simulate.ts";
 
-/** A simulator: {@linkcode simulate}, or a variant such as one with an injected bug. */
+/** A simulator: `simulate`, or a variant such as one with an injected bug. */
 export type Simulate = (scenario: Scenario, options?: SimulateOptions) => SimulationOutcome;
 
 /** A simulator that may be asynchronous, because the code under test uses promises. */
@@ -21,19 +21,6 @@ export type SimulateAsync = (
 const NO_TRACE = "0".repeat(16);
 
 /** Runs `scenario`, converting any exception to a violation. */
-export function trial(
-  scenario: Scenario,
-  run: Simulate = simulate,
-  options: SimulateOptions = {},
-): SimulationOutcome {
-  try {
-    return run(scenario, options);
-  } catch (error) {
-    return exceptionOutcome(scenario, error);
-  }
-}
-
-/** Asynchronous version of {@linkcode trial}. */
 export async function trialAsync(
   scenario: Scenario,
   run: SimulateAsync,

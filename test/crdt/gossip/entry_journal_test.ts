@@ -2,7 +2,6 @@
  * Tests that `EntryJournal` restores saved state, batches new entries and stays bounded in size.
  */
 import { describe, expect, it } from "vitest";
-import { equalStates } from "../../../crdt/types/entries.ts";
 import { GCounter } from "../../../crdt/types/g_counter.ts";
 import { GSet } from "../../../crdt/types/g_set.ts";
 import { EntryJournal } from "../../../crdt/gossip/entry_journal.ts";
@@ -10,6 +9,7 @@ import { MemoryDisk } from "../../../lib/storage/disk.ts";
 import { DiskJournal } from "../../../lib/storage/disk_journal.ts";
 import { Reconcilable } from "../../../crdt/reconcile/reconcilable.ts";
 import { FullDisk } from "../../apps/glomers/disks.ts";
+import { equalStates } from "../../support/equal_states.ts";
 
 const FILE = "entries";
 

@@ -5,10 +5,11 @@
  */
 import { describe, expect, test } from "vitest";
 import { ByteWriter } from "../../../lib/bytes.ts";
-import { encodeState, equalStates, joinAll, joinState } from "../../../crdt/types/entries.ts";
+import { encodeState, joinAll, joinState } from "../../../crdt/types/entries.ts";
 import { GSet } from "../../../crdt/types/g_set.ts";
 import { FUTURE_MS_MAX } from "../../../lib/hybrid_logical_clock.ts";
 import { LwwMap } from "../../../crdt/types/lww_map.ts";
+import { equalStates } from "../../support/equal_states.ts";
 import { lwwEntry } from "../../support/lww_entry.ts";
 
 function entryOf(element: string): Uint8Array {
@@ -65,7 +66,7 @@ test("joinAll accepts unsorted entries but rejects duplicate keys", () => {
   expect([...set.elements()]).toEqual(["a", "b"]);
 });
 
-test("equalStates ignores insertion order", () => {
+test("the encoding of a state does not depend on insertion order", () => {
   const a = new GSet();
   const b = new GSet();
   expect(equalStates(a, b)).toBe(true);

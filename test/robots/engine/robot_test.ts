@@ -308,13 +308,6 @@ describe("Robot.receive", () => {
     expect(kinds(runTick(a, QUIET_MS, ALWAYS_FIRST))).toContain("done");
   });
 
-  test("silently ignores an update with a missing dependency", () => {
-    const a = robot({ items: [0], total: 1 });
-    a.replica.merge = () => ({ kind: "gap" });
-    expect(runReceive(a, update(0), 50)).toEqual([]);
-    expect(kinds(runTick(a, QUIET_MS, ALWAYS_FIRST))).toContain("done");
-  });
-
   test("propagates an InvariantViolation with the conflict details", () => {
     const a = robot();
     a.replica.merge = () => {

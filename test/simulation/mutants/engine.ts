@@ -149,7 +149,7 @@ export const ROBOT: readonly Mutant[] = inFile("robots/engine/robot.ts", [
   {
     name: "robot-known-restarts-quiet-period",
     find: 'if (outcome.kind === "applied") {',
-    replace: 'if (outcome.kind !== "gap") {',
+    replace: 'if (outcome.kind !== "refused") {',
     description: "duplicate words restart the quiet period",
   },
   {

@@ -3,7 +3,7 @@ import { cpSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, it } from "vitest";
 
-import { ChatJournal, readJournal } from "../../../../apps/chat/core/chat_journal.ts";
+import { ChatJournal, readRecords } from "../../../../apps/chat/core/chat_journal.ts";
 import type { ChatEvent } from "../../../../apps/chat/core/event.ts";
 import { tempDirectory } from "../../../support/hearsay.ts";
 
@@ -44,16 +44,16 @@ it("returns all events in order after reopening", async () => {
   const journal = await ChatJournal.open(directory);
   expect([...journal.records]).toEqual(EVENTS);
   // The journal is also readable while it is open.
-  expect([...readJournal(directory)]).toEqual(EVENTS);
+  expect([...readRecords(directory)]).toEqual(EVENTS);
   await journal.close();
 });
 
 it("can read and append to a journal written in the current file format", async () => {
   const directory = tempDirectory();
   cpSync(CURRENT_FORMAT_DIR, directory, { recursive: true });
-  expect([...readJournal(directory)]).toEqual(EVENTS);
+  expect([...readRecords(directory)]).toEqual(EVENTS);
   await write(directory);
-  expect([...readJournal(directory)]).toEqual([...EVENTS, ...EVENTS]);
+  expect([...readRecords(directory)]).toEqual([...EVENTS, ...EVENTS]);
 });
 
 it("writes journals in the current file format", async () => {
@@ -66,12 +66,12 @@ it("writes journals in the current file format", async () => {
 
 it("rejects a journal in the first file format", () => {
   const directory = join(import.meta.dirname, "golden/first");
-  expect(() => [...readJournal(directory)]).toThrow('format version must be "2", got "1"');
+  expect(() => [...readRecords(directory)]).toThrow('format version must be "2", got "1"');
 });
 
 it("throws if the directory contains no journal", () => {
   const directory = tempDirectory();
-  expect(() => [...readJournal(directory)]).toThrow(
+  expect(() => [...readRecords(directory)]).toThrow(
     `cannot read ${directory}: not a chat directory (missing file "chat")`,
   );
 });

@@ -1,7 +1,6 @@
 /** Tests CRDT gossip over node messages: batched pushes, anti-entropy repair and idle traffic. */
 import { describe, expect, it } from "vitest";
 
-import { equalStates } from "../../../../crdt/types/entries.ts";
 import { GSet } from "../../../../crdt/types/g_set.ts";
 import { LwwMap } from "../../../../crdt/types/lww_map.ts";
 import { robotId } from "../../../../lib/ids.ts";
@@ -17,6 +16,7 @@ import { decodeMessage } from "../../../../robots/engine/envelope.ts";
 import { STRATEGY_NAMES } from "../../../../crdt/reconcile/strategy.ts";
 import { nodes, trial } from "../../../workbench/parts/trial.ts";
 import { NodeHarness, startInitializedNode } from "../../../lab/node/fixture.ts";
+import { equalStates } from "../../../support/equal_states.ts";
 
 const PEER = robotId("n2");
 const FROM_PEER = { from: PEER, generation: 1, seq: 1 };

@@ -5,7 +5,7 @@ import {
   minimize as trialsOf,
   smallerNumbers,
 } from "../../../../lab/simulator/experiment/delta_debugging.ts";
-import { driveSync } from "../../../../lab/simulator/experiment/shrinking.ts";
+import { driveSync } from "../../../support/drive_sync.ts";
 
 function minimizeSync<T>(
   items: readonly T[],

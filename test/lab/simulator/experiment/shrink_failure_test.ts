@@ -2,8 +2,8 @@
 import { describe, expect, test } from "vitest";
 
 import { shrink } from "../../../../lab/simulator/experiment/shrink.ts";
-import { driveSync } from "../../../../lab/simulator/experiment/shrinking.ts";
-import { type Simulate, trial } from "../../../../lab/simulator/experiment/trial.ts";
+import { driveAsync } from "../../../../lab/simulator/experiment/shrinking.ts";
+import { type Simulate, trialAsync } from "../../../../lab/simulator/experiment/trial.ts";
 import { NO_EXCEPTION } from "../../../../lab/simulator/world/exceptions.ts";
 import type { Violation } from "../../../../lab/simulator/invariants/checker.ts";
 import type { SimulationOutcome } from "../../../../lab/simulator/world/outcome.ts";
@@ -22,7 +22,7 @@ function violations(...checkers: string[]): Violation[] {
 }
 
 function shrinkWith(run: Simulate) {
-  return driveSync(shrink(SCENARIO), (scenario) => trial(scenario, run));
+  return driveAsync(shrink(SCENARIO), (scenario) => trialAsync(scenario, run));
 }
 
 /** Returns `run` unchanged. Exists only to infer the parameter types of an inline function. */
@@ -35,17 +35,17 @@ function outcomeOf(scenario: Scenario, overrides: Partial<SimulationOutcome>): S
 }
 
 describe("shrinking a safety violation", () => {
-  test("reports the original violation even if the shrunk scenario also fails another checker", () => {
+  test("reports the original violation even if the shrunk scenario also fails another checker", async () => {
     const run = simulator((scenario) => {
       const checkers = scenario.robots > 3 ? ["a"] : scenario.robots > 2 ? ["b", "a"] : ["b"];
       return outcomeOf(scenario, { violations: violations(...checkers) });
     });
-    const { scenario, violation } = shrinkWith(run)!;
+    const { scenario, violation } = (await shrinkWith(run))!;
     expect(scenario.robots).toBe(3);
     expect(violation.checker).toBe("a");
   });
 
-  test("truncates the run without turning the failure into a timeout", () => {
+  test("truncates the run without turning the failure into a timeout", async () => {
     const run = simulator((scenario) => {
       const inTime = scenario.words > 8;
       return outcomeOf(scenario, {
@@ -53,28 +53,28 @@ describe("shrinking a safety violation", () => {
         violations: violations("a"),
       });
     });
-    const { scenario } = shrinkWith(run)!;
+    const { scenario } = (await shrinkWith(run))!;
     expect(scenario).toMatchObject({ words: 9, robots: 1, convergenceRoundsMax: 0 });
   });
 });
 
-test("keeps the convergence deadline when shrinking a liveness violation", () => {
+test("keeps the convergence deadline when shrinking a liveness violation", async () => {
   const run = simulator((scenario) =>
     outcomeOf(scenario, {
       virtualMs: deadlineMs(scenario),
       violations: scenario.robots > 1 ? violations("convergence") : [],
     }),
   );
-  const { scenario } = shrinkWith(run)!;
+  const { scenario } = (await shrinkWith(run))!;
   expect(scenario).toMatchObject({ robots: 2, words: 1, convergenceRoundsMax: 50 });
 });
 
-test("shrinks a scenario that throws an exception", () => {
+test("shrinks a scenario that throws an exception", async () => {
   const run = simulator((scenario) => {
     if (scenario.words > 2) throw new TypeError("no");
     return outcomeOf(scenario, {});
   });
-  const { scenario, violation } = shrinkWith(run)!;
+  const { scenario, violation } = (await shrinkWith(run))!;
   expect(scenario).toMatchObject({ words: 3, robots: 1 });
   expect(violation).toMatchObject({
     checker: NO_EXCEPTION,
@@ -82,7 +82,7 @@ test("shrinks a scenario that throws an exception", () => {
   });
 });
 
-test("returns undefined for a passing scenario", () => {
+test("returns undefined for a passing scenario", async () => {
   const run = simulator((scenario) => outcomeOf(scenario, {}));
-  expect(shrinkWith(run)).toBeUndefined();
+  expect(await shrinkWith(run)).toBeUndefined();
 });

@@ -5,12 +5,12 @@
 import { describe, expect, test } from "vitest";
 
 import { shrink } from "../../../../../lab/simulator/experiment/shrink.ts";
-import { driveSync } from "../../../../../lab/simulator/experiment/shrinking.ts";
 import { DEFAULT_SCENARIO, type Scenario } from "../../../../../lab/simulator/world/scenario.ts";
 import type { SimulationStep } from "../../../../../lab/simulator/world/step.ts";
 import { swarmScenario } from "../../../../../lab/simulator/world/swarm.ts";
 import { simulateSystem } from "../../../../../lab/simulator/world/system/simulate_system.ts";
 import { counterSystem } from "../../../../../docs/examples/counter.ts";
+import { driveSync } from "../../../../support/drive_sync.ts";
 import { runs } from "../../../../support/runs.ts";
 
 const SEEDS = runs(200, 5000);

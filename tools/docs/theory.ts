@@ -9,16 +9,10 @@
  * @module
  */
 import type { Exchange } from "../../robots/engine/robot.ts";
-
-/**
- * Probabilities that an exchange between an informed and an uninformed robot transfers the rumor.
- */
-export interface TransferProbabilities {
-  /** Probability that the initiator learns the rumor from its peer. */
-  readonly pull: number;
-  /** Probability that the peer learns the rumor from the initiator. */
-  readonly push: number;
-}
+import {
+  lossyProbabilities,
+  type TransferProbabilities,
+} from "../../ui/recording/expected_spread.ts";
 
 /** Expected spread of a rumor, round by round. */
 export interface SpreadPrediction {
@@ -47,17 +41,6 @@ export function classicProbabilities(exchange: Exchange, loss: number): Transfer
   return {
     pull: exchange === "push" ? 0 : 1 - loss,
     push: exchange === "pull" ? 0 : 1 - loss,
-  };
-}
-
-/**
- * Returns the transfer probabilities when every message is dropped with probability `loss`. A pull
- * takes two messages (summary, update) and a push three (summary, request, update).
- */
-export function lossyProbabilities(exchange: Exchange, loss: number): TransferProbabilities {
-  return {
-    pull: exchange === "push" ? 0 : (1 - loss) ** 2,
-    push: exchange === "pull" ? 0 : (1 - loss) ** 3,
   };
 }
 

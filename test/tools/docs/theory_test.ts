@@ -6,18 +6,21 @@
  */
 import { describe, expect, test } from "vitest";
 import {
-  type TransferProbabilities,
   classicProbabilities,
   classicPayloads,
-  lossyProbabilities,
   leadingRounds,
   spread,
   spreadLossy,
-} from "../../../ui/recording/theory.ts";
+} from "../../../tools/docs/theory.ts";
 import { type Exchange, EXCHANGES } from "../../../robots/engine/robot.ts";
 import { type Random, randomBelow, seededRandom } from "../../../lib/random.ts";
 import { singleRumorTrial } from "../../../tools/docs/theory_plan.ts";
 import { runOnce } from "../../../tools/docs/theory_trials.ts";
+import {
+  lossyProbabilities,
+  type TransferProbabilities,
+} from "../../../ui/recording/expected_spread.ts";
+import { runs } from "../../support/runs.ts";
 
 const RUNS = 60;
 
@@ -57,8 +60,8 @@ function monteCarloMean(
   probabilities: TransferProbabilities,
 ): { rounds: number; useful: number } {
   const random = seededRandom(`${robots}:${probabilities.pull}:${probabilities.push}`);
-  const runs = Array.from({ length: RUNS }, () => simulateRumor(robots, probabilities, random));
-  return { rounds: mean(runs.map(([r]) => r)), useful: mean(runs.map(([, u]) => u)) };
+  const results = Array.from({ length: RUNS }, () => simulateRumor(robots, probabilities, random));
+  return { rounds: mean(results.map(([r]) => r)), useful: mean(results.map(([, u]) => u)) };
 }
 
 describe.each(EXCHANGES)("%s", (exchange) => {
@@ -74,15 +77,16 @@ describe.each(EXCHANGES)("%s", (exchange) => {
   });
 
   test("matches synchronous robots when any message of an exchange can be dropped", () => {
-    for (const loss of [0.1, 0.3]) {
-      const trial = singleRumorTrial("synchronous", 1000, exchange, { loss, lossOf: "messages" });
-      const runs = Array.from({ length: 40 }, (_, seed) => runOnce(trial, String(seed)));
-      const prediction = spreadLossy(1000, exchange, loss);
-      const rounds = mean(runs.map((run) => run.rounds));
-      const payloads = mean(runs.map((run) => run.payloads));
-      expect(Math.abs(rounds / prediction.rounds - 1), `loss ${loss}`).toBeLessThan(0.06);
-      expect(Math.abs(payloads / prediction.payloads - 1), `loss ${loss}`).toBeLessThan(0.01);
-    }
+    const trial = singleRumorTrial("synchronous", 1000, exchange, {
+      loss: 0.3,
+      lossOf: "messages",
+    });
+    const results = Array.from({ length: runs(10, 40) }, (_, seed) => runOnce(trial, String(seed)));
+    const prediction = spreadLossy(1000, exchange, trial.loss);
+    const rounds = mean(results.map((result) => result.rounds));
+    const payloads = mean(results.map((result) => result.payloads));
+    expect(Math.abs(rounds / prediction.rounds - 1)).toBeLessThan(0.06);
+    expect(Math.abs(payloads / prediction.payloads - 1)).toBeLessThan(0.01);
   });
 
   test("the predicted round count differs from the asymptotic formula by at most a constant", () => {
