@@ -6,17 +6,14 @@ import { globSync, readFileSync } from "node:fs";
 import { join, posix, sep } from "node:path";
 import { describe, expect, it } from "vitest";
 
-import { type Files, violationsOf } from "./support/architecture.ts";
+import { type Files, RULES, SOURCES, violationsOf } from "./support/architecture.ts";
 
 const ROOT = join(import.meta.dirname, "..");
 
 function project(): Files {
-  const paths = globSync(
-    "{robots,coordinator,apps,cli,tools,proto,test,bench,bin,docs}/**/*.{ts,mjs,js}",
-    {
-      cwd: ROOT,
-    },
-  );
+  const paths = globSync(`{${SOURCES.join()},tools,test,bench,bin,docs}/**/*.{ts,mjs,js}`, {
+    cwd: ROOT,
+  });
   const files = paths.map((path) => [
     path.replaceAll(sep, "/"),
     readFileSync(join(ROOT, path), "utf8"),
@@ -50,53 +47,37 @@ describe("project architecture", () => {
     expect(files.size).toBeGreaterThan(100);
   });
 
+  it("has a row in the table for every directory that the package is built from", () => {
+    const config = readFileSync(join(ROOT, "tsconfig.package.json"), "utf8");
+    const built = JSON.parse(/"include": (\[.*?\])/s.exec(config)![1]!) as string[];
+    expect(SOURCES.toSorted()).toEqual([...built, "proto"].sort());
+  });
+
+  it("has every directory and layer that the table names", () => {
+    const named = RULES.flatMap(({ directory, mayImport, layers }) => [
+      directory,
+      ...mayImport,
+      ...layers.map((layer) => `${directory}/${layer}`),
+    ]);
+    expect(named.filter((path) => globSync(path, { cwd: ROOT }).length === 0)).toEqual([]);
+  });
+
   it("has no rule violations", () => {
     expect(violationsOf(files)).toEqual([]);
   });
 });
 
 describe("import rules", () => {
-  const directories = ["crdt", "reconcile", "engine", "transport", "faults", "runtime", "secret"];
-  const pairs = directories.flatMap((low, i) =>
-    directories.slice(i + 1).map((high) => [low, high] as const),
-  );
-
-  it.each(pairs)("forbids %s from importing %s and allows the reverse", (low, high) => {
-    const a = `robots/${low}/a.ts`;
-    const b = `robots/${high}/b.ts`;
-    expect(check({ [a]: `import { x } from "../${high}/b.ts";`, [b]: "" })).toEqual([
-      `${a}: must not import ${b}`,
-    ]);
-    expect(check({ [b]: `import { x } from "../${low}/a.ts";`, [a]: "" })).toEqual([]);
-  });
-
   it.each([
-    `import type { X } from "../engine/b.ts";`,
-    `export { x } from "../engine/b.ts";`,
-    `export * from "../engine/b.ts";`,
-    `type X = import("../engine/b.ts").X;`,
-    `function f(x: import("../engine/b.ts").X[]) {}`,
-    `const x = await import("../engine/b.ts");`,
+    `import type { X } from "../gossip/b.ts";`,
+    `export { x } from "../gossip/b.ts";`,
+    `export * from "../gossip/b.ts";`,
+    `type X = import("../gossip/b.ts").X;`,
+    `function f(x: import("../gossip/b.ts").X[]) {}`,
+    `const x = await import("../gossip/b.ts");`,
   ])("rejects a module that imports a higher layer: %s", (source) => {
-    expect(check({ "robots/crdt/a.ts": source, "robots/engine/b.ts": "" })).toEqual([
-      "robots/crdt/a.ts: must not import robots/engine/b.ts",
-    ]);
-  });
-
-  it("forbids apps from importing each other and robots/ from importing coordinator/", () => {
-    expect(
-      check({
-        "apps/chat/a.ts": `import { x } from "../../robots/mesh/b.ts"; import "../scores/e.ts";`,
-        "apps/scores/e.ts": "",
-        "robots/mesh/b.ts": `import { x } from "../../coordinator/run/c.ts";`,
-        "robots/mod.ts": `export * from "./mesh/b.ts";`,
-        "coordinator/run/c.ts": `import "../../robots/mod.ts"; import "../../robots/crdt/d.ts";`,
-        "robots/crdt/d.ts": "",
-      }),
-    ).toEqual([
-      "apps/chat/a.ts: must not import apps/scores/e.ts",
-      "robots/mesh/b.ts: import cycle: robots/mesh/b.ts -> coordinator/run/c.ts -> robots/mod.ts -> robots/mesh/b.ts",
-      "robots/mesh/b.ts: must not import coordinator/run/c.ts",
+    expect(check({ "crdt/types/a.ts": source, "crdt/gossip/b.ts": "" })).toEqual([
+      "crdt/types/a.ts: must not import crdt/gossip/b.ts",
     ]);
   });
 
@@ -105,47 +86,40 @@ describe("import rules", () => {
     ["tools", "cli"],
     ["cli", "apps/chat"],
     ["apps/chat", "apps/chat/core"],
-    ["apps/chat", "coordinator/workbench"],
-    ["coordinator/workbench/challenges", "coordinator/workbench"],
-    ["coordinator/workbench", "coordinator/simulator"],
-    ["coordinator/simulator", "coordinator/run"],
-    ["coordinator/run", "coordinator/ui"],
-    ["coordinator/ui", "robots/process"],
+    ["apps/chat", "lab/workbench"],
+    ["lab/workbench", "lab/simulator"],
+    ["lab/simulator/world", "lab/simulator/invariants"],
+    ["lab/workbench", "coordinator"],
+    ["coordinator", "ui"],
+    ["ui", "robots/process"],
+    ["robots/process", "robots/redis"],
+    ["mesh/replication", "mesh/dots"],
+    ["mesh", "lib/platform"],
   ])("allows %s to import %s, but not the other way around", (high, low) => {
     expect(allowsImport(high, low)).toBe(true);
     expect(allowsImport(low, high)).toBe(false);
   });
 
   it.each([
-    ["apps/scores/core", "coordinator/ui"],
-    ["coordinator/simulator/invariants", "coordinator/run/policy"],
-  ])("forbids %s from importing %s even though the layer order would allow it", (from, to) => {
+    ["apps/chat", "apps/scores"],
+    ["apps/scores/core", "ui"],
+    ["lab/checkers", "robots/engine"],
+    ["lab/simulator/invariants", "coordinator/policy"],
+    ["mesh", "robots/engine"],
+    ["robots", "mesh"],
+    ["robots", "crdt/types"],
+    ["mesh/dots", "lib/platform"],
+  ])("forbids %s from importing %s", (from, to) => {
     expect(allowsImport(from, to)).toBe(false);
   });
 
-  it("forbids a top-level coordinator file from importing a file inside a layer", () => {
-    const files = { "coordinator/a.ts": `import "./run/b.ts";`, "coordinator/run/b.ts": "" };
-    expect(check(files)).toEqual(["coordinator/a.ts: must not import coordinator/run/b.ts"]);
-  });
-
-  it("rejects protobuf imports in pure modules and in layers below the transport layer", () => {
+  it("rejects protobuf imports in pure modules", () => {
     const gen = { "proto/gen/hearsay.js": "" };
     const source = `import { hearsay } from "../../proto/gen/hearsay.js";`;
     expect(check({ ...gen, "robots/engine/a.ts": source })).toEqual([
       "robots/engine/a.ts: must not import proto/gen/hearsay.js",
     ]);
     expect(check({ ...gen, "robots/transport/a.ts": source })).toEqual([]);
-    expect(
-      check({ ...gen, "coordinator/workbench/checkers/a.ts": source.replace("../", "../../") }),
-    ).toEqual(["coordinator/workbench/checkers/a.ts: must not import proto/gen/hearsay.js"]);
-  });
-
-  it("rejects checkers that import other coordinator code", () => {
-    const source = `import "../../run/run.ts"; import "../../../robots/engine/b.ts";`;
-    const others = { "coordinator/run/run.ts": "", "robots/engine/b.ts": "" };
-    expect(check({ "coordinator/workbench/checkers/a.ts": source, ...others })).toEqual([
-      "coordinator/workbench/checkers/a.ts: must not import coordinator/run/run.ts",
-    ]);
   });
 
   it("rejects source files that import tests or benchmarks", () => {
@@ -162,22 +136,22 @@ describe("import rules", () => {
   it("reports indirect import cycles and unresolved imports", () => {
     expect(
       check({
-        "robots/crdt/a.ts": `import "./b.ts";`,
-        "robots/crdt/b.ts": `import type { C } from "./c.ts";`,
-        "robots/crdt/c.ts": `import "./a.ts"; import "./none.ts";`,
+        "crdt/types/a.ts": `import "./b.ts";`,
+        "crdt/types/b.ts": `import type { C } from "./c.ts";`,
+        "crdt/types/c.ts": `import "./a.ts"; import "./none.ts";`,
       }),
     ).toEqual([
-      "robots/crdt/a.ts: import cycle: robots/crdt/a.ts -> robots/crdt/b.ts -> robots/crdt/c.ts -> robots/crdt/a.ts",
-      "robots/crdt/c.ts: cannot resolve robots/crdt/none.ts",
+      "crdt/types/a.ts: import cycle: crdt/types/a.ts -> crdt/types/b.ts -> crdt/types/c.ts -> crdt/types/a.ts",
+      "crdt/types/c.ts: cannot resolve crdt/types/none.ts",
     ]);
   });
 
   it.each(["./b", "./b.js", "."])(
     "rejects an import without the .ts extension: %s",
     (specifier) => {
-      const files = { "robots/crdt/a.ts": `import "${specifier}";`, "robots/crdt/b.ts": "" };
+      const files = { "crdt/types/a.ts": `import "${specifier}";`, "crdt/types/b.ts": "" };
       expect(check(files)).toEqual([
-        `robots/crdt/a.ts: import must include the source file extension: ${specifier}`,
+        `crdt/types/a.ts: import must include the source file extension: ${specifier}`,
       ]);
     },
   );
@@ -209,7 +183,7 @@ describe("pure modules", () => {
     ["Math.random", "const text = `${Math.random()}`;"],
   ])("rejects a pure module that uses %s: %s", (name, source) => {
     expect(check({ [path]: source })).toEqual([`${path}: a pure module must not use ${name}`]);
-    expect(check({ "robots/runtime/a.ts": source })).toEqual([]);
+    expect(check({ "robots/process/a.ts": source })).toEqual([]);
   });
 
   it.each([
@@ -228,12 +202,7 @@ describe("pure modules", () => {
   it.each(["node:fs", "node:crypto", "ioredis", "pino"])(
     "rejects a pure module that imports %s",
     (specifier) => {
-      for (const directory of [
-        "robots/crdt",
-        "robots/reconcile",
-        "robots/engine",
-        "coordinator/workbench/checkers",
-      ]) {
+      for (const directory of ["crdt/types", "crdt/reconcile", "robots/engine", "lab/checkers"]) {
         const source = `import type { x } from "${specifier}";`;
         expect(check({ [`${directory}/a.ts`]: source })).toEqual([
           `${directory}/a.ts: a pure module must not import ${specifier}`,
@@ -254,7 +223,7 @@ describe("big-integer JSON rule", () => {
   it.each(["JSON.parse(line);", "const text = JSON.stringify(body);"])(
     "rejects %s in code that handles node messages",
     (source) => {
-      const path = "coordinator/workbench/a.ts";
+      const path = "lab/workbench/a.ts";
       expect(check({ [path]: source })).toEqual([
         `${path}: use parseJson and stringifyJson instead of JSON, which rounds big integers`,
       ]);
@@ -268,7 +237,7 @@ describe("Redis key rule", () => {
     "rejects the hard-coded Redis key %s outside keys.ts",
     (text) => {
       expect(check({ "coordinator/a.ts": `const key = ${text};` })).toHaveLength(1);
-      expect(check({ "robots/runtime/a.ts": `const key = ${text};` })).toHaveLength(1);
+      expect(check({ "robots/process/a.ts": `const key = ${text};` })).toHaveLength(1);
       expect(check({ "apps/chat/a.ts": `const key = ${text};` })).toHaveLength(1);
       expect(check({ "cli/a.ts": `const key = ${text};` })).toHaveLength(1);
       expect(check({ "robots/redis/keys.ts": `const key = ${text};` })).toEqual([]);
@@ -315,8 +284,8 @@ describe("file conventions", () => {
 
   it("requires a @module header in source files", () => {
     for (const header of ["", "// @module\n", "/** Not here. */\n/** @module */\n"]) {
-      expect(check({ "robots/crdt/a.ts": "f();" }, header)).toEqual([
-        "robots/crdt/a.ts: must begin with a @module doc comment",
+      expect(check({ "crdt/types/a.ts": "f();" }, header)).toEqual([
+        "crdt/types/a.ts: must begin with a @module doc comment",
       ]);
     }
     expect(check({ "apps/chat/a.ts": "", "cli/a.ts": "" }, "")).toHaveLength(2);

@@ -3,84 +3,59 @@
  *
  * @module
  */
+import { readFileSync } from "node:fs";
 import { posix } from "node:path";
 import { readSyntax, type Syntax } from "./syntax.ts";
 
-/** Layers from lowest to highest. A layer may import only from lower layers. */
-const LAYERS: readonly (readonly string[])[] = [
-  ["robots/errors.ts"],
-  ["robots/crdt"],
-  ["robots/reconcile"],
-  ["robots/engine"],
-  ["robots/platform"],
-  ["robots/storage"],
-  ["robots/transport"],
-  ["robots/faults"],
-  ["robots/runtime"],
-  ["robots/node"],
-  ["robots/gossip"],
-  // Directories in the same layer must not import each other.
-  ["robots/secret", "robots/mesh"],
-  ["robots/redis", "robots/mod.ts"],
-  ["robots/process"],
-  ["robots/main.ts"],
-  ["coordinator/ui/terminal", "coordinator/ui/web"],
-  ["coordinator/ui"],
-  ["coordinator/run/policy"],
-  ["coordinator/run/bullmq", "coordinator/run/observe", "coordinator/run/redis_server"],
-  ["coordinator/run/host"],
-  ["coordinator/run/nemesis"],
-  ["coordinator/run/watch"],
-  ["coordinator/run"],
-  ["coordinator/clock"],
-  ["coordinator/simulator/invariants"],
-  ["coordinator/simulator/world"],
-  ["coordinator/simulator/cluster"],
-  ["coordinator/simulator/deployment"],
-  ["coordinator/simulator/mesh"],
-  ["coordinator/simulator/experiment"],
-  ["coordinator/simulator"],
-  ["coordinator/workbench/checkers"],
-  ["coordinator/workbench"],
-  ["coordinator/workbench/challenges"],
-  ["coordinator/testing"],
-  ["apps/chat", "apps/glomers", "apps/scores"],
-  ["cli"],
+/** A row of the table of directories in ARCHITECTURE.md. */
+export interface DirectoryRule {
+  /** The directory, in which `*` matches any one name. */
+  readonly directory: string;
+  readonly mayImport: readonly string[];
+  /** Subdirectories and files, from the lowest layer to the highest. */
+  readonly layers: readonly string[];
+}
+
+export const RULES: readonly DirectoryRule[] = parseRules(
+  readFileSync(new URL("../../ARCHITECTURE.md", import.meta.url), "utf8"),
+);
+
+/** The top-level directories of the table. Code outside them may import from any of them. */
+export const SOURCES: readonly string[] = [
+  ...new Set(RULES.map(({ directory }) => directory.split("/")[0]!)),
 ];
 
-/**
- * Source directories that are part of the published package. Code in tools/ and bench/ may import
- * from any of them.
- */
-const SOURCES = ["robots", "coordinator", "apps", "cli"];
-
-/**
- * Directories of core application logic. Each may import only from itself, robots/ and the
- * generated protobuf code.
- */
-const APP_CORES = ["apps/chat/core", "apps/glomers", "apps/scores/core"];
-
-/** Generated wire format code, available only to the transport layer and above. */
+/** Generated wire format code. */
 const WIRE = "proto/gen";
-const WIRE_LAYER = layerOf("robots/transport");
-
-/** Data types and interfaces that checkers may import. */
-const CONTRACTS = ["robots/errors.ts", "robots/crdt", "robots/reconcile", "robots/engine"];
 
 /** Modules that must not use clocks, unseeded randomness or I/O. */
 const PURE_MODULES = [
-  ...CONTRACTS,
-  "coordinator/workbench/checkers",
-  "coordinator/simulator/invariants",
-  "coordinator/run/policy",
+  "lib/*.ts",
+  "robots/engine",
+  "robots/secret/bitset*.ts",
   "robots/secret/winner_protocol.ts",
+  "robots/secret/write_once_map.ts",
+  "mesh/dots",
+  "crdt/types",
+  "crdt/reconcile",
+  "crdt/gossip/state_replica.ts",
+  "coordinator/policy",
+  "lab/checkers",
+  "lab/simulator/invariants",
 ];
 
-/**
- * Directories that contain correctness checkers. They may import the types and interfaces of the
- * system under test, but not its implementation.
- */
-const CHECKERS = ["coordinator/workbench/checkers", "coordinator/simulator/invariants"];
+/** Modules that perform I/O or depend on the wire format. Pure modules must not import them. */
+const IMPURE_MODULES = [
+  WIRE,
+  "lib/checksum.ts",
+  "lib/events.ts",
+  "lib/faults",
+  "lib/platform",
+  "lib/storage",
+  "lib/transport",
+  "robots/engine/driver.ts",
+  "robots/engine/envelope.ts",
+];
 
 /** Packages that pure modules may import. */
 const PURE_PACKAGES = ["pure-rand"];
@@ -111,10 +86,10 @@ const IMPURE_GLOBALS = [
 ];
 
 /**
- * Directories that handle JSON from third-party nodes. They must use `robots/engine/json.ts`, which
+ * Directories that handle JSON from third-party nodes. They must use `lib/json.ts`, which
  * preserves big integers.
  */
-const EXACT_JSON_DIRECTORIES = ["robots/node", "apps/glomers", "coordinator/workbench"];
+const EXACT_JSON_DIRECTORIES = ["lab/node", "lab/checkers", "lab/workbench", "apps/glomers"];
 
 /** The only file allowed to build Redis key names. */
 const REDIS_KEYS_FILE = "robots/redis/keys.ts";
@@ -154,7 +129,7 @@ export function violationsOf(files: Files): string[] {
   return [
     ...parsed.flatMap((file) => [
       ...checkConventions(file),
-      ...(isIn(file.path, PURE_MODULES) ? checkPurity(file) : []),
+      ...(isPure(file.path) ? checkPurity(file) : []),
       ...checkKeyNames(file),
       ...checkJsonUsage(file),
       ...file.syntax.imports.flatMap(({ specifier }) => checkImport(file.path, specifier, files)),
@@ -216,15 +191,30 @@ function mayImport(path: string, target: string): boolean {
   // Documentation tools share polling, port and pseudo-terminal helpers with the tests.
   if (isIn(target, ["test"])) return isIn(path, ["test", "tools"]);
   if (isIn(target, ["bench"])) return isIn(path, ["test", "bench"]);
-  if (!isIn(path, SOURCES)) return true;
-  const layer = layerOf(path);
-  if (isIn(target, [WIRE])) return layer >= WIRE_LAYER && !isIn(path, PURE_MODULES);
-  const targetLayer = layerOf(target);
-  if (targetLayer < 0) return false;
-  const core = APP_CORES.find((directory) => isIn(path, [directory]));
-  if (core !== undefined) return isIn(target, [core, "robots"]);
-  if (directoryOf(path) === directoryOf(target)) return true;
-  return isIn(path, CHECKERS) ? isIn(target, CONTRACTS) : targetLayer < layer;
+  if (isPure(path) && isIn(target, IMPURE_MODULES)) return false;
+  return RULES.every((rule) => {
+    const directory = patternOf(rule.directory).exec(path)?.[0];
+    if (directory === undefined) return true;
+    if (!isIn(target, [directory])) return isIn(target, rule.mayImport);
+    const layerOf = (file: string): number =>
+      rule.layers.indexOf(file.slice(directory.length + 1).split("/")[0]!);
+    return layerOf(path) < 0 || layerOf(target) <= layerOf(path);
+  });
+}
+
+/** Reads the table in the section "Directories". */
+function parseRules(page: string): DirectoryRule[] {
+  const section = page.split(/^## /m).find((each) => each.startsWith("Directories\n")) ?? "";
+  const pathsIn = (cell = ""): string[] =>
+    [...cell.matchAll(/`(.+?)\/?`/g)].map(([, path]) => path!);
+  return (section.match(/^\| `.*/gm) ?? []).map((row) => {
+    const [, directory, , imports, layers] = row.split("|");
+    return {
+      directory: pathsIn(directory)[0]!,
+      mayImport: pathsIn(imports),
+      layers: pathsIn(layers),
+    };
+  });
 }
 
 /** Finds direct and indirect import cycles, including type-only imports. */
@@ -293,21 +283,17 @@ function isGenerated(path: string): boolean {
   return isIn(path, [WIRE]);
 }
 
-function isIn(path: string, directories: readonly string[]): boolean {
-  return directories.some((directory) => path === directory || path.startsWith(`${directory}/`));
+function isPure(path: string): boolean {
+  return isIn(path, PURE_MODULES) && !isIn(path, IMPURE_MODULES);
 }
 
-/** Returns the deepest directory in `LAYERS` that contains `path`. */
-function directoryOf(path: string): string | undefined {
-  return LAYERS.flat()
-    .filter((directory) => isIn(path, [directory]))
-    .sort((a, b) => b.length - a.length)[0];
+function isIn(path: string, patterns: readonly string[]): boolean {
+  return patterns.some((pattern) =>
+    pattern.includes("*") ? patternOf(pattern).test(path) : `${path}/`.startsWith(`${pattern}/`),
+  );
 }
 
-/** Returns the layer index of `path`, or -1 if it belongs to no layer. */
-function layerOf(path: string): number {
-  const directory = directoryOf(path);
-  return directory === undefined
-    ? -1
-    : LAYERS.findIndex((directories) => directories.includes(directory));
+/** Matches the file or directory `pattern` at the start of a path. */
+function patternOf(pattern: string): RegExp {
+  return new RegExp(`^${pattern.replaceAll(".", "\\.").replaceAll("*", "[^/]*")}(?=/|$)`);
 }
