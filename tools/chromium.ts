@@ -1,13 +1,18 @@
 /**
- * Launches a headless browser for tests, screenshots and benchmarks. On Debian and Ubuntu, unpacks
- * the distribution's Chromium into `.cache`. Other systems need Chrome installed.
+ * Launches a headless browser for tests, screenshots and benchmarks. Prefers a Chromium on PATH. On
+ * Debian and Ubuntu, falls back to unpacking the distribution's Chromium into `.cache`. Other
+ * systems need Chromium or Chrome installed.
  *
  * @module
  */
-import { execFile } from "node:child_process";
 import { join } from "node:path";
-import { promisify } from "node:util";
-import { type Browser, type BrowserContextOptions, chromium, type Page } from "playwright-core";
+import {
+  type Browser,
+  type BrowserContextOptions,
+  chromium,
+  type LaunchOptions,
+  type Page,
+} from "playwright-core";
 
 import { libraryDirectories } from "../coordinator/redis_server/binary.ts";
 import { unpackProgram } from "../coordinator/redis_server/debian_packages.ts";
@@ -16,6 +21,15 @@ import { writeAtomically } from "../lib/storage/write_atomically.ts";
 
 const CACHE_DIR = join(import.meta.dirname, "../.cache");
 const PROGRAM = "usr/lib/chromium/chromium-headless-shell";
+
+/** Executable names in order of preference. The headless shell starts fastest. */
+const NAMES_ON_PATH = ["chromium-headless-shell", "chromium", "chromium-browser"];
+
+/**
+ * apt downloads a dependency only if it is not installed. chromium-common is named explicitly,
+ * because the browser looks for that package's data files next to its own executable.
+ */
+const PACKAGES = ["chromium-headless-shell", "chromium-common", "fonts-open-sans"];
 
 /** Returns a fontconfig file with a single font, so that screenshots match across machines. */
 function fontConfig(root: string): string {
@@ -29,20 +43,44 @@ export interface WatchedPage {
   readonly errors: readonly string[];
 }
 
+/** A browser that has rendered a page, and the options that launched it. */
+export interface LaunchedBrowser {
+  readonly browser: Browser;
+  readonly options: LaunchOptions;
+}
+
 /** Launches a browser. The caller must close it. */
 export async function startChromium(): Promise<Browser> {
-  if (findOnPath("apt-get", process.env) === undefined) {
-    return chromium.launch({ channel: "chrome" });
+  return (await launchFirstWorking(process.env, CACHE_DIR)).browser;
+}
+
+/**
+ * Launches the first browser that can render a page: one on `env.PATH`, the one in `cacheDir`, or
+ * a new download. A browser that fails is reported on stderr.
+ *
+ * @throws Error if no browser works.
+ */
+export async function launchFirstWorking(
+  env: NodeJS.ProcessEnv,
+  cacheDir: string,
+): Promise<LaunchedBrowser> {
+  for (const name of NAMES_ON_PATH) {
+    const executablePath = findOnPath(name, env);
+    const launched =
+      executablePath && (await launch({ executablePath }).catch(warn(executablePath)));
+    if (launched) return launched;
   }
-  const root = join(CACHE_DIR, "chromium");
-  if (!isExecutable(join(root, PROGRAM))) await unpackChromium();
-  const fonts = join(root, "fonts.conf");
-  await writeAtomically(fonts, Buffer.from(fontConfig(root)), `${process.pid}`);
-  return chromium.launch({
-    executablePath: join(root, PROGRAM),
-    args: ["--font-render-hinting=none"],
-    env: { ...libraryEnvironment(root), FONTCONFIG_FILE: fonts },
-  });
+  const root = join(cacheDir, "chromium");
+  const cached = await tryUnpacked(root);
+  if (cached !== undefined) return cached;
+  if (findOnPath("apt-get", env) === undefined) return launch({ channel: "chrome" });
+  const runs = async (directory: string): Promise<boolean> => {
+    const launched = await tryUnpacked(directory);
+    await launched?.browser.close();
+    return launched !== undefined;
+  };
+  await unpackProgram({ cacheDir, directoryName: "chromium", packages: [PACKAGES], runs }, env);
+  return launchUnpacked(root);
 }
 
 /** Opens a new page and collects its errors. */
@@ -59,19 +97,42 @@ export async function openWatched(
   return { page, errors };
 }
 
-async function unpackChromium(): Promise<void> {
-  await unpackProgram({
-    cacheDir: CACHE_DIR,
-    directoryName: "chromium",
-    packages: [["chromium-headless-shell", "fonts-open-sans"]],
-    runs: async (root) => {
-      const options = { env: libraryEnvironment(root), timeout: 10_000 };
-      return promisify(execFile)(join(root, PROGRAM), ["--version"], options).then(
-        () => true,
-        () => false,
-      );
-    },
+/** Launches a browser and renders a page, because a broken one can still print its version. */
+async function launch(given: LaunchOptions): Promise<LaunchedBrowser> {
+  const options = { ...given, args: ["--font-render-hinting=none"] };
+  const browser = await chromium.launch(options);
+  try {
+    const page = await browser.newPage();
+    await page.setContent("<span>hearsay</span>");
+    const box = await page.locator("span").boundingBox();
+    if (!box?.width) throw new Error("the browser renders no text");
+    await page.close();
+    return { browser, options };
+  } catch (error) {
+    await browser.close();
+    throw error;
+  }
+}
+
+async function tryUnpacked(root: string): Promise<LaunchedBrowser | undefined> {
+  const program = join(root, PROGRAM);
+  return isExecutable(program) ? launchUnpacked(root).catch(warn(program)) : undefined;
+}
+
+async function launchUnpacked(root: string): Promise<LaunchedBrowser> {
+  const fonts = join(root, "fonts.conf");
+  await writeAtomically(fonts, Buffer.from(fontConfig(root)), `${process.pid}`);
+  return launch({
+    executablePath: join(root, PROGRAM),
+    env: { ...libraryEnvironment(root), FONTCONFIG_FILE: fonts },
   });
+}
+
+function warn(program: string): (error: Error) => undefined {
+  return (error) => {
+    console.error(`cannot render a page with ${program}: ${error.message.split("\n")[0]}`);
+    return undefined;
+  };
 }
 
 function libraryEnvironment(root: string): NodeJS.ProcessEnv {
