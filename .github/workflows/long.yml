@@ -10,9 +10,13 @@ permissions:
 
 jobs:
   test:
-    name: All tests with full seed ranges
+    name: All tests with full seed ranges, shard ${{ matrix.shard }}
     runs-on: ubuntu-latest
     timeout-minutes: 240
+    strategy:
+      fail-fast: false
+      matrix:
+        shard: [1, 2, 3, 4, 5, 6]
     steps:
       - uses: actions/checkout@v6
         with:
@@ -22,4 +26,4 @@ jobs:
           node-version: "26"
           cache: npm
       - name: Test
-        run: npm run test:long
+        run: npm run test:long -- --shard ${{ matrix.shard }}/${{ strategy.job-total }}
