@@ -1,4 +1,7 @@
+import { join } from "node:path";
 import { defineConfig } from "vitest/config";
+
+import { TimeReporter } from "./test/support/time_reporter.ts";
 
 const SMOKE = ["test/smoke/*_test.ts"];
 const E2E = ["test/e2e/**/*_test.ts", "test/**/*_{e2e,slow}_test.ts"];
@@ -8,8 +11,20 @@ export default defineConfig(({ mode }) => {
   const isLong = mode === "long";
   const common = (timeoutMs: number) => ({
     provide: { isLong },
-    // The CLI's suggested commands depend on the npm script that started it.
-    env: { npm_lifecycle_event: "test" },
+    // Let Node load the sources, as it does for users. Vite's module runner would turn every use of
+    // an import into a property lookup, which slows down simulations.
+    experimental: { viteModuleRunner: false, nodeLoader: false },
+    // Reuse workers across test files, because starting a worker and loading the sources takes
+    // longer than most test files.
+    isolate: false,
+    restoreMocks: true,
+    unstubEnvs: true,
+    env: {
+      // The CLI's suggested commands depend on the npm script that started it.
+      npm_lifecycle_event: "test",
+      // Without this cache, every child process and thread would strip the same types again.
+      NODE_COMPILE_CACHE: join(import.meta.dirname, ".cache/compile"),
+    },
     testTimeout: isLong ? 6_000_000 : timeoutMs,
     hookTimeout: isLong ? 6_000_000 : timeoutMs,
   });
@@ -23,7 +38,7 @@ export default defineConfig(({ mode }) => {
   };
   return {
     test: {
-      reporters: ["minimal"],
+      reporters: ["minimal", new TimeReporter()],
       silent: "passed-only",
       projects: [
         {
@@ -34,10 +49,6 @@ export default defineConfig(({ mode }) => {
             exclude: [...SMOKE, ...E2E],
             setupFiles: ["test/support/forbid_processes.ts"],
             maxWorkers: "100%",
-            // Reuse workers across test files, because worker startup takes longer than most test
-            // files.
-            isolate: false,
-            unstubEnvs: true,
           },
         },
         { test: { ...withRedis, name: "smoke", include: SMOKE } },

@@ -2,7 +2,7 @@
  * Tests that a run survives a failover or resharding that strikes before any claim. By default, one
  * run tests each topology; `npm run test:long` tests every combination with five concurrent runs.
  */
-import { inject, test } from "vitest";
+import { test } from "vitest";
 
 import { type RunKeys, runKeys } from "../../robots/redis/keys.ts";
 import { slotNames } from "../../robots/redis/robot_names.ts";
@@ -14,13 +14,13 @@ import {
   startCluster,
   TOPOLOGIES,
 } from "../support/redis_topologies.ts";
-import { concurrently } from "../support/runs.ts";
+import { IS_LONG, concurrently } from "../support/runs.ts";
 
 const SHORT_SELECTION = new Set(["one address demoted", "Sentinel demoted", "Cluster killed"]);
 
 const CASES = Object.entries(TOPOLOGIES)
   .flatMap(([topology, start]) => PRIMARY_FAULTS.map((fault) => [topology, fault, start] as const))
-  .filter(([topology, fault]) => inject("isLong") || SHORT_SELECTION.has(`${topology} ${fault}`));
+  .filter(([topology, fault]) => IS_LONG || SHORT_SELECTION.has(`${topology} ${fault}`));
 
 test.each(CASES)("%s: one robot wins after the primary is %s", (_topology, fault, start) =>
   concurrently(1, 5, async () => {
@@ -29,7 +29,7 @@ test.each(CASES)("%s: one robot wins after the primary is %s", (_topology, fault
   }),
 );
 
-test.runIf(inject("isLong"))("Cluster: one robot wins after resharding under traffic", () =>
+test.runIf(IS_LONG)("Cluster: one robot wins after resharding under traffic", () =>
   concurrently(1, 5, async () => {
     const cluster = await startCluster();
     await expectWinAfter(cluster, async (keys) => {

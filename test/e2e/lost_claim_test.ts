@@ -6,7 +6,7 @@
 import { once } from "node:events";
 import { type AddressInfo, connect, createServer, type Socket } from "node:net";
 import { pipeline, Transform } from "node:stream";
-import { expect, inject, onTestFinished, test } from "vitest";
+import { expect, onTestFinished, test } from "vitest";
 
 import { runKeys } from "../../robots/redis/keys.ts";
 import { RunStore } from "../../robots/redis/run_store.ts";
@@ -14,7 +14,7 @@ import { BLOCK_CLAIMS } from "../support/blocked_run.ts";
 import { expectDoubleWrite, expectOneWinner, HeldRun } from "../support/held_run.ts";
 import { LOOPBACK } from "../support/redis_node.ts";
 import { type Shard, startReplicatedPair } from "../support/redis_topologies.ts";
-import { concurrently } from "../support/runs.ts";
+import { IS_LONG, concurrently } from "../support/runs.ts";
 
 /** Substrings that identify the winner's requests. */
 const CLAIM = '"claimant"';
@@ -25,7 +25,7 @@ test("reports a double write if robots win on both the old and the new primary",
   concurrently(1, 5, async () => {
     const { run, proxy, shard } = await runUntil(CLAIM, 2);
     // A loaded machine can miss the grace period, so only the long test relies on it.
-    proxy.rejectsAnnouncements = !inject("isLong");
+    proxy.rejectsAnnouncements = !IS_LONG;
     await run.waitFor(() => run.logged("written").length === 2);
     proxy.disconnectWinner();
     await run.waitForAll("written", shard.replica.redis, runKeys(run.name));
@@ -49,7 +49,7 @@ test("one robot writes if the primary fails before the claim is confirmed", () =
   }));
 
 // Runs only in test:long, because a busy machine may not reconnect within FAILOVER_GRACE_MS.
-test.runIf(inject("isLong"))(
+test.runIf(IS_LONG)(
   "one robot writes if the winner ends the run on the old primary and exits",
   () =>
     concurrently(1, 5, async () => {

@@ -2,7 +2,7 @@
  * Tests mesh nodes in separate processes under packet loss, partitions and concurrent writes. The
  * nodes must converge without losing writes.
  */
-import { expect, inject, test } from "vitest";
+import { expect, test } from "vitest";
 
 import { randomBelow, seededRandom } from "../../lib/random.ts";
 import { sleep } from "../../lib/platform/deadline.ts";
@@ -13,11 +13,12 @@ import {
   waitFor,
   startMesh,
 } from "../support/mesh_command.ts";
+import { IS_LONG } from "../support/runs.ts";
 
 const LOSS = ["--loss", "0.3"];
 
 /** Duration of the write phase. */
-const WRITE_PHASE_MS = inject("isLong") ? 60_000 : 2000;
+const WRITE_PHASE_MS = IS_LONG ? 60_000 : 2000;
 
 /** Interval between writes on each node. */
 const WRITE_EVERY_MS = 5;

@@ -2,7 +2,7 @@
  * Tests sustained Redis faults under `npm run test:long`. Afterward, the run must have one winner
  * and leave no process or key behind. redis_faults_test.ts has the short versions.
  */
-import { describe, expect, inject, onTestFinished, test } from "vitest";
+import { describe, expect, onTestFinished, test } from "vitest";
 
 import { sleep } from "../../lib/platform/deadline.ts";
 import type { RedisClient } from "../../robots/redis/client.ts";
@@ -12,8 +12,9 @@ import { unblockClaims } from "../support/blocked_run.ts";
 import { hearsay, robotProcessesOf } from "../support/hearsay.ts";
 import { expectOneWinner, HeldRun } from "../support/held_run.ts";
 import { startRedis } from "../support/redis.ts";
+import { IS_LONG } from "../support/runs.ts";
 
-describe.runIf(inject("isLong"))("a run wins and leaves nothing behind", () => {
+describe.runIf(IS_LONG)("a run wins and leaves nothing behind", () => {
   test("after CLIENT KILL every 100 ms for 60 s", async () => {
     const { url } = await startRedis();
     await expectCleanWinAfter(url, async (redis) => {

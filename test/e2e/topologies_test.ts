@@ -1,5 +1,5 @@
 /** Tests the commands against Sentinel and Cluster. See failover_test.ts for failures. */
-import { expect, inject, onTestFinished, test, vi } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 
 import { probe } from "../../coordinator/redis_server/probe.ts";
 import { primaries, primaryOf } from "../../robots/redis/client.ts";
@@ -11,6 +11,7 @@ import { BOUNDED_MS, eventually } from "../support/eventually.ts";
 import { type Running, startHearsay, tempDirectory } from "../support/hearsay.ts";
 import { freshRun } from "../support/redis.ts";
 import { startCluster, startSentinel } from "../support/redis_topologies.ts";
+import { IS_LONG } from "../support/runs.ts";
 
 const password = "hunter2";
 const TIMEOUT = { timeout: 5 * BOUNDED_MS };
@@ -58,7 +59,7 @@ test.for([
 });
 
 // `kill` and `stop` have deadlines of a few seconds, which a loaded machine can miss.
-test.runIf(inject("isLong"))("host, kill, faults and stop work on a cluster", async () => {
+test.runIf(IS_LONG)("host, kill, faults and stop work on a cluster", async () => {
   const { url, shards } = await startCluster();
   const env = { HEARSAY_REDIS: url, HEARSAY_DIR: tempDirectory() };
   const start = (line: string, ...args: string[]) =>

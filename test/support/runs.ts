@@ -12,12 +12,20 @@ declare module "vitest" {
   }
 }
 
+/** Whether this is `npm run test:long`. `test.runIf(IS_LONG)` keeps a test out of the gate. */
+export const IS_LONG: boolean = inject("isLong");
+
 /**
  * Returns `many` under `npm run test:long` and `few` otherwise. `few` must be enough to catch
  * simple bugs.
  */
 export function runs(few: number, many: number): number {
-  return inject("isLong") ? many : few;
+  return IS_LONG ? many : few;
+}
+
+/** Returns the test cases `always`, followed by `onlyLong` under `npm run test:long`. */
+export function cases<T>(always: readonly T[], onlyLong: readonly T[]): T[] {
+  return IS_LONG ? [...always, ...onlyLong] : [...always];
 }
 
 /** Returns `runs(few, many)` consecutive seeds, starting at "1". */

@@ -14,7 +14,7 @@ import {
 } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
-import { afterAll, beforeAll, describe, expect, inject, it } from "vitest";
+import { afterAll, beforeAll, describe, expect, it } from "vitest";
 
 import { PUBLIC_MODULES } from "../../tools/entries.ts";
 import type { RunResult } from "../../coordinator/observe/run_result.ts";
@@ -24,14 +24,15 @@ import { examplesOf, normalizeOutput, expectedOutputOf } from "../support/exampl
 import { blocksOf } from "../support/markdown.ts";
 import { redisUrl, startRedis } from "../support/redis.ts";
 import { copyProject, pack, ConsumerProject } from "../support/consumer_project.ts";
+import { IS_LONG } from "../support/runs.ts";
 
 const ROOT = join(import.meta.dirname, "../..");
 
 /** Additional Node.js versions for long test runs. The first is the oldest supported version. */
-const NODE_VERSIONS = inject("isLong") ? ["22.18.0", "24", "26"] : [];
+const NODE_VERSIONS = IS_LONG ? ["22.18.0", "24", "26"] : [];
 
 /** JavaScript runtimes other than Node.js, each with the arguments needed to run a script. */
-const RUNTIMES = inject("isLong") ? { deno: ["run", "--allow-all"], bun: [] } : {};
+const RUNTIMES = IS_LONG ? { deno: ["run", "--allow-all"], bun: [] } : {};
 
 /**
  * Matches the CLI, server and Redis dependencies. Importing the library must not load any of them.
@@ -333,6 +334,6 @@ it("bundled classes are shared by entry points and require(), and have source ma
     const error = await Mesh.open({ unknown: true }).catch((error) => error);
     console.log(error instanceof InvalidValueError, error.stack);`;
   expect(await runProgram(code, consumer.fresh(), "node", "--enable-source-maps")).toMatch(
-    /^true .*Mesh\.open \(\S+robots\/mesh\/mesh\.ts:/s,
+    /^true .*Mesh\.open \(\S+mesh\/mesh\.ts:/s,
   );
 });
