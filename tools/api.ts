@@ -23,24 +23,14 @@ import { ENTRY_SOURCES, MANIFEST, ROOT, withPublicImports } from "./entries.ts";
  */
 const DENO_PACKAGE = "deno@2.9.6";
 
+const SOURCES = ["lib", "robots", "mesh", "crdt", "ui", "coordinator", "lab", "apps", "cli"];
+
 const directory = mkdtempSync(join(tmpdir(), "hearsay-api-"));
 try {
-  for (const source of [
-    "robots",
-    "coordinator",
-    "lib",
-    "mesh",
-    "crdt",
-    "ui",
-    "lab",
-    "apps",
-    "cli",
-    "proto",
-    "package.json",
-  ])
+  for (const source of [...SOURCES, "proto", "package.json"])
     cpSync(join(ROOT, source), join(directory, source), { recursive: true });
   symlinkSync(join(ROOT, "node_modules"), join(directory, "node_modules"));
-  for (const path of globSync("{robots,coordinator,apps,cli}/**/*.ts", { cwd: directory })) {
+  for (const path of globSync(`{${SOURCES.join()}}/**/*.ts`, { cwd: directory })) {
     const file = join(directory, path);
     writeFileSync(file, withPublicImports(path, readFileSync(file, "utf8")));
   }

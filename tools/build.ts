@@ -13,7 +13,7 @@ import { ROOT, withPublicImports } from "./entries.ts";
 const DIST = join(ROOT, "dist");
 
 /** Runtime assets that the compiler does not copy to dist/. */
-const ASSETS = ["{apps,coordinator}/**/*.css", "proto/gen/*"];
+const ASSETS = ["{apps,lab,ui}/**/*.css", "proto/gen/*"];
 
 /**
  * Matches `.ts` extensions in `new URL()` calls and in declaration files. The compiler does not
