@@ -145,22 +145,34 @@ test("reaped members reconnect over a transport that routes by ID", () =>
     await sim.until(() => areConnected(nodes));
   }));
 
-test.each([1, 20])("contacts %i dead members at a constant rate", (count) =>
+// A node retries one member that started before it and one that started after it, so each of these
+// two age groups costs 30 datagrams per minute while it is listed, and 12 once it has been reaped.
+test.each([
+  { older: 0, younger: 1, ageGroups: 1 },
+  { older: 0, younger: 10, ageGroups: 1 },
+  { older: 5, younger: 5, ageGroups: 2 },
+])("contacts $older older and $younger younger dead members at a constant rate", (members) =>
   simulateMesh(async (sim) => {
-    const ids = Array.from({ length: count }, (_, i) => `n${i}`);
-    await sim.open("a");
-    await sim.openAll(ids, { seeds: ["a"] });
-    await sim.sleep(1000);
-    for (const id of ids) sim.kill(id);
+    const older = Array.from({ length: members.older }, (_, i) => `older${i}`);
+    const younger = Array.from({ length: members.younger }, (_, i) => `younger${i}`);
+    for (const id of [...older, "a", ...younger]) {
+      await sim.open(id, { seeds: id === "a" ? [] : ["a"] });
+      // Nodes that start in the same millisecond would fall into either age group at random.
+      await sim.sleep(10);
+    }
+    await sim.sleep(10_000);
+    for (const id of [...older, ...younger]) sim.kill(id);
     const { usage } = sim.process("a");
     // The first measurement is taken before the members are reaped, and the second afterward.
-    for (const datagramsPerMinute of [60, 24]) {
+    for (const perAgeGroup of [30, 12]) {
+      const datagramsPerMinute = perAgeGroup * members.ageGroups;
       await sim.sleep(6 * MINUTE_MS);
       const before = { ...usage };
       await sim.sleep(MINUTE_MS);
       expect(usage.datagramsSent - before.datagramsSent).toBeLessThanOrEqual(
         datagramsPerMinute + 1,
       );
+      expect(usage.datagramsSent - before.datagramsSent).toBeGreaterThan(datagramsPerMinute - 2);
       expect(usage.bytesSent - before.bytesSent).toBeLessThan(150 * datagramsPerMinute);
       expect(usage.timers).toBeLessThan(10);
     }
