@@ -13,6 +13,8 @@ import { examplePlan } from "./support/example_plan.ts";
 import { examplesOf, normalizeOutput } from "./support/examples.ts";
 import { tempDirectory } from "./support/hearsay.ts";
 import { anchorsOf, codeOf, commandLinesOf, flagsOf, linksOf } from "./support/markdown.ts";
+import { hearsayInProcess } from "./cli/in_process.ts";
+import { SOURCES } from "./support/architecture.ts";
 
 const ROOT = join(import.meta.dirname, "..");
 
@@ -20,11 +22,11 @@ const ROOT = join(import.meta.dirname, "..");
 const EXAMPLE_TIMEOUT_MS = 120_000;
 
 const pages = globSync(["*.md", "bench/*.md", "docs/**/*.md"], { cwd: ROOT });
+const sourcePaths = globSync(`{${SOURCES.join()}}/**/*.ts`, { cwd: ROOT });
+const sources = [...sourcePaths, ...globSync("bin/*.mjs", { cwd: ROOT })].map(read).join();
 
 async function helpOf(...command: string[]): Promise<string> {
-  const shim = join(ROOT, "bin/hearsay.mjs");
-  const args = [shim, ...command, "--help"];
-  return (await promisify(execFile)(process.execPath, args)).stdout;
+  return (await hearsayInProcess([...command, "--help"])).stdout;
 }
 
 /** Extracts the command names from the "Commands:" section of the help text. */
@@ -77,14 +79,6 @@ describe.each(pages)("%s", (page) => {
   });
 
   it("every environment variable mentioned in the docs is used by the code or a Compose file", () => {
-    const sources = globSync(
-      ["{robots,coordinator,lib,mesh,crdt,ui,lab,apps,cli}/**/*.ts", "bin/*.mjs"],
-      {
-        cwd: ROOT,
-      },
-    )
-      .map(read)
-      .join();
     const compose = read("docker-compose.yml") + read("docker-compose.remote.yml");
     const named = new Set(text.match(/\bHEARSAY_[A-Z_]*[A-Z]\b/g));
     const unknown = [...named].filter((name) => {
@@ -103,12 +97,11 @@ describe("CLI documentation", () => {
 
   beforeAll(async () => {
     const names = parseCommandNames(commandsSection(await helpOf()));
-    const helps = await Promise.all(names.map((name) => helpOf(name)));
-    for (const [i, name] of names.entries()) {
-      const subcommandHelps = await Promise.all(
-        parseCommandNames(commandsSection(helps[i]!)).map((each) => helpOf(name, each)),
-      );
-      flags.set(name, [helps[i]!, ...subcommandHelps].flatMap(parseOptionNames));
+    for (const name of names) {
+      const helps = [await helpOf(name)];
+      for (const subcommand of parseCommandNames(commandsSection(helps[0]!)))
+        helps.push(await helpOf(name, subcommand));
+      flags.set(name, helps.flatMap(parseOptionNames));
     }
   });
 
@@ -147,10 +140,7 @@ describe("CLI documentation", () => {
 });
 
 describe("examples in doc comments", () => {
-  const sources = globSync("{robots,coordinator,lib,mesh,crdt,ui,lab,apps,cli}/**/*.ts", {
-    cwd: ROOT,
-  });
-  const examples = sources.flatMap((path) =>
+  const examples = sourcePaths.flatMap((path) =>
     examplesOf(join(ROOT, path), read(path)).map((example) => [path, example] as const),
   );
 

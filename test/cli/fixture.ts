@@ -5,7 +5,6 @@
  */
 import { onTestFinished, vi } from "vitest";
 
-import { main } from "../../cli/main.ts";
 import { close, connect, whenReady } from "../../robots/redis/connect.ts";
 import type { RunName } from "../../robots/redis/keys.ts";
 import { Leases } from "../../coordinator/host/leases.ts";
@@ -25,6 +24,7 @@ import {
 import { splitWords } from "../../robots/secret/split.ts";
 import { BOUNDED_MS, eventually } from "../support/eventually.ts";
 import { freshRun, redisUrl } from "../support/redis.ts";
+import { type CommandResult, hearsayInProcess } from "./in_process.ts";
 
 export const SECRET = "one two three four five six seven eight";
 export const WORDS = splitWords(Buffer.from(SECRET));
@@ -131,43 +131,9 @@ export async function waitForLeasePolls(pollCount: number): Promise<void> {
   spy.mockRestore();
 }
 
-/** The output and exit code of a command. */
-export interface CommandResult {
-  readonly code: number;
-  readonly stdout: string;
-  readonly stderr: string;
-}
-
 /** Runs `hearsay ARGS` in this process, using the shared Redis server unless `--redis` is given. */
-export async function command(...args: string[]): Promise<CommandResult> {
-  let stdout = "";
-  let stderr = "";
-  const out = vi.spyOn(process.stdout, "write").mockImplementation((text) => {
-    stdout += text.toString();
-    return true;
-  });
-  const err = vi.spyOn(process.stderr, "write").mockImplementation((text) => {
-    stderr += text.toString();
-    return true;
-  });
-  const codeBefore = process.exitCode;
-  process.exitCode = 0;
-  try {
-    await main(args.includes("--redis") ? args : [...args, "--redis", redisUrl]);
-    return { code: exitCode(), stdout, stderr };
-  } finally {
-    process.exitCode = codeBefore;
-    out.mockRestore();
-    err.mockRestore();
-  }
-}
-
-/**
- * Returns the process exit code. Using a function prevents TypeScript from narrowing
- * `process.exitCode` to the value last assigned to it.
- */
-function exitCode(): number {
-  return Number(process.exitCode);
+export function command(...args: string[]): Promise<CommandResult> {
+  return hearsayInProcess(args.includes("--redis") ? args : [...args, "--redis", redisUrl]);
 }
 
 /** Runs a command and returns its stdout. Throws if it fails or writes to stderr. */

@@ -7,6 +7,7 @@ import { openStore } from "../cli/fixture.ts";
 import { eventually } from "../support/eventually.ts";
 import { tempDirectory, hearsay, onSharedRedis, startHearsay } from "../support/hearsay.ts";
 import { freshRun } from "../support/redis.ts";
+import { hearsayInProcess } from "../cli/in_process.ts";
 
 const QUICK = ["--robots", "1", "--gossip-ms", "20", "--quiet-ms", "0"];
 
@@ -19,7 +20,7 @@ test("--again replaces a finished or crashed run but not an active one", async (
 
   const activeRun = startHearsay(["run", ...shared, ...QUICK, "--quiet-ms", "3600000"]);
   await eventually(async () => (await state()) === "running");
-  const refused = await hearsay(["run", ...shared, ...QUICK, "--again"]);
+  const refused = await hearsayInProcess(["run", ...shared, ...QUICK, "--again"]);
   expect(refused).toMatchObject({ code: 1 });
   expect(refused.stderr).toMatch(
     /^hearsay: cannot start: the run name is in use \(.* is coordinated by .*\/\d+\); .*\n$/,

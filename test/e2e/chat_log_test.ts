@@ -4,11 +4,14 @@ import { expect, it } from "vitest";
 
 import { ChatJournal } from "../../apps/chat/core/chat_journal.ts";
 import { hearsay, tempDirectory } from "../support/hearsay.ts";
+import { hearsayInProcess } from "../cli/in_process.ts";
 
 const DIRECTORY = join(import.meta.dirname, "../apps/chat/core/golden/second");
 
 async function log(...args: readonly string[]): Promise<string> {
-  const { code, stdout, stderr } = await hearsay(["chat", "log", ...args], { env: { TZ: "UTC" } });
+  const { code, stdout, stderr } = await hearsayInProcess(["chat", "log", ...args], {
+    env: { TZ: "UTC" },
+  });
   return code === 0 ? stdout : stderr;
 }
 

@@ -13,6 +13,7 @@ import {
   robotProcessesOf,
   startHearsay,
 } from "../support/hearsay.ts";
+import { hearsayInProcess } from "../cli/in_process.ts";
 
 it("the web page can partition the network, kill and restart robots, and set the loss rate", async () => {
   const dir = tempDirectory();
@@ -20,7 +21,7 @@ it("the web page can partition the network, kill and restart robots, and set the
   const flags = "--robots 4 --loss 0 --duplicate 0 --delay-ms 0 --json --control";
   const run = startHearsay(["run", ...at, "--secret", "these are four words", ...flags.split(" ")]);
   const faults = async (): Promise<string> =>
-    (await hearsay(["faults", "control", ...at.slice(2)])).stdout;
+    (await hearsayInProcess(["faults", "control", ...at.slice(2)])).stdout;
   const address = /live at (\S+)/;
   await eventually(() => address.test(run.stderr()) || run.process.exitCode !== null);
   const browser = await startChromium();

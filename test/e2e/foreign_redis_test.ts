@@ -16,6 +16,8 @@ import type { PrivateServer } from "../../coordinator/redis_server/private_serve
 import { eventually } from "../support/eventually.ts";
 import { tempDirectory, hearsay, type Running, startHearsay } from "../support/hearsay.ts";
 import { freshRun, startRedis } from "../support/redis.ts";
+import { cases } from "../support/runs.ts";
+import { hearsayInProcess } from "../cli/in_process.ts";
 
 const TEST_TIMEOUT_MS = 120_000;
 
@@ -75,7 +77,7 @@ test(
     await sendCommand(server, "ACL", "SETUSER", "eve", ...rules, ...transaction, ...commands);
     const url = server.url.replace("//", "//eve:hunter2@");
 
-    const refused = await hearsay(args(url, "--robots", "4"));
+    const refused = await hearsayInProcess(args(url, "--robots", "4"));
     expect(refused.code).toBe(1);
     expect(refused.stderr).toMatch(
       /^hearsay: cannot use Redis at \S+: 20 connections are needed, but maxclients is 18.*\n$/,
@@ -100,14 +102,18 @@ test("the ACL documented in docs/redis.md passes the requirements check", async 
   await expect(checkRequirements(url, { run: freshRun() })).resolves.toBeUndefined();
 });
 
-test.each<[string, [string, ...string[]], RegExp]>([
-  [
-    "Redis runs out of memory",
-    ["CONFIG", "SET", "maxmemory", "1"],
-    /bytes \(maxmemory\) are in use/,
-  ],
-  ["the Redis user is deleted", ["ACL", "DELUSER", "eve"], /invalid user name or password/],
-])(
+test.each(
+  cases<[string, [string, ...string[]], RegExp]>(
+    [
+      [
+        "Redis runs out of memory",
+        ["CONFIG", "SET", "maxmemory", "1"],
+        /bytes \(maxmemory\) are in use/,
+      ],
+    ],
+    [["the Redis user is deleted", ["ACL", "DELUSER", "eve"], /invalid user name or password/]],
+  ),
+)(
   "an active run fails well before its timeout when %s",
   { timeout: TEST_TIMEOUT_MS },
   async (_, command, reason) => {

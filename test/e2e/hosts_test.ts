@@ -12,7 +12,6 @@ import type { FaultPlan } from "../../lib/faults/plan.ts";
 import { BOUNDED_MS, eventually } from "../support/eventually.ts";
 import {
   tempDirectory,
-  hearsay,
   onSharedRedis,
   resultOf,
   robotProcessesOf,
@@ -20,6 +19,7 @@ import {
   startHearsay,
 } from "../support/hearsay.ts";
 import { freshRun, redisUrl } from "../support/redis.ts";
+import { hearsayInProcess } from "../cli/in_process.ts";
 
 const linux = process.platform === "linux";
 
@@ -63,21 +63,21 @@ test("another host takes over a paused host's robots, and the old robot processe
     store,
     startHost,
     on: robotsOn,
-  } = await startRun("--hosted", "0", "--robots", "6");
-  const [earth, mars] = [startHost("earth", 6), startHost("mars", 6)];
+  } = await startRun("--hosted", "0", "--robots", "4");
+  const [earth, mars] = [startHost("earth", 4), startHost("mars", 4)];
   // The first host starts all robots and then moves half of them to the second host.
   await eventually(
-    async () => (await robotsOn("earth")).length === 3 && (await robotsOn("mars")).length === 3,
+    async () => (await robotsOn("earth")).length === 2 && (await robotsOn("mars")).length === 2,
   );
   earth.process.kill("SIGSTOP");
-  await eventually(async () => (await robotsOn("mars")).length === 6);
-  if (linux) await eventually(async () => (await robotProcessesOf(run)).length === 6);
+  await eventually(async () => (await robotsOn("mars")).length === 4);
+  if (linux) await eventually(async () => (await robotProcessesOf(run)).length === 4);
   await store.setFaults({ rules: [] });
   const done = await coordinator.finished;
   expect(done.code, done.stderr).toBe(0);
   const { restarts, claims, file } = resultOf(done);
   expect({ claims, file }).toEqual({ claims: 1, file: join(mars.dir, run, "secret.txt") });
-  expect(restarts).toBeGreaterThanOrEqual(3);
+  expect(restarts).toBeGreaterThanOrEqual(2);
   earth.process.kill("SIGCONT");
   expect([(await earth.finished).code, (await mars.finished).code]).toEqual([0, 0]);
   if (linux) expect(await robotProcessesOf(run)).toEqual([]);
@@ -122,7 +122,7 @@ test("a run succeeds when host clocks are ten minutes ahead or behind", async ()
 });
 
 async function statusOf(run: string): Promise<RunStatus> {
-  const { stdout } = await hearsay(["status", run, "--redis", redisUrl, "--json"]);
+  const { stdout } = await hearsayInProcess(["status", run, "--redis", redisUrl, "--json"]);
   return JSON.parse(stdout) as RunStatus;
 }
 

@@ -4,8 +4,9 @@ import { expect, test } from "vitest";
 import { connect, whenReady } from "../../robots/redis/connect.ts";
 import { BLOCK_CLAIMS, unblockClaims } from "../support/blocked_run.ts";
 import { BOUNDED_MS, eventually } from "../support/eventually.ts";
-import { tempDirectory, hearsay, startHearsay } from "../support/hearsay.ts";
+import { tempDirectory, startHearsay } from "../support/hearsay.ts";
 import { freshRun, startRedis } from "../support/redis.ts";
+import { hearsayInProcess } from "../cli/in_process.ts";
 
 test("a run creates the documented Redis keys and sets their expiry, and `hearsay clean` removes them all", async () => {
   const { url } = await startRedis();
@@ -15,7 +16,7 @@ test("a run creates the documented Redis keys and sets their expiry, and `hearsa
   await redis.set("unrelated:key", "stays");
   const dir = tempDirectory();
   // Blocking claims keeps the run active while the test inspects its Redis keys.
-  const args = ["--robots", "4", "--quiet-ms", "3000", "--redis", url, "--dir", dir, "--json"];
+  const args = ["--robots", "4", "--quiet-ms", "300", "--redis", url, "--dir", dir, "--json"];
   const running = startHearsay(["run", "--run", run, ...args, ...BLOCK_CLAIMS]);
   const key = (name: string): string => `hearsay:${run}:${name}`;
   await eventually(async () => (await redis.xlen(key("events"))) > 30);
@@ -91,7 +92,7 @@ test("a run creates the documented Redis keys and sets their expiry, and `hearsa
   expect(ttls.filter(({ ttl }) => ttl === -1).map(({ name }) => name)).toEqual(["unrelated:key"]);
   expect((await redis.ttl(key("winner"))) / 3600).toBeCloseTo(24, 0);
 
-  const cleaned = await hearsay(["clean", run, "--redis", url]);
+  const cleaned = await hearsayInProcess(["clean", run, "--redis", url]);
   expect(cleaned.code, cleaned.stderr).toBe(0);
   expect(await redis.keys("*")).toEqual(["unrelated:key"]);
   redis.disconnect();

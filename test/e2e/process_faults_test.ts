@@ -18,13 +18,14 @@ import { secretCodec } from "../../robots/secret/codec.ts";
 import { BOUNDED_MS, eventually } from "../support/eventually.ts";
 import {
   tempDirectory,
-  hearsay,
   onSharedRedis,
   resultOf,
   robotProcessesOf,
   startHearsay,
 } from "../support/hearsay.ts";
 import { freshRun, redisUrl } from "../support/redis.ts";
+import { hearsayInProcess } from "../cli/in_process.ts";
+import { IS_LONG } from "../support/runs.ts";
 
 const linux = process.platform === "linux";
 const sha256 = (bytes: Uint8Array): string => createHash("sha256").update(bytes).digest("hex");
@@ -189,18 +190,21 @@ function stretch(rule: Rule, factor: number): Rule {
   };
 }
 
-test("every kind of fault rule fires in a real run, and the result is correct", async () => {
-  expect(EVERY_KIND.map(({ kind }) => kind)).toEqual(RULE_KINDS);
-  const left = new Set<string>(RULE_KINDS);
-  // Robots that start slowly can miss a rule's time window, so retry with a stretched schedule.
-  for (let times = 1; left.size > 0 && times <= STRETCH_MAX; times *= 2) {
-    const { fired } = await waitForSuccess(
-      await startRun(EVERY_KIND.map((rule) => stretch(rule, times))),
-    );
-    for (const [i, kind] of RULE_KINDS.entries()) if (fired[i]! > 0) left.delete(kind);
-  }
-  expect([...left]).toEqual([]);
-});
+test.runIf(IS_LONG)(
+  "every kind of fault rule fires in a real run, and the result is correct",
+  async () => {
+    expect(EVERY_KIND.map(({ kind }) => kind)).toEqual(RULE_KINDS);
+    const left = new Set<string>(RULE_KINDS);
+    // Robots that start slowly can miss a rule's time window, so retry with a stretched schedule.
+    for (let times = 1; left.size > 0 && times <= STRETCH_MAX; times *= 2) {
+      const { fired } = await waitForSuccess(
+        await startRun(EVERY_KIND.map((rule) => stretch(rule, times))),
+      );
+      for (const [i, kind] of RULE_KINDS.entries()) if (fired[i]! > 0) left.delete(kind);
+    }
+    expect([...left]).toEqual([]);
+  },
+);
 
 test("the winner recovers from crashes during the claim and the file write", async () => {
   const crashAtWrite: Rule = { kind: "crash-at-write", times: 1 };
@@ -308,7 +312,7 @@ test.runIf(linux)(
     const faults = async (...rules: Rule[]): Promise<void> => {
       const plan = join(dir, "next.json");
       await writeFile(plan, JSON.stringify({ rules }));
-      const done = await hearsay(["faults", run, "set", plan, "--redis", redisUrl]);
+      const done = await hearsayInProcess(["faults", run, "set", plan, "--redis", redisUrl]);
       expect(done.code, done.stderr).toBe(0);
     };
     const crash: Rule = { kind: "crash", everyMs: 200, downMs: 60_000, robots: [r2] };

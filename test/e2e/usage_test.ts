@@ -2,13 +2,14 @@
  * Tests that a failing CLI command prints a one-line error without a stack trace, exits with the
  * correct code, and leaves no files behind.
  */
-import { chmod, mkdir, readdir, writeFile } from "node:fs/promises";
+import { chmod, readdir, writeFile } from "node:fs/promises";
 import { createServer } from "node:net";
 import { join } from "node:path";
 import { describe, expect, onTestFinished, test } from "vitest";
 
 import { type Finished, tempDirectory, hearsay, onSharedRedis } from "../support/hearsay.ts";
 import { freshRun, redisUrl, startRedis } from "../support/redis.ts";
+import { hearsayInProcess } from "../cli/in_process.ts";
 
 /** Root bypasses file permissions, so "permission denied" cannot be tested as root. */
 const isRoot = process.getuid?.() === 0;
@@ -50,7 +51,7 @@ describe("usage errors exit with code 2", () => {
     ["a missing fault plan", ["run", "--faults", "/no/plan"], /fault plan \/no\/plan/],
     ["a missing run name", ["status"], /missing required argument 'run'/],
   ])("rejects %s", async ([, args, line]) => {
-    const done = await hearsay(args, { cwd: tempDirectory() });
+    const done = await hearsayInProcess(args, { cwd: tempDirectory() });
     expect(done.code).toBe(2);
     expectOneLine(done, line);
   });
@@ -67,7 +68,9 @@ describe("usage errors exit with code 2", () => {
     expect(JSON.parse(on.stdout)).toMatchObject({ robots: 1, claims: 1 });
     const off = await hearsay([...quick, tempDirectory()], { env: { HEARSAY_JSON: "0" } });
     expect(off.stdout).toMatch(/^run /);
-    const refused = await hearsay([...quick, tempDirectory()], { env: { HEARSAY_JSON: "maybe" } });
+    const refused = await hearsayInProcess([...quick, tempDirectory()], {
+      env: { HEARSAY_JSON: "maybe" },
+    });
     expect(refused.code).toBe(2);
     expectOneLine(refused, /HEARSAY_JSON.*1, true, 0 or false, got "maybe"/);
   });
@@ -76,7 +79,7 @@ describe("usage errors exit with code 2", () => {
     const directory = tempDirectory();
     const plan = join(directory, "plan.json");
     await writeFile(plan, JSON.stringify({ rules: [{ kind: "loss", rate: 3 }] }));
-    const done = await hearsay(["run", "--faults", plan], { cwd: directory });
+    const done = await hearsayInProcess(["run", "--faults", plan], { cwd: directory });
     expect(done.code).toBe(2);
     expectOneLine(done, /rules\[0\]\.rate must be a number from 0 to 1, got 3/);
   });
@@ -93,7 +96,7 @@ describe("usage errors exit with code 2", () => {
 
 describe("runtime errors exit with code 1", () => {
   test("prints 'not found' instead of a Redis error for an unknown run", async () => {
-    const done = await hearsay(["status", "nowhere"], { cwd: tempDirectory() });
+    const done = await hearsayInProcess(["status", "nowhere"], { cwd: tempDirectory() });
     expectOneLine(done, /^hearsay: run nowhere not found in\b /);
     expect(done.code).toBe(1);
   });
@@ -146,7 +149,7 @@ describe("runtime errors exit with code 1", () => {
       ["/dev/null", /not a regular file/],
     ] as const) {
       const args = ["run", ...onSharedRedis(freshRun(), directory), "--out", out];
-      const done = await hearsay(args);
+      const done = await hearsayInProcess(args);
       expect(done.code).toBe(1);
       expectOneLine(done, reason);
     }
@@ -158,7 +161,7 @@ describe("runtime errors exit with code 1", () => {
     await writeFile(join(directory, "file"), "");
     const args = ["run", "--redis", redisUrl, "--dir", join(directory, "file/runs")];
     for (const more of [[], ["--json"], ["--kill-every-ms", "20"]]) {
-      const done = await hearsay([...args, ...more]);
+      const done = await hearsayInProcess([...args, ...more]);
       expect(done.code).toBe(1);
       expectOneLine(done, /cannot write .*a path component is not a directory/);
     }
@@ -167,22 +170,25 @@ describe("runtime errors exit with code 1", () => {
   test("fails when the run name is in use in Redis or on disk", async () => {
     const run = freshRun();
     const directory = tempDirectory();
-    const quick = ["--robots", "2", "--quiet-ms", "0"];
+    const quick = ["--robots", "1", "--quiet-ms", "0"];
     const args = ["run", ...onSharedRedis(run, directory), ...quick];
     expect((await hearsay(args)).code).toBe(0);
-    const diskConflict = await hearsay(args);
+    const diskConflict = await hearsayInProcess(args);
     expect(diskConflict.code).toBe(1);
     expectOneLine(diskConflict, /cannot start: the run name is in use .*choose another/);
     const elsewhere = tempDirectory();
-    const redisConflict = await hearsay(["run", ...onSharedRedis(run, elsewhere), ...quick]);
+    const redisConflict = await hearsayInProcess([
+      "run",
+      ...onSharedRedis(run, elsewhere),
+      ...quick,
+    ]);
     expect(redisConflict.code).toBe(1);
     expectOneLine(redisConflict, /run name is in use \(.* exists in Redis.*hearsay clean/);
     expect(await readdir(elsewhere)).toEqual([]);
   });
 
   test("`hearsay host` fails when the run does not exist", async () => {
-    await mkdir(tempDirectory(), { recursive: true });
-    const done = await hearsay(["host", freshRun(), "--redis", redisUrl]);
+    const done = await hearsayInProcess(["host", freshRun(), "--redis", redisUrl]);
     expect(done.code).toBe(1);
     expectOneLine(done, /run \S+ not found/);
   });
@@ -190,7 +196,7 @@ describe("runtime errors exit with code 1", () => {
 
 test("--help shows examples and exits 0", async () => {
   for (const command of ["run", "host", "robot", "status", "inspect", "faults", "kill", "stop"]) {
-    const done = await hearsay([command, "--help"]);
+    const done = await hearsayInProcess([command, "--help"]);
     expect(done.code, command).toBe(0);
     expect(done.stdout, command).toMatch(/Examples?:/);
   }

@@ -8,9 +8,10 @@ import { servePages } from "../../../ui/web/http_server.ts";
 import { startChromium } from "../../../tools/chromium.ts";
 import { eventually } from "../../support/eventually.ts";
 import { freePorts } from "../../support/free_ports.ts";
-import { hearsay, tempDirectory } from "../../support/hearsay.ts";
+import { tempDirectory } from "../../support/hearsay.ts";
 import { openScores, send } from "../../support/scores_cluster.ts";
 import { startScores } from "../../support/scores_nodes.ts";
+import { hearsayInProcess } from "../../cli/in_process.ts";
 
 const TOKEN = "a-token-for-the-browser-game";
 
@@ -80,7 +81,7 @@ test("an unlisted origin can neither read nor write", async () => {
 });
 
 test.each(["*", "localhost:3000"])("rejects --cors %s", async (origin) => {
-  const { code, stderr } = await hearsay(["scores", "--cors", origin]);
+  const { code, stderr } = await hearsayInProcess(["scores", "--cors", origin]);
   expect(code).toBe(2);
   expect(stderr).toContain("Expected an origin");
 });

@@ -1,11 +1,11 @@
 /** Tests validation of the chat transport options. */
 import { expect, it } from "vitest";
 
-import { hearsay } from "../../support/hearsay.ts";
+import { hearsayInProcess } from "../in_process.ts";
 
 it("rejects --bind combined with --redis", async () => {
   const args = ["--redis", "redis://127.0.0.1:1", "--bind", "127.0.0.1:0"];
-  const { code, stderr } = await hearsay(["chat", "say", "hello", ...args]);
+  const { code, stderr } = await hearsayInProcess(["chat", "say", "hello", ...args]);
   expect(stderr).toContain("'--redis <url>' cannot be used with option '--bind <host:port>'");
   expect(code).toBe(2);
 });
@@ -19,6 +19,6 @@ it.each([
   ['--key-file must come after "say"', ["--key-file", "key", "say", "hi"], {}],
   ["--bind", ["say", "hi", "--bind", "127.0.0.1:0"], { HEARSAY_PEERS: "192.0.2.1:7400" }],
 ])("rejects a setting that cannot take effect: %s", async (problem, args, env) => {
-  const { code, stderr } = await hearsay(["chat", ...args], { env });
+  const { code, stderr } = await hearsayInProcess(["chat", ...args], { env });
   expect([code, stderr]).toEqual([2, expect.stringContaining(problem)]);
 });

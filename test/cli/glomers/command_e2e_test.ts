@@ -13,6 +13,7 @@ import { defineProgram } from "../../../apps/glomers/programs.ts";
 import type { NodeProgram } from "../../../lab/node/node.ts";
 import { eventually } from "../../support/eventually.ts";
 import { tempDirectory, hearsay, startHearsay } from "../../support/hearsay.ts";
+import { hearsayInProcess } from "../in_process.ts";
 
 const NODES = join(import.meta.dirname, "../../workbench");
 
@@ -230,7 +231,12 @@ describe("hearsay glomers", () => {
   });
 
   it("--print-maelstrom prints the Maelstrom commands without running them", async () => {
-    const { code, stdout } = await hearsay(["glomers", "--only", "1", "--print-maelstrom"]);
+    const { code, stdout } = await hearsayInProcess([
+      "glomers",
+      "--only",
+      "1",
+      "--print-maelstrom",
+    ]);
     expect(stdout).toBe(
       "maelstrom/maelstrom test -w echo --node-count 1 --time-limit 10 --bin bin/hearsay -- node echo\n",
     );
@@ -251,7 +257,7 @@ describe("hearsay glomers", () => {
     [["--seeds", "0"], /integer from 1/],
     [["--loss", "2"], /from 0 to 1/],
   ])("rejects %j with a one-line error", async (args, message) => {
-    const { code, stdout, stderr } = await hearsay(["glomers", ...args]);
+    const { code, stdout, stderr } = await hearsayInProcess(["glomers", ...args]);
     expect(stderr).toMatch(message);
     expect(stderr.trim().split("\n")).toHaveLength(1);
     expect(stdout).toBe("");

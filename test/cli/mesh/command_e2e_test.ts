@@ -6,6 +6,7 @@ import { expect, onTestFinished, test } from "vitest";
 import { Mesh } from "../../../mesh/mod.ts";
 import { tempDirectory, hearsay, startHearsay } from "../../support/hearsay.ts";
 import { waitForConvergence, MeshCommand, waitFor, startMesh } from "../../support/mesh_command.ts";
+import { hearsayInProcess } from "../in_process.ts";
 
 const SILENT = { info() {}, warn() {}, error() {} };
 
@@ -18,14 +19,14 @@ test.each([
     ["--bind", "0.0.0.0"],
   ],
 ])("exits with a usage error: %s", async (problem, args) => {
-  const { code, stderr } = await hearsay(["mesh", "a", "0", ...args]);
+  const { code, stderr } = await hearsayInProcess(["mesh", "a", "0", ...args]);
   expect([code, stderr]).toEqual([2, `hearsay: ${problem}\n`]);
 });
 
 test("includes the key file's path in the error if an encryption key is too short", async () => {
   const file = join(tempDirectory(), "keys");
   writeFileSync(file, "a key that is long enough\nshort\n");
-  const { code, stderr } = await hearsay(["mesh", "a", "0", "--key-file", file]);
+  const { code, stderr } = await hearsayInProcess(["mesh", "a", "0", "--key-file", file]);
   const problem = "a key must have at least 12 characters, got 5";
   expect([code, stderr]).toEqual([2, `hearsay: cannot use the key file ${file}: ${problem}\n`]);
 });
@@ -113,7 +114,7 @@ test("the 'keys' command reloads the encryption key file while the node is runni
 });
 
 test("joins a library node using environment variables and a generated key", async () => {
-  const { stdout: key } = await hearsay(["mesh", "keygen"]);
+  const { stdout: key } = await hearsayInProcess(["mesh", "keygen"]);
   expect(key).toMatch(/^[\da-f]{64}\n$/);
   const file = join(tempDirectory(), "keys");
   writeFileSync(file, `# the cluster key\n${key}`);

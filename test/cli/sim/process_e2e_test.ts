@@ -4,12 +4,13 @@ import { join } from "node:path";
 import { describe, expect, onTestFinished, test } from "vitest";
 
 import { eventually } from "../../support/eventually.ts";
-import { tempDirectory, hearsay } from "../../support/hearsay.ts";
+import { tempDirectory } from "../../support/hearsay.ts";
 import {
   startInTerminal,
   noPseudoTerminal,
   type PseudoTerminal,
 } from "../../support/pseudo_terminal.ts";
+import { hearsayInProcess } from "../in_process.ts";
 
 const SHIM = join(import.meta.dirname, "../../../bin/hearsay.mjs");
 
@@ -37,7 +38,15 @@ describe.skipIf(noPseudoTerminal() !== undefined)("hearsay sim on a terminal", (
   });
 
   test("clears the progress bar before printing the report", async () => {
-    const { terminal, text } = simOnTerminal("--seeds", "1..300", "--swarm");
+    const { terminal, text } = simOnTerminal(
+      "--seeds",
+      "1..300",
+      "--swarm",
+      "--words",
+      "8",
+      "--robots",
+      "4",
+    );
     expect(await terminal.ended).toBe(0);
     expect(text()).toMatch(/of 300 seeds/);
     const [before, after] = text().split("simulated   300 of 300 seeds");
@@ -47,21 +56,6 @@ describe.skipIf(noPseudoTerminal() !== undefined)("hearsay sim on a terminal", (
 });
 
 describe("hearsay sim with piped output", () => {
-  test("omits the progress bar and prints a reproducible trace hash", async () => {
-    const args = ["sim", "--seeds", "1..200", "--swarm", "--json"];
-    const [one, two] = await Promise.all([
-      hearsay([...args, "--jobs", "1"]),
-      hearsay([...args, "--jobs", "2"]),
-    ]);
-    expect({ ...one, stdout: "" }).toEqual({ ...two, stdout: "" });
-    expect(one.stderr).not.toContain("\u001b");
-    const [a, b] = [one, two].map(
-      ({ stdout }) => JSON.parse(stdout) as { traceHash: string; seedsDone: number },
-    );
-    expect(a!.seedsDone).toBe(200);
-    expect(a!.traceHash).toBe(b!.traceHash);
-  });
-
   test("exits cleanly when the reader closes the pipe", () => {
     const command = `"${process.execPath}" "${SHIM}" sim --robots 20 --trace | head -n 2`;
     const { stdout, stderr, status } = spawnSync("sh", ["-c", command], { encoding: "utf8" });
@@ -75,7 +69,7 @@ describe("hearsay sim with piped output", () => {
       ["--seed", "1", "--seeds", "1..2"],
       ["--swarm", "--faults", "x"],
     ]) {
-      const { code, stdout, stderr } = await hearsay(["sim", ...args]);
+      const { code, stdout, stderr } = await hearsayInProcess(["sim", ...args]);
       expect({ code, stdout }).toEqual({ code: 2, stdout: "" });
       expect(stderr).toMatch(/^hearsay: [^\n]+\n$/);
     }

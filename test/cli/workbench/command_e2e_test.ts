@@ -5,6 +5,8 @@ import { describe, expect, it } from "vitest";
 
 import { eventually } from "../../support/eventually.ts";
 import { type Finished, tempDirectory, hearsay, startHearsay } from "../../support/hearsay.ts";
+import { hearsayInProcess } from "../in_process.ts";
+import { IS_LONG } from "../../support/runs.ts";
 
 const ROOT = join(import.meta.dirname, "../../..");
 const NODES = join(ROOT, "test/workbench");
@@ -205,13 +207,16 @@ describe("Maelstrom-compatible flags", () => {
 });
 
 describe("misbehaving modules", () => {
-  it("terminates the test and reports which node is stuck in an infinite loop", async () => {
-    const { code, stderr } = await runTestOnSource(
-      `export default (node) => node.on("echo", () => { for (;;); });`,
-    );
-    expect(code).not.toBe(0);
-    expect(stderr).toContain("n0 has blocked the event loop");
-  });
+  it.runIf(IS_LONG)(
+    "terminates the test and reports which node is stuck in an infinite loop",
+    async () => {
+      const { code, stderr } = await runTestOnSource(
+        `export default (node) => node.on("echo", () => { for (;;); });`,
+      );
+      expect(code).not.toBe(0);
+      expect(stderr).toContain("n0 has blocked the event loop");
+    },
+  );
 
   it("reports a livelock when virtual time cannot advance", async () => {
     const { code, stdout } = await runTestOnSource(
@@ -332,7 +337,9 @@ describe("usage", () => {
   ])(
     "prints a one-line error and exits with code 2 for the arguments %j",
     async (args, expected) => {
-      const { code, stdout, stderr } = await runTest(...args);
+      const { code, stdout, stderr } = await hearsayInProcess(["test", ...args], {
+        cwd: tempDirectory(),
+      });
       expect(stderr).toMatch(expected);
       expect(stderr.trim().split("\n")).toHaveLength(1);
       expect(stdout).toBe("");
@@ -341,7 +348,7 @@ describe("usage", () => {
   );
 
   it("includes examples in --help", async () => {
-    const { code, stdout } = await runTest("--help");
+    const { code, stdout } = await hearsayInProcess(["test", "--help"]);
     expect(code).toBe(0);
     expect(stdout).toContain("Examples:\n  hearsay test -w echo");
   });

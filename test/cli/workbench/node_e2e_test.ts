@@ -8,6 +8,7 @@ import { nodeCommand } from "../../../cli/workbench/node.ts";
 import { PROGRAMS } from "../../../apps/glomers/programs.ts";
 import { tempDirectory, hearsay } from "../../support/hearsay.ts";
 import { INIT, startNode, startNodeFile, writeModule } from "../../lab/node/fixture.ts";
+import { hearsayInProcess } from "../in_process.ts";
 
 const ROOT = join(import.meta.dirname, "../../..");
 
@@ -30,7 +31,7 @@ describe("program arguments", () => {
   });
 
   it("prints usage and examples for --help", async () => {
-    const { code, stdout } = await hearsay(["node", "--help"]);
+    const { code, stdout } = await hearsayInProcess(["node", "--help"]);
     expect(code).toBe(0);
     expect(stdout).toContain("Usage: hearsay node [options] <program> [args...]");
     expect(stdout).toContain("Examples:\n  hearsay node echo\n  hearsay node ./echo.ts");
@@ -102,13 +103,13 @@ describe("load errors", () => {
   });
 
   it("exits with code 2 when the program path is omitted or is not a file", async () => {
-    expect(await hearsay(["node", "./nowhere.ts"])).toEqual({
+    expect(await hearsayInProcess(["node", "./nowhere.ts"])).toEqual({
       code: 2,
       stdout: "",
       stderr: "hearsay: cannot run ./nowhere.ts as a node: no such file\n",
     });
-    expect((await hearsay(["node", "."])).stderr).toMatch(/: not a file\n$/);
-    expect((await hearsay(["node"])).code).toBe(2);
+    expect((await hearsayInProcess(["node", "."])).stderr).toMatch(/: not a file\n$/);
+    expect((await hearsayInProcess(["node"])).code).toBe(2);
   });
 
   it("prints the stack trace when HEARSAY_DEBUG is set", async () => {
@@ -146,7 +147,7 @@ describe("program lookup", () => {
 
 describe("built-in programs", () => {
   it("lists each program with a description in --help", async () => {
-    const { stdout } = await hearsay(["node", "--help"]);
+    const { stdout } = await hearsayInProcess(["node", "--help"]);
     for (const [name, { description }] of Object.entries(PROGRAMS)) {
       expect(stdout).toMatch(new RegExp(`^ {2}${name} +\\S`, "m"));
       expect(stdout).toContain(description);
@@ -188,7 +189,7 @@ describe("built-in programs", () => {
   });
 
   it("lists the built-in programs if the requested program does not exist", async () => {
-    const { code, stdout, stderr } = await hearsay(["node", "ecko"]);
+    const { code, stdout, stderr } = await hearsayInProcess(["node", "ecko"]);
     expect(code).toBe(2);
     expect(stdout).toBe("");
     expect(stderr).toBe(
