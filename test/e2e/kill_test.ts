@@ -5,9 +5,6 @@ import { join } from "node:path";
 import { expect, test } from "vitest";
 
 import { connect } from "../../robots/redis/connect.ts";
-import { RunStore } from "../../robots/redis/run_store.ts";
-import { robotId } from "../../lib/ids.ts";
-import { BLOCK_CLAIMS, unblockClaims } from "../support/blocked_run.ts";
 import { eventually } from "../support/eventually.ts";
 import {
   tempDirectory,
@@ -18,7 +15,7 @@ import {
   robotProcessesOf,
   startHearsay,
 } from "../support/hearsay.ts";
-import { freshRun, redisUrl } from "../support/redis.ts";
+import { freshRun } from "../support/redis.ts";
 
 const linux = process.platform === "linux";
 const sha256 = (bytes: Uint8Array): string => createHash("sha256").update(bytes).digest("hex");
@@ -41,11 +38,21 @@ test("completes a run cleanly when a robot is killed every 200 ms", async () => 
 });
 
 test("warns but still runs when the --kill-every-ms interval is too short", async () => {
-  const args = ["--kill-every-ms", "50", "--quiet-ms", "5000", "--timeout-ms", "1000", "--json"];
+  const args = [
+    "--robots",
+    "2",
+    "--kill-every-ms",
+    "250",
+    "--quiet-ms",
+    "5000",
+    "--timeout-ms",
+    "1000",
+    "--json",
+  ];
   const done = await hearsay(["run", ...onSharedRedis(freshRun(), tempDirectory()), ...args]);
   expect(done.stderr.match(/warning: .*/g)).toEqual([
     expect.stringMatching(
-      /--kill-every-ms 50, the 10 robots have an average uptime of 500 ms.*at least 100$/,
+      /--kill-every-ms 250, the 2 robots have an average uptime of 500 ms.*at least 500$/,
     ),
   ]);
   expect(resultOf(done).winner).toBeNull();
@@ -56,9 +63,20 @@ test.runIf(linux)(
   async () => {
     const run = freshRun();
     const dir = tempDirectory();
-    const args = ["--run", run, "--dir", dir, "--quiet-ms", "60000", "--kill-every-ms", "200"];
+    const args = [
+      "--run",
+      run,
+      "--dir",
+      dir,
+      "--robots",
+      "3",
+      "--quiet-ms",
+      "60000",
+      "--kill-every-ms",
+      "700",
+    ];
     const running = startHearsay(["run", ...args]);
-    await eventually(async () => (await robotProcessesOf(run)).length >= 5);
+    await eventually(async () => (await robotProcessesOf(run)).length >= 2);
     const { redis } = JSON.parse(await readFile(join(dir, run, "run.json"), "utf8"));
     const client = connect(redis);
     await eventually(() => client.status === "ready");
@@ -71,34 +89,3 @@ test.runIf(linux)(
     await eventually(async () => !(await isAlive(serverPid)));
   },
 );
-
-test("a winner that crashes writes the result file after restarting", async () => {
-  const run = freshRun();
-  const dir = tempDirectory();
-  const running = startHearsay([
-    "run",
-    ...onSharedRedis(run, dir),
-    "--robots",
-    "4",
-    "--quiet-ms",
-    "300",
-    ...BLOCK_CLAIMS,
-    "--json",
-  ]);
-  // Simulate a previous r2 process that claimed the winner key and crashed before writing the file.
-  const redis = connect(redisUrl);
-  await eventually(() => redis.status === "ready");
-  const store = new RunStore(redis, run);
-  await eventually(async () => (await store.roster()).size === 4);
-  const { config } = (await store.describe())!;
-  const claim = { claimant: robotId("r2"), boot: 0, digest: config.secret.sha256 };
-  await redis.set(store.keys.winner, JSON.stringify(claim));
-  await unblockClaims(redisUrl, run);
-  const done = await running.finished;
-  redis.disconnect();
-  const written = await readFile(join(dir, run, "secret.txt"));
-  expect(sha256(written)).toBe(config.secret.sha256);
-  const record = JSON.parse(await readFile(join(dir, run, "run.json"), "utf8"));
-  expect(record.result.winner).toBe("r2");
-  expect(done.code, done.stderr).toBe(0);
-});

@@ -18,7 +18,7 @@ import { IS_LONG } from "../support/runs.ts";
 const LOSS = ["--loss", "0.3"];
 
 /** Duration of the write phase. */
-const WRITE_PHASE_MS = IS_LONG ? 60_000 : 2000;
+const WRITE_PHASE_MS = 60_000;
 
 /** Interval between writes on each node. */
 const WRITE_EVERY_MS = 5;
@@ -60,19 +60,22 @@ test("two nodes that declared each other dead merge their writes after the parti
   });
 });
 
-test("five nodes converge without data loss after random writes and partitions", async () => {
-  const nodes = await startMesh(["a", "b", "c", "d", "e"], ...LOSS);
-  const endMs = performance.now() + WRITE_PHASE_MS;
-  const written = await Promise.all(nodes.map((node) => writeUntil(endMs, node, nodes)));
-  await Promise.all(nodes.map((node) => node.request("heal")));
-  const expected = Object.assign({}, ...written) as Entries;
-  expect(Object.keys(expected).length).toBeGreaterThan(nodes.length);
-  await waitFor(async () => {
-    const all = Object.entries(await waitForConvergence(nodes));
-    const own = all.filter(([key]) => !key.startsWith("all/"));
-    expect(Object.fromEntries(own)).toEqual(expected);
-  });
-});
+test.runIf(IS_LONG)(
+  "five nodes converge without data loss after random writes and partitions",
+  async () => {
+    const nodes = await startMesh(["a", "b", "c", "d", "e"], ...LOSS);
+    const endMs = performance.now() + WRITE_PHASE_MS;
+    const written = await Promise.all(nodes.map((node) => writeUntil(endMs, node, nodes)));
+    await Promise.all(nodes.map((node) => node.request("heal")));
+    const expected = Object.assign({}, ...written) as Entries;
+    expect(Object.keys(expected).length).toBeGreaterThan(nodes.length);
+    await waitFor(async () => {
+      const all = Object.entries(await waitForConvergence(nodes));
+      const own = all.filter(([key]) => !key.startsWith("all/"));
+      expect(Object.fromEntries(own)).toEqual(expected);
+    });
+  },
+);
 
 /**
  * Makes a node write and delete random keys, with occasional partitions. Some keys are shared with

@@ -21,17 +21,17 @@ import { freshRun, redisUrl } from "../support/redis.ts";
 
 const victim = robotId("r1");
 
-/** Starts a four-robot run that cannot end before `unblock` is called, and waits for its reports. */
+/** Starts a three-robot run that cannot end before `unblock` is called, and waits until it has converged. */
 async function startRun() {
   const run = freshRun();
   const directory = tempDirectory();
-  const args = ["--robots", "4", "--quiet-ms", "4000", "--json"];
+  const args = ["--robots", "3", "--quiet-ms", "300", "--json"];
   const unblock = await blockWinnerKey(run);
   const running = startHearsay(["run", ...onSharedRedis(run, directory), ...args]);
   const redis = connect(redisUrl);
   await whenReady(redis, BOUNDED_MS);
   const store = new RunStore(redis, run);
-  await eventually(async () => (await redis.xlen(store.keys.events)) > 20);
+  await eventually(() => running.stderr().includes("3 of 3 robots know every word"));
   return { run, directory, running, redis, store, unblock };
 }
 
@@ -48,7 +48,7 @@ async function readQuarantine(redis: RedisClient, key: string): Promise<Record<s
   });
 }
 
-test("garbage in an inbox is counted and quarantined, and the run completes", async () => {
+test("a run quarantines garbage in an inbox, ignores an invalid fault plan and completes", async () => {
   const { running, redis, store, unblock } = await startRun();
   const inbox = store.keys.inbox(victim);
   const { Batch } = wire.v1;
@@ -64,28 +64,23 @@ test("garbage in an inbox is counted and quarantined, and the run completes", as
   ];
   for (const fields of garbage) await redis.xadd(inbox, "*", ...fields);
   await eventually(async () => (await redis.xlen(store.keys.quarantine)) >= garbage.length);
-  await unblock();
-  const done = await running.finished;
-  const result = resultOf(done);
-  expect(done.code, done.stderr).toBe(0);
-  expect(result).toMatchObject({ quarantined: garbage.length, violations: 0, restarts: 0 });
-  const kept = await readQuarantine(redis, store.keys.quarantine);
-  expect(kept.map(({ robot }) => robot)).toEqual(garbage.map(() => victim));
-  expect(kept.every(({ reason }) => reason !== undefined && reason.length > 10)).toBe(true);
-  expect(kept[0]!["body"]).toBe("hello=world");
-  redis.disconnect();
-});
-
-test("robots ignore an invalid fault plan written directly to Redis", async () => {
-  const { running, redis, store, unblock } = await startRun();
   const plan = JSON.stringify({ rules: [{ kind: "loss", rate: 1, from: "r1" }, null] });
   await redis.hset(store.keys.faults, { version: "by hand", plan });
   await eventually(() => running.stderr().includes("plan-refused"));
   await unblock();
   const done = await running.finished;
+  const result = resultOf(done);
   expect(done.code, done.stderr).toBe(0);
-  expect(resultOf(done)).toMatchObject({ restarts: 0, violations: 0, claims: 1 });
-  expect(done.stderr).toMatch(/plan-refused/);
+  expect(result).toMatchObject({
+    quarantined: garbage.length,
+    violations: 0,
+    restarts: 0,
+    claims: 1,
+  });
+  const kept = await readQuarantine(redis, store.keys.quarantine);
+  expect(kept.map(({ robot }) => robot)).toEqual(garbage.map(() => victim));
+  expect(kept.every(({ reason }) => reason !== undefined && reason.length > 10)).toBe(true);
+  expect(kept[0]!["body"]).toBe("hello=world");
   redis.disconnect();
 });
 

@@ -1,6 +1,7 @@
 /**
  * Tests that ticks resume and the run succeeds after Redis restarts, hangs or drops connections.
  */
+import { setTimeout as sleep } from "node:timers/promises";
 import { expect, test } from "vitest";
 
 import { connect } from "../../robots/redis/connect.ts";
@@ -11,15 +12,16 @@ import { BLOCK_CLAIMS, unblockClaims } from "../support/blocked_run.ts";
 import { BOUNDED_MS, eventually } from "../support/eventually.ts";
 import { tempDirectory, resultOf, type Running, startHearsay } from "../support/hearsay.ts";
 import { freshRun, startRedis } from "../support/redis.ts";
+import { runs } from "../support/runs.ts";
 
 /** Starts a run that uses a dedicated Redis server and cannot finish until it is unblocked. */
 async function startRun(run: RunName): Promise<{ server: PrivateServer; running: Running }> {
   const server = await startRedis();
   const args = [
     "--robots",
-    "6",
+    "3",
     "--quiet-ms",
-    "8000",
+    "300",
     ...BLOCK_CLAIMS,
     "--redis",
     server.url,
@@ -47,6 +49,12 @@ async function waitForTick(url: string, run: RunName): Promise<number> {
   return performance.now() - sinceMs;
 }
 
+async function pauseForFiveSeconds({ pid }: PrivateServer): Promise<void> {
+  process.kill(pid, "SIGSTOP");
+  await sleep(5000);
+  process.kill(pid, "SIGCONT");
+}
+
 async function expectSuccess(running: Running): Promise<void> {
   const done = await running.finished;
   expect(done.code, done.stderr).toBe(0);
@@ -55,28 +63,28 @@ async function expectSuccess(running: Running): Promise<void> {
   expect(result.restarts, `expected no restarts: ${done.stderr}`).toBe(0);
 }
 
-test("a run survives a Redis restart that loses all data", async () => {
+test("a run survives a 5 s Redis pause, CLIENT KILL and a restart that loses all data", async () => {
   const run = freshRun();
   const { server, running } = await startRun(run);
-  await server.stop();
-  const restarted = await startRedis({ port: server.port });
-  expect(await waitForTick(restarted.url, run)).toBeLessThan(BOUNDED_MS);
-  await unblockClaims(server.url, run);
-  await expectSuccess(running);
-});
+  const expectTick = async (after: string): Promise<void> =>
+    expect(await waitForTick(server.url, run), after).toBeLessThan(BOUNDED_MS);
 
-test("a run survives five rounds of CLIENT KILL on all connections", async () => {
-  const run = freshRun();
-  const { server, running } = await startRun(run);
+  await pauseForFiveSeconds(server);
+  await expectTick("pause");
+
   const redis = connect(server.url);
   await eventually(() => redis.status === "ready");
-  for (let round = 1; round <= 5; round++) {
+  for (let round = 1; round <= runs(2, 5); round++) {
     for (const type of ["normal", "pubsub"]) {
       await redis.call("CLIENT", "KILL", "TYPE", type, "SKIPME", "yes");
     }
-    expect(await waitForTick(server.url, run)).toBeLessThan(BOUNDED_MS);
+    await expectTick("CLIENT KILL");
   }
   redis.disconnect();
+
+  await server.stop();
+  await startRedis({ port: server.port });
+  await expectTick("restart");
   await unblockClaims(server.url, run);
   await expectSuccess(running);
 });
@@ -86,29 +94,12 @@ test("a run survives a 5 s Redis pause right after the secret is distributed", a
   const server = await startRedis();
   const redis = connect(server.url);
   await eventually(() => redis.status === "ready");
-  const args = ["--robots", "4", "--quiet-ms", "500", "--redis", server.url, "--json"];
+  const args = ["--robots", "2", "--quiet-ms", "500", "--redis", server.url, "--json"];
   const running = startHearsay(["run", "--run", run, "--dir", tempDirectory(), ...args]);
   await eventually(async () => (await redis.hget(runKeys(run).run, "state")) === "running");
-  process.kill(server.pid, "SIGSTOP");
-  await new Promise((resolve) => {
-    setTimeout(resolve, 5000);
-  });
-  process.kill(server.pid, "SIGCONT");
+  await pauseForFiveSeconds(server);
   redis.disconnect();
   const done = await running.finished;
   expect(done.code, done.stderr).toBe(0);
   expect(resultOf(done).claims).toBe(1);
-});
-
-test("a run survives a 5 s Redis pause while robots are gossiping", async () => {
-  const run = freshRun();
-  const { server, running } = await startRun(run);
-  process.kill(server.pid, "SIGSTOP");
-  await new Promise((resolve) => {
-    setTimeout(resolve, 5000);
-  });
-  process.kill(server.pid, "SIGCONT");
-  expect(await waitForTick(server.url, run)).toBeLessThan(BOUNDED_MS);
-  await unblockClaims(server.url, run);
-  await expectSuccess(running);
 });

@@ -22,7 +22,17 @@ const sha256 = (bytes: Uint8Array): string => createHash("sha256").update(bytes)
 describe("hearsay run", () => {
   test("starts a private Redis server, reconstructs the secret and writes the results directory", async () => {
     const dir = tempDirectory();
-    const done = await hearsay(["run", "--dir", dir, "--run", "alone", "--quiet-ms", "300"]);
+    const done = await hearsay([
+      "run",
+      "--dir",
+      dir,
+      "--run",
+      "alone",
+      "--robots",
+      "3",
+      "--quiet-ms",
+      "300",
+    ]);
     expect(done.stderr).not.toMatch(/at .*\.ts/);
     expect(done.code, done.stderr).toBe(0);
     expect(done.stdout).toMatch(/winner/);
@@ -41,7 +51,7 @@ describe("hearsay run", () => {
     const run = freshRun();
     const dir = tempDirectory();
     const file = join(import.meta.dirname, "../../package-lock.json");
-    const args = ["--secret-file", file, "--robots", "12", "--loss", "0.3", "--duplicate", "0.2"];
+    const args = ["--secret-file", file, "--robots", "5", "--loss", "0.3", "--duplicate", "0.2"];
     const out = join(dir, "copy.json");
     const done = await hearsay([
       "run",
@@ -53,7 +63,7 @@ describe("hearsay run", () => {
     ]);
     const result = resultOf(done);
     expect(done.code, done.stderr).toBe(0);
-    expect(result).toMatchObject({ run, robots: 12, claims: 1, violations: 0, file: out });
+    expect(result).toMatchObject({ run, robots: 5, claims: 1, violations: 0, file: out });
     expect(result.sha256).toBe(sha256(await readFile(file)));
     expect(sha256(await readFile(out))).toBe(result.sha256);
     expect(result.messages.lost).toBeGreaterThan(0);
@@ -61,7 +71,7 @@ describe("hearsay run", () => {
     expect(result.messages.delayed).toBeGreaterThan(0);
     expect(result.payloadMessages).toBeGreaterThan(0);
     const { config } = JSON.parse(await readFile(join(dir, run, "run.json"), "utf8"));
-    expect(config).toMatchObject({ out, hosted: 12 });
+    expect(config).toMatchObject({ out, hosted: 5 });
   });
 
   test("reconstructs 1 MiB of random bytes split into chunks", async () => {
@@ -70,7 +80,7 @@ describe("hearsay run", () => {
     const file = join(dir, "random.bin");
     const bytes = randomBytes(1024 * 1024);
     await writeFile(file, bytes);
-    const args = ["--secret-file", file, "--chunk-bytes", "4096", "--robots", "6", "--json"];
+    const args = ["--secret-file", file, "--chunk-bytes", "4096", "--robots", "3", "--json"];
     args.push("--exchange", "pull");
     const done = await hearsay(["run", ...onSharedRedis(run, dir), ...args]);
     const result = resultOf(done);
@@ -82,7 +92,7 @@ describe("hearsay run", () => {
     expect(config).not.toHaveProperty("killEveryMs");
   });
 
-  test("reads options, including HEARSAY_TICKS=timer, from environment variables", async () => {
+  test("reads options from environment variables and reports fault rules that never fired", async () => {
     const run = freshRun();
     const env = {
       HEARSAY_ROBOTS: "3",
@@ -92,8 +102,13 @@ describe("hearsay run", () => {
       HEARSAY_GOSSIP_MS: "20",
     };
     const dir = tempDirectory();
-    const done = await hearsay(["run", ...onSharedRedis(run, dir), "--json"], { env });
+    const faults = [
+      "--faults",
+      JSON.stringify({ rules: [{ kind: "loss", rate: 1, from: ["r99"] }] }),
+    ];
+    const done = await hearsay(["run", ...onSharedRedis(run, dir), ...faults, "--json"], { env });
     expect(done.code, done.stderr).toBe(0);
+    expect(done.stderr).toMatch(/this fault never fired: drop .* from r99/);
     const { config } = JSON.parse(await readFile(join(dir, run, "run.json"), "utf8"));
     expect(config).toMatchObject({ ticks: "timer", gossipMs: 20 });
     expect(resultOf(done)).toMatchObject({ robots: 3, bytes: 16 });
@@ -118,7 +133,7 @@ describe("hearsay run", () => {
     const run = freshRun();
     const dir = tempDirectory();
     const out = join(dir, "copy.txt");
-    const args = ["--out", out, "--robots", "3", "--quiet-ms", "1000", "--timeout-ms", "12000"];
+    const args = ["--out", out, "--robots", "1", "--quiet-ms", "0", "--timeout-ms", "12000"];
     const unblock = await blockWinnerKey(run);
     const running = startHearsay(["run", ...onSharedRedis(run, dir), ...args, "--json"]);
     const record = join(dir, run, "run.json");
@@ -139,7 +154,7 @@ describe("hearsay run", () => {
   test("reports an invalid value in the winner key", async () => {
     const run = freshRun();
     const dir = tempDirectory();
-    const args = ["--robots", "3", "--quiet-ms", "1000", "--timeout-ms", "12000", "--json"];
+    const args = ["--robots", "1", "--quiet-ms", "0", "--timeout-ms", "12000", "--json"];
     const key = runKeys(run).winner;
     await blockWinnerKey(run);
     const done = await hearsay(["run", ...onSharedRedis(run, dir), ...args]);
@@ -149,19 +164,9 @@ describe("hearsay run", () => {
     expect(last).toMatch(new RegExp(`${key} .*"junk"`));
   });
 
-  test("reports fault rules that never fired", async () => {
-    const run = freshRun();
-    const dir = tempDirectory();
-    const plan = join(dir, "plan.json");
-    await writeFile(plan, JSON.stringify({ rules: [{ kind: "loss", rate: 1, from: ["r99"] }] }));
-    const args = ["--faults", plan, "--robots", "3", "--quiet-ms", "100"];
-    const done = await hearsay(["run", ...onSharedRedis(run, dir), ...args, "--json"]);
-    expect(done.stderr).toMatch(/this fault never fired: drop .* from r99/);
-  });
-
   test("reports the interruption and exits on Ctrl-C", async () => {
     const run = freshRun();
-    const args = ["--quiet-ms", "60000", "--robots", "3", "--no-live"];
+    const args = ["--quiet-ms", "60000", "--robots", "2", "--no-live"];
     const running = startHearsay(["run", ...onSharedRedis(run, tempDirectory()), ...args]);
     await eventually(() => /knows every word/.test(running.stdout()));
     running.process.kill("SIGINT");

@@ -11,15 +11,17 @@ import { BOUNDED_MS, eventually } from "../support/eventually.ts";
 import { type Running, startHearsay, tempDirectory } from "../support/hearsay.ts";
 import { freshRun } from "../support/redis.ts";
 import { startCluster, startSentinel } from "../support/redis_topologies.ts";
-import { IS_LONG } from "../support/runs.ts";
+import { cases, IS_LONG } from "../support/runs.ts";
 
 const password = "hunter2";
 const TIMEOUT = { timeout: 5 * BOUNDED_MS };
 
-test.for([
-  { name: "Sentinel", deploy: startSentinel },
-  { name: "the plain address of a cluster node", deploy: startCluster },
-])("commands work with a password and TLS on $name", TIMEOUT, async ({ deploy }, context) => {
+test.for(
+  cases<{ name: string; deploy: typeof startCluster | typeof startSentinel }>(
+    [{ name: "the plain address of a cluster node", deploy: startCluster }],
+    [{ name: "Sentinel", deploy: startSentinel }],
+  ),
+)("commands work with a password and TLS on $name", TIMEOUT, async ({ deploy }, context) => {
   const tls = createSelfSignedCertificate(context);
   const { url } = await deploy({ password, tls });
   const env = {

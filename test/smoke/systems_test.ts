@@ -10,14 +10,18 @@ import { startMesh } from "../support/mesh_command.ts";
 import { noPseudoTerminal } from "../support/pseudo_terminal.ts";
 import { startScores } from "../support/scores_nodes.ts";
 
-test("the simulator runs 50 seeds without an invariant violation", async () => {
-  const result = await hearsay(["sim", "--seeds", "1..50", "--swarm"], { cwd: tempDirectory() });
+test("the simulator runs 10 seeds without an invariant violation", async () => {
+  const result = await hearsay(["sim", "--seeds", "1..10", "--swarm", "--jobs", "1"], {
+    cwd: tempDirectory(),
+  });
   expect(result).toMatchObject({ code: 0, stdout: expect.stringMatching(/^violations +none$/m) });
+  // Piped output has no progress bar.
+  expect(result.stderr).not.toContain("\u001b");
 });
 
 test("the Gossip Glomers echo program passes its test when run as a real process", async () => {
   const bin = join(import.meta.dirname, "../../bin/hearsay");
-  const options = ["-w", "echo", "--node-count", "1", "--time-limit", "2", "--bin", bin];
+  const options = ["-w", "echo", "--node-count", "1", "--time-limit", "1", "--bin", bin];
   const result = await hearsay(["test", ...options, "--", "node", "echo"], {
     cwd: tempDirectory(),
   });

@@ -24,7 +24,7 @@ import { examplesOf, normalizeOutput, expectedOutputOf } from "../support/exampl
 import { blocksOf } from "../support/markdown.ts";
 import { redisUrl, startRedis } from "../support/redis.ts";
 import { copyProject, pack, ConsumerProject } from "../support/consumer_project.ts";
-import { IS_LONG } from "../support/runs.ts";
+import { IS_LONG, runs } from "../support/runs.ts";
 
 const ROOT = join(import.meta.dirname, "../..");
 
@@ -141,7 +141,7 @@ describe.each(["current", ...NODE_VERSIONS])("on Node %s", (version) => {
 
   it("'hearsay run' finishes with a winning robot", async () => {
     const run = `package-${version.replaceAll(/\W/g, "-")}-${process.pid}`;
-    const args = ["--redis", redisUrl, "--run", run, "--json"];
+    const args = ["--redis", redisUrl, "--run", run, "--robots", "3", "--json"];
     const { code, stdout } = await fresh().run("npx", "hearsay", "run", ...args);
     expect(code).toBe(0);
     const { winner, file: written } = JSON.parse(stdout) as RunResult;
@@ -150,7 +150,7 @@ describe.each(["current", ...NODE_VERSIONS])("on Node %s", (version) => {
     expect(existsSync(join(dirname(written!), "report.html"))).toBe(true);
   });
 
-  it("hearsay sim finds the bug in the example from docs/systems.md", async () => {
+  it.runIf(IS_LONG)("hearsay sim finds the bug in the example from docs/systems.md", async () => {
     const work = fresh();
     work.write("counter.ts", readFileSync(join(ROOT, "docs/examples/counter.ts"), "utf8"));
     const args = ["sim", "--system", "counter.ts", "--swarm", "--seeds", "1..100"];
@@ -160,7 +160,7 @@ describe.each(["current", ...NODE_VERSIONS])("on Node %s", (version) => {
   });
 
   it("'hearsay sim' simulates a range of seeds in worker threads", async () => {
-    const args = ["sim", "--seeds", "1..200", "--swarm"];
+    const args = ["sim", "--seeds", `1..${runs(10, 200)}`, "--swarm"];
     const { code, stdout } = await fresh().run("npx", "hearsay", ...args);
     expect(stdout).toMatch(/^violations +none$/m);
     expect(code).toBe(0);
@@ -196,20 +196,25 @@ it("in a git checkout, package imports resolve to the sources even if dist/ exis
   );
 });
 
-it("installs the CLI and library from a git URL without dev tools", async ({ onTestFinished }) => {
-  const cwd = copyProject();
-  const config = ["user.name=test", "user.email=test@example.com", "commit.gpgsign=false"].flatMap(
-    (setting) => ["-c", setting],
-  );
-  for (const command of ["init -q", "add .", "commit -qm test"])
-    execFileSync("git", [...config, ...command.split(" ")], { cwd });
-  const project = await ConsumerProject.install(`git+file://${cwd}`);
-  onTestFinished(() => project.remove());
-  expect(await project.run("npx", "hearsay", "--version")).toMatchObject({ code: 0 });
-  const code = `import { Mesh } from "hearsay/mesh"; console.log(typeof Mesh.open);`;
-  expect(await runProgram(code, project, "node")).toBe("function");
-  expect(project.installedBytes).toBeLessThan(60e6);
-});
+it.runIf(IS_LONG)(
+  "installs the CLI and library from a git URL without dev tools",
+  async ({ onTestFinished }) => {
+    const cwd = copyProject();
+    const config = [
+      "user.name=test",
+      "user.email=test@example.com",
+      "commit.gpgsign=false",
+    ].flatMap((setting) => ["-c", setting]);
+    for (const command of ["init -q", "add .", "commit -qm test"])
+      execFileSync("git", [...config, ...command.split(" ")], { cwd });
+    const project = await ConsumerProject.install(`git+file://${cwd}`);
+    onTestFinished(() => project.remove());
+    expect(await project.run("npx", "hearsay", "--version")).toMatchObject({ code: 0 });
+    const code = `import { Mesh } from "hearsay/mesh"; console.log(typeof Mesh.open);`;
+    expect(await runProgram(code, project, "node")).toBe("function");
+    expect(project.installedBytes).toBeLessThan(60e6);
+  },
+);
 
 it("the installed command downloads Redis only with --download-redis", async () => {
   const work = consumer.fresh();

@@ -4,6 +4,7 @@ import { expect, test } from "vitest";
 import type { Rule } from "../../../lib/faults/plan.ts";
 import { hearsay } from "../../support/hearsay.ts";
 import { enterTempDirectory, planFile, sim } from "./fixture.ts";
+import { cases, runs } from "../../support/runs.ts";
 
 const VOLATILE_COUNTER = {
   simulator: new URL("../../lab/simulator/deployment/volatile_counter.ts", import.meta.url),
@@ -13,11 +14,20 @@ function traceHashOf({ stdout }: { readonly stdout: string }): string {
   return /"traceHash":"(\w{16})"/.exec(stdout)![1]!;
 }
 
-test.each(["mesh", "scores", "chat"])(
+test.each(cases(["mesh"], ["scores", "chat"]))(
   "%s has the same trace across processes, worker counts and recording",
   async (system) => {
     const out = `${enterTempDirectory()}/failure.json`;
-    const args = ["--system", system, "--swarm", "--robots", "3", "--fault-ms", "8000", "--json"];
+    const args = [
+      "--system",
+      system,
+      "--swarm",
+      "--robots",
+      "3",
+      "--fault-ms",
+      `${runs(2000, 8000)}`,
+      "--json",
+    ];
     const sweep = [...args, "--no-shrink", "--out", out, "--seeds"];
     const all = traceHashOf(await sim([...sweep, "1..3", "--jobs", "1"]));
     expect(traceHashOf(await hearsay(["sim", ...sweep, "1..3", "--jobs", "2"]))).toBe(all);

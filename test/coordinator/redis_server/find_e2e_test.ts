@@ -18,6 +18,7 @@ import { close, connect, whenReady } from "../../../robots/redis/connect.ts";
 import { BOUNDED_MS } from "../../support/eventually.ts";
 import { startCluster } from "../../support/redis_topologies.ts";
 import { cacheDir, redisBinary, redisUrl, startRedis } from "../../support/redis.ts";
+import { IS_LONG } from "../../support/runs.ts";
 
 const NOWHERE = "redis://:hunter2@127.0.0.1:1";
 /** An environment whose PATH has no Redis server, apt-get or docker. */
@@ -199,27 +200,30 @@ describe("findRedis without a running server", () => {
 });
 
 describe("unpackRedis", () => {
-  it("concurrent calls safely replace a broken cached redis-server binary", async (context) => {
-    if (!hasApt()) context.skip("requires apt-get");
-    if (!(await isReachable("deb.debian.org", 80)))
-      context.skip("requires access to deb.debian.org");
-    const directory = await temporaryDirectory();
-    await mkdir(join(directory, "redis/usr/bin"), { recursive: true });
-    await writeFile(join(directory, "redis/usr/bin/redis-server"), "half a server", {
-      mode: 0o755,
-    });
-    const lines: string[] = [];
-    const both = await Promise.all([
-      unpackRedis(directory, (line) => lines.push(line)),
-      unpackRedis(directory, (line) => lines.push(line)),
-    ]);
-    expect(lines).toHaveLength(2);
-    for (const binary of both) {
-      expect(binary).toEqual(cachedRedis(directory));
-      expect(await versionOf(binary)).toMatch(/^\d+\.\d+/);
-    }
-    expect(await readdir(directory)).toEqual(["redis"]);
-  });
+  it.runIf(IS_LONG)(
+    "concurrent calls safely replace a broken cached redis-server binary",
+    async (context) => {
+      if (!hasApt()) context.skip("requires apt-get");
+      if (!(await isReachable("deb.debian.org", 80)))
+        context.skip("requires access to deb.debian.org");
+      const directory = await temporaryDirectory();
+      await mkdir(join(directory, "redis/usr/bin"), { recursive: true });
+      await writeFile(join(directory, "redis/usr/bin/redis-server"), "half a server", {
+        mode: 0o755,
+      });
+      const lines: string[] = [];
+      const both = await Promise.all([
+        unpackRedis(directory, (line) => lines.push(line)),
+        unpackRedis(directory, (line) => lines.push(line)),
+      ]);
+      expect(lines).toHaveLength(2);
+      for (const binary of both) {
+        expect(binary).toEqual(cachedRedis(directory));
+        expect(await versionOf(binary)).toMatch(/^\d+\.\d+/);
+      }
+      expect(await readdir(directory)).toEqual(["redis"]);
+    },
+  );
 
   it("leaves no partial download when the apt repository is unreachable", async (context) => {
     if (!hasApt()) context.skip("requires apt-get");

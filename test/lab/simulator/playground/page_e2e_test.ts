@@ -12,6 +12,7 @@ import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest";
 import { openWatched, startChromium, type WatchedPage } from "../../../../tools/chromium.ts";
 import { expectAccessible } from "../../../support/accessibility.ts";
 import { eventually } from "../../../support/eventually.ts";
+import { cases } from "../../../support/runs.ts";
 
 const ROOT = join(import.meta.dirname, "../../../..");
 const PAGE = pathToFileURL(join(ROOT, "docs/playground.html")).href;
@@ -69,15 +70,23 @@ async function runInShell(command: string): Promise<SimReport> {
 }
 
 describe("playground", () => {
-  it.each([
-    "seed=7",
-    "robots=20&loss=90",
-    "seed=it's&robots=20&words=9&fanout=2&exchange=pull&loss=30&duplicate=20&delayMs=35",
-    "robots=12&words=3&cut=100-700&kill=r3:150-400&kill=r9:200-&exchange=push&delayMs=0",
-    "robots=300&words=2&seed=3&loss=10",
-    "robots=20&words=20&finding=merkle&loss=10&cut=100-400",
-  ])("produces the same trace as the command line shown on the page: %s", async (settings) => {
+  it.each(
+    cases(
+      [
+        "seed=it's&robots=20&words=9&fanout=2&exchange=pull&loss=30&duplicate=20&delayMs=35",
+        "robots=12&words=3&cut=100-700&kill=r3:150-400&kill=r9:200-&exchange=push&delayMs=0",
+      ],
+      [
+        "seed=7",
+        "robots=20&loss=90",
+        "robots=300&words=2&seed=3&loss=10",
+        "robots=20&words=20&finding=merkle&loss=10&cut=100-400",
+      ],
+    ),
+  )("produces the same trace as the command line shown on the page: %s", async (settings) => {
     const { page, errors } = await open(settings);
+    // Playback would compete with the command for the processor.
+    await pauseAtStart(page);
     const command = (await page.textContent("#command"))!;
     const report = await runInShell(command);
     expect(await page.textContent("#trace")).toBe(`trace ${report.traceHash}`);
