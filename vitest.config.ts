@@ -3,6 +3,7 @@ import { defineConfig } from "vitest/config";
 
 import { TimeReporter } from "./test/support/time_reporter.ts";
 
+const SETUP = "test/support/setup.ts";
 const SMOKE = ["test/smoke/*_test.ts"];
 const E2E = ["test/e2e/**/*_test.ts", "test/**/*_{e2e,slow}_test.ts"];
 
@@ -11,6 +12,7 @@ export default defineConfig(({ mode }) => {
   const isLong = mode === "long";
   const common = (timeoutMs: number) => ({
     provide: { isLong },
+    setupFiles: [SETUP],
     // Let Node load the sources, as it does for users. Vite's module runner would turn every use of
     // an import into a property lookup, which slows down simulations.
     experimental: { viteModuleRunner: false, nodeLoader: false },
@@ -47,7 +49,7 @@ export default defineConfig(({ mode }) => {
             name: "unit",
             include: ["test/**/*_test.ts"],
             exclude: [...SMOKE, ...E2E],
-            setupFiles: ["test/support/forbid_processes.ts"],
+            setupFiles: [SETUP, "test/support/forbid_processes.ts"],
             maxWorkers: "100%",
           },
         },

@@ -8,7 +8,7 @@ import { type MeshSimulation, simulateMesh } from "../support/simulated_mesh.ts"
 
 const HOUR_MS = 3_600_000;
 const IDS = ["a", "b", "c", "d", "e"];
-const WRITE_COUNT = runs(100, 10_000);
+const WRITE_COUNT = runs(30, 10_000);
 
 /** Time in which every node exchanges a probe with every other node. */
 const SETTLE_MS = 10_000;

@@ -8,7 +8,7 @@ import type { Mesh } from "../../mesh/mod.ts";
 import { encodeRecords } from "../../mesh/replication/replica_journal.ts";
 import { KIND, prefixOf } from "../../mesh/values.ts";
 import { openJournal } from "../../lib/storage/journal.ts";
-import { runs } from "../support/runs.ts";
+import { cases, runs } from "../support/runs.ts";
 import { type MeshSimulation, simulateMesh } from "../support/simulated_mesh.ts";
 import { countBytes, DIR, durationMs, IDLE_MS, isPendingAfter } from "./scenarios.ts";
 
@@ -55,7 +55,7 @@ test.each([{ ephemeral: false }, { ephemeral: true }])(
       const [a, b] = await sim.openAll(["a", "b", "dead"]);
       sim.kill("dead");
       const idleBytes = await measureIdleBytes(sim);
-      for (let batch = 0; batch < 20; batch++) {
+      for (let batch = 0; batch < runs(4, 20); batch++) {
         for (let key = 0; key < 1000; key++) a.set(`${batch}/${key}`, true, options);
         await a.flush();
         for (const [key] of a.entries()) a.delete(key);
@@ -67,7 +67,7 @@ test.each([{ ephemeral: false }, { ephemeral: true }])(
     }),
 );
 
-test.each(["close", "kill"])(
+test.each(cases(["kill"], ["close"]))(
   "ephemeral keys do not accumulate when servers stop by %s and return under new names",
   (method) =>
     simulateMesh(async (sim) => {

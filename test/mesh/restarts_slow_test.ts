@@ -2,7 +2,7 @@
 import { describe, expect, test } from "vitest";
 
 import { Mesh } from "../../mesh/mod.ts";
-import { runs } from "../support/runs.ts";
+import { cases, runs } from "../support/runs.ts";
 import { type MeshSimulation, simulateMesh } from "../support/simulated_mesh.ts";
 import { DIR, expectConvergence, fill, IDLE_MS, writeEverywhere } from "./scenarios.ts";
 
@@ -34,7 +34,7 @@ describe.each(["close", "kill", "powerCut"] as const)("when nodes stop by %s", (
     }
   }
 
-  test.each(["abc", "bac", "acb", "cba"])(
+  test.each(cases(["abc", "cba"], ["bac", "acb"]))(
     "a write that only one disk holds survives the restart order %s",
     (order) =>
       simulateMesh(async (sim) => {

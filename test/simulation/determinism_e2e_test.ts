@@ -17,7 +17,7 @@ import { hashesOf } from "./hashes.ts";
 import { scenarioOfSeed } from "./series.ts";
 import { runs } from "../support/runs.ts";
 
-const SEEDS = Number(process.env["HEARSAY_SEEDS"] ?? runs(60, 300));
+const SEEDS = Number(process.env["HEARSAY_SEEDS"] ?? runs(20, 300));
 
 /** Long enough for 10,000 seeds on a busy machine. */
 const TIMEOUT_MS = 600_000;

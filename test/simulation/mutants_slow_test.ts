@@ -20,10 +20,10 @@ const SEEDS = 400;
  * Number of seeds used to test the unmutated code. This test cannot stop early at a failure, so by
  * default it uses fewer than `SEEDS` to save time.
  */
-const BASELINE_SEEDS = runs(60, SEEDS);
+const BASELINE_SEEDS = runs(15, SEEDS);
 
 /** Sampling interval: only every nth mutant is tested. */
-const SAMPLE_INTERVAL = runs(6, 1);
+const SAMPLE_INTERVAL = runs(24, 1);
 
 /** Minimum fraction of mutants that must be caught. */
 const CAUGHT_MIN = 0.99;

@@ -181,7 +181,7 @@ export function testCrdtLaws<S extends Entries>(type: TypeUnderTest<S>): void {
         fc.property(bytes, (entry) => {
           expect(isRejectedOrCanonical(type, entry)).toBe(true);
         }),
-        { numRuns: runs(200, 1_000) },
+        { numRuns: runs(50, 1_000) },
       );
     });
 

@@ -183,7 +183,7 @@ export function testRangeHashStrategy(strategy: Strategy, hopsMax: number): void
           expect(stats.refusals).toEqual([]);
           expect(runExchange(sessions[0], sessions[1]).messages).toBe(1);
         }),
-        { numRuns: runs(10, 30) },
+        { numRuns: runs(4, 30) },
       );
     });
 
@@ -234,7 +234,7 @@ export function testRangeHashStrategy(strategy: Strategy, hopsMax: number): void
           const link = { random, loss: loss / 100, duplicate: rate, reorder: rate };
           expect(syncUntilEqual(pairOf(sizes), limits, 1000, link)).toBeLessThan(1000);
         }),
-        { numRuns: runs(5, 15) },
+        { numRuns: runs(2, 15) },
       );
     });
 
@@ -281,7 +281,7 @@ export function testRangeHashStrategy(strategy: Strategy, hopsMax: number): void
         fc.property(fc.oneof(anyMessage, fc.uint8Array()), (message) => {
           expect(["accepted", "refused"]).toContain(receiveAndCheck(a, session, message));
         }),
-        { numRuns: runs(200, 1000) },
+        { numRuns: runs(50, 1000) },
       );
     });
 
@@ -312,7 +312,7 @@ export function testRangeHashStrategy(strategy: Strategy, hopsMax: number): void
             receiveAndCheck(a, strategy.createSession(a, NARROW), flipped),
           );
         }),
-        { numRuns: runs(50, 200) },
+        { numRuns: runs(20, 200) },
       );
     });
 

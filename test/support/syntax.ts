@@ -114,8 +114,9 @@ function visit(node: Node, found: Found): void {
     default:
       break;
   }
-  for (const [field, value] of Object.entries(node)) {
-    if (isName(node, field)) continue;
+  for (const field in node) {
+    const value = node[field];
+    if (typeof value !== "object" || isName(node, field)) continue;
     for (const child of childrenOf(value)) {
       if (isType(child)) visitType(child, found);
       else visit(child, found);

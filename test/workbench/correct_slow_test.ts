@@ -6,7 +6,7 @@ import { describe, expect, it } from "vitest";
 import { BAD_LINKS, KILLS_AND_PAUSES, nodes, PARTITIONS, type Plan, trial } from "./parts/trial.ts";
 import { seeds } from "../support/runs.ts";
 
-const SEEDS = seeds(4, 20);
+const SEEDS = seeds(1, 20);
 
 /** All fault types except kills. */
 const MIXED_FAULTS: Partial<Plan> = {

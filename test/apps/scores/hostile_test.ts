@@ -9,7 +9,7 @@ import { expect, test } from "vitest";
 import { send, openScores } from "../../support/scores_cluster.ts";
 import { runs } from "../../support/runs.ts";
 
-const REQUESTS = runs(3000, 100_000);
+const REQUESTS = runs(1000, 100_000);
 const CONCURRENCY = 50;
 
 /** URL-encoded player ids and whether each is valid. */

@@ -28,12 +28,12 @@ function scenarioOf(seed: string, settledMs: number): Scenario {
 
 test("keeps each robot on exactly one host through failover and rebalancing", () => {
   const run = simulateSystem(hostSystem({ slots: SLOTS, broken: 0 }));
-  for (const seed of seeds(200, 3000))
+  for (const seed of seeds(20, 3000))
     expect(run(scenarioOf(seed, 24_000)).violations, `seed ${seed}`).toEqual([]);
 });
 
 test("a crash-looping robot is restarted with backoff and eventually marked as failed", () => {
   const run = simulateSystem(hostSystem({ slots: SLOTS, broken: 1 }));
-  for (const seed of seeds(25, 500))
+  for (const seed of seeds(3, 500))
     expect(run(scenarioOf(seed, 80_000)).violations, `seed ${seed}`).toEqual([]);
 });

@@ -11,6 +11,7 @@ import { ALL, compareIds, END, type IdRange, START } from "../../../crdt/reconci
 import { EMPTY_HASH, hashOf, hashOfAll, IdTrie } from "../../../crdt/reconcile/id_trie.ts";
 import { Reconcilable } from "../../../crdt/reconcile/reconcilable.ts";
 import { Highest } from "../../support/highest.ts";
+import { runs } from "../../support/runs.ts";
 
 /** Returns the sorted IDs of a state. */
 function idsOf(set: Highest): EntryId[] {
@@ -94,7 +95,7 @@ describe("IdTrie depth", () => {
   function check(): void {
     const ids = idsOf(set);
     expect(queryTrie(trie, state.index, ALL).ids).toEqual(ids);
-    for (let times = 0; times < 20; times++) {
+    for (let times = 0; times < runs(3, 20); times++) {
       const bounds = [0, 0].map(() => ({ high: Math.floor(random() * 2 ** 32), low: 0 }));
       const [from, to] = bounds.sort(compareIds) as [EntryId, EntryId];
       expect(queryTrie(trie, state.index, { from, to })).toEqual(

@@ -18,6 +18,7 @@ import {
 import { ENTRIES, FIRST_STRATEGY_KIND } from "../../../crdt/reconcile/entry_transfer.ts";
 import { numberedStrings, RibltPeer, createPeerPair } from "../../support/riblt_peers.ts";
 import { runExchange } from "../../support/sync_exchange.ts";
+import { runs } from "../../support/runs.ts";
 
 const SMALL_LIMITS: Limits = { messageBytesMax: MESSAGE_BYTES_MIN, burstMessagesMax: 4 };
 
@@ -78,7 +79,7 @@ test("handles random messages without throwing or changing the state", () => {
       const result = peer.session.receive(message, 0);
       if (result.kind === "accepted") expect(result.items).toBe(0);
     }),
-    { numRuns: 2000 },
+    { numRuns: runs(300, 2000) },
   );
   expect(peer.state.index.digest).toEqual(digest);
 });

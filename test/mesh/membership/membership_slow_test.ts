@@ -6,7 +6,7 @@ import { expect, test } from "vitest";
 
 import { seededRandom } from "../../../lib/random.ts";
 import type { MemberStatus, Mesh } from "../../../mesh/mod.ts";
-import { runs, seeds } from "../../support/runs.ts";
+import { cases, runs, seeds } from "../../support/runs.ts";
 import { type MeshSimulation, simulateMesh } from "../../support/simulated_mesh.ts";
 import { areConnected, recordEvents } from "./membership_helpers.ts";
 
@@ -47,11 +47,11 @@ test("members discover each other through a single seed peer", () =>
   }));
 
 test.each([
-  [1, 10, 10_000, seeds(10, 1000)],
-  [1, 100, 15_000, seeds(1, 50)],
-  [2, 3, 10_000, seeds(10, 1000)],
-  [3, 5, 13_000, seeds(10, 1000)],
-  [9, 10, 25_000, seeds(10, 1000)],
+  [1, 10, 10_000, seeds(3, 1000)],
+  [1, runs(30, 100), 15_000, seeds(1, 50)],
+  [2, 3, 10_000, seeds(3, 1000)],
+  [3, 5, 13_000, seeds(3, 1000)],
+  [9, 10, 25_000, seeds(3, 1000)],
 ])("detects the failure of %i of %i members within %i ms", async (deaths, count, maxMs, all) => {
   for (const seed of all) {
     const measureDetectionMs = async (sim: MeshSimulation): Promise<number> => {
@@ -71,7 +71,7 @@ test.each([
   }
 });
 
-test.each([20, 50])(
+test.each(cases([20], [50]))(
   "all of %i members suspect a crashed one at once, and give it the full timeout",
   (count) =>
     simulateMesh(async (sim) => {
@@ -107,7 +107,7 @@ test.each([runs(20, 50)])(
   },
 );
 
-const NODE_COUNT = runs(30, 100);
+const NODE_COUNT = runs(20, 100);
 
 test(`${NODE_COUNT} nodes rediscover each other within 10 s of a simultaneous restart`, () =>
   simulateMesh(async (sim) => {
@@ -127,11 +127,11 @@ test("all members are notified within a second when a node leaves gracefully", (
   }));
 
 test.each(seeds(1, 20))(
-  "100 nodes report no failures when half of all packets are lost (seed %s)",
+  `${NODE_COUNT} nodes report no failures when half of all packets are lost (seed %s)`,
   (seed) =>
     simulateMesh(
       async (sim) => {
-        const logs = (await startMesh(sim, 100)).map(recordEvents);
+        const logs = (await startMesh(sim, NODE_COUNT)).map(recordEvents);
         const random = seededRandom(seed);
         sim.drop(() => random() < 0.5);
         await sim.sleep(30_000);

@@ -3,7 +3,7 @@ import { describe, expect, test } from "vitest";
 
 import { seededRandom } from "../../../lib/random.ts";
 import type { Mesh } from "../../../mesh/mod.ts";
-import { runs, seeds } from "../../support/runs.ts";
+import { cases, runs, seeds } from "../../support/runs.ts";
 import { type MeshSimulation, simulateMesh } from "../../support/simulated_mesh.ts";
 import { areConnected, recordEvents } from "./membership_helpers.ts";
 
@@ -45,8 +45,8 @@ async function churn(
 
 describe.each(Object.entries(ISOLATIONS))("after %s", (_, isolate) => {
   test.each([
-    [1, 10, 60_000],
-    [1, 10, 37_000],
+    [1, runs(5, 10), 60_000],
+    [1, runs(5, 10), 37_000],
     [4, 10, 6500],
     [2, 5, 30_000],
     [runs(1, 14), runs(3, 30), 20_000],
@@ -104,7 +104,7 @@ test.each([
     }),
 );
 
-test.each([0, 2000, 20_000, 120_000, 700_000])(
+test.each(cases([0, 20_000], [2000, 120_000, 700_000]))(
   "does not adopt an unrelated mesh that takes over a member's address %i ms after its death",
   (delayMs) =>
     simulateMesh(async (sim) => {

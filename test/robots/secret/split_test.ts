@@ -51,7 +51,7 @@ test("concatenating the chunks restores the secret", () => {
       const chunks = splitChunks(secret, chunkBytes);
       expect(concat(chunks).equals(secret)).toBe(true);
       expect(chunks).toHaveLength(Math.ceil(secret.length / chunkBytes));
-      for (const chunk of chunks.slice(0, -1)) expect(chunk).toHaveLength(chunkBytes);
+      expect(chunks.slice(0, -1).filter(({ length }) => length !== chunkBytes)).toEqual([]);
     }),
   );
 });

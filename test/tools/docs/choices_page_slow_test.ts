@@ -10,23 +10,29 @@ import {
   LOG_CONFIGS,
   measureLog,
 } from "../../../tools/docs/choices_page.ts";
+import { cases, IS_LONG } from "../../support/runs.ts";
 
 const PAGE = readFileSync(join(import.meta.dirname, "../../../docs/glomers.md"), "utf8");
 
 /**
  * Configurations that are fast enough to measure in a test. `npm run choices` measures all of them.
  */
-const FAST_CONFIGS = ["hub, 440 ms, --slack-ms 25", "hub, 1700 ms, --slack-ms 20"];
+const FAST_CONFIGS = cases(["hub, 1700 ms, --slack-ms 20"], ["hub, 440 ms, --slack-ms 25"]);
 
 it.each(FAST_CONFIGS)("the documented results for %s match a new measurement", async (label) => {
   const choice = BROADCAST_CONFIGS.find((each) => each.label === label);
   expect(PAGE).toContain(`\n| ${broadcastCells(await measureBroadcast(choice!)).join(" | ")} |\n`);
 });
 
-it("the documented results for the '--ack all' option match a new measurement", async () => {
-  const choice = LOG_CONFIGS.find(({ args, periodMs }) => args.includes("all") && periodMs === 20);
-  expect(PAGE).toContain(`\n| ${(await measureLog(choice!)).join(" | ")} |\n`);
-});
+it.runIf(IS_LONG)(
+  "the documented results for the '--ack all' option match a new measurement",
+  async () => {
+    const choice = LOG_CONFIGS.find(
+      ({ args, periodMs }) => args.includes("all") && periodMs === 20,
+    );
+    expect(PAGE).toContain(`\n| ${(await measureLog(choice!)).join(" | ")} |\n`);
+  },
+);
 
 it("every configuration has a table row", () => {
   for (const { label } of BROADCAST_CONFIGS) expect(PAGE).toContain(`\n| ${label} | `);

@@ -13,6 +13,7 @@ import kafkaLanes from "../../../../apps/glomers/kafka/lanes.ts";
 import { MemoryDisk } from "../../../../lib/storage/disk.ts";
 import { nodes } from "../../../workbench/parts/trial.ts";
 import { NodeHarness, nextTurn } from "../../../lab/node/fixture.ts";
+import { seeds } from "../../../support/runs.ts";
 
 /** Starts the first of two nodes from the contents of `disk`. */
 function openLanes(disk: MemoryDisk): { lanes: LaneLog; journal: LaneJournal } {
@@ -135,7 +136,7 @@ describe("kafka-lanes with --ack all", () => {
     "passes the kafka workload when all %i nodes are repeatedly killed together",
     async (size) => {
       const faultEvents = [600, 1500, 2400].flatMap((atMs) => restartAll(nodes(size), atMs));
-      for (const seed of ["1", "2", "3", "4"]) {
+      for (const seed of seeds(1, 4)) {
         const plan: TestPlan = {
           ...DEFAULT_PLAN,
           workload: "kafka",

@@ -16,7 +16,7 @@ import {
   trial,
 } from "../../../workbench/parts/trial.ts";
 import { NodeHarness, nextTurn } from "../../../lab/node/fixture.ts";
-import { seeds } from "../../../support/runs.ts";
+import { cases, seeds } from "../../../support/runs.ts";
 
 const LANES = "../../apps/glomers/kafka/lanes";
 
@@ -77,7 +77,7 @@ describe("kafka-lanes workload", () => {
     }
   });
 
-  it.each([2, 3, 5, 7])(
+  it.each(cases([3], [2, 5, 7]))(
     "keeps the message count bounded on %i nodes with lossy links and no batching",
     async (size) => {
       for (const ack of ["local", "all"])

@@ -5,6 +5,7 @@ import { KeyLogs, POLLED_MAX, POLLED_PER_KEY_MAX } from "../../../../apps/glomer
 import kafkaSingle from "../../../../apps/glomers/kafka/single.ts";
 import { nodes, trial } from "../../../workbench/parts/trial.ts";
 import { startInitializedNode } from "../../../lab/node/fixture.ts";
+import { seeds } from "../../../support/runs.ts";
 
 describe("KeyLogs", () => {
   it("polls from the first message at or after the requested offset", () => {
@@ -66,7 +67,7 @@ describe("Kafka on one node", () => {
   it.each(["compat", "strict"] as const)(
     "passes the kafka workload in %s mode",
     async (checkMode) => {
-      for (const seed of ["1", "2", "3"]) {
+      for (const seed of seeds(1, 3)) {
         const { outcome } = await trial("../../apps/glomers/kafka/single", {
           workload: "kafka",
           nodes: nodes(1),

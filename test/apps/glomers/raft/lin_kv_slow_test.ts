@@ -15,6 +15,7 @@ import {
   faultEvent,
   runTrial,
 } from "./raft_trial.ts";
+import { seeds } from "../../../support/runs.ts";
 
 const OK = { type: "write_ok" };
 
@@ -154,10 +155,8 @@ describe("lin-kv node", () => {
 });
 
 describe("lin-kv on Raft", () => {
-  const seeds = Array.from({ length: 12 }, (_, i) => `${i + 1}`);
-
   it.each([3, 5])("a %d-node cluster stays linearizable with all faults enabled", async (count) => {
-    for (const seed of seeds) {
+    for (const seed of seeds(3, 12)) {
       const tested = await runTrial(linKvRaft, { ...ALL_FAULTS, nodes: nodes(count), seed });
       const { problems, valid } = tested.outcome;
       expect({ seed, problems, valid }).toEqual({ seed, problems: [], valid: true });

@@ -2,6 +2,7 @@ import { describe, expect, test } from "vitest";
 import { checkListAppend } from "../../../../lab/checkers/transactions/list_append.ts";
 import { checkRwRegister } from "../../../../lab/checkers/transactions/rw_register.ts";
 import { ORACLE_MODELS, loadCases } from "./oracle.ts";
+import { IS_LONG } from "../../../support/runs.ts";
 
 const WORKLOADS = [
   ["txn_list_append", checkListAppend],
@@ -56,30 +57,33 @@ describe.each(WORKLOADS)("%s", (name, check) => {
     }
   });
 
-  test("strict mode differs from compat mode only in the expected ways and is never more lenient", () => {
-    const differences: Record<string, number> = {};
-    for (const { history } of cases) {
-      for (const model of ORACLE_MODELS) {
-        const compat = check(history, { models: [model] });
-        const strict = check(history, { models: [model], mode: "strict" });
-        const lost = Object.keys(compat.anomalies).filter(
-          (anomaly) => !(anomaly in strict.anomalies),
-        );
-        const gained = Object.keys(strict.anomalies).filter(
-          (anomaly) => !(anomaly in compat.anomalies),
-        );
-        const changes = [
-          ...lost.map((anomaly) => `-${anomaly}`),
-          ...gained.map((anomaly) => `+${anomaly}`),
-        ];
-        for (const change of changes) differences[change] = (differences[change] ?? 0) + 1;
-        if (compat.valid === strict.valid) continue;
-        const verdictChange = `${compat.valid} to ${strict.valid}`;
-        differences[verdictChange] = (differences[verdictChange] ?? 0) + 1;
+  test.runIf(IS_LONG)(
+    "strict mode differs from compat mode only in the expected ways and is never more lenient",
+    () => {
+      const differences: Record<string, number> = {};
+      for (const { history } of cases) {
+        for (const model of ORACLE_MODELS) {
+          const compat = check(history, { models: [model] });
+          const strict = check(history, { models: [model], mode: "strict" });
+          const lost = Object.keys(compat.anomalies).filter(
+            (anomaly) => !(anomaly in strict.anomalies),
+          );
+          const gained = Object.keys(strict.anomalies).filter(
+            (anomaly) => !(anomaly in compat.anomalies),
+          );
+          const changes = [
+            ...lost.map((anomaly) => `-${anomaly}`),
+            ...gained.map((anomaly) => `+${anomaly}`),
+          ];
+          for (const change of changes) differences[change] = (differences[change] ?? 0) + 1;
+          if (compat.valid === strict.valid) continue;
+          const verdictChange = `${compat.valid} to ${strict.valid}`;
+          differences[verdictChange] = (differences[verdictChange] ?? 0) + 1;
+        }
       }
-    }
-    expect(differences).toEqual(DIFFERENCES[name]);
-  });
+      expect(differences).toEqual(DIFFERENCES[name]);
+    },
+  );
 });
 
 /**

@@ -9,7 +9,7 @@ import { runs, seeds } from "../../../support/runs.ts";
 
 const NODES_MAX = runs(4, 8);
 
-test.each(seeds(12, 200))("keeps every guarantee with seed %s", async (seed) => {
+test.each(seeds(6, 200))("keeps every guarantee with seed %s", async (seed) => {
   const nodes = 1 + (Number(seed) % NODES_MAX);
   const { violations } = await simulate(deploymentScenario(seed, { nodes }));
   expect(violations).toEqual([]);

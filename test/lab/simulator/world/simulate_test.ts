@@ -12,6 +12,7 @@ import { TimingWheel } from "../../../../lab/simulator/world/timing_wheel.ts";
 import { RULE_KINDS } from "../../../../lib/faults/plan.ts";
 import { runScenario, scenarioWith, stepsOf } from "./steps.ts";
 import { STRATEGY_NAMES } from "../../../../crdt/reconcile/strategy.ts";
+import { runs } from "../../../support/runs.ts";
 
 /** Kinds of steps that occur only when a fault is injected. */
 const FAULTS: ReadonlySet<SimulationStep["kind"]> = new Set([
@@ -24,7 +25,7 @@ const FAULTS: ReadonlySet<SimulationStep["kind"]> = new Set([
   "store-forgot",
 ]);
 
-const SEEDS = 60;
+const SEEDS = runs(24, 60);
 
 /** Returns the distinct times of the first three ticks. */
 function firstTickTimes(synchronous: boolean): Set<number> {

@@ -7,6 +7,7 @@ import { type TestResult, testInVirtualTime } from "../../../../lab/workbench/ru
 import type { Rule } from "../../../../lib/faults/plan.ts";
 import type { Node, NodeProgram } from "../../../../lab/node/node.ts";
 import { EXAMPLE_ROBOTS, examplePlan } from "../../../support/example_plan.ts";
+import { runs } from "../../../support/runs.ts";
 
 const PLAN: TestPlan = {
   ...DEFAULT_PLAN,
@@ -24,10 +25,10 @@ function run(
   return testInVirtualTime({ plan: { ...PLAN, seed, faults: { rules } }, program });
 }
 
-/** Node that sends its local time to all peers every 50 ms. */
-function timeBroadcaster(node: Node): void {
+/** Node that sends its local time to all peers every `periodMs`. */
+function timeBroadcaster(node: Node, periodMs = 50): void {
   node.on("echo", ({ body }) => ({ type: "echo_ok", echo: body["echo"] }));
-  node.every(50, () => {
+  node.every(periodMs, () => {
     for (const peer of node.peers) node.send(peer, { type: "hello", atMs: node.now() });
   });
 }
@@ -51,7 +52,9 @@ describe("fault rule support", () => {
     const forNodes = rules.filter((rule) => !unsupported.includes(rule));
     expect(forNodes.length).toBeGreaterThan(35);
     for (const rule of forNodes) {
-      const { outcome } = await run([rule]);
+      // Only throttling needs heavy traffic in order to fire.
+      const periodMs = rule.kind === "throttle" ? 50 : runs(500, 50);
+      const { outcome } = await run([rule], (node) => timeBroadcaster(node, periodMs));
       expect(outcome.record.idleRules).toEqual([]);
     }
   });

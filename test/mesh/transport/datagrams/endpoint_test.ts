@@ -42,7 +42,8 @@ function randomFaultPlan(seed: string): FaultPlan {
 function payload(number: number, length: number): Uint8Array {
   const random = seededRandom(String(number));
   const variety = number % 3 === 0 ? 4 : 256;
-  const bytes = Uint8Array.from({ length }, () => randomBelow(random, variety));
+  const bytes = new Uint8Array(length);
+  for (let i = 0; i < length; i++) bytes[i] = randomBelow(random, variety);
   return Buffer.concat([Buffer.from(`${number}:`), bytes]);
 }
 

@@ -114,7 +114,7 @@ const system: System<Uint8Array, number, TestNode> = {
 test("each message is delivered once or reported as lost, unless its sender or receiver crashes", () => {
   const simulate = simulateSystem(system);
   let restarts = 0;
-  for (let seed = 1; seed <= runs(100, 5000); seed++) {
+  for (let seed = 1; seed <= runs(30, 5000); seed++) {
     const scenario = swarmScenario({ ...DEFAULT_SCENARIO, robots: 2 + (seed % 4) }, String(seed));
     // Exclude clock faults, because transports require a monotonic clock.
     const rules = scenario.plan.rules.filter(({ kind }) => !kind.startsWith("clock"));

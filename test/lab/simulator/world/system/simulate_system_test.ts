@@ -13,7 +13,7 @@ import { counterSystem } from "../../../../../docs/examples/counter.ts";
 import { driveSync } from "../../../../support/drive_sync.ts";
 import { runs } from "../../../../support/runs.ts";
 
-const SEEDS = runs(200, 5000);
+const SEEDS = runs(60, 5000);
 
 const persistent = simulateSystem(counterSystem(true));
 const inMemory = simulateSystem(counterSystem(false));

@@ -1,0 +1,11 @@
+/**
+ * Runs before each test file. Property tests without their own `numRuns` try a few inputs in the
+ * gate and more in `npm run test:long`.
+ *
+ * @module
+ */
+import { configureGlobal } from "fast-check";
+
+import { runs } from "./runs.ts";
+
+configureGlobal({ numRuns: runs(25, 100) });
