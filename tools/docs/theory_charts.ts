@@ -61,8 +61,8 @@ function roundsChart(plan: Plan, results: TrialResults): Chart {
     colors: EXCHANGES,
     styles: STYLES,
     panels: [
-      panel("no loss", NO_LOSS, 60),
-      panel("30% loss of payload messages", UPDATES_LOST, 60),
+      panel("no loss", NO_LOSS, 48),
+      panel("30% loss of payload messages", UPDATES_LOST, 48),
     ],
   };
 }
@@ -95,8 +95,8 @@ function lossChart(plan: Plan, results: TrialResults): Chart {
     colors: EXCHANGES,
     styles: STYLES,
     panels: [
-      panel("loss of payload messages only", "updates", 60),
-      panel("loss of any message", "messages", 180),
+      panel("loss of payload messages only", "updates", 36),
+      panel("loss of any message", "messages", 150),
     ],
   };
 }
