@@ -67,9 +67,10 @@ interface RatioRow extends RowFields {
   readonly target?: Target;
 }
 
+/** A number of events, such as round trips, that is the same on every machine. */
 interface CountRow extends RowFields {
   readonly baseline?: never;
-  readonly unit: "round trips";
+  readonly unit: "count";
   readonly target?: Target;
 }
 

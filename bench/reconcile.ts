@@ -53,7 +53,7 @@ function rowsOf(riblt: StrategyCost, tree: StrategyCost): Row[] {
       label: `${size}: round trips`,
       ours: String(discoveryTrips),
       value: discoveryTrips,
-      unit: "round trips",
+      unit: "count",
       target: atMost(1),
     },
   ];

@@ -37,6 +37,7 @@ export function cells(row: Row): string[] {
 }
 
 function valueWithUnit({ unit }: Row, value: number): string {
+  if (unit === "count") return formatNumber(value);
   return unit === undefined ? `${formatNumber(value)}x` : `${formatNumber(value)} ${unit}`;
 }
 

@@ -68,7 +68,7 @@ it("finds a section for every benchmark", () => {
 it("allows a target only on a ratio or a count", () => {
   type WithTarget = { label: string; ours: string; value: number; target: Target };
   expectTypeOf<WithTarget & { baseline: string }>().toExtend<Row>();
-  expectTypeOf<WithTarget & { unit: "round trips" }>().toExtend<Row>();
+  expectTypeOf<WithTarget & { unit: "count" }>().toExtend<Row>();
   expectTypeOf<WithTarget>().not.toExtend<Row>();
   expectTypeOf<WithTarget & { unit: "ms" }>().not.toExtend<Row>();
   expectTypeOf<WithTarget & { unit: "ms"; baseline: string }>().not.toExtend<Row>();
