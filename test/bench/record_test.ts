@@ -34,6 +34,13 @@ function read(path: string): string {
   return readFileSync(join(root, path), "utf8");
 }
 
+function readWithoutHop(): string[] {
+  return [
+    read(README).replaceAll(/^\| hop .*\n/gm, ""),
+    read(RESULTS).replace(/made by the hop benchmark[^]*made by the hop benchmark/, ""),
+  ];
+}
+
 it("lists the headline rows and other missed targets in the README, and every row in the results", () => {
   recordRows("hop", [row("headline", 2), row("detail", 2), row("slow detail", 0.5)]);
   const tables = read(README).split("## Other missed targets");
@@ -46,13 +53,9 @@ it("lists the headline rows and other missed targets in the README, and every ro
 });
 
 it("keeps the recorded results of the benchmarks that did not run", () => {
-  const others = (): string[] => [
-    read(README).replaceAll(/^\| hop .*\n/gm, ""),
-    read(RESULTS).replace(/made by the hop benchmark[^]*made by the hop benchmark/, ""),
-  ];
-  const before = others();
+  const before = readWithoutHop();
   recordRows("hop", [row("headline", 2), row("slow detail", 0.5)]);
-  expect(others()).toEqual(before);
+  expect(readWithoutHop()).toEqual(before);
 });
 
 it("keeps the recorded results of a benchmark that skipped a row", () => {
