@@ -95,7 +95,7 @@ describe("pause fault", () => {
   });
 
   test("resumes a paused robot early when fault injection ends", () => {
-    const run = runChecked([{ ...RULE, forMs: 500 }]);
+    const run = runChecked([{ ...RULE, forMs: 500, afterMs: 500 }]);
     expect(stepsOf(run, "paused").at(-1)!.atMs).toBeGreaterThan(500);
     expect(stepsOf(run, "resumed").at(-1)!.atMs).toBe(1000);
   });
