@@ -5,6 +5,7 @@
  * @module
  */
 import { TimerQueue } from "./timer_queue.ts";
+import { unguarded } from "./unguarded.ts";
 import type { Cancel, Clock } from "./clock.ts";
 
 /** Number of timers between progress reports, which gives several reports per second. */
@@ -16,8 +17,8 @@ const STEPS_PER_REPORT = 10_000;
  */
 const STEPS_PER_BATCH = 128;
 
-/** The real `setImmediate`, saved before the global is replaced for the module under test. */
-const { setImmediate: realSetImmediate } = globalThis;
+/** The real `setImmediate`. The global one throws while a module is under test. */
+const realSetImmediate = unguarded(setImmediate);
 
 /** Clock that advances only inside {@linkcode run}. */
 export class VirtualClock implements Clock {

@@ -10,6 +10,7 @@ import nodeCrypto from "node:crypto";
 import { syncBuiltinESMExports } from "node:module";
 import timers from "node:timers";
 import timersPromises from "node:timers/promises";
+import { GUARDS } from "../../clock/unguarded.ts";
 
 /** Forbidden APIs and their replacements. */
 const REPLACEMENTS = {
@@ -39,9 +40,6 @@ interface Run {
 }
 
 const RUNS = new AsyncLocalStorage<Run>();
-
-/** Proxies already installed, so that no function is wrapped twice. */
-const GUARDS = new WeakSet<object>();
 
 /**
  * Runs the async function `work` deterministically. Until it settles, its calls to built-in clocks,
@@ -138,7 +136,7 @@ function exemptConsole(): void {
     const exempt = new Proxy(original, {
       apply: (target, self, args) => allowNondeterminism(() => Reflect.apply(target, self, args)),
     });
-    GUARDS.add(exempt);
+    GUARDS.set(exempt, original);
     Reflect.set(console, name, exempt);
   }
 }
@@ -161,7 +159,7 @@ function guard<Name extends string>(
     return Reflect.construct(target, args, newTarget) as object;
   };
   const guarded = new Proxy(original as Any, { apply, construct });
-  GUARDS.add(guarded);
+  GUARDS.set(guarded, original);
   Object.defineProperty(owner, name, { value: guarded, configurable: true, writable: true });
 }
 
