@@ -5,6 +5,7 @@
  */
 import { InvalidTypeError, InvalidValueError } from "../lib/errors.ts";
 import { parsePlan } from "../lib/faults/parse_plan.ts";
+import { checkTransportRules } from "../lib/faults/transport_rules.ts";
 import { quote } from "../lib/format.ts";
 import { isRobotId } from "../lib/ids.ts";
 import { NODE_PLATFORM } from "../lib/platform/platform.ts";
@@ -124,7 +125,7 @@ export function checkOptions(options: MeshOptions, allowedNames = OPTION_NAMES):
   if (id !== undefined) checkId(id);
   checkSeeds("peers", peers, options);
   if (logger !== undefined) checkLogger(logger);
-  if (faults !== undefined) parsePlan(faults, "faults");
+  if (faults !== undefined) checkTransportRules(parsePlan(faults, "faults"), "faults");
   checkArray("keys must be an array of strings or Uint8Arrays", keys, isKey);
   if (typeof retry !== "object" || retry === null)
     throw new InvalidTypeError(`retry must be an object, got ${describeType(retry)}`);

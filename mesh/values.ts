@@ -11,8 +11,8 @@
 import { InvalidTypeError, InvalidValueError } from "../lib/errors.ts";
 import { utf8 } from "../lib/bytes.ts";
 import type { EntryValue } from "./dots/delta.ts";
-import { quote } from "../lib/format.ts";
 import { isObject, type Json, parseJson, stringifyJson } from "../lib/json.ts";
+import { checkOptionNames } from "../lib/options.ts";
 
 export type { Json };
 
@@ -147,11 +147,8 @@ export function checkOptionTypes(
     throw new InvalidTypeError(
       `options must be an object such as { ${Object.keys(types)[0]} }, got ${describeType(options)}`,
     );
+  checkOptionNames(options, Object.keys(types));
   for (const [name, value] of Object.entries(options)) {
-    if (!Object.hasOwn(types, name))
-      throw new InvalidValueError(
-        `option name must be one of ${Object.keys(types).join(", ")}, got ${quote(name)}`,
-      );
     if (value !== undefined && types[name] !== "any" && typeof value !== types[name])
       throw new InvalidTypeError(`${name} must be a ${types[name]}, got ${describeType(value)}`);
   }

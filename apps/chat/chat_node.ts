@@ -267,6 +267,7 @@ export class ChatNode implements AsyncDisposable {
     return this.#transport.faults.injector.plan;
   }
 
+  /** @throws InvalidValueError if the plan is invalid or has a rule that a transport cannot apply. */
   setFaults(plan: FaultPlan): void {
     this.#transport.faults.setPlan(plan);
   }

@@ -6,6 +6,9 @@
 import { type Command, Option } from "commander";
 import type { Chat } from "../../apps/chat/core/chat.ts";
 import { Moderator } from "../../apps/chat/core/moderation/moderator.ts";
+import { InvalidValueError } from "../../lib/errors.ts";
+import type { FaultPlan } from "../../lib/faults/plan.ts";
+import { checkTransportRules } from "../../lib/faults/transport_rules.ts";
 import { withDeadline } from "../../lib/platform/deadline.ts";
 import { UserError } from "../../lib/platform/user_error.ts";
 import type { MeshLogger } from "../../mesh/mod.ts";
@@ -97,7 +100,7 @@ export async function openChat(
   flags: ChatFlags,
   callbacks: { readonly onNotice: (line: string) => void; readonly onChange: () => void },
 ): Promise<ChatNode> {
-  const plan = await plannedFaults({ ...flags, gossipMs: GOSSIP_MS });
+  const plan = checkChatPlan(await plannedFaults({ ...flags, gossipMs: GOSSIP_MS }));
   const words =
     flags.words === undefined ? undefined : new WordList(flags.words, callbacks.onNotice);
   const moderator = (): Pick<Moderator, "check"> => words ?? new Moderator();
@@ -124,6 +127,20 @@ export async function openNode(
     if (flags.redis !== undefined) throw error;
     throw listenProblem(error, flags.bind === undefined ? HOST : formatAddress(flags.bind));
   });
+}
+
+/**
+ * Returns `plan` after checking that a chat's transport can apply all of its rules.
+ *
+ * @throws UserError (exit code 2) if it cannot.
+ */
+export function checkChatPlan(plan: FaultPlan): FaultPlan {
+  try {
+    checkTransportRules(plan, "faults");
+    return plan;
+  } catch (error) {
+    throw error instanceof InvalidValueError ? new UserError(error.message, 2) : error;
+  }
 }
 
 /** Prints a warning to stderr. Used by the non-interactive commands. */

@@ -18,7 +18,7 @@ import type { ChatNode } from "../../apps/chat/chat_node.ts";
 import { completenessText, gapText, presenceText } from "../../apps/chat/screen.ts";
 import { checkPlan } from "../../coordinator/nemesis/change_faults.ts";
 import { type FaultFlags, faultOptions, readPlan, rulesOf } from "../shared/fault_flags.ts";
-import { GOSSIP_MS } from "./open.ts";
+import { checkChatPlan, GOSSIP_MS } from "./open.ts";
 
 interface ShellCommand {
   readonly usage: string;
@@ -73,7 +73,7 @@ export const CHAT_COMMANDS: Readonly<Record<string, ShellCommand>> = {
       const plan = isPlan
         ? await readPlan(first)
         : checkPlan({ rules: rulesOf(parseFaultFlags(words), GOSSIP_MS) }, "cannot apply faults");
-      shell.node.setFaults(plan);
+      shell.node.setFaults(checkChatPlan(plan));
       return [];
     },
   },

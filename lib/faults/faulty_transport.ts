@@ -6,6 +6,7 @@
  */
 import type { RobotId } from "../ids.ts";
 import type { Environment } from "../environment.ts";
+import { checkOptionNames } from "../options.ts";
 import { REAL_TIME } from "../platform/clock.ts";
 import {
   MESSAGE_BYTES_MAX,
@@ -22,6 +23,7 @@ import { type Fault, faultOf } from "./fault.ts";
 import { parsePlan } from "./parse_plan.ts";
 import { type FaultPlan, NO_FAULTS } from "./plan.ts";
 import { type Copy, FaultInjector } from "./fault_injector.ts";
+import { checkTransportRules } from "./transport_rules.ts";
 
 export type { Fault } from "./fault.ts";
 
@@ -69,7 +71,35 @@ export interface FaultyTransportOptions {
   readonly heldMessagesMax?: number;
   /** Called synchronously from `send` for each fault. Must not throw or change the plan. */
   readonly onFault?: (fault: Fault) => void;
+  /**
+   * Whether the caller labels its messages, as `Driver` does. Rules with a `carrying` filter are
+   * rejected otherwise.
+   *
+   * @default false
+   */
+  readonly hasLabels?: boolean;
+  /**
+   * Accepts rules that the transport cannot apply. Set it only if other components apply the process
+   * and store rules, or if the robots for random partitions are not known until `setRobots()`.
+   *
+   * @default false
+   */
+  readonly allowUnappliedRules?: boolean;
 }
+
+const OPTION_NAMES = Object.keys({
+  inner: true,
+  plan: true,
+  seed: true,
+  sharedSeed: true,
+  robots: true,
+  timers: true,
+  startedAtMs: true,
+  heldMessagesMax: true,
+  onFault: true,
+  hasLabels: true,
+  allowUnappliedRules: true,
+} satisfies Record<keyof FaultyTransportOptions, true>);
 
 /** A transport that drops, duplicates, delays and corrupts messages according to a fault plan. */
 export class FaultyTransport implements Transport {
@@ -83,6 +113,8 @@ export class FaultyTransport implements Transport {
   readonly #onFault: ((fault: Fault) => void) | undefined;
   readonly #cancels = new Set<() => void>();
   readonly #heldMessagesMax: number;
+  readonly #hasLabels: boolean;
+  readonly #allowUnappliedRules: boolean;
   #heldBytes = 0;
   #robots: readonly string[];
   #injector: FaultInjector;
@@ -92,10 +124,13 @@ export class FaultyTransport implements Transport {
   /**
    * Wraps `options.inner` without starting it.
    *
-   * @throws InvalidValueError if the plan is invalid.
+   * @throws InvalidValueError if an option is unknown, the plan is invalid, or the plan has a rule
+   *   that the transport cannot apply: a process or store rule, a random partition without robots,
+   *   or a `carrying` filter without `hasLabels`.
    */
   constructor(options: FaultyTransportOptions) {
     rejectKeys(options, "FaultyTransport", "pass them to the inner transport");
+    checkOptionNames(options, OPTION_NAMES);
     this.self = options.inner.self;
     this.#inner = options.inner;
     this.#seed = options.seed;
@@ -105,6 +140,8 @@ export class FaultyTransport implements Transport {
     this.#startedAtMs = options.startedAtMs ?? this.#timers.nowMs();
     this.#heldMessagesMax = options.heldMessagesMax ?? HELD_MESSAGES_MAX;
     this.#onFault = options.onFault;
+    this.#hasLabels = options.hasLabels ?? false;
+    this.#allowUnappliedRules = options.allowUnappliedRules ?? false;
     const { plan = NO_FAULTS } = options;
     this.#injector = this.#createInjector(plan);
   }
@@ -125,7 +162,8 @@ export class FaultyTransport implements Transport {
   /**
    * Applies `plan` to subsequent messages. Messages that are already delayed are unaffected.
    *
-   * @throws InvalidValueError if the plan is invalid. The previous plan then stays active.
+   * @throws InvalidValueError if the plan is invalid or has a rule that the transport cannot apply.
+   *   The previous plan then stays active.
    */
   setPlan(plan: FaultPlan): void {
     this.#injector = this.#createInjector(plan);
@@ -194,6 +232,8 @@ export class FaultyTransport implements Transport {
 
   #createInjector(input: FaultPlan): FaultInjector {
     const plan = parsePlan(input, "plan");
+    if (!this.#allowUnappliedRules)
+      checkTransportRules(plan, "plan", { robots: this.#robots, hasLabels: this.#hasLabels });
     return new FaultInjector(plan, this.#seed, this.#robots, this.#sharedSeed, LINKS_MAX);
   }
 

@@ -55,6 +55,8 @@ export class GroupNetwork {
       startedAtMs,
       heldMessagesMax: Math.max(HELD_MESSAGES_MAX, HELD_MESSAGES_PER_ROBOT * groupSize(group)),
       onFault: (fault) => this.#recordFault(fault),
+      // Other components apply the process and store rules, and the list of robots arrives later.
+      allowUnappliedRules: true,
     });
   }
 

@@ -206,10 +206,11 @@ export function faultConformance(open: () => Promise<Harness>): void {
 
   test("the 'halves' fault partitions the robots into two groups of equal size", async () => {
     const names = ["a", "b", "c", "d"];
-    const all = await Promise.all(
-      names.map((name) => joinUnder({ rules: [{ kind: "halves" }] }, name)),
-    );
-    for (const layer of layers.values()) layer.setRobots(all.map(({ id }) => id));
+    const all = await Promise.all(names.map((name) => joinUnder({ rules: [] }, name)));
+    for (const layer of layers.values()) {
+      layer.setRobots(all.map(({ id }) => id));
+      layer.setPlan({ rules: [{ kind: "halves" }] });
+    }
     for (const from of all) {
       for (const to of all) if (to !== from) await sendAll(from, to.id, numberedTexts(from.id, 5));
     }

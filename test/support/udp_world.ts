@@ -69,6 +69,8 @@ export class UdpWorld {
       sharedSeed: this.#seed,
       timers,
       startedAtMs: 0,
+      // The list of nodes is set as they join.
+      allowUnappliedRules: true,
     });
     const received: UdpNode["received"] = [];
     const peers: PeerInfo[] = [];

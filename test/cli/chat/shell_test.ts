@@ -1,7 +1,11 @@
 /** Tests the slash commands of `hearsay chat` and their error messages in virtual time. */
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
 import { expect, it } from "vitest";
 
+import type { ChatNode } from "../../../apps/chat/chat_node.ts";
 import { CHAT_COMMANDS, ChatShell } from "../../../cli/chat/shell.ts";
+import { tempDirectory } from "../../support/hearsay.ts";
 import { simulateChat } from "../../support/simulated_chat.ts";
 
 /** Enough time to exchange events and probes, even after a partition. */
@@ -34,6 +38,16 @@ it("lists every command in /help and reports invalid input", () =>
       expect(await shell.execute(line)).toEqual([answer]);
     expect(shell.mode).toEqual([]);
   }));
+
+it("refuses a fault plan with a rule that a chat cannot apply", async () => {
+  const file = join(tempDirectory(), "plan.json");
+  writeFileSync(file, JSON.stringify({ rules: [{ kind: "crash", everyMs: 1000, downMs: 100 }] }));
+  // The plan is refused before the node is used.
+  const shell = new ChatShell({} as ChatNode);
+  expect(await shell.execute(`/faults ${file}`)).toEqual([
+    expect.stringContaining("cannot apply faults.rules[0] (crash)"),
+  ]);
+});
 
 it("supports the /partition, /who, /faults, /heal and /rewind commands", () =>
   simulateChat(async (chat) => {

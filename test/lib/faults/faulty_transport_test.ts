@@ -77,6 +77,7 @@ function createTransport(...rules: Rule[]): FaultyTransport {
     timers,
     startedAtMs: timers.nowMs(),
     onFault: (fault) => faults.push(fault),
+    hasLabels: true,
   });
   void transport.start({
     message: () => {},
@@ -156,10 +157,10 @@ describe("rule inputs", () => {
   });
 
   test("keeps the robot list from setRobots() when the fault plan changes", async () => {
-    const transport = createTransport({ kind: "isolate" });
+    const transport = createTransport();
     await transport.send(B, BYTES);
-    expect(inner.sent, "no robots are known yet").toHaveLength(1);
     transport.setRobots(["a", "b"]);
+    transport.setPlan({ rules: [{ kind: "isolate" }] });
     await transport.send(B, BYTES);
     expect(inner.sent).toHaveLength(1);
     transport.setPlan({ rules: [{ kind: "halves" }] });

@@ -4,7 +4,7 @@
  * @module
  */
 import { describe, expect, test } from "vitest";
-import { type FaultPlan, FaultyTransport, MemoryNetwork } from "../../../crdt/mod.ts";
+import { type FaultPlan, FaultyTransport, MemoryNetwork, robotId } from "../../../crdt/mod.ts";
 import counter from "../../../docs/examples/counter.ts";
 import { deploymentScenario } from "../../../lab/simulator/deployment/deployment_scenario.ts";
 import { simulateDeployment } from "../../../lab/simulator/deployment/simulate_deployment.ts";
@@ -21,11 +21,17 @@ function faultyTransport(plan: FaultPlan): FaultyTransport {
   return new FaultyTransport({ inner: new MemoryNetwork().transport("a"), plan, seed: "1" });
 }
 
-const ENTRY_POINTS: Record<string, (plan: FaultPlan) => unknown> = {
+type EntryPoints = Record<string, (plan: FaultPlan) => unknown>;
+
+const TRANSPORTS: EntryPoints = {
   FaultyTransport: faultyTransport,
   "FaultyTransport.setPlan": (plan) => faultyTransport(LOSSY).setPlan(plan),
   "Mesh.open": async (faults) => (await Mesh.open({ faults })).close(),
   "MeshObserver.open": async (faults) => (await MeshObserver.open({ peers: [], faults })).close(),
+};
+
+const ENTRY_POINTS: EntryPoints = {
+  ...TRANSPORTS,
   simulate: (plan) => simulate({ ...DEFAULT_SCENARIO, plan }),
   simulateSystem: (plan) => simulateSystem(counter)({ ...DEFAULT_SCENARIO, faultsMs: 300, plan }),
   simulateDeployment: (plan) =>
@@ -46,6 +52,49 @@ describe.each(Object.entries(ENTRY_POINTS))("%s", (_, use) => {
     await expect(result).rejects.toThrow(problem);
     await expect(result).rejects.toBeInstanceOf(InvalidValueError);
   });
+});
+
+const CRASH = { kind: "crash", everyMs: 1000, downMs: 100 } as const;
+
+describe.each(Object.entries(TRANSPORTS))("%s", (_, use) => {
+  test.each<[FaultPlan["rules"][number], string]>([
+    [CRASH, "process rules work with hearsay run"],
+    [{ kind: "clock-skew", skewMs: 5 }, "process rules work with hearsay run"],
+    [{ kind: "claim-delay", delayMs: 5 }, "store rules work with hearsay run"],
+    [{ kind: "halves" }, "at least 2 robots"],
+    [{ kind: "loss", rate: 1, carrying: "update" }, "needs labeled messages"],
+  ])("rejects a rule that it cannot apply: %j", async (rule, problem) => {
+    const result = (async () => await use({ rules: [...LOSSY.rules, rule] }))();
+    await expect(result).rejects.toThrow(`.rules[1] (${rule.kind}): `);
+    await expect(result).rejects.toThrow(problem);
+    await expect(result).rejects.toBeInstanceOf(InvalidValueError);
+  });
+
+  test("accepts a random partition that lists its robots", async () => {
+    const result = (async () => await use({ rules: [{ kind: "halves", robots: ["a", "b"] }] }))();
+    await expect(result).resolves.not.toThrow();
+  });
+});
+
+test("FaultyTransport rejects a bridge among two robots", () => {
+  const transport = faultyTransport(LOSSY);
+  transport.setRobots(["a", "b"]);
+  expect(() => transport.setPlan({ rules: [{ kind: "bridge" }] })).toThrow("at least 3 robots");
+});
+
+test("FaultyTransport with allowUnappliedRules keeps the indexes of all rules", async () => {
+  const inner = new MemoryNetwork().transport("a");
+  const plan: FaultPlan = { rules: [CRASH, { kind: "halves" }] };
+  const transport = new FaultyTransport({ inner, plan, seed: "1", allowUnappliedRules: true });
+  transport.setRobots(["a", "b"]);
+  await transport.send(robotId("b"), new Uint8Array(1));
+  expect(transport.injector.fired).toEqual([0, 1]);
+});
+
+test("FaultyTransport rejects an unknown option", () => {
+  const options = { inner: new MemoryNetwork().transport("a"), seed: "1", faults: LOSSY };
+  expect(() => new FaultyTransport(options)).toThrow(InvalidValueError);
+  expect(() => new FaultyTransport(options)).toThrow(/one of inner, plan, .* got "faults"/);
 });
 
 test("FaultyTransport keeps its plan if the new one is invalid", () => {
