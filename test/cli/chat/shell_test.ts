@@ -3,7 +3,6 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, it } from "vitest";
 
-import type { ChatNode } from "../../../apps/chat/chat_node.ts";
 import { CHAT_COMMANDS, ChatShell } from "../../../cli/chat/shell.ts";
 import { tempDirectory } from "../../support/hearsay.ts";
 import { simulateChat } from "../../support/simulated_chat.ts";
@@ -42,8 +41,11 @@ it("lists every command in /help and reports invalid input", () =>
 it("refuses a fault plan with a rule that a chat cannot apply", async () => {
   const file = join(tempDirectory(), "plan.json");
   writeFileSync(file, JSON.stringify({ rules: [{ kind: "crash", everyMs: 1000, downMs: 100 }] }));
-  // The plan is refused before the node is used.
-  const shell = new ChatShell({} as ChatNode);
+  let shell!: ChatShell;
+  await simulateChat(async (chat) => {
+    shell = new ChatShell(await chat.join("alice"));
+  });
+  // Run the command after the simulation, because virtual time does not wait for a real file.
   expect(await shell.execute(`/faults ${file}`)).toEqual([
     expect.stringContaining("cannot apply faults.rules[0] (crash)"),
   ]);
