@@ -15,6 +15,8 @@ import { tempDirectory } from "./support/hearsay.ts";
 import { anchorsOf, codeOf, commandLinesOf, flagsOf, linksOf } from "./support/markdown.ts";
 import { hearsayInProcess } from "./cli/in_process.ts";
 import { SOURCES } from "./support/architecture.ts";
+import { IS_LONG } from "./support/runs.ts";
+import { PUBLIC_MODULES } from "../tools/entries.ts";
 
 const ROOT = join(import.meta.dirname, "..");
 
@@ -140,7 +142,9 @@ describe("CLI documentation", () => {
 });
 
 describe("examples in doc comments", () => {
-  const examples = sourcePaths.flatMap((path) =>
+  // The package test runs the examples of the public modules against the installed package.
+  const paths = sourcePaths.filter((path) => IS_LONG || !PUBLIC_MODULES.includes(path));
+  const examples = paths.flatMap((path) =>
     examplesOf(join(ROOT, path), read(path)).map((example) => [path, example] as const),
   );
 

@@ -51,8 +51,13 @@ async function capture(run: () => Promise<unknown>): Promise<CommandResult> {
       return true;
     }),
   );
+  const listeners = [process.stdout, process.stderr].map((stream) => ({
+    stream,
+    old: stream.listeners("error"),
+  }));
   const before = process.exitCode;
-  process.exitCode = 0;
+  // A bare assignment would make the compiler assume that the exit code stays 0.
+  Object.assign(process, { exitCode: 0 });
   try {
     await run();
     return { ...output, code: Number(process.exitCode) };
@@ -62,5 +67,10 @@ async function capture(run: () => Promise<unknown>): Promise<CommandResult> {
   } finally {
     process.exitCode = before;
     for (const spy of spies) spy.mockRestore();
+    // Commands expect the process to exit, so they leave their listeners behind.
+    for (const { stream, old } of listeners) {
+      for (const added of stream.listeners("error").filter((each) => !old.includes(each)))
+        stream.off("error", added);
+    }
   }
 }

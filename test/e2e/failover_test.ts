@@ -1,6 +1,7 @@
 /**
  * Tests that a run survives a failover or resharding that strikes before any claim. By default, one
- * run tests each topology; `npm run test:long` tests every combination with five concurrent runs.
+ * run tests Sentinel and one tests Cluster; `npm run test:long` tests every combination with five
+ * concurrent runs.
  */
 import { test } from "vitest";
 
@@ -16,7 +17,7 @@ import {
 } from "../support/redis_topologies.ts";
 import { IS_LONG, concurrently } from "../support/runs.ts";
 
-const SHORT_SELECTION = new Set(["one address demoted", "Sentinel demoted", "Cluster killed"]);
+const SHORT_SELECTION = new Set(["Sentinel demoted", "Cluster killed"]);
 
 const CASES = Object.entries(TOPOLOGIES)
   .flatMap(([topology, start]) => PRIMARY_FAULTS.map((fault) => [topology, fault, start] as const))

@@ -18,6 +18,7 @@ import { BLOCK_CLAIMS, unblockClaims } from "../support/blocked_run.ts";
 import { eventually } from "../support/eventually.ts";
 import { onSharedRedis, resultOf, startHearsay, tempDirectory } from "../support/hearsay.ts";
 import { freshRun, redisUrl } from "../support/redis.ts";
+import { IS_LONG } from "../support/runs.ts";
 
 const FIRST = robotId("r1-r10");
 const SECOND = robotId("r11-r20");
@@ -111,7 +112,7 @@ test("applies fault rules to one sender or receiver in a group, and resumes a pa
   expect(await finish()).toMatchObject({ robotsStarted: 20, robotsComplete: 20, claims: 1 });
 });
 
-test("--wait-for-all stops counting a group while its process is down", async () => {
+test.runIf(IS_LONG)("--wait-for-all stops counting a group while its process is down", async () => {
   const { store, finish } = await startRun("--wait-for-all");
   const completeCount = () => store.redis.hget(store.keys.complete, FIRST);
   await eventually(async () => (await completeCount()) === "10");

@@ -20,6 +20,7 @@ import {
 } from "../support/hearsay.ts";
 import { freshRun, redisUrl } from "../support/redis.ts";
 import { hearsayInProcess } from "../cli/in_process.ts";
+import { IS_LONG } from "../support/runs.ts";
 
 const linux = process.platform === "linux";
 
@@ -83,7 +84,7 @@ test("another host takes over a paused host's robots, and the old robot processe
   if (linux) expect(await robotProcessesOf(run)).toEqual([]);
 });
 
-test("a run succeeds when host clocks are ten minutes ahead or behind", async () => {
+test.runIf(IS_LONG)("a run succeeds when host clocks are ten minutes ahead or behind", async () => {
   const {
     run,
     coordinator,

@@ -33,13 +33,14 @@ test("reports a double write if robots win on both the old and the new primary",
     await expectDoubleWrite(run);
   }));
 
-test("the only robot restores its claim and report if both are lost", () =>
+test.runIf(IS_LONG)("the only robot restores its claim and report if both are lost", () =>
   concurrently(1, 5, async () => {
     const { run, proxy } = await runUntil(CLAIM, 1);
     proxy.disconnectWinnerAt(WRITE_REPORT);
     await expectOneWinner(run);
     expect(run.logged("claim-unconfirmed")[0]).toContain("no replica confirmed the winner key");
-  }));
+  }),
+);
 
 test("one robot writes if the primary fails before the claim is confirmed", () =>
   concurrently(1, 5, async () => {

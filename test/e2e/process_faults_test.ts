@@ -243,34 +243,37 @@ test("the winner recovers from crashes during the claim and the file write", asy
   expect([...files]).toEqual([partialFile, partialFile, "secret.txt"]);
 });
 
-test("a crash-amnesia rule deletes a robot's words but never the last copy of a word", async () => {
-  // Keep the winner from writing the output file until every robot has crashed several times.
-  const run = await startRun([
-    { kind: "crash-amnesia", everyMs: 250, downMs: 50, untilMs: 4000 },
-    { kind: "write-error", rate: 1 },
-  ]);
-  const store = await waitForRobots(run.run);
-  const { config, startedAtMs } = (await store.describe())!;
-  const codec = secretCodec(config.secret.wordCount);
-  const words = async (): Promise<number[]> => {
-    const shares = Object.values(await store.redis.hgetallBuffer(store.keys.shares));
-    return shares.flatMap((share) => codec.decodeUpdate(share)!.map(({ index }) => index));
-  };
-  const holders = async () => (await store.redis.hkeys(store.keys.shares)).sort();
-  await eventually(() => Date.now() > startedAtMs + 4200);
-  const left = await holders();
-  expect(left.length).toBeLessThan(4);
-  // Simulate Redis data loss, which makes every process write its state back to Redis.
-  await store.redis.hdel(store.keys.run, "epoch");
-  await eventually(async () => (await store.describe())?.epoch !== undefined);
-  await store.setFaults({ rules: [] });
-  const { result } = await waitForSuccess(run);
-  expect(await holders()).toEqual(left);
-  expect(new Set(await words()).size).toBe(config.secret.wordCount);
-  expect(result.claims).toBe(1);
-});
+test.runIf(IS_LONG)(
+  "a crash-amnesia rule deletes a robot's words but never the last copy of a word",
+  async () => {
+    // Keep the winner from writing the output file until every robot has crashed several times.
+    const run = await startRun([
+      { kind: "crash-amnesia", everyMs: 250, downMs: 50, untilMs: 4000 },
+      { kind: "write-error", rate: 1 },
+    ]);
+    const store = await waitForRobots(run.run);
+    const { config, startedAtMs } = (await store.describe())!;
+    const codec = secretCodec(config.secret.wordCount);
+    const words = async (): Promise<number[]> => {
+      const shares = Object.values(await store.redis.hgetallBuffer(store.keys.shares));
+      return shares.flatMap((share) => codec.decodeUpdate(share)!.map(({ index }) => index));
+    };
+    const holders = async () => (await store.redis.hkeys(store.keys.shares)).sort();
+    await eventually(() => Date.now() > startedAtMs + 4200);
+    const left = await holders();
+    expect(left.length).toBeLessThan(4);
+    // Simulate Redis data loss, which makes every process write its state back to Redis.
+    await store.redis.hdel(store.keys.run, "epoch");
+    await eventually(async () => (await store.describe())?.epoch !== undefined);
+    await store.setFaults({ rules: [] });
+    const { result } = await waitForSuccess(run);
+    expect(await holders()).toEqual(left);
+    expect(new Set(await words()).size).toBe(config.secret.wordCount);
+    expect(result.claims).toBe(1);
+  },
+);
 
-test("a run succeeds despite a store outage and backward clock jumps", async () => {
+test.runIf(IS_LONG)("a run succeeds despite a store outage and backward clock jumps", async () => {
   const rules: Rule[] = [
     { kind: "store-outage", everyMs: 10_000, forMs: 9999, untilMs: 4000 },
     { kind: "clock-jump", everyMs: 200, jumpMs: -3_600_000 },

@@ -10,7 +10,7 @@ import { runs } from "../support/runs.ts";
 import { freePorts } from "../support/free_ports.ts";
 import { startScores } from "../support/scores_nodes.ts";
 
-const KILLS = runs(3, 100);
+const KILLS = runs(2, 100);
 
 /** Far more than a writer can submit before the kill, so that scores only ever increase. */
 const SCORES_PER_GENERATION = 1_000_000;

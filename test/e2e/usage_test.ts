@@ -57,7 +57,10 @@ describe("usage errors exit with code 2", () => {
   });
 
   test("names the environment variable that has an invalid value", async () => {
-    const done = await hearsay(["run"], { cwd: tempDirectory(), env: { HEARSAY_LOSS: "7" } });
+    const done = await hearsayInProcess(["run"], {
+      cwd: tempDirectory(),
+      env: { HEARSAY_LOSS: "7" },
+    });
     expect(done.code).toBe(2);
     expectOneLine(done, /'7' from env 'HEARSAY_LOSS'.*from 0 to 1/);
   });
@@ -112,7 +115,7 @@ describe("runtime errors exit with code 1", () => {
   test("reports a Redis authentication failure without printing the password", async () => {
     const { port } = await startRedis({ password: "right" });
     const url = `redis://:wrong-guess@127.0.0.1:${port}`;
-    const done = await hearsay(["run", "--redis", url], { cwd: tempDirectory() });
+    const done = await hearsayInProcess(["run", "--redis", url], { cwd: tempDirectory() });
     expect(done.code).toBe(1);
     expectOneLine(done, /password/);
     expect(done.stderr).not.toMatch(/wrong-guess/);

@@ -205,8 +205,6 @@ function mayImport(path: string, target: string): boolean {
 /** Reads the table in the section "Directories". */
 function parseRules(page: string): DirectoryRule[] {
   const section = page.split(/^## /m).find((each) => each.startsWith("Directories\n")) ?? "";
-  const pathsIn = (cell = ""): string[] =>
-    [...cell.matchAll(/`(.+?)\/?`/g)].map(([, path]) => path!);
   return (section.match(/^\| `.*/gm) ?? []).map((row) => {
     const [, directory, , imports, layers] = row.split("|");
     return {
@@ -215,6 +213,10 @@ function parseRules(page: string): DirectoryRule[] {
       layers: pathsIn(layers),
     };
   });
+}
+
+function pathsIn(cell = ""): string[] {
+  return [...cell.matchAll(/`(.+?)\/?`/g)].map(([, path]) => path!);
 }
 
 /** Finds direct and indirect import cycles, including type-only imports. */

@@ -13,8 +13,12 @@ const DEADLINE_MS = 300_000;
  */
 export const BOUNDED_MS = 60_000;
 
-/** How often to check the condition. The short pause lets other tasks run. */
-const POLL_INTERVAL_MS = 2;
+/**
+ * Limits of the pause between checks, which grows with the time waited. Many checks query Redis or
+ * a browser, so constant fast polling would starve the processes that the test is waiting for.
+ */
+const PAUSE_MS_MIN = 2;
+const PAUSE_MS_MAX = 40;
 
 /**
  * Polls until `check` returns true.
@@ -25,13 +29,14 @@ export async function eventually(
   check: () => boolean | Promise<boolean>,
   deadlineMs: number = DEADLINE_MS,
 ): Promise<void> {
-  const endMs = performance.now() + deadlineMs;
+  const startMs = performance.now();
   while (!(await check())) {
-    if (performance.now() > endMs) {
+    const waitedMs = performance.now() - startMs;
+    if (waitedMs > deadlineMs) {
       throw new Error(`condition not met within ${deadlineMs} ms: ${check.toString()}`);
     }
     await new Promise((resolve) => {
-      setTimeout(resolve, POLL_INTERVAL_MS);
+      setTimeout(resolve, Math.min(PAUSE_MS_MIN + waitedMs / 10, PAUSE_MS_MAX));
     });
   }
 }

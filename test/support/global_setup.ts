@@ -4,7 +4,9 @@
  *
  * @module
  */
+import { execFile } from "node:child_process";
 import { join } from "node:path";
+import { promisify } from "node:util";
 import type { TestProject } from "vitest/node";
 
 import { findRedis } from "../../coordinator/redis_server/find.ts";
@@ -18,6 +20,10 @@ declare module "vitest" {
 
 /** Starts the Redis server that the tests share, and returns a function that stops it. */
 export default async function setup(project: TestProject): Promise<() => Promise<void>> {
+  // `--help` loads every command and fills the compile cache. The servers that tests kill never
+  // write to that cache, so each of them would otherwise compile its sources again.
+  const shim = join(import.meta.dirname, "../../bin/hearsay.mjs");
+  await promisify(execFile)(process.execPath, [shim, "--help"]);
   const redis = await findRedis({
     env: {
       ...process.env,

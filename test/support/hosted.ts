@@ -10,7 +10,7 @@ import type { BadOutput, Crash, NodeHost } from "../../lab/workbench/nodes/node_
 import { processHost, type ProcessHostOptions } from "../../lab/workbench/nodes/process_host.ts";
 import type { Message } from "../../lab/node/message.ts";
 
-export const HOSTILE = join(import.meta.dirname, "../workbench/hostile");
+export const HOSTILE = join(import.meta.dirname, "../lab/workbench/hostile");
 
 /** Environment variable that tags all descendant processes of the current test file. */
 const MARKER = `HEARSAY_TEST_FAMILY=${randomUUID()}`;

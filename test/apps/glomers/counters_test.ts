@@ -12,7 +12,7 @@ import {
   PARTITIONS,
   type Plan,
   trial,
-} from "../../workbench/parts/trial.ts";
+} from "../../lab/workbench/parts/trial.ts";
 import { startInitializedNode, nextTurn } from "../../lab/node/fixture.ts";
 import { runDiskless } from "./disks.ts";
 import { seeds } from "../../support/runs.ts";
@@ -49,7 +49,7 @@ const CASES = COUNTERS.flatMap(([file, workload]) =>
 describe("counter workloads", () => {
   it.each(CASES)("%s converges to the correct sum %s", async (file, _, plan) => {
     for (const seed of SEEDS) {
-      const { outcome } = await trial(`../../apps/glomers/${file}`, { ...plan, seed });
+      const { outcome } = await trial(`../../../apps/glomers/${file}`, { ...plan, seed });
       expect({ seed, problems: outcome.problems }).toEqual({ seed, problems: [] });
     }
   });
@@ -74,7 +74,7 @@ describe("counter workloads", () => {
       concurrency: 60,
       timeLimitMs: 5000,
     };
-    const { outcome } = await trial("../../apps/glomers/g_counter_seq_kv", plan);
+    const { outcome } = await trial("../../../apps/glomers/g_counter_seq_kv", plan);
     expect(outcome.problems).toEqual([]);
     // Without coalescing, each client read would need one seq-kv write and two seq-kv reads, for an
     // average of 4.7 messages per operation.

@@ -8,7 +8,7 @@ import type { NodeProgram } from "../../../lab/node/node.ts";
 import type { Disk } from "../../../lib/storage/disk_contract.ts";
 import { type TestResult, testInVirtualTime } from "../../../lab/workbench/run/run_test.ts";
 import { DEFAULT_PLAN } from "../../../lab/workbench/plan.ts";
-import { nodes, type Plan } from "../../workbench/parts/trial.ts";
+import { nodes, type Plan } from "../../lab/workbench/parts/trial.ts";
 import { startInitializedNode } from "../../lab/node/fixture.ts";
 
 /** Wraps a node program so that each start uses the storage returned by `disk()`. */

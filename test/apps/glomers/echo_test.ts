@@ -3,7 +3,7 @@ import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 
 import echo from "../../../apps/glomers/echo.ts";
-import { trial } from "../../workbench/parts/trial.ts";
+import { trial } from "../../lab/workbench/parts/trial.ts";
 import { startInitializedNode } from "../../lab/node/fixture.ts";
 
 describe("echo", () => {
@@ -20,7 +20,7 @@ describe("echo", () => {
   });
 
   it("passes the echo workload", async () => {
-    const { outcome } = await trial("../../apps/glomers/echo", { workload: "echo", rate: 10 });
+    const { outcome } = await trial("../../../apps/glomers/echo", { workload: "echo", rate: 10 });
     expect(outcome.problems).toEqual([]);
     expect(outcome.availability.okFraction).toBe(1);
   });

@@ -8,12 +8,12 @@ import {
   nodes,
   type Plan,
   trial,
-} from "../../workbench/parts/trial.ts";
+} from "../../lab/workbench/parts/trial.ts";
 import { startInitializedNode } from "../../lab/node/fixture.ts";
 import { runDiskless } from "./disks.ts";
 import { seeds } from "../../support/runs.ts";
 
-const FILE = "../../apps/glomers/g_set";
+const FILE = "../../../apps/glomers/g_set";
 const SEEDS = seeds(2, 6);
 
 const FAULTY_PLAN: Plan = {

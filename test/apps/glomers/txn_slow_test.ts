@@ -17,7 +17,7 @@ import {
   PARTITIONS,
   type Plan,
   trial,
-} from "../../workbench/parts/trial.ts";
+} from "../../lab/workbench/parts/trial.ts";
 import { NodeHarness } from "../../lab/node/fixture.ts";
 import { seeds } from "../../support/runs.ts";
 
@@ -301,7 +301,7 @@ describe("transaction workloads", () => {
 
   it.each(cases)("%s passes %s", async (file, _, plan) => {
     for (const seed of SEEDS) {
-      const { outcome } = await trial(`../../apps/glomers/${file}`, {
+      const { outcome } = await trial(`../../../apps/glomers/${file}`, {
         workload: "txn-rw-register",
         ...plan,
         seed,
@@ -312,7 +312,7 @@ describe("transaction workloads", () => {
   });
 
   it("uses fewer than 0.1 messages per transaction", async () => {
-    const { outcome } = await trial("../../apps/glomers/txn/read_committed", {
+    const { outcome } = await trial("../../../apps/glomers/txn/read_committed", {
       workload: "txn-rw-register",
       ...fast,
       nodes: nodes(2),

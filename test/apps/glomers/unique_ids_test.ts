@@ -4,10 +4,10 @@ import { describe, expect, it } from "vitest";
 import { seededRandom } from "../../../lib/random.ts";
 import { randomGenerationName } from "../../../apps/glomers/gossip/generation_name.ts";
 import uniqueIds from "../../../apps/glomers/unique_ids.ts";
-import { KILLS_AND_PAUSES, PARTITIONS, trial } from "../../workbench/parts/trial.ts";
+import { KILLS_AND_PAUSES, PARTITIONS, trial } from "../../lab/workbench/parts/trial.ts";
 import { type NodeHarness, startInitializedNode } from "../../lab/node/fixture.ts";
 
-const FILE = "../../apps/glomers/unique_ids";
+const FILE = "../../../apps/glomers/unique_ids";
 
 function generateIds(node: NodeHarness, count: number): string[] {
   for (let n = 0; n < count; n++) node.receive({ type: "generate", msg_id: n });

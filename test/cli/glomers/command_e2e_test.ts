@@ -15,7 +15,7 @@ import { eventually } from "../../support/eventually.ts";
 import { tempDirectory, hearsay, startHearsay } from "../../support/hearsay.ts";
 import { hearsayInProcess } from "../in_process.ts";
 
-const NODES = join(import.meta.dirname, "../../workbench");
+const NODES = join(import.meta.dirname, "../../lab/workbench");
 
 const node = (file: string): Programs[string] =>
   defineProgram(file, () => import(join(NODES, file)) as Promise<{ default: NodeProgram }>);

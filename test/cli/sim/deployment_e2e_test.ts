@@ -4,7 +4,7 @@ import { expect, test } from "vitest";
 import type { Rule } from "../../../lib/faults/plan.ts";
 import { hearsay } from "../../support/hearsay.ts";
 import { enterTempDirectory, planFile, sim } from "./fixture.ts";
-import { cases, runs } from "../../support/runs.ts";
+import { IS_LONG } from "../../support/runs.ts";
 
 const VOLATILE_COUNTER = {
   simulator: new URL("../../lab/simulator/deployment/volatile_counter.ts", import.meta.url),
@@ -14,20 +14,11 @@ function traceHashOf({ stdout }: { readonly stdout: string }): string {
   return /"traceHash":"(\w{16})"/.exec(stdout)![1]!;
 }
 
-test.each(cases(["mesh"], ["scores", "chat"]))(
+test.runIf(IS_LONG).each(["mesh", "scores", "chat"])(
   "%s has the same trace across processes, worker counts and recording",
   async (system) => {
     const out = `${enterTempDirectory()}/failure.json`;
-    const args = [
-      "--system",
-      system,
-      "--swarm",
-      "--robots",
-      "3",
-      "--fault-ms",
-      `${runs(2000, 8000)}`,
-      "--json",
-    ];
+    const args = ["--system", system, "--swarm", "--robots", "3", "--fault-ms", "8000", "--json"];
     const sweep = [...args, "--no-shrink", "--out", out, "--seeds"];
     const all = traceHashOf(await sim([...sweep, "1..3", "--jobs", "1"]));
     expect(traceHashOf(await hearsay(["sim", ...sweep, "1..3", "--jobs", "2"]))).toBe(all);
@@ -36,6 +27,12 @@ test.each(cases(["mesh"], ["scores", "chat"]))(
     expect(traceHashOf(await sim([...sweep, "3"]))).not.toBe(second);
   },
 );
+
+test("the mesh has the same trace in a sweep of another process and in a recording", async () => {
+  const args = ["--system", "mesh", "--swarm", "--robots", "2", "--fault-ms", "2000", "--json"];
+  const swept = await hearsay(["sim", ...args, "--seeds", "2"], { cwd: enterTempDirectory() });
+  expect(traceHashOf(await sim([...args, "--seed", "2", "--trace"]))).toBe(traceHashOf(swept));
+});
 
 test("shrinks a failing deployment to the steps that matter and replays it", async () => {
   enterTempDirectory();

@@ -9,7 +9,7 @@ import { hearsayInProcess } from "../in_process.ts";
 import { IS_LONG } from "../../support/runs.ts";
 
 const ROOT = join(import.meta.dirname, "../../..");
-const NODES = join(ROOT, "test/workbench");
+const NODES = join(ROOT, "test/lab/workbench");
 
 const ECHO = ["-w", "echo", "--node-count", "1", "--time-limit", "2"];
 const LOSSY_BROADCAST = [
@@ -21,14 +21,18 @@ const LOSSY_BROADCAST = [
 /** Runs `hearsay test` in a new temporary directory. */
 async function runTest(...args: string[]): Promise<Finished & { readonly cwd: string }> {
   const cwd = tempDirectory();
-  return { ...(await hearsay(["test", ...args], { cwd })), cwd };
+  return { ...(await hearsayInProcess(["test", ...args], { cwd })), cwd };
 }
 
 const correctNode = (name: string): string => join(NODES, "correct", `${name}.ts`);
 
 describe("hearsay test --module", () => {
   it("prints VALID, saves all results and exits with code 0 for a correct node", async () => {
-    const { code, stdout, stderr, cwd } = await runTest(...ECHO, "--module", correctNode("echo"));
+    const cwd = tempDirectory();
+    const { code, stdout, stderr } = await hearsay(
+      ["test", ...ECHO, "--module", correctNode("echo")],
+      { cwd },
+    );
     expect(stderr).toBe("");
     expect(code).toBe(0);
     expect(stdout).toMatch(/^VALID {2}echo on 1 node/);
@@ -89,10 +93,10 @@ describe("hearsay test --module", () => {
   });
 
   it("writes identical files for the same seed", async () => {
-    const [once, again] = await Promise.all([
-      runTest(...LOSSY_BROADCAST, "--seed", "7", "--no-shrink"),
-      runTest(...LOSSY_BROADCAST, "--seed", "7", "--no-shrink"),
-    ]);
+    const [once, again] = [
+      await runTest(...LOSSY_BROADCAST, "--seed", "7", "--no-shrink"),
+      await runTest(...LOSSY_BROADCAST, "--seed", "7", "--no-shrink"),
+    ];
     for (const file of ["history.jsonl", "messages.jsonl", "results.json"]) {
       const [a, b] = [once, again].map(({ cwd }) =>
         readFileSync(join(cwd, "store/latest", file), "utf8"),
@@ -337,9 +341,7 @@ describe("usage", () => {
   ])(
     "prints a one-line error and exits with code 2 for the arguments %j",
     async (args, expected) => {
-      const { code, stdout, stderr } = await hearsayInProcess(["test", ...args], {
-        cwd: tempDirectory(),
-      });
+      const { code, stdout, stderr } = await runTest(...args);
       expect(stderr).toMatch(expected);
       expect(stderr.trim().split("\n")).toHaveLength(1);
       expect(stdout).toBe("");
@@ -348,7 +350,7 @@ describe("usage", () => {
   );
 
   it("includes examples in --help", async () => {
-    const { code, stdout } = await hearsayInProcess(["test", "--help"]);
+    const { code, stdout } = await runTest("--help");
     expect(code).toBe(0);
     expect(stdout).toContain("Examples:\n  hearsay test -w echo");
   });

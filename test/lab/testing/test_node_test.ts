@@ -1,7 +1,7 @@
 import { expect, onTestFinished, test, vi } from "vitest";
 import { testNode } from "../../../lab/testing/mod.ts";
-import noRetry from "../../workbench/broken/broadcast_no_retry.ts";
-import echo from "../../workbench/correct/echo.ts";
+import noRetry from "../workbench/broken/broadcast_no_retry.ts";
+import echo from "../workbench/correct/echo.ts";
 
 const ECHO = { workload: "echo", nodeCount: 1, timeLimitMs: 2000 } as const;
 

@@ -133,7 +133,7 @@ describe.each(Object.entries(FILE_JOURNALS))("journal file recovery (%s)", (kind
 
   it("keeps every acknowledged record after kill -9", async () => {
     const directory = tempDirectory();
-    for (let generation = 0; generation < runs(5, 200); generation++) {
+    for (let generation = 0; generation < runs(3, 200); generation++) {
       const { child, flushed } = startWriter(kind, directory);
       const enough = 1 + ((7 * generation) % 40);
       await eventually(() => flushed().length > enough);

@@ -7,8 +7,9 @@ import { execFile } from "node:child_process";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { describe, expect, test } from "vitest";
+import { cases } from "../../support/runs.ts";
 
-describe.each(["experiments", "reconciliation"])("npm run %s", (name) => {
+describe.each(cases(["experiments"], ["reconciliation"]))("npm run %s", (name) => {
   const script = join(import.meta.dirname, `../../../tools/docs/${name}.ts`);
 
   test("prints usage with --help", async () => {

@@ -58,7 +58,7 @@ describe("asynchronous spread model", () => {
       ...overrides,
     };
     const shares = expectedShares(expectationOf(scenario), PERIODS);
-    const real = simulateMeanShares(scenario, seeds(15, 300));
+    const real = simulateMeanShares(scenario, seeds(30, 300));
     const differences = real.map((share, i) => Math.abs(share - shares[i / EXPECTED_STEP]!));
     expect(Math.max(...differences)).toBeLessThan(0.1);
   });

@@ -14,7 +14,7 @@ import type { Body } from "../../../../lab/node/message.ts";
 import type { Node } from "../../../../lab/node/node.ts";
 import { decodeMessage } from "../../../../robots/engine/envelope.ts";
 import { STRATEGY_NAMES } from "../../../../crdt/reconcile/strategy.ts";
-import { nodes, trial } from "../../../workbench/parts/trial.ts";
+import { nodes, trial } from "../../../lab/workbench/parts/trial.ts";
 import { NodeHarness, startInitializedNode } from "../../../lab/node/fixture.ts";
 import { equalStates } from "../../../support/equal_states.ts";
 
@@ -252,7 +252,7 @@ describe("gossip traffic", () => {
   it.each([3, 5, 25])(
     "an idle cluster of %i nodes sends one message per node per anti-entropy interval",
     async (count) => {
-      const { outcome } = await trial("../../apps/glomers/g_set", {
+      const { outcome } = await trial("../../../apps/glomers/g_set", {
         workload: "g-set",
         nodes: nodes(count),
         rate: 0,
@@ -268,7 +268,7 @@ describe("gossip traffic", () => {
 
   it("25 nodes converge with a fanout of 3 over faulty links", async () => {
     for (const seed of ["1", "2", "3"]) {
-      const { outcome } = await trial("../../apps/glomers/g_set", {
+      const { outcome } = await trial("../../../apps/glomers/g_set", {
         workload: "g-set",
         nodes: nodes(25),
         rate: 20,

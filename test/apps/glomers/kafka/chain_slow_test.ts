@@ -14,7 +14,7 @@ import {
   nodes,
   type Plan,
   trial,
-} from "../../../workbench/parts/trial.ts";
+} from "../../../lab/workbench/parts/trial.ts";
 import { nextTurn } from "../../../lab/node/fixture.ts";
 import { runs } from "../../../support/runs.ts";
 
@@ -128,7 +128,7 @@ describe("Kafka on lin-kv", () => {
     for (const checkMode of ["compat", "strict"] as const)
       for (const seed of ["1", "2", "3", "4"]) {
         const given = { workload: "kafka", checkMode, seed, ...plan } as const;
-        const { outcome } = await trial("../../apps/glomers/kafka/lin_kv", given);
+        const { outcome } = await trial("../../../apps/glomers/kafka/lin_kv", given);
         expect({ seed, problems: outcome.problems }).toEqual({ seed, problems: [] });
         expect(outcome.valid).toBe(true);
       }
@@ -141,7 +141,7 @@ describe("Kafka on lin-kv", () => {
 });
 
 async function messagesPerOperation(periodMs: string): Promise<number> {
-  const { outcome } = await trial("../../apps/glomers/kafka/lin_kv", {
+  const { outcome } = await trial("../../../apps/glomers/kafka/lin_kv", {
     workload: "kafka",
     nodes: nodes(2),
     rate: 1000,

@@ -11,7 +11,7 @@ import { LaneJournal } from "../../../../apps/glomers/kafka/lane_journal.ts";
 import { LaneLog } from "../../../../apps/glomers/kafka/lane_log.ts";
 import kafkaLanes from "../../../../apps/glomers/kafka/lanes.ts";
 import { MemoryDisk } from "../../../../lib/storage/disk.ts";
-import { nodes } from "../../../workbench/parts/trial.ts";
+import { nodes } from "../../../lab/workbench/parts/trial.ts";
 import { NodeHarness, nextTurn } from "../../../lab/node/fixture.ts";
 import { seeds } from "../../../support/runs.ts";
 

@@ -14,11 +14,11 @@ import {
   PARTITIONS,
   type Plan,
   trial,
-} from "../../../workbench/parts/trial.ts";
+} from "../../../lab/workbench/parts/trial.ts";
 import { NodeHarness, nextTurn } from "../../../lab/node/fixture.ts";
 import { cases, seeds } from "../../../support/runs.ts";
 
-const LANES = "../../apps/glomers/kafka/lanes";
+const LANES = "../../../apps/glomers/kafka/lanes";
 
 /** The official challenge settings, with a shorter time limit. */
 const REFERENCE: Plan = { workload: "kafka", nodes: nodes(2), concurrency: 4, rate: 1000 };

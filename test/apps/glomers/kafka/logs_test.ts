@@ -3,7 +3,7 @@ import { describe, expect, it } from "vitest";
 
 import { KeyLogs, POLLED_MAX, POLLED_PER_KEY_MAX } from "../../../../apps/glomers/kafka/logs.ts";
 import kafkaSingle from "../../../../apps/glomers/kafka/single.ts";
-import { nodes, trial } from "../../../workbench/parts/trial.ts";
+import { nodes, trial } from "../../../lab/workbench/parts/trial.ts";
 import { startInitializedNode } from "../../../lab/node/fixture.ts";
 import { seeds } from "../../../support/runs.ts";
 
@@ -68,7 +68,7 @@ describe("Kafka on one node", () => {
     "passes the kafka workload in %s mode",
     async (checkMode) => {
       for (const seed of seeds(1, 3)) {
-        const { outcome } = await trial("../../apps/glomers/kafka/single", {
+        const { outcome } = await trial("../../../apps/glomers/kafka/single", {
           workload: "kafka",
           nodes: nodes(1),
           concurrency: 2,

@@ -17,6 +17,7 @@ import type {
 import { checkLinearizability } from "../../../../lab/checkers/linearizability/linearizability.ts";
 import { casRegister } from "../../../../lab/checkers/register_model.ts";
 import { anyHistory, prefixOf, isLinearizable, step } from "./brute_force.ts";
+import { IS_LONG } from "../../../support/runs.ts";
 
 const model = casRegister();
 const verdict = (history: readonly HistoryEvent[]) =>
@@ -394,13 +395,16 @@ describe("search limits", () => {
     expect(steps).toBeLessThan(150_000);
   });
 
-  test("reaches the correct verdict on valid and invalid histories of 200,000 operations", () => {
-    const history: HistoryEvent[] = [];
-    for (let i = 0; i < 50_000; i++) {
-      history.push(invoke(0, "write", i), invoke(1, "read"), complete(0, "write", i));
-      history.push(complete(1, "read", i), ...read(2, i), ...cas(0, i, -i));
-    }
-    expect(verdict(history)).toBe(true);
-    expect(verdict([...history, ...read(3, 17)])).toBe(false);
-  });
+  test.runIf(IS_LONG)(
+    "reaches the correct verdict on valid and invalid histories of 200,000 operations",
+    () => {
+      const history: HistoryEvent[] = [];
+      for (let i = 0; i < 50_000; i++) {
+        history.push(invoke(0, "write", i), invoke(1, "read"), complete(0, "write", i));
+        history.push(complete(1, "read", i), ...read(2, i), ...cas(0, i, -i));
+      }
+      expect(verdict(history)).toBe(true);
+      expect(verdict([...history, ...read(3, 17)])).toBe(false);
+    },
+  );
 });

@@ -5,7 +5,7 @@ import { badLinks, DEFAULT_PLAN, WORKLOADS } from "../../../../lab/workbench/pla
 import { coverageProblems } from "../../../../lab/workbench/report/coverage.ts";
 import { summaryLines } from "../../../../lab/workbench/report/failure_summary.ts";
 import { testInVirtualTime } from "../../../../lab/workbench/run/run_test.ts";
-import { trial } from "../../../workbench/parts/trial.ts";
+import { trial } from "../parts/trial.ts";
 import { recordOf } from "../fixtures.ts";
 import { recordedRuns } from "../oracle_runs.ts";
 

@@ -10,7 +10,7 @@ import { DEFAULT_PLAN } from "../../../../lab/workbench/plan.ts";
 import type { TestPlan } from "../../../../lab/workbench/plan.ts";
 import type { WorkloadFactory } from "../../../../lab/workbench/workload.ts";
 import { perform, type PerformResult, workerOf } from "../../../support/perform.ts";
-import { execute, type Operation } from "../../../workbench/parts/transactions.ts";
+import { execute, type Operation } from "../parts/transactions.ts";
 import { play } from "./play.ts";
 import type { StubNode } from "./play.ts";
 import { expectWellFormed, runsOf } from "./recorded.ts";
