@@ -4,12 +4,12 @@
  * @module
  */
 import type { Command } from "commander";
-import { robotsInPlan } from "../../coordinator/nemesis/change_faults.ts";
 import {
   type DeploymentOptions,
   isDatagramRule,
 } from "../../lab/simulator/deployment/deployment_scenario.ts";
 import type { Scenario } from "../../lab/simulator/world/scenario.ts";
+import { robotsInPlan } from "../../lib/faults/plan.ts";
 import { describeRule } from "../../lib/faults/describe.ts";
 import { UserError } from "../../lib/platform/user_error.ts";
 

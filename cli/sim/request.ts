@@ -6,7 +6,7 @@
 import { availableParallelism, totalmem } from "node:os";
 import { resolve } from "node:path";
 import type { Command } from "commander";
-import { DELAY_MS_MAX, type FaultPlan, type Rule } from "../../lib/faults/plan.ts";
+import { DELAY_MS_MAX, type FaultPlan, type Rule, robotsInPlan } from "../../lib/faults/plan.ts";
 import type { StrategyName } from "../../crdt/reconcile/strategy.ts";
 import { robotName } from "../../lib/ids.ts";
 import { bytesNeeded, endMsMax, VIRTUAL_MS_MAX } from "../../lab/simulator/experiment/limits.ts";
@@ -17,7 +17,6 @@ import { DEFAULT_SCENARIO, type Scenario } from "../../lab/simulator/world/scena
 import { type Adjustable, roundsAllowed } from "../../lab/simulator/world/swarm.ts";
 import { UserError } from "../../lib/platform/user_error.ts";
 import { checkOutput } from "../../coordinator/run_directory.ts";
-import { robotsInPlan } from "../../coordinator/nemesis/change_faults.ts";
 import { type FaultFlags, givenFlags, plannedFaults, rulesOf } from "../shared/fault_flags.ts";
 import { checkNetworkRules, deploymentOptions } from "./deployment_flags.ts";
 import { isDeployedSystem, SECRET } from "./system.ts";

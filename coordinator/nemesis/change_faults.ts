@@ -5,7 +5,7 @@
  */
 import { formatList } from "../../lib/format.ts";
 import type { RobotId } from "../../lib/ids.ts";
-import { type FaultPlan, isPartitionRule, NO_FAULTS } from "../../lib/faults/plan.ts";
+import { type FaultPlan, isPartitionRule, NO_FAULTS, robotsInPlan } from "../../lib/faults/plan.ts";
 import { tryParsePlan } from "../../lib/faults/parse_plan.ts";
 import { UserError } from "../../lib/platform/user_error.ts";
 import { sortRobots } from "../host/robot_order.ts";
@@ -110,13 +110,4 @@ export async function checkRobotOrGroup(
   }
   await checkRobots(store, [name], action);
   return name as RobotId;
-}
-
-export function robotsInPlan({ rules }: FaultPlan): string[] {
-  return rules.flatMap((rule) => [
-    ...(("from" in rule && rule.from) || []),
-    ...(("to" in rule && rule.to) || []),
-    ...(("robots" in rule && rule.robots) || []),
-    ...("groups" in rule ? rule.groups.flat() : []),
-  ]);
 }

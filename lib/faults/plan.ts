@@ -98,3 +98,13 @@ export function isStoreRule(rule: Rule): rule is StoreRule {
 export function appliesAt({ afterMs = 0, untilMs }: FaultWindow, sinceStartMs: number): boolean {
   return sinceStartMs >= afterMs && (untilMs === undefined || sinceStartMs < untilMs);
 }
+
+/** Returns the robots that the rules of a plan name. A name may appear more than once. */
+export function robotsInPlan({ rules }: FaultPlan): string[] {
+  return rules.flatMap((rule) => [
+    ...(("from" in rule && rule.from) || []),
+    ...(("to" in rule && rule.to) || []),
+    ...(("robots" in rule && rule.robots) || []),
+    ...("groups" in rule ? rule.groups.flat() : []),
+  ]);
+}

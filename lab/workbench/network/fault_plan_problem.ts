@@ -4,8 +4,7 @@
  * @module
  */
 import { formatList } from "../../../lib/format.ts";
-import type { FaultPlan } from "../../../lib/faults/plan.ts";
-import { robotsInPlan } from "../../../coordinator/nemesis/change_faults.ts";
+import { type FaultPlan, robotsInPlan } from "../../../lib/faults/plan.ts";
 import { findUnsupportedRule } from "./node_rules.ts";
 
 /** Describes the first unknown node or unsupported rule in a plan, if there is one. */

@@ -110,3 +110,10 @@ test("Mesh.open rejects an invalid plan before it acquires its directory or port
   const opening = Mesh.open({ dir, bind: running.status().address, faults: MISSPELLED });
   await expect(opening).rejects.toThrow(/^faults\.rules\[0\]\.kind must be/);
 });
+
+test("simulateSystem rejects a rule for a robot that does not exist", () => {
+  const plan: FaultPlan = { rules: [{ kind: "loss", rate: 1, from: ["n0"] }] };
+  expect(() => simulateSystem(counter)({ ...DEFAULT_SCENARIO, faultsMs: 300, plan })).toThrow(
+    "cannot use scenario.plan: unknown robot n0, expected r1 to r10",
+  );
+});

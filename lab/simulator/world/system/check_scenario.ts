@@ -4,7 +4,10 @@
  *
  * @module
  */
+import { InvalidValueError } from "../../../../lib/errors.ts";
 import { parsePlan } from "../../../../lib/faults/parse_plan.ts";
+import { robotsInPlan } from "../../../../lib/faults/plan.ts";
+import { robotName } from "../../../../lib/ids.ts";
 import { DEFAULT_SCENARIO, type Scenario } from "../scenario.ts";
 import { checkKnown, checkObject, checkType, typeOf } from "./check_fields.ts";
 
@@ -13,7 +16,7 @@ const SCENARIO_FIELDS = [...Object.keys(DEFAULT_SCENARIO), "strategy", "skippedT
 
 /**
  * @throws InvalidTypeError if a field is unknown, missing or of the wrong type.
- * @throws InvalidValueError if the fault plan is invalid.
+ * @throws InvalidValueError if the fault plan is invalid or names a robot that does not exist.
  */
 export function checkScenarioFields(scenario: Scenario): void {
   const fields = checkObject("scenario", scenario);
@@ -21,4 +24,10 @@ export function checkScenarioFields(scenario: Scenario): void {
   parsePlan(scenario.plan, "scenario.plan");
   for (const [name, example] of Object.entries(DEFAULT_SCENARIO))
     checkType(`scenario.${name}`, typeOf(example), fields[name]);
+  const names = new Set<string>(Array.from({ length: scenario.robots }, (_, i) => robotName(i)));
+  const unknown = robotsInPlan(scenario.plan).find((name) => !names.has(name));
+  if (unknown === undefined) return;
+  throw new InvalidValueError(
+    `cannot use scenario.plan: unknown robot ${unknown}, expected r1 to r${scenario.robots}`,
+  );
 }

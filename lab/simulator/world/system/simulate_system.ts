@@ -31,7 +31,8 @@ import { SystemPopulation } from "./system_population.ts";
  *   apply. A run without a client operation has a `no_operations` violation.
  * @throws InvalidTypeError if `system` is malformed. The returned function throws it if the
  *   scenario or an invariant is malformed, or if a hook is asynchronous or returns the wrong type.
- * @throws InvalidValueError from the returned function if the scenario's fault plan is invalid.
+ * @throws InvalidValueError from the returned function if the scenario's fault plan is invalid
+ *   or names a robot that does not exist.
  */
 export function simulateSystem<M, Operation, Node extends SystemNode<M, Operation>>(
   system: System<M, Operation, Node>,

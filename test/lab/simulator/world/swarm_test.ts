@@ -7,7 +7,6 @@ import {
   endMsMax,
 } from "../../../../lab/simulator/experiment/limits.ts";
 import { scenarioSchema } from "../../../../lab/simulator/experiment/scenario_schema.ts";
-import { robotsInPlan } from "../../../../coordinator/nemesis/change_faults.ts";
 import {
   convergenceRounds,
   DEFAULT_SCENARIO,
@@ -20,7 +19,7 @@ import {
 } from "../../../../lab/simulator/world/swarm.ts";
 import { hash32 } from "../../../../lib/random.ts";
 import { parsePlan } from "../../../../lib/faults/parse_plan.ts";
-import { RULE_KINDS } from "../../../../lib/faults/plan.ts";
+import { RULE_KINDS, robotsInPlan } from "../../../../lib/faults/plan.ts";
 
 function scenarios(
   count: number,
