@@ -1,7 +1,7 @@
 /**
- * Launches a headless browser for tests, screenshots and benchmarks. Prefers a Chromium on PATH. On
- * Debian and Ubuntu, falls back to unpacking the distribution's Chromium into `.cache`. Other
- * systems need Chromium or Chrome installed.
+ * Launches a headless browser for tests and screenshots. Prefers a Chromium on PATH. On Debian and
+ * Ubuntu, falls back to unpacking the distribution's Chromium into `.cache`. Other systems need
+ * Chromium or Chrome installed.
  *
  * @module
  */
