@@ -30,19 +30,13 @@ export default defineConfig(({ mode }) => {
     testTimeout: isLong ? 6_000_000 : timeoutMs,
     hookTimeout: isLong ? 6_000_000 : timeoutMs,
   });
-  const withRedis = {
-    ...common(600_000),
-    globalSetup: ["test/support/global_setup.ts"],
-    // These tests spend much of their time waiting for other processes, so four test files can run
-    // in parallel on two cores.
-    maxWorkers: 4,
-    sequence: { groupOrder: 1 },
-  };
+  const withRedis = { ...common(600_000), globalSetup: ["test/support/global_setup.ts"] };
   return {
     test: {
       reporters: ["minimal", new TimeReporter()],
       silent: "passed-only",
       projects: [
+        { test: { ...withRedis, name: "smoke", include: SMOKE, maxWorkers: "100%" } },
         {
           test: {
             ...common(30_000),
@@ -53,8 +47,17 @@ export default defineConfig(({ mode }) => {
             maxWorkers: "100%",
           },
         },
-        { test: { ...withRedis, name: "smoke", include: SMOKE } },
-        { test: { ...withRedis, name: "e2e", include: E2E } },
+        {
+          test: {
+            ...withRedis,
+            name: "e2e",
+            include: E2E,
+            // These tests spend much of their time waiting for other processes, so four test files
+            // can run in parallel on two cores.
+            maxWorkers: 4,
+            sequence: { groupOrder: 1 },
+          },
+        },
       ],
     },
   };

@@ -23,8 +23,8 @@ export default async function setup(project: TestProject): Promise<() => Promise
   // `--help` loads every command and fills the compile cache. The servers that tests kill never
   // write to that cache, so each of them would otherwise compile its sources again.
   const shim = join(import.meta.dirname, "../../bin/hearsay.mjs");
-  await promisify(execFile)(process.execPath, [shim, "--help"]);
-  const redis = await findRedis({
+  const compiled = promisify(execFile)(process.execPath, [shim, "--help"]);
+  const found = findRedis({
     env: {
       ...process.env,
       HEARSAY_REDIS_PRIVATE: "1",
@@ -34,6 +34,7 @@ export default async function setup(project: TestProject): Promise<() => Promise
     cacheDir: join(import.meta.dirname, "../../.cache"),
     log: (line) => console.error(line),
   });
+  const [redis] = await Promise.all([found, compiled]);
   project.provide("redisUrl", redis.url);
   return redis.stop;
 }
