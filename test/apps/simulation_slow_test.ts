@@ -6,7 +6,7 @@ import { simulate as simulateScores } from "../../apps/scores/scores_system.ts";
 import { deploymentScenario } from "../../lab/simulator/deployment/deployment_scenario.ts";
 import { runs } from "../support/runs.ts";
 
-const SEEDS = runs(3, 500);
+const SEEDS = runs(2, 500);
 
 describe.each([
   ["scores", simulateScores],

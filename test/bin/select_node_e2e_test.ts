@@ -19,6 +19,7 @@ import { beforeEach, expect, it } from "vitest";
 
 import { findOnPath } from "../../lib/platform/executable.ts";
 import { tempDirectory } from "../support/hearsay.ts";
+import { cases } from "../support/runs.ts";
 
 const CONDA = 'while [ "$1" != --prefix ]; do shift; done; cp -R "$FIXTURE/package" "$2"';
 
@@ -80,7 +81,7 @@ it("downloads nothing if the installed Node.js version is supported", () => {
   expect(prepare()).toMatchObject({ status: 0, stderr: "" });
 });
 
-it.each(["micromamba", "mamba", "conda"])(
+it.each(cases(["micromamba"], ["mamba", "conda"]))(
   "downloads Node from conda-forge rather than npm if %s is on PATH",
   (client) => {
     writeScript(`path/${client}`, CONDA);

@@ -9,11 +9,12 @@ import { ChatUser } from "../support/chat_user.ts";
 import { eventually } from "../support/eventually.ts";
 import { freePorts } from "../support/free_ports.ts";
 import { startInTerminal, noPseudoTerminal } from "../support/pseudo_terminal.ts";
+import { cases } from "../support/runs.ts";
 
 const SHIM = join(import.meta.dirname, "../../bin/hearsay.mjs");
 
 describe.skipIf(noPseudoTerminal())("ChatTerminal", () => {
-  test.each([0, 1, 4])("runs in a terminal with %i columns", async (columns) => {
+  test.each(cases([1], [0, 4]))("runs in a terminal with %i columns", async (columns) => {
     const [port] = await freePorts(1);
     const command = [process.execPath, SHIM, "chat", "--bind", `127.0.0.1:${port}`];
     const terminal = startInTerminal(command, { columns, rows: columns });

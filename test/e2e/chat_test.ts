@@ -9,6 +9,7 @@ import { eventually } from "../support/eventually.ts";
 import { freePorts } from "../support/free_ports.ts";
 import { hearsay, startHearsay } from "../support/hearsay.ts";
 import { noPseudoTerminal } from "../support/pseudo_terminal.ts";
+import { IS_LONG } from "../support/runs.ts";
 
 describe.skipIf(noPseudoTerminal())("hearsay chat in pseudo-terminals", () => {
   test("the conversation converges despite message loss, duplication and a partition", async () => {
@@ -60,7 +61,7 @@ describe.skipIf(noPseudoTerminal())("hearsay chat in pseudo-terminals", () => {
     }
   });
 
-  test("shows messages from `chat bots` and `chat say`", async () => {
+  test.runIf(IS_LONG)("shows messages from `chat bots` and `chat say`", async () => {
     const [port] = await freePorts(1);
     const address = `127.0.0.1:${port}`;
     const alice = new ChatUser("--as", "alice", "--bind", address);

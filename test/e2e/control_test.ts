@@ -14,6 +14,7 @@ import {
   startHearsay,
 } from "../support/hearsay.ts";
 import { hearsayInProcess } from "../cli/in_process.ts";
+import { IS_LONG } from "../support/runs.ts";
 
 it("the web page can partition the network, kill and restart robots, and set the loss rate", async () => {
   const dir = tempDirectory();
@@ -69,51 +70,54 @@ it("the web page can partition the network, kill and restart robots, and set the
   }
 });
 
-it("runs until the user ends it, keeps its layout, runs again and exits cleanly on Ctrl-C", async () => {
-  const dir = tempDirectory();
-  const run = startHearsay([
-    "run",
-    ...onSharedRedis("control-again", dir),
-    "--robots",
-    "2",
-    "--control",
-  ]);
-  const address = /live at (\S+)/;
-  const browser = await startChromium();
-  onTestFinished(() => browser.close());
-  await eventually(() => address.test(run.stdout()) || run.process.exitCode !== null);
-  const { page, errors } = await openWatched(browser);
-  await page.goto(address.exec(run.stdout())![1]!);
-  const waitForText = (selector: string, text: string): Promise<unknown> =>
-    eventually(async () => (await page.textContent(selector))!.startsWith(text));
-  const count = (text: string): number => run.stdout().split(text).length - 1;
-  const layout = (): Promise<unknown> =>
-    page.evaluate("[cut, again, diagram].map((e) => [e.offsetLeft, e.offsetTop, e.offsetWidth])");
+it.runIf(IS_LONG)(
+  "runs until the user ends it, keeps its layout, runs again and exits cleanly on Ctrl-C",
+  async () => {
+    const dir = tempDirectory();
+    const run = startHearsay([
+      "run",
+      ...onSharedRedis("control-again", dir),
+      "--robots",
+      "2",
+      "--control",
+    ]);
+    const address = /live at (\S+)/;
+    const browser = await startChromium();
+    onTestFinished(() => browser.close());
+    await eventually(() => address.test(run.stdout()) || run.process.exitCode !== null);
+    const { page, errors } = await openWatched(browser);
+    await page.goto(address.exec(run.stdout())![1]!);
+    const waitForText = (selector: string, text: string): Promise<unknown> =>
+      eventually(async () => (await page.textContent(selector))!.startsWith(text));
+    const count = (text: string): number => run.stdout().split(text).length - 1;
+    const layout = (): Promise<unknown> =>
+      page.evaluate("[cut, again, diagram].map((e) => [e.offsetLeft, e.offsetTop, e.offsetWidth])");
 
-  // Progress is printed once a second, so this outlasts the usual quiet period.
-  await eventually(() => count("2 of 2 robots know") >= 4);
-  await waitForText("#rings", "2 of 2 know");
-  expect(run.stdout()).toContain("no robot wins");
-  expect(await page.textContent("aside")).toContain("no robot wins");
-  const before = await layout();
-  await page.click("#end");
-  await waitForText("#status", "The run ended without a winner");
-  expect(await layout()).toEqual(before);
-  expect(await page.isDisabled("#cut")).toBe(true);
-  await expectAccessible(page);
-
-  // The first click follows a finished run, and the second replaces an active one.
-  for (let i = 0; i < 2; i++) {
-    await Promise.all([page.waitForEvent("load", { timeout: 0 }), page.click("#again")]);
+    // Progress is printed once a second, so this outlasts the usual quiet period.
+    await eventually(() => count("2 of 2 robots know") >= 4);
     await waitForText("#rings", "2 of 2 know");
-    expect(await page.isEnabled("#cut")).toBe(true);
-  }
+    expect(run.stdout()).toContain("no robot wins");
+    expect(await page.textContent("aside")).toContain("no robot wins");
+    const before = await layout();
+    await page.click("#end");
+    await waitForText("#status", "The run ended without a winner");
+    expect(await layout()).toEqual(before);
+    expect(await page.isDisabled("#cut")).toBe(true);
+    await expectAccessible(page);
 
-  run.process.kill("SIGINT");
-  expect((await run.finished).code).toBe(0);
-  expect(count("the run was stopped")).toBe(3);
-  expect(readdirSync(dir)).toHaveLength(3);
-  expect(await robotProcessesOf("control-again")).toEqual([]);
-  await eventually(() => page.isDisabled("#again"));
-  expect(errors).toEqual([]);
-});
+    // The first click follows a finished run, and the second replaces an active one.
+    for (let i = 0; i < 2; i++) {
+      await Promise.all([page.waitForEvent("load", { timeout: 0 }), page.click("#again")]);
+      await waitForText("#rings", "2 of 2 know");
+      expect(await page.isEnabled("#cut")).toBe(true);
+    }
+
+    run.process.kill("SIGINT");
+    expect((await run.finished).code).toBe(0);
+    expect(count("the run was stopped")).toBe(3);
+    expect(readdirSync(dir)).toHaveLength(3);
+    expect(await robotProcessesOf("control-again")).toEqual([]);
+    await eventually(() => page.isDisabled("#again"));
+    expect(errors).toEqual([]);
+  },
+);

@@ -125,17 +125,20 @@ test.runIf(IS_LONG)("--wait-for-all stops counting a group while its process is 
   expect(await finish()).toMatchObject({ robotsComplete: 20, restarts: 1 });
 });
 
-test("a host takes over the group of a standalone process that was killed", async () => {
-  const { target, waitForEvent, finish } = await startRun("--hosted", "0", "--wait-for-all");
-  const standalone = startHearsay(["robot", ...target, "--robot", "r15"]);
-  await waitForEvent({ robot: SECOND, robotsStarted: 10 });
-  standalone.process.kill("SIGKILL");
-  startHearsay(["host", ...target, "--robots-per-process", "10"]);
-  await waitForEvent({ robot: SECOND, generation: 2, robotsStarted: 10 });
-  const mismatch = await command("robot", ...target, "--robots-per-process", "3");
-  expect(mismatch.stderr).toContain("must match the run's setting of 10, got 3");
-  expect(await finish()).toMatchObject({ robots: 20, robotsComplete: 20, claims: 1 });
-});
+test.runIf(IS_LONG)(
+  "a host takes over the group of a standalone process that was killed",
+  async () => {
+    const { target, waitForEvent, finish } = await startRun("--hosted", "0", "--wait-for-all");
+    const standalone = startHearsay(["robot", ...target, "--robot", "r15"]);
+    await waitForEvent({ robot: SECOND, robotsStarted: 10 });
+    standalone.process.kill("SIGKILL");
+    startHearsay(["host", ...target, "--robots-per-process", "10"]);
+    await waitForEvent({ robot: SECOND, generation: 2, robotsStarted: 10 });
+    const mismatch = await command("robot", ...target, "--robots-per-process", "3");
+    expect(mismatch.stderr).toContain("must match the run's setting of 10, got 3");
+    expect(await finish()).toMatchObject({ robots: 20, robotsComplete: 20, claims: 1 });
+  },
+);
 
 test("refuses to start more processes than fit the machine and names the option", async () => {
   const { code, stderr } = await startHearsay(["run", "--robots", "100000"]).finished;

@@ -16,6 +16,7 @@ import {
   startHearsay,
 } from "../support/hearsay.ts";
 import { freshRun } from "../support/redis.ts";
+import { IS_LONG } from "../support/runs.ts";
 
 const linux = process.platform === "linux";
 const sha256 = (bytes: Uint8Array): string => createHash("sha256").update(bytes).digest("hex");
@@ -37,26 +38,29 @@ test("completes a run cleanly when robots are killed at random", async () => {
   if (linux) expect(await robotProcessesOf(run)).toEqual([]);
 });
 
-test("warns but still runs when the --kill-every-ms interval is too short", async () => {
-  const args = [
-    "--robots",
-    "2",
-    "--kill-every-ms",
-    "250",
-    "--quiet-ms",
-    "5000",
-    "--timeout-ms",
-    "1000",
-    "--json",
-  ];
-  const done = await hearsay(["run", ...onSharedRedis(freshRun(), tempDirectory()), ...args]);
-  expect(done.stderr.match(/warning: .*/g)).toEqual([
-    expect.stringMatching(
-      /--kill-every-ms 250, the 2 robots have an average uptime of 500 ms.*at least 500$/,
-    ),
-  ]);
-  expect(resultOf(done).winner).toBeNull();
-});
+test.runIf(IS_LONG)(
+  "warns but still runs when the --kill-every-ms interval is too short",
+  async () => {
+    const args = [
+      "--robots",
+      "2",
+      "--kill-every-ms",
+      "250",
+      "--quiet-ms",
+      "5000",
+      "--timeout-ms",
+      "1000",
+      "--json",
+    ];
+    const done = await hearsay(["run", ...onSharedRedis(freshRun(), tempDirectory()), ...args]);
+    expect(done.stderr.match(/warning: .*/g)).toEqual([
+      expect.stringMatching(
+        /--kill-every-ms 250, the 2 robots have an average uptime of 500 ms.*at least 500$/,
+      ),
+    ]);
+    expect(resultOf(done).winner).toBeNull();
+  },
+);
 
 test.runIf(linux)(
   "sending SIGKILL to the coordinator also stops the robots and private Redis server",

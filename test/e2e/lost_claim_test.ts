@@ -21,17 +21,20 @@ const CLAIM = '"claimant"';
 const WRITE_REPORT = "\r\nwritten\r\n";
 const ANNOUNCEMENT = "\r\nwon\r\n";
 
-test("reports a double write if robots win on both the old and the new primary", () =>
-  concurrently(1, 5, async () => {
-    const { run, proxy, shard } = await runUntil(CLAIM, 2);
-    // A loaded machine can miss the grace period, so only the long test relies on it.
-    proxy.rejectsAnnouncements = !IS_LONG;
-    await run.waitFor(() => run.logged("written").length === 2);
-    proxy.disconnectWinner();
-    await run.waitForAll("written", shard.replica.redis, runKeys(run.name));
-    proxy.rejectsAnnouncements = false;
-    await expectDoubleWrite(run);
-  }));
+test.runIf(IS_LONG)(
+  "reports a double write if robots win on both the old and the new primary",
+  () =>
+    concurrently(1, 5, async () => {
+      const { run, proxy, shard } = await runUntil(CLAIM, 2);
+      // A loaded machine can miss the grace period, so only the long test relies on it.
+      proxy.rejectsAnnouncements = !IS_LONG;
+      await run.waitFor(() => run.logged("written").length === 2);
+      proxy.disconnectWinner();
+      await run.waitForAll("written", shard.replica.redis, runKeys(run.name));
+      proxy.rejectsAnnouncements = false;
+      await expectDoubleWrite(run);
+    }),
+);
 
 test.runIf(IS_LONG)("the only robot restores its claim and report if both are lost", () =>
   concurrently(1, 5, async () => {

@@ -39,26 +39,29 @@ test("three nodes converge under 30% packet loss", async () => {
   });
 });
 
-test("two nodes that declared each other dead merge their writes after the partition heals", async () => {
-  const nodes = await startMesh(["a", "b"]);
-  const [a, b] = nodes as [MeshCommand, MeshCommand];
-  await a.request("set old 1");
-  await waitFor(async () => expect(await b.list()).toEqual({ old: 1 }));
-  await a.request("partition b");
-  await Promise.all([a.request("set a 1"), b.request("set b 1"), b.request("del old")]);
-  await Promise.all(nodes.map((node) => node.request(`set both ${node.id}`)));
-  await waitFor(async () =>
-    expect([...(await a.peers("dead")), ...(await b.peers("dead"))]).toEqual(["b", "a"]),
-  );
-  expect(await a.list()).toEqual({ a: 1, both: "a", old: 1 });
-  expect(await b.list()).toEqual({ b: 1, both: "b" });
-  await a.request("heal");
-  await waitFor(async () => {
-    const { both, ...rest } = await waitForConvergence(nodes);
-    expect(rest).toEqual({ a: 1, b: 1 });
-    expect(["a", "b"]).toContain(both);
-  });
-});
+test.runIf(IS_LONG)(
+  "two nodes that declared each other dead merge their writes after the partition heals",
+  async () => {
+    const nodes = await startMesh(["a", "b"]);
+    const [a, b] = nodes as [MeshCommand, MeshCommand];
+    await a.request("set old 1");
+    await waitFor(async () => expect(await b.list()).toEqual({ old: 1 }));
+    await a.request("partition b");
+    await Promise.all([a.request("set a 1"), b.request("set b 1"), b.request("del old")]);
+    await Promise.all(nodes.map((node) => node.request(`set both ${node.id}`)));
+    await waitFor(async () =>
+      expect([...(await a.peers("dead")), ...(await b.peers("dead"))]).toEqual(["b", "a"]),
+    );
+    expect(await a.list()).toEqual({ a: 1, both: "a", old: 1 });
+    expect(await b.list()).toEqual({ b: 1, both: "b" });
+    await a.request("heal");
+    await waitFor(async () => {
+      const { both, ...rest } = await waitForConvergence(nodes);
+      expect(rest).toEqual({ a: 1, b: 1 });
+      expect(["a", "b"]).toContain(both);
+    });
+  },
+);
 
 test.runIf(IS_LONG)(
   "five nodes converge without data loss after random writes and partitions",

@@ -13,28 +13,32 @@ import {
   tempDirectory,
 } from "../support/hearsay.ts";
 import { freshRun, redisUrl } from "../support/redis.ts";
+import { IS_LONG } from "../support/runs.ts";
 
 function startRemoteRobot(run: string, ...args: string[]): void {
   const host = ["--host-name", "yonder", "--dir", tempDirectory()];
   startHearsay(["robot", run, "--again", "--redis", redisUrl, ...host, ...args]);
 }
 
-test("--wait-for-all reports a missing robot and holds the winner until it is complete", async () => {
-  const run = freshRun();
-  // Both robots start with every word, so the first would otherwise win on its own.
-  const args = ["--robots", "2", "--hosted", "0", "--quiet-ms", "0", "--wait-for-all", "--json"];
-  const running = startHearsay(["run", ...onSharedRedis(run, tempDirectory()), ...args]);
-  startRemoteRobot(run, "--robot", "r1");
-  const waiting = "1 of 2 robots know every word; waiting for 1 of 2 robots to start";
-  await eventually(() => running.stderr().split(waiting).length > 2);
-  startRemoteRobot(run, "--robot", "r2");
-  expect(resultOf(await running.finished)).toMatchObject({
-    robots: 2,
-    robotsStarted: 2,
-    robotsComplete: 2,
-    host: "yonder",
-  });
-});
+test.runIf(IS_LONG)(
+  "--wait-for-all reports a missing robot and holds the winner until it is complete",
+  async () => {
+    const run = freshRun();
+    // Both robots start with every word, so the first would otherwise win on its own.
+    const args = ["--robots", "2", "--hosted", "0", "--quiet-ms", "0", "--wait-for-all", "--json"];
+    const running = startHearsay(["run", ...onSharedRedis(run, tempDirectory()), ...args]);
+    startRemoteRobot(run, "--robot", "r1");
+    const waiting = "1 of 2 robots know every word; waiting for 1 of 2 robots to start";
+    await eventually(() => running.stderr().split(waiting).length > 2);
+    startRemoteRobot(run, "--robot", "r2");
+    expect(resultOf(await running.finished)).toMatchObject({
+      robots: 2,
+      robotsStarted: 2,
+      robotsComplete: 2,
+      host: "yonder",
+    });
+  },
+);
 
 test("the summary counts a robot that joined later and names the host that has the file", async () => {
   const run = freshRun();

@@ -10,6 +10,7 @@ import { describe, expect, onTestFinished, test } from "vitest";
 import { type Finished, tempDirectory, hearsay, onSharedRedis } from "../support/hearsay.ts";
 import { freshRun, redisUrl, startRedis } from "../support/redis.ts";
 import { hearsayInProcess } from "../cli/in_process.ts";
+import { IS_LONG } from "../support/runs.ts";
 
 /** Root bypasses file permissions, so "permission denied" cannot be tested as root. */
 const isRoot = process.getuid?.() === 0;
@@ -65,18 +66,21 @@ describe("usage errors exit with code 2", () => {
     expectOneLine(done, /'7' from env 'HEARSAY_LOSS'.*from 0 to 1/);
   });
 
-  test("parses 1 and 0 as booleans in environment variables and rejects invalid values", async () => {
-    const quick = ["run", "--robots", "1", "--quiet-ms", "0", "--redis", redisUrl, "--dir"];
-    const on = await hearsay([...quick, tempDirectory()], { env: { HEARSAY_JSON: "1" } });
-    expect(JSON.parse(on.stdout)).toMatchObject({ robots: 1, claims: 1 });
-    const off = await hearsay([...quick, tempDirectory()], { env: { HEARSAY_JSON: "0" } });
-    expect(off.stdout).toMatch(/^run /);
-    const refused = await hearsayInProcess([...quick, tempDirectory()], {
-      env: { HEARSAY_JSON: "maybe" },
-    });
-    expect(refused.code).toBe(2);
-    expectOneLine(refused, /HEARSAY_JSON.*1, true, 0 or false, got "maybe"/);
-  });
+  test.runIf(IS_LONG)(
+    "parses 1 and 0 as booleans in environment variables and rejects invalid values",
+    async () => {
+      const quick = ["run", "--robots", "1", "--quiet-ms", "0", "--redis", redisUrl, "--dir"];
+      const on = await hearsay([...quick, tempDirectory()], { env: { HEARSAY_JSON: "1" } });
+      expect(JSON.parse(on.stdout)).toMatchObject({ robots: 1, claims: 1 });
+      const off = await hearsay([...quick, tempDirectory()], { env: { HEARSAY_JSON: "0" } });
+      expect(off.stdout).toMatch(/^run /);
+      const refused = await hearsayInProcess([...quick, tempDirectory()], {
+        env: { HEARSAY_JSON: "maybe" },
+      });
+      expect(refused.code).toBe(2);
+      expectOneLine(refused, /HEARSAY_JSON.*1, true, 0 or false, got "maybe"/);
+    },
+  );
 
   test("identifies the invalid rule in a fault plan", async () => {
     const directory = tempDirectory();

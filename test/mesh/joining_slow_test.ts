@@ -2,7 +2,7 @@
 import { describe, expect, test } from "vitest";
 
 import type { Mesh } from "../../mesh/mod.ts";
-import { seeds } from "../support/runs.ts";
+import { IS_LONG, seeds } from "../support/runs.ts";
 import { type MeshSimulation, simulateMesh } from "../support/simulated_mesh.ts";
 import { countBytes, DIR, durationMs, fill, isPendingAfter, limitBandwidth } from "./scenarios.ts";
 
@@ -181,7 +181,7 @@ test.each([
   }),
 );
 
-test("a newcomer does not start a timer for each member that it discovers", () =>
+test.runIf(IS_LONG)("a newcomer does not start a timer for each member that it discovers", () =>
   simulateMesh(async (sim) => {
     const ids = Array.from({ length: 30 }, (_, i) => `n${i}`);
     await sim.openAll(ids, { seeds: ["n0"] });
@@ -192,4 +192,5 @@ test("a newcomer does not start a timer for each member that it discovers", () =
     newcomer.on("peer", () => pendingTimers.push(sim.process("newcomer").usage.timers));
     await sim.until(() => pendingTimers.length === ids.length);
     expect(Math.max(...pendingTimers)).toBeLessThan(ids.length);
-  }));
+  }),
+);

@@ -26,108 +26,111 @@ function deletableEntries(mesh: Mesh): unknown[] {
   return [...mesh.entries(), ...mesh.valueSet("set").values(), ...merged];
 }
 
-describe.each(["close", "kill", "powerCut"] as const)("when nodes stop by %s", (method) => {
-  async function stop(sim: MeshSimulation, ...meshes: Mesh[]): Promise<void> {
-    for (const mesh of meshes) {
-      if (method === "close") await mesh.close();
-      else sim[method](mesh.id);
+describe.each(cases<"close" | "kill" | "powerCut">(["powerCut"], ["close", "kill"]))(
+  "when nodes stop by %s",
+  (method) => {
+    async function stop(sim: MeshSimulation, ...meshes: Mesh[]): Promise<void> {
+      for (const mesh of meshes) {
+        if (method === "close") await mesh.close();
+        else sim[method](mesh.id);
+      }
     }
-  }
 
-  test.each(cases(["abc", "cba"], ["bac", "acb"]))(
-    "a write that only one disk holds survives the restart order %s",
-    (order) =>
+    test.each(cases(["abc", "cba"], ["bac", "acb"]))(
+      "a write that only one disk holds survives the restart order %s",
+      (order) =>
+        simulateMesh(async (sim) => {
+          const [a, b, c] = [await open(sim, "a"), await open(sim, "b"), await open(sim, "c")];
+          writeEverywhere(a, 1);
+          await sim.sleep(2000);
+          await stop(sim, b);
+          writeEverywhere(a, 10);
+          await a.flush();
+          await stop(sim, a, c);
+          const restarted = [];
+          for (const id of order) {
+            restarted.push(await open(sim, id));
+            await sim.sleep(8000);
+          }
+          await expectConvergence(sim, restarted, [1, 10]);
+          await stop(sim, ...restarted);
+          await expectConvergence(sim, [await open(sim, "c")], [1, 10]);
+        }),
+    );
+
+    test("increments count once even if the writer's generations never meet the same peers", () =>
       simulateMesh(async (sim) => {
-        const [a, b, c] = [await open(sim, "a"), await open(sim, "b"), await open(sim, "c")];
-        writeEverywhere(a, 1);
-        await sim.sleep(2000);
-        await stop(sim, b);
-        writeEverywhere(a, 10);
-        await a.flush();
-        await stop(sim, a, c);
-        const restarted = [];
-        for (const id of order) {
-          restarted.push(await open(sim, id));
-          await sim.sleep(8000);
+        for (const [ids, amount] of Object.entries({ abc: 100, ab: 10, ac: 1 })) {
+          const meshes = await Promise.all(Array.from(ids, (id) => open(sim, id)));
+          writeEverywhere(meshes[0]!, amount);
+          await meshes[0]!.flush();
+          await sim.sleep(7000);
+          await stop(sim, ...meshes);
         }
-        await expectConvergence(sim, restarted, [1, 10]);
-        await stop(sim, ...restarted);
-        await expectConvergence(sim, [await open(sim, "c")], [1, 10]);
-      }),
-  );
+        await expectConvergence(
+          sim,
+          await Promise.all(["a", "b", "c"].map((id) => open(sim, id))),
+          [100, 10, 1],
+        );
+      }));
 
-  test("increments count once even if the writer's generations never meet the same peers", () =>
-    simulateMesh(async (sim) => {
-      for (const [ids, amount] of Object.entries({ abc: 100, ab: 10, ac: 1 })) {
-        const meshes = await Promise.all(Array.from(ids, (id) => open(sim, id)));
-        writeEverywhere(meshes[0]!, amount);
-        await meshes[0]!.flush();
-        await sim.sleep(7000);
-        await stop(sim, ...meshes);
-      }
-      await expectConvergence(
-        sim,
-        await Promise.all(["a", "b", "c"].map((id) => open(sim, id))),
-        [100, 10, 1],
-      );
-    }));
-
-  test("a standalone node persists every flushed delete", () =>
-    simulateMesh(async (sim) => {
-      const b = await open(sim, "b");
-      fill(b, 300, 500);
-      await b.flush();
-      for (const [key] of b.entries()) {
-        b.delete(key);
-        await sim.sleep(25);
-      }
-      await b.flush();
-      await stop(sim, b);
-      expect([...(await open(sim, "b")).entries()]).toEqual([]);
-    }));
-
-  test("an absent node does not resurrect deleted values after its peer restarts and compacts", () =>
-    simulateMesh(async (sim) => {
-      let [b, c] = await sim.openAll(["b", "c"], { dir: DIR });
-      writeEverywhere(b, 1);
-      await b.drain();
-      await stop(sim, c);
-      deleteEverywhere(b, 1);
-      await b.flush();
-      await stop(sim, b);
-      b = await open(sim, "b");
-      for (let round = 0; round < 50; round++) {
-        b.map("padding").set("key", "x".repeat(10_000));
+    test("a standalone node persists every flushed delete", () =>
+      simulateMesh(async (sim) => {
+        const b = await open(sim, "b");
+        fill(b, 300, 500);
         await b.flush();
-      }
-      expect(sim.host("b").disk.usedBytes).toBeLessThan(250_000);
-      await stop(sim, b);
-      c = await open(sim, "c");
-      expect(deletableEntries(c)).toHaveLength(4);
-      b = await open(sim, "b");
-      await sim.sleep(15_000);
-      expect([b, c].flatMap(deletableEntries)).toEqual([]);
-    }));
+        for (const [key] of b.entries()) {
+          b.delete(key);
+          await sim.sleep(25);
+        }
+        await b.flush();
+        await stop(sim, b);
+        expect([...(await open(sim, "b")).entries()]).toEqual([]);
+      }));
 
-  test("an absent node learns of a delete from a peer that never had the value or its tombstone", () =>
-    simulateMesh(async (sim) => {
-      const [b, c] = await sim.openAll(["b", "c"], { dir: DIR, reapTimeoutMs: 10_000 });
-      writeEverywhere(c, 1);
-      await Promise.all([c.flush(), c.drain()]);
-      await stop(sim, c);
-      deleteEverywhere(b, 1);
-      await sim.sleep(IDLE_MS);
-      expect([b.peers, b.status().storage.tombstones]).toEqual([[], 0]);
-      const a = await open(sim, "a");
-      await a.joined();
-      await stop(sim, b);
-      await sim.sleep(IDLE_MS);
-      const returned = await open(sim, "c");
-      expect(deletableEntries(returned)).toHaveLength(4);
-      await returned.joined();
-      expect([a, returned].flatMap(deletableEntries)).toEqual([]);
-    }));
-});
+    test("an absent node does not resurrect deleted values after its peer restarts and compacts", () =>
+      simulateMesh(async (sim) => {
+        let [b, c] = await sim.openAll(["b", "c"], { dir: DIR });
+        writeEverywhere(b, 1);
+        await b.drain();
+        await stop(sim, c);
+        deleteEverywhere(b, 1);
+        await b.flush();
+        await stop(sim, b);
+        b = await open(sim, "b");
+        for (let round = 0; round < 50; round++) {
+          b.map("padding").set("key", "x".repeat(10_000));
+          await b.flush();
+        }
+        expect(sim.host("b").disk.usedBytes).toBeLessThan(250_000);
+        await stop(sim, b);
+        c = await open(sim, "c");
+        expect(deletableEntries(c)).toHaveLength(4);
+        b = await open(sim, "b");
+        await sim.sleep(15_000);
+        expect([b, c].flatMap(deletableEntries)).toEqual([]);
+      }));
+
+    test("an absent node learns of a delete from a peer that never had the value or its tombstone", () =>
+      simulateMesh(async (sim) => {
+        const [b, c] = await sim.openAll(["b", "c"], { dir: DIR, reapTimeoutMs: 10_000 });
+        writeEverywhere(c, 1);
+        await Promise.all([c.flush(), c.drain()]);
+        await stop(sim, c);
+        deleteEverywhere(b, 1);
+        await sim.sleep(IDLE_MS);
+        expect([b.peers, b.status().storage.tombstones]).toEqual([[], 0]);
+        const a = await open(sim, "a");
+        await a.joined();
+        await stop(sim, b);
+        await sim.sleep(IDLE_MS);
+        const returned = await open(sim, "c");
+        expect(deletableEntries(returned)).toHaveLength(4);
+        await returned.joined();
+        expect([a, returned].flatMap(deletableEntries)).toEqual([]);
+      }));
+  },
+);
 
 test.each(["b", "copy"])(
   "an old backup that is restored as node %s neither loses nor repeats writes",

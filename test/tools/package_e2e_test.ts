@@ -167,7 +167,7 @@ describe.each(["current", ...NODE_VERSIONS])("on Node %s", (version) => {
   });
 });
 
-it("the vitest examples in docs/testing.md pass", async () => {
+it.runIf(IS_LONG)("the vitest examples in docs/testing.md pass", async () => {
   const work = consumer.fresh();
   // Link the locked vitest, because a fresh installation could resolve to different dependencies.
   work.write("node_modules/.keep", "");

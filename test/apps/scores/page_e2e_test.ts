@@ -12,6 +12,7 @@ import { eventually } from "../../support/eventually.ts";
 import { tempDirectory } from "../../support/hearsay.ts";
 import { send, openCluster, openScores } from "../../support/scores_cluster.ts";
 import { ScoresProxy } from "../../support/scores_proxy.ts";
+import { IS_LONG } from "../../support/runs.ts";
 
 let browser: Browser;
 
@@ -89,19 +90,22 @@ test("reopens the event stream after a proxy responds with 502", async () => {
   expect(proxy.subscribers).toBe(1);
 });
 
-test("eventually shows a score when events and queries are routed to different nodes", async () => {
-  const [a, b] = await openCluster(2);
-  const proxy = await ScoresProxy.open((path) => (path === "/events" ? a : b));
-  const { page, errors } = await openWatched(browser);
-  await page.goto(proxy.url);
-  await waitForText(page, "#empty", "No scores yet");
-  b!.mesh.partition("all");
-  await send(a!, "POST /update?playerId=Eve&score=1");
-  await waitForText(page, "#state", "node2 cannot reach any peer");
-  b!.mesh.partition([]);
-  await waitForText(page, "#players", "Eve");
-  expect(errors).toEqual([]);
-});
+test.runIf(IS_LONG)(
+  "eventually shows a score when events and queries are routed to different nodes",
+  async () => {
+    const [a, b] = await openCluster(2);
+    const proxy = await ScoresProxy.open((path) => (path === "/events" ? a : b));
+    const { page, errors } = await openWatched(browser);
+    await page.goto(proxy.url);
+    await waitForText(page, "#empty", "No scores yet");
+    b!.mesh.partition("all");
+    await send(a!, "POST /update?playerId=Eve&score=1");
+    await waitForText(page, "#state", "node2 cannot reach any peer");
+    b!.mesh.partition([]);
+    await waitForText(page, "#players", "Eve");
+    expect(errors).toEqual([]);
+  },
+);
 
 test("CSRF protection works behind a proxy that rewrites the Host header", async () => {
   const node = await openScores();
@@ -121,31 +125,34 @@ test("CSRF protection works behind a proxy that rewrites the Host header", async
   expect((await send(node, "GET /state")).text).not.toContain("Mallory");
 });
 
-test("closes the event stream while the tab is hidden and reports request timeouts", async () => {
-  const node = await openScores();
-  const proxy = await ScoresProxy.open(() => node);
-  const { page } = await openWatched(browser);
-  const setHidden = (isHidden: boolean): Promise<unknown> =>
-    page.evaluate(`
+test.runIf(IS_LONG)(
+  "closes the event stream while the tab is hidden and reports request timeouts",
+  async () => {
+    const node = await openScores();
+    const proxy = await ScoresProxy.open(() => node);
+    const { page } = await openWatched(browser);
+    const setHidden = (isHidden: boolean): Promise<unknown> =>
+      page.evaluate(`
       Object.defineProperty(document, "hidden", { value: ${isHidden}, configurable: true });
       document.dispatchEvent(new Event("visibilitychange"));`);
-  await page.goto(proxy.url);
-  await eventually(() => proxy.subscribers === 1);
-  await setHidden(true);
-  await eventually(() => proxy.subscribers === 0);
-  await send(node, "POST /update?playerId=Eve&score=1");
-  await setHidden(false);
-  await waitForText(page, "#players", "Eve");
-  await eventually(() => proxy.subscribers === 1);
+    await page.goto(proxy.url);
+    await eventually(() => proxy.subscribers === 1);
+    await setHidden(true);
+    await eventually(() => proxy.subscribers === 0);
+    await send(node, "POST /update?playerId=Eve&score=1");
+    await setHidden(false);
+    await waitForText(page, "#players", "Eve");
+    await eventually(() => proxy.subscribers === 1);
 
-  proxy.route = () => new Promise(() => {});
-  await page.fill("#player", "Eve");
-  await page.fill("#score", "2");
-  await page.keyboard.press("Enter");
-  await waitForText(page, "#answer", "No response from the node");
-  await waitForText(page, "#state", "Disconnected from node1");
-  expect((await send(node, "GET /players/Eve")).text).toContain('"score":1,');
-});
+    proxy.route = () => new Promise(() => {});
+    await page.fill("#player", "Eve");
+    await page.fill("#score", "2");
+    await page.keyboard.press("Enter");
+    await waitForText(page, "#answer", "No response from the node");
+    await waitForText(page, "#state", "Disconnected from node1");
+    expect((await send(node, "GET /players/Eve")).text).toContain('"score":1,');
+  },
+);
 
 test.each([
   { merge: "last", title: "Set a score", answer: "Eve has 50" },
@@ -178,20 +185,23 @@ test("the widest score fits in a 320-pixel viewport", async () => {
   expect(await page.evaluate("document.documentElement.scrollWidth")).toBe(320);
 });
 
-test("removes a stopped peer from the list and reports a local disk failure", async () => {
-  const dir = tempDirectory();
-  const a = await openScores({ dir });
-  const peers = [new URL(a.url).host];
-  const b = await openScores({ id: "node2", dir: tempDirectory(), peers });
-  const { page } = await openWatched(browser);
-  await page.goto(a.url);
-  await waitForText(page, "#nodes", "node2");
-  await b.close();
-  await eventually(async () => !(await page.textContent("#nodes"))!.includes("node2"));
-  expect(await page.textContent("#state")).toBe("0 players, live from node1");
-  rmSync(dir, { recursive: true });
-  await send(a, "POST /update?playerId=Eve&score=1");
-  await waitForText(page, "#state", "node1 is failing");
-  mkdirSync(dir);
-  await waitForText(page, "#state", "live from node1");
-});
+test.runIf(IS_LONG)(
+  "removes a stopped peer from the list and reports a local disk failure",
+  async () => {
+    const dir = tempDirectory();
+    const a = await openScores({ dir });
+    const peers = [new URL(a.url).host];
+    const b = await openScores({ id: "node2", dir: tempDirectory(), peers });
+    const { page } = await openWatched(browser);
+    await page.goto(a.url);
+    await waitForText(page, "#nodes", "node2");
+    await b.close();
+    await eventually(async () => !(await page.textContent("#nodes"))!.includes("node2"));
+    expect(await page.textContent("#state")).toBe("0 players, live from node1");
+    rmSync(dir, { recursive: true });
+    await send(a, "POST /update?playerId=Eve&score=1");
+    await waitForText(page, "#state", "node1 is failing");
+    mkdirSync(dir);
+    await waitForText(page, "#state", "live from node1");
+  },
+);

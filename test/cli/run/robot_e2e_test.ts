@@ -15,6 +15,7 @@ import { eventually } from "../../support/eventually.ts";
 import { tempDirectory, hearsay, type Running, startHearsay } from "../../support/hearsay.ts";
 import { freshRun, redisUrl, startRedis } from "../../support/redis.ts";
 import { command, makeRun, message, addToInbox, r1, r2, SECRET } from "../fixture.ts";
+import { IS_LONG } from "../../support/runs.ts";
 
 /**
  * Settings that prevent the run from finishing during a test: a robot must be idle for an hour
@@ -111,17 +112,20 @@ test("a new process on the same host inherits a killed robot's name and share of
   );
 });
 
-test("replaces a robot that died on another host once the lease expires", async () => {
-  const { run, store } = await makeRun({ robots: 1, config: LONG_QUIET_PERIOD });
-  const first = startRobot(run, "--host-name", "box-a");
-  await waitForStart(store, r1, first);
-  await killHard(first);
-  const second = startRobot(run, "--host-name", "box-b");
-  await waitForStart(store, r1, second);
-  expect(await store.slots()).toEqual(["r1"]);
-});
+test.runIf(IS_LONG)(
+  "replaces a robot that died on another host once the lease expires",
+  async () => {
+    const { run, store } = await makeRun({ robots: 1, config: LONG_QUIET_PERIOD });
+    const first = startRobot(run, "--host-name", "box-a");
+    await waitForStart(store, r1, first);
+    await killHard(first);
+    const second = startRobot(run, "--host-name", "box-b");
+    await waitForStart(store, r1, second);
+    expect(await store.slots()).toEqual(["r1"]);
+  },
+);
 
-test("joins as an extra robot when all slots are taken", async () => {
+test.runIf(IS_LONG)("joins as an extra robot when all slots are taken", async () => {
   const { run, store } = await makeRun({ robots: 1, config: LONG_QUIET_PERIOD });
   const first = startRobot(run);
   await waitForStart(store, r1, first);
@@ -189,7 +193,7 @@ test("--wait-ms waits for the run to be created", async () => {
   expect((await store.describe())?.state).toBe("won");
 });
 
-test("--wait-ms waits for Redis to start", async () => {
+test.runIf(IS_LONG)("--wait-ms waits for Redis to start", async () => {
   const run = freshRun();
   const { port, stop } = await startRedis();
   await stop();

@@ -9,17 +9,22 @@ import { PROGRAMS } from "../../../apps/glomers/programs.ts";
 import { tempDirectory, hearsay } from "../../support/hearsay.ts";
 import { INIT, startNode, startNodeFile, writeModule } from "../../lab/node/fixture.ts";
 import { hearsayInProcess } from "../in_process.ts";
+import { cases } from "../../support/runs.ts";
 
 const ROOT = join(import.meta.dirname, "../../..");
 
 describe("program arguments", () => {
-  it.each([
-    ["passes arguments that follow the file", ["a", "b"], ["a", "b"]],
-    ["passes arguments after --", ["--", "--fast", "-x"], ["--fast", "-x"]],
-    ["passes arguments before and after --", ["a", "--", "--help"], ["a", "--help"]],
-    ["passes unknown options through", ["--fast", "7"], ["--fast", "7"]],
-    ["passes an empty list when there are no arguments", [], []],
-  ])("%s", async (_how, given, args) => {
+  it.each(
+    cases<[string, string[], string[]]>(
+      [["passes arguments before and after --", ["a", "--", "--help"], ["a", "--help"]]],
+      [
+        ["passes arguments that follow the file", ["a", "b"], ["a", "b"]],
+        ["passes arguments after --", ["--", "--fast", "-x"], ["--fast", "-x"]],
+        ["passes unknown options through", ["--fast", "7"], ["--fast", "7"]],
+        ["passes an empty list when there are no arguments", [], []],
+      ],
+    ),
+  )("%s", async (_how, given, args) => {
     const node = startNode(
       'export default (node) => node.send("c1", { type: "args", args: node.args });',
       ...given,

@@ -8,6 +8,7 @@ import type { PageServer } from "../../../ui/web/http_server.ts";
 import { openWatched, startChromium } from "../../../tools/chromium.ts";
 import { monotonicNowMs } from "../../../lib/platform/clock.ts";
 import { eventually } from "../../support/eventually.ts";
+import { IS_LONG } from "../../support/runs.ts";
 
 function emptyMetadata(): { endS: number; services: []; faults: [] } {
   return { endS: 0, services: [], faults: [] };
@@ -56,61 +57,66 @@ const RUN_AGE_MS = 250_000;
 /** A message count that exceeds the server's history limit. */
 const MESSAGE_COUNT = 200_000;
 
-it("keeps showing the latest events when the server trims its history or restarts", async () => {
-  const startedAtMs = monotonicNowMs() - RUN_AGE_MS;
-  const start = async (port: number): Promise<{ live: LiveRun; server: PageServer }> => {
-    const feed = new LiveFeed();
-    const live = new LiveRun({
-      feed,
-      title: "a run",
-      names: ["a"],
-      startedAtMs,
-      metadata: emptyMetadata,
-    });
-    const server = await serveRun({ live, feed, shows: {}, port, host: "127.0.0.1" });
-    return { live, server };
-  };
-  const first = await start(0);
-  const browser = await startChromium();
-  try {
-    const { page } = await openWatched(browser);
-    await page.goto(first.server.url);
-    const now = (): Promise<number> =>
-      page.evaluate<number>("Number(axis.getAttribute('aria-valuenow'))");
-    await eventually(async () => (await now()) > 249);
-    await page.evaluate(
-      "lowest = Infinity; new MutationObserver(() => lowest = Math.min(lowest, axis.getAttribute('aria-valuenow'))).observe(axis, { attributes: true })",
-    );
-    const messageIds = Array.from({ length: MESSAGE_COUNT }, (_, i) => `a-${i}`);
-    const passages = messageIds.map(() => ({ peer: 1, agoMs: 0, hasUpdate: false }));
-    const atMs = monotonicNowMs();
-    const sent = { kind: "sent" as const, robot: "a", atMs, messageIds, passages, peers: ["b"] };
-    first.live.onEvent({ kind: "started", robot: "a", atMs });
-    first.live.onEvent({ ...sent, count: MESSAGE_COUNT });
-    const rings = (): Promise<string | null> => page.textContent("#rings");
-    await eventually(async () => /before 2\d\d s was discarded$/.test((await rings())!));
-    await eventually(async () => (await rings())!.includes("1 of 1 are up"));
-    await page.keyboard.press("Home");
-    expect(await now()).toBeGreaterThan(249);
-    await page.keyboard.press("End");
+it.runIf(IS_LONG)(
+  "keeps showing the latest events when the server trims its history or restarts",
+  async () => {
+    const startedAtMs = monotonicNowMs() - RUN_AGE_MS;
+    const start = async (port: number): Promise<{ live: LiveRun; server: PageServer }> => {
+      const feed = new LiveFeed();
+      const live = new LiveRun({
+        feed,
+        title: "a run",
+        names: ["a"],
+        startedAtMs,
+        metadata: emptyMetadata,
+      });
+      const server = await serveRun({ live, feed, shows: {}, port, host: "127.0.0.1" });
+      return { live, server };
+    };
+    const first = await start(0);
+    const browser = await startChromium();
+    try {
+      const { page } = await openWatched(browser);
+      await page.goto(first.server.url);
+      const now = (): Promise<number> =>
+        page.evaluate<number>("Number(axis.getAttribute('aria-valuenow'))");
+      await eventually(async () => (await now()) > 249);
+      await page.evaluate(
+        "lowest = Infinity; new MutationObserver(() => lowest = Math.min(lowest, axis.getAttribute('aria-valuenow'))).observe(axis, { attributes: true })",
+      );
+      const messageIds = Array.from({ length: MESSAGE_COUNT }, (_, i) => `a-${i}`);
+      const passages = messageIds.map(() => ({ peer: 1, agoMs: 0, hasUpdate: false }));
+      const atMs = monotonicNowMs();
+      const sent = { kind: "sent" as const, robot: "a", atMs, messageIds, passages, peers: ["b"] };
+      first.live.onEvent({ kind: "started", robot: "a", atMs });
+      first.live.onEvent({ ...sent, count: MESSAGE_COUNT });
+      const rings = (): Promise<string | null> => page.textContent("#rings");
+      await eventually(async () => /before 2\d\d s was discarded$/.test((await rings())!));
+      await eventually(async () => (await rings())!.includes("1 of 1 are up"));
+      await page.keyboard.press("Home");
+      expect(await now()).toBeGreaterThan(249);
+      await page.keyboard.press("End");
 
-    await first.server.close();
-    await eventually(async () => (await page.textContent("#status"))!.startsWith("Disconnected"));
-    const { server, live } = await start(Number(new URL(first.server.url).port));
-    await eventually(async () => !(await page.textContent("#status"))!.startsWith("Disconnected"));
-    await eventually(async () => !(await rings())!.includes("discarded"));
-    await eventually(async () => {
-      const behind = "axis.getAttribute('aria-valuemax') - axis.getAttribute('aria-valuenow')";
-      return (await page.evaluate<number>(behind)) < 1;
-    });
-    expect(await page.evaluate("lowest")).toBeGreaterThan(249);
-    live.end("over");
-    await server.close();
-  } finally {
-    first.live.end("over");
-    await browser.close();
-  }
-});
+      await first.server.close();
+      await eventually(async () => (await page.textContent("#status"))!.startsWith("Disconnected"));
+      const { server, live } = await start(Number(new URL(first.server.url).port));
+      await eventually(
+        async () => !(await page.textContent("#status"))!.startsWith("Disconnected"),
+      );
+      await eventually(async () => !(await rings())!.includes("discarded"));
+      await eventually(async () => {
+        const behind = "axis.getAttribute('aria-valuemax') - axis.getAttribute('aria-valuenow')";
+        return (await page.evaluate<number>(behind)) < 1;
+      });
+      expect(await page.evaluate("lowest")).toBeGreaterThan(249);
+      live.end("over");
+      await server.close();
+    } finally {
+      first.live.end("over");
+      await browser.close();
+    }
+  },
+);
 
 it("disconnects while the tab is hidden, and shows an error if the server rejects a reconnect", async () => {
   const feed = new LiveFeed();

@@ -70,5 +70,5 @@ it("compacts the journal during the workload of the crash tests", async () => {
   expect(disk.usedBytes).toBeLessThan(FLUSH_COUNT * PADDING_BYTES);
 });
 
-testCrashes(meshStore(PADDING_BYTES), runs(2, 20));
+testCrashes(meshStore(PADDING_BYTES), runs(1, 20));
 testCorruption(meshStore(0));

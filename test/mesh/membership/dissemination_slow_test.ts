@@ -7,6 +7,7 @@ import { modelPath } from "../../support/bulk_transfer.ts";
 import { type MeshSimulation, simulateMesh } from "../../support/simulated_mesh.ts";
 import { fill, isPendingAfter, repeat } from "../scenarios.ts";
 import { countTraffic, noise, openCluster, spreadMs } from "../traffic_helpers.ts";
+import { cases, IS_LONG } from "../../support/runs.ts";
 
 /** Traffic per subscriber for a 100-byte value with a Redis hash and pub/sub. */
 const REDIS_BYTES = 290;
@@ -28,7 +29,7 @@ async function measure(
   return { bytes: traffic() / count / (nodes.length - 1), delayMs };
 }
 
-test.each([5, 6, 20])(
+test.each(cases([5, 6], [20]))(
   "%i nodes are quiet when idle, and receive a write once, in one hop",
   (size) =>
     simulateMesh(
@@ -115,7 +116,7 @@ test("overwrites do not pile up for a suspected peer", () =>
     expect(traffic()).toBeLessThan(15_000);
   }));
 
-test("80 nodes that download from one seed at the same time do not time out", () =>
+test.runIf(IS_LONG)("80 nodes that download from one seed at the same time do not time out", () =>
   simulateMesh(async (sim) => {
     const seed = await sim.open("seed");
     await seed.joined();
@@ -128,4 +129,5 @@ test("80 nodes that download from one seed at the same time do not time out", ()
     const joined = Promise.all(nodes.map((node) => node.joined()));
     expect(await isPendingAfter(sim, 2000, joined)).toBe(false);
     expect(nodes.map((node) => node.status().keyCount)).toEqual(nodes.map(() => 40));
-  }));
+  }),
+);

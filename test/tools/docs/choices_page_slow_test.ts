@@ -10,19 +10,24 @@ import {
   LOG_CONFIGS,
   measureLog,
 } from "../../../tools/docs/choices_page.ts";
-import { cases, IS_LONG } from "../../support/runs.ts";
+import { IS_LONG } from "../../support/runs.ts";
 
 const PAGE = readFileSync(join(import.meta.dirname, "../../../docs/glomers.md"), "utf8");
 
 /**
  * Configurations that are fast enough to measure in a test. `npm run choices` measures all of them.
  */
-const FAST_CONFIGS = cases(["hub, 1700 ms, --slack-ms 20"], ["hub, 440 ms, --slack-ms 25"]);
+const FAST_CONFIGS = ["hub, 440 ms, --slack-ms 25", "hub, 1700 ms, --slack-ms 20"];
 
-it.each(FAST_CONFIGS)("the documented results for %s match a new measurement", async (label) => {
-  const choice = BROADCAST_CONFIGS.find((each) => each.label === label);
-  expect(PAGE).toContain(`\n| ${broadcastCells(await measureBroadcast(choice!)).join(" | ")} |\n`);
-});
+it.runIf(IS_LONG).each(FAST_CONFIGS)(
+  "the documented results for %s match a new measurement",
+  async (label) => {
+    const choice = BROADCAST_CONFIGS.find((each) => each.label === label);
+    expect(PAGE).toContain(
+      `\n| ${broadcastCells(await measureBroadcast(choice!)).join(" | ")} |\n`,
+    );
+  },
+);
 
 it.runIf(IS_LONG)(
   "the documented results for the '--ack all' option match a new measurement",

@@ -6,7 +6,7 @@ import { expectationOf } from "../../../ui/recording/run_metadata.ts";
 import { DEFAULT_SCENARIO, type Scenario } from "../../../lab/simulator/world/scenario.ts";
 import { simulate } from "../../../lab/simulator/world/simulate.ts";
 import type { Rule } from "../../../lib/faults/plan.ts";
-import { seeds } from "../../support/runs.ts";
+import { cases, seeds } from "../../support/runs.ts";
 
 const PERIODS = 20;
 
@@ -38,14 +38,20 @@ function simulateMeanShares(scenario: Scenario, runs: readonly string[]): number
 
 describe("asynchronous spread model", () => {
   const delay: Rule = { kind: "delay", delayMs: 20, jitterMs: 20 };
-  it.each<[string, Partial<Scenario>]>([
-    ["push-pull", {}],
-    ["delay", { plan: { rules: [delay] } }],
-    ["push", { exchange: "push", plan: { rules: [delay] } }],
-    ["pull", { exchange: "pull", plan: { rules: [delay] } }],
-    ["loss", { plan: { rules: [{ kind: "loss", rate: 0.3 }, delay] } }],
-    ["fanout 3", { fanout: 3, plan: { rules: [delay] } }],
-  ])("predicts the simulated fraction of known words to within 0.1: %s", (_, overrides) => {
+  it.each(
+    cases<[string, Partial<Scenario>]>(
+      [
+        ["push-pull", {}],
+        ["loss", { plan: { rules: [{ kind: "loss", rate: 0.3 }, delay] } }],
+      ],
+      [
+        ["delay", { plan: { rules: [delay] } }],
+        ["push", { exchange: "push", plan: { rules: [delay] } }],
+        ["pull", { exchange: "pull", plan: { rules: [delay] } }],
+        ["fanout 3", { fanout: 3, plan: { rules: [delay] } }],
+      ],
+    ),
+  )("predicts the simulated fraction of known words to within 0.1: %s", (_, overrides) => {
     const scenario = {
       ...DEFAULT_SCENARIO,
       robots: 100,

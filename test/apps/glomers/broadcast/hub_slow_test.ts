@@ -15,7 +15,7 @@ import {
   runTrial,
 } from "./broadcast_trial.ts";
 import { withoutDisk } from "../disks.ts";
-import { runs } from "../../../support/runs.ts";
+import { IS_LONG, runs } from "../../../support/runs.ts";
 
 /** The cluster is small so that many seeds can be run and faults often hit the hub. */
 const SMALL: Plan = { nodes: names(9), rate: 40, timeLimitMs: 5000, args: ["--epoch-ms=200"] };
@@ -178,12 +178,12 @@ describe("hub broadcast", () => {
     },
   );
 
-  it.each([
+  it.runIf(IS_LONG).each([
     ["3d", ["--epoch-ms=409", "--answer-ms=10"], 6],
     ["3e", ["--epoch-ms=1600"], 3],
   ])("converges within ten seconds under heavy message loss: %s", async (_, args, messagesMax) => {
     const expectations = parseExpectations(`servers.msgs-per-op<=${messagesMax}`);
-    for (let seed = 7000; seed < 7000 + runs(1, 6); seed++) {
+    for (let seed = 7000; seed < 7006; seed++) {
       const plan = { args, faults: badLinks(0.3), expectations, seed: String(seed) };
       const { outcome } = await runTrial(program, plan);
       expect({ seed, problems: outcome.problems }).toEqual({ seed, problems: [] });

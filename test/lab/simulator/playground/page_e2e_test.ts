@@ -12,7 +12,7 @@ import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest";
 import { openWatched, startChromium, type WatchedPage } from "../../../../tools/chromium.ts";
 import { expectAccessible } from "../../../support/accessibility.ts";
 import { eventually } from "../../../support/eventually.ts";
-import { cases } from "../../../support/runs.ts";
+import { cases, IS_LONG } from "../../../support/runs.ts";
 
 const ROOT = join(import.meta.dirname, "../../../..");
 const PAGE = pathToFileURL(join(ROOT, "docs/playground.html")).href;
@@ -182,7 +182,7 @@ describe("playground", () => {
     },
   );
 
-  it("gives each compared run its own color and command", async () => {
+  it.runIf(IS_LONG)("gives each compared run its own color and command", async () => {
     const { page } = await open("exchange=all&loss=20&lesson=2");
     await page.locator(".ring .name").nth(2).waitFor();
     const colors = `new Set([...document.querySelectorAll(".ring .name")].map((name) => getComputedStyle(name).color)).size`;
@@ -210,14 +210,17 @@ describe("playground", () => {
     expect(errors).toEqual([]);
   });
 
-  it("shows 'Simulating…' during a large run and cancels the run when the URL changes", async () => {
-    const { page, errors } = await openWatched(browser);
-    await page.goto(`${PAGE}#robots=1000&words=100&finding=all&loss=50`);
-    await eventually(async () => (await page.textContent("#status")) === "Simulating…");
-    expect(await page.textContent("#trace")).toBe("");
-    await page.evaluate(`location.hash = "robots=7"`);
-    await eventually(async () => /of 7 know/.test((await page.textContent("#rings"))!));
-    expect(await page.textContent("#status")).toBe("");
-    expect(errors).toEqual([]);
-  });
+  it.runIf(IS_LONG)(
+    "shows 'Simulating…' during a large run and cancels the run when the URL changes",
+    async () => {
+      const { page, errors } = await openWatched(browser);
+      await page.goto(`${PAGE}#robots=1000&words=100&finding=all&loss=50`);
+      await eventually(async () => (await page.textContent("#status")) === "Simulating…");
+      expect(await page.textContent("#trace")).toBe("");
+      await page.evaluate(`location.hash = "robots=7"`);
+      await eventually(async () => /of 7 know/.test((await page.textContent("#rings"))!));
+      expect(await page.textContent("#status")).toBe("");
+      expect(errors).toEqual([]);
+    },
+  );
 });

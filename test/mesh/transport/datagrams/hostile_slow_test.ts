@@ -22,7 +22,7 @@ import { runs } from "../../../support/runs.ts";
 import { type UdpNode, UdpWorld } from "../../../support/udp_world.ts";
 
 const KEY = new Uint8Array(32).fill(7);
-const DATAGRAM_COUNT = runs(20_000, 1_000_000);
+const DATAGRAM_COUNT = runs(8000, 1_000_000);
 
 /**
  * Maximum allowed heap growth, regardless of the number of datagrams. It leaves room for thousands
