@@ -11,7 +11,7 @@ import { startPrivateServer } from "./private_server.ts";
 import { Prober } from "./probe.ts";
 import type { RedisInfo } from "./server_info.ts";
 import { cachedRedis, unpackRedis } from "./unpack.ts";
-import { redactRedisUrl, toClusterUrl } from "../../robots/redis/url.ts";
+import { redactRedisUrl, toClusterUrl, withPassword } from "../../robots/redis/url.ts";
 
 export interface FindOptions {
   /**
@@ -21,7 +21,7 @@ export interface FindOptions {
   readonly url?: string | undefined;
   /**
    * Environment variables. Set HEARSAY_REDIS_PRIVATE=1 to ignore any Redis server already running
-   * on this machine.
+   * on this machine. HEARSAY_REDIS_PASSWORD applies to any server except a private one.
    */
   readonly env: NodeJS.ProcessEnv;
   /** Directory in which a downloaded redis-server binary is cached. */
@@ -116,10 +116,11 @@ async function container(log: (line: string) => void, env: NodeJS.ProcessEnv): P
 }
 
 async function external(
-  url: string,
+  givenUrl: string,
   env: NodeJS.ProcessEnv,
   location: string,
 ): Promise<FoundRedis> {
+  const url = withPassword(givenUrl, env["HEARSAY_REDIS_PASSWORD"]);
   const prober = new Prober(url, PROBE_TIMEOUT_MS, env);
   const info = await prober.info();
   const redactedUrl = redactRedisUrl(url);

@@ -9,7 +9,7 @@ import { Redis } from "ioredis";
 import { UserError } from "../../lib/platform/user_error.ts";
 import { close } from "../../robots/redis/connect.ts";
 import { explainFailure, RedisRejectedError } from "../../robots/redis/errors.ts";
-import { tlsOptions } from "../../robots/redis/tls.ts";
+import { tlsOptions, withServerName } from "../../robots/redis/tls.ts";
 import {
   type RedisEndpoint,
   parseRedisUrl,
@@ -138,7 +138,7 @@ export class Prober {
     return new Redis({
       ...endpoint,
       ...(kind === "Sentinel" && topology.kind === "sentinel" ? topology.credentials : credentials),
-      ...(tls && { tls: tlsOptions(this.#env) }),
+      ...(tls && { tls: withServerName(tlsOptions(this.#env), endpoint.host) }),
       lazyConnect: true,
       connectTimeout: this.#timeoutMs,
       disconnectTimeout: DISCONNECT_TIMEOUT_MS,

@@ -3,13 +3,14 @@
  *
  * @module
  */
-import { Redis, type RedisOptions } from "ioredis";
+import type { ConnectionOptions } from "node:tls";
+import { Redis, type RedisOptions, type SentinelAddress, SentinelConnector } from "ioredis";
 
 import type { RedisClient } from "./client.ts";
 import { RetryingCluster, SendOnceCluster } from "./cluster_client.ts";
 import { isDemotion, isForbidden, REDIS_VERSION_MIN } from "./errors.ts";
-import { tlsOptions } from "./tls.ts";
-import { parseRedisUrl, type RedisAddress } from "./url.ts";
+import { tlsOptions, withServerName } from "./tls.ts";
+import { parseRedisUrl, type RedisAddress, type RedisEndpoint } from "./url.ts";
 
 /**
  * The purpose of a connection, which determines its timeouts and retries.
@@ -102,14 +103,19 @@ function createClient(address: RedisAddress, options: RedisConnectOptions): Redi
   const tls = address.tls && tlsOptions(options.env ?? process.env);
   const nodeOptions = {
     ...credentials,
-    ...(tls && { tls }),
     ...(options.name !== undefined && { connectionName: options.name }),
     connectTimeout: CONNECT_TIMEOUT_MS,
     disconnectTimeout: DISCONNECT_TIMEOUT_MS,
     ...roleOptions(options),
   };
+  const withTls = (endpoint: RedisEndpoint): RedisEndpoint => ({
+    ...endpoint,
+    ...(tls && { tls: withServerName(tls, endpoint.host) }),
+  });
   if (topology.kind === "cluster") {
-    return new (isBullmq ? RetryingCluster : SendOnceCluster)(endpoints, {
+    return new (isBullmq ? RetryingCluster : SendOnceCluster)(endpoints.map(withTls), {
+      // `natMap` is the only hook that sets options for each node that the client discovers.
+      ...(tls && { natMap: (node: string) => withTls(splitAddress(node)) }),
       clusterRetryStrategy: retryMs,
       // The ready check prints a warning if the ACL denies INFO.
       redisOptions: { ...nodeOptions, enableReadyCheck: false },
@@ -125,20 +131,48 @@ function createClient(address: RedisAddress, options: RedisConnectOptions): Redi
     reconnectOnError: (error: Error) =>
       isDemotion(error) && (isBullmq ? RECONNECT_AND_RESEND : true),
   };
-  if (topology.kind !== "sentinel") return new Redis({ ...primaryOptions, ...endpoints[0] });
+  if (topology.kind !== "sentinel") return new Redis({ ...primaryOptions, ...withTls(endpoints[0]!) });
   return new Redis({
     ...primaryOptions,
     sentinels: [...endpoints],
     name: topology.name,
     sentinelUsername: topology.credentials.username,
     sentinelPassword: topology.credentials.password,
-    ...(tls && { sentinelTLS: tls, enableTLSForSentinelMode: true }),
+    ...(tls && sentinelTlsOptions(tls)),
     sentinelCommandTimeout: COMMAND_TIMEOUT_MS,
     sentinelRetryStrategy: retryMs,
     sentinelReconnectStrategy: retryMs,
     // The old primary accepts writes for several seconds after a failover, and then discards them.
     failoverDetector: true,
   });
+}
+
+/** Returns options that send each Sentinel and each primary its own name as the TLS server name. */
+function sentinelTlsOptions(tls: ConnectionOptions): Pick<RedisOptions, "tls" | "enableTLSForSentinelMode" | "natMap" | "Connector"> {
+  return {
+    tls,
+    enableTLSForSentinelMode: true,
+    // ioredis passes the mapped address of the primary to `tls.connect`.
+    natMap: (primary: string) => {
+      const endpoint = splitAddress(primary);
+      return { ...endpoint, ...withServerName({}, endpoint.host) } as RedisEndpoint;
+    },
+    // The `sentinelTLS` option would send the same name to every Sentinel.
+    Connector: class extends SentinelConnector {
+      constructor(options: unknown) {
+        super(options as RedisOptions);
+        const open = this["connectToSentinel"].bind(this);
+        this["connectToSentinel"] = (sentinel: SentinelAddress, overrides?: RedisOptions): Redis =>
+          open(sentinel, { ...overrides, tls: withServerName(tls, sentinel.host) });
+      }
+    },
+  };
+}
+
+/** Splits ioredis's `host:port` notation, in which an IPv6 address has no brackets. */
+function splitAddress(address: string): RedisEndpoint {
+  const colon = address.lastIndexOf(":");
+  return { host: address.slice(0, colon), port: Number(address.slice(colon + 1)) };
 }
 
 /**

@@ -1,9 +1,11 @@
 /**
- * Loads TLS files for `rediss://` connections from paths in environment variables.
+ * TLS options for `rediss://` connections: the files named by environment variables, and the server
+ * name (SNI).
  *
  * @module
  */
 import { readFileSync } from "node:fs";
+import { isIP } from "node:net";
 import type { ConnectionOptions } from "node:tls";
 
 import { UserError } from "../../lib/platform/user_error.ts";
@@ -38,4 +40,12 @@ export function tlsOptions(env: NodeJS.ProcessEnv): ConnectionOptions {
     throw new UserError(`${VARIABLES.cert} and ${VARIABLES.key} must be set together`, 2);
   }
   return options;
+}
+
+/**
+ * Adds the server name that a connection to `host` must send. Proxies route by this name, and Node
+ * sends none by default. RFC 6066 does not allow an IP address as a server name.
+ */
+export function withServerName(tls: ConnectionOptions, host: string): ConnectionOptions {
+  return isIP(host) === 0 ? { ...tls, servername: host.replace(/\.$/, "") } : tls;
 }

@@ -129,6 +129,18 @@ export function toClusterUrl(url: string, nodes: readonly RedisEndpoint[]): stri
   return `${trim(url)}${partsOf(url)["query"] === undefined ? "?" : "&"}${parameters.join("&")}`;
 }
 
+/**
+ * Returns `url` with `password`, which is taken literally. A password in the URL takes precedence.
+ *
+ * @throws UserError (exit 2) if the URL is invalid.
+ */
+export function withPassword(url: string, password: string | undefined): string {
+  if (!password || parseRedisUrl(url).credentials.password !== undefined) return url;
+  const { scheme, user = "", hosts, db, query } = partsOf(url);
+  const path = `${db ? `/${db}` : ""}${query === undefined ? "" : `?${query}`}`;
+  return `${scheme}://${user}:${encodeURIComponent(password)}@${hosts}${path}`;
+}
+
 function partsOf(url: string): Partial<Record<string, string>> {
   return URL_PARTS.exec(trim(url))?.groups ?? {};
 }

@@ -90,6 +90,21 @@ describe("findRedis with a configured URL", () => {
     expect(found.source).toMatch(new RegExp(`^Redis [\\d.]+ at redis://127.0.0.1:${port}$`));
   });
 
+  it("uses HEARSAY_REDIS_PASSWORD literally if the URL has no password", async () => {
+    const password = ` Zx9%41k://@?password=#"é' `;
+    const { url, port } = await startRedis({ password });
+    const env = { HEARSAY_REDIS_PASSWORD: password };
+    for (const [user, rest] of [["", ""], [":@", "/1?x=y"], ["default@", "/"]]) {
+      const found = await find({ url: `redis://${user}127.0.0.1:${port}${rest}`, env });
+      expect(found.source).not.toContain("Zx9");
+      const redis = connect(found.url);
+      onTestFinished(() => close(redis));
+      await whenReady(redis, BOUNDED_MS);
+      expect(await redis.ping()).toBe("PONG");
+    }
+    expect((await find({ url, env: { HEARSAY_REDIS_PASSWORD: "other" } })).url).toBe(url);
+  });
+
   it("warns if Redis has a low `hz` setting or is configured to evict keys", async () => {
     const extraArgs = ["--hz", "10", "--maxmemory-policy", "allkeys-lru", "--maxmemory", "9mb"];
     const { url } = await startRedis({ extraArgs });
