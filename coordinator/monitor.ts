@@ -60,7 +60,7 @@ export class RunMonitor {
     this.#termination = termination;
     this.#onEvent = onEvent;
     this.#reader = new EventReader(blocking, store.keys);
-    if (watcher.wantsBacklogs) this.#backlogs = new Backlogs(store.redis, store.keys);
+    if (watcher.wantsBacklogs) this.#backlogs = new Backlogs(store);
   }
 
   /** Polls until the run ends, times out or is interrupted, and returns the end time. */

@@ -5,7 +5,9 @@
  * @module
  */
 import { join } from "node:path";
-import type { RedisClient } from "../robots/redis/client.ts";
+import { Cluster } from "ioredis";
+import { ownerOf, type RedisClient } from "../robots/redis/client.ts";
+import { chooseHashTags } from "../robots/redis/keys.ts";
 import type { RobotId } from "../lib/ids.ts";
 import { describeRule } from "../lib/faults/describe.ts";
 import { retryFor } from "../lib/platform/deadline.ts";
@@ -72,8 +74,8 @@ export async function setUpRun(
   const { options, redisUrl, watcher } = inputs;
   const { run, hostName: host, logLevel, faults } = options;
   const words = splitSecret(options);
-  const config = createRunConfig(options, words.length);
-  const shares = createShares(words, config);
+  const settings = createRunConfig(options, words.length);
+  const shares = createShares(words, settings);
   const directory = new RunDirectory(options.dir, run, options.directory);
   const commands = connect(redisUrl, { role: "commands", name: "hearsay-run" });
   const blocking = connect(redisUrl, { role: "blocking", name: "hearsay-watch" });
@@ -81,6 +83,7 @@ export async function setUpRun(
   try {
     await directory.create();
     await Promise.all([whenReady(commands), whenReady(blocking)]);
+    const config = { ...settings, hashTags: hashTagsOf(store) };
     if (!(await store.create(config))) {
       throw new UserError(
         `cannot start: the run name is in use (${run} exists in Redis); pass --again to replace the existing run, remove it with 'hearsay clean ${run}', or choose another name with --run`,
@@ -117,6 +120,13 @@ export async function setUpRun(
     watcher.close();
     throw error;
   }
+}
+
+/** Chooses hash tags from a cluster's slot map. Returns `undefined` for any other Redis. */
+function hashTagsOf({ redis, run }: RunStore): number[] | undefined {
+  if (!(redis instanceof Cluster)) return undefined;
+  const shards = new Set(redis.slots.flatMap((addresses) => addresses.slice(0, 1)));
+  return chooseHashTags(run, shards.size, (key) => ownerOf(redis, key));
 }
 
 /** Creates the host for this machine's robots. Returns `undefined` with `--hosted 0`. */

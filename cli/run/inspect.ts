@@ -116,7 +116,7 @@ async function sourcesOf({ store, description }: OpenRun, flags: Flags): Promise
       ? await store.slots()
       : [groupOf(description.config, flags.robot)]) {
       const record = (entry: StreamEntry): StreamRecord => inboxRecord(robot, entry, codec);
-      sources.push({ key: keys.inbox(robot), record });
+      sources.push({ key: keys.inbox(robot, description.config), record });
     }
   }
   return sources;

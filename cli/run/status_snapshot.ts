@@ -119,7 +119,7 @@ async function robotsOf(
   const [roster, holders, backlogs] = await Promise.all([
     store.roster(),
     new Leases(redis, keys).holders(names),
-    inboxSizes(redis, keys, names),
+    inboxSizes(store, names),
   ]);
   const initial = new Set(groupNames(config));
   const nowMs = monotonicNowMs();

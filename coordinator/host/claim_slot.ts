@@ -11,7 +11,7 @@ import type { RunStore } from "../../robots/redis/run_store.ts";
 import { isDeadLocalProcess } from "./lease_holder.ts";
 import { sortRobots } from "./robot_order.ts";
 import { execEach } from "../../robots/redis/pipeline.ts";
-import { groupAt } from "../../robots/redis/robot_groups.ts";
+import { groupAt, groupNames } from "../../robots/redis/robot_groups.ts";
 
 /** Polling interval while waiting for a robot name to become available. */
 const POLL_MS = 100;
@@ -80,7 +80,7 @@ async function claimFreeSlot(claimant: SlotClaimant): Promise<Slot | undefined> 
   const { store, leases } = claimant;
   const [slots, assigned, roster] = await Promise.all([
     store.slots(),
-    store.assignedSlots(),
+    store.layout().then((layout) => new Set(groupNames(layout))),
     store.roster(),
   ]);
   // Skip robots that have reached their restart limit, since they would only fail again.

@@ -3,33 +3,30 @@
  *
  * @module
  */
-import type { RedisClient } from "../../robots/redis/client.ts";
 import { isRobotId, type RobotId } from "../../lib/ids.ts";
-import type { RunKeys } from "../../robots/redis/keys.ts";
+import type { RunStore } from "../../robots/redis/run_store.ts";
 import { execEach } from "../../robots/redis/pipeline.ts";
 
 const REFRESH_MS = 250;
 
 export async function inboxSizes(
-  redis: RedisClient,
-  keys: RunKeys,
+  store: RunStore,
   robots: readonly RobotId[],
 ): Promise<Map<string, number>> {
-  const inboxes = robots.map((robot) => keys.inbox(robot));
-  const sizes = await execEach(redis, inboxes, (pipeline, inbox) => pipeline.xlen(inbox));
+  const layout = await store.layout();
+  const inboxes = robots.map((robot) => store.keys.inbox(robot, layout));
+  const sizes = await execEach(store.redis, inboxes, (pipeline, inbox) => pipeline.xlen(inbox));
   return new Map(robots.map((robot, i) => [robot, Number(sizes[i])]));
 }
 
 export class Backlogs {
-  readonly #redis: RedisClient;
-  readonly #keys: RunKeys;
+  readonly #store: RunStore;
   #sizes: ReadonlyMap<string, number> = new Map();
   #refreshing = false;
   #refreshedAtMs = -Infinity;
 
-  constructor(redis: RedisClient, keys: RunKeys) {
-    this.#redis = redis;
-    this.#keys = keys;
+  constructor(store: RunStore) {
+    this.#store = store;
   }
 
   get sizes(): ReadonlyMap<string, number> {
@@ -43,7 +40,7 @@ export class Backlogs {
     this.#refreshing = true;
     this.#refreshedAtMs = nowMs;
     try {
-      this.#sizes = await inboxSizes(this.#redis, this.#keys, [...robots].filter(isRobotId));
+      this.#sizes = await inboxSizes(this.#store, [...robots].filter(isRobotId));
     } catch {
       // Keep the stale counts while Redis is unavailable.
     } finally {

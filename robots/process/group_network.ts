@@ -44,7 +44,7 @@ export class GroupNetwork {
       self: group,
       commands: store.redis,
       blocking,
-      inboxKey: (owner) => store.keys.inbox(owner),
+      inboxKey: (owner) => store.keys.inbox(owner, config),
       inboxEntriesMax: config.inboxMax,
       ...((config.robotsPerProcess ?? 1) > 1 && { groupOf: (robot) => groupOf(config, robot) }),
     });

@@ -50,7 +50,7 @@ export function hashSlot(key: string): number {
 }
 
 /** Returns the `host:port` of the primary that owns `key`, according to the cached slot map. */
-function ownerOf(cluster: Cluster, key: string): string | undefined {
+export function ownerOf(cluster: Cluster, key: string): string | undefined {
   return cluster.slots[hashSlot(key)]?.[0];
 }
 

@@ -5,8 +5,9 @@
  *
  * @module
  */
-import type { RobotId } from "../../lib/ids.ts";
-import { groupSize } from "./robot_groups.ts";
+import { type RobotId, robotName } from "../../lib/ids.ts";
+import { type GroupLayout, groupIndex } from "./robot_groups.ts";
+import type { RunConfig } from "./run_config.ts";
 
 declare const brand: unique symbol;
 
@@ -21,6 +22,9 @@ export function isRunName(text: string): text is RunName {
 
 /** ACL patterns required to access the hearsay and BullMQ keys. */
 export const KEY_PERMISSIONS = { own: "~hearsay:*", bullmq: "~{hearsay:*" } as const;
+
+/** The part of a run's configuration that determines which shard holds each inbox and tick queue. */
+export type KeyPlacement = GroupLayout & Pick<RunConfig, "hashTags">;
 
 export interface RunKeys {
   /** Prefix of all keys except BullMQ's. */
@@ -67,12 +71,17 @@ export interface RunKeys {
   readonly control: string;
   /** Redis hash with the number of complete robots per process, for `--wait-for-all`. */
   readonly complete: string;
-  /** Prefix of every BullMQ key. */
+  /** BullMQ prefix of the restart queue and, except on a cluster, of the tick queues. */
   readonly bull: string;
-  /** Returns the name of the BullMQ queue that delivers gossip ticks to a process. */
   ticks(process: string): string;
-  /** Returns the key of the Redis stream that holds a robot's incoming messages. */
-  inbox(robot: RobotId): string;
+  /** Returns the BullMQ queue that delivers gossip ticks to the host with this number (from 1). */
+  tickQueue(hostNumber: number, placement: KeyPlacement): { prefix: string; name: string };
+  /**
+   * Returns the key of the Redis stream that holds the incoming messages of a robot or group.
+   *
+   * @param placement The run's configuration. Without it, the group's name is the hash tag.
+   */
+  inbox(group: RobotId, placement?: KeyPlacement): string;
   /**
    * Returns the key of a robot's lease, an expiring string that identifies the process running the
    * robot.
@@ -84,7 +93,6 @@ export interface RunKeys {
 export function runKeys(run: RunName, { isCluster } = { isCluster: false }): RunKeys {
   const prefix = `hearsay:${run}:`;
   const controlKey = (name: string): string => `${prefix}${name}${isCluster ? `:{${run}}` : ""}`;
-  const tagged = (group: RobotId): string => (isCluster ? withClusterTag(group) : `{${group}}`);
   return {
     prefix,
     run: controlKey("run"),
@@ -100,19 +108,53 @@ export function runKeys(run: RunName, { isCluster } = { isCluster: false }): Run
     complete: controlKey("complete"),
     bull: `{hearsay:${run}}`,
     ticks: (process) => `ticks-${process.replaceAll(/[^A-Za-z0-9_.-]/g, "-")}`,
-    inbox: (robot) => `${prefix}inbox:${tagged(robot)}`,
-    lease: (robot) => `${prefix}lease:${tagged(robot)}`,
+    tickQueue(hostNumber, { hashTags }) {
+      const tag = hashTags === undefined ? "" : `:${hashTags[(hostNumber - 1) % hashTags.length]}`;
+      return { prefix: `{hearsay:${run}${tag}}`, name: `ticks-${hostNumber}` };
+    },
+    inbox(group, placement) {
+      const tag = placement?.hashTags?.[groupIndex(placement, group) % placement.hashTags.length];
+      return `${prefix}inbox:${tag === undefined ? `{${group}}` : `{${tag}}:${group}`}`;
+    },
+    lease: (robot) => `${prefix}lease:{${robot}}`,
   };
 }
 
+/** Number of hash tags to try. A shard that none of them reaches has a negligible share of slots. */
+const HASH_TAG_ATTEMPTS_MAX = 20_000;
+
+/** Hash tags per shard. With several, resharding can later move a part of a shard's inboxes. */
+const HASH_TAGS_PER_SHARD = 4;
+
 /**
- * Tags a group with its process number, as in `{p2}:r5001-r10000`. CRC16 maps consecutive numbers
- * to different quarters of the slot range, whereas the names of a few groups often share a shard.
- * The number of a smaller last group can be too high, which affects only its placement.
+ * Chooses the hash tags for a run on a cluster. Consecutive tags belong to different shards, so
+ * inboxes and tick queues that use them in turn are spread evenly.
+ *
+ * @param shardOf Returns the shard that owns a key, according to the cluster's slot map.
  */
-function withClusterTag(group: RobotId): string {
-  const size = groupSize(group);
-  if (size === 1) return `{${group}}`;
-  const robotsBefore = Number.parseInt(group.slice(1), 10) - 1;
-  return `{p${Math.floor(robotsBefore / size) + 1}}:${group}`;
+export function chooseHashTags(
+  run: RunName,
+  shardCount: number,
+  shardOf: (key: string) => string | undefined,
+): number[] {
+  const keys = runKeys(run, { isCluster: true });
+  const tagsByShard = new Map<string | undefined, number[]>();
+  let missing = shardCount * HASH_TAGS_PER_SHARD;
+  for (let tag = 1; missing > 0 && tag <= HASH_TAG_ATTEMPTS_MAX; tag++) {
+    const placement = { robots: 1, hashTags: [tag] };
+    const shard = shardOf(keys.inbox(robotName(0), placement));
+    if (shard !== shardOf(keys.tickQueue(1, placement).prefix)) continue;
+    const tags = tagsByShard.get(shard) ?? [];
+    if (tags.length === HASH_TAGS_PER_SHARD) continue;
+    tagsByShard.set(shard, [...tags, tag]);
+    missing -= 1;
+  }
+  // The shard with the control keys has the most other work, so it comes last in each round.
+  const controlShard = shardOf(keys.run);
+  const shards = [...tagsByShard]
+    .sort(([a], [b]) => Number(a === controlShard) - Number(b === controlShard))
+    .map(([, tags]) => tags);
+  return Array.from({ length: HASH_TAGS_PER_SHARD }, (_, round) =>
+    shards.map((tags) => tags[round % tags.length]!),
+  ).flat();
 }

@@ -35,13 +35,21 @@ export function groupAt(layout: GroupLayout, index: number): RobotId {
   return first === last ? robotName(first) : (`${robotName(first)}-${robotName(last)}` as RobotId);
 }
 
+/**
+ * Returns the zero-based index of the group that contains a robot, or of the group with this name.
+ * Returns -1 for any other name.
+ */
+export function groupIndex(layout: GroupLayout, name: string): number {
+  const { robots, robotsPerProcess: size = 1 } = layout;
+  if (!ROBOT_NAME.test(name) && !GROUP_NAME.test(name)) return -1;
+  const index = Number.parseInt(name.slice(1), 10) - 1;
+  if (index < robots) return Math.floor(index / size);
+  return groupCount(layout) + Math.floor((index - robots) / size);
+}
+
 /** Returns the group of a robot. Any other name, including a group's, is returned unchanged. */
 export function groupOf(layout: GroupLayout, name: string): RobotId {
-  const { robots, robotsPerProcess: size = 1 } = layout;
-  if (size === 1 || !ROBOT_NAME.test(name)) return name as RobotId;
-  const index = Number(name.slice(1)) - 1;
-  if (index < robots) return groupAt(layout, Math.floor(index / size));
-  return groupAt(layout, groupCount(layout) + Math.floor((index - robots) / size));
+  return ROBOT_NAME.test(name) ? groupAt(layout, groupIndex(layout, name)) : (name as RobotId);
 }
 
 /** Returns the number of robots in a group. */

@@ -32,6 +32,8 @@ export interface RunConfig {
   readonly ticks: TickSource;
   /** Name of the results directory on each machine. @default the run name */
   readonly directory?: string | undefined;
+  /** On a cluster, the hash tags that spread inboxes and tick queues over the shards. */
+  readonly hashTags?: readonly number[] | undefined;
   readonly secret: SecretManifest;
 }
 

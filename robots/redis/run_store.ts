@@ -5,6 +5,7 @@
  * @module
  */
 import { randomUUID } from "node:crypto";
+import { isDeepStrictEqual } from "node:util";
 import { primaryOf, type RedisClient } from "./client.ts";
 import { isRobotId, type RobotId } from "../../lib/ids.ts";
 import { describeRule } from "../../lib/faults/describe.ts";
@@ -21,10 +22,9 @@ import {
 } from "./stored_json.ts";
 import { sleep } from "../../lib/platform/deadline.ts";
 import { execAll } from "./pipeline.ts";
-import { type RunKeys, runKeys, type RunName } from "./keys.ts";
+import { type KeyPlacement, type RunKeys, runKeys, type RunName } from "./keys.ts";
 import { fetchRedisOffsetMs, redisOffsetMs } from "./redis_clock.ts";
-import { type GroupLayout, groupOf, membersOf } from "./robot_groups.ts";
-import { SlotCache } from "./slot_cache.ts";
+import { groupNames, membersOf } from "./robot_groups.ts";
 
 const END_SCRIPT = `
 local state, id = unpack(redis.call('HMGET', KEYS[1], 'state', 'id'))
@@ -60,7 +60,7 @@ export interface PolledRunState {
   readonly epoch: string | undefined;
   /** Version of the active fault plan, if any. */
   readonly faultsVersion: string | undefined;
-  /** The sorted result of {@linkcode RunStore.slots}. The array is reused until it changes. */
+  /** The result of {@linkcode RunStore.slots}. The array is reused until it changes. */
   readonly slots: readonly RobotId[];
 }
 
@@ -95,11 +95,9 @@ export class RunStore {
    * restore. If Redis holds a different value, data has been lost.
    */
   #epoch: string | undefined;
-  #layout: GroupLayout | undefined;
-  readonly #slotCache = new SlotCache({
-    assigned: () => this.assignedSlots(),
-    registered: () => this.redis.hkeys(this.keys.roster),
-  });
+  #layout: KeyPlacement | undefined;
+  /** The latest result of `slots()`, and the epoch and roster size at which it was read. */
+  #polledSlots: { readonly version: string; readonly slots: readonly RobotId[] } | undefined;
 
   constructor(redis: RedisClient, run: RunName) {
     this.redis = redis;
@@ -239,19 +237,10 @@ export class RunStore {
     return this.#readFields(this.keys.shares, robots);
   }
 
-  /** Lists every group that has a share of the secret or has registered with the run. */
+  /** Lists the run's initial groups in order, followed by those that joined later, by name. */
   async slots(): Promise<RobotId[]> {
-    const [assigned, seen] = await Promise.all([
-      this.assignedSlots(),
-      this.redis.hkeys(this.keys.roster),
-    ]);
-    return [...new Set([...assigned, ...seen])].filter(isRobotId);
-  }
-
-  /** Lists the groups that have a share of the secret. */
-  async assignedSlots(): Promise<Set<string>> {
-    const [robots, layout] = await Promise.all([this.redis.hkeys(this.keys.shares), this.layout()]);
-    return new Set(robots.map((robot) => groupOf(layout, robot)));
+    const [layout, seen] = await Promise.all([this.layout(), this.redis.hkeys(this.keys.roster)]);
+    return [...new Set([...groupNames(layout), ...seen.filter(isRobotId).sort()])];
   }
 
   /** Lists the robots of all groups. */
@@ -259,8 +248,8 @@ export class RunStore {
     return (await this.slots()).flatMap(membersOf);
   }
 
-  /** Returns how the robots are grouped. A run that does not exist has no robots. */
-  async layout(): Promise<GroupLayout> {
+  /** Returns how the robots are grouped and placed on shards. A run that does not exist has no robots. */
+  async layout(): Promise<KeyPlacement> {
     return this.#layout ?? (await this.describe())?.config ?? { robots: 0 };
   }
 
@@ -347,25 +336,31 @@ export class RunStore {
   }
 
   async poll(): Promise<PolledRunState> {
-    const [run, faultsVersion, shareCount, rosterSize] = await execAll(
+    const [run, faultsVersion, rosterSize] = await execAll(
       this.redis
         .pipeline()
         .hmget(this.keys.run, "state", "epoch", "id")
         .hget(this.keys.faults, "version")
-        .hlen(this.keys.shares)
         .hlen(this.keys.roster),
     );
     const [state, epoch, id] = run as (string | null)[];
-    const slots = await this.#slotCache.read({
-      assigned: [epoch, shareCount].join(),
-      registered: [epoch, rosterSize].join(),
-    });
+    const slots = await this.#slotsAt([epoch, rosterSize].join());
     return {
       state: this.#stateOf(state ?? null, id ?? null),
       epoch: epoch ?? undefined,
       faultsVersion: (faultsVersion as string | null) ?? undefined,
       slots,
     };
+  }
+
+  /** Reads the groups only if the roster has changed, so that a poll costs the same in any run. */
+  async #slotsAt(version: string): Promise<readonly RobotId[]> {
+    const previous = this.#polledSlots;
+    if (previous?.version === version) return previous.slots;
+    const current = await this.slots();
+    const slots = isDeepStrictEqual(current, previous?.slots) ? previous!.slots : current;
+    this.#polledSlots = { version, slots };
+    return slots;
   }
 
   async #readFields(key: string, robots: readonly RobotId[]): Promise<Map<RobotId, Buffer>> {

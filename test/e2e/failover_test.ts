@@ -6,6 +6,7 @@
 import { test } from "vitest";
 
 import { type RunKeys, runKeys } from "../../robots/redis/keys.ts";
+import { decodeRunConfig } from "../../robots/redis/stored_json.ts";
 import { slotNames } from "../../robots/redis/robot_names.ts";
 import { unblockClaims } from "../support/blocked_run.ts";
 import { expectOneWinner, HeldRun } from "../support/held_run.ts";
@@ -34,8 +35,11 @@ test.runIf(IS_LONG)("Cluster: one robot wins after resharding under traffic", ()
   concurrently(1, 5, async () => {
     const cluster = await startCluster();
     await expectWinAfter(cluster, async (keys) => {
-      const inboxes = slotNames(3).map((robot) => keys.inbox(robot));
-      for (const key of [...inboxes, keys.bull, keys.run]) await cluster.reshard(key);
+      const { redis } = cluster.shardOf(keys.run).primary;
+      const config = decodeRunConfig((await redis.hget(keys.run, "config"))!);
+      const inboxes = slotNames(3).map((robot) => keys.inbox(robot, config));
+      const queues = [keys.bull, keys.tickQueue(1, config).prefix];
+      for (const key of [...inboxes, ...queues, keys.run]) await cluster.reshard(key);
     });
   }),
 );

@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
 
-import { isRunName, runKeys, type RunName } from "../../../robots/redis/keys.ts";
+import { chooseHashTags, isRunName, runKeys, type RunName } from "../../../robots/redis/keys.ts";
 import { hashSlot } from "../../../robots/redis/client.ts";
 import { groupNames } from "../../../robots/redis/robot_groups.ts";
 import { robotId } from "../../../lib/ids.ts";
@@ -41,16 +41,23 @@ describe("runKeys", () => {
   });
 
   it.each([
-    { robots: 3, robotsPerProcess: 1, shards: 3, used: 3 },
-    { robots: 10_000, robotsPerProcess: 5000, shards: 2, used: 2 },
-    { robots: 10_000, robotsPerProcess: 5000, shards: 3, used: 2 },
-    { robots: 10_000, robotsPerProcess: 3334, shards: 3, used: 3 },
-    { robots: 1000, robotsPerProcess: 250, shards: 4, used: 4 },
-  ])("spreads groups of $robotsPerProcess over $used of $shards shards", (layout) => {
-    const clusterKeys = runKeys("demo" as RunName, { isCluster: true });
-    const slots = groupNames(layout).map((group) => hashSlot(clusterKeys.inbox(group)));
-    const owners = slots.map((slot) => Math.floor((slot * layout.shards) / 16_384));
-    expect(new Set(owners).size).toBe(layout.used);
+    { robots: 3, robotsPerProcess: 1, shards: 3 },
+    { robots: 10_000, robotsPerProcess: 5000, shards: 2 },
+    { robots: 10_000, robotsPerProcess: 834, shards: 3 },
+    { robots: 100, robotsPerProcess: 1, shards: 20 },
+  ])("spreads groups of $robotsPerProcess and tick queues over $shards shards", (layout) => {
+    const run = "demo" as RunName;
+    // Resharding leaves each shard with many small ranges of slots.
+    const shardOf = (key: string): string => String((hashSlot(key) >> 5) % layout.shards);
+    const placement = { ...layout, hashTags: chooseHashTags(run, layout.shards, shardOf) };
+    const { inbox, tickQueue } = runKeys(run, { isCluster: true });
+    const groups = groupNames(layout);
+    const inboxes = groups.map((group) => inbox(group, placement));
+    const queues = groups.map((_, i) => tickQueue(i + 1, placement).prefix);
+    for (const spread of [inboxes, queues]) {
+      const counts = [...Map.groupBy(spread, shardOf).values()].map(({ length }) => length);
+      expect(counts).toEqual(Array(layout.shards).fill(groups.length / layout.shards));
+    }
   });
 
   it("keeps the keys of two runs separate when their names share a prefix", () => {

@@ -131,7 +131,7 @@ test("restore() recreates a run under a new epoch after Redis loses its data", a
   expect((await store.poll()).state).toBeUndefined();
   const epoch = await store.restore(run, new Map([[R1, Buffer.from("share")]]));
   expect(await store.describe()).toEqual({ ...run, epoch, startedAtMs: near(run.startedAtMs) });
-  const expected = { state: "running", epoch, faultsVersion: undefined, slots: [R1] };
+  const expected = { state: "running", epoch, faultsVersion: undefined, slots: [R1, R2] };
   expect(await store.poll()).toEqual(expected);
   expect(epoch).not.toBe(run.epoch);
   // A second call to restore() adds its own data without changing the epoch ID again.
@@ -181,7 +181,7 @@ test("nextGeneration() resumes from the last known generation after Redis data l
 
 test("addRobot() registers a name only once", async () => {
   const store = await freshStore();
-  await store.storeShares(new Map([[R1, Buffer.from("share")]]));
+  await store.create({ ...RUN_CONFIG, robots: 1 });
   expect(await store.addRobot(R2, RUNNING)).toBe(true);
   expect(await store.addRobot(R2, { ...RUNNING, host: "elsewhere" })).toBe(false);
   expect(await store.roster()).toEqual(new Map([[R2, RUNNING]]));
@@ -191,7 +191,7 @@ test("addRobot() registers a name only once", async () => {
 
 test("ignores invalid robot names stored in Redis", async () => {
   const store = await freshStore();
-  await store.redis.hset(store.keys.shares, "no name", "x", "r1", "x");
+  await store.redis.hset(store.keys.roster, "no name", "x", "r1", "x");
   expect(await store.slots()).toEqual([R1]);
   expect((await store.poll()).slots).toEqual([R1]);
 });
