@@ -48,6 +48,7 @@ export class RunMonitor {
   readonly #onEvent: (event: HearsayEvent) => void;
   readonly #reader: EventReader;
   readonly #backlogs: Backlogs | undefined;
+  #isPaused: boolean;
 
   constructor(
     context: RunContext,
@@ -57,6 +58,7 @@ export class RunMonitor {
     const { slots, store, blocking, watcher } = context;
     this.tally = new RunTally(slots, context.config);
     this.#context = context;
+    this.#isPaused = store.isPaused;
     this.#termination = termination;
     this.#onEvent = onEvent;
     this.#reader = new EventReader(blocking, store.keys);
@@ -65,11 +67,10 @@ export class RunMonitor {
 
   /** Polls until the run ends, times out or is interrupted, and returns the end time. */
   async waitForEnd(): Promise<number> {
-    const { startedAtMs, config, redisUrl, store } = this.#context;
+    const { config, redisUrl, store } = this.#context;
     const termination = this.#termination;
     const interrupt = (reason: string): void => void (termination.interruption ??= reason);
     const rejections = new RejectionDetector(redisUrl, store.run, interrupt);
-    const deadlineMs = startedAtMs + config.timeoutMs;
     while (termination.interruption === undefined) {
       const { state, redisUnavailable } = await this.#poll();
       rejections.check(this.tally);
@@ -78,6 +79,7 @@ export class RunMonitor {
         termination.state = state;
         break;
       }
+      const deadlineMs = this.#isPaused ? Infinity : this.#context.startedAtMs + config.timeoutMs;
       if (monotonicNowMs() >= deadlineMs && termination.interruption === undefined) {
         const outage = redisUnavailable ? "Redis is not responding" : undefined;
         termination.timeout = { redisProblem: rejections.reason ?? outage };
@@ -119,6 +121,10 @@ export class RunMonitor {
       }
       void this.#backlogs?.refresh(new Set([...slots, ...this.tally.robots.keys()]));
       const description = await store.describe();
+      if (this.#isPaused && description !== undefined && !description.isPaused) {
+        this.#isPaused = false;
+        this.#context.startedAtMs = description.startedAtMs;
+      }
       state = description?.state;
       if (!hasEnded(state) && store.hasLostData(description?.epoch)) await this.#restore();
       this.#updateView(state, events);

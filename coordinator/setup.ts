@@ -10,6 +10,7 @@ import { ownerOf, type RedisClient } from "../robots/redis/client.ts";
 import { chooseHashTags } from "../robots/redis/keys.ts";
 import type { RobotId } from "../lib/ids.ts";
 import { describeRule } from "../lib/faults/describe.ts";
+import { monotonicNowMs } from "../lib/platform/clock.ts";
 import { retryFor } from "../lib/platform/deadline.ts";
 import type { Logger } from "../lib/platform/logger.ts";
 import { UserError } from "../lib/platform/user_error.ts";
@@ -50,8 +51,8 @@ export interface RunContext extends RunInputs {
   readonly shares: Map<RobotId, Uint8Array>;
   /** Descriptions of the initial fault rules. */
   readonly rules: readonly string[];
-  /** Start time on the `monotonicNowMs` clock. */
-  readonly startedAtMs: number;
+  /** Start time on the `monotonicNowMs` clock. The monitor moves it when a paused run starts. */
+  startedAtMs: number;
   readonly store: RunStore;
   /** Dedicated connection for blocking reads of the event stream. */
   readonly blocking: RedisClient;
@@ -139,12 +140,12 @@ export function createHost({ options, redisUrl, logger, logFile }: RunContext): 
 
 /** Creates the external fault injectors without starting them. */
 export function createNemeses(context: RunContext, host: Host | undefined): Nemeses {
-  const { options, store, config, startedAtMs, slots, shares, logger } = context;
+  const { options, store, config, slots, shares, logger } = context;
   return new Nemeses({
     slots,
     store,
     config,
-    startedAtMs,
+    elapsedMs: () => (store.isPaused ? 0 : monotonicNowMs() - context.startedAtMs),
     killEveryMs: options.killEveryMs,
     host,
     onShareDeleted: (robot) => void shares.delete(robot),

@@ -76,6 +76,7 @@ export function createRunConfig(options: RunOptions, wordCount: number): RunConf
     ticks,
     directory,
     waitForAll: options.waitForAll,
+    startsPaused: options.startsPaused,
     secret: { wordCount, bytes: secret.length, sha256: sha256(secret) },
   };
 }

@@ -38,9 +38,9 @@ export interface LeaseKeeperOptions {
 export class LeaseKeeper {
   readonly #options: LeaseKeeperOptions;
   readonly #control: ControlReader;
-  // When this process joined the run. Used for the run timeout, because the recorded start time may
-  // come from another machine's clock.
-  readonly #joinedMs = monotonicNowMs();
+  // When this process joined the run or last saw it paused. Used for the run timeout, because the
+  // recorded start time may come from another machine's clock.
+  #joinedMs = monotonicNowMs();
   #timer: NodeJS.Timeout | undefined;
   #polling = false;
 
@@ -75,6 +75,7 @@ export class LeaseKeeper {
       logger.debug({ event: "poll-failed", error: String(error) });
     } finally {
       this.#polling = false;
+      if (this.#options.store.isPaused) this.#joinedMs = monotonicNowMs();
       if (monotonicNowMs() > this.#joinedMs + timeoutMs + GRACE_MS) onOverdue();
     }
   }

@@ -50,6 +50,7 @@ export class Nemeses {
       random: seededRandom(`${config.seed}:nemesis`),
       victims: async () => host?.robots ?? [...(await store.roster()).keys()].flatMap(membersOf),
       kill: async (robot) => {
+        if (store.isPaused) return;
         const command = { command: "kill", robot } as const;
         if (!this.#executeLocally(command)) await sendControl(store.redis, store.keys, command);
       },

@@ -37,8 +37,8 @@ const TICKS_PER_PLAN_POLL = 5;
 export interface FaultNemesisOptions {
   readonly store: RunStore;
   readonly config: RunConfig;
-  /** Start time of the run; see `RunDescription`. */
-  readonly startedAtMs: number;
+  /** Returns the time since the run started, which stays 0 while the run is paused. */
+  readonly elapsedMs: () => number;
   /** Executes a command in this process. Returns `false` if the robot runs elsewhere. */
   readonly executeLocally: (command: ControlCommand) => boolean;
   /** Called when a robot's share of the secret is permanently deleted and must not be restored. */
@@ -114,7 +114,7 @@ export class FaultNemesis {
   }
 
   #scheduleCrash(slot: number, robot: RobotId, isCurrent: () => boolean): void {
-    const sinceMs = this.#sinceStartMs();
+    const sinceMs = this.#options.elapsedMs();
     const crash = this.#loops?.crashAfterStart(slot, sinceMs);
     if (crash === undefined) return;
     const { afterMs, downMs } = crash;
@@ -135,7 +135,7 @@ export class FaultNemesis {
   async #injectDueFaults(): Promise<void> {
     if (this.#ticks++ % TICKS_PER_PLAN_POLL === 0) await this.#pollPlan();
     const fromMs = this.#processedUntilMs;
-    const untilMs = this.#sinceStartMs();
+    const untilMs = this.#options.elapsedMs();
     // A fault that cannot be injected is not retried, since more faults are scheduled anyway.
     this.#processedUntilMs = untilMs;
     for (const ruleSchedule of this.#schedules) {
@@ -178,7 +178,7 @@ export class FaultNemesis {
 
   /** Resumes the robots that the previous fault plan paused or killed. */
   async #resumeRobots(): Promise<void> {
-    const sinceMs = this.#sinceStartMs();
+    const sinceMs = this.#options.elapsedMs();
     for (const [robot, untilMs] of [...this.#pausedUntilMs, ...this.#downUntilMs]) {
       if (untilMs > sinceMs) await this.#dispatch({ command: "resume", robot });
     }
@@ -192,9 +192,9 @@ export class FaultNemesis {
     if (rule.kind === "store-amnesia") return this.#deleteWinnerKey(reason);
     const robot = this.#robots[slot];
     if (robot === undefined || !(await this.#isAlive(robot))) return;
-    const untilMs = this.#sinceStartMs() + forMs;
+    const untilMs = this.#options.elapsedMs() + forMs;
     if (rule.kind === "pause") {
-      if ((this.#pausedUntilMs.get(robot) ?? 0) > this.#sinceStartMs()) return;
+      if ((this.#pausedUntilMs.get(robot) ?? 0) > this.#options.elapsedMs()) return;
       this.#pausedUntilMs.set(robot, untilMs);
       return this.#dispatch({ command: "pause", robot, forMs, reason });
     }
@@ -218,7 +218,7 @@ export class FaultNemesis {
     onShareDeleted(robot);
     await store.redis.hdel(store.keys.shares, robot);
     // Broadcast the command, because any host may have cached the robot's share of the secret.
-    this.#downUntilMs.set(robot, this.#sinceStartMs() + forMs);
+    this.#downUntilMs.set(robot, this.#options.elapsedMs() + forMs);
     await sendControl(store.redis, store.keys, {
       command: "kill",
       robot,
@@ -253,7 +253,7 @@ export class FaultNemesis {
   }
 
   async #kill(command: ControlCommand): Promise<void> {
-    this.#downUntilMs.set(command.robot, this.#sinceStartMs() + (command.forMs ?? 0));
+    this.#downUntilMs.set(command.robot, this.#options.elapsedMs() + (command.forMs ?? 0));
     // Killing a robot also ends its pause.
     this.#pausedUntilMs.delete(command.robot);
     await this.#dispatch(command);
@@ -267,9 +267,5 @@ export class FaultNemesis {
   async #isAlive(robot: RobotId): Promise<boolean> {
     const { store, config } = this.#options;
     return (await store.rosterEntry(groupOf(config, robot)))?.state === "running";
-  }
-
-  #sinceStartMs(): number {
-    return monotonicNowMs() - this.#options.startedAtMs;
   }
 }

@@ -147,6 +147,7 @@ export namespace hearsay {
             passages: hearsay.v1.Passage.$Properties[];
             robotsStarted: number;
             robotsComplete: number;
+            knownWords?: (hearsay.v1.KnownWords.$Properties|null);
             static encode(m: hearsay.v1.Event.$Properties, w?: $protobuf.Writer): $protobuf.Writer;
             static decode(r: ($protobuf.Reader|Uint8Array), l?: number): hearsay.v1.Event & hearsay.v1.Event.$Shape;
         }
@@ -174,9 +175,33 @@ export namespace hearsay {
                 passages?: (hearsay.v1.Passage.$Properties[]|null);
                 robotsStarted?: (number|null);
                 robotsComplete?: (number|null);
+                knownWords?: (hearsay.v1.KnownWords.$Properties|null);
                 $unknowns?: Uint8Array[];
             }
             type $Shape = hearsay.v1.Event.$Properties;
+        }
+
+        interface IKnownWords extends hearsay.v1.KnownWords.$Properties {
+        }
+
+        class KnownWords {
+            constructor(p?: hearsay.v1.KnownWords.$Properties);
+            $unknowns?: Uint8Array[];
+            robot: string;
+            count: number;
+            bitset: Uint8Array;
+            static encode(m: hearsay.v1.KnownWords.$Properties, w?: $protobuf.Writer): $protobuf.Writer;
+            static decode(r: ($protobuf.Reader|Uint8Array), l?: number): hearsay.v1.KnownWords & hearsay.v1.KnownWords.$Shape;
+        }
+
+        namespace KnownWords {
+            interface $Properties {
+                robot?: (string|null);
+                count?: (number|null);
+                bitset?: (Uint8Array|null);
+                $unknowns?: Uint8Array[];
+            }
+            type $Shape = hearsay.v1.KnownWords.$Properties;
         }
 
         interface IPassage extends hearsay.v1.Passage.$Properties {

@@ -947,6 +947,7 @@ export const hearsay = $root.hearsay = (() => {
              * @property {Array.<hearsay.v1.Passage.$Properties>|null} [passages] Event passages
              * @property {number|null} [robotsStarted] Event robotsStarted
              * @property {number|null} [robotsComplete] Event robotsComplete
+             * @property {hearsay.v1.KnownWords.$Properties|null} [knownWords] Event knownWords
              * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
              */
 
@@ -1151,6 +1152,14 @@ export const hearsay = $root.hearsay = (() => {
             Event.prototype.robotsComplete = 0;
 
             /**
+             * Event knownWords.
+             * @member {hearsay.v1.KnownWords.$Properties|null|undefined} knownWords
+             * @memberof hearsay.v1.Event
+             * @instance
+             */
+            Event.prototype.knownWords = null;
+
+            /**
              * Encodes the specified Event message. Does not implicitly {@link hearsay.v1.Event.verify|verify} messages.
              * @function encode
              * @memberof hearsay.v1.Event
@@ -1216,6 +1225,8 @@ export const hearsay = $root.hearsay = (() => {
                     w.uint32(/* id 21, wireType 0 =*/168).uint32(m.robotsStarted);
                 if (m.robotsComplete != null && $Object.hasOwnProperty.call(m, "robotsComplete") && m.robotsComplete !== 0)
                     w.uint32(/* id 22, wireType 0 =*/176).uint32(m.robotsComplete);
+                if (m.knownWords != null && $Object.hasOwnProperty.call(m, "knownWords"))
+                    $root.hearsay.v1.KnownWords.encode(m.knownWords, w.uint32(/* id 23, wireType 2 =*/186).fork(), q + 1).ldelim();
                 if (m.$unknowns != null && $Object.hasOwnProperty.call(m, "$unknowns"))
                     for (var i = 0; i < m.$unknowns.length; ++i)
                         w.raw(m.$unknowns[i]);
@@ -1439,6 +1450,12 @@ export const hearsay = $root.hearsay = (() => {
                                 delete m.robotsComplete;
                             continue;
                         }
+                    case 23: {
+                            if (u !== 2)
+                                break;
+                            m.knownWords = $root.hearsay.v1.KnownWords.decode(r, r.size(), $undefined, q + 1, m.knownWords);
+                            continue;
+                        }
                     }
                     r.skipType(u, q, t);
                     if (!r.discardUnknown) {
@@ -1457,6 +1474,182 @@ export const hearsay = $root.hearsay = (() => {
             };
 
             return Event;
+        })();
+
+        v1.KnownWords = (function() {
+
+            /**
+             * Properties of a KnownWords.
+             * @typedef {Object} hearsay.v1.KnownWords.$Properties
+             * @property {string|null} [robot] KnownWords robot
+             * @property {number|null} [count] KnownWords count
+             * @property {Uint8Array|null} [bitset] KnownWords bitset
+             * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
+             */
+
+            /**
+             * Properties of a KnownWords.
+             * @memberof hearsay.v1
+             * @interface IKnownWords
+             * @augments hearsay.v1.KnownWords.$Properties
+             * @deprecated Use hearsay.v1.KnownWords.$Properties instead.
+             */
+
+            /**
+             * Shape of a KnownWords.
+             * @typedef {hearsay.v1.KnownWords.$Properties} hearsay.v1.KnownWords.$Shape
+             */
+
+            /**
+             * Constructs a new KnownWords.
+             * @memberof hearsay.v1
+             * @classdesc Represents a KnownWords.
+             * @constructor
+             * @param {hearsay.v1.KnownWords.$Properties=} [p] Properties to set
+             * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
+             */
+            const KnownWords = function (p) {
+                if (p)
+                    for (var ks = $Object.keys(p), i = 0; i < ks.length; ++i)
+                        if (p[ks[i]] != null && ks[i] !== "__proto__")
+                            this[ks[i]] = p[ks[i]];
+            };
+
+            /**
+             * KnownWords robot.
+             * @member {string} robot
+             * @memberof hearsay.v1.KnownWords
+             * @instance
+             */
+            KnownWords.prototype.robot = "";
+
+            /**
+             * KnownWords count.
+             * @member {number} count
+             * @memberof hearsay.v1.KnownWords
+             * @instance
+             */
+            KnownWords.prototype.count = 0;
+
+            /**
+             * KnownWords bitset.
+             * @member {Uint8Array} bitset
+             * @memberof hearsay.v1.KnownWords
+             * @instance
+             */
+            KnownWords.prototype.bitset = $util.newBuffer([]);
+
+            /**
+             * Encodes the specified KnownWords message. Does not implicitly {@link hearsay.v1.KnownWords.verify|verify} messages.
+             * @function encode
+             * @memberof hearsay.v1.KnownWords
+             * @static
+             * @param {hearsay.v1.KnownWords.$Properties} m KnownWords message or plain object to encode
+             * @param {$protobuf.Writer} [w] Writer to encode to
+             * @returns {$protobuf.Writer} Writer
+             */
+            KnownWords.encode = function (m, w, q) {
+                if (!w)
+                    w = $Writer.create();
+                if (q === $undefined)
+                    q = 0;
+                if (q > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                if (m.robot != null && $Object.hasOwnProperty.call(m, "robot") && m.robot !== "")
+                    w.uint32(/* id 1, wireType 2 =*/10).string(m.robot);
+                if (m.count != null && $Object.hasOwnProperty.call(m, "count") && m.count !== 0)
+                    w.uint32(/* id 2, wireType 0 =*/16).uint32(m.count);
+                if (m.bitset != null && $Object.hasOwnProperty.call(m, "bitset") && m.bitset.length)
+                    w.uint32(/* id 3, wireType 2 =*/26).bytes(m.bitset);
+                if (m.$unknowns != null && $Object.hasOwnProperty.call(m, "$unknowns"))
+                    for (var i = 0; i < m.$unknowns.length; ++i)
+                        w.raw(m.$unknowns[i]);
+                return w;
+            };
+
+            /**
+             * Decodes a KnownWords message from the specified reader or buffer.
+             * @function decode
+             * @memberof hearsay.v1.KnownWords
+             * @static
+             * @param {$protobuf.Reader|Uint8Array} r Reader or buffer to decode from
+             * @param {number} [l] Message length if known beforehand
+             * @returns {hearsay.v1.KnownWords & hearsay.v1.KnownWords.$Shape} KnownWords
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            KnownWords.decode = function (r, l, z, q, g) {
+                if (!(r instanceof $Reader))
+                    r = $Reader.create(r);
+                if (q === $undefined)
+                    q = 0;
+                if (q > $Reader.recursionLimit)
+                    throw $Error("max depth exceeded");
+                var c, m, v;
+                if (l === $undefined)
+                    c = r.len;
+                else {
+                    c = r.pos + l;
+                    if (c > r.len)
+                        throw $RangeError("index out of range");
+                    l = r.len;
+                    r.len = c;
+                }
+                m = g || new $root.hearsay.v1.KnownWords();
+                while (r.pos < c) {
+                    var s = r.pos;
+                    var t = r.tag();
+                    if (t === z) {
+                        z = $undefined;
+                        break;
+                    }
+                    var u = t & 7;
+                    switch (t >>>= 3) {
+                    case 1: {
+                            if (u !== 2)
+                                break;
+                            if ((v = r.stringVerify()).length)
+                                m.robot = v;
+                            else
+                                delete m.robot;
+                            continue;
+                        }
+                    case 2: {
+                            if (u !== 0)
+                                break;
+                            if (v = r.uint32())
+                                m.count = v;
+                            else
+                                delete m.count;
+                            continue;
+                        }
+                    case 3: {
+                            if (u !== 2)
+                                break;
+                            if ((v = r.bytes()).length)
+                                m.bitset = v;
+                            else
+                                delete m.bitset;
+                            continue;
+                        }
+                    }
+                    r.skipType(u, q, t);
+                    if (!r.discardUnknown) {
+                        $util.makeProp(m, "$unknowns", false);
+                        (m.$unknowns || (m.$unknowns = [])).push(r.raw(s, r.pos));
+                    }
+                }
+                if (l !== $undefined) {
+                    if (r.pos !== c)
+                        throw $RangeError("index out of range");
+                    r.len = l;
+                }
+                if (z !== $undefined)
+                    throw $Error("missing end group");
+                return m;
+            };
+
+            return KnownWords;
         })();
 
         v1.Passage = (function() {

@@ -34,7 +34,9 @@ export async function activatePlan(
     version,
     seed: run.config.seed,
     robots: robotsInOrder(slotNames(run.config.robots), membersOf(group)),
-    startedAtMs: run.startedAtMs,
+    get startedAtMs() {
+      return run.startedAtMs;
+    },
     redis: store.redis,
     keys: store.keys,
     fired: (rule, count) => {

@@ -15,6 +15,10 @@ import {
 import { appendEvents } from "../redis/event_stream.ts";
 import { groupSize } from "../redis/robot_groups.ts";
 import type { RunStore } from "../redis/run_store.ts";
+import type { Bitset } from "../secret/bitset.ts";
+
+/** Number of leading words whose positions are reported. No view has room for more. */
+export const REPORTED_WORDS_MAX = 1024;
 
 /** Maximum number of events buffered while Redis is unavailable. The oldest are dropped first. */
 const BUFFERED_EVENTS_MAX = 5000;
@@ -43,6 +47,12 @@ export interface GroupProgress {
   readonly robotsComplete: number;
 }
 
+/** A running robot and the indexes of the words that it knows. */
+export interface RobotKnowledge {
+  readonly robot: RobotId;
+  readonly known: Bitset;
+}
+
 /** The reporter of one robot. */
 export type RobotReporter = Pick<EventReporter, "record" | "send">;
 
@@ -50,6 +60,7 @@ export class EventReporter extends EventBuffer {
   readonly #store: Pick<RunStore, "redis" | "keys">;
   readonly #aggregates: boolean;
   #progress: (() => GroupProgress) | undefined;
+  #knowledge: (() => RobotKnowledge | undefined) | undefined;
   #crashEvents = 0;
   #sending: Promise<void> = Promise.resolve();
 
@@ -67,6 +78,11 @@ export class EventReporter extends EventBuffer {
   /** Sets the source of the progress that aggregated events carry. */
   trackProgress(progress: () => GroupProgress): void {
     if (this.#aggregates) this.#progress = progress;
+  }
+
+  /** Sets the source of the `knownWords` field, which is read once per batch. */
+  trackKnowledge(knowledge: () => RobotKnowledge | undefined): void {
+    this.#knowledge = knowledge;
   }
 
   /** Returns a reporter whose rare events, such as `winner`, name the robot instead of the group. */
@@ -100,6 +116,16 @@ export class EventReporter extends EventBuffer {
     const events = super.drain();
     const progress = this.#progress?.();
     for (const event of events) if (PROGRESS_KINDS.has(event.kind)) Object.assign(event, progress);
+    const last = events.findLast(({ kind }) => PROGRESS_KINDS.has(kind));
+    const knowledge = last && this.#knowledge?.();
+    if (last && knowledge) {
+      const { robot, known } = knowledge;
+      last.knownWords = {
+        robot,
+        count: known.count,
+        bitset: known.toBytes(REPORTED_WORDS_MAX / 8),
+      };
+    }
     this.#crashEvents = 0;
     return events;
   }

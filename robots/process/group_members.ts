@@ -13,7 +13,7 @@ import { monotonicNowMs } from "../../lib/platform/clock.ts";
 import { membersOf } from "../redis/robot_groups.ts";
 import { secretCodec } from "../secret/codec.ts";
 import type { GroupContext } from "./context.ts";
-import type { GroupProgress } from "./event_reporter.ts";
+import type { GroupProgress, RobotKnowledge } from "./event_reporter.ts";
 import type { GroupNetwork } from "./group_network.ts";
 import type { ControlCommand } from "./host_protocol.ts";
 import type { GroupFaults } from "./injected_faults.ts";
@@ -46,6 +46,9 @@ export class GroupMembers {
   readonly #startTimers: NodeJS.Timeout[] = [];
   #peers = new Roster([]);
   #faults: GroupFaults | undefined;
+  /** Robots with a delayed start, and the delay. It runs only once the run is no longer paused. */
+  readonly #lateStartsMs = new Map<RobotInstance, number>();
+  #isPaused = true;
   #ticking = false;
   #closed = false;
 
@@ -72,22 +75,41 @@ export class GroupMembers {
     return { known, total, robotsStarted, robotsComplete };
   }
 
-  /** Starts the robots. The fault plan may delay a robot's first start. */
+  /** Returns the knowledge of the robot that has run longest, which represents the group. */
+  knowledge(): RobotKnowledge | undefined {
+    const instance = this.#instances.values().find(({ hasStarted }) => hasStarted);
+    return instance && { robot: instance.id, known: instance.replica.known };
+  }
+
+  /**
+   * Starts the robots, which send nothing until {@linkcode unpause} is called. The fault plan may
+   * delay a robot's first start.
+   */
   start(): void {
     for (const instance of this.#instances.values()) {
       const lateMs = instance.context.generation === 1 && instance.faults?.lateStartMs();
-      if (lateMs) this.#startTimers.push(setTimeout(() => instance.start(), lateMs));
+      if (lateMs) this.#lateStartsMs.set(instance, lateMs);
       else instance.start();
     }
+  }
+
+  /** Lets the robots gossip. */
+  unpause(): void {
+    this.#isPaused = false;
+    for (const [instance, lateMs] of this.#lateStartsMs) {
+      this.#startTimers.push(setTimeout(() => instance.start(), lateMs));
+    }
+    this.#lateStartsMs.clear();
   }
 
   /** Restarts the robots that are due and ticks all robots, unless a tick is still in progress. */
   async tick(): Promise<void> {
     if (this.#ticking || this.#closed) return;
-    this.#ticking = true;
     for (const [robot, untilMs] of this.#downUntilMs) {
       if (untilMs <= monotonicNowMs()) void this.#restart(robot);
     }
+    if (this.#isPaused) return;
+    this.#ticking = true;
     const { network } = this.#options;
     await tickRound(this.#instances.values(), () => !this.#closed && network.isCongested);
     // Skip the ticks that piled up while the process was busy. They arrive in the same turn.

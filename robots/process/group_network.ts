@@ -13,6 +13,7 @@ import {
 } from "../../lib/faults/faulty_transport.ts";
 import type { FaultPlan } from "../../lib/faults/plan.ts";
 import type { RedisClient } from "../redis/client.ts";
+import { REAL_TIME } from "../../lib/platform/clock.ts";
 import { groupOf, groupSize } from "../redis/robot_groups.ts";
 import { RedisStreamsTransport } from "../transport/redis_streams.ts";
 import type { MessageSource, Transport, TransportHandlers } from "../../lib/transport/transport.ts";
@@ -38,7 +39,7 @@ export class GroupNetwork {
   /** @param blocking A dedicated client for reading the inbox. */
   constructor(context: GroupContext, blocking: RedisClient) {
     const { store, group, generation } = context;
-    const { config, startedAtMs } = context.run;
+    const { config } = context.run;
     this.#context = context;
     this.#streams = new RedisStreamsTransport({
       self: group,
@@ -52,7 +53,9 @@ export class GroupNetwork {
       inner: this.#streams,
       seed: `${config.seed}:${generation}`,
       sharedSeed: config.seed,
-      startedAtMs,
+      // Read the start time on each use, because it moves when a paused run starts.
+      timers: { ...REAL_TIME, nowMs: () => REAL_TIME.nowMs() - context.run.startedAtMs },
+      startedAtMs: 0,
       heldMessagesMax: Math.max(HELD_MESSAGES_MAX, HELD_MESSAGES_PER_ROBOT * groupSize(group)),
       onFault: (fault) => this.#recordFault(fault),
       // Other components apply the process and store rules, and the list of robots arrives later.

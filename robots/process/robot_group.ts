@@ -67,6 +67,7 @@ export class RobotGroup {
   #activePlan: ActivePlan;
   #slots: readonly RobotId[] | undefined;
   #polling = false;
+  #isPaused: boolean;
   #lastContactMs = monotonicNowMs();
 
   /** Resolves when the group has ended. The caller must still call `close()`. */
@@ -82,6 +83,7 @@ export class RobotGroup {
     this.#context = context;
     this.#host = host;
     this.#stored = stored;
+    this.#isPaused = context.run.isPaused === true;
     this.#activePlan = activePlan;
     this.#network = new GroupNetwork(context, blocking);
     this.#network.setPlan(activePlan.plan);
@@ -104,6 +106,7 @@ export class RobotGroup {
       onFailure: fail,
     });
     context.reporter.trackProgress(() => this.#members.progress());
+    context.reporter.trackKnowledge(() => this.#members.knowledge());
   }
 
   /**
@@ -136,6 +139,7 @@ export class RobotGroup {
     const { ticks, gossipMs } = run.config;
     const report = (): void => void reporter.send().catch(() => {});
     this.#members.start();
+    if (!this.#isPaused) this.#members.unpause();
     // Report a late start now, because the process may be killed while its robots wait.
     report();
     await this.#poll();
@@ -200,7 +204,17 @@ export class RobotGroup {
     if (faultsVersion !== undefined && faultsVersion !== this.#activePlan.version) {
       await this.#reloadPlan();
     }
+    // Check this after the fault plan, so that faults set during the pause apply to the first tick.
+    if (this.#isPaused && !store.isPaused) await this.#unpause();
     await this.#claimant.poll(this.#members.progress().robotsComplete);
+  }
+
+  /** Starts gossiping, and restarts the clock on which the fault plan is scheduled. */
+  async #unpause(): Promise<void> {
+    const { store, run } = this.#context;
+    run.startedAtMs = (await store.describe())?.startedAtMs ?? monotonicNowMs();
+    this.#isPaused = false;
+    this.#members.unpause();
   }
 
   #setSlots(slots: readonly RobotId[]): void {

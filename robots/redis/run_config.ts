@@ -22,6 +22,8 @@ export interface RunConfig {
   readonly robotsPerProcess?: number | undefined;
   /** Whether claims wait until all initial robots have the whole secret. @default false */
   readonly waitForAll?: boolean | undefined;
+  /** Whether the robots wait for `RunStore.unpause` before they gossip. @default false */
+  readonly startsPaused?: boolean | undefined;
   readonly copies: number;
   readonly gossipMs: number;
   readonly quietMs: number;

@@ -68,10 +68,12 @@ export interface RunDescription {
   readonly config: RunConfig;
   readonly state: RunState;
   /**
-   * Time at which the secret was fully distributed. Uses the local {@linkcode monotonicNowMs}
-   * clock.
+   * Time at which the secret was fully distributed or, once a paused run has started, at which it
+   * did. Uses the local {@linkcode monotonicNowMs} clock.
    */
-  readonly startedAtMs: number;
+  startedAtMs: number;
+  /** Whether the run is waiting for {@linkcode RunStore.unpause}. @default false */
+  readonly isPaused?: boolean;
   /**
    * Random ID that changes whenever the run is restored after data loss; see
    * {@linkcode PolledRunState}.
@@ -98,11 +100,19 @@ export class RunStore {
   #layout: KeyPlacement | undefined;
   /** The latest result of `slots()`, and the epoch and roster size at which it was read. */
   #polledSlots: { readonly version: string; readonly slots: readonly RobotId[] } | undefined;
+  #startsPaused = false;
+  /** The run's `unpausedAtMs` field. It is remembered, so that data loss cannot pause the run. */
+  #unpausedAtMs: string | undefined;
 
   constructor(redis: RedisClient, run: RunName) {
     this.redis = redis;
     this.run = run;
     this.keys = runKeys(run, redis);
+  }
+
+  /** Whether the run was still paused when this store last described or polled it. */
+  get isPaused(): boolean {
+    return this.#startsPaused && this.#unpausedAtMs === undefined;
   }
 
   /** Creates the run. Returns `false` if the name is in use. */
@@ -117,7 +127,14 @@ export class RunStore {
       .hsetnx(this.keys.run, "id", id);
     const [created] = await execAll(steps);
     if (created === 1) [this.#id, this.#epoch, this.#layout] = [id, epoch, config];
+    this.#startsPaused = config.startsPaused === true;
     return created === 1;
+  }
+
+  /** Lets the robots of a run that started paused gossip, and restarts its clock. Idempotent. */
+  async unpause(): Promise<void> {
+    const offsetMs = await fetchRedisOffsetMs(primaryOf(this.redis, this.keys.run));
+    await this.redis.hsetnx(this.keys.run, "unpausedAtMs", monotonicNowMs() - offsetMs);
   }
 
   /**
@@ -134,23 +151,27 @@ export class RunStore {
 
   /** Reads the run's configuration and state. Returns `undefined` if the run does not exist. */
   async describe(): Promise<RunDescription | undefined> {
-    const fields = ["config", "state", "startedAtMs", "epoch", "id"] as const;
+    const fields = ["config", "state", "startedAtMs", "epoch", "id", "unpausedAtMs"] as const;
     const sentAtMs = monotonicNowMs();
     const steps = this.redis
       .pipeline()
       .time()
       .hmget(this.keys.run, ...fields);
     const [time, values] = await execAll(steps);
-    const [config, state, startedAtMs, epoch, id] = values as (string | null)[];
+    const [config, state, openedAtMs, epoch, id, unpausedAtMs] = values as (string | null)[];
     if (!config) return undefined;
     this.#epoch ??= epoch ?? undefined;
     const offsetMs = redisOffsetMs(time as string[], sentAtMs);
     const decoded = decodeRunConfig(config);
     this.#layout ??= decoded;
+    this.#startsPaused = decoded.startsPaused === true;
+    this.#unpausedAtMs ??= unpausedAtMs ?? undefined;
+    const startedAtMs = this.#unpausedAtMs ?? openedAtMs;
     return {
       config: decoded,
       state: this.#stateOf(state, id) ?? "running",
       startedAtMs: startedAtMs ? Number(startedAtMs) + offsetMs : 0,
+      ...(this.isPaused && { isPaused: true }),
       epoch: epoch ?? undefined,
     };
   }
@@ -190,6 +211,7 @@ export class RunStore {
     const pipeline = this.redis.pipeline();
     pipeline.hsetnx(this.keys.run, "config", encodeRunConfig(run.config));
     pipeline.hsetnx(this.keys.run, "startedAtMs", run.startedAtMs - offsetMs);
+    if (this.#unpausedAtMs) pipeline.hsetnx(this.keys.run, "unpausedAtMs", this.#unpausedAtMs);
     for (const fields of shareBatches(shares)) {
       pipeline.eval(HSETNX_MANY_SCRIPT, 1, this.keys.shares, ...fields);
     }
@@ -339,11 +361,12 @@ export class RunStore {
     const [run, faultsVersion, rosterSize] = await execAll(
       this.redis
         .pipeline()
-        .hmget(this.keys.run, "state", "epoch", "id")
+        .hmget(this.keys.run, "state", "epoch", "id", "unpausedAtMs")
         .hget(this.keys.faults, "version")
         .hlen(this.keys.roster),
     );
-    const [state, epoch, id] = run as (string | null)[];
+    const [state, epoch, id, unpausedAtMs] = run as (string | null)[];
+    this.#unpausedAtMs ??= unpausedAtMs ?? undefined;
     const slots = await this.#slotsAt([epoch, rosterSize].join());
     return {
       state: this.#stateOf(state ?? null, id ?? null),

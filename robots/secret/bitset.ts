@@ -194,9 +194,11 @@ export class Bitset {
   /**
    * Encodes the set. Index i is bit i % 8 of byte i / 8, least significant bit first. Trailing zero
    * bytes are omitted.
+   *
+   * @param bytesMax Maximum length of the result. Indexes that do not fit are left out.
    */
-  toBytes(): Uint8Array {
-    const bytes = new Uint8Array(Math.ceil(this.size / 8));
+  toBytes(bytesMax = Infinity): Uint8Array {
+    const bytes = new Uint8Array(Math.min(bytesMax, Math.ceil(this.size / 8)));
     for (let i = 0; i < bytes.length; i++) {
       bytes[i] = this.#word(i >>> 2) >>> ((i & 3) * 8);
     }

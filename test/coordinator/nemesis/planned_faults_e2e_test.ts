@@ -28,10 +28,11 @@ async function fixture(...rules: Rule[]) {
   const { config } = (await store.describe())!;
   const commands: ControlCommand[] = [];
   const deletedShares: RobotId[] = [];
+  const startedAtMs = monotonicNowMs();
   const nemesis = new FaultNemesis({
     store,
     config,
-    startedAtMs: monotonicNowMs(),
+    elapsedMs: () => monotonicNowMs() - startedAtMs,
     executeLocally: (command) => commands.push(command) > 0,
     onShareDeleted: (robot) => void deletedShares.push(robot),
     logger: makeLogger("silent"),

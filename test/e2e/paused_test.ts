@@ -1,0 +1,41 @@
+/** Tests that the robots of a run that starts paused send nothing until it is unpaused. */
+import { expect, test } from "vitest";
+
+import type { HearsayEvent } from "../../lib/events.ts";
+import { EventReader } from "../../robots/redis/event_stream.ts";
+import { sleep } from "../../lib/platform/deadline.ts";
+import { makeRun, openStore } from "../cli/fixture.ts";
+import { eventually } from "../support/eventually.ts";
+import { startHearsay, tempDirectory } from "../support/hearsay.ts";
+import { redisUrl } from "../support/redis.ts";
+import { cases } from "../support/runs.ts";
+
+test.for(cases(["bullmq"] as const, ["timer"] as const))(
+  "with %s ticks, robots stay paused through data loss, and then report the words they know",
+  async (ticks) => {
+    const { run, store } = await makeRun({ config: { startsPaused: true, ticks } });
+    const location = [run, "--dir", tempDirectory(), "--redis", redisUrl];
+    const robots = [1, 2].map(() => startHearsay(["robot", ...location]));
+    const reader = new EventReader((await openStore(run)).redis, store.keys);
+    const events: HearsayEvent[] = [];
+    const read = async (kind: string): Promise<HearsayEvent[]> => {
+      events.push(...(await reader.read(50)));
+      return events.filter((event) => event.kind === kind);
+    };
+    const bitsOf = (robot: string): number | undefined =>
+      events.findLast(({ knownWords }) => knownWords?.robot === robot)?.knownWords?.bitset?.[0];
+
+    await eventually(async () => (await read("started")).length === 2);
+    await store.redis.del(store.keys.run);
+    await eventually(async () => (await store.describe())?.isPaused === true);
+    // Ten gossip periods are enough for robots that ignore the pause to send something.
+    await sleep(500);
+    expect(await read("sent")).toEqual([]);
+    expect([bitsOf("r1"), bitsOf("r2")]).toEqual([0b01010101, 0b10101010]);
+
+    await store.unpause();
+    await Promise.all(robots.map(({ finished }) => finished));
+    expect(await read("written")).toHaveLength(1);
+    expect([bitsOf("r1"), bitsOf("r2")]).toEqual([0xff, 0xff]);
+  },
+);
