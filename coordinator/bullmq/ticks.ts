@@ -1,9 +1,12 @@
 /**
- * Schedules gossip ticks as BullMQ jobs. Each process has one job scheduler for all of its robots.
+ * Schedules gossip ticks as BullMQ jobs. Each host has one job scheduler for all of its robots.
  *
- * Ticks can stop for two reasons: Redis loses the scheduler along with its data, or a blocking read
- * hangs after a reconnect. When that happens, a watchdog recreates the scheduler. If that does not
- * help, the watchdog also replaces the BullMQ clients.
+ * A job takes up to three round trips, so a distant Redis delivers fewer jobs than the gossip period
+ * requires. Each job therefore starts one round for every period since the previous job.
+ *
+ * When jobs stop arriving, a watchdog asks Redis why. A paused queue is left alone. Otherwise, Redis
+ * has lost the scheduler or a blocking read hangs, so the watchdog replaces the scheduler and its
+ * clients. A local timer keeps the robots gossiping until the next job, and its use is reported.
  *
  * @module
  */
@@ -23,10 +26,16 @@ const WATCHDOG_INTERVAL_MS = 200;
 /** How late a tick can be before the watchdog assumes that the job scheduler is gone. */
 const OVERDUE_THRESHOLD_MS = 600;
 
-/**
- * Maximum backoff multiplier between attempts to recreate the scheduler. Without backoff, each
- * attempt on a busy machine would interrupt the previous one.
- */
+/** Sequential round trips that BullMQ needs to complete one job and fetch the next. */
+const ROUND_TRIPS_PER_JOB = 3;
+
+/** How long Redis may take to say whether the queue is paused. */
+const PROBE_TIMEOUT_MS = 2000;
+
+/** Time allowed for connecting and creating the scheduler, which takes about ten round trips. */
+const SCHEDULE_TIMEOUT_MS = 5000;
+
+/** Maximum backoff multiplier between repairs, in case they do not help. */
 const BACKOFF_FACTOR_MAX = 10;
 
 /** Timeout for closing a client, which can hang while Redis is unavailable. */
@@ -42,11 +51,8 @@ export interface TicksOptions {
   readonly redisUrl: string;
   /** Called on each tick. `dueAtMs` is the scheduled time, according to the local clock. */
   readonly onTick: (dueAtMs: number) => void;
-  /**
-   * Called when a tick is overdue, which typically happens on a busy machine. The callback lets the
-   * process keep gossiping in the meantime.
-   */
-  readonly onLate?: () => void;
+  /** Called with a sentence for the user when the queue is paused or the local timer takes over. */
+  readonly onWarning: (warning: string) => void;
   readonly logger: Logger;
 }
 
@@ -59,26 +65,32 @@ interface TickClients {
 
 export class Ticks {
   readonly #options: TicksOptions;
-  readonly #lateMs: number;
   #clients: TickClients | undefined;
   #watchdog: NodeJS.Timeout | undefined;
+  #fallback: NodeJS.Timeout | undefined;
+  /** Starts the further rounds of the latest job. */
+  #catchUp: NodeJS.Timeout | undefined;
+  /** Scheduled time of the latest job, or `undefined` after an interruption. */
+  #lastDueAtMs: number | undefined;
   #lastTickMs = 0;
-  #lastRepairMs = 0;
-  #lastLateMs = 0;
+  #roundTripMs = 0;
+  #nextRepairMs = 0;
   #repairs = 0;
+  /** Whether the watchdog is waiting for Redis. */
+  #isBusy = true;
+  #isPaused = false;
   #closed = false;
 
   constructor(options: TicksOptions) {
     this.#options = options;
-    this.#lateMs = options.everyMs + OVERDUE_THRESHOLD_MS;
   }
 
+  /** Starts the scheduler. Never rejects: if Redis is unavailable, the watchdog tries again. */
   async start(): Promise<void> {
+    this.#watchdog = setInterval(() => void this.#checkOverdue(), WATCHDOG_INTERVAL_MS);
+    await this.#replaceClients();
     this.#lastTickMs = monotonicNowMs();
-    this.#clients = this.#createClients();
-    this.#watchdog = setInterval(() => this.#checkOverdue(), WATCHDOG_INTERVAL_MS);
-    // Ignore errors: on a slow machine the watchdog may already have replaced these clients.
-    await this.#schedule(this.#clients).catch(() => {});
+    this.#isBusy = false;
   }
 
   /**
@@ -88,7 +100,7 @@ export class Ticks {
   async close(): Promise<void> {
     if (this.#closed) return;
     this.#closed = true;
-    clearInterval(this.#watchdog);
+    for (const timer of [this.#watchdog, this.#fallback, this.#catchUp]) clearInterval(timer);
     const clients = this.#clients;
     if (clients === undefined) return;
     const removed = clients.queue.removeJobScheduler(SCHEDULER);
@@ -102,7 +114,6 @@ export class Ticks {
     const queue = new Queue(name, {
       prefix,
       connection: redis,
-      skipMetasUpdate: true,
       streams: { events: { maxLen: 10 } },
     });
     const worker = new Worker(name, async (job) => this.#tick(dueTimeMs(job)), {
@@ -131,44 +142,104 @@ export class Ticks {
     );
   }
 
+  /** The time without a job after which the watchdog intervenes. */
+  get #lateMs(): number {
+    return this.#options.everyMs + OVERDUE_THRESHOLD_MS + ROUND_TRIPS_PER_JOB * this.#roundTripMs;
+  }
+
   #tick(dueAtMs: number): void {
     if (this.#closed) return;
+    const { everyMs, onTick } = this.#options;
+    const gapMs = Math.min(dueAtMs - (this.#lastDueAtMs ?? dueAtMs), this.#lateMs);
+    this.#resetWatchdog();
+    this.#lastDueAtMs = dueAtMs;
+    this.#isPaused = false;
+    onTick(dueAtMs);
+    clearInterval(this.#catchUp);
+    let roundsLeft = Math.round(gapMs / everyMs) - 1;
+    if (roundsLeft <= 0) return;
+    this.#catchUp = setInterval(() => {
+      if (--roundsLeft === 0) clearInterval(this.#catchUp);
+      onTick(Date.now());
+    }, everyMs);
+  }
+
+  #resetWatchdog(): void {
+    clearInterval(this.#fallback);
+    this.#fallback = this.#lastDueAtMs = undefined;
     this.#lastTickMs = monotonicNowMs();
     this.#repairs = 0;
-    this.#options.onTick(dueAtMs);
   }
 
-  #checkOverdue(): void {
-    const nowMs = monotonicNowMs();
-    if (nowMs - this.#lastTickMs < this.#lateMs) return;
-    if (nowMs - this.#lastLateMs >= this.#options.everyMs) {
-      this.#lastLateMs = nowMs;
-      this.#options.onLate?.();
-    }
-    const backoffFactor = Math.min(Math.max(1, this.#repairs - 1), BACKOFF_FACTOR_MAX);
-    if (nowMs - this.#lastRepairMs < this.#lateMs * backoffFactor) return;
-    this.#lastRepairMs = nowMs;
-    this.#repairs += 1;
-    void this.#repair(this.#repairs);
+  #isOverdue(): boolean {
+    return !this.#closed && monotonicNowMs() - this.#lastTickMs >= this.#lateMs;
   }
 
-  async #repair(attempt: number): Promise<void> {
-    const { logger } = this.#options;
-    logger.warn({
-      event: "ticks-late",
-      lateMs: Math.round(monotonicNowMs() - this.#lastTickMs),
-      attempt,
-    });
-    const previous = this.#clients;
-    if (attempt % 2 === 0 || previous === undefined) {
-      this.#clients = this.#createClients();
-      if (previous !== undefined) void this.#closeClients(previous);
+  async #checkOverdue(): Promise<void> {
+    if (this.#isBusy || !this.#isOverdue()) return;
+    this.#isBusy = true;
+    const isPaused = await this.#probe();
+    // On a busy machine, the job may have been waiting in the socket all along.
+    if (this.#isOverdue()) {
+      if (isPaused) this.#onPaused();
+      // Robots cannot gossip while Redis is unreachable, and the queue might be paused.
+      else if (isPaused === false) this.#startFallback();
+      if (!isPaused && monotonicNowMs() >= this.#nextRepairMs) await this.#repair();
     }
+    this.#isBusy = false;
+  }
+
+  /** Returns whether the queue is paused, or `undefined` if Redis does not answer. */
+  async #probe(): Promise<boolean | undefined> {
+    const sentAtMs = monotonicNowMs();
     try {
-      await withDeadline(this.#schedule(this.#clients!), this.#lateMs, "recreating the scheduler");
+      const probe = this.#clients!.queue.isPaused();
+      const isPaused = await withDeadline(probe, PROBE_TIMEOUT_MS, "checking the tick queue");
+      this.#roundTripMs = Math.min(monotonicNowMs() - sentAtMs, OVERDUE_THRESHOLD_MS);
+      return isPaused;
     } catch {
-      // The watchdog will retry.
+      return undefined;
     }
+  }
+
+  #onPaused(): void {
+    const { queue, onWarning } = this.#options;
+    this.#resetWatchdog();
+    if (!this.#isPaused)
+      onWarning(`the tick queue ${queue} is paused; resume it to continue gossip`);
+    this.#isPaused = true;
+  }
+
+  #startFallback(): void {
+    const { queue, everyMs, onTick, onWarning } = this.#options;
+    let isReported = false;
+    this.#lastDueAtMs = undefined;
+    this.#fallback ??= setInterval(() => {
+      if (!isReported) {
+        onWarning(
+          `the tick queue ${queue} is stuck; a local timer drives gossip until it recovers`,
+        );
+      }
+      isReported = true;
+      onTick(Date.now());
+    }, everyMs);
+  }
+
+  async #repair(): Promise<void> {
+    const attempt = ++this.#repairs;
+    const lateMs = Math.round(monotonicNowMs() - this.#lastTickMs);
+    this.#options.logger.warn({ event: "ticks-late", lateMs, attempt });
+    await this.#replaceClients();
+    this.#nextRepairMs = monotonicNowMs() + this.#lateMs * Math.min(attempt, BACKOFF_FACTOR_MAX);
+  }
+
+  /** New clients also restore the queue's limit on events, which Redis loses with its data. */
+  async #replaceClients(): Promise<void> {
+    if (this.#clients !== undefined) void this.#closeClients(this.#clients);
+    this.#clients = this.#createClients();
+    const scheduled = this.#schedule(this.#clients);
+    // If this fails, the watchdog will try again.
+    await withDeadline(scheduled, SCHEDULE_TIMEOUT_MS, "creating the scheduler").catch(() => {});
   }
 
   async #closeClients({ queue, worker, redis }: TickClients): Promise<void> {

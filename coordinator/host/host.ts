@@ -109,8 +109,11 @@ export class Host {
       const onTick = (dueAtMs: number): void =>
         this.#relay.spread(this.#robots.children, dueAtMs, everyMs);
       const queue = this.#store.keys.ticks(this.#id);
-      const onLate = (): void => onTick(Date.now());
-      this.#ticks = new Ticks({ ...bull, queue, everyMs, onTick, onLate });
+      const onWarning = (warning: string): void => {
+        logger.warn({ event: "ticks-warning", warning });
+        this.#report("", 0, "hindered", `warning: ${warning}`).catch(() => {});
+      };
+      this.#ticks = new Ticks({ ...bull, queue, everyMs, onTick, onWarning });
       // Do not await this call, because BullMQ blocks during a Redis outage. If it fails, the
       // watchdog restarts the ticks.
       this.#ticks.start().catch(() => {});
@@ -347,9 +350,9 @@ export class Host {
   }
 
   async #report(
-    robot: RobotId,
+    robot: RobotId | "",
     generation: number,
-    kind: "died" | "restarted" | "faulted",
+    kind: "died" | "restarted" | "faulted" | "hindered",
     reason = "",
   ): Promise<void> {
     const host = this.#options.name;

@@ -115,7 +115,7 @@ export class StandaloneRobot {
         everyMs: gossipMs,
         redisUrl,
         onTick: () => group.tick(),
-        onLate: () => group.tick(),
+        onWarning: (warning) => logger.warn({ event: "ticks-warning", warning }),
         logger,
       });
       // Do not wait for the tick scheduler to start. On a busy machine, that can take longer than

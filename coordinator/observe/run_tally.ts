@@ -141,7 +141,8 @@ export class RunTally {
   }
 
   apply(event: HearsayEvent): void {
-    if (event.kind === "planned" || this.#isDuplicate(event)) return;
+    // Plan changes and the warnings of hosts concern no robot.
+    if (event.robot === "" || this.#isDuplicate(event)) return;
     const count = event.count ?? 1;
     const slot = groupOf(this.#layout, event.robot);
     const robot = this.robots.get(slot) ?? this.#addProcess(slot);

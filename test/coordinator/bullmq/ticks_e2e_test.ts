@@ -3,6 +3,10 @@
  *
  * @module
  */
+import { once } from "node:events";
+import { type AddressInfo, createConnection, createServer } from "node:net";
+import { setTimeout as sleep } from "node:timers/promises";
+import { Queue } from "bullmq";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { close, connect, whenReady } from "../../../robots/redis/connect.ts";
 import { runKeys } from "../../../robots/redis/keys.ts";
@@ -14,17 +18,19 @@ import { freshRun, redisUrl, startRedis } from "../../support/redis.ts";
 async function fixture(everyMs: number, url = redisUrl) {
   const prefix = runKeys(freshRun()).bull;
   const dueTimes: number[] = [];
+  const warnings: string[] = [];
   const ticks = new Ticks({
     prefix,
     queue: "ticks-test",
     everyMs,
     redisUrl: url,
     onTick: (dueAtMs) => void dueTimes.push(dueAtMs),
+    onWarning: (warning) => void warnings.push(warning),
     logger: makeLogger("silent"),
   });
   onTestFinished(() => ticks.close());
   await ticks.start();
-  return { prefix, dueTimes, ticks };
+  return { prefix, dueTimes, warnings, ticks };
 }
 
 async function admin(url = redisUrl) {
@@ -42,7 +48,7 @@ async function msUntilResumed(dueTimes: readonly number[], beforeMs: number): Pr
   return performance.now() - beforeMs;
 }
 
-test("emits ticks at the configured interval, ordered by scheduled time", async () => {
+test("emits ticks at the configured interval, with their scheduled time", async () => {
   const { dueTimes } = await fixture(50);
   await eventually(() => dueTimes.length > 0);
   const beforeMs = performance.now();
@@ -51,10 +57,7 @@ test("emits ticks at the configured interval, ordered by scheduled time", async 
   const tookMs = performance.now() - beforeMs;
   expect(tookMs).toBeGreaterThan(1600);
   expect(tookMs).toBeLessThan(BOUNDED_MS);
-  for (const [i, dueAtMs] of dueTimes.entries()) {
-    expect(Math.abs(dueAtMs - Date.now())).toBeLessThan(60_000);
-    expect(dueAtMs, "in order").toBeGreaterThan(dueTimes[i - 1] ?? 0);
-  }
+  for (const dueAtMs of dueTimes) expect(Math.abs(dueAtMs - Date.now())).toBeLessThan(60_000);
 });
 
 test("resumes ticking after its Redis keys are deleted", async () => {
@@ -120,6 +123,7 @@ test("tick queues in the same run have independent intervals", async () => {
         everyMs,
         redisUrl,
         onTick: () => (counts[i]! += 1),
+        onWarning: () => {},
         logger: makeLogger("silent"),
       }),
   );
@@ -129,24 +133,71 @@ test("tick queues in the same run have independent intervals", async () => {
   expect(counts[1]).toBeLessThan(counts[0]!);
 });
 
-test("calls onLate at most once per interval while Redis is down", async () => {
-  const { url, pid, exited } = await startRedis();
-  process.kill(pid, "SIGKILL");
-  await exited;
-  const lateMs: number[] = [];
-  const ticks = new Ticks({
-    prefix: runKeys(freshRun()).bull,
-    queue: "ticks-test",
-    everyMs: 500,
-    redisUrl: url,
-    onTick: () => {},
-    onLate: () => void lateMs.push(performance.now()),
-    logger: makeLogger("silent"),
-  });
-  onTestFinished(() => ticks.close());
-  ticks.start().catch(() => {});
-  await eventually(() => lateMs.length >= 3);
-  expect(lateMs[2]! - lateMs[0]!).toBeGreaterThan(900);
+function openQueue(prefix: string): Queue {
+  const connection = connect(redisUrl, { role: "bullmq" });
+  const queue = new Queue("ticks-test", { prefix, connection, skipMetasUpdate: true });
+  onTestFinished(() => queue.close().then(() => close(connection)));
+  return queue;
+}
+
+test("pausing the queue stops the ticks until it is resumed, and is reported once", async () => {
+  const { prefix, dueTimes, warnings } = await fixture(20);
+  const queue = openQueue(prefix);
+  await eventually(() => dueTimes.length > 0);
+  await queue.pause();
+  await eventually(() => warnings.some((warning) => warning.includes("ticks-test is paused")));
+  const [ticked, warned] = [dueTimes.length, warnings.length];
+  // This is long enough for the watchdog to find the next tick overdue again.
+  await sleep(1200);
+  expect([dueTimes.length, warnings.length]).toEqual([ticked, warned]);
+  await queue.resume();
+  await eventually(() => dueTimes.length > ticked + 3);
+});
+
+test("a local timer replaces a stuck queue, is reported, and stops if the queue is paused", async () => {
+  const { prefix, dueTimes, warnings } = await fixture(20);
+  const queue = openQueue(prefix);
+  await queue.setGlobalRateLimit(1, 600_000);
+  await eventually(() => warnings.some((warning) => warning.includes("a local timer")));
+  await msUntilResumed(dueTimes, 0);
+  await queue.pause();
+  await eventually(() => warnings.at(-1)!.includes("is paused"));
+  const ticked = dueTimes.length;
+  await sleep(200);
+  expect(dueTimes).toHaveLength(ticked);
+});
+
+test("limits the queue's event stream, also after Redis loses its data", async () => {
+  const { url } = await startRedis();
+  const { prefix } = await fixture(10, url);
+  const redis = await admin(url);
+  const limit = () => redis.hget(`${prefix}:ticks-test:meta`, "opts.maxLenEvents");
+  await eventually(async () => (await limit()) === "10");
+  await redis.flushall();
+  await eventually(async () => (await limit()) === "10");
+});
+
+test("a job from a distant Redis starts the rounds of the jobs that were skipped", async () => {
+  const roundTripMs = 100;
+  const server = await startRedis();
+  const proxy = createServer({ noDelay: true }, (client) => {
+    const upstream = createConnection({ port: server.port, host: "127.0.0.1", noDelay: true });
+    for (const [from, to] of [
+      [client, upstream],
+      [upstream, client],
+    ] as const) {
+      from.on("data", (data) => setTimeout(() => to.write(data), roundTripMs / 2));
+      from.on("error", () => {}).on("close", () => to.destroy());
+    }
+  }).listen(0, "127.0.0.1");
+  onTestFinished(() => void proxy.close());
+  await once(proxy, "listening");
+  const { port } = proxy.address() as AddressInfo;
+  const { prefix, dueTimes } = await fixture(20, `redis://127.0.0.1:${port}`);
+  await eventually(() => dueTimes.length >= 50);
+  // A job takes at least two round trips, which is ten periods.
+  const jobs = Number(await (await admin(server.url)).get(`${prefix}:ticks-test:id`));
+  expect(jobs).toBeLessThan(dueTimes.length / 2);
 });
 
 test("close() does not hang while Redis is down", async () => {
