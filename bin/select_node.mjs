@@ -173,7 +173,7 @@ function link(target) {
     return true;
   }
   if (existsSync(path) && realpathSync(path) === realpathSync(target)) return false;
-  const temporary = `${path}.${process.pid}`;
+  const temporary = `${path}.${Math.random().toString(36).slice(2)}`;
   symlinkSync(target, temporary);
   renameSync(temporary, path);
   return true;

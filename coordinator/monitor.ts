@@ -94,12 +94,15 @@ export class RunMonitor {
    * never reports that it stopped.
    *
    * @param hostClosed Resolves once the local robots have flushed their events and exited.
+   * @param isHostedHere Checks whether a robot's latest process was started by this coordinator.
    */
-  async drainEvents(hostClosed: Promise<void> | undefined): Promise<void> {
+  async drainEvents(
+    hostClosed: Promise<void> | undefined,
+    isHostedHere: (robot: string) => boolean,
+  ): Promise<void> {
     const deadlineMs = monotonicNowMs() + DRAIN_TIMEOUT_MS;
-    const { hostName } = this.#context.options;
     const hasRemoteRobots = (): boolean =>
-      [...this.tally.robots.values()].some((robot) => !robot.stopped && robot.host !== hostName);
+      [...this.tally.robots].some(([robot, { stopped }]) => !stopped && !isHostedHere(robot));
     await hostClosed;
     do {
       const { eventCount } = await this.#poll();

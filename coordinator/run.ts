@@ -5,6 +5,7 @@
  *
  * @module
  */
+import { groupOf } from "../robots/redis/robot_groups.ts";
 import { FailoverWatcher } from "./failover_watcher.ts";
 import { RunMonitor, type Termination } from "./monitor.ts";
 import type { RunOutcome } from "./observe/run_view.ts";
@@ -58,6 +59,9 @@ export class Run {
       report.onEvent(event);
     });
     const failovers = new FailoverWatcher(store, monitor.tally, context.logger);
+    // Host names cannot tell local robots from remote ones, because several machines may share one.
+    const isHostedHere = (robot: string): boolean =>
+      host?.hasStarted(groupOf(config, robot), monitor.tally.processOf(robot)?.generation) ?? false;
     try {
       failovers.start();
       await host?.start();
@@ -69,12 +73,12 @@ export class Run {
       failovers.stop();
       await nemeses.stop();
       await storeInterruption(store, termination);
-      await monitor.drainEvents(host?.close());
+      await monitor.drainEvents(host?.close(), isHostedHere);
       if (termination.state === "won") {
         await reconcileWinner(store, monitor.tally, failovers.isReplicated);
       }
       const { interruption } = termination;
-      return await writeResults(context, report, {
+      return await writeResults(context, report, isHostedHere, {
         tally: monitor.tally,
         endedAtMs,
         deletedClaims: nemeses.deletedClaims,

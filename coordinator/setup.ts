@@ -20,7 +20,7 @@ import type { RunConfig } from "../robots/redis/run_config.ts";
 import { RunStore } from "../robots/redis/run_store.ts";
 import { toStoredRunConfig } from "../robots/redis/stored_json.ts";
 import { redactRedisUrl } from "../robots/redis/url.ts";
-import { StartQueue } from "./bullmq/start_queue.ts";
+import { INITIAL_START, StartQueue } from "./bullmq/start_queue.ts";
 import { Host } from "./host/host.ts";
 import { Nemeses } from "./nemesis/nemesis.ts";
 import { LogFile } from "./observe/log_file.ts";
@@ -162,7 +162,7 @@ export async function enqueueStartJobs({
 }: RunContext): Promise<void> {
   const queue = new StartQueue({ prefix: store.keys.bull, logger, redisUrl });
   try {
-    await queue.ensure(slots);
+    await queue.ensure(slots.map((robot) => ({ robot, reason: INITIAL_START })));
   } catch (error) {
     // This error is not fatal: after a short delay, hosts start any robot that has no lease.
     logger.warn({ event: "start-jobs-failed", error: String(error) });

@@ -40,11 +40,12 @@ export async function storeInterruption(store: RunStore, termination: Terminatio
 export async function writeResults(
   context: RunContext,
   report: RunReport,
+  isHostedHere: (robot: string) => boolean,
   observed: Pick<RunEnding, "tally" | "endedAtMs" | "interruption" | "deletedClaims">,
 ): Promise<RunOutcome> {
   const { options, config, startedAtMs, rules, directory } = context;
   const { tally } = observed;
-  const fileSha256 = await hashWinnerFile(tally, options.hostName);
+  const fileSha256 = await hashWinnerFile(tally, isHostedHere);
   const ending: RunEnding = {
     ...observed,
     run: options.run,
@@ -62,9 +63,9 @@ export async function writeResults(
   const neverFired = rules.filter((rule) => !tally.fired.has(rule));
   await directory.record({ ...runSettings(context), result, problems, fired, neverFired });
   await directory.report(await report.page(result, problems));
-  const hasRemoteRobots = tally.robots
-    .values()
-    .some(({ host }) => host !== "" && host !== options.hostName);
+  const hasRemoteRobots = [...tally.robots].some(
+    ([robot, { generation }]) => generation > 0 && !isHostedHere(robot),
+  );
   return { result, problems, hasRemoteRobots, directory: directory.path, neverFired };
 }
 
@@ -84,14 +85,17 @@ export async function closeRun(context: RunContext): Promise<void> {
 
 /**
  * Returns the SHA-256 of the winner's file. If the file cannot be read, returns "missing" when the
- * winner ran on this machine and `undefined` otherwise.
+ * winner ran on the coordinator's host and `undefined` otherwise.
  */
-async function hashWinnerFile(tally: RunTally, hostName: string): Promise<string | undefined> {
+async function hashWinnerFile(
+  tally: RunTally,
+  isHostedHere: (robot: string) => boolean,
+): Promise<string | undefined> {
   const { written } = tally;
   if (written === undefined) return undefined;
   try {
     return sha256(await readFile(written.path));
   } catch {
-    return written.host === hostName ? "missing" : undefined;
+    return isHostedHere(written.robot) ? "missing" : undefined;
   }
 }

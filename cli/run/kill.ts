@@ -3,7 +3,6 @@
  *
  * @module
  */
-import { hostname } from "node:os";
 import { Argument, type Command } from "commander";
 import type { RobotId } from "../../lib/ids.ts";
 import { pollUntil } from "../../lib/platform/deadline.ts";
@@ -13,7 +12,6 @@ import { LEASE_MS, Leases } from "../../coordinator/host/leases.ts";
 import type { RunStore } from "../../robots/redis/run_store.ts";
 import { hasEnded, type RosterEntry } from "../../robots/redis/run_config.ts";
 import { UserError } from "../../lib/platform/user_error.ts";
-import { isDeadLocalProcess } from "../../coordinator/host/lease_holder.ts";
 import { checkRobotOrGroup } from "../../coordinator/nemesis/change_faults.ts";
 import { commandOnRun, type OpenRun, type RunFlags, withRun } from "./open_run.ts";
 import { jsonOption } from "../shared/shared_options.ts";
@@ -37,6 +35,8 @@ interface Flags extends RunFlags {
 
 interface RobotSnapshot {
   readonly entry: RosterEntry | undefined;
+  /** Generation of the process, which differs from that of a robot that restarted inside it. */
+  readonly processGeneration: number | undefined;
   readonly holder: string | undefined;
 }
 
@@ -112,6 +112,7 @@ async function readSnapshot(store: RunStore, robot: RobotId): Promise<RobotSnaps
   ]);
   return {
     entry: entry && { ...entry, generation: entry.generation + restarts },
+    processGeneration: entry?.generation,
     holder: holders.get(group),
   };
 }
@@ -119,9 +120,7 @@ async function readSnapshot(store: RunStore, robot: RobotId): Promise<RobotSnaps
 /** Returns whether the robot's process has exited since the `before` snapshot was taken. */
 function hasExited(before: RobotSnapshot, { entry, holder }: RobotSnapshot): boolean {
   if (holder === undefined || entry === undefined) return true;
-  if (isDeadLocalProcess(holder, hostname())) return true;
-  const { generation, pid } = before.entry ?? {};
-  return entry.generation !== generation || entry.pid !== pid || entry.state !== "running";
+  return entry.generation !== before.entry?.generation || entry.state !== "running";
 }
 
 function describe(robot: RobotId, before: RobotSnapshot, after: RobotSnapshot): string {
@@ -129,7 +128,7 @@ function describe(robot: RobotId, before: RobotSnapshot, after: RobotSnapshot): 
   const killed = `killed ${robot} (process ${pid} on ${host}, generation ${generation})`;
   const { entry } = after;
   if (entry?.state === "running" && entry.generation !== generation) {
-    const isSameProcess = entry.pid === pid && entry.host === host;
+    const isSameProcess = after.processGeneration === before.processGeneration;
     return `${killed}; restarted ${isSameProcess ? "in" : "as"} process ${entry.pid} on ${entry.host}, generation ${entry.generation}`;
   }
   if (entry?.state === "restarting") return `${killed}; restart pending`;

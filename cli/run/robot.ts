@@ -9,14 +9,13 @@ import { type LogLevel, makeLogger } from "../../lib/platform/logger.ts";
 import { close, connect, whenReady } from "../../robots/redis/connect.ts";
 import type { FoundRedis } from "../../coordinator/redis_server/find.ts";
 import type { RunName } from "../../robots/redis/keys.ts";
-import { Leases } from "../../coordinator/host/leases.ts";
+import { Leases, newHolder } from "../../coordinator/host/leases.ts";
 import { checkRequirements, CONNECTIONS } from "../../coordinator/redis_server/requirements.ts";
 import { RunStore } from "../../robots/redis/run_store.ts";
 import { EXIT_PANIC } from "../../robots/process/host_protocol.ts";
 import type { GroupEnd } from "../../robots/process/robot_group.ts";
 import { hasEnded } from "../../robots/redis/run_config.ts";
 import { UserError } from "../../lib/platform/user_error.ts";
-import { ownHolder } from "../../coordinator/host/lease_holder.ts";
 import { StandaloneRobot } from "../../coordinator/host/standalone_robot.ts";
 import { checkRobotOrGroup } from "../../coordinator/nemesis/change_faults.ts";
 import { commandOnRun, type OpenRun, type RunFlags, unknownRun, withStore } from "./open_run.ts";
@@ -170,12 +169,12 @@ async function runRobot(
     run: store.run,
     connections: CONNECTIONS.robot - 1 + ticks,
   });
-  const holder = ownHolder(hostName);
+  const holder = newHolder(hostName);
   const leases = new Leases(store.redis, store.keys);
   const blocking = connect(redis.url, { role: "blocking", name: "hearsay-inbox" });
   try {
     await whenReady(blocking);
-    const slot = await findSlot({ store, leases, holder, hostName }, flags.robot);
+    const slot = await findSlot({ store, leases, holder }, flags.robot);
     retry.disableRetries();
     const robot = new StandaloneRobot({
       redisUrl: redis.url,

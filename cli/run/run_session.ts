@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { ownHolder } from "../../coordinator/host/lease_holder.ts";
+import { newHolder } from "../../coordinator/host/leases.ts";
 import { printOutcome } from "../../coordinator/observe/outcome.ts";
 import { STOP_REASON } from "../../coordinator/observe/run_result.ts";
 import type { RunWatcher } from "../../coordinator/observe/run_view.ts";
@@ -78,7 +78,7 @@ export class RunSession {
     const logger = makeLogger(options.logLevel, { run: options.run, host: options.hostName });
     const run = new Run({ options, redisUrl, watcher, logger });
     this.#run = run;
-    const holder = ownHolder(options.hostName);
+    const holder = newHolder(options.hostName);
     const name = await NameLease.acquire({ redisUrl, run: options.run, holder, again });
     try {
       await run.prepare(async (directory) => {

@@ -172,12 +172,10 @@ async function replayEvents({ redis, keys }: RunStore, config: RunConfig): Promi
   return { tally, tickedAtMs };
 }
 
-/** Returns the robots that hold no lease, excluding any that a host is about to restart. */
+/** Returns the robots that hold no lease, excluding any that a live host is about to restart. */
 function findUnattendedRobots(robots: readonly RobotStatus[]): RobotId[] {
-  const holders = robots.flatMap(({ holder }) => holder ?? []);
-  const isRestartPending = ({ state, host }: RobotStatus): boolean =>
-    state === "restarting" && holders.some((holder) => holder.startsWith(`${host}/`));
+  const hasLiveHost = robots.some(({ holder }) => holder !== null);
   return robots
-    .filter((status) => status.holder === null && !isRestartPending(status))
+    .filter(({ holder, state }) => holder === null && !(state === "restarting" && hasLiveHost))
     .map(({ robot }) => robot);
 }

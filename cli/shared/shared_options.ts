@@ -29,7 +29,7 @@ export const dirOption = (): Option =>
 export const hostNameOption = (): Option =>
   new Option(
     "--host-name <name>",
-    "name that identifies this machine to the other processes in the run",
+    "label for this machine in status, logs and errors; it need not be unique",
   )
     .argParser(hostName)
     .default(hostname())

@@ -61,7 +61,7 @@ export function runName(text: string): RunName {
 
 /**
  * Validates a host name. The name is used in logs and in process identifiers of the form
- * `<host name>/<process id>`.
+ * `<host name>/<pid>/<token>`.
  */
 export function hostName(text: string): string {
   if (/^[^/\p{Cc}]{1,255}$/u.test(text)) return text;

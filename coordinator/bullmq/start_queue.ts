@@ -40,6 +40,19 @@ const CLOSE_TIMEOUT_MS = 1000;
 /** Timeout for adding jobs. BullMQ itself would wait for Redis forever. */
 const ENQUEUE_TIMEOUT_MS = 3000;
 
+/** Number of completed jobs, and of failed jobs, that stay in Redis for inspection. */
+const HISTORY_JOBS_MAX = 100;
+
+/** The data of a start job. */
+export interface StartRequest {
+  readonly robot: RobotId;
+  /** Why the robot has no process, such as `initial start` or `killed by SIGKILL`. */
+  readonly reason: string;
+}
+
+/** The reason of a robot's first start job. */
+export const INITIAL_START = "initial start";
+
 /** The result of a request to start a robot. */
 export type StartOutcome = "started" | "running" | "full" | "ended";
 
@@ -50,7 +63,7 @@ export interface SupervisionOptions {
 }
 
 export class StartQueue {
-  readonly #queue: Queue<{ robot: RobotId }>;
+  readonly #queue: Queue<StartRequest>;
   readonly #redis: RedisClient;
 
   constructor({ prefix, redisUrl, logger }: SupervisionOptions) {
@@ -70,12 +83,17 @@ export class StartQueue {
    *
    * @throws Error if Redis does not respond in time.
    */
-  async ensure(robots: readonly RobotId[]): Promise<void> {
+  async ensure(requests: readonly StartRequest[]): Promise<void> {
     const added = this.#queue.addBulk(
-      robots.map((robot) => ({
-        name: "ensure-running",
-        data: { robot },
-        opts: { jobId: jobId(robot), removeOnComplete: true, removeOnFail: true },
+      requests.map((data) => ({
+        name: `start ${data.robot}`,
+        data,
+        opts: {
+          // A fixed job ID would not work, because a job in the history would block all later ones.
+          deduplication: { id: data.robot },
+          removeOnComplete: HISTORY_JOBS_MAX,
+          removeOnFail: HISTORY_JOBS_MAX,
+        },
       })),
     );
     await withDeadline(added, ENQUEUE_TIMEOUT_MS, "enqueuing start jobs");
@@ -92,7 +110,7 @@ export class StartQueue {
  * fast and idempotent.
  */
 export class StartWorker {
-  readonly #worker: Worker<{ robot: RobotId }>;
+  readonly #worker: Worker<StartRequest>;
   readonly #redis: RedisClient;
 
   constructor(
@@ -100,8 +118,10 @@ export class StartWorker {
     ensure: (robot: RobotId) => Promise<StartOutcome>,
   ) {
     this.#redis = connect(redisUrl, { role: "bullmq", name: "hearsay-bullmq" });
-    const work = async (job: Job<{ robot: RobotId }>, token?: string): Promise<StartOutcome> => {
+    const work = async (job: Job<StartRequest>, token?: string): Promise<StartOutcome> => {
       const outcome = await ensure(job.data.robot);
+      // Keep only the jobs that started a process in the history.
+      if (outcome !== "started") job.opts.removeOnComplete = true;
       if (outcome !== "full") return outcome;
       await job.moveToWait(token);
       await sleep(FULL_BACKOFF_MS);
@@ -128,8 +148,4 @@ export class StartWorker {
     await withDeadline(this.#worker.close(), CLOSE_TIMEOUT_MS, "closing a worker").catch(() => {});
     await close(this.#redis);
   }
-}
-
-function jobId(robot: RobotId): string {
-  return `ensure-${robot}`;
 }

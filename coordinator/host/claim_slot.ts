@@ -8,7 +8,6 @@ import type { RobotId } from "../../lib/ids.ts";
 import { sleep } from "../../lib/platform/deadline.ts";
 import { LEASE_MS, type Leases, RENEW_MS } from "./leases.ts";
 import type { RunStore } from "../../robots/redis/run_store.ts";
-import { isDeadLocalProcess } from "./lease_holder.ts";
 import { sortRobots } from "./robot_order.ts";
 import { execEach } from "../../robots/redis/pipeline.ts";
 import { groupAt, groupNames } from "../../robots/redis/robot_groups.ts";
@@ -30,11 +29,6 @@ export interface SlotClaimant {
   readonly leases: Leases;
   /** Identifier of this process, stored in the lease as its holder. */
   readonly holder: string;
-  /**
-   * Name of this machine, used to recognize leases held by dead local processes. Such leases are
-   * taken over immediately.
-   */
-  readonly hostName: string;
 }
 
 /** A robot name for which this process holds the lease. */
@@ -68,11 +62,8 @@ export async function claimAnySlot(claimant: SlotClaimant): Promise<Slot> {
 /** Acquires the lease for a specific robot. Returns `undefined` if another process holds it. */
 export async function claimSlot(claimant: SlotClaimant, robot: RobotId): Promise<Slot | undefined> {
   const { store, leases, holder } = claimant;
-  const [entry, holders] = await Promise.all([store.rosterEntry(robot), leases.holders([robot])]);
-  if (!(await tryAcquire(claimant, robot, holders.get(robot)))) return undefined;
-  // Renew the lease immediately. It may be left over from an earlier process with the same ID, in
-  // which case it could be about to expire.
-  await leases.renew(new Map([[robot, holder]]));
+  if (!(await leases.acquire(robot, holder))) return undefined;
+  const entry = await store.rosterEntry(robot);
   return { robot, lastGeneration: entry?.generation ?? 0 };
 }
 
@@ -87,43 +78,14 @@ async function claimFreeSlot(claimant: SlotClaimant): Promise<Slot | undefined> 
   const candidates = sortRobots(slots).filter((robot) => roster.get(robot)?.state !== "failed");
   const holders = await leases.holders(candidates);
   const free = candidates
-    .filter((robot) => isFree(claimant, holders.get(robot)))
-    .map((robot) => ({ robot, rank: rankOf(holders.get(robot), assigned.has(robot)) }))
+    .filter((robot) => holders.get(robot) === undefined)
+    .map((robot) => ({ robot, rank: assigned.has(robot) ? 0 : 1 }))
     .sort((a, b) => a.rank - b.rank);
   for (const { robot } of free) {
     const slot = await claimSlot(claimant, robot);
     if (slot !== undefined) return slot;
   }
   return undefined;
-}
-
-/**
- * Ranks a robot that this process could run (lower is better). Robots that previously ran on this
- * machine come first, followed by robots that have a share of the secret.
- */
-function rankOf(holder: string | undefined, hasShare: boolean): number {
-  if (holder !== undefined) return 0;
-  return hasShare ? 1 : 2;
-}
-
-/**
- * Checks whether a lease can be acquired. A lease with this process's host name and PID is stale
- * and counts as free. This happens when a container restarts and reuses its PID.
- */
-function isFree({ holder: own, hostName }: SlotClaimant, holder: string | undefined): boolean {
-  return holder === undefined || holder === own || isDeadLocalProcess(holder, hostName);
-}
-
-async function tryAcquire(
-  claimant: SlotClaimant,
-  robot: RobotId,
-  holder: string | undefined,
-): Promise<boolean> {
-  if (!isFree(claimant, holder)) return false;
-  if (holder !== undefined && holder !== claimant.holder) {
-    await claimant.leases.release(robot, holder);
-  }
-  return claimant.leases.acquire(robot, claimant.holder);
 }
 
 /**

@@ -19,14 +19,18 @@ import { CompletionBarrier } from "../../robots/redis/completion_barrier.ts";
 import { appendEvents } from "../../robots/redis/event_stream.ts";
 import { HostRegistry } from "./host_registry.ts";
 import type { RunName } from "../../robots/redis/keys.ts";
-import { Leases } from "./leases.ts";
+import { Leases, newHolder } from "./leases.ts";
 import { type RunDescription, RunStore } from "../../robots/redis/run_store.ts";
-import { ownHolder } from "./lease_holder.ts";
 import { LeaseKeeper } from "./lease_keeper.ts";
 import { type ChildExit, RobotChild } from "./robot_child.ts";
 import { EXIT_SUPERSEDED, EXIT_STOPPED } from "../../robots/process/host_protocol.ts";
 import { hasEnded, type RosterEntry, type RunConfig } from "../../robots/redis/run_config.ts";
-import { type StartOutcome, StartQueue, StartWorker } from "../bullmq/start_queue.ts";
+import {
+  INITIAL_START,
+  type StartOutcome,
+  StartQueue,
+  StartWorker,
+} from "../bullmq/start_queue.ts";
 import { TickRelay } from "./tick_relay.ts";
 import { Ticks } from "../bullmq/ticks.ts";
 import { groupCount, groupOf, membersOf } from "../../robots/redis/robot_groups.ts";
@@ -59,6 +63,8 @@ export class Host {
   readonly #leases: Leases;
   /** Shares of the secret, cached so that they can be restored after Redis loses its data. */
   readonly #shares = new Map<RobotId, Uint8Array>();
+  /** Why each robot's latest process on this host ended. */
+  readonly #exitReasons = new Map<RobotId, string>();
   readonly #robots: HostedRobots<RobotChild>;
   readonly #relay = new TickRelay<RobotChild>((child) => child.tick());
   readonly #ended = Promise.withResolvers<void>();
@@ -68,6 +74,8 @@ export class Host {
   #queue: StartQueue | undefined;
   #worker: StartWorker | undefined;
   #ticks: Ticks | undefined;
+  /** The host number whose queue `#ticks` uses. */
+  #ticksNumber = 0;
   #keeper: LeaseKeeper | undefined;
   #closed: Promise<void> | undefined;
 
@@ -76,7 +84,7 @@ export class Host {
 
   constructor(options: HostOptions) {
     this.#options = options;
-    this.#id = ownHolder(options.name);
+    this.#id = newHolder(options.name);
     this.#redis = connect(options.redisUrl, { role: "commands", name: "hearsay-host" });
     this.#store = new RunStore(this.#redis, options.run);
     this.#leases = new Leases(this.#redis, this.#store.keys);
@@ -93,6 +101,11 @@ export class Host {
     return this.#robots.children.flatMap(({ robot }) => membersOf(robot));
   }
 
+  /** Checks whether the latest process that this host started for `group` has this generation. */
+  hasStarted(group: RobotId, generation: number | undefined): boolean {
+    return this.#robots.recordOf(group).generation === generation;
+  }
+
   /** Joins the run. @throws Error if Redis is unavailable or the run does not exist. */
   async start(): Promise<void> {
     const { redisUrl, run, logger } = this.#options;
@@ -104,20 +117,6 @@ export class Host {
     this.#registry = this.#createRegistry(description.config);
     const bull = { prefix: this.#store.keys.bull, redisUrl, logger };
     this.#queue = new StartQueue(bull);
-    if (description.config.ticks === "bullmq") {
-      const everyMs = description.config.gossipMs;
-      const onTick = (dueAtMs: number): void =>
-        this.#relay.spread(this.#robots.children, dueAtMs, everyMs);
-      const queue = this.#store.keys.ticks(this.#id);
-      const onWarning = (warning: string): void => {
-        logger.warn({ event: "ticks-warning", warning });
-        this.#report("", 0, "hindered", `warning: ${warning}`).catch(() => {});
-      };
-      this.#ticks = new Ticks({ ...bull, queue, everyMs, onTick, onWarning });
-      // Do not await this call, because BullMQ blocks during a Redis outage. If it fails, the
-      // watchdog restarts the ticks.
-      this.#ticks.start().catch(() => {});
-    }
     const keeper = new LeaseKeeper({
       store: this.#store,
       leases: this.#leases,
@@ -173,8 +172,33 @@ export class Host {
   #createRegistry(config: RunConfig): HostRegistry {
     const { capacity } = this.#options;
     const robots = typeof capacity === "number" ? capacity : capacity(config);
-    const self = { id: this.#id, capacity: groupCount({ ...config, robots }) };
+    const self = {
+      id: this.#id,
+      name: this.#options.name,
+      capacity: groupCount({ ...config, robots }),
+    };
     return new HostRegistry(this.#redis, this.#store.keys, self);
+  }
+
+  /** Starts the ticks, or moves them to another queue if this host's number has changed. */
+  #followTickQueue(hostNumber: number): void {
+    const { config } = this.#run;
+    if (config.ticks !== "bullmq" || hostNumber === this.#ticksNumber || this.#closed) return;
+    this.#ticksNumber = hostNumber;
+    void this.#ticks?.close();
+    const { redisUrl, logger } = this.#options;
+    const { prefix, name: queue } = this.#store.keys.tickQueue(hostNumber, config);
+    const everyMs = config.gossipMs;
+    const onTick = (dueAtMs: number): void =>
+      this.#relay.spread(this.#robots.children, dueAtMs, everyMs);
+    const onWarning = (warning: string): void => {
+      logger.warn({ event: "ticks-warning", warning });
+      this.#report("", 0, "hindered", `warning: ${warning}`).catch(() => {});
+    };
+    this.#ticks = new Ticks({ prefix, redisUrl, logger, queue, everyMs, onTick, onWarning });
+    // Do not await this call, because BullMQ blocks during a Redis outage. If it fails, the
+    // watchdog restarts the ticks.
+    this.#ticks.start().catch(() => {});
   }
 
   async #shutDown(): Promise<void> {
@@ -257,6 +281,11 @@ export class Host {
     // A robot exits cleanly on its own only when it has detected that the run is over.
     if (exit.code === EXIT_STOPPED && record.state === "running") this.#robots.end();
     if (exit.code === EXIT_SUPERSEDED) this.#robots.leaseLost(record.robot);
+    const cause = exit.signal === null ? `exit code ${exit.code}` : `killed by ${exit.signal}`;
+    this.#exitReasons.set(
+      record.robot,
+      record.state === "leaving" ? "moved to balance the hosts" : cause,
+    );
     const next = this.#robots.exited(record, exit.uptimeMs);
     if (next === undefined) return;
     this.#barrier.withdraw(record.robot).catch(() => {});
@@ -310,6 +339,7 @@ export class Host {
   /** Computes how many robots this host should run and moves any surplus to other hosts. */
   async #balance(robots: readonly RobotId[]): Promise<void> {
     const hosts = await this.#registry!.announce(monotonicNowMs());
+    this.#followTickQueue(this.#registry!.number);
     // Use the configured robot count as a minimum, because the list in Redis may be incomplete
     // after data loss.
     const slots = Math.max(robots.length, groupCount(this.#run.config));
@@ -324,7 +354,7 @@ export class Host {
   async #requeue(robot: RobotId): Promise<void> {
     try {
       await this.#leases.release(robot, this.#id);
-      await this.#queue!.ensure([robot]);
+      await this.#queue!.ensure([{ robot, reason: this.#exitReasons.get(robot)! }]);
     } catch (error) {
       // If Redis is unavailable, a host will restart the robot once its lease expires.
       this.#options.logger.debug({ event: "robot-requeue-failed", robot, error: String(error) });
@@ -340,8 +370,10 @@ export class Host {
     const abandoned = this.#robots.abandoned(await this.#leases.holders(robots));
     if (abandoned.length === 0) return;
     const roster = await this.#store.roster();
-    const restartable = abandoned.filter((robot) => roster.get(robot)?.state !== "failed");
-    if (restartable.length > 0) await this.#queue!.ensure(restartable);
+    const requests = abandoned
+      .filter((robot) => roster.get(robot)?.state !== "failed")
+      .map((robot) => ({ robot, reason: reasonForTakeover(roster.get(robot)) }));
+    if (requests.length > 0) await this.#queue!.ensure(requests);
   }
 
   async #updateRoster(child: RobotChild, state: RosterEntry["state"]): Promise<void> {
@@ -359,4 +391,10 @@ export class Host {
     const event = { kind, robot, generation, host, count: 1, atMs: monotonicNowMs(), reason };
     await appendEvents(this.#redis, this.#store.keys, [event]);
   }
+}
+
+/** Explains why a robot that nobody holds needs a process, given its last roster entry. */
+function reasonForTakeover(entry: RosterEntry | undefined): string {
+  if (entry === undefined) return INITIAL_START;
+  return `host ${entry.host} ${entry.state === "stopped" ? "left" : "lost"}`;
 }

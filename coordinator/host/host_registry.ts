@@ -1,50 +1,77 @@
 /**
- * Tracks the hosts of a run through heartbeats in a Redis hash.
+ * Tracks the hosts of a run through heartbeats in a Redis hash, and numbers them.
  *
  * @module
  */
 import type { RedisClient } from "../../robots/redis/client.ts";
 import type { HostLoad } from "../policy/fair_share.ts";
 import { HostLiveness } from "../policy/host_liveness.ts";
-import { execAll } from "../../robots/redis/pipeline.ts";
 import type { RunKeys } from "../../robots/redis/keys.ts";
 import { LEASE_MS } from "./leases.ts";
+
+/**
+ * Stores a heartbeat and returns all hosts. The caller keeps its number unless it has none yet, or
+ * another host took the number while the caller was considered dead.
+ */
+const ANNOUNCE_SCRIPT = `
+local own = cjson.decode(ARGV[2])
+local hosts = redis.call('HGETALL', KEYS[1])
+local taken = { [0] = true }
+for i = 1, #hosts, 2 do
+  if hosts[i] ~= ARGV[1] then taken[cjson.decode(hosts[i + 1]).number or 0] = true end
+end
+if taken[own.number] then own.number = 0 end
+while taken[own.number] do own.number = own.number + 1 end
+redis.call('HSET', KEYS[1], ARGV[1], cjson.encode(own))
+return redis.call('HGETALL', KEYS[1])`;
+
+/** A live host of a run. */
+export interface RegisteredHost extends HostLoad {
+  /** Label of the machine, which need not be unique. */
+  readonly name: string;
+  /** The lowest number, from 1, that no other host held when this host registered. */
+  readonly number: number;
+}
 
 export class HostRegistry {
   readonly #redis: RedisClient;
   readonly #keys: RunKeys;
-  readonly #self: HostLoad;
+  readonly #self: Omit<RegisteredHost, "number">;
   readonly #hosts = new HostLiveness(LEASE_MS);
   #beat = 0;
+  #number = 0;
 
-  constructor(redis: RedisClient, keys: RunKeys, self: HostLoad) {
+  constructor(redis: RedisClient, keys: RunKeys, self: Omit<RegisteredHost, "number">) {
     this.#redis = redis;
     this.#keys = keys;
     this.#self = self;
   }
 
-  /** Sends a heartbeat and returns all live hosts, including this one. */
-  async announce(nowMs: number): Promise<HostLoad[]> {
+  /** This host's number as of the last heartbeat, or 0 before the first one. */
+  get number(): number {
+    return this.#number;
+  }
+
+  /** Sends a heartbeat and returns all live hosts, including this one, ordered by number. */
+  async announce(nowMs: number): Promise<RegisteredHost[]> {
     this.#beat += 1;
-    const { id, capacity } = this.#self;
-    const heartbeat = JSON.stringify({ capacity, beat: this.#beat });
-    const [, announced] = await execAll(
-      this.#redis.pipeline().hset(this.#keys.hosts, id, heartbeat).hgetall(this.#keys.hosts),
-    );
-    const alive: HostLoad[] = [];
+    const { id: ownId, ...self } = this.#self;
+    const heartbeat = JSON.stringify({ ...self, number: this.#number, beat: this.#beat });
+    const reply = await this.#redis.eval(ANNOUNCE_SCRIPT, 1, this.#keys.hosts, ownId, heartbeat);
+    const fields = reply as string[];
+    const alive: RegisteredHost[] = [];
     const dead: string[] = [];
-    for (const [host, json] of Object.entries(announced as Record<string, string>)) {
-      const { capacity: hostCapacity, beat } = JSON.parse(json) as {
-        capacity: number;
-        beat: number;
-      };
-      if (this.#hosts.isAlive(host, beat, nowMs)) alive.push({ id: host, capacity: hostCapacity });
-      else dead.push(host);
+    for (let i = 0; i < fields.length; i += 2) {
+      const id = fields[i]!;
+      const { beat, ...host } = JSON.parse(fields[i + 1]!) as RegisteredHost & { beat: number };
+      if (id === ownId) this.#number = host.number;
+      if (this.#hosts.isAlive(id, beat, nowMs)) alive.push({ ...host, id });
+      else dead.push(id);
     }
     // Remove the hosts that appear to be dead. If one was only slow, its next heartbeat registers
     // it again.
     if (dead.length > 0) await this.#redis.hdel(this.#keys.hosts, ...dead);
-    return alive;
+    return alive.sort((a, b) => a.number - b.number);
   }
 
   async deregister(): Promise<void> {

@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { randomBytes } from "node:crypto";
 import type { RedisClient } from "../../robots/redis/client.ts";
 import type { RobotId } from "../../lib/ids.ts";
 import { execEach } from "../../robots/redis/pipeline.ts";
@@ -32,6 +33,14 @@ return 0`;
 const RELEASE_SCRIPT = `
 if redis.call('GET', KEYS[1]) == ARGV[1] then return redis.call('DEL', KEYS[1]) end
 return 0`;
+
+/**
+ * Returns a new identity under which this process can hold leases: `<host name>/<pid>/<token>`. Only
+ * the random token makes it unique, because cloned machines and containers share the other parts.
+ */
+export function newHolder(hostName: string): string {
+  return `${hostName}/${process.pid}/${randomBytes(6).toString("hex")}`;
+}
 
 export class Leases {
   readonly #redis: RedisClient;

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { createHash } from "node:crypto";
+import { createHash, randomInt } from "node:crypto";
 import { mkdir, open, readdir, readFile, rename, rm, stat } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
 import { NODE_FILE_SYSTEM } from "../platform/file_system.ts";
@@ -41,7 +41,8 @@ export async function writeAtomically(
     if (name.startsWith(prefix) && /^\d+\.tmp$/.test(name.slice(prefix.length)))
       await rm(join(directory, name), { force: true });
   }
-  const temporary = join(directory, `${prefix}${process.pid}.tmp`);
+  // A process ID would not be unique, because containers can share the directory.
+  const temporary = join(directory, `${prefix}${randomInt(2 ** 47)}.tmp`);
   // Keep the permissions of an existing file. New files are owner-only, as they may hold a secret.
   const mode = ((await stat(path).catch(() => undefined))?.mode ?? OWNER_ONLY) & 0o777;
   const file = await open(temporary, "wx", mode);

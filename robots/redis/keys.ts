@@ -40,8 +40,8 @@ export interface RunKeys {
    */
   readonly roster: string;
   /**
-   * Redis hash keyed by host. Each value is a JSON object with the host's capacity and heartbeat
-   * counter.
+   * Redis hash keyed by a host's random identity. Each value is a JSON object with the fields
+   * `number`, `name`, `capacity` and `beat` (a heartbeat counter).
    */
   readonly hosts: string;
   /**

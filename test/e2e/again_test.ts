@@ -23,7 +23,7 @@ test("--again replaces a finished or crashed run but not an active one", async (
   const refused = await hearsayInProcess(["run", ...shared, ...QUICK, "--again"]);
   expect(refused).toMatchObject({ code: 1 });
   expect(refused.stderr).toMatch(
-    /^hearsay: cannot start: the run name is in use \(.* is coordinated by .*\/\d+\); .*\n$/,
+    /^hearsay: cannot start: the run name is in use \(.* is coordinated by .*\/\d+\/\w+\); .*\n$/,
   );
   expect(await state()).toBe("running");
 

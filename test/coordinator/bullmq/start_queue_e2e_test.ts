@@ -20,6 +20,8 @@ const [R1, R2, LAST] = ["r1", "r2", "last"].map(robotId) as [RobotId, RobotId, R
 
 type Ensure = (robot: RobotId) => StartOutcome | Promise<StartOutcome>;
 
+const requests = (...robots: RobotId[]) => robots.map((robot) => ({ robot, reason: "test" }));
+
 function fixture(url = redisUrl) {
   const options = {
     prefix: runKeys(freshRun()).bull,
@@ -45,8 +47,8 @@ function fixture(url = redisUrl) {
 
 test("does not enqueue duplicate jobs for a robot", async () => {
   const { queue, host } = fixture();
-  for (let i = 0; i < 5; i++) await queue.ensure([R1, R2, R1]);
-  await queue.ensure([LAST]);
+  for (let i = 0; i < 5; i++) await queue.ensure(requests(R1, R2, R1));
+  await queue.ensure(requests(LAST));
   const { requested } = host();
   await eventually(() => requested.includes(LAST));
   expect([...requested].sort()).toEqual([LAST, R1, R2]);
@@ -57,7 +59,7 @@ test("accepts a new job for a robot once the previous job has completed", async 
   const { requested } = host(() => "running");
   for (let times = 1; times <= 3; times++) {
     await eventually(async () => {
-      await queue.ensure([R1]);
+      await queue.ensure(requests(R1));
       return requested.length >= times;
     });
   }
@@ -67,7 +69,7 @@ test("accepts a new job for a robot once the previous job has completed", async 
 test("hands a job to another host when the first is full", async () => {
   const { queue, host } = fixture();
   const full = host(() => "full");
-  await queue.ensure([R1]);
+  await queue.ensure(requests(R1));
   await eventually(() => full.requested.length > 0);
   const available = host();
   await eventually(() => available.requested.length > 0);
@@ -80,7 +82,7 @@ test("hands a declined job to another host despite clock skew", async () => {
   const clock = vi.spyOn(Date, "now").mockImplementation(() => now() + 600_000);
   onTestFinished(() => clock.mockRestore());
   const full = host(() => "full");
-  await queue.ensure([R1]);
+  await queue.ensure(requests(R1));
   await eventually(() => full.requested.length > 0);
   await full.worker.close();
   clock.mockRestore();
@@ -93,7 +95,7 @@ test("retries a job until the host has spare capacity", async () => {
   const { queue, host } = fixture();
   let capacity = 0;
   const { requested } = host(() => (capacity > 0 ? "started" : "full"));
-  await queue.ensure([R1]);
+  await queue.ensure(requests(R1));
   await eventually(() => requested.length >= 2);
   capacity = 1;
   const before = requested.length;
@@ -105,7 +107,7 @@ test("delivers each job exactly once when three hosts share the queue", async ()
   const { queue, host } = fixture();
   const robots = Array.from({ length: 50 }, (_, i) => robotId(`r${i}`));
   const hosts = [host(), host(), host()];
-  await queue.ensure(robots);
+  await queue.ensure(requests(...robots));
   const requested = () => hosts.flatMap((it) => it.requested);
   await eventually(() => requested().length >= robots.length);
   expect(requested().sort()).toEqual([...robots].sort());
@@ -120,7 +122,7 @@ test("accepts a new job for a robot after its previous job failed", async () => 
     return "started";
   });
   await eventually(async () => {
-    await queue.ensure([R1]);
+    await queue.ensure(requests(R1));
     return failures < 0;
   });
   expect(requested.length).toBeGreaterThanOrEqual(3);
@@ -129,7 +131,7 @@ test("accepts a new job for a robot after its previous job failed", async () => 
 test("reassigns a job to another host if the original worker dies", async () => {
   const { queue, host } = fixture();
   const dying = host(() => new Promise(() => {}));
-  await queue.ensure([R1]);
+  await queue.ensure(requests(R1));
   await eventually(() => dying.requested.length === 1);
   await dying.worker.close();
   const next = host();
@@ -141,11 +143,11 @@ test("once Redis recovers, processes the jobs that were enqueued during the outa
   const first = await startRedis();
   const { queue, host } = fixture(first.url);
   const { requested } = host();
-  await queue.ensure([R1]);
+  await queue.ensure(requests(R1));
   await eventually(() => requested.length === 1);
   process.kill(first.pid, "SIGKILL");
   await first.exited;
-  const waiting = queue.ensure([R2]);
+  const waiting = queue.ensure(requests(R2));
   await startRedis({ port: first.port });
   await waiting;
   await eventually(() => requested.length === 2);
@@ -156,7 +158,7 @@ test("close() does not hang while Redis is down", async () => {
   const { url, pid, exited } = await startRedis();
   const { queue, host } = fixture(url);
   const { worker, requested } = host();
-  await queue.ensure([R1]);
+  await queue.ensure(requests(R1));
   await eventually(() => requested.length === 1);
   process.kill(pid, "SIGKILL");
   await exited;

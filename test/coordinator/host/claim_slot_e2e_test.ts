@@ -1,6 +1,4 @@
 /** Tests that each standalone robot claims a unique, unused name. */
-import { spawn } from "node:child_process";
-import { once } from "node:events";
 import { describe, expect, test } from "vitest";
 
 import {
@@ -8,20 +6,12 @@ import {
   claimAnySlot,
   claimSlot,
 } from "../../../coordinator/host/claim_slot.ts";
-import { LEASE_MS } from "../../../coordinator/host/leases.ts";
 import { eventually } from "../../support/eventually.ts";
 import { type TestRun, makeRun, r1, r2, r3 } from "../../cli/fixture.ts";
 
 function claimant(testRun: TestRun, pid = process.pid, hostName = "here"): SlotClaimant {
   const { store, leases } = testRun;
-  return { store, leases, holder: `${hostName}/${pid}`, hostName };
-}
-
-/** Returns the PID of a local process that has exited. */
-async function deadPid(): Promise<number> {
-  const child = spawn(process.execPath, ["-e", ""]);
-  await once(child, "exit");
-  return child.pid!;
+  return { store, leases, holder: `${hostName}/${pid}` };
 }
 
 /** Simulates running processes by renewing their leases while `work` runs. */
@@ -58,34 +48,10 @@ describe("claimAnySlot()", () => {
     expect([...robots].every((robot) => /^r[1-8]$/.test(robot))).toBe(true);
   });
 
-  test("immediately claims a robot whose lease is held by a dead local process", async () => {
+  test("waits for the lease of a dead process to expire", async () => {
     const testRun = await makeRun({ robots: 2 });
-    await testRun.leases.acquire(r1, "there/1");
-    await testRun.leases.acquire(r2, `here/${await deadPid()}`);
-    // Remove the TTL, so that the test fails if the code waits for the lease to expire.
-    await testRun.store.redis.persist(testRun.store.keys.lease(r2));
-    expect((await claimAnySlot(claimant(testRun))).robot).toBe(r2);
-  });
-
-  test("prefers a robot leased by a dead local process to an unleased robot", async () => {
-    const testRun = await makeRun({ robots: 2 });
-    await testRun.leases.acquire(r2, `here/${await deadPid()}`);
-    expect((await claimAnySlot(claimant(testRun))).robot).toBe(r2);
-  });
-
-  test("takes over a lease left by an earlier process with the same host and PID", async () => {
-    const testRun = await makeRun({ robots: 2 });
-    const { store } = testRun;
-    await store.redis.set(store.keys.lease(r2), `here/${process.pid}`, "PX", 1000);
-    expect((await claimAnySlot(claimant(testRun))).robot).toBe(r2);
-    expect(await store.redis.pttl(store.keys.lease(r2))).toBeGreaterThan(LEASE_MS - 1000);
-  });
-
-  test("waits for the lease of a dead remote process to expire", async () => {
-    const testRun = await makeRun({ robots: 2 });
-    const dead = await deadPid();
     const startedMs = performance.now();
-    await testRun.store.redis.set(testRun.store.keys.lease(r2), `there/${dead}`, "PX", 600);
+    await testRun.store.redis.set(testRun.store.keys.lease(r2), "there/2", "PX", 600);
     const slot = await withLiveHolders(testRun, new Map([[r1, "there/1"]]), () =>
       claimAnySlot(claimant(testRun)),
     );

@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { Queue } from "bullmq";
 import { expect, onTestFinished, test } from "vitest";
 import { Host } from "../../../coordinator/host/host.ts";
 import { makeLogger } from "../../../lib/platform/logger.ts";
@@ -29,15 +30,27 @@ async function fixture() {
 }
 
 test("keeps a killed robot's lease and restarts the robot on a resume command", async () => {
-  const { host, leases, isIn } = await fixture();
+  const { host, store, leases, isIn } = await fixture();
   expect(host.execute({ command: "kill", robot: r1, forMs: LONG_MS })).toBe(true);
   await eventually(isIn(r1, "restarting", 1));
-  expect((await leases.holders([r1])).get(r1)).toBe(`here/${process.pid}`);
+  expect((await leases.holders([r1])).get(r1)).toMatch(`here/${process.pid}/`);
   expect(host.robots).toEqual([r2]);
   expect(host.execute({ command: "resume", robot: r1 })).toBe(true);
   await eventually(isIn(r1, "running", 2));
   host.execute({ command: "kill", robot: r2 });
   await eventually(isIn(r2, "running", 2));
+  const queue = new Queue("supervision", { prefix: store.keys.bull, connection: store.redis });
+  onTestFinished(() => queue.close());
+  await queue.add("redundant", { robot: r1, reason: "already running" });
+  await eventually(async () => (await queue.getJobCountByTypes("waiting", "active")) === 0);
+  const history = (await queue.getCompleted()).map(({ data }) => `${data.robot}: ${data.reason}`);
+  expect(history.sort()).toEqual([
+    "r1: initial start",
+    "r1: killed by SIGKILL",
+    "r2: initial start",
+    "r2: killed by SIGKILL",
+  ]);
+  expect(await store.redis.exists(`${store.keys.bull}:ticks-1:repeat`)).toBe(1);
   await host.close();
   expect([...(await leases.holders([r1, r2])).values()]).toEqual([undefined, undefined]);
 });

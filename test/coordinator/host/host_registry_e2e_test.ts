@@ -20,7 +20,9 @@ async function fixture(...hosts: string[]) {
   return {
     redis,
     keys,
-    registries: hosts.map((id, i) => new HostRegistry(redis, keys, { id, capacity: 10 * (i + 1) })),
+    registries: hosts.map(
+      (id, i) => new HostRegistry(redis, keys, { id, name: "clone", capacity: 10 * (i + 1) }),
+    ),
   };
 }
 
@@ -29,12 +31,25 @@ async function liveHosts(registry: HostRegistry, nowMs: number): Promise<string[
   return (await registry.announce(nowMs)).map(({ id }) => id).sort();
 }
 
-test("announce() returns all registered hosts and their capacities", async () => {
-  const { registries } = await fixture("a/1", "b/2");
-  expect(await registries[0]!.announce(0)).toEqual([{ id: "a/1", capacity: 10 }]);
-  const both = await registries[1]!.announce(0);
-  expect(both).toContainEqual({ id: "a/1", capacity: 10 });
-  expect(both).toContainEqual({ id: "b/2", capacity: 20 });
+test("announce() returns all registered hosts, ordered by number", async () => {
+  const { registries } = await fixture("z", "a");
+  const first = { id: "z", name: "clone", number: 1, capacity: 10 };
+  expect(await registries[0]!.announce(0)).toEqual([first]);
+  expect(await registries[1]!.announce(0)).toEqual([
+    first,
+    { id: "a", name: "clone", number: 2, capacity: 20 },
+  ]);
+});
+
+test("a new host takes the lowest free number, and an evicted host that returns gets another", async () => {
+  const { registries } = await fixture("a", "b", "c");
+  const [a, b, c] = registries as [HostRegistry, HostRegistry, HostRegistry];
+  await Promise.all([a.announce(0), b.announce(0)]);
+  await b.announce(LEASE_MS);
+  await b.announce(LEASE_MS);
+  await c.announce(0);
+  await a.announce(0);
+  expect(registries.map(({ number }) => number)).toEqual([3, 2, 1]);
 });
 
 test("evicts a host on heartbeat timeout and readmits it on recovery", async () => {
