@@ -18,6 +18,8 @@ export interface RunOptions extends Omit<RunConfig, "version" | "secret" | "copi
   readonly faults: FaultPlan;
   readonly killEveryMs: number | undefined;
   readonly hosted: number;
+  /** Directory of the private Redis server, if the run has one. */
+  readonly redisDirectory?: string | undefined;
   readonly redisUrl: string | undefined;
   readonly out: string | undefined;
   readonly dir: string;

@@ -14,6 +14,9 @@ import { isRunName, type RunName } from "../robots/redis/keys.ts";
 import { resultDirectory } from "../robots/redis/result_directory.ts";
 import { UserError } from "../lib/platform/user_error.ts";
 
+/** File options for all results, because the evidence of an invariant violation quotes the secret. */
+const OWNER_ONLY = { mode: 0o600 };
+
 export class RunDirectory {
   readonly path: string;
   #events: WriteStream | undefined;
@@ -41,7 +44,7 @@ export class RunDirectory {
       }
       throw notWritable(this.path, error);
     }
-    this.#events = createWriteStream(join(this.path, "events.jsonl"));
+    this.#events = createWriteStream(join(this.path, "events.jsonl"), OWNER_ONLY);
     // Failing to write the event log must not end the run. Only the winner's file is essential.
     this.#events.on("error", () => {});
   }
@@ -59,12 +62,16 @@ export class RunDirectory {
 
   /** Writes run.json with the settings and, once known, the outcome. */
   async record(content: unknown): Promise<void> {
-    await writeFile(join(this.path, "run.json"), `${JSON.stringify(content, null, 2)}\n`);
+    await writeFile(
+      join(this.path, "run.json"),
+      `${JSON.stringify(content, null, 2)}\n`,
+      OWNER_ONLY,
+    );
   }
 
   /** Writes report.html. */
   async report(page: string): Promise<void> {
-    await writeFile(join(this.path, "report.html"), page);
+    await writeFile(join(this.path, "report.html"), page, OWNER_ONLY);
   }
 
   /**
@@ -124,6 +131,8 @@ export interface RecordedRun {
   readonly directory: string;
   /** The run's Redis URL, which CLI commands use when `--redis` is not given. */
   readonly redis: string;
+  /** Directory that holds the password of the run's private Redis server, if it has one. */
+  readonly redisDirectory?: string;
   readonly hasEnded: boolean;
 }
 
@@ -160,9 +169,16 @@ export async function readRunRecord(directory: string): Promise<RecordedRun | un
   try {
     const content = await readFile(join(directory, "run.json"), "utf8");
     const record = JSON.parse(content) as Record<string, unknown>;
-    const { run, redis, startedAt, result } = record;
+    const { run, redis, redisDirectory, startedAt, result } = record;
     if (typeof run !== "string" || !isRunName(run) || typeof redis !== "string") return undefined;
-    return { run, directory, redis, startedAt: String(startedAt), hasEnded: result !== undefined };
+    return {
+      run,
+      directory,
+      redis,
+      ...(typeof redisDirectory === "string" && { redisDirectory }),
+      startedAt: String(startedAt),
+      hasEnded: result !== undefined,
+    };
   } catch {
     return undefined;
   }

@@ -176,9 +176,18 @@ export async function enqueueStartJobs({
  * the run.
  */
 export function runSettings(context: RunContext): Record<string, unknown> {
-  const { run, seed, faults, chunkBytes, killEveryMs, hosted, out } = context.options;
+  const { run, seed, faults, chunkBytes, killEveryMs, hosted, out, redisDirectory } =
+    context.options;
   const config = { ...toStoredRunConfig(context.config), chunkBytes, killEveryMs, hosted, out };
   const startedAt = new Date(context.startedAtMs).toISOString();
   // Record the Redis URL so that other CLI commands can find the run without `--redis`.
-  return { run, seed, startedAt, config, faults, redis: redactRedisUrl(context.redisUrl) };
+  return {
+    run,
+    seed,
+    startedAt,
+    config,
+    faults,
+    redis: redactRedisUrl(context.redisUrl),
+    redisDirectory,
+  };
 }

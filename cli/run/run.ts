@@ -252,7 +252,7 @@ async function perform(flags: Flags, command: Command): Promise<void> {
     await checkRequirements(redis.url, runRequirements(options));
     const { watch: port, allowedHosts } = flags;
     const session = new RunSession({
-      options,
+      options: { ...options, redisDirectory: redis.access?.directory },
       redisUrl: redis.url,
       again,
       json,
@@ -260,6 +260,7 @@ async function perform(flags: Flags, command: Command): Promise<void> {
       createWatcher,
       announce: (watcher) => {
         watcher.note(`run ${options.run}, seed ${options.seed}, ${redis.source}`);
+        if (redis.access) watcher.note(`inspect Redis with: ${redis.access.cliCommand}`);
         for (const warning of redis.warnings) watcher.note(`warning: ${warning}`);
         warnOnFrequentKills(options);
       },

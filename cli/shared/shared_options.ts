@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { randomBytes } from "node:crypto";
 import { hostname } from "node:os";
 import { type Command, Option } from "commander";
 import { type Exchange, EXCHANGES } from "../../robots/engine/robot.ts";
@@ -10,6 +11,8 @@ import { cacheDirectory } from "../../lib/platform/paths.ts";
 import { LOG_LEVELS } from "../../lib/platform/logger.ts";
 import { shellQuote } from "../../ui/terminal/printable.ts";
 import { type FoundRedis, findRedis, LOCAL_URL } from "../../coordinator/redis_server/find.ts";
+import { readPrivatePassword } from "../../coordinator/redis_server/private_server.ts";
+import { redactRedisUrl, withPassword } from "../../robots/redis/url.ts";
 import type { RunName } from "../../robots/redis/keys.ts";
 import { UserError } from "../../lib/platform/user_error.ts";
 import { recordedRun } from "../../coordinator/run_directory.ts";
@@ -76,7 +79,7 @@ export function booleanFromEnv(name: string): boolean {
 
 /**
  * Finds the Redis server of an existing run. Uses the configured URL if there is one, and otherwise
- * the URL recorded in the run's results directory.
+ * the URL recorded in the run's results directory. Supplies the password of a private server.
  *
  * @throws UserError if Redis is unreachable.
  */
@@ -85,16 +88,19 @@ export async function redisOfRun(
   options: { redis?: string | undefined; dir: string },
 ): Promise<FoundRedis> {
   const configuredUrl = options.redis ?? process.env["REDIS_URL"];
-  const recorded = configuredUrl === undefined ? await recordedRun(options.dir, run) : undefined;
+  const recorded = await recordedRun(options.dir, run);
+  const url = configuredUrl ?? recorded?.redis ?? LOCAL_URL;
+  const directory = redactRedisUrl(url) === recorded?.redis ? recorded.redisDirectory : undefined;
+  const password = directory === undefined ? undefined : await readPrivatePassword(directory);
   try {
-    return await findRedisWith(configuredUrl ?? recorded?.redis ?? LOCAL_URL, () => {});
+    return await findRedisWith(withPassword(url, password), () => {});
   } catch (error) {
     if (configuredUrl === undefined && recorded === undefined) {
       throw new UserError(
         `run ${run} not found in ${options.dir}, and the local Redis server could not be checked (${(error as Error).message}); pass --dir or --redis to look elsewhere`,
       );
     }
-    if (recorded?.hasEnded !== true) throw error;
+    if (configuredUrl !== undefined || recorded?.hasEnded !== true) throw error;
     // The run probably started its own Redis server, which exited when the run ended.
     const results = `the results are in ${recorded.directory}`;
     throw new UserError(
@@ -109,7 +115,15 @@ export function findRedisWith(
   log: (line: string) => void,
   allowDownload = false,
 ): Promise<FoundRedis> {
-  return findRedis({ url, env: process.env, cacheDir: cacheDirectory(), log, allowDownload });
+  const privatePassword = randomBytes(24).toString("hex");
+  return findRedis({
+    url,
+    env: process.env,
+    cacheDir: cacheDirectory(),
+    log,
+    allowDownload,
+    privatePassword,
+  });
 }
 
 /**

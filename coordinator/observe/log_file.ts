@@ -14,7 +14,7 @@ export class LogFile {
   #open = true;
 
   constructor(path: string, level: LogLevel, fields: Record<string, unknown>) {
-    this.fd = openSync(path, "a");
+    this.fd = openSync(path, "a", 0o600);
     this.logger = makeLogger(level, fields, this);
   }
 

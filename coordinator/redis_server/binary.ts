@@ -5,7 +5,7 @@
  */
 import { execFile } from "node:child_process";
 import { existsSync, readdirSync } from "node:fs";
-import { join } from "node:path";
+import { dirname, join, resolve } from "node:path";
 import { promisify } from "node:util";
 import { findOnPath, isExecutable } from "../../lib/platform/executable.ts";
 
@@ -42,6 +42,12 @@ export function findUnpackedRedis(root: string, origin: string): RedisBinary | u
       return { path, libraryPath: libraryDirectories(root).join(":"), origin };
   }
   return undefined;
+}
+
+/** Returns the command-line client next to `binary`, or else the name to look up on PATH. */
+export function cliOf(binary: RedisBinary): string {
+  const paths = ["redis-cli", "valkey-cli"].map((name) => resolve(dirname(binary.path), name));
+  return paths.find((path) => isExecutable(path)) ?? "redis-cli";
 }
 
 /** Returns the version reported by `binary`, or `undefined` if it cannot be executed. */

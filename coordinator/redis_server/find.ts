@@ -7,7 +7,7 @@ import { UserError } from "../../lib/platform/user_error.ts";
 import { redisOnPath, type RedisBinary } from "./binary.ts";
 import { composeRedis } from "./compose.ts";
 import { noRedisMessage } from "./no_redis.ts";
-import { startPrivateServer } from "./private_server.ts";
+import { type PrivateServer, startPrivateServer } from "./private_server.ts";
 import { Prober } from "./probe.ts";
 import type { RedisInfo } from "./server_info.ts";
 import { cachedRedis, unpackRedis } from "./unpack.ts";
@@ -32,6 +32,8 @@ export interface FindOptions {
   readonly localUrl?: string;
   /** Whether a Redis package or container image may be downloaded. @default true */
   readonly allowDownload?: boolean;
+  /** Password that a private server requires. @default none */
+  readonly privatePassword?: string;
 }
 
 export interface FoundRedis {
@@ -41,6 +43,8 @@ export interface FoundRedis {
   readonly info: RedisInfo;
   /** Whether this process started the server. A private server exits with this process. */
   readonly private: boolean;
+  /** For a private server, the means by which this user's other processes authenticate. */
+  readonly access?: Pick<PrivateServer, "directory" | "cliCommand">;
   /** Warnings about the server's configuration. */
   readonly warnings: readonly string[];
   /**
@@ -77,12 +81,12 @@ export async function findRedis(options: FindOptions): Promise<FoundRedis> {
 
   const steps: [string, () => Promise<FoundRedis>][] = [
     ["127.0.0.1:6379", () => local(localUrl, env)],
-    ["PATH", () => startPrivate(redisOnPath(env))],
-    ["cache", () => startPrivate(cachedRedis(cacheDir))],
+    ["PATH", () => startPrivate(redisOnPath(env), options)],
+    ["cache", () => startPrivate(cachedRedis(cacheDir), options)],
   ];
   if (allowDownload) {
     steps.push(
-      ["packages", async () => startPrivate(await unpackRedis(cacheDir, log, env))],
+      ["packages", async () => startPrivate(await unpackRedis(cacheDir, log, env), options)],
       ["docker", () => container(log, env)],
     );
   }
@@ -103,11 +107,23 @@ async function local(url: string, env: NodeJS.ProcessEnv): Promise<FoundRedis> {
   return external(url, env, `at ${url}`);
 }
 
-async function startPrivate(binary: RedisBinary | undefined): Promise<FoundRedis> {
+async function startPrivate(
+  binary: RedisBinary | undefined,
+  { privatePassword: password }: FindOptions,
+): Promise<FoundRedis> {
   if (binary === undefined) throw new Error("no server executable found");
-  const { url, port, info, stop } = await startPrivateServer(binary);
+  const server = await startPrivateServer(binary, password === undefined ? {} : { password });
+  const { url, port, info, directory, cliCommand, stop } = server;
   const source = `private ${info.product} ${info.version} on port ${port} (${binary.origin})`;
-  return { url, source, info, private: true, warnings: [], stop };
+  return {
+    url,
+    source,
+    info,
+    private: true,
+    access: { directory, cliCommand },
+    warnings: [],
+    stop,
+  };
 }
 
 async function container(log: (line: string) => void, env: NodeJS.ProcessEnv): Promise<FoundRedis> {

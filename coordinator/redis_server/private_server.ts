@@ -4,14 +4,16 @@
  *
  * @module
  */
-import { rm, mkdtemp } from "node:fs/promises";
+import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { createServer, type AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { basename, join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 
+import { isExecutable } from "../../lib/platform/executable.ts";
+import { shellQuote } from "../../ui/terminal/printable.ts";
 import { UserError } from "../../lib/platform/user_error.ts";
-import type { RedisBinary } from "./binary.ts";
+import { cliOf, type RedisBinary } from "./binary.ts";
 import { spawnGuarded, type GuardedProcess } from "./guard.ts";
 import { probe } from "./probe.ts";
 import type { RedisInfo } from "./server_info.ts";
@@ -30,6 +32,10 @@ export interface PrivateServerOptions {
 export interface PrivateServer {
   readonly url: string;
   readonly port: number;
+  /** Owner-only directory with the password and a redis-cli script. It is removed on exit. */
+  readonly directory: string;
+  /** Shell command that starts an authenticated redis-cli. It does not contain the password. */
+  readonly cliCommand: string;
   /** PID of the redis-server process. Exposed so that tests can kill or pause the server. */
   readonly pid: number;
   readonly info: RedisInfo;
@@ -59,6 +65,8 @@ const PROBE_TIMEOUT_MS = 500;
  * Maximum number of ports to try. Another program can take a free port before the server binds it.
  */
 const PORT_ATTEMPTS_MAX = 5;
+const DIRECTORY_PREFIX = "hearsay-redis-";
+const PASSWORD_FILE = "password";
 
 /**
  * Starts `binary` and waits until it accepts commands.
@@ -80,6 +88,16 @@ export async function startPrivateServer(
   }
 }
 
+/**
+ * Reads the password of a running private server. Returns `undefined` if the server has exited or
+ * belongs to another user.
+ */
+export async function readPrivatePassword(directory: string): Promise<string | undefined> {
+  // The path comes from run.json, which must not be able to name an unrelated file.
+  if (!basename(directory).startsWith(DIRECTORY_PREFIX)) return undefined;
+  return readFile(join(directory, PASSWORD_FILE), "utf8").catch(() => undefined);
+}
+
 class PortInUseError extends Error {}
 
 async function startOnce(
@@ -90,19 +108,54 @@ async function startOnce(
   const { password, persistence } = options;
   const user = password === undefined ? "" : `:${encodeURIComponent(password)}@`;
   const url = `redis://${user}127.0.0.1:${port}`;
-  const directory = await mkdtemp(join(tmpdir(), "hearsay-redis-"));
+  const directory = await mkdtemp(join(tmpdir(), DIRECTORY_PREFIX));
   let server: GuardedProcess | undefined;
   try {
-    const args = serverArgs(port, persistence ?? directory, options);
+    const [configFile, cliCommand] = await Promise.all([
+      writePassword(directory, password),
+      writeCliScript(directory, binary, port),
+    ]);
+    const args = [configFile, ...serverArgs(port, persistence ?? directory, options)];
     server = await spawnGuarded(binary, args, directory);
     const info = await waitUntilReady(server, url, port);
     const { pid, exited } = server;
-    return { url, port, pid, info, exited, stop: server.stop };
+    return { url, port, directory, cliCommand, pid, info, exited, stop: server.stop };
   } catch (error) {
     await server?.stop();
     await rm(directory, { recursive: true, force: true });
     throw error;
   }
+}
+
+/**
+ * Stores the password in files, because every user can read a process's arguments. Returns the path
+ * of the server's configuration file.
+ */
+async function writePassword(directory: string, password = ""): Promise<string> {
+  const configFile = join(directory, "redis.conf");
+  const escaped = Buffer.from(password).toString("hex").replaceAll(/../g, "\\x$&");
+  await writeFile(configFile, `requirepass "${escaped}"\n`, { mode: 0o600 });
+  await writeFile(join(directory, PASSWORD_FILE), password, { mode: 0o600 });
+  return configFile;
+}
+
+/** Writes a script that starts redis-cli for this server, and returns the command that runs it. */
+async function writeCliScript(
+  directory: string,
+  binary: RedisBinary,
+  port: number,
+): Promise<string> {
+  const path = join(directory, "redis-cli");
+  const { libraryPath } = binary;
+  const lines = [
+    "#!/bin/sh",
+    `export REDISCLI_AUTH="$(cat ${shellQuote(join(directory, PASSWORD_FILE))})"`,
+    ...(libraryPath === undefined ? [] : [`export LD_LIBRARY_PATH=${shellQuote(libraryPath)}`]),
+    `exec ${shellQuote(cliOf(binary))} -p ${port} "$@"`,
+  ];
+  await writeFile(path, `${lines.join("\n")}\n`, { mode: 0o700 });
+  // The temporary directory may be mounted with `noexec`.
+  return `${isExecutable(path) ? "" : "sh "}${shellQuote(path)}`;
 }
 
 function serverArgs(port: number, directory: string, options: PrivateServerOptions): string[] {
@@ -115,7 +168,6 @@ function serverArgs(port: number, directory: string, options: PrivateServerOptio
     appendonly: options.persistence === undefined ? "no" : "yes",
     "maxmemory-policy": "noeviction",
     hz: String(PRIVATE_HZ),
-    ...(options.password !== undefined && { requirepass: options.password }),
   };
   const args = Object.entries(settings).flatMap(([name, value]) => [`--${name}`, value]);
   return [...args, ...(options.extraArgs ?? [])];

@@ -17,8 +17,8 @@ export function sha256(bytes: Uint8Array): string {
 
 /**
  * Writes a file atomically: write a temporary file, fsync it, rename it, then fsync the directory.
- * Removes temporary files left by a previous process of the same `writer`. Does nothing if the file
- * already has the same content.
+ * Removes temporary files left by a previous process of the same `writer`. Only the owner can read
+ * the file, because it may hold a secret. Does nothing if such a file already has the same content.
  *
  * @param canCommit Checked just before the rename. If it returns false, the write is abandoned.
  * @param halfway Called when half of the bytes are written, so that a crash can be injected there.
@@ -35,7 +35,7 @@ export async function writeAtomically(
   const directory = dirname(path);
   const created = await mkdir(directory, { recursive: true });
   if (created !== undefined) await syncAncestors(NODE_FILE_SYSTEM, directory);
-  if (await hasContent(path, bytes)) return true;
+  if (await isInPlace(path, bytes)) return true;
   const prefix = `.${basename(path)}.${writer}.`;
   for (const name of await readdir(directory)) {
     if (name.startsWith(prefix) && /^\d+\.tmp$/.test(name.slice(prefix.length)))
@@ -43,9 +43,7 @@ export async function writeAtomically(
   }
   // A process ID would not be unique, because containers can share the directory.
   const temporary = join(directory, `${prefix}${randomInt(2 ** 47)}.tmp`);
-  // Keep the permissions of an existing file. New files are owner-only, as they may hold a secret.
-  const mode = ((await stat(path).catch(() => undefined))?.mode ?? OWNER_ONLY) & 0o777;
-  const file = await open(temporary, "wx", mode);
+  const file = await open(temporary, "wx", OWNER_ONLY);
   try {
     const half = halfway === undefined ? 0 : bytes.length >>> 1;
     await file.writeFile(bytes.subarray(0, half));
@@ -77,9 +75,10 @@ export async function removeTemporaryFiles(path: string): Promise<void> {
   }
 }
 
-async function hasContent(path: string, bytes: Uint8Array): Promise<boolean> {
+async function isInPlace(path: string, bytes: Uint8Array): Promise<boolean> {
   try {
-    return (await readFile(path)).equals(bytes);
+    const isOwnerOnly = ((await stat(path)).mode & 0o077) === 0;
+    return isOwnerOnly && (await readFile(path)).equals(bytes);
   } catch {
     return false;
   }

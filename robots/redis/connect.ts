@@ -131,7 +131,8 @@ function createClient(address: RedisAddress, options: RedisConnectOptions): Redi
     reconnectOnError: (error: Error) =>
       isDemotion(error) && (isBullmq ? RECONNECT_AND_RESEND : true),
   };
-  if (topology.kind !== "sentinel") return new Redis({ ...primaryOptions, ...withTls(endpoints[0]!) });
+  if (topology.kind !== "sentinel")
+    return new Redis({ ...primaryOptions, ...withTls(endpoints[0]!) });
   return new Redis({
     ...primaryOptions,
     sentinels: [...endpoints],
@@ -148,7 +149,9 @@ function createClient(address: RedisAddress, options: RedisConnectOptions): Redi
 }
 
 /** Returns options that send each Sentinel and each primary its own name as the TLS server name. */
-function sentinelTlsOptions(tls: ConnectionOptions): Pick<RedisOptions, "tls" | "enableTLSForSentinelMode" | "natMap" | "Connector"> {
+function sentinelTlsOptions(
+  tls: ConnectionOptions,
+): Pick<RedisOptions, "tls" | "enableTLSForSentinelMode" | "natMap" | "Connector"> {
   return {
     tls,
     enableTLSForSentinelMode: true,

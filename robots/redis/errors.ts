@@ -25,7 +25,10 @@ export class ReadOnlyReplicaError extends RedisRejectedError {}
  * safe to display, because they never contain a password.
  */
 const REJECTIONS: readonly (readonly [RegExp, string])[] = [
-  [/^NOAUTH/, "a password is required; set HEARSAY_REDIS_PASSWORD or use redis://user:password@host:port"],
+  [
+    /^NOAUTH/,
+    "a password is required; set HEARSAY_REDIS_PASSWORD or use redis://user:password@host:port",
+  ],
   [/^WRONGPASS|invalid password/, "invalid user name or password"],
   [/max number of clients/, "the connection limit (maxclients) has been reached"],
   [/^OOM/, "out of memory (maxmemory)"],

@@ -4,6 +4,7 @@ import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 
+import { redisOfRun } from "../../cli/shared/shared_options.ts";
 import { connect } from "../../robots/redis/connect.ts";
 import { eventually } from "../support/eventually.ts";
 import {
@@ -81,8 +82,7 @@ test.runIf(linux)(
     ];
     const running = startHearsay(["run", ...args]);
     await eventually(async () => (await robotProcessesOf(run)).length >= 2);
-    const { redis } = JSON.parse(await readFile(join(dir, run, "run.json"), "utf8"));
-    const client = connect(redis);
+    const client = connect((await redisOfRun(run, { dir })).url);
     await eventually(() => client.status === "ready");
     const serverPid = Number(/process_id:(\d+)/.exec(await client.info("server"))![1]);
     client.disconnect();

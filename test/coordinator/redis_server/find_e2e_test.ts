@@ -94,7 +94,11 @@ describe("findRedis with a configured URL", () => {
     const password = ` Zx9%41k://@?password=#"é' `;
     const { url, port } = await startRedis({ password });
     const env = { HEARSAY_REDIS_PASSWORD: password };
-    for (const [user, rest] of [["", ""], [":@", "/1?x=y"], ["default@", "/"]]) {
+    for (const [user, rest] of [
+      ["", ""],
+      [":@", "/1?x=y"],
+      ["default@", "/"],
+    ]) {
       const found = await find({ url: `redis://${user}127.0.0.1:${port}${rest}`, env });
       expect(found.source).not.toContain("Zx9");
       const redis = connect(found.url);

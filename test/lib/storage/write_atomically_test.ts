@@ -37,12 +37,19 @@ test("a concurrent reader never sees a partial file", async () => {
 
 test("does not rewrite a file that already has the same content", async () => {
   const path = join(tempDirectory(), "secret.txt");
-  await writeFile(path, "secret");
+  await writeFile(path, "secret", { mode: 0o600 });
   const longAgo = new Date(2001, 1, 1);
   await utimes(path, longAgo, longAgo);
   const { ino } = await stat(path);
   await writeAtomically(path, Buffer.from("secret"), "r1");
   expect(await stat(path)).toMatchObject({ ino, mtime: longAgo });
+});
+
+test("restricts an existing file to its owner, even if it has the same content", async () => {
+  const path = join(tempDirectory(), "secret.txt");
+  await writeFile(path, "secret", { mode: 0o644 });
+  await writeAtomically(path, Buffer.from("secret"), "r1");
+  expect((await stat(path)).mode & 0o777).toBe(0o600);
 });
 
 test("overwrites an existing file if the content differs", async () => {

@@ -1,7 +1,9 @@
 import { once } from "node:events";
 import { readFileSync } from "node:fs";
 import { connect as connectTcp, createServer, type AddressInfo, type Socket } from "node:net";
+import { pipeline } from "node:stream";
 import { createServer as createTlsServer } from "node:tls";
+import type { Redis } from "ioredis";
 import type { RedisClient } from "../../../robots/redis/client.ts";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
 
@@ -16,6 +18,7 @@ import { UserError } from "../../../lib/platform/user_error.ts";
 import { createSelfSignedCertificate } from "../../support/certificate.ts";
 import { BOUNDED_MS, eventually } from "../../support/eventually.ts";
 import { freshRun, redisUrl, startRedis } from "../../support/redis.ts";
+import { startNode } from "../../support/redis_node.ts";
 
 const READY_MS = 2 * BOUNDED_MS;
 
@@ -285,6 +288,56 @@ describe("rediss://", () => {
     const { error } = await captureFailure(timeOutAfterError(anonymous));
     expect(error.message).toMatch(/certificate required|ECONNRESET|handshake/i);
   });
+
+  it.for(["standalone", "sentinel", "cluster"] as const)(
+    "sends the server name on every connection in %s mode",
+    async (mode, context) => {
+      const { cert, key } = createSelfSignedCertificate(context, "DNS:localhost");
+      const names: unknown[] = [];
+      const startProxy = async (target: () => number): Promise<number> => {
+        const settings = { cert: readFileSync(cert), key: readFileSync(key) };
+        const proxy = createTlsServer(settings, (client) => {
+          names.push(client.servername);
+          pipeline(client, connectTcp(target(), "127.0.0.1"), client, () => {});
+        });
+        await once(proxy.listen(0, "localhost"), "listening");
+        onTestFinished(() => void proxy.close());
+        return (proxy.address() as AddressInfo).port;
+      };
+      // The client learns the second proxy's address from the server, not from the URL.
+      const seedPort = await startProxy(() => seed.port);
+      const port = await startProxy(() => primary.port);
+      const announce = [
+        "cluster-announce-hostname localhost",
+        "cluster-preferred-endpoint-type hostname",
+        `cluster-announce-port ${port}`,
+      ];
+      const monitor = [
+        "sentinel resolve-hostnames yes",
+        "sentinel announce-hostnames yes",
+        `sentinel monitor main localhost ${port} 1`,
+      ];
+      const primary = await (mode === "cluster"
+        ? startNode(mode, {}, announce)
+        : startNode("standalone", {}));
+      const seed = mode === "sentinel" ? await startNode(mode, {}, monitor) : primary;
+      if (mode === "cluster") {
+        await primary.redis.call("CLUSTER", "ADDSLOTSRANGE", 0, 16_383);
+        await eventually(async () => (await primary.redis.cluster("INFO")).includes("state:ok"));
+      }
+
+      const query = { standalone: "", sentinel: "?sentinel=main", cluster: "?cluster" }[mode];
+      const url = `rediss://localhost:${seedPort}${query}`;
+      const env = { HEARSAY_REDIS_CA: cert };
+      await probe(url, BOUNDED_MS, env);
+      const redis = await open(url, { env, role: "bullmq" });
+      // BullMQ makes copies of its client.
+      const copy = (redis as Redis).duplicate();
+      onTestFinished(() => copy.disconnect());
+      await Promise.all([redis.get("key"), copy.get("key")]);
+      expect(new Set(names)).toEqual(new Set(["localhost"]));
+    },
+  );
 
   it("throws an error that identifies a missing TLS file", () => {
     const env = { HEARSAY_REDIS_CA: "/nonexistent/ca.pem" };
