@@ -19,11 +19,6 @@ import { restoreClaim, restoreOutcome } from "./reconcile_winner.ts";
 /** Interval between checks. A failover itself takes several times as long. */
 const POLL_MS = 500;
 
-/** Deletes the epoch, and also a stale `dealing` state, which restoring would not overwrite. */
-const INVALIDATE_SCRIPT = `
-redis.call('HDEL', KEYS[1], 'epoch')
-if redis.call('HGET', KEYS[1], 'state') == 'dealing' then redis.call('HDEL', KEYS[1], 'state') end`;
-
 /** Polls the primary of a run's control keys between `start()` and `stop()`. */
 export class FailoverWatcher {
   readonly #store: RunStore;
@@ -65,7 +60,7 @@ export class FailoverWatcher {
       const primary = await this.#replication.state();
       if (this.#primary === undefined) await this.#replication.setInitialId(primary.id);
       else if (primary.isReplicated && primary.id !== this.#primary.id) {
-        await this.#store.redis.eval(INVALIDATE_SCRIPT, 1, this.#store.keys.run);
+        await this.#store.redis.hdel(this.#store.keys.run, "epoch");
         this.#hasFailedOver = true;
         this.#logger.warn({ event: "primary-changed", from: this.#primary.id, to: primary.id });
       }

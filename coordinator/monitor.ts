@@ -8,6 +8,8 @@ import { monotonicNowMs } from "../lib/platform/clock.ts";
 import { sleep } from "../lib/platform/deadline.ts";
 import { EventReader } from "../robots/redis/event_stream.ts";
 import { hasEnded, type RunState } from "../robots/redis/run_config.ts";
+import { expireRunKeys } from "../robots/redis/run_keyspace.ts";
+import type { RobotId } from "../lib/ids.ts";
 import type { HearsayEvent } from "../lib/events.ts";
 import { Backlogs } from "./observe/backlogs.ts";
 import { explainTimeout, STOP_REASON } from "./observe/run_result.ts";
@@ -16,6 +18,9 @@ import { RejectionDetector } from "./rejection_detector.ts";
 import type { RunContext } from "./setup.ts";
 
 const POLL_MS = 100;
+
+/** Interval at which the expiry of the run's keys is renewed, so that a long run never loses one. */
+const RENEW_EXPIRY_MS = 60_000;
 
 /** How long to wait for the robots' final events after the run ends. */
 const DRAIN_TIMEOUT_MS = 3000;
@@ -61,7 +66,7 @@ export class RunMonitor {
     this.#isPaused = store.isPaused;
     this.#termination = termination;
     this.#onEvent = onEvent;
-    this.#reader = new EventReader(blocking, store.keys);
+    this.#reader = new EventReader(blocking, store.keys, store);
     if (watcher.wantsBacklogs) this.#backlogs = new Backlogs(store);
   }
 
@@ -71,7 +76,13 @@ export class RunMonitor {
     const termination = this.#termination;
     const interrupt = (reason: string): void => void (termination.interruption ??= reason);
     const rejections = new RejectionDetector(redisUrl, store.run, interrupt);
+    let renewAtMs = monotonicNowMs() + RENEW_EXPIRY_MS;
     while (termination.interruption === undefined) {
+      if (monotonicNowMs() >= renewAtMs) {
+        renewAtMs = monotonicNowMs() + RENEW_EXPIRY_MS;
+        // If Redis is unavailable, there are many more attempts before a key expires.
+        expireRunKeys(store).catch(() => {});
+      }
       const { state, redisUnavailable } = await this.#poll();
       rejections.check(this.tally);
       if (state === "stopped") interrupt(STOP_REASON);
@@ -146,7 +157,13 @@ export class RunMonitor {
   async #restore(): Promise<void> {
     const { store, config, startedAtMs, shares } = this.#context;
     const { state = "running" } = this.#termination;
-    await store.restore({ config, state, startedAtMs }, shares);
+    // The tally would ignore a robot that restarted with a generation that it has had before.
+    const generations = new Map(
+      this.tally.robots.entries().map(([slot, { generation }]) => [slot as RobotId, generation]),
+    );
+    await store.restore({ config, state, startedAtMs }, shares, () =>
+      store.restoreGenerations(generations),
+    );
   }
 
   #updateView(state: RunState | undefined, events: readonly HearsayEvent[]): void {

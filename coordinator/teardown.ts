@@ -69,7 +69,7 @@ export async function writeResults(
   return { result, problems, hasRemoteRobots, directory: directory.path, neverFired };
 }
 
-/** Sets the expiry of the run's keys, and closes its files, view and Redis connections. */
+/** Renews the expiry of the run's keys, and closes its files, view and Redis connections. */
 export async function closeRun(context: RunContext): Promise<void> {
   const { directory, watcher, store, blocking, logFile, logger } = context;
   try {

@@ -43,7 +43,11 @@ async function main(): Promise<number> {
       // Do not wait for shares that fault injection has deleted since this process was spawned.
       const deleted = backlog.filter((message) => "forget" in message && message.forget);
       const shareCount = settings.shareCount - deleted.length;
-      return RobotGroup.load({ ...options, shareCount, store: new RunStore(commands, run) });
+      return RobotGroup.load({
+        ...options,
+        shareCount,
+        store: new RunStore(commands, run, settings.runId),
+      });
     });
     let terminated = false;
     process.on("SIGTERM", () => {

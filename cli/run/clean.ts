@@ -5,8 +5,7 @@
  */
 import { ownCommand } from "../../lib/platform/own_command.ts";
 import { type Command, Option } from "commander";
-import { execEach } from "../../robots/redis/pipeline.ts";
-import { scanRunKeys } from "../../robots/redis/run_keyspace.ts";
+import { removeRunKeys } from "../../robots/redis/run_keyspace.ts";
 import { sleep } from "../../lib/platform/deadline.ts";
 import type { RunName } from "../../robots/redis/keys.ts";
 import { RENEW_MS } from "../../coordinator/host/leases.ts";
@@ -17,12 +16,6 @@ import { commandOnRun, type RunFlags, unknownRun, withStore } from "./open_run.t
 import { jsonOption } from "../shared/shared_options.ts";
 import { endRun } from "./stop.ts";
 import { describeHolders, heldRobots, waitForLeases } from "./wait_for_leases.ts";
-
-/**
- * Maximum number of times to scan Redis for the run's keys. One scan may not be enough, because a
- * process that is shutting down can still write new keys.
- */
-const SCAN_PASSES_MAX = 3;
 
 interface Flags extends RunFlags {
   readonly force?: boolean;
@@ -46,7 +39,7 @@ Examples:
 async function perform(run: RunName, flags: Flags): Promise<void> {
   const keys = await withStore(run, flags, async (store, redis) => {
     await ensureEnded(store, flags.force === true);
-    const removed = await removeKeys(store);
+    const removed = await removeRunKeys(store);
     if (removed === 0) throw unknownRun(run, redis);
     return removed;
   });
@@ -79,20 +72,4 @@ async function ensureEnded(store: RunStore, force: boolean): Promise<void> {
       `cannot clean ${run}: some robots are still running: ${describeHolders(left)}; pass --force to clean anyway`,
     );
   }
-}
-
-/** Deletes all of a run's Redis keys except `keyToKeep`, and returns the number of keys deleted. */
-export async function removeKeys({ redis, keys }: RunStore, keyToKeep?: string): Promise<number> {
-  let removed = 0;
-  for (let pass = 0; pass < SCAN_PASSES_MAX; pass++) {
-    let removedInPass = 0;
-    for await (const batch of scanRunKeys(redis, keys)) {
-      const unwanted = batch.filter((key) => key !== keyToKeep);
-      const counts = await execEach(redis, unwanted, (pipeline, key) => pipeline.unlink(key));
-      removedInPass += counts.filter((count) => count === 1).length;
-    }
-    removed += removedInPass;
-    if (removedInPass === 0) break;
-  }
-  return removed;
 }

@@ -13,7 +13,6 @@ import type { RunName } from "../../robots/redis/keys.ts";
 import { LEASE_MS, Leases, RENEW_MS } from "../../coordinator/host/leases.ts";
 import { RunStore } from "../../robots/redis/run_store.ts";
 import { UserError } from "../../lib/platform/user_error.ts";
-import { removeKeys } from "./clean.ts";
 import { endRun } from "./stop.ts";
 import { describeHolders, waitForLeases } from "./wait_for_leases.ts";
 
@@ -94,8 +93,8 @@ export class NameLease {
    * the new run.
    */
   async #removePreviousRun(): Promise<void> {
-    const { run, keys } = this.#store;
-    if ((await this.#store.describe()) === undefined) return;
+    const { run } = this.#store;
+    if ((await this.#store.describe()) === undefined) return this.#store.supersede();
     await endRun(this.#store, "the coordinator died and a new run reused the name");
     const left = await waitForLeases(this.#store);
     if (left.size > 0) {
@@ -103,6 +102,6 @@ export class NameLease {
         `cannot start: robots of the previous run ${run} are still running: ${describeHolders(left)}`,
       );
     }
-    await removeKeys(this.#store, keys.lease(COORDINATOR));
+    await this.#store.supersede();
   }
 }

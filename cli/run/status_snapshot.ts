@@ -9,7 +9,7 @@ import { monotonicNowMs } from "../../lib/platform/clock.ts";
 import { inboxSizes } from "../../coordinator/observe/backlogs.ts";
 import { RunTally } from "../../coordinator/observe/run_tally.ts";
 import { Leases } from "../../coordinator/host/leases.ts";
-import { eventOf } from "../../robots/redis/event_stream.ts";
+import { eventOf, isOfRun } from "../../robots/redis/event_stream.ts";
 import { primaryOf } from "../../robots/redis/client.ts";
 import { fetchRedisOffsetMs } from "../../robots/redis/redis_clock.ts";
 import type { RunStore } from "../../robots/redis/run_store.ts";
@@ -159,13 +159,13 @@ function stateOf(
 /**
  * Reads the event stream to determine each robot's progress and the time of its last gossip round.
  */
-async function replayEvents({ redis, keys }: RunStore, config: RunConfig): Promise<Replay> {
+async function replayEvents({ redis, keys, id }: RunStore, config: RunConfig): Promise<Replay> {
   const tally = new RunTally(groupNames(config), config);
   const tickedAtMs = new Map<string, number>();
   const offsetMs = await fetchRedisOffsetMs(primaryOf(redis, keys.events));
   for await (const entry of scanEntries(redis, keys.events)) {
     const event = eventOf(entry, offsetMs);
-    if (event === undefined) continue;
+    if (event === undefined || !isOfRun(entry, id)) continue;
     tally.apply(event);
     if (event.kind === "ticked") tickedAtMs.set(event.robot, event.atMs ?? 0);
   }

@@ -71,7 +71,7 @@ async function stop(store: RunStore): Promise<Stopped> {
   const robots = countRobots(await heldRobots(store));
   const before = await endRun(store, "stopped by hearsay stop");
   const left = await waitForLeases(store);
-  // The coordinator normally sets the expiry, but it may have died.
+  // The coordinator normally restarts the expiry at the end, but it may have died.
   await expireRunKeys(store);
   return { before, robots, left };
 }

@@ -14,8 +14,7 @@ import type { RobotId } from "../../lib/ids.ts";
 import type { Logger } from "../../lib/platform/logger.ts";
 import { sleep, withDeadline } from "../../lib/platform/deadline.ts";
 import { close, connect } from "../../robots/redis/connect.ts";
-
-const QUEUE = "supervision";
+import { START_QUEUE } from "../../robots/redis/keys.ts";
 
 /** Number of jobs that one host processes concurrently. */
 const CONCURRENCY = 4;
@@ -68,7 +67,7 @@ export class StartQueue {
 
   constructor({ prefix, redisUrl, logger }: SupervisionOptions) {
     this.#redis = connect(redisUrl, { role: "bullmq", name: "hearsay-bullmq" });
-    this.#queue = new Queue(QUEUE, {
+    this.#queue = new Queue(START_QUEUE, {
       prefix,
       connection: this.#redis,
       streams: { events: { maxLen: 1000 } },
@@ -127,7 +126,7 @@ export class StartWorker {
       await sleep(FULL_BACKOFF_MS);
       throw new WaitingError();
     };
-    this.#worker = new Worker(QUEUE, work, {
+    this.#worker = new Worker(START_QUEUE, work, {
       prefix,
       connection: this.#redis,
       concurrency: CONCURRENCY,

@@ -7,7 +7,8 @@
 import type { RedisClient } from "../../robots/redis/client.ts";
 import { isRobotId } from "../../lib/ids.ts";
 import { DELAY_MS_MAX } from "../../lib/faults/plan.ts";
-import type { RunKeys } from "../../robots/redis/keys.ts";
+import { KEY_TTL_MS, type RunKeys } from "../../robots/redis/keys.ts";
+import { execAll } from "../../robots/redis/pipeline.ts";
 import { newestId } from "../../robots/redis/scan_stream.ts";
 import type { ControlCommand } from "../../robots/process/host_protocol.ts";
 
@@ -30,7 +31,8 @@ export async function sendControl(
   if (forMs > 0) fields.push("forMs", String(forMs));
   if (forget) fields.push("forget", "1");
   if (reason !== "") fields.push("reason", reason);
-  await redis.xadd(keys.control, ...bound, "*", ...fields);
+  const steps = redis.pipeline().xadd(keys.control, ...bound, "*", ...fields);
+  await execAll(steps.pexpire(keys.control, KEY_TTL_MS));
 }
 
 export class ControlReader {

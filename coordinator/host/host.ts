@@ -188,6 +188,8 @@ export class Host {
     void this.#ticks?.close();
     const { redisUrl, logger } = this.#options;
     const { prefix, name: queue } = this.#store.keys.tickQueue(hostNumber, config);
+    // If Redis is unavailable, the store registers the queue when it restores the run.
+    this.#store.registerQueue(prefix, queue).catch(() => {});
     const everyMs = config.gossipMs;
     const onTick = (dueAtMs: number): void =>
       this.#relay.spread(this.#robots.children, dueAtMs, everyMs);
@@ -228,6 +230,9 @@ export class Host {
 
   /** Handles a queued request to start a robot. */
   async #handleStartRequest(robot: RobotId): Promise<StartOutcome> {
+    // After Redis has restarted from a snapshot, a job can name a robot of an earlier run.
+    const isKnown = this.#robots.recordOf(robot).generation > 0;
+    if (!isKnown && !(await this.#store.poll()).slots.includes(robot)) return "ended";
     const decision = this.#robots.request(robot);
     if (decision !== "start") return decision;
     const record = this.#robots.recordOf(robot);
@@ -257,6 +262,7 @@ export class Host {
     const settings = {
       redisUrl,
       run,
+      runId: this.#store.id,
       robot,
       generation,
       shareCount,
@@ -389,7 +395,7 @@ export class Host {
   ): Promise<void> {
     const host = this.#options.name;
     const event = { kind, robot, generation, host, count: 1, atMs: monotonicNowMs(), reason };
-    await appendEvents(this.#redis, this.#store.keys, [event]);
+    await appendEvents(this.#redis, this.#store.keys, [event], this.#store.id);
   }
 }
 

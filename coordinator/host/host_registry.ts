@@ -6,7 +6,7 @@
 import type { RedisClient } from "../../robots/redis/client.ts";
 import type { HostLoad } from "../policy/fair_share.ts";
 import { HostLiveness } from "../policy/host_liveness.ts";
-import type { RunKeys } from "../../robots/redis/keys.ts";
+import { KEY_TTL_MS, type RunKeys } from "../../robots/redis/keys.ts";
 import { LEASE_MS } from "./leases.ts";
 
 /**
@@ -23,6 +23,7 @@ end
 if taken[own.number] then own.number = 0 end
 while taken[own.number] do own.number = own.number + 1 end
 redis.call('HSET', KEYS[1], ARGV[1], cjson.encode(own))
+redis.call('PEXPIRE', KEYS[1], ${KEY_TTL_MS})
 return redis.call('HGETALL', KEYS[1])`;
 
 /** A live host of a run. */

@@ -150,11 +150,9 @@ export class FaultNemesis {
 
   async #pollPlan(): Promise<void> {
     const { store } = this.#options;
-    const version = await store.redis.hget(store.keys.faults, "version");
-    // If Redis has lost the fault plan, keep using the most recently loaded plan.
-    if (version === null || version === this.#version) return;
+    const { version, plan } = await store.faults();
+    if (version === undefined || version === this.#version) return;
     const isFirst = this.#version === undefined;
-    const { plan } = await store.faults();
     this.#version = version;
     if (plan === undefined) return;
     if (!isFirst) await this.#resumeRobots();
@@ -249,7 +247,7 @@ export class FaultNemesis {
       atMs: monotonicNowMs(),
       reason,
     };
-    await appendEvents(store.redis, store.keys, [event]);
+    await appendEvents(store.redis, store.keys, [event], store.id);
   }
 
   async #kill(command: ControlCommand): Promise<void> {

@@ -89,7 +89,7 @@ export async function watchRun({
     const follow = (reportDirectory: string | undefined): void => {
       // A store is bound to the first run that it reads, and would report a successor as stopped.
       store = new RunStore(commands, run);
-      const reader = new EventReader(blocking, store.keys);
+      const reader = new EventReader(blocking, store.keys, store);
       follower = new RunFollower({ store, reader, feed, directory: reportDirectory });
     };
     follow(directory);

@@ -57,7 +57,7 @@ export interface RobotKnowledge {
 export type RobotReporter = Pick<EventReporter, "record" | "send">;
 
 export class EventReporter extends EventBuffer {
-  readonly #store: Pick<RunStore, "redis" | "keys">;
+  readonly #store: Pick<RunStore, "redis" | "keys" | "id">;
   readonly #aggregates: boolean;
   #progress: (() => GroupProgress) | undefined;
   #knowledge: (() => RobotKnowledge | undefined) | undefined;
@@ -65,7 +65,7 @@ export class EventReporter extends EventBuffer {
   #sending: Promise<void> = Promise.resolve();
 
   constructor(
-    store: Pick<RunStore, "redis" | "keys">,
+    store: Pick<RunStore, "redis" | "keys" | "id">,
     group: RobotId,
     generation: number,
     host: string,
@@ -142,7 +142,7 @@ export class EventReporter extends EventBuffer {
   async #send(): Promise<void> {
     const events = this.drain();
     try {
-      await appendEvents(this.#store.redis, this.#store.keys, events);
+      await appendEvents(this.#store.redis, this.#store.keys, events, this.#store.id);
     } catch (error) {
       this.requeue(events.slice(-BUFFERED_EVENTS_MAX));
       throw error;

@@ -179,7 +179,11 @@ export class ResultPublisher {
 
   async #sendClaim(claim: Claim): Promise<ClaimOutcome> {
     const { store, faults } = this.#options;
-    const send = (): Promise<ClaimOutcome> => claimWinner(store.redis, store.keys, claim);
+    const send = async (): Promise<ClaimOutcome> => {
+      // The winner key of another run with the same name must not decide this claim.
+      if (await store.isReplaced()) throw new Error("a newer run has taken over the name");
+      return claimWinner(store.redis, store.keys, claim);
+    };
     return faults?.()?.claim(send) ?? send();
   }
 

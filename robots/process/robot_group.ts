@@ -245,7 +245,6 @@ export class RobotGroup {
       const entry = { host: this.#host, pid: process.pid, generation, state: "running" } as const;
       await store.addRobot(group, entry);
       await store.restoreGenerations(new Map([[group, generation], ...restarts]));
-      await store.restoreFaults(this.#activePlan.version, this.#activePlan.plan);
       await this.#claimant.reassert();
     });
   }

@@ -20,7 +20,7 @@ export function primaryOf(redis: RedisClient, key: string): Redis {
 }
 
 /**
- * Returns a connection to each primary, for commands such as SCAN that cover only one server.
+ * Returns a connection to each primary, for commands that cover only one server.
  *
  * @throws Error if the connection to a primary has been lost.
  */

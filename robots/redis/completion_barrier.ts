@@ -4,6 +4,7 @@
  * @module
  */
 import type { RobotId } from "../../lib/ids.ts";
+import { KEY_TTL_MS } from "./keys.ts";
 import { execEach } from "./pipeline.ts";
 import { groupNames } from "./robot_groups.ts";
 import type { RunConfig } from "./run_config.ts";
@@ -16,7 +17,8 @@ const SUM_FIELD = "*";
 const REPORT_SCRIPT = `
 local previous = redis.call('HGET', KEYS[1], ARGV[1]) or 0
 redis.call('HSET', KEYS[1], ARGV[1], ARGV[2])
-redis.call('HINCRBY', KEYS[1], '${SUM_FIELD}', ARGV[2] - previous)`;
+redis.call('HINCRBY', KEYS[1], '${SUM_FIELD}', ARGV[2] - previous)
+redis.call('PEXPIRE', KEYS[1], ${KEY_TTL_MS})`;
 
 export class CompletionBarrier {
   readonly #store: RunStore;

@@ -9,6 +9,7 @@ import { Redis, type RedisOptions, type SentinelAddress, SentinelConnector } fro
 import type { RedisClient } from "./client.ts";
 import { RetryingCluster, SendOnceCluster } from "./cluster_client.ts";
 import { isDemotion, isForbidden, REDIS_VERSION_MIN } from "./errors.ts";
+import { KEY_TTL_MS } from "./keys.ts";
 import { tlsOptions, withServerName } from "./tls.ts";
 import { parseRedisUrl, type RedisAddress, type RedisEndpoint } from "./url.ts";
 
@@ -17,7 +18,8 @@ import { parseRedisUrl, type RedisAddress, type RedisEndpoint } from "./url.ts";
  * - `commands`: a command settles within its timeout and is never resent or queued offline. After a
  *   failure, Redis may or may not have executed it.
  * - `blocking`: like `commands`, but for one blocking command at a time, such as `XREAD BLOCK`.
- * - `bullmq`: queues and retries commands indefinitely, as BullMQ requires.
+ * - `bullmq`: queues and retries commands indefinitely, as BullMQ requires. The keys that BullMQ
+ *   creates through it expire.
  */
 export type RedisRole = "commands" | "blocking" | "bullmq";
 
@@ -83,6 +85,8 @@ const RETRY_MS_MAX = 250;
 const DISCONNECT_TIMEOUT_MS = 500;
 /** Timeout for `close`. It exceeds both the reconnect delay and the disconnect timeout. */
 const CLOSE_TIMEOUT_MS = 1_000;
+/** Upper bound on the expiry of the locks and timers that BullMQ sets itself. */
+const BULLMQ_TTL_MS_MAX = 60_000;
 /** The `reconnectOnError` result that makes ioredis resend the failed command. */
 const RECONNECT_AND_RESEND = 2;
 
@@ -94,7 +98,39 @@ const RECONNECT_AND_RESEND = 2;
  * @throws UserError if `url` is invalid or a TLS file cannot be read.
  */
 export function connect(url: string, options: RedisConnectOptions = {}): RedisClient {
-  return suppressWarnings(createClient(parseRedisUrl(url), options), options.onError);
+  const redis = suppressWarnings(createClient(parseRedisUrl(url), options), options.onError);
+  if (options.role === "bullmq") {
+    const define = redis.defineCommand.bind(redis);
+    redis.defineCommand = (name, script) =>
+      define(name, { ...script, lua: withExpiry(script.lua) });
+  }
+  return redis;
+}
+
+/**
+ * Wraps a BullMQ script so that it gives each of its keys an expiry. BullMQ has no such option, and
+ * it creates keys with every job, so a separate command would always miss the newest ones.
+ */
+function withExpiry(lua: string): string {
+  return `
+local server, touched = redis, {}
+for _, key in ipairs(KEYS) do touched[key] = true end
+local creates = { HSET = 1, HMSET = 1, SET = 1, SADD = 1, ZADD = 1, LPUSH = 1, RPUSH = 1, XADD = 1 }
+local redis = { pcall = server.pcall, error_reply = server.error_reply }
+function redis.call(command, ...)
+  if creates[string.upper(command)] then touched[(...)] = true end
+  local reply = server.call(command, ...)
+  -- BullMQ releases a deduplication key only if it has no expiry, so hide the one that is set here.
+  if string.upper(command) == 'PTTL' and reply > ${BULLMQ_TTL_MS_MAX} then return -1 end
+  return reply
+end
+local result = (function()
+${lua}
+end)()
+for key in pairs(touched) do
+  if server.pcall('PTTL', key) == -1 then server.call('PEXPIRE', key, ${KEY_TTL_MS}) end
+end
+return result`;
 }
 
 function createClient(address: RedisAddress, options: RedisConnectOptions): RedisClient {

@@ -9,7 +9,7 @@ import type { RobotId } from "../../lib/ids.ts";
 import type { StreamEntry } from "../transport/stream_entry.ts";
 import { monotonicNowMs } from "../../lib/platform/clock.ts";
 import { execAll } from "./pipeline.ts";
-import type { RunKeys } from "./keys.ts";
+import { KEY_TTL_MS, type RunKeys } from "./keys.ts";
 import { fetchRedisOffsetMs, entryTimeMs } from "./redis_clock.ts";
 import { compareIds, newestId, nextEntries } from "./scan_stream.ts";
 
@@ -24,11 +24,16 @@ const EVIDENCE_BYTES_MAX = 4096;
 
 const QUARANTINE_MAX = 10_000;
 
-/** Appends events in order. Their timestamps must come from {@linkcode monotonicNowMs}. */
+/**
+ * Appends events in order. Their timestamps must come from {@linkcode monotonicNowMs}.
+ *
+ * @param runId Lets readers tell these events from those of another run with the same name.
+ */
 export async function appendEvents(
   redis: RedisClient,
   keys: RunKeys,
   events: readonly HearsayEvent[],
+  runId = "",
 ): Promise<void> {
   if (events.length === 0) return;
   const pipeline = redis.pipeline();
@@ -36,10 +41,21 @@ export async function appendEvents(
   for (const event of events) {
     const { kind, robot, count = 1 } = event;
     const body = Buffer.from(encodeEvent(event, nowMs));
-    const fields = ["kind", kind, "robot", robot, "count", count ?? 1, "body", body] as const;
+    const fields = [
+      "kind",
+      kind,
+      "robot",
+      robot,
+      "count",
+      count ?? 1,
+      "run",
+      runId,
+      "body",
+      body,
+    ] as const;
     pipeline.xadd(keys.events, "MAXLEN", "~", EVENTS_MAX, "*", ...fields);
   }
-  await execAll(pipeline);
+  await execAll(pipeline.pexpire(keys.events, KEY_TTL_MS));
 }
 
 export interface Quarantined {
@@ -58,7 +74,10 @@ export async function quarantine(
   const { robot, reason, source, evidence } = message;
   const fields = ["robot", robot, "reason", reason, "source", source] as const;
   const body = Buffer.from(evidence.subarray(0, EVIDENCE_BYTES_MAX));
-  await redis.xadd(keys.quarantine, "MAXLEN", "~", QUARANTINE_MAX, "*", ...fields, "body", body);
+  const steps = redis
+    .pipeline()
+    .xadd(keys.quarantine, "MAXLEN", "~", QUARANTINE_MAX, "*", ...fields, "body", body);
+  await execAll(steps.pexpire(keys.quarantine, KEY_TTL_MS));
 }
 
 /**
@@ -68,12 +87,17 @@ export async function quarantine(
 export class EventReader {
   readonly #redis: RedisClient;
   readonly #keys: RunKeys;
+  readonly #run: { readonly id: string | undefined } | undefined;
   #firstId: string | undefined;
   #lastId = "0-0";
   #offsetMs: number | undefined;
 
-  /** @param redis A dedicated client for blocking reads. */
-  constructor(redis: RedisClient, keys: RunKeys) {
+  /**
+   * @param redis A dedicated client for blocking reads.
+   * @param run The run's store. If given, the events of other runs with the same name are skipped.
+   */
+  constructor(redis: RedisClient, keys: RunKeys, run?: { readonly id: string | undefined }) {
+    this.#run = run;
     this.#redis = redis;
     this.#keys = keys;
     onPrimaryChange(redis, keys.events, () => void this.resynchronize().catch(() => {}));
@@ -86,9 +110,10 @@ export class EventReader {
     ));
     const after = new Map([[this.#keys.events, this.#lastId]]);
     const [[, entries] = ["", []]] = await nextEntries(this.#redis, after, blockMs);
-    this.#firstId ??= entries[0]?.id;
+    const own = entries.filter((entry) => isOfRun(entry, this.#run?.id));
+    this.#firstId ??= own[0]?.id;
     this.#lastId = entries.at(-1)?.id ?? this.#lastId;
-    return entries.flatMap((entry) => eventOf(entry, offsetMs) ?? []);
+    return own.flatMap((entry) => eventOf(entry, offsetMs) ?? []);
   }
 
   /**
@@ -114,6 +139,12 @@ export class EventReader {
     ]);
     return first.length > 0 || length >= EVENTS_MAX;
   }
+}
+
+/** Checks that an event is not marked as belonging to a run other than `runId`. */
+export function isOfRun(entry: StreamEntry, runId: string | undefined): boolean {
+  const marked = entry.fields.get("run")?.toString();
+  return !marked || runId === undefined || marked === runId;
 }
 
 /**

@@ -23,6 +23,15 @@ export function isRunName(text: string): text is RunName {
 /** ACL patterns required to access the hearsay and BullMQ keys. */
 export const KEY_PERMISSIONS = { own: "~hearsay:*", bullmq: "~{hearsay:*" } as const;
 
+/**
+ * Time to live of a run's keys. Whoever creates a key sets it, so that the keys expire even if every
+ * process is killed, and the coordinator renews it. One day leaves time for `status` and `inspect`.
+ */
+export const KEY_TTL_MS = 86_400_000;
+
+/** Name of the BullMQ queue of start jobs. */
+export const START_QUEUE = "supervision";
+
 /** The part of a run's configuration that determines which shard holds each inbox and tick queue. */
 export type KeyPlacement = GroupLayout & Pick<RunConfig, "hashTags">;
 
@@ -71,6 +80,12 @@ export interface RunKeys {
   readonly control: string;
   /** Redis hash with the number of complete robots per process, for `--wait-for-all`. */
   readonly complete: string;
+  /** Redis set with the qualified name, `<prefix>:<name>`, of each tick queue that has been used. */
+  readonly queues: string;
+  /** Qualified name of the queue of start jobs. */
+  readonly startQueue: string;
+  /** Checks whether a qualified queue name belongs to this run. */
+  ownsQueue(queue: string): boolean;
   /** BullMQ prefix of the restart queue and, except on a cluster, of the tick queues. */
   readonly bull: string;
   ticks(process: string): string;
@@ -106,6 +121,10 @@ export function runKeys(run: RunName, { isCluster } = { isCluster: false }): Run
     quarantine: controlKey("quarantine"),
     control: controlKey("control"),
     complete: controlKey("complete"),
+    queues: controlKey("queues"),
+    startQueue: `{hearsay:${run}}:${START_QUEUE}`,
+    ownsQueue: (queue) =>
+      [`{hearsay:${run}}`, `{hearsay:${run}:`].some((start) => queue.startsWith(start)),
     bull: `{hearsay:${run}}`,
     ticks: (process) => `ticks-${process.replaceAll(/[^A-Za-z0-9_.-]/g, "-")}`,
     tickQueue(hostNumber, { hashTags }) {
@@ -117,6 +136,58 @@ export function runKeys(run: RunName, { isCluster } = { isCluster: false }): Run
       return `${prefix}inbox:${tag === undefined ? `{${group}}` : `{${tag}}:${group}`}`;
     },
     lease: (robot) => `${prefix}lease:{${robot}}`,
+  };
+}
+
+/** Lists the keys that share a hash slot with `keys.run`, starting with it and `keys.events`. */
+export function controlKeys(keys: RunKeys): string[] {
+  const { run, events, roster, hosts, shares, generations, faults, winner } = keys;
+  const { quarantine, control, complete, queues } = keys;
+  return [
+    run,
+    events,
+    roster,
+    hosts,
+    shares,
+    generations,
+    faults,
+    winner,
+    quarantine,
+    control,
+    complete,
+    queues,
+  ];
+}
+
+/** The keys that BullMQ creates for one queue. */
+export interface QueueKeys {
+  /** Lists and sorted sets of job IDs, one for each job state. */
+  readonly jobLists: readonly string[];
+  readonly jobSets: readonly string[];
+  /** Sorted set of the job schedulers' IDs. */
+  readonly schedulers: string;
+  readonly others: readonly string[];
+  /** Keys to which BullMQ gives a short expiry. */
+  readonly timers: readonly string[];
+  readonly job: (id: string) => string[];
+  readonly lock: (jobId: string) => string;
+  readonly scheduler: (id: string) => string;
+  readonly deduplication: (id: string) => string;
+}
+
+/** @param queue The qualified name of the queue, `<prefix>:<name>`. */
+export function queueKeys(queue: string): QueueKeys {
+  const key = (name: string): string => `${queue}:${name}`;
+  return {
+    jobLists: ["wait", "paused", "active"].map(key),
+    jobSets: ["delayed", "prioritized", "completed", "failed"].map(key),
+    schedulers: key("repeat"),
+    others: ["id", "meta", "events", "marker", "pc", "stalled"].map(key),
+    timers: ["stalled-check", "limiter"].map(key),
+    job: (id) => [key(id), key(`${id}:logs`)],
+    lock: (jobId) => key(`${jobId}:lock`),
+    scheduler: (id) => key(`repeat:${id}`),
+    deduplication: (id) => key(`de:${id}`),
   };
 }
 

@@ -7,6 +7,7 @@
  */
 import { primaryOf } from "./client.ts";
 import { isForbidden } from "./errors.ts";
+import { KEY_TTL_MS } from "./keys.ts";
 import { execAll } from "./pipeline.ts";
 import type { RunStore } from "./run_store.ts";
 
@@ -83,7 +84,9 @@ export class Replication {
   /** Stores the replication ID with which the run started. */
   async setInitialId(id: string): Promise<void> {
     const { redis, keys } = this.#store;
-    await redis.hset(keys.run, "replicationId", id);
+    await execAll(
+      redis.pipeline().hset(keys.run, "replicationId", id).pexpire(keys.run, KEY_TTL_MS),
+    );
   }
 }
 

@@ -1,48 +1,104 @@
 /**
- * Operations on all keys of a run, including BullMQ's, on every shard.
+ * Lists, expires and deletes the keys of a run, including BullMQ's, without scanning the database.
+ * The keys follow from the run's index: its configuration, its roster and its set of tick queues.
  *
  * @module
  */
-import { retryFor } from "../../lib/platform/deadline.ts";
-import { primaries, type RedisClient } from "./client.ts";
-import type { RunKeys } from "./keys.ts";
-import { execEach } from "./pipeline.ts";
+import { isRobotId, type RobotId } from "../../lib/ids.ts";
+import type { RedisClient } from "./client.ts";
+import { controlKeys, KEY_TTL_MS, type KeyPlacement, queueKeys, type RunKeys } from "./keys.ts";
+import { execAll, execEach } from "./pipeline.ts";
+import { groupNames } from "./robot_groups.ts";
 import type { RunStore } from "./run_store.ts";
+import { decodeRunConfig } from "./stored_json.ts";
 
-/** Time to live of a finished run's keys. One day leaves time for `status` and `inspect`. */
-const FINISHED_RUN_TTL_MS = 86_400_000;
+type Keyspace = Pick<RunStore, "redis" | "keys">;
 
-/** Number of keys per SCAN call. Redis processes a batch of this size in a few milliseconds. */
-const SCAN_COUNT = 1000;
-
-/** How long to wait for a cluster client to refresh its slot map after losing a primary. */
-const RECONNECT_TIMEOUT_MS = 2000;
-
-/** Sets a TTL unless the key has one, as leases and locks do. `PEXPIRE NX` would need Redis 7. */
-const EXPIRE_SCRIPT = `
-if redis.call('PTTL', KEYS[1]) == -1 then redis.call('PEXPIRE', KEYS[1], ARGV[1]) end`;
-
-/** Yields the run's keys in batches. A key may appear more than once. */
-export async function* scanRunKeys(redis: RedisClient, keys: RunKeys): AsyncGenerator<string[]> {
-  for (const primary of await retryFor(RECONNECT_TIMEOUT_MS, async () => primaries(redis))) {
-    // Run names contain no glob characters, so the prefixes need no escaping.
-    for (const match of [`${keys.prefix}*`, `${keys.bull}:*`]) {
-      yield* primary.scanStream({ match, count: SCAN_COUNT }) as AsyncIterable<string[]>;
-    }
-  }
+/** The data from which the names of a run's keys follow. */
+export interface RunIndex {
+  readonly placement: KeyPlacement;
+  readonly slots: readonly RobotId[];
+  /** The qualified name of each BullMQ queue, `<prefix>:<name>`. */
+  readonly queues: readonly string[];
 }
 
-/**
- * Makes the keys of a finished run expire in one day, unless a newer run has taken over its name.
- * Call it after the robots have stopped.
- */
+interface KeyList {
+  /** Keys that expire with the run. */
+  readonly lasting: string[];
+  /** Locks and timers, which have a short expiry of their own. */
+  readonly transient: string[];
+}
+
+/** Reads the index of whichever run Redis holds under this name. */
+export async function readRunIndex({ redis, keys }: Keyspace): Promise<RunIndex> {
+  const steps = redis.pipeline().hget(keys.run, "config").hkeys(keys.roster).smembers(keys.queues);
+  const [config, roster, queues] = (await execAll(steps)) as [string | null, string[], string[]];
+  const placement = config === null ? { robots: 0 } : decodeRunConfig(config);
+  return {
+    placement,
+    slots: [...new Set([...groupNames(placement), ...roster.filter(isRobotId)])],
+    // An edited index must not lead to the deletion of another application's keys.
+    queues: [keys.startQueue, ...queues.filter((queue) => keys.ownsQueue(queue))],
+  };
+}
+
+/** Makes the run's keys expire one day from now, unless another run has taken over its name. */
 export async function expireRunKeys(store: RunStore): Promise<void> {
   const { redis, keys } = store;
-  for await (const batch of scanRunKeys(redis, keys)) {
-    if (batch.length === 0) continue;
-    if (await store.isReplaced()) return;
-    await execEach(redis, batch, (pipeline, key) =>
-      pipeline.eval(EXPIRE_SCRIPT, 1, key, FINISHED_RUN_TTL_MS),
-    );
-  }
+  const { lasting } = await listDataKeys(store, await readRunIndex(store));
+  if (await store.isReplaced()) return;
+  await execEach(redis, [...controlKeys(keys), ...lasting], (pipeline, key) =>
+    pipeline.pexpire(key, KEY_TTL_MS),
+  );
+}
+
+/** Deletes the inboxes and queues in `index`, and returns the number of keys deleted. */
+export async function removeDataKeys(keyspace: Keyspace, index: RunIndex): Promise<number> {
+  const { lasting, transient } = await listDataKeys(keyspace, index);
+  return unlink(keyspace.redis, [...lasting, ...transient]);
+}
+
+/** Deletes all keys of the run, and returns their number. */
+export async function removeRunKeys(keyspace: Keyspace): Promise<number> {
+  const { redis, keys } = keyspace;
+  const index = await readRunIndex(keyspace);
+  const leases = index.slots.map((slot) => keys.lease(slot));
+  const removed = (await removeDataKeys(keyspace, index)) + (await unlink(redis, leases));
+  // The index goes last, so that an interrupted deletion can be repeated.
+  return removed + (await redis.unlink(...controlKeys(keys)));
+}
+
+async function listDataKeys({ redis, keys }: Keyspace, index: RunIndex): Promise<KeyList> {
+  const { placement, slots, queues } = index;
+  const lists = await Promise.all(queues.map((queue) => listQueueKeys(redis, queue)));
+  return {
+    lasting: [...slotKeys(keys, slots, placement), ...lists.flatMap(({ lasting }) => lasting)],
+    transient: lists.flatMap(({ transient }) => transient),
+  };
+}
+
+function slotKeys(keys: RunKeys, slots: readonly RobotId[], placement: KeyPlacement): string[] {
+  const { deduplication } = queueKeys(keys.startQueue);
+  return slots.flatMap((slot) => [keys.inbox(slot, placement), deduplication(slot)]);
+}
+
+/** Lists the keys of a BullMQ queue. Every job is in the list or sorted set of its state. */
+async function listQueueKeys(redis: RedisClient, queue: string): Promise<KeyList> {
+  const { jobLists, jobSets, schedulers, others, timers, job, lock, scheduler } = queueKeys(queue);
+  // A transaction sees each job even if it is moving between states.
+  const steps = redis.multi().zrange(schedulers, 0, "-1");
+  for (const key of jobLists) steps.lrange(key, 0, -1);
+  for (const key of jobSets) steps.zrange(key, 0, "-1");
+  const [schedulerIds = [], ...states] = (await execAll(steps)) as string[][];
+  const jobIds = states.flat();
+  const fixed = [...jobLists, ...jobSets, schedulers, ...others];
+  return {
+    lasting: [...fixed, ...schedulerIds.map(scheduler), ...jobIds.flatMap(job)],
+    transient: [...timers, ...jobIds.map(lock)],
+  };
+}
+
+async function unlink(redis: RedisClient, keys: readonly string[]): Promise<number> {
+  const counts = await execEach(redis, keys, (pipeline, key) => pipeline.unlink(key));
+  return counts.filter((count) => count === 1).length;
 }

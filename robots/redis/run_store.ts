@@ -6,6 +6,7 @@
  */
 import { randomUUID } from "node:crypto";
 import { isDeepStrictEqual } from "node:util";
+import type { ChainableCommander } from "ioredis";
 import { primaryOf, type RedisClient } from "./client.ts";
 import { isRobotId, type RobotId } from "../../lib/ids.ts";
 import { describeRule } from "../../lib/faults/describe.ts";
@@ -22,19 +23,73 @@ import {
 } from "./stored_json.ts";
 import { sleep } from "../../lib/platform/deadline.ts";
 import { execAll } from "./pipeline.ts";
-import { type KeyPlacement, type RunKeys, runKeys, type RunName } from "./keys.ts";
+import {
+  controlKeys,
+  KEY_TTL_MS,
+  type KeyPlacement,
+  type RunKeys,
+  runKeys,
+  type RunName,
+} from "./keys.ts";
 import { fetchRedisOffsetMs, redisOffsetMs } from "./redis_clock.ts";
 import { groupNames, membersOf } from "./robot_groups.ts";
+import { readRunIndex, removeDataKeys } from "./run_keyspace.ts";
+
+const EXPIRE_FIRST_KEY = `redis.call('PEXPIRE', KEYS[1], ${KEY_TTL_MS})`;
+
+/** Sets all fields at once, so that readers never see a run without a `state` field. */
+const CREATE_SCRIPT = `
+if redis.call('HEXISTS', KEYS[1], 'config') == 1 then return 0 end
+redis.call('HSET', KEYS[1], unpack(ARGV))
+${EXPIRE_FIRST_KEY}
+return 1`;
 
 const END_SCRIPT = `
 local state, id = unpack(redis.call('HMGET', KEYS[1], 'state', 'id'))
 if id and ARGV[1] ~= '' and id ~= ARGV[1] then return 'stopped' end
 if state == 'won' or state == 'stopped' or state == 'failed' then return state end
 redis.call('HSET', KEYS[1], 'state', unpack(ARGV, 2))
+${EXPIRE_FIRST_KEY}
 return ''`;
 
+/**
+ * Deletes the control keys and leaves only the ID ARGV[2], provided that the stored ID is still
+ * ARGV[1]. Events from the time ARGV[3] on remain, because they may belong to the new ID.
+ */
+const PURGE_SCRIPT = `
+if (redis.call('HGET', KEYS[1], 'id') or '') ~= ARGV[1] then return 0 end
+redis.call('UNLINK', KEYS[1], unpack(KEYS, 3))
+redis.call('XTRIM', KEYS[2], 'MINID', ARGV[3])
+redis.call('HSET', KEYS[1], 'id', ARGV[2])
+${EXPIRE_FIRST_KEY}
+return 1`;
+
 const HSETNX_MANY_SCRIPT = `
-for i = 1, #ARGV, 2 do redis.call('HSETNX', KEYS[1], ARGV[i], ARGV[i + 1]) end`;
+for i = 1, #ARGV, 2 do redis.call('HSETNX', KEYS[1], ARGV[i], ARGV[i + 1]) end
+${EXPIRE_FIRST_KEY}`;
+
+/** Sets the state unless it is known. `dealing` can only come from an old snapshot. */
+const RESTORE_STATE_SCRIPT = `
+if (redis.call('HGET', KEYS[1], 'state') or 'dealing') == 'dealing' then
+  redis.call('HSET', KEYS[1], 'state', ARGV[1])
+end
+${EXPIRE_FIRST_KEY}`;
+
+const RAISE_COUNTER_SCRIPT = `
+if tonumber(redis.call('HGET', KEYS[1], ARGV[1]) or 0) < tonumber(ARGV[2]) then
+  redis.call('HSET', KEYS[1], ARGV[1], ARGV[2])
+end
+${EXPIRE_FIRST_KEY}`;
+
+/** Stores a fault plan if the stored version is still ARGV[1]. */
+const REPLACE_PLAN_SCRIPT = `
+if (redis.call('HGET', KEYS[1], 'version') or '') ~= ARGV[1] then return 0 end
+redis.call('HSET', KEYS[1], unpack(ARGV, 2))
+${EXPIRE_FIRST_KEY}
+return 1`;
+
+/** The start of an ordered ID: the time of its creation on the Redis clock, in microseconds. */
+const ORDERED_ID = /^\d{16}(?=-)/;
 
 /** Maximum number of commands that store shares. Thousands would time out on a busy machine. */
 const SHARE_BATCHES_MAX = 50;
@@ -84,8 +139,10 @@ export interface RunDescription {
 /**
  * Reads and writes one run's data in Redis.
  *
- * Run names can be reused, so the store is tied to the first run ID that it reads. If a new run
- * takes over the name, the store reports the original run as `stopped`. It cannot end the new run.
+ * Run names can be reused, so the store is tied to the first run ID that it reads, and run IDs are
+ * ordered. If a newer run takes over the name, the store reports the original run as `stopped`, and
+ * cannot end the new run. If an earlier run reappears, because Redis has restarted from a snapshot,
+ * the store deletes it. From then on, the situation is the same as after any other data loss.
  */
 export class RunStore {
   readonly run: RunName;
@@ -97,6 +154,11 @@ export class RunStore {
    * restore. If Redis holds a different value, data has been lost.
    */
   #epoch: string | undefined;
+  /** The connection over which this store last knew that Redis had its data. */
+  #connection: unknown;
+  /** The newest fault plan that this store has seen. Data loss cannot bring back an older one. */
+  #plan: { readonly version: string; readonly json: string } | undefined;
+  readonly #queues = new Set<string>();
   #layout: KeyPlacement | undefined;
   /** The latest result of `slots()`, and the epoch and roster size at which it was read. */
   #polledSlots: { readonly version: string; readonly slots: readonly RobotId[] } | undefined;
@@ -104,10 +166,17 @@ export class RunStore {
   /** The run's `unpausedAtMs` field. It is remembered, so that data loss cannot pause the run. */
   #unpausedAtMs: string | undefined;
 
-  constructor(redis: RedisClient, run: RunName) {
+  /** @param id The run's ID. By default, the store is tied to the first run that it finds. */
+  constructor(redis: RedisClient, run: RunName, id?: string) {
+    this.#id = id;
     this.redis = redis;
     this.run = run;
     this.keys = runKeys(run, redis);
+  }
+
+  /** The run's ID, once it is known. It distinguishes runs with the same name. */
+  get id(): string | undefined {
+    return this.#id;
   }
 
   /** Whether the run was still paused when this store last described or polled it. */
@@ -117,24 +186,38 @@ export class RunStore {
 
   /** Creates the run. Returns `false` if the name is in use. */
   async create(config: RunConfig): Promise<boolean> {
-    const [id, epoch] = [randomUUID(), randomUUID()];
-    // Set all fields in one transaction, so that readers never see a run without a `state` field.
-    const steps = this.redis
-      .multi()
-      .hsetnx(this.keys.run, "config", encodeRunConfig(config))
-      .hsetnx(this.keys.run, "state", "dealing")
-      .hsetnx(this.keys.run, "epoch", epoch)
-      .hsetnx(this.keys.run, "id", id);
-    const [created] = await execAll(steps);
+    const id = await this.#newOrderedId(await this.redis.hget(this.keys.run, "id"));
+    const epoch = randomUUID();
+    const fields = Object.entries({ config: encodeRunConfig(config), state: "dealing", epoch, id });
+    const created = await this.redis.eval(CREATE_SCRIPT, 1, this.keys.run, ...fields.flat());
     if (created === 1) [this.#id, this.#epoch, this.#layout] = [id, epoch, config];
     this.#startsPaused = config.startsPaused === true;
     return created === 1;
   }
 
+  /**
+   * Deletes the run that has this name, to make way for a new one. A newer ID remains, so that
+   * processes of the deleted run stop instead of restoring it.
+   */
+  async supersede(): Promise<void> {
+    const stored = await this.redis.hget(this.keys.run, "id");
+    this.#id = await this.#newOrderedId(stored);
+    await this.#purge(stored ?? "", this.#id);
+  }
+
+  /** Adds a BullMQ queue to the index of the run's keys. */
+  async registerQueue(prefix: string, name: string): Promise<void> {
+    const queue = `${prefix}:${name}`;
+    this.#queues.add(queue);
+    await this.#write(this.keys.queues, (steps, key) => steps.sadd(key, queue));
+  }
+
   /** Lets the robots of a run that started paused gossip, and restarts its clock. Idempotent. */
   async unpause(): Promise<void> {
     const offsetMs = await fetchRedisOffsetMs(primaryOf(this.redis, this.keys.run));
-    await this.redis.hsetnx(this.keys.run, "unpausedAtMs", monotonicNowMs() - offsetMs);
+    await this.#write(this.keys.run, (steps, key) =>
+      steps.hsetnx(key, "unpausedAtMs", monotonicNowMs() - offsetMs),
+    );
   }
 
   /**
@@ -145,7 +228,7 @@ export class RunStore {
     const offsetMs = await fetchRedisOffsetMs(primaryOf(this.redis, this.keys.run));
     const startedAtMs = monotonicNowMs();
     const opened = { state: "running", startedAtMs: startedAtMs - offsetMs };
-    await this.redis.hset(this.keys.run, opened);
+    await this.#write(this.keys.run, (steps, key) => steps.hset(key, opened));
     return startedAtMs;
   }
 
@@ -153,11 +236,9 @@ export class RunStore {
   async describe(): Promise<RunDescription | undefined> {
     const fields = ["config", "state", "startedAtMs", "epoch", "id", "unpausedAtMs"] as const;
     const sentAtMs = monotonicNowMs();
-    const steps = this.redis
-      .pipeline()
-      .time()
-      .hmget(this.keys.run, ...fields);
-    const [time, values] = await execAll(steps);
+    const [time, values] = await this.#read((steps) =>
+      steps.time().hmget(this.keys.run, ...fields),
+    );
     const [config, state, openedAtMs, epoch, id, unpausedAtMs] = values as (string | null)[];
     if (!config) return undefined;
     this.#epoch ??= epoch ?? undefined;
@@ -188,17 +269,20 @@ export class RunStore {
   }
 
   /**
-   * Checks whether Redis has lost data that this process has not yet restored.
+   * Checks whether Redis may have lost data that this process has not yet restored. That includes
+   * any reconnect, because a snapshot or a lagging replica has the current epoch but old data.
    *
    * @param epoch The current value of the run's `epoch` field in Redis.
    */
   hasLostData(epoch: string | undefined): boolean {
-    return epoch === undefined || epoch !== this.#epoch;
+    const connection = this.#currentConnection();
+    this.#connection ??= connection;
+    return epoch === undefined || epoch !== this.#epoch || connection !== this.#connection;
   }
 
   /**
-   * Restores missing data without overwriting existing values. Returns the current epoch, which
-   * another process may have created.
+   * Restores missing or outdated data without overwriting newer values. Returns the current epoch,
+   * which another process may have created. Does nothing if a newer run has taken over the name.
    *
    * @param restoreMore Restores additional data. If it fails, {@linkcode hasLostData} stays true.
    */
@@ -207,8 +291,12 @@ export class RunStore {
     shares: ReadonlyMap<RobotId, Uint8Array>,
     restoreMore: () => Promise<void> = async () => {},
   ): Promise<string | undefined> {
+    const connection = this.#currentConnection();
     const offsetMs = await fetchRedisOffsetMs(primaryOf(this.redis, this.keys.run));
+    if (await this.isReplaced()) return undefined;
+    await this.#restoreFaults();
     const pipeline = this.redis.pipeline();
+    if (this.#id !== undefined) pipeline.hsetnx(this.keys.run, "id", this.#id);
     pipeline.hsetnx(this.keys.run, "config", encodeRunConfig(run.config));
     pipeline.hsetnx(this.keys.run, "startedAtMs", run.startedAtMs - offsetMs);
     if (this.#unpausedAtMs) pipeline.hsetnx(this.keys.run, "unpausedAtMs", this.#unpausedAtMs);
@@ -216,11 +304,15 @@ export class RunStore {
       pipeline.eval(HSETNX_MANY_SCRIPT, 1, this.keys.shares, ...fields);
     }
     pipeline.hsetnx(this.keys.run, "epoch", randomUUID());
-    if (this.#id !== undefined) pipeline.hsetnx(this.keys.run, "id", this.#id);
-    pipeline.hsetnx(this.keys.run, "state", run.state);
+    pipeline.eval(RESTORE_STATE_SCRIPT, 1, this.keys.run, run.state);
+    for (const queue of this.#queues) pipeline.sadd(this.keys.queues, queue);
+    pipeline.pexpire(this.keys.queues, KEY_TTL_MS);
+    // The counts may be outdated, and every live group reports its own again on each poll.
+    pipeline.del(this.keys.complete);
     pipeline.hget(this.keys.run, "epoch");
     const epoch = (await execAll(pipeline)).at(-1) as string | null;
     await restoreMore();
+    this.#connection = connection;
     return (this.#epoch = epoch ?? undefined);
   }
 
@@ -234,24 +326,25 @@ export class RunStore {
   ): Promise<{ changed: boolean; state: RunState }> {
     const flat = Object.entries(fields).flat();
     const args = [this.#id ?? "", state, ...flat];
-    const before = (await this.redis.eval(END_SCRIPT, 1, this.keys.run, ...args)) as string;
+    const [before] = await this.#read((steps) => steps.eval(END_SCRIPT, 1, this.keys.run, ...args));
     return before === "" ? { changed: true, state } : { changed: false, state: before as RunState };
   }
 
   /** Checks whether a newer run has taken over the name. */
   async isReplaced(): Promise<boolean> {
-    const id = await this.redis.hget(this.keys.run, "id");
+    const [id] = await this.#read((steps) => steps.hget(this.keys.run, "id"));
     return id !== null && this.#id !== undefined && id !== this.#id;
   }
 
   async runFields(): Promise<Record<string, string>> {
-    return this.redis.hgetall(this.keys.run);
+    const [fields] = await this.#read((steps) => steps.hgetall(this.keys.run));
+    return fields as Record<string, string>;
   }
 
   async storeShares(shares: ReadonlyMap<RobotId, Uint8Array>): Promise<void> {
     const pipeline = this.redis.pipeline();
     for (const fields of shareBatches(shares)) pipeline.hset(this.keys.shares, ...fields);
-    await execAll(pipeline);
+    await execAll(pipeline.pexpire(this.keys.shares, KEY_TTL_MS));
   }
 
   /** Returns the initial shares of the secret of those `robots` that have one. */
@@ -261,8 +354,11 @@ export class RunStore {
 
   /** Lists the run's initial groups in order, followed by those that joined later, by name. */
   async slots(): Promise<RobotId[]> {
-    const [layout, seen] = await Promise.all([this.layout(), this.redis.hkeys(this.keys.roster)]);
-    return [...new Set([...groupNames(layout), ...seen.filter(isRobotId).sort()])];
+    const [layout, [seen]] = await Promise.all([
+      this.layout(),
+      this.#read((steps) => steps.hkeys(this.keys.roster)),
+    ]);
+    return [...new Set([...groupNames(layout), ...(seen as string[]).filter(isRobotId).sort()])];
   }
 
   /** Lists the robots of all groups. */
@@ -276,22 +372,28 @@ export class RunStore {
   }
 
   async roster(): Promise<Map<RobotId, RosterEntry>> {
-    const entries = Object.entries(await this.redis.hgetall(this.keys.roster));
+    const [roster] = await this.#read((steps) => steps.hgetall(this.keys.roster));
+    const entries = Object.entries(roster as Record<string, string>);
     return new Map(entries.map(([robot, json]) => [robot as RobotId, decodeRosterEntry(json)]));
   }
 
   async rosterEntry(robot: RobotId): Promise<RosterEntry | undefined> {
-    const json = await this.redis.hget(this.keys.roster, robot);
-    return json === null ? undefined : decodeRosterEntry(json);
+    const json = (await this.#readFields(this.keys.roster, [robot])).get(robot);
+    return json && decodeRosterEntry(json.toString());
   }
 
   async setRoster(robot: RobotId, entry: RosterEntry): Promise<void> {
-    await this.redis.hset(this.keys.roster, robot, encodeRosterEntry(entry));
+    await this.#write(this.keys.roster, (steps, key) =>
+      steps.hset(key, robot, encodeRosterEntry(entry)),
+    );
   }
 
   /** Registers a robot with the run. Returns `false` if the name is taken. */
   async addRobot(robot: RobotId, entry: RosterEntry): Promise<boolean> {
-    return (await this.redis.hsetnx(this.keys.roster, robot, encodeRosterEntry(entry))) === 1;
+    const json = encodeRosterEntry(entry);
+    return (
+      (await this.#write(this.keys.roster, (steps, key) => steps.hsetnx(key, robot, json))) === 1
+    );
   }
 
   /**
@@ -301,14 +403,17 @@ export class RunStore {
    *   after data loss.
    */
   async nextGeneration(robot: RobotId, above: number): Promise<number> {
-    const generation = await this.redis.hincrby(this.keys.generations, robot, 1);
-    if (generation > above) return generation;
-    return this.redis.hincrby(this.keys.generations, robot, above + 1 - generation);
+    const { generations } = this.keys;
+    const steps = this.redis.pipeline().eval(RAISE_COUNTER_SCRIPT, 1, generations, robot, above);
+    const [, generation] = await execAll(
+      steps.hincrby(generations, robot, 1).pexpire(generations, KEY_TTL_MS),
+    );
+    return generation as number;
   }
 
   /** Returns the robot's latest generation number, or 0 if Redis has lost it. */
   async lastGeneration(robot: RobotId): Promise<number> {
-    return Number(await this.redis.hget(this.keys.generations, robot));
+    return (await this.lastGenerations([robot])).get(robot) ?? 0;
   }
 
   /** Returns the generation counters of those `robots` that have one. */
@@ -317,19 +422,23 @@ export class RunStore {
     return new Map([...counters].map(([robot, counter]) => [robot, Number(counter.toString())]));
   }
 
-  /** Restores generation counters after data loss. Never overwrites an existing counter. */
+  /** Restores generation counters after data loss. Never lowers a counter. */
   async restoreGenerations(counters: ReadonlyMap<RobotId, number>): Promise<void> {
     const pipeline = this.redis.pipeline();
-    for (const [robot, counter] of counters) pipeline.hsetnx(this.keys.generations, robot, counter);
+    for (const [robot, counter] of counters)
+      pipeline.eval(RAISE_COUNTER_SCRIPT, 1, this.keys.generations, robot, counter);
     await execAll(pipeline);
   }
 
   /** Reads the active fault plan. `plan` is `undefined` if the stored plan is invalid. */
   async faults(): Promise<{ version: string | undefined; plan: FaultPlan | undefined }> {
-    const [version, plan] = await this.redis.hmget(this.keys.faults, "version", "plan");
+    const [fields] = await this.#read((steps) => steps.hmget(this.keys.faults, "version", "plan"));
+    const [version = null, json] = fields as (string | null)[];
+    if (version !== null && !this.#isOutdatedPlan(version))
+      this.#plan = { version, json: json ?? "" };
     return {
-      version: version ?? undefined,
-      plan: plan ? decodePlan(plan) : NO_FAULTS,
+      version: this.#plan?.version,
+      plan: this.#plan?.json ? decodePlan(this.#plan.json) : NO_FAULTS,
     };
   }
 
@@ -337,30 +446,22 @@ export class RunStore {
    * Activates a fault plan and emits a `planned` event. Robots pick up the plan within a second.
    */
   async setFaults(plan: FaultPlan): Promise<void> {
-    await this.redis.hset(this.keys.faults, {
-      // Use a UUID as the version, because a counter would start over if Redis lost its data.
-      version: randomUUID(),
-      ...planFields(plan),
-    });
-    const [reason, atMs] = [JSON.stringify(plan), monotonicNowMs()];
-    await appendEvents(this.redis, this.keys, [{ kind: "planned", robot: "", reason, atMs }]);
-  }
-
-  /** Restores the fault plan after data loss. Never overwrites an existing plan. */
-  async restoreFaults(version: string | undefined, plan: FaultPlan): Promise<void> {
-    if (version === undefined) return;
-    // Use a transaction so that the plan's version and rules are updated atomically.
-    const steps = this.redis.multi();
-    for (const [field, value] of Object.entries({ version, ...planFields(plan) })) {
-      steps.hsetnx(this.keys.faults, field, value);
-    }
-    await execAll(steps);
+    const version = await this.#newOrderedId((await this.faults()).version);
+    const fields = { version, ...planFields(plan) };
+    await this.#write(this.keys.faults, (steps, key) => steps.hset(key, fields));
+    this.#plan = { version, json: fields.plan };
+    const event = {
+      kind: "planned",
+      robot: "",
+      reason: fields.plan,
+      atMs: monotonicNowMs(),
+    } as const;
+    await appendEvents(this.redis, this.keys, [event], this.#id);
   }
 
   async poll(): Promise<PolledRunState> {
-    const [run, faultsVersion, rosterSize] = await execAll(
-      this.redis
-        .pipeline()
+    const [run, faultsVersion, rosterSize] = await this.#read((steps) =>
+      steps
         .hmget(this.keys.run, "state", "epoch", "id", "unpausedAtMs")
         .hget(this.keys.faults, "version")
         .hlen(this.keys.roster),
@@ -371,7 +472,9 @@ export class RunStore {
     return {
       state: this.#stateOf(state ?? null, id ?? null),
       epoch: epoch ?? undefined,
-      faultsVersion: (faultsVersion as string | null) ?? undefined,
+      faultsVersion: this.#isOutdatedPlan(faultsVersion as string | null)
+        ? undefined
+        : (faultsVersion as string),
       slots,
     };
   }
@@ -386,16 +489,96 @@ export class RunStore {
     return slots;
   }
 
+  /** Writes back the newest known fault plan if Redis has none or an older one. */
+  async #restoreFaults(): Promise<void> {
+    const { faults } = this.keys;
+    const stored = await this.redis.hget(faults, "version");
+    const plan = this.#plan && decodePlan(this.#plan.json);
+    if (plan === undefined || !this.#isOutdatedPlan(stored)) return;
+    const fields = Object.entries({ version: this.#plan!.version, ...planFields(plan) }).flat();
+    const isReplaced = await this.redis.eval(
+      REPLACE_PLAN_SCRIPT,
+      1,
+      faults,
+      stored ?? "",
+      ...fields,
+    );
+    // Another process was faster, but its plan may be older than this one.
+    if (isReplaced === 0) await this.#restoreFaults();
+  }
+
+  #isOutdatedPlan(version: string | null): boolean {
+    return version === null || isEarlier(version, this.#plan?.version);
+  }
+
+  /** Runs commands on the control keys. If those belong to an earlier run, deletes them first. */
+  async #read(queue: (steps: ChainableCommander) => ChainableCommander): Promise<unknown[]> {
+    const steps = this.redis.pipeline().hget(this.keys.run, "id");
+    const [stored, ...replies] = await execAll(queue(steps));
+    if (typeof stored !== "string" || !isEarlier(stored, this.#id)) return replies;
+    await this.#purge(stored, this.#id!);
+    return this.#read(queue);
+  }
+
+  /** Runs one command that may create `key`, and sets the key's expiry. Returns the reply. */
+  async #write(
+    key: string,
+    queue: (steps: ChainableCommander, key: string) => ChainableCommander,
+  ): Promise<unknown> {
+    const [reply] = await execAll(queue(this.redis.pipeline(), key).pexpire(key, KEY_TTL_MS));
+    return reply;
+  }
+
+  /** Deletes the run with the ID `stored`. If several processes try, exactly one does so. */
+  async #purge(stored: string, id: string): Promise<void> {
+    const index = await readRunIndex(this);
+    const keys = controlKeys(this.keys);
+    const createdAtMs = Math.floor(orderOf(id) / 1000);
+    const isPurged = await this.redis.eval(
+      PURGE_SCRIPT,
+      keys.length,
+      ...keys,
+      stored,
+      id,
+      createdAtMs,
+    );
+    if (isPurged === 1) await removeDataKeys(this, index);
+  }
+
+  /** Returns a unique ID that comes after `previous`, even if the Redis clock has gone backward. */
+  async #newOrderedId(previous: string | null | undefined): Promise<string> {
+    const [seconds, micros] = await primaryOf(this.redis, this.keys.run).time();
+    const order = Math.max(Number(seconds) * 1e6 + Number(micros), (orderOf(previous) || 0) + 1);
+    return `${String(order).padStart(16, "0")}-${randomUUID().slice(0, 8)}`;
+  }
+
+  #currentConnection(): unknown {
+    return primaryOf(this.redis, this.keys.run).stream;
+  }
+
   async #readFields(key: string, robots: readonly RobotId[]): Promise<Map<RobotId, Buffer>> {
-    const values = robots.length === 0 ? [] : await this.redis.hmgetBuffer(key, ...robots);
+    if (robots.length === 0) return new Map();
+    const [reply] = await this.#read((steps) => steps.hmgetBuffer(key, ...robots));
+    const values = reply as (Buffer | null)[];
     return new Map(values.flatMap((value, i) => (value === null ? [] : [[robots[i]!, value]])));
   }
 
   #stateOf(state: string | null = null, id: string | null = null): RunState | undefined {
-    this.#id ??= id ?? undefined;
-    if (id !== null && id !== this.#id) return "stopped";
+    // An ID without a state only marks a deleted run; see `supersede`.
+    if (state !== null) this.#id ??= id ?? undefined;
+    if (id !== null && this.#id !== undefined && id !== this.#id) return "stopped";
     return (state as RunState | null) ?? undefined;
   }
+}
+
+/** Checks whether both are ordered IDs, such as run IDs, and `id` was created before `other`. */
+export function isEarlier(id: string | undefined, other: string | undefined): boolean {
+  return orderOf(id) < orderOf(other);
+}
+
+/** Returns the position of an ordered ID, or NaN for any other value, which compares as false. */
+function orderOf(id: string | null | undefined): number {
+  return Number(ORDERED_ID.exec(id ?? "")?.[0]);
 }
 
 /** Splits shares into lists of alternating hash fields and values. */

@@ -6,7 +6,7 @@
  */
 import type { RedisClient } from "./client.ts";
 import { type Claim, type ClaimOutcome, resolveRejectedClaim } from "../secret/winner_protocol.ts";
-import type { RunKeys } from "./keys.ts";
+import { KEY_TTL_MS, type RunKeys } from "./keys.ts";
 import { decodeClaim, encodeClaim } from "./stored_json.ts";
 import { UserError } from "../../lib/platform/user_error.ts";
 
@@ -20,7 +20,7 @@ export async function claimWinner(
   claim: Claim,
 ): Promise<ClaimOutcome> {
   const value = encodeClaim(claim);
-  if ((await redis.set(keys.winner, value, "NX")) === "OK") return "won";
+  if ((await redis.set(keys.winner, value, "PX", KEY_TTL_MS, "NX")) === "OK") return "won";
   return resolveRejectedClaim(await readWinner(redis, keys), claim);
 }
 

@@ -13,10 +13,13 @@ async function createSampleKeys(
   inboxCount: number,
 ): Promise<string[]> {
   const keys = runKeys(run);
-  const names = [keys.run, keys.events, `${keys.bull}:ticks-x:meta`, `${keys.bull}:supervision:1`];
-  for (let i = 0; i < inboxCount; i++) names.push(keys.inbox(`r${i}` as typeof r1));
-  const pipeline = redis.pipeline();
-  for (const name of names) pipeline.hset(name, "field", "value");
+  const [ticks, starts] = [`${keys.bull}:ticks-1`, keys.startQueue];
+  const robots = Array.from({ length: inboxCount }, (_, i) => `r${i}` as typeof r1);
+  const hashes = [keys.run, `${ticks}:meta`, `${starts}:1`, ...robots.map((r) => keys.inbox(r))];
+  const names = [...hashes, keys.roster, keys.queues, `${starts}:completed`];
+  const pipeline = redis.pipeline().sadd(keys.queues, ticks).zadd(`${starts}:completed`, 0, 1);
+  for (const robot of robots) pipeline.hset(keys.roster, robot, "{}");
+  for (const name of hashes) pipeline.hset(name, "field", "value");
   await pipeline.exec();
   return names;
 }
@@ -45,8 +48,9 @@ test("preserves unrelated keys and the keys of similarly named runs", async () =
   ];
   for (const name of foreign) await store.redis.set(name, "1");
   await createSampleKeys(store, run, 3);
+  await store.redis.sadd(store.keys.queues, `{hearsay:${run}b}:ticks-1`);
   const stdout = await output("clean", run, "--json");
-  expect(JSON.parse(stdout)).toEqual({ run, keys: 7 });
+  expect(JSON.parse(stdout)).toEqual({ run, keys: 9 });
   expect(await store.redis.exists(...kept)).toBe(kept.length);
   expect(await store.redis.exists(...foreign)).toBe(foreign.length);
   await store.redis.unlink(...kept, ...foreign);

@@ -18,7 +18,7 @@ async function fixture(url = redisUrl, group = robotId("r1")) {
   onTestFinished(async () => void (await Promise.all([close(redis), close(blocking)])));
   await Promise.all([whenReady(redis, BOUNDED_MS), whenReady(blocking, BOUNDED_MS)]);
   const keys = runKeys(freshRun());
-  const reporter = new EventReporter({ redis, keys }, group, 2, "here");
+  const reporter = new EventReporter({ redis, keys, id: undefined }, group, 2, "here");
   return { reporter, reader: new EventReader(blocking, keys) };
 }
 

@@ -25,7 +25,7 @@ describe("runKeys", () => {
   const robotKeys = [keys.inbox(robot), keys.lease(robot)];
 
   it("all non-BullMQ keys start with the run prefix", () => {
-    for (const key of [...names.filter((name) => name !== keys.bull), ...robotKeys]) {
+    for (const key of [...names.filter((name) => !name.startsWith(keys.bull)), ...robotKeys]) {
       expect(key.startsWith("hearsay:demo:")).toBe(true);
     }
     expect(keys.bull).toBe("{hearsay:demo}");

@@ -8,7 +8,7 @@ import { BOUNDED_MS } from "../../support/eventually.ts";
 import { freshRun, redisUrl } from "../../support/redis.ts";
 import { RUN_CONFIG } from "../../support/run_config.ts";
 
-test("sets no expiry on the keys of a newer run with the same name", async () => {
+test("does not renew the keys of a newer run with the same name", async () => {
   const redis = connect(redisUrl, { commandTimeoutMs: BOUNDED_MS });
   onTestFinished(() => close(redis));
   await whenReady(redis, BOUNDED_MS);
@@ -18,8 +18,9 @@ test("sets no expiry on the keys of a newer run with the same name", async () =>
   const newer = new RunStore(redis, older.run);
   await newer.create(RUN_CONFIG);
 
+  await redis.pexpire(newer.keys.run, BOUNDED_MS);
   await expireRunKeys(older);
-  expect(await redis.pttl(newer.keys.run)).toBe(-1);
+  expect(await redis.pttl(newer.keys.run)).toBeLessThanOrEqual(BOUNDED_MS);
   await expireRunKeys(newer);
-  expect(await redis.pttl(newer.keys.run)).toBeGreaterThan(0);
+  expect(await redis.pttl(newer.keys.run)).toBeGreaterThan(BOUNDED_MS);
 });

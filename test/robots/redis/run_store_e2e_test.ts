@@ -210,18 +210,92 @@ test("assigns a new version on every setFaults() call, even if the plan was used
   expect(versions.size).toBe(3);
 });
 
-test("restoreFaults() restores a lost plan but never replaces a newer one", async () => {
+test("restore() brings back the newest fault plan that any process knows", async () => {
+  const stale = await freshStore();
+  await stale.create(RUN_CONFIG);
+  await stale.setFaults({ rules: [] });
+  const run = (await stale.describe())!;
+  const current = new RunStore(stale.redis, stale.run);
+  await current.setFaults(LOSSY);
+  const newest = await current.faults();
+  for (const stores of [
+    [stale, current],
+    [current, stale],
+  ]) {
+    await loseData(stale);
+    for (const store of stores) {
+      await store.restore(run, new Map());
+      expect(await current.faults()).toEqual(newest);
+    }
+    expect(await new RunStore(stale.redis, stale.run).faults()).toEqual(newest);
+  }
+});
+
+test("restore() undoes a rollback within the run, which only the reconnect reveals", async () => {
   const store = await freshStore();
-  await store.setFaults(LOSSY);
-  const { version } = await store.faults();
-  await loseData(store);
-  await store.restoreFaults(undefined, { rules: [] });
-  expect((await store.faults()).version).toBeUndefined();
-  await store.restoreFaults(version, LOSSY);
-  expect(await store.faults()).toEqual({ version, plan: LOSSY });
-  await store.setFaults({ rules: [] });
-  await store.restoreFaults(version, LOSSY);
-  expect((await store.faults()).plan).toEqual({ rules: [] });
+  const { redis, keys } = store;
+  await store.create(RUN_CONFIG);
+  await store.open();
+  const run = (await store.describe())!;
+  expect(store.hasLostData(run.epoch)).toBe(false);
+  await redis.hset(keys.run, "state", "dealing");
+  await redis.hset(keys.generations, R1, 1, R2, 9);
+  await redis.hset(keys.complete, "*", 2);
+  redis.disconnect(true);
+  await new Promise((resolve) => redis.once("ready", resolve));
+
+  expect(store.hasLostData(run.epoch)).toBe(true);
+  const generations = new Map([R1, R2].map((robot) => [robot, 3]));
+  await store.restore(run, new Map(), () => store.restoreGenerations(generations));
+  expect(store.hasLostData(run.epoch)).toBe(false);
+  expect((await store.poll()).state).toBe("running");
+  expect(await redis.hgetall(keys.generations)).toEqual({ r1: "3", r2: "9" });
+  expect(await redis.exists(keys.complete)).toBe(0);
+});
+
+test("never returns the data of an earlier run that has reappeared", async () => {
+  const earlier = await freshStore();
+  const { redis, keys, run } = earlier;
+  await earlier.create(RUN_CONFIG);
+  await new RunStore(redis, run).supersede();
+  const store = new RunStore(redis, run);
+  await store.create(RUN_CONFIG);
+  const reads = {
+    state: async () => (await store.poll()).state,
+    share: async () => (await store.shares([R1])).get(R1),
+    generation: async () => (await store.lastGeneration(R1)) || undefined,
+    roster: () => store.rosterEntry(R1),
+    description: () => store.describe(),
+  };
+  for (const [name, read] of Object.entries(reads)) {
+    await redis.hset(keys.run, {
+      id: earlier.id!,
+      state: "won",
+      config: JSON.stringify(RUN_CONFIG),
+    });
+    await earlier.storeShares(new Map([[R1, Buffer.from("old")]]));
+    await earlier.setRoster(R1, RUNNING);
+    await earlier.nextGeneration(R1, 5);
+    await redis.set(keys.winner, "old");
+    expect(await read(), name).toBeUndefined();
+    expect(await redis.exists(keys.winner), name).toBe(0);
+  }
+});
+
+test("a superseded run stops and is not restored, even if the Redis clock went backward", async () => {
+  const first = await freshStore();
+  const { redis, keys, run } = first;
+  await first.create(RUN_CONFIG);
+  await redis.hset(keys.run, "id", "4000000000000000-future");
+  const old = new RunStore(redis, run);
+  const description = (await old.describe())!;
+  await new RunStore(redis, run).supersede();
+  expect((await old.poll()).state).toBe("stopped");
+  await old.restore(description, new Map());
+  const next = new RunStore(redis, run);
+  expect(await next.create(RUN_CONFIG)).toBe(true);
+  expect((await old.poll()).state).toBe("stopped");
+  expect((await next.poll()).state).toBe("dealing");
 });
 
 test("poll() rejects on a closed connection instead of reporting data loss", async () => {
