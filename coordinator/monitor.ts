@@ -70,6 +70,11 @@ export class RunMonitor {
     if (watcher.wantsBacklogs) this.#backlogs = new Backlogs(store);
   }
 
+  /** Whether the run's clock has yet to start. */
+  get isPaused(): boolean {
+    return this.#isPaused;
+  }
+
   /** Polls until the run ends, times out or is interrupted, and returns the end time. */
   async waitForEnd(): Promise<number> {
     const { config, redisUrl, store } = this.#context;
@@ -155,20 +160,32 @@ export class RunMonitor {
    * not started yet.
    */
   async #restore(): Promise<void> {
-    const { store, config, startedAtMs, shares } = this.#context;
+    const { store, config, startedAtMs, shares, preview } = this.#context;
     const { state = "running" } = this.#termination;
     // The tally would ignore a robot that restarted with a generation that it has had before.
     const generations = new Map(
       this.tally.robots.entries().map(([slot, { generation }]) => [slot as RobotId, generation]),
     );
-    await store.restore({ config, state, startedAtMs }, shares, () =>
-      store.restoreGenerations(generations),
-    );
+    await store.restore({ config, state, startedAtMs }, shares, async () => {
+      await store.restoreGenerations(generations);
+      if (preview !== undefined) await store.setPreview(preview);
+    });
   }
 
   #updateView(state: RunState | undefined, events: readonly HearsayEvent[]): void {
-    const { watcher, config, store, startedAtMs, slots, rules } = this.#context;
-    const view = { config, run: store.run, tally: this.tally, startedAtMs, slots, rules, state };
+    const { watcher, config, store, startedAtMs, slots, rules, preview, pageUrl } = this.#context;
+    const view = {
+      config,
+      run: store.run,
+      tally: this.tally,
+      startedAtMs,
+      slots,
+      rules,
+      state,
+      preview,
+      pageUrl,
+      isPaused: this.#isPaused,
+    };
     watcher.update({ ...view, ...(this.#backlogs && { backlogs: this.#backlogs.sizes }) }, events);
   }
 

@@ -25,6 +25,12 @@ export interface RunOptions extends Omit<RunConfig, "version" | "secret" | "copi
   readonly dir: string;
   readonly hostName: string;
   readonly logLevel: LogLevel;
+  /** Whether logs go to stderr instead of log.jsonl, unless the live view is shown. */
+  readonly logsToStderr?: boolean;
+  /** Whether views may display the words of the secret. */
+  readonly showSecret?: boolean;
+  /** Whether `faults` was carried over from a run in which the user had changed it. */
+  readonly hasKeptFaults?: boolean;
   /** Whether the user controls the run from its page. Stopping it is then not a failure. */
   readonly control?: boolean;
   /** Command line that reproduces the run, shown in the report. It omits `--secret`. */

@@ -4,7 +4,7 @@
  * @module
  */
 import { pluralize, formatThousands } from "../lib/format.ts";
-import { familyOf } from "../lib/faults/plan.ts";
+import { familyOf, type FaultPlan } from "../lib/faults/plan.ts";
 import type { HearsayEvent } from "../lib/events.ts";
 import { buildRealRunMetadata } from "../ui/recording/run_metadata.ts";
 import { EventRecording } from "../ui/recording/event_recording.ts";
@@ -21,38 +21,46 @@ const SECRET_PLACEHOLDER = "secret.txt";
 
 export interface RunReportOptions extends Pick<
   RunOptions,
-  "command" | "hidesSecret" | "killEveryMs" | "faults"
+  "command" | "hidesSecret" | "killEveryMs" | "faults" | "hasKeptFaults"
 > {
   readonly config: RunConfig;
-  /** Start time, on the same clock as the events. */
-  readonly startedAtMs: number;
   readonly names: readonly string[];
 }
 
 export class RunReport {
   readonly #options: RunReportOptions;
-  readonly #recording: EventRecording;
+  #recording: EventRecording | undefined;
+  /** Events from before the start time was known, that is, while the run was paused. */
+  readonly #earlyEvents: HearsayEvent[] = [];
 
   constructor(options: RunReportOptions) {
     this.#options = options;
-    this.#recording = new EventRecording({ ...options, layout: options.config });
+  }
+
+  get lastPlan(): FaultPlan | undefined {
+    return this.#recording?.plans.last;
+  }
+
+  /** Sets the start time, on the same clock as the events. Only the first call has an effect. */
+  start(startedAtMs: number): void {
+    const options = this.#options;
+    this.#recording ??= new EventRecording({ ...options, startedAtMs, layout: options.config });
+    for (const event of this.#earlyEvents.splice(0)) this.#recording.apply(event);
   }
 
   onEvent(event: HearsayEvent): void {
-    this.#recording.apply(event);
+    if (this.#recording === undefined) this.#earlyEvents.push(event);
+    else this.#recording.apply(event);
   }
 
   page(result: RunResult, problems: readonly string[]): Promise<string> {
+    const recording = this.#recording;
+    if (recording === undefined) throw new Error("cannot render the report: call start() first");
     const { config } = this.#options;
     const { winner, elapsedMs, convergedMs, messages, restarts } = result;
-    const block = this.#recording.take();
-    const metadata = buildRealRunMetadata(
-      config,
-      this.#recording.plans,
-      elapsedMs,
-      this.#recording.gossipStartMs,
-    );
-    const { messageCount, isGrouped } = this.#recording;
+    const block = recording.take();
+    const metadata = buildRealRunMetadata(config, recording, elapsedMs);
+    const { messageCount, isGrouped } = recording;
     const samplingNote = `The diagrams omit some of the ${pluralize(messages.sent, "message")} because busy robots report only a sample.`;
     return reportPage({
       title: `${result.run}: ${pluralize(config.robots, "robot")}, seed ${result.seed}`,
@@ -73,7 +81,7 @@ export class RunReport {
         ["restarts", formatThousands(restarts)],
       ],
       command: this.#command(result),
-      metadata: { ...metadata, ...this.#recording.nodeMetadata },
+      metadata: { ...metadata, ...recording.nodeMetadata },
       blocks: [block],
     });
   }
@@ -89,10 +97,10 @@ export class RunReport {
 
   /** Lists the caveats to show next to the command that reproduces the run. */
   #reproductionCaveats({ file, restarts }: RunResult): string[] {
-    const { hidesSecret, killEveryMs, faults } = this.#options;
+    const { hidesSecret, killEveryMs, faults, hasKeptFaults } = this.#options;
     const hasKills =
       killEveryMs !== undefined || faults.rules.some(({ kind }) => familyOf(kind) === "process");
-    const { hasChanged } = this.#recording.plans;
+    const hasChanged = hasKeptFaults || this.#recording?.plans.hasChanged;
     const interventions = [
       ...(hasChanged ? ["the fault plan was changed"] : []),
       ...(restarts > 0 && !hasKills ? ["robots were killed or crashed"] : []),

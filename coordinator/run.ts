@@ -6,6 +6,8 @@
  * @module
  */
 import { groupOf } from "../robots/redis/robot_groups.ts";
+import type { HearsayEvent } from "../lib/events.ts";
+import type { FaultPlan } from "../lib/faults/plan.ts";
 import { FailoverWatcher } from "./failover_watcher.ts";
 import { RunMonitor, type Termination } from "./monitor.ts";
 import type { RunOutcome } from "./observe/run_view.ts";
@@ -29,9 +31,15 @@ export class Run {
   readonly #inputs: RunInputs;
   readonly #termination: Termination = {};
   #context: RunContext | undefined;
+  #report: RunReport | undefined;
 
   constructor(inputs: RunInputs) {
     this.#inputs = inputs;
+  }
+
+  /** The fault plan that was last active. */
+  get faults(): FaultPlan {
+    return this.#report?.lastPlan ?? this.#inputs.options.faults;
   }
 
   /** Ends the run early. Only the first reason is kept. */
@@ -40,7 +48,7 @@ export class Run {
   }
 
   /** Creates the run in Redis and on disk; see {@linkcode setUpRun}. */
-  async prepare(beforeStart: (directory: string) => Promise<void>): Promise<void> {
+  async prepare(beforeStart: (directory: string) => Promise<string | undefined>): Promise<void> {
     this.#context = await setUpRun(this.#inputs, beforeStart);
   }
 
@@ -48,14 +56,16 @@ export class Run {
   async perform(): Promise<RunOutcome> {
     const context = this.#context;
     if (context === undefined) throw new Error("cannot start the run: call prepare() first");
-    const { options, config, startedAtMs, slots, store, directory } = context;
+    const { options, config, slots, store, directory } = context;
     const termination = this.#termination;
     const host = createHost(context);
     const nemeses = createNemeses(context, host);
-    const report = new RunReport({ ...options, config, startedAtMs, names: slots });
-    const monitor = new RunMonitor(context, termination, (event) => {
+    const report = new RunReport({ ...options, config, names: slots });
+    this.#report = report;
+    const monitor: RunMonitor = new RunMonitor(context, termination, (event) => {
       nemeses.onEvent(event);
-      directory.log(event);
+      directory.log(options.showSecret ? event : withoutWords(event));
+      if (!monitor.isPaused) report.start(context.startedAtMs);
       report.onEvent(event);
     });
     const failovers = new FailoverWatcher(store, monitor.tally, context.logger);
@@ -78,6 +88,7 @@ export class Run {
         await reconcileWinner(store, monitor.tally, failovers.isReplicated);
       }
       const { interruption } = termination;
+      report.start(context.startedAtMs);
       return await writeResults(context, report, isHostedHere, {
         tally: monitor.tally,
         endedAtMs,
@@ -95,4 +106,10 @@ export class Run {
       await closeRun(context);
     }
   }
+}
+
+/** Removes the two conflicting words from the report of an invariant violation. */
+function withoutWords(event: HearsayEvent): HearsayEvent {
+  if (!event.violation) return event;
+  return { ...event, violation: { ...event.violation, knownValue: null, givenValue: null } };
 }

@@ -24,6 +24,7 @@ import { INITIAL_START, StartQueue } from "./bullmq/start_queue.ts";
 import { Host } from "./host/host.ts";
 import { Nemeses } from "./nemesis/nemesis.ts";
 import { LogFile } from "./observe/log_file.ts";
+import { previewSecret } from "./observe/secret_lines.ts";
 import type { RunWatcher } from "./observe/run_view.ts";
 import type { RunOptions } from "./options.ts";
 import { RunDirectory } from "./run_directory.ts";
@@ -49,6 +50,10 @@ export interface RunContext extends RunInputs {
    * its data.
    */
   readonly shares: Map<RobotId, Uint8Array>;
+  /** The first words of the secret as printable text, or `undefined` if the secret is hidden. */
+  readonly preview: readonly string[] | undefined;
+  /** Address of the run's web page, if this process serves one. */
+  readonly pageUrl: string | undefined;
   /** Descriptions of the initial fault rules. */
   readonly rules: readonly string[];
   /** Start time on the `monotonicNowMs` clock. The monitor moves it when a paused run starts. */
@@ -57,7 +62,7 @@ export interface RunContext extends RunInputs {
   /** Dedicated connection for blocking reads of the event stream. */
   readonly blocking: RedisClient;
   readonly directory: RunDirectory;
-  /** File that receives the logs while the live view occupies the terminal. */
+  /** File that receives the logs, unless they go to stderr. */
   readonly logFile: LogFile | undefined;
 }
 
@@ -65,18 +70,19 @@ export interface RunContext extends RunInputs {
  * Reserves the run name and stores the shares, after which robots can join.
  *
  * @param beforeStart Called with the results directory once the name is reserved. The run's clock
- *   starts after it resolves.
+ *   starts after it resolves to the address of the run's page, if any.
  * @throws UserError if the run cannot start. The results directory is removed in that case.
  */
 export async function setUpRun(
   inputs: RunInputs,
-  beforeStart: (directory: string) => Promise<void>,
+  beforeStart: (directory: string) => Promise<string | undefined>,
 ): Promise<RunContext> {
   const { options, redisUrl, watcher } = inputs;
   const { run, hostName: host, logLevel, faults } = options;
   const words = splitSecret(options);
   const settings = createRunConfig(options, words.length);
   const shares = createShares(words, settings);
+  const preview = options.showSecret ? previewSecret(options.secret, words) : undefined;
   const directory = new RunDirectory(options.dir, run, options.directory);
   const commands = connect(redisUrl, { role: "commands", name: "hearsay-run" });
   const blocking = connect(redisUrl, { role: "blocking", name: "hearsay-watch" });
@@ -90,14 +96,16 @@ export async function setUpRun(
         `cannot start: the run name is in use (${run} exists in Redis); pass --again to replace the existing run, remove it with 'hearsay clean ${run}', or choose another name with --run`,
       );
     }
-    const logFile = watcher.ownsTerminal
-      ? new LogFile(join(directory.path, "log.jsonl"), logLevel, { run, host })
-      : undefined;
-    await beforeStart(directory.path);
+    const logFile =
+      watcher.ownsTerminal || !options.logsToStderr
+        ? new LogFile(join(directory.path, "log.jsonl"), logLevel, { run, host })
+        : undefined;
+    const pageUrl = await beforeStart(directory.path);
     // These steps are idempotent, so they are safe to retry.
     const startedAtMs = await retryFor(SETUP_TIMEOUT_MS, async () => {
       await store.setFaults(faults);
       await store.storeShares(shares);
+      if (preview !== undefined) await store.setPreview(preview);
       return store.open();
     });
     const context: RunContext = {
@@ -106,6 +114,8 @@ export async function setUpRun(
       config,
       slots: groupNames(config),
       shares,
+      preview,
+      pageUrl,
       rules: faults.rules.map(describeRule),
       startedAtMs,
       store,

@@ -66,7 +66,8 @@ export async function writeResults(
   const hasRemoteRobots = [...tally.robots].some(
     ([robot, { generation }]) => generation > 0 && !isHostedHere(robot),
   );
-  return { result, problems, hasRemoteRobots, directory: directory.path, neverFired };
+  const warnings = [...tally.warnings.keys()];
+  return { result, problems, warnings, hasRemoteRobots, directory: directory.path, neverFired };
 }
 
 /** Renews the expiry of the run's keys, and closes its files, view and Redis connections. */

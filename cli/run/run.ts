@@ -91,6 +91,7 @@ export function runCommand(): Command {
       ),
     )
     .option("--secret-file <file>", "read the secret from a text or binary file")
+    .option("--show-secret", "display your own secret in the terminal and on the web page")
     .option(
       "--chunk-bytes <n>",
       "split the secret into n-byte chunks instead of words (default: 4096 if the secret exceeds 64 KiB)",
@@ -195,11 +196,13 @@ export function runCommand(): Command {
     .addOption(
       new Option(
         "--control",
-        "serve a web page on which you can inject faults, end the run and run it again; --quiet-ms and --timeout-ms then default to 24 hours, so no robot wins",
+        "start paused, and serve a web page on which you can inject faults and start, end and repeat the run; --quiet-ms and --timeout-ms then default to 24 hours, so no robot wins",
       ).implies({ watch: 0, quietMs: DAY_MS, timeoutMs: DAY_MS }),
     )
     .addOption(allowedHostsOption())
-    .addOption(logLevelOption())
+    .addOption(
+      logLevelOption("write JSON logs of this severity and above to stderr instead of log.jsonl"),
+    )
     .addHelpText(
       "after",
       `
@@ -234,7 +237,8 @@ async function perform(flags: Flags, command: Command): Promise<void> {
   const again = flags.again === true || booleanFromEnv("HEARSAY_AGAIN");
   const robots = await countRobots(flags, command);
   const checked = await resolveOptions({ ...flags, robots, again });
-  const options = { ...checked, ...reproductionOptions(command, checked) };
+  const logsToStderr = command.getOptionValueSource("logLevel") !== "default";
+  const options = { ...checked, ...reproductionOptions(command, checked), logsToStderr };
   const json = flags.json === true || booleanFromEnv("HEARSAY_JSON");
   const live = flags.live && !booleanFromEnv("HEARSAY_NO_LIVE");
   const createWatcher = (): RunWatcher => makeWatcher({ json, live });
@@ -302,6 +306,7 @@ function reproductionOptions(
     live: undefined,
     json: undefined,
     logLevel: undefined,
+    showSecret: undefined,
   };
   return {
     command: commandLine(command, { ...hidden, ...identity, ...discovered, ...display, seed }),
@@ -352,6 +357,11 @@ async function resolveOptions(flags: Flags & { readonly again: boolean }): Promi
     ...flags,
     run,
     waitForAll: flags.waitForAll === true || booleanFromEnv("HEARSAY_WAIT_FOR_ALL"),
+    startsPaused: flags.control,
+    showSecret:
+      (flags.secret ?? flags.secretFile) === undefined ||
+      flags.showSecret === true ||
+      booleanFromEnv("HEARSAY_SHOW_SECRET"),
     copies,
     hosted,
     directory: flags.again ? repeatDirectoryName(run) : undefined,

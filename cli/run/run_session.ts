@@ -62,7 +62,10 @@ export class RunSession {
     try {
       let isSuccess = await this.#performRun(options, again, startedAtMs);
       while (await this.#waitForRepeat()) {
-        const repeat = { ...options, directory: repeatDirectoryName(options.run) };
+        const { faults } = this.#run!;
+        const hasKeptFaults = JSON.stringify(faults) !== JSON.stringify(options.faults);
+        const directory = repeatDirectoryName(options.run);
+        const repeat = { ...options, faults, hasKeptFaults, directory };
         if (!(await this.#performRun(repeat, true, performance.now()))) isSuccess = false;
       }
       return isSuccess;
@@ -92,6 +95,7 @@ export class RunSession {
           watcher.note("with --control, no robot wins unless you set --quiet-ms (try 10000)");
           watcher.note("end the run on the page, or press Ctrl-C to exit");
         }
+        return this.#page?.url;
       });
       const outcome = await run.perform();
       printOutcome(outcome, { json, wallMs: performance.now() - startedAtMs });
@@ -112,11 +116,12 @@ export class RunSession {
     try {
       this.#page = await watchRun({ ...pageOptions, ...(control && { onSessionCommand }) });
     } catch (error) {
-      // The web page is optional, so continue the run if it cannot be served.
+      // A paused run can be started only on the page. Otherwise, the page is optional.
+      if (control) throw error;
       return watcher.note(`warning: ${(error as Error).message}`);
     }
     const { url, viewers } = this.#page;
-    if (!process.stdout.isTTY) return watcher.note(`live at ${url}`);
+    if (control || !process.stdout.isTTY) return watcher.note(`live at ${url}`);
     watcher.note(`live at ${url}: waiting briefly for you to open the page`);
     await pollUntil(VIEWER_TIMEOUT_MS, async () => this.#isInterrupted || viewers() > 0, Boolean);
   }

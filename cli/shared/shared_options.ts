@@ -38,8 +38,10 @@ export const hostNameOption = (): Option =>
     .default(hostname())
     .env("HEARSAY_HOST_NAME");
 
-export const logLevelOption = (): Option =>
-  new Option("--log-level <level>", "minimum severity of the log messages written to stderr")
+export const logLevelOption = (
+  description = "minimum severity of the log messages written to stderr",
+): Option =>
+  new Option("--log-level <level>", description)
     .choices([...LOG_LEVELS])
     .default("info")
     .env("HEARSAY_LOG_LEVEL");

@@ -22,6 +22,7 @@ const rate = z.number().min(0).max(1);
 const commandSchema = z.discriminatedUnion("kind", [
   /** `cut` partitions the robots into two halves. */
   z.strictObject({ kind: z.enum(["cut", "heal"]) }),
+  z.strictObject({ kind: z.literal("start") }),
   z.strictObject({ kind: z.enum(["kill", "revive"]), robot: z.string() }),
   z.strictObject({
     kind: z.literal("network"),
@@ -39,6 +40,11 @@ const commandSchema = z.discriminatedUnion("kind", [
 export async function executePageCommand(store: RunStore, input: unknown): Promise<void> {
   const { success, data: request } = commandSchema.safeParse(input);
   if (!success) throw new UserError("invalid control command");
+  if (request.kind === "start") {
+    // Unpausing sets the run's start time, which must not move in a run that was never paused.
+    if ((await store.describe())?.isPaused) await store.unpause();
+    return;
+  }
   if (request.kind === "kill" || request.kind === "revive") {
     const robot = await checkRobotOrGroup(
       store,

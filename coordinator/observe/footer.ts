@@ -28,6 +28,12 @@ export function knownFraction({ tally, config }: RunView): number {
   return tally.knownWords / Math.max(1, tally.expected * config.secret.wordCount);
 }
 
+/** Tells the user how to start a paused run, or returns `undefined` if it is not paused. */
+export function describePause({ isPaused, state, pageUrl }: RunView): string | undefined {
+  if (!isPaused || state !== "running") return undefined;
+  return `paused: open ${pageUrl ?? "the page"}, set faults if you like, and press Start`;
+}
+
 export interface SpreadOptions {
   readonly columns: number;
   /** History of the robots' progress (0 to 1), oldest sample first. */

@@ -8,6 +8,7 @@ import { describeMissing } from "./progress_text.ts";
 import type { RunView } from "./run_view.ts";
 import {
   convergenceLine,
+  describePause,
   faultLines,
   healthLines,
   messageLines,
@@ -22,13 +23,19 @@ import {
   type TerminalLine,
   type TextStyle,
   span,
+  wrapItems,
 } from "../../ui/terminal/line.ts";
+import { plainText } from "../../ui/terminal/text.ts";
+import { type RevealedWords, secretLines } from "./secret_lines.ts";
 import { robotLines, robotRows } from "./robot_rows.ts";
 
 export interface FrameOptions extends SpreadOptions {
   /** Height of the terminal in lines. */
   readonly lines: number;
   readonly nowMs: number;
+  /** The last line that was printed above the frame. It is repeated if it has scrolled away. */
+  readonly lastNote?: string | undefined;
+  readonly revealed?: RevealedWords | undefined;
 }
 
 /**
@@ -36,6 +43,15 @@ export interface FrameOptions extends SpreadOptions {
  * other sections are hidden to leave this much space.
  */
 const TABLE_LINES_MIN = 4;
+
+/** Height of the table for the default ten robots. More rows use only the space that is left. */
+const TABLE_LINES_PREFERRED = 11;
+
+/** Limits of the secret's height, including its heading. The sample text needs seven lines. */
+const SECRET_LINES_MIN = 3;
+const SECRET_LINES_MAX = 7;
+
+const NOTICE_LINES_MAX = 3;
 
 const STATE_STYLES: Record<RunState, TextStyle> = {
   dealing: "cyan",
@@ -45,27 +61,61 @@ const STATE_STYLES: Record<RunState, TextStyle> = {
   failed: "red",
 };
 
+/** Renders the sections in a fixed order. The least important ones shrink or go first. */
 export function frame(view: RunView, options: FrameOptions): TerminalLine[] {
-  const { columns, glyphs, lines: linesMax } = options;
-  const spread = convergenceLine(view, options);
-  const messages = messageLines(view, columns, glyphs);
-  const faults = faultLines(view, glyphs);
-  const health = healthLines(view, columns, glyphs);
-  const title = titleLine(view, options);
+  const { columns, glyphs, lines: linesMax, revealed } = options;
+  const rows = robotRows(view);
+  const secret = (lines: number): TerminalLine[] =>
+    secretLines(view, revealed, { columns, lines, glyphs });
+  const secretHeight = secret(SECRET_LINES_MAX).length;
+  // The title and the knowledge line are always shown.
+  let free = linesMax - 2;
+  /** Reserves up to `wanted` lines, and returns how many were available. */
+  const reserve = (wanted: number): number => {
+    const lines = Math.max(0, Math.min(wanted, free));
+    free -= lines;
+    return lines;
+  };
+  const fit = (lines: TerminalLine[]): TerminalLine[] => lines.slice(0, reserve(lines.length));
+  const allHealth = healthLines(view, columns, glyphs);
+  const { violations, quarantined, claims } = view.tally;
 
-  const head = [title, settingsLine(view, glyphs), missingLine(view)];
-  const footer = [[], spread, ...messages, ...faults, ...health];
-  const fitsDetails = head.length + footer.length + TABLE_LINES_MIN <= linesMax;
-  const [above, below] = fitsDetails ? [head, footer] : [[title], [spread]];
-  const lines = linesMax - above.length - below.length;
-  const table = robotLines(robotRows(view), { columns, lines, glyphs });
-  return [...above, ...table, ...below]
+  let tableLines = reserve(Math.min(rows.length + 1, TABLE_LINES_MIN));
+  const notices = noticeLines(view, columns);
+  // Keep a line free for notices, so that the table does not move when one appears.
+  const noticeLineCount = reserve(Math.max(1, notices.length));
+  let secretLineCount = reserve(Math.min(secretHeight, SECRET_LINES_MIN));
+  const problems = violations + quarantined > 0 || claims > 1 ? fit(allHealth) : undefined;
+  tableLines += reserve(Math.min(rows.length + 1, TABLE_LINES_PREFERRED) - tableLines);
+  secretLineCount += reserve(secretHeight - secretLineCount);
+  const messages = fit(messageLines(view, columns, glyphs));
+  const settings = fit([settingsLine(view, glyphs)]);
+  const health = problems ?? fit(allHealth);
+  const faults = fit(faultLines(view, glyphs));
+  const gap = fit([[]]);
+  tableLines += reserve(rows.length + 1 - tableLines);
+  const note = view.pageUrl === undefined ? options.lastNote : `live at ${view.pageUrl}`;
+  if (notices.length === 0) notices.push(free === 0 && note ? [span(` ${note}`, "dim")] : []);
+
+  return [
+    titleLine(view, options),
+    ...settings,
+    ...notices.slice(0, noticeLineCount),
+    ...robotLines(rows, { columns, lines: tableLines, glyphs }),
+    ...gap,
+    convergenceLine(view, options),
+    ...messages,
+    ...faults,
+    ...health,
+    // The secret comes last, so that it stays on the screen above the summary.
+    ...secret(secretLineCount),
+  ]
     .slice(0, linesMax)
     .map((line) => clipLine(line, columns, glyphs.ellipsis));
 }
 
 function titleLine(
-  { run, config, state, startedAtMs }: RunView,
+  { run, config, state, startedAtMs, isPaused }: RunView,
   options: FrameOptions,
 ): TerminalLine {
   const left = [
@@ -73,6 +123,8 @@ function titleLine(
     span(`  ${run}`),
     span(`${options.glyphs.separator}seed ${config.seed}`, "dim"),
   ];
+  if (isPaused && state === "running")
+    return justify(left, [span("paused ", "yellow")], options.columns);
   const stateText = state ?? "Redis unavailable";
   const style = state === undefined ? "red" : STATE_STYLES[state];
   const right = [span(stateText, style), span(`  ${formatSeconds(options.nowMs - startedAtMs)} `)];
@@ -90,8 +142,20 @@ function settingsLine({ config }: RunView, { separator }: Glyphs): TerminalLine 
   return [span(` ${parts.join(separator)}`, "dim")];
 }
 
-/** Renders the number of robots that have not started, or a blank line if there are none. */
-function missingLine({ tally }: RunView): TerminalLine {
-  const text = describeMissing(tally);
-  return text === undefined ? [] : [span(` ${text}`, "yellow")];
+/** Renders what the run is waiting for, and the latest warning. */
+function noticeLines(view: RunView, columns: number): TerminalLine[] {
+  const { tally, startedAtMs } = view;
+  const [warning, atMs = 0] = [...tally.warnings].at(-1) ?? [];
+  const notices = [
+    describePause(view),
+    describeMissing(tally),
+    warning && `warning at ${formatSeconds(atMs - startedAtMs)}: ${warning}`,
+  ].filter((notice) => notice !== undefined);
+  return notices.flatMap((notice) => {
+    const words = plainText(notice)
+      .split(" ")
+      .map((word) => span(word, "yellow"));
+    const lines = wrapItems(words, columns - 1, " ").slice(0, NOTICE_LINES_MAX);
+    return lines.map((line) => [span(" "), ...line]);
+  });
 }

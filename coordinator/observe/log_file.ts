@@ -1,6 +1,6 @@
 /**
- * Captures logs from this process and its robots in a file while the live view occupies the
- * terminal.
+ * Captures logs from this process and its robots in a file, which keeps them out of the progress
+ * output.
  *
  * @module
  */

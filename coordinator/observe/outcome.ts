@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { existsSync } from "node:fs";
+import { existsSync, readFileSync } from "node:fs";
 import { join, relative } from "node:path";
 import type { RunOutcome } from "./run_view.ts";
 import { pluralize, formatThousands } from "../../lib/format.ts";
@@ -18,6 +18,9 @@ export interface OutcomeOptions {
 }
 
 const LABEL_COLUMNS = 12;
+
+/** Covers all of a log at the default level, without decoding a large debug log. */
+const LOG_TAIL_BYTES = 1024 * 1024;
 
 /**
  * Shown if the robots never all knew the whole secret at once. This can happen even in a successful
@@ -42,6 +45,9 @@ export function outcomeLines(outcome: RunOutcome, wallMs: number, glyphs: Glyphs
   const { messages, convergedMs } = result;
   const list = (parts: readonly string[]): string => parts.join(glyphs.separator);
   const { sent, delivered, ...others } = messages;
+  const faults = Object.entries(others)
+    .filter(([, count]) => count > 0)
+    .map(([kind, count]) => `${formatThousands(count)} ${kind}`);
   const robots = [
     `${formatThousands(result.robots)} configured`,
     `${formatThousands(result.robotsStarted)} started`,
@@ -70,13 +76,10 @@ export function outcomeLines(outcome: RunOutcome, wallMs: number, glyphs: Glyphs
       "messages",
       list([`${formatThousands(sent)} sent`, `${formatThousands(delivered)} delivered`]),
     ),
-    field(
-      "faults",
-      list(Object.entries(others).map(([kind, n]) => `${formatThousands(n)} ${kind}`)),
-    ),
+    field("faults", list(faults) || "none"),
     field("robots", list(robots)),
     field("health", list(health)),
-    field("directory", displayPath(directory)),
+    field("report", displayPath(join(directory, "report.html"))),
   ];
 }
 
@@ -98,13 +101,20 @@ function headline({ result, problems }: RunOutcome, glyphs: Glyphs): TerminalLin
 }
 
 /** Returns the notes and errors to print on stderr. */
-function diagnostics({ neverFired, problems, directory }: RunOutcome): string[] {
+function diagnostics({ neverFired, warnings, problems, directory }: RunOutcome): string[] {
   const log = join(directory, "log.jsonl");
+  const isLogRelevant = existsSync(log) && (problems.length > 0 || hasLoggedWarning(log));
   return [
+    ...warnings.map((warning) => `warning: ${warning}`),
     ...neverFired.map((rule) => `note: this fault never fired: ${rule}`),
+    ...(isLogRelevant ? [`note: the log is in ${displayPath(log)}`] : []),
     ...problems.map((problem) => `the run failed: ${problem}`),
-    ...(problems.length > 0 && existsSync(log) ? [`see the log in ${displayPath(log)}`] : []),
   ];
+}
+
+/** Checks the end of a log for lines of level `warn` (40) or above. */
+function hasLoggedWarning(log: string): boolean {
+  return /^\{"level":[4-6]0/m.test(readFileSync(log).subarray(-LOG_TAIL_BYTES).toString());
 }
 
 function field(name: string, value: string): TerminalLine {

@@ -5,20 +5,31 @@
  */
 import { monotonicNowMs } from "../../lib/platform/clock.ts";
 import type { HearsayEvent } from "../../lib/events.ts";
-import { knownFraction } from "./footer.ts";
+import { describePause, knownFraction } from "./footer.ts";
 import { describeMissing, formatRobotCount } from "./progress_text.ts";
 import { groupSize } from "../../robots/redis/robot_groups.ts";
 import type { RunView, RunWatcher } from "./run_view.ts";
+import { ASCII } from "../../ui/terminal/glyphs.ts";
+import { renderLine } from "../../ui/terminal/line.ts";
+import { warningOf } from "./run_tally.ts";
+import { secretLines, WordRevealer } from "./secret_lines.ts";
 import { plainText } from "../../ui/terminal/text.ts";
 
 const PROGRESS_MS = 1000;
 
+const SECRET_SPACE = { columns: 79, lines: 13, glyphs: ASCII };
+
 export class PlainView implements RunWatcher {
   readonly #out: NodeJS.WritableStream;
+  readonly #printsSecret: boolean;
+  #view: RunView | undefined;
   #lastMs = 0;
+  #lastPause: string | undefined;
 
-  constructor(out: NodeJS.WritableStream) {
+  /** @param printsSecret Whether to print the winner's secret at the end, unless it is hidden. */
+  constructor(out: NodeJS.WritableStream, printsSecret = true) {
     this.#out = out;
+    this.#printsSecret = printsSecret;
   }
 
   note(line: string): void {
@@ -26,7 +37,14 @@ export class PlainView implements RunWatcher {
   }
 
   update(view: RunView, events: readonly HearsayEvent[]): void {
+    this.#view = view;
     for (const event of events) this.#print(view, event);
+    const pause = describePause(view);
+    if (pause !== undefined) {
+      if (pause !== this.#lastPause) this.#line(view, pause);
+      this.#lastPause = pause;
+      return;
+    }
     const nowMs = monotonicNowMs();
     if (nowMs - this.#lastMs < PROGRESS_MS) return;
     this.#lastMs = nowMs;
@@ -39,10 +57,18 @@ export class PlainView implements RunWatcher {
     this.#line(view, parts.filter(Boolean).join("; "));
   }
 
-  close(): void {}
+  close(): void {
+    const view = this.#view;
+    this.#view = undefined;
+    if (!this.#printsSecret || view?.preview === undefined || view.state !== "won") return;
+    const lines = secretLines(view, new WordRevealer().next(view, true), SECRET_SPACE);
+    for (const line of [[], ...lines]) this.note(renderLine(line, false).trimEnd());
+  }
 
   #print(view: RunView, event: HearsayEvent): void {
     const { robot, kind } = event;
+    const warning = warningOf(event);
+    if (warning !== undefined) return this.#line(view, `warning: ${warning}`);
     // A group emits `converged` repeatedly. The progress line counts its robots instead.
     if (kind === "converged" && groupSize(robot) === 1)
       this.#line(view, `${robot} knows every word`);
@@ -55,8 +81,8 @@ export class PlainView implements RunWatcher {
     else if (kind === "invariant-violated") this.#line(view, `${robot}: ${event.reason}`);
   }
 
-  #line({ startedAtMs }: RunView, text: string): void {
-    const seconds = ((monotonicNowMs() - startedAtMs) / 1000).toFixed(1);
+  #line({ startedAtMs, isPaused }: RunView, text: string): void {
+    const seconds = (isPaused ? 0 : (monotonicNowMs() - startedAtMs) / 1000).toFixed(1);
     this.#out.write(`${seconds.padStart(6)} s  ${plainText(text)}\n`);
   }
 }

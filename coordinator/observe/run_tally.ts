@@ -32,6 +32,8 @@ export interface RobotTally {
   /** Number of words known. For a group, the mean over its robots. */
   known: number;
   total: number;
+  /** Positions of the words that one robot of the current generation knows. */
+  knownWords?: HearsayEvent["knownWords"];
   /** Number of the process's robots that have started, in this generation or an earlier one. */
   started: number;
   /** Number of the process's robots that know the whole secret. */
@@ -59,6 +61,16 @@ export interface WrittenFile {
 /** Maximum number of invariant violation messages to keep. Older ones are discarded. */
 const VIOLATIONS_KEPT_MAX = 20;
 
+/** Maximum number of distinct warnings to keep. Older ones are discarded. */
+const WARNINGS_KEPT_MAX = 20;
+
+/** Returns the text of a `hindered` event whose reason starts with `warning: `. */
+export function warningOf({ kind, reason, robot, host }: HearsayEvent): string | undefined {
+  const text = kind === "hindered" ? /^warning: (.*)/s.exec(reason ?? "")?.[1] : undefined;
+  const source = robot || (host && `host ${host}`);
+  return text !== undefined && source ? `${source}: ${text}` : text;
+}
+
 export class RunTally {
   readonly messages: MessageCounts = {
     sent: 0,
@@ -74,6 +86,8 @@ export class RunTally {
   /** Maps each fault rule's description to the number of times the rule fired. */
   readonly fired = new Map<string, number>();
   readonly violationReasons: string[] = [];
+  /** Maps each warning to the time of its latest report. The most recent warning is last. */
+  readonly warnings = new Map<string, number>();
   payloadMessages = 0;
   ticks = 0;
   restarts = 0;
@@ -141,6 +155,8 @@ export class RunTally {
   }
 
   apply(event: HearsayEvent): void {
+    const warning = warningOf(event);
+    if (warning !== undefined) return this.#recordWarning(warning, event.atMs ?? 0);
     // Plan changes and the warnings of hosts concern no robot.
     if (event.robot === "" || this.#isDuplicate(event)) return;
     const count = event.count ?? 1;
@@ -242,6 +258,7 @@ export class RunTally {
       Object.assign(robot, {
         generation,
         known: 0,
+        knownWords: undefined,
         complete: 0,
         stopped: false,
         blockedReason: "",
@@ -249,6 +266,7 @@ export class RunTally {
     }
     if (event.host) robot.host = event.host;
     if (event.lamport) robot.lamport = event.lamport;
+    if (event.knownWords) robot.knownWords = event.knownWords;
     const progress = progressOf(event);
     if (progress)
       Object.assign(robot, progress, { started: Math.max(robot.started, progress.started) });
@@ -279,6 +297,13 @@ export class RunTally {
 
   #fire({ reason }: HearsayEvent, count: number): void {
     if (reason) this.fired.set(reason, (this.fired.get(reason) ?? 0) + count);
+  }
+
+  #recordWarning(warning: string, atMs: number): void {
+    this.warnings.delete(warning);
+    this.warnings.set(warning, atMs);
+    const [oldest] = this.warnings.keys();
+    if (this.warnings.size > WARNINGS_KEPT_MAX) this.warnings.delete(oldest!);
   }
 
   #recordFile(event: HearsayEvent): void {

@@ -25,6 +25,12 @@ export interface RunView {
   /** Number of entries in each inbox. Only polled if the watcher sets `wantsBacklogs`. */
   readonly backlogs?: ReadonlyMap<string, number>;
   readonly state: RunState | undefined;
+  /** Whether the robots are waiting for the user to start the run. @default false */
+  readonly isPaused?: boolean;
+  /** The first words of the secret as printable text, or `undefined` if the secret is hidden. */
+  readonly preview?: readonly string[] | undefined;
+  /** Address of the run's web page, if this process serves one. */
+  readonly pageUrl?: string | undefined;
 }
 
 /** Displays a run without affecting it. */
@@ -32,7 +38,7 @@ export interface RunWatcher {
   /** Whether to poll inbox sizes, which adds load on Redis. @default false */
   readonly wantsBacklogs?: boolean;
   /**
-   * Whether the watcher draws on the terminal. If so, logs go to log.jsonl in the run's directory.
+   * Whether the watcher draws on the terminal. If so, logs never go to stderr.
    *
    * @default false
    */
@@ -53,4 +59,6 @@ export interface RunOutcome {
   readonly hasRemoteRobots: boolean;
   /** Descriptions of the fault rules that never fired. */
   readonly neverFired: readonly string[];
+  /** Warnings that robots and hosts reported. */
+  readonly warnings: readonly string[];
 }

@@ -14,6 +14,7 @@ import { renderLine } from "../../ui/terminal/line.ts";
 import { Painter } from "../../ui/terminal/painter.ts";
 import type { Terminal } from "../../ui/terminal/terminal.ts";
 import { plainText } from "../../ui/terminal/text.ts";
+import { WordRevealer } from "./secret_lines.ts";
 import { Trail } from "./trail.ts";
 
 /** Interval between frames. Ten frames per second is smooth enough and cheap to render. */
@@ -46,6 +47,8 @@ export class TerminalView implements RunWatcher {
   readonly #painter: Painter;
   readonly #cursor: Cursor;
   readonly #trail = new Trail(FRAME_MS);
+  readonly #revealer = new WordRevealer();
+  #lastNote: string | undefined;
   #view: RunView | undefined;
   #timer: NodeJS.Timeout | undefined;
 
@@ -59,7 +62,8 @@ export class TerminalView implements RunWatcher {
   }
 
   note(line: string): void {
-    this.#painter.printAbove(plainText(line));
+    this.#lastNote = plainText(line);
+    this.#painter.printAbove(this.#lastNote);
   }
 
   /**
@@ -79,18 +83,19 @@ export class TerminalView implements RunWatcher {
 
   close(): void {
     clearInterval(this.#timer);
-    this.#draw();
+    this.#draw(true);
     this.#view = undefined;
     this.#painter.leave();
     this.#cursor.show();
   }
 
-  #draw(): void {
+  #draw(isLast = false): void {
     const view = this.#view;
     if (view === undefined) return;
     const { glyphs, color } = this.#options;
     const nowMs = this.#now();
-    this.#trail.add(knownFraction(view), nowMs);
+    if (!view.isPaused || this.#trail.samples.length === 0)
+      this.#trail.add(knownFraction(view), nowMs);
     const columns = this.#terminal.columns || COLUMNS_DEFAULT;
     const rows = this.#terminal.rows || ROWS_DEFAULT;
     const lines = frame(view, {
@@ -101,6 +106,8 @@ export class TerminalView implements RunWatcher {
       nowMs,
       trail: this.#trail.samples,
       glyphs,
+      lastNote: this.#lastNote,
+      revealed: this.#revealer.next(view, isLast),
     });
     this.#painter.paint(
       lines.map((line) => renderLine(line, color)),

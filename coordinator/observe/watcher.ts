@@ -28,7 +28,7 @@ export function makeWatcher(
 ): RunWatcher {
   // A closed pipe (`hearsay run | head`) or terminal must not end the run.
   for (const stream of [stdout, stderr]) stream.on("error", () => {});
-  if (json) return new PlainView(stderr);
+  if (json) return new PlainView(stderr, false);
   if (!live || !canRedraw(stdout, env)) return new PlainView(stdout);
   return new TerminalView(stdout, { glyphs: glyphsOf(env), color: hasColor(stdout, env) });
 }

@@ -25,7 +25,66 @@ header { grid-column: 1 / -1; }
 #title { font-size: 1rem; }
 #status { overflow-wrap: anywhere; }
 aside code { white-space: nowrap; }
-aside #figures { display: block; }`;
+aside #figures { display: block; }
+#pause:not([hidden]) { display: flex; align-items: center; gap: 1rem; margin: 0.5rem 0; padding: 0.5rem 1rem; background: var(--panel); border-radius: 8px; }
+main:has(#pause:not([hidden])) :is(.transport, #axis, .legend, #redis + section) { display: none; }
+#start { padding: 0 1.5rem; background: var(--know); border-color: var(--know); color: var(--on-know); font-weight: 600; }
+#warnings p { margin: 0.25rem 0; overflow-wrap: anywhere; }
+#secret h2 { margin: 0.5rem 0 0.25rem; color: var(--soft); font-size: 0.875rem; font-weight: 400; }
+#secret-words { max-height: 18rem; margin: 0; overflow-y: auto; overflow-wrap: anywhere; }
+#secret-words span { border-radius: 3px; background: var(--empty); color: transparent; user-select: none; unicode-bidi: isolate; }
+#secret-words .known { background: none; color: inherit; user-select: auto; transition: all 0.2s; }
+#secret-words.masked span { display: inline-block; width: 1.5em; height: 0.9em; }
+#secret-words.masked .known { background: var(--know); }
+@media (prefers-reduced-motion) { #secret-words .known { transition: none; transition-delay: 0s !important; } }
+.beside > #redis, .beside > #redis + section { grid-column: 1 / -1; }
+.beside > aside { grid-row: auto; }
+#redis h2 { margin-top: 1.5rem; }
+#redis h3 { margin: 0; }
+#redis p { margin: 0.25rem 0; overflow-wrap: anywhere; }
+#redis > div { display: grid; grid-template-columns: repeat(auto-fit, minmax(min(100%, 26rem), 1fr)); gap: 1.5rem 3rem; }
+#redis table { width: 100%; }
+#redis td { overflow-wrap: anywhere; }
+#inboxes { display: flex; flex-wrap: wrap; gap: 0.25rem 0.5rem; margin: 0.5rem 0; padding: 0; list-style: none; font-size: 0.875rem; font-variant-numeric: tabular-nums; }
+#inboxes li { min-width: 3.25rem; padding: 0.125rem 0.5rem; background: var(--panel); border-radius: 6px; }
+#winner-key { margin: 0.5rem 0; }`;
+
+const SECRET = html`<div id="warnings" class="failed" role="status"></div>
+  <section id="secret" aria-labelledby="secret-title" hidden>
+    <h2 id="secret-title">Secret</h2>
+    <p id="secret-words" tabindex="0" dir="auto"></p>
+  </section>`;
+
+const REDIS = html`<section id="redis" aria-labelledby="redis-title" hidden>
+  <h2 id="redis-title">In Redis now</h2>
+  <div>
+    <div>
+      <h3>Inboxes</h3>
+      <p class="hint" id="inbox-total"></p>
+      <ul id="inboxes"></ul>
+    </div>
+    <div>
+      <h3>Winner key</h3>
+      <p class="hint">The first robot to set this key with SET NX wins.</p>
+      <pre id="winner-key"></pre>
+    </div>
+    <div>
+      <h3>Tick jobs</h3>
+      <p class="hint" id="tick-total"></p>
+      <table id="tick-queues"></table>
+    </div>
+    <div>
+      <h3>Restart jobs</h3>
+      <p class="hint" id="restart-total"></p>
+      <table id="restart-jobs"></table>
+    </div>
+  </div>
+</section>`;
+
+const START = html`<button type="button" id="start">Start</button>
+  <span>The robots are paused. Set a partition or other faults first, if you like.</span>`;
+
+const PAUSED = html`The robots are paused until someone presses Start on the page with the controls.`;
 
 const STATUS = html`<p class="hint">
   <span id="status" role="status">Connecting…</span> <span id="figures"></span>
@@ -66,8 +125,10 @@ async function livePage({
       <header>
         <h1 id="title">hearsay</h1>
         ${!hasControls && STATUS}
+        <div id="pause" hidden>${hasControls ? START : PAUSED}</div>
+        ${SECRET}
       </header>
-      ${playerElements(shows)} ${hasControls && controls} ${MESSAGES}
+      ${playerElements(shows)} ${hasControls && controls} ${REDIS} ${MESSAGES}
     </main>`,
     data: [],
     allowed: "connect-src 'self'",

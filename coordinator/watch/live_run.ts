@@ -4,12 +4,16 @@
  *
  * @module
  */
+import { isDeepStrictEqual } from "node:util";
+import { formatSeconds } from "../observe/footer.ts";
 import { networkOf, type NetworkFaults } from "../../lib/faults/network_rules.ts";
 import { monotonicNowMs } from "../../lib/platform/clock.ts";
 import type { HearsayEvent } from "../../lib/events.ts";
 import { EventRecording, type EventRecordingOptions } from "../../ui/recording/event_recording.ts";
-import { RunTally } from "../observe/run_tally.ts";
+import { groupOf } from "../../robots/redis/robot_groups.ts";
+import { RunTally, warningOf } from "../observe/run_tally.ts";
 import type { RunMetadata } from "../../ui/web/client/run.ts";
+import type { KnownWordsRecord, PageSecret } from "../../ui/web/client/panel_data.ts";
 import type { LiveFeed } from "../../ui/web/live_feed.ts";
 
 /**
@@ -29,6 +33,10 @@ const STALE_AFTER_MS = 5000;
 export interface LiveRunOptions extends EventRecordingOptions {
   readonly feed: LiveFeed;
   readonly title: string;
+  /** The secret that the page shows filling in. A mesh has none. */
+  readonly secret?: PageSecret;
+  /** Whether the robots are waiting for the Start button. @default false */
+  readonly isPaused?: boolean;
   /** Returns the run's current metadata. */
   readonly metadata: (recording: EventRecording) => Omit<RunMetadata, "nodes">;
 }
@@ -39,6 +47,7 @@ export interface LiveMetadata {
   readonly metadata: RunMetadata;
   /** Whether the browser should discard everything it received earlier. */
   readonly isFresh: boolean;
+  readonly isPaused: boolean;
   /** Network faults that apply to all links. */
   readonly network: NetworkFaults;
 }
@@ -50,6 +59,8 @@ export class LiveRun {
   readonly #timer: NodeJS.Timeout;
   /** Inputs to the last metadata message, used for change detection. */
   #sentInputs: readonly unknown[] = [];
+  /** The latest published record of each node. */
+  readonly #knownWords = new Map<string, KnownWordsRecord>();
   #ending: string | undefined;
   #lastEventMs = monotonicNowMs();
   #isSilent = false;
@@ -77,6 +88,9 @@ export class LiveRun {
     this.#lastEventMs = monotonicNowMs();
     this.#recording.apply(event);
     this.tally.apply(event);
+    if (this.#options.secret === undefined) return;
+    if (warningOf(event) !== undefined) this.#publishWarnings();
+    this.#publishKnownWords(event);
   }
 
   /** Flushes the remaining events and sends the outcome to browsers. */
@@ -91,6 +105,35 @@ export class LiveRun {
   /** Stops publishing without announcing an outcome. */
   close(): void {
     clearInterval(this.#timer);
+  }
+
+  /** Tells browsers which words a node's reporting robot knows, whenever that changes. */
+  #publishKnownWords({ kind, robot, atMs, knownWords }: HearsayEvent): void {
+    if (!knownWords && kind !== "died" && kind !== "winner") return;
+    const { feed, layout, secret, startedAtMs } = this.#options;
+    const node = layout === undefined ? robot : groupOf(layout, robot);
+    const before = this.#knownWords.get(node);
+    if (kind === "died" && robot !== node && robot !== before?.robot) return;
+    if (kind !== "died" && before?.isWinner) return;
+    const record: KnownWordsRecord = {
+      atS: Math.max(0, (atMs ?? 0) - startedAtMs) / 1000,
+      node,
+      robot: knownWords?.robot || robot,
+      isWinner: kind === "winner",
+      count: kind === "winner" ? secret!.wordCount : (knownWords?.count ?? 0),
+      bitset: [...(knownWords?.bitset ?? [])],
+    };
+    if (isDeepStrictEqual({ ...before, atS: record.atS }, record)) return;
+    this.#knownWords.set(node, record);
+    feed.publish("words", record);
+  }
+
+  #publishWarnings(): void {
+    const { feed, startedAtMs } = this.#options;
+    const warnings = [...this.tally.warnings].map(
+      ([warning, atMs]) => `Warning at ${formatSeconds(atMs - startedAtMs)}: ${warning}`,
+    );
+    feed.publish("warnings", warnings);
   }
 
   #flush(untilMs: number): void {
@@ -116,18 +159,28 @@ export class LiveRun {
   }
 
   #sendMetadata(isFresh: boolean, untilMs: number): void {
-    const { feed, title, metadata, startedAtMs } = this.#options;
+    const { feed, title, metadata, startedAtMs, secret, isPaused = false } = this.#options;
     const { nodeMetadata, plans } = this.#recording;
     this.#sentInputs = this.#metadataInputs();
     const knownFromS = (this.#historyStartMs - startedAtMs) / 1000;
     const endS = Math.max(0, untilMs - startedAtMs) / 1000;
     const all = { ...metadata(this.#recording), ...nodeMetadata, knownFromS, endS };
     const network = networkOf(plans.last);
-    feed.publish("metadata", { title, metadata: all, isFresh, network } satisfies LiveMetadata);
+    feed.publish("metadata", {
+      title,
+      metadata: all,
+      isFresh,
+      isPaused,
+      network,
+    } satisfies LiveMetadata);
+    if (!isFresh || secret === undefined) return;
+    feed.publish("secret", secret);
+    for (const record of this.#knownWords.values()) feed.publish("words", record);
+    this.#publishWarnings();
   }
 
   #metadataInputs(): readonly unknown[] {
-    const { names, gossipStartMs, plans } = this.#recording;
-    return [names.length, gossipStartMs, plans.last];
+    const { names, gossipStartMs, firstMessageMs, plans } = this.#recording;
+    return [names.length, gossipStartMs, firstMessageMs, plans.last];
   }
 }

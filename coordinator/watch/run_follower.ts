@@ -5,16 +5,23 @@
  */
 import { resolve } from "node:path";
 import { pluralize } from "../../lib/format.ts";
-import { sleep } from "../../lib/platform/deadline.ts";
+import type { HearsayEvent } from "../../lib/events.ts";
+import { REPORTED_WORDS_MAX } from "../../robots/process/event_reporter.ts";
+import { retryFor, sleep } from "../../lib/platform/deadline.ts";
 import type { EventReader } from "../../robots/redis/event_stream.ts";
 import { groupNames } from "../../robots/redis/robot_groups.ts";
 import { hasEnded } from "../../robots/redis/run_config.ts";
 import type { RunDescription, RunStore } from "../../robots/redis/run_store.ts";
 import { buildRealRunMetadata } from "../../ui/recording/run_metadata.ts";
 import type { LiveFeed } from "../../ui/web/live_feed.ts";
+import type { PageSecret } from "../../ui/web/client/panel_data.ts";
 import { LiveRun } from "./live_run.ts";
+import { RedisProbe } from "./redis_probe.ts";
 
 const READ_MS = 100;
+
+/** How long to try to read the words of the secret. After that, the page masks them. */
+const PREVIEW_TIMEOUT_MS = 2000;
 
 /**
  * How long to wait for the robots' final events after the run ends. A timeout is needed because a
@@ -30,6 +37,7 @@ const READS_PER_STATE_POLL = 10;
 
 export interface RunFollowerOptions {
   readonly store: RunStore;
+  readonly redisUrl: string;
   readonly reader: EventReader;
   readonly feed: LiveFeed;
   /** Local directory that will contain the run's report. */
@@ -40,10 +48,14 @@ export interface RunFollowerOptions {
 export class RunFollower {
   readonly #closing = new AbortController();
   readonly #finished: Promise<void>;
+  readonly #options: RunFollowerOptions;
   #live: LiveRun | undefined;
+  /** The events read so far, as long as the run is paused. */
+  #pausedEvents: HearsayEvent[] | undefined;
 
   constructor(options: RunFollowerOptions) {
-    this.#finished = this.#follow(options);
+    this.#options = options;
+    this.#finished = this.#follow();
   }
 
   /** The run's state, or `undefined` until it has started. */
@@ -57,23 +69,20 @@ export class RunFollower {
     return this.#finished;
   }
 
-  async #follow({ store, reader, feed, directory }: RunFollowerOptions): Promise<void> {
-    const { signal } = this.#closing;
-    const started = await waitForStart(store, signal);
+  async #follow(): Promise<void> {
+    const { store, feed, directory, redisUrl } = this.#options;
+    const started = await waitForStart(store, this.#closing.signal);
     if (started === undefined) return;
-    const { config, startedAtMs } = started;
-    feed.clearHistory();
-    const live = new LiveRun({
-      feed,
-      title: `${store.run}: ${pluralize(config.robots, "robot")}, seed ${config.seed}`,
-      names: groupNames(config),
-      layout: config,
-      startedAtMs,
-      metadata: ({ plans, gossipStartMs }) =>
-        buildRealRunMetadata(config, plans, config.timeoutMs, gossipStartMs),
-    });
-    this.#live = live;
-    if (!(await forwardEvents(live, store, reader, signal))) return live.close();
+    const preview = await retryFor(PREVIEW_TIMEOUT_MS, () => store.preview()).catch(() => {});
+    const { wordCount } = started.config.secret;
+    const shownCount = Math.min(wordCount, REPORTED_WORDS_MAX);
+    const secret = { wordCount, shownCount, words: preview ?? null };
+    this.#show(started, secret);
+    const probe = new RedisProbe(redisUrl, store, started.config, feed);
+    const hasRunEnded = await this.#forwardEvents(secret);
+    await probe.close();
+    const live = this.#live!;
+    if (!hasRunEnded) return live.close();
     const { winner } = live.tally;
     const end = winner === undefined ? "The run ended without a winner" : `${winner} won`;
     live.end(
@@ -81,6 +90,56 @@ export class RunFollower {
         ? end
         : `${end}; the full report is in ${resolve(directory, "report.html")}`,
     );
+  }
+
+  /** Shows the run from its start. The end of a pause moves the start, and so calls this again. */
+  #show({ config, startedAtMs, isPaused = false }: RunDescription, secret: PageSecret): void {
+    const { store, feed } = this.#options;
+    this.#live?.close();
+    feed.clearHistory();
+    this.#live = new LiveRun({
+      feed,
+      title: `${store.run}: ${pluralize(config.robots, "robot")}, seed ${config.seed}`,
+      names: groupNames(config),
+      layout: config,
+      startedAtMs,
+      isPaused,
+      secret,
+      metadata: (recording) => buildRealRunMetadata(config, recording, config.timeoutMs),
+    });
+    for (const event of this.#pausedEvents ?? []) this.#live.onEvent(event);
+    this.#pausedEvents = isPaused ? [] : undefined;
+  }
+
+  /** Forwards events until the run ends (returns true) or the follower closes (returns false). */
+  async #forwardEvents(secret: PageSecret): Promise<boolean> {
+    const { store } = this.#options;
+    const { signal } = this.#closing;
+    for (let turn = 0; ; turn++) {
+      await this.#read();
+      const isPaused = this.#pausedEvents !== undefined;
+      if (turn % READS_PER_STATE_POLL > 0 && !signal.aborted && !isPaused) continue;
+      const description = await store.describe().catch(() => undefined);
+      if (isPaused && description && !description.isPaused) this.#show(description, secret);
+      if (hasEnded(description?.state)) break;
+      if (signal.aborted) return false;
+    }
+    const endMs = performance.now() + FINAL_REPORTS_TIMEOUT_MS;
+    const hasRunningRobots = (): boolean =>
+      !signal.aborted && [...this.#live!.tally.robots.values()].some(({ stopped }) => !stopped);
+    while ((await this.#read()) > 0 || (hasRunningRobots() && performance.now() < endMs));
+    return true;
+  }
+
+  /** Forwards the next events and returns their number. */
+  async #read(): Promise<number> {
+    // During a Redis outage the page simply receives no updates.
+    const events = await this.#options.reader
+      .read(READ_MS)
+      .catch(() => sleep(READ_MS).then(() => []));
+    for (const event of events) this.#live!.onEvent(event);
+    this.#pausedEvents?.push(...events);
+    return events.length;
   }
 }
 
@@ -98,31 +157,4 @@ async function waitForStart(
     await sleep(READ_MS);
   }
   return undefined;
-}
-
-/** Forwards events until the run ends (returns true) or `signal` is aborted (returns false). */
-async function forwardEvents(
-  live: LiveRun,
-  store: RunStore,
-  reader: EventReader,
-  signal: AbortSignal,
-): Promise<boolean> {
-  const read = async (): Promise<number> => {
-    // During a Redis outage the page simply receives no updates.
-    const events = await reader.read(READ_MS).catch(() => sleep(READ_MS).then(() => []));
-    for (const event of events) live.onEvent(event);
-    return events.length;
-  };
-  for (let turn = 0; ; turn++) {
-    await read();
-    if (turn % READS_PER_STATE_POLL > 0 && !signal.aborted) continue;
-    const description = await store.describe().catch(() => undefined);
-    if (hasEnded(description?.state)) break;
-    if (signal.aborted) return false;
-  }
-  const endMs = performance.now() + FINAL_REPORTS_TIMEOUT_MS;
-  const hasRunningRobots = (): boolean =>
-    !signal.aborted && [...live.tally.robots.values()].some(({ stopped }) => !stopped);
-  while ((await read()) > 0 || (hasRunningRobots() && performance.now() < endMs));
-  return true;
 }

@@ -90,7 +90,7 @@ export async function watchRun({
       // A store is bound to the first run that it reads, and would report a successor as stopped.
       store = new RunStore(commands, run);
       const reader = new EventReader(blocking, store.keys, store);
-      follower = new RunFollower({ store, reader, feed, directory: reportDirectory });
+      follower = new RunFollower({ store, redisUrl, reader, feed, directory: reportDirectory });
     };
     follow(directory);
     return {

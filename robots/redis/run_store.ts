@@ -336,6 +336,17 @@ export class RunStore {
     return id !== null && this.#id !== undefined && id !== this.#id;
   }
 
+  /** Stores the first words of the secret as printable text, which allows views to show them. */
+  async setPreview(words: readonly string[]): Promise<void> {
+    await this.redis.hset(this.keys.run, "preview", JSON.stringify(words));
+  }
+
+  /** Returns the value of {@linkcode setPreview}, or `undefined` if the secret is hidden. */
+  async preview(): Promise<string[] | undefined> {
+    const json = await this.redis.hget(this.keys.run, "preview");
+    return json === null ? undefined : (JSON.parse(json) as string[]);
+  }
+
   async runFields(): Promise<Record<string, string>> {
     const [fields] = await this.#read((steps) => steps.hgetall(this.keys.run));
     return fields as Record<string, string>;

@@ -20,12 +20,12 @@ it.each([
   const tally = new RunTally(names);
   const report = new RunReport({
     config: RUN_CONFIG,
-    startedAtMs: 1000,
     names,
     command: "",
     faults: { rules: [] },
     killEveryMs: undefined,
   });
+  report.start(1000);
   for (const event of sender.drain()) {
     tally.apply(event);
     report.onEvent(event);

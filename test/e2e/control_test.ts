@@ -19,8 +19,14 @@ import { IS_LONG } from "../support/runs.ts";
 it("the web page can partition the network, kill and restart robots, and set the loss rate", async () => {
   const dir = tempDirectory();
   const at = onSharedRedis("control", dir);
-  const flags = "--robots 4 --loss 0 --duplicate 0 --delay-ms 0 --json --control";
-  const run = startHearsay(["run", ...at, "--secret", "these are four words", ...flags.split(" ")]);
+  const flags = "--robots 4 --loss 0 --duplicate 0 --delay-ms 0 --json --control --copies 1";
+  const run = startHearsay([
+    "run",
+    ...at,
+    "--secret",
+    "hush1 hush2 hush3 hush4",
+    ...flags.split(" "),
+  ]);
   const faults = async (): Promise<string> =>
     (await hearsayInProcess(["faults", "control", ...at.slice(2)])).stdout;
   const address = /live at (\S+)/;
@@ -31,15 +37,22 @@ it("the web page can partition the network, kill and restart robots, and set the
     await page.goto(address.exec(run.stderr())![1]!);
     const waitForText = (selector: string, text: string): Promise<unknown> =>
       eventually(async () => (await page.textContent(selector))!.startsWith(text));
-    await waitForText("#rings", "4 of 4 know");
+    await waitForText("#status", "Paused");
+    await waitForText("#secret-title", "The secret, as r1 knows it: 1 of 4 words · hidden");
+    expect(run.stderr()).toMatch(/paused: open http\S+, set faults if you like, and press Start/);
 
     // A double click must add only one partition. Click twice in one task, so that the button cannot
     // change to "Heal partition" in between.
     await page.evaluate("cut.click(); cut.click()");
     await waitForText("#cut", "Heal partition");
     expect((await faults()).match(/r1, r2/g)).toHaveLength(1);
+    await page.click("#start");
+    await waitForText("#status", "Live");
+    await eventually(async () => /\d\d+ lost/.test((await page.textContent("#figures"))!));
+    await waitForText("#rings", "0 of 4 know");
     await page.click("#cut");
     await waitForText("#cut", "Partition");
+    await waitForText("#rings", "4 of 4 know");
     expect(await faults()).toBe("no faults\n");
 
     await page.click("#kill");
@@ -48,6 +61,12 @@ it("the web page can partition the network, kill and restart robots, and set the
     await eventually(() => /r1 is down[^]*3 of 4 robots know/.test(run.stderr()));
     await page.click("#kill");
     await waitForText("#rings", "4 of 4 know");
+
+    await eventually(async () => /r1killed/.test((await page.textContent("#restart-jobs"))!));
+    expect(await page.textContent("#tick-queues")).toMatch(/ticks-1.*\d+running$/);
+    expect(await page.textContent("#inboxes")).toMatch(/^(r\d \d+){4}$/);
+    expect(await page.textContent("#winner-key")).toBe("GET hearsay:control:winner\n(nil)");
+    const feed = fetch(new URL("events", page.url())).then((response) => response.text());
 
     await page.evaluate(
       'const loss = document.querySelector("#loss"); loss.value = 30; loss.dispatchEvent(new Event("change"))',
@@ -60,6 +79,11 @@ it("the web page can partition the network, kill and restart robots, and set the
     await waitForText("#status", "The run ended without a winner");
     expect(errors).toEqual([]);
     expect((await run.finished).code).toBe(0);
+    const files = readdirSync(join(dir, "control")).map((name) => join(dir, "control", name));
+    const outputs = [run.stdout(), run.stderr(), await feed, await page.content()];
+    for (const text of [...outputs, ...files.map((file) => readFileSync(file, "utf8"))])
+      expect(text).not.toContain("hush");
+    expect(run.stderr()).not.toContain('{"level"');
     const report = readFileSync(join(dir, "control/report.html"), "utf8");
     expect(report).toContain(
       "During the run, the fault plan was changed and robots were killed or crashed",
@@ -93,11 +117,15 @@ it.runIf(IS_LONG)(
     const layout = (): Promise<unknown> =>
       page.evaluate("[cut, again, diagram].map((e) => [e.offsetLeft, e.offsetTop, e.offsetWidth])");
 
+    await page.click("#start");
     // Progress is printed once a second, so this outlasts the usual quiet period.
     await eventually(() => count("2 of 2 robots know") >= 4);
     await waitForText("#rings", "2 of 2 know");
     expect(run.stdout()).toContain("no robot wins");
     expect(await page.textContent("aside")).toContain("no robot wins");
+    await page.click("#cut");
+    await waitForText("#cut", "Heal partition");
+    expect(await page.innerText("#secret-words")).toMatch(/^This text was split/);
     const before = await layout();
     await page.click("#end");
     await waitForText("#status", "The run ended without a winner");
@@ -108,6 +136,9 @@ it.runIf(IS_LONG)(
     // The first click follows a finished run, and the second replaces an active one.
     for (let i = 0; i < 2; i++) {
       await Promise.all([page.waitForEvent("load", { timeout: 0 }), page.click("#again")]);
+      await waitForText("#status", "Paused");
+      await waitForText("#cut", "Heal partition");
+      await page.click("#start");
       await waitForText("#rings", "2 of 2 know");
       expect(await page.isEnabled("#cut")).toBe(true);
     }

@@ -30,7 +30,7 @@ test("completes a run cleanly when robots are killed at random", async () => {
   const done = await hearsay(["run", ...onSharedRedis(run, dir), ...args]);
   const result = resultOf(done);
   expect(done.code, done.stderr).toBe(0);
-  expect(done.stderr).not.toMatch(/warning/);
+  expect(done.stderr).not.toMatch(/warning: with --kill-every-ms|"level":/);
   expect(result.restarts).toBeGreaterThan(0);
   expect(result.claims).toBe(1);
   expect(sha256(await readFile(result.file!))).toBe(sha256(await readFile(file)));

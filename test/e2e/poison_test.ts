@@ -17,6 +17,7 @@ import { secretCodec } from "../../robots/secret/codec.ts";
 import { blockWinnerKey } from "../support/blocked_run.ts";
 import { BOUNDED_MS, eventually } from "../support/eventually.ts";
 import { tempDirectory, onSharedRedis, resultOf, startHearsay } from "../support/hearsay.ts";
+import { DEFAULT_SECRET } from "../../coordinator/options.ts";
 import { freshRun, redisUrl } from "../support/redis.ts";
 
 const victim = robotId("r1");
@@ -25,7 +26,8 @@ const victim = robotId("r1");
 async function startRun() {
   const run = freshRun();
   const directory = tempDirectory();
-  const args = ["--robots", "3", "--quiet-ms", "300", "--json"];
+  const args = ["--robots", "3", "--quiet-ms", "300", "--json", "--log-level", "info"];
+  args.push("--secret", DEFAULT_SECRET);
   const unblock = await blockWinnerKey(run);
   const running = startHearsay(["run", ...onSharedRedis(run, directory), ...args]);
   const redis = connect(redisUrl);
@@ -120,8 +122,9 @@ test("a robot quarantines a conflicting forged update and restarts once", async 
     violation: {
       what: "a word must never change",
       index: known.index,
-      knownValue: Buffer.from(known.value).toString("base64"),
-      givenValue: Buffer.from("forged ").toString("base64"),
+      // The words of the user's own secret must not be written to the event log.
+      knownValue: null,
+      givenValue: null,
       messageId: "mallory-1-1",
     },
   });

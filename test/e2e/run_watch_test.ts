@@ -12,11 +12,13 @@ import { freshRun, redisUrl } from "../support/redis.ts";
 
 const SHIM = join(import.meta.dirname, "../../bin/hearsay.mjs");
 
+const SECRET = "<img/src=x> \u001b[2J 日本語";
+
 describe.skipIf(noPseudoTerminal())("hearsay run --watch", () => {
   it("waits for a browser to connect and keeps serving the page until Ctrl-C", async () => {
     const run = freshRun();
     const dir = tempDirectory();
-    const flags = ["--robots", "2", "--watch", "--no-live"];
+    const flags = ["--robots", "2", "--watch", "--no-live", "--secret", SECRET, "--show-secret"];
     const command = [process.execPath, SHIM, "run", ...onSharedRedis(run, dir), ...flags];
     const terminal = startInTerminal(command, { columns: 200, rows: 20 });
     onTestFinished(() => terminal.kill());
@@ -36,6 +38,12 @@ describe.skipIf(noPseudoTerminal())("hearsay run --watch", () => {
       await page.goto(address.exec(printed())![1]!);
       const report = join(dir, run, "report.html");
       await eventually(async () => (await page.textContent("#status"))!.endsWith(report));
+      await eventually(async () => (await page.textContent("#secret-title"))!.includes("winner"));
+      expect(await page.textContent("#secret-words")).toBe("<img/src=x> \\u{1b}[2J 日本語");
+      expect(printed()).toContain("<img/src=x> \\u{1b}[2J 日本語");
+      expect(await page.textContent("#winner-key")).toMatch(/"claimant":"r\d"/);
+      await page.keyboard.press("Home");
+      expect(Number(await page.getAttribute("#axis", "aria-valuenow"))).toBeGreaterThan(0);
       expect(errors).toEqual([]);
     } finally {
       await browser.close();

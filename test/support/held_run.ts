@@ -28,7 +28,17 @@ const ISOLATE_R1 = [
 ];
 
 const SECRET = "the primary may fail,\n  but the file is the same\tbyte for byte";
-const SETTINGS = ["--copies", "1", "--gossip-ms", "250", "--quiet-ms", "300", "--json"];
+const SETTINGS = [
+  "--copies",
+  "1",
+  "--gossip-ms",
+  "250",
+  "--quiet-ms",
+  "300",
+  "--json",
+  "--log-level",
+  "info",
+];
 const POLLING = { timeout: 300_000, interval: 100 };
 
 export class HeldRun {

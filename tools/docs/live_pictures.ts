@@ -31,8 +31,8 @@ const MESSAGE_PAUSE_MS = 700;
 const PROBE_WAIT_MS = 5000;
 
 /**
- * Starts a real run, clicks the page's buttons to partition the network and kill a robot, and takes
- * a screenshot.
+ * Starts a real run, clicks the page's buttons to partition the network and restart a robot, and
+ * takes a screenshot.
  */
 export async function captureRun(browser: Browser, directory: string, path: string): Promise<void> {
   const flags = "run --run demo --seed 4 --loss 0.1 --delay-ms 40 --json --control";
@@ -42,15 +42,23 @@ export async function captureRun(browser: Browser, directory: string, path: stri
   run.stderr.on("data", (data: Buffer) => (stderr += data.toString()));
   try {
     await eventually(() => stderr.includes("live at "));
-    const page = await browser.newPage({ viewport: { width: 1200, height: 1040 } });
+    const page = await browser.newPage({ viewport: { width: 1200, height: 940 } });
     await page.goto(/live at (\S+)/.exec(stderr)![1]!);
-    await waitForText(page, "#rings", "10 of 10 know");
+    await waitForText(page, "#secret-title", "The secret, as r1");
     await page.click("#cut");
     await waitForText(page, "#cut", "Heal partition");
-    await page.click("#kill");
-    await waitForText(page, "#rings", "9 of 10 know");
     await sleep(SETTLE_MS);
-    await page.screenshot({ path });
+    await page.click("#start");
+    await waitForText(page, "#status", "Live");
+    await sleep(SETTLE_MS);
+    await page.click("#kill");
+    await waitForText(page, "#kill", "Revive r1");
+    await page.click("#kill");
+    await waitForText(page, "#secret-title", "The secret, as r1");
+    await sleep(SETTLE_MS);
+    const { y, height } = (await page.locator("#redis").boundingBox())!;
+    const clip = { x: 0, y: 0, width: 1200, height: y + height + 24 };
+    await page.screenshot({ path, clip, fullPage: true });
     await page.close();
   } finally {
     run.kill("SIGINT");

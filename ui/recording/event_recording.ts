@@ -26,6 +26,9 @@ const MESSAGES_MAX = 200_000;
  */
 const PENDING_RECORDS_MAX = 4 * MESSAGES_MAX;
 
+/** Time span of a batch of events. A group reports only when it sent a batch's last message. */
+const BATCH_MS = 200;
+
 const OUTCOME_BY_KIND = {
   sent: "sent",
   received: "received",
@@ -79,6 +82,8 @@ export class EventRecording {
   readonly #early = new Map<string, MessageRecord[]>();
   /** Time at which each robot first started. */
   readonly #startTimes = new Map<string, number>();
+  #firstSentAtMs = Infinity;
+  #takenUntilMs = -Infinity;
   #pending: (MessageRecord | RobotRecord)[] = [];
 
   constructor(options: EventRecordingOptions) {
@@ -98,6 +103,12 @@ export class EventRecording {
     if (this.#startTimes.size <= half) return 0;
     const startTimes = Float64Array.from(this.#startTimes.values()).sort();
     return Math.max(0, startTimes[half]! - this.#options.startedAtMs);
+  }
+
+  /** Time from the start of the run until the first message, once a block has covered it. */
+  get firstMessageMs(): number | undefined {
+    if (this.#firstSentAtMs >= this.#takenUntilMs) return undefined;
+    return Math.max(0, this.#firstSentAtMs - this.#options.startedAtMs);
   }
 
   /**
@@ -129,6 +140,10 @@ export class EventRecording {
     const node = layout === undefined ? event.robot : groupOf(layout, event.robot);
     // Of the events about one member, only a win changes how its group is displayed.
     if (node !== event.robot && kind !== "written") return;
+    if (kind === "sent") {
+      const atMs = (event.atMs ?? 0) - (event.passages?.[0]?.agoMs ?? BATCH_MS);
+      this.#firstSentAtMs = Math.min(this.#firstSentAtMs, atMs);
+    }
     if (kind in OUTCOME_BY_KIND) {
       this.#bufferMessages(event, kind as MessageKind);
       return;
@@ -153,6 +168,7 @@ export class EventRecording {
    * in the past, because events can arrive late and out of order.
    */
   take(untilMs = Infinity): RunBlock {
+    this.#takenUntilMs = untilMs;
     const due = this.#pending.filter(({ atMs }) => atMs <= untilMs).sort((a, b) => a.atMs - b.atMs);
     this.#pending = this.#pending.filter(({ atMs }) => atMs > untilMs);
     for (const record of due) {

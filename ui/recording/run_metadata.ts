@@ -8,8 +8,8 @@ import { robotName } from "../../lib/ids.ts";
 import type { Exchange } from "../../robots/engine/robot.ts";
 import { describeRule } from "../../lib/faults/describe.ts";
 import { type FaultPlan, isPartitionRule, type Rule } from "../../lib/faults/plan.ts";
-import { PAYLOAD } from "./event_recording.ts";
-import type { PartitionInterval, PlanHistory } from "./plan_history.ts";
+import { type EventRecording, PAYLOAD } from "./event_recording.ts";
+import type { PartitionInterval } from "./plan_history.ts";
 import { groupOf } from "../../robots/redis/robot_groups.ts";
 import type { RunConfig } from "../../robots/redis/run_config.ts";
 import type { FaultMetadata, RunMetadata } from "../web/client/run.ts";
@@ -45,15 +45,18 @@ const ASSUMED_LATENCY = { latencyMs: 1, latencyJitterMs: 9 };
 /** Builds the metadata of a real (not simulated) run. */
 export function buildRealRunMetadata(
   config: RunConfig,
-  plans: PlanHistory,
+  { plans, gossipStartMs, firstMessageMs }: EventRecording,
   endMs: number,
-  gossipStartMs: number,
 ): RunMetadata {
   const { robots, copies, exchange, fanout, gossipMs, secret } = config;
   const words = secret.wordCount;
   const shared = { robots, words, copies, exchange, fanout, gossipMs, faultsMs: endMs };
   const parameters = { system: SECRET_SYSTEM, ...ASSUMED_LATENCY, ...shared, plan: plans.first };
-  const metadata = buildRunMetadata(parameters, endMs, gossipStartMs);
+  const metadata = buildRunMetadata(
+    parameters,
+    endMs,
+    Math.max(gossipStartMs, firstMessageMs ?? 0),
+  );
   const nodesOf = (side: readonly string[]): string[] => [
     ...new Set(side.map((robot) => groupOf(config, robot))),
   ];
@@ -61,7 +64,7 @@ export function buildRealRunMetadata(
     const fault = partitionMetadata(partition, endMs);
     return fault.groups === undefined ? fault : { ...fault, groups: fault.groups.map(nodesOf) };
   });
-  return { ...metadata, faults };
+  return { ...metadata, faults, firstMessageS: (firstMessageMs ?? 0) / 1000 };
 }
 
 /**

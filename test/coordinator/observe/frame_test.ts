@@ -53,6 +53,8 @@ describe("frame", () => {
       " faults     ×234  drop 30% of messages",
       "            ×0    delay all messages by 5 ms",
       " health     2 restarts · 0 violations · 0 quarantined",
+      " secret     no robot is running · hidden (see --show-secret)",
+      " ░░".repeat(20),
     ]);
   });
 
@@ -92,6 +94,17 @@ describe("frame", () => {
     const lines = draw(viewOf({ known: [20, 20], state: undefined }));
     expect(lines[0]).toMatch(/Redis unavailable {2}2\.3 s$/);
     expect(lines.join("\n")).toContain("2 of 2 robots know every word, all after 0.0 s");
+  });
+
+  test("wraps the latest warning and tells the user how to start a paused run", () => {
+    const reason = `warning: the tick queue ${"is very slow ".repeat(6)}today`;
+    const atMs = STARTED_AT_MS + 1500;
+    const events = [{ kind: "hindered", robot: "", host: "vm", reason, atMs }] as const;
+    const lines = draw({ ...viewOf({ known: [1], events }), isPaused: true, pageUrl: "http://a/" });
+    expect(lines[0]).toMatch(/ paused$/);
+    expect(lines[2]).toBe(" paused: open http://a/, set faults if you like, and press Start");
+    expect(lines[3]).toMatch(/^ warning at 1\.5 s: host vm: the tick queue is/);
+    expect(lines[4]).toMatch(/today$/);
   });
 
   test("strips terminal control sequences from an invariant violation message", () => {

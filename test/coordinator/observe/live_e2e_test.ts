@@ -49,6 +49,8 @@ const LINES = [
   /^ knowledge {2}[▁▂▃▄▅▆▇█]+ {2}\d+ of \d+ robots know every word(, all after \d+\.\d s)?$/,
   /^ messages {3}\d/,
   /^ (faults {4}| {10}) ×[\d,]+ +\S/,
+  /^ secret {5}(no robot is running|r\d knows \d+ of 79 words)$/,
+  /^( [\w.,░]+)+$/,
   /^ health {5}\d+ restarts? · \d+ violations? · \d+ quarantined$/,
 ];
 
@@ -74,6 +76,10 @@ describe.skipIf(noPseudoTerminal())("hearsay run on a terminal", () => {
     expect(screen.cursor.column).toBe(0);
     const seen = [...screen.scrolledOff, ...screen.lines].join("\n");
     expect(seen).toMatch(/✓ r\d reconstructed the secret/);
+    expect(screen.lines.join("\n")).toMatch(/knows 79 of 79 words\n This text was split into/);
+    // The words appear over several frames, however fast the robots converge.
+    const counts = frames.flat().flatMap((line) => /knows (\d+) of 79/.exec(line)?.[1] ?? []);
+    expect(new Set(counts).size).toBeGreaterThan(3);
     // Only one copy of the live view should remain on screen above the final result.
     expect(seen.match(/^ hearsay {2}/gm)).toHaveLength(1);
 
@@ -99,13 +105,14 @@ describe.skipIf(noPseudoTerminal())("hearsay run on a terminal", () => {
     expect(seen).not.toContain("^C");
   });
 
-  test("--no-live disables the live view and the log file", async () => {
+  test("--no-live disables the live view, and --log-level then logs to stderr", async () => {
     const run = freshRun();
     const dir = tempDirectory();
-    const args = ["--robots", "2", "--quiet-ms", "100", "--no-live"];
+    const args = ["--robots", "2", "--quiet-ms", "100", "--no-live", "--log-level", "info"];
     const terminal = start([...onSharedRedis(run, dir), ...args]);
     expect(await terminal.ended).toBe(0);
     expect(printed(terminal)).not.toContain("\u001b[?25l");
+    expect(printed(terminal)).toContain('"event":"written"');
     expect(existsSync(join(dir, run, "log.jsonl"))).toBe(false);
   });
 });

@@ -44,6 +44,7 @@ function draw(outcome: Partial<RunOutcome>, glyphs = UNICODE): string[] {
     problems: [],
     hasRemoteRobots: false,
     neverFired: [],
+    warnings: [],
     directory: DIRECTORY,
     ...outcome,
   };
@@ -62,10 +63,10 @@ test("formats the summary of a successful run", () => {
     "   time       2,345 ms (3,000 ms total)",
     "   converged  after 1,234 ms",
     "   messages   1,234 sent · 1,000 delivered",
-    "   faults     234 lost · 1 duplicated · 2 delayed · 0 corrupted · 0 rejected",
+    "   faults     234 lost · 1 duplicated · 2 delayed",
     "   robots     10 configured · 9 started · 8 complete · 1 restart",
     "   health     0 violations · 0 quarantined",
-    "   directory  runs/demo",
+    "   report     runs/demo/report.html",
   ]);
 });
 

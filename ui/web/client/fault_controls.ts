@@ -134,7 +134,7 @@ export function bindFaultControls(
     const command = { kind: isDown ? "revive" : "kill", robot };
     return { command, isApplied: () => isDownNow(slot) !== isDown };
   });
-  for (const button of document.querySelectorAll("#end, #again"))
+  for (const button of document.querySelectorAll("#start, #end, #again"))
     onClick(`#${button.id}`, () => ({ command: { kind: button.id }, isApplied: () => false }));
   for (const [id, unit] of SLIDERS) {
     const slider = find(`#${id}`, HTMLInputElement);

@@ -4,5 +4,14 @@
  * @module
  */
 import { startLiveView } from "./live_view.ts";
+import type { KnownWordsRecord, PageSecret, RedisState } from "./panel_data.ts";
+import { SecretPanel, showRedisState, showWarnings } from "./run_panels.ts";
 
-startLiveView();
+const secret = new SecretPanel();
+const { player, currentRun } = startLiveView({
+  secret: (data) => secret.reset(JSON.parse(data) as PageSecret),
+  words: (data) => secret.add(JSON.parse(data) as KnownWordsRecord),
+  redis: (data) => showRedisState(JSON.parse(data) as RedisState),
+  warnings: (data) => showWarnings(JSON.parse(data) as string[]),
+});
+player.playhead.onChange(() => secret.show(currentRun(), player.playhead.atS, player.selected));

@@ -36,10 +36,16 @@ const FOLLOW_THRESHOLD_S = 1;
 /** How often to refresh the message diagram and the message list. */
 const LIST_REFRESH_S = 1;
 
+export interface LiveView {
+  readonly player: RunPlayer;
+  /** Returns the latest state of the run, if the server has described it. */
+  readonly currentRun: () => RunData | undefined;
+}
+
 /** Starts the player. @param handlers Additional or replacement handlers for server events. */
 export function startLiveView(
   handlers: Readonly<Record<string, (data: string) => void>> = {},
-): void {
+): LiveView {
   const player = new RunPlayer();
   const { playhead } = player;
   playhead.isLive = true;
@@ -64,28 +70,42 @@ export function startLiveView(
   }
   /** Description of how the run ended, once it has. */
   let outcome: string | undefined;
+  let isPaused = false;
   const onMetadata = (data: string): void => {
     // Metadata after the outcome belongs to the next run. Reloading resets every view.
     if (outcome !== undefined) {
       disconnect();
       return location.reload();
     }
-    const { title, metadata, isFresh, network } = JSON.parse(data) as {
+    const {
+      title,
+      metadata,
+      isFresh,
+      isPaused: isPausedNow,
+      network,
+    } = JSON.parse(data) as {
       title: string;
       metadata: RunMetadata;
       isFresh: boolean;
+      isPaused: boolean;
       network: NetworkSettings;
     };
     if (controls !== null) showNetwork(network);
     find("#title").textContent = title;
     if (isFresh) blocks = [];
+    // The run's clock starts over when the pause ends.
+    if (isPaused && !isPausedNow) {
+      listedS = 0;
+      isSeekPending = true;
+    }
+    isPaused = isPausedNow;
     run = new RunData(metadata);
     for (const block of blocks) applyBlock(block);
     const { knownFromS = 0 } = metadata;
-    playhead.startS = knownFromS;
     const remark = knownFromS > 0 ? `history before ${knownFromS.toFixed(0)} s was discarded` : "";
     player.show([{ name: "", run, remark }]);
     listMessages();
+    updateStatus();
   };
   const onBlock = (data: string): void => {
     const block = JSON.parse(data) as TimedBlock;
@@ -101,7 +121,9 @@ export function startLiveView(
   };
   let isSilent = false;
   const updateStatus = (): void => {
+    document.querySelector("#pause")?.toggleAttribute("hidden", !isPaused || outcome !== undefined);
     if (outcome !== undefined) showStatus(outcome, false);
+    else if (isPaused) showStatus("Paused", false);
     else if (!isSilent) showStatus("Live", false);
     else if (run?.robots.upAt(run.endS) === 0) showStatus("Waiting for the first robot…", false);
     else showStatus("No recent reports. This view may be stale.", true);
@@ -144,6 +166,8 @@ export function startLiveView(
       run?.messages.end(run.endS);
       updateStatus();
       player.refresh();
+      // A viewer who arrives after the end sees the result first.
+      if (!playhead.isPlaying && !playhead.isPaused) playhead.seek(playhead.endS);
       listMessages();
     },
     shutdown: () => {
@@ -153,6 +177,7 @@ export function startLiveView(
     },
     ...handlers,
   });
+  return { player, currentRun: () => run };
 }
 
 /** Disables controls. Hiding them instead would change the layout. */

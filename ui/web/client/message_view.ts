@@ -45,6 +45,7 @@ export function showMessages(
     return { messages, metadata, lanes, found: search(messages, query.value), selected };
   };
   let run = first;
+  view.setLimits(first.metadata.firstMessageS ?? 0, view.endS);
   let diagram = diagramOf(run);
   const change = (): void => {
     diagram = diagramOf(run, diagram.selected);
@@ -123,8 +124,8 @@ export function showMessages(
       const isNewRun = next !== run;
       run = next;
       diagram = diagramOf(run, isNewRun ? undefined : diagram.selected);
-      // Setting `endS` also triggers a redraw.
-      view.endS = run.endS;
+      // This also triggers a redraw.
+      view.setLimits(run.metadata.firstMessageS ?? 0, run.endS);
     },
     search: (text) => {
       query.value = text;

@@ -11,7 +11,7 @@ import { drawRing, hitTest } from "./ring.ts";
 import type { Moment } from "./ring_messages.ts";
 import type { RunData } from "./run.ts";
 import { createSurface } from "./surface.ts";
-import { axisTime, curveColor, drawTimeAxis } from "./time_axis.ts";
+import { type AxisMoment, axisTime, curveColor, drawTimeAxis } from "./time_axis.ts";
 import { REAL_TIME, SPEEDS } from "./speeds.ts";
 
 /** Fade-out duration for delivered and dropped messages, in wall-clock seconds. */
@@ -19,6 +19,8 @@ const FADE_S = 0.6;
 const RING_SIZE_MAX = 640;
 /** Vertical space reserved for the controls below the ring of robots, in pixels. */
 const CONTROLS_HEIGHT = 390;
+/** Further space for the secret, which the live page shows above the ring. */
+const SECRET_HEIGHT = 150;
 const RING_SIZE_MIN = 300;
 /** Canvas height when there are no robots. */
 const EMPTY_HEIGHT = 60;
@@ -75,10 +77,7 @@ export class RunPlayer {
     this.#redrawAxis = createSurface(
       axis,
       () => AXIS_HEIGHT,
-      (sheet) => {
-        const { atS, endS } = this.playhead;
-        drawTimeAxis(this.#panels, { atS, endS }, sheet);
-      },
+      (sheet) => drawTimeAxis(this.#panels, this.#axisMoment, sheet),
     ).redraw;
     this.#listen(axis);
   }
@@ -88,6 +87,8 @@ export class RunPlayer {
     const hasLayoutChanged = panels.length !== this.#panels.length;
     this.#panels = panels;
     this.#delivery = undefined;
+    const { knownFromS = 0, firstMessageS = 0 } = panels[0]?.run.metadata ?? {};
+    this.playhead.startS = Math.max(knownFromS, firstMessageS);
     const robots = Math.min(...panels.map(({ run }) => run.robots.count));
     if (this.selected !== undefined && this.selected >= robots) this.selected = undefined;
     if (hasLayoutChanged) this.#makeRings();
@@ -133,6 +134,11 @@ export class RunPlayer {
     this.playhead.seek(this.playhead.atS);
   }
 
+  get #axisMoment(): AxisMoment {
+    const { atS, endS } = this.playhead;
+    return { atS, endS, startS: this.#panels[0]?.run.metadata.firstMessageS ?? 0 };
+  }
+
   /** Gossip interval, in seconds. */
   get #roundS(): number {
     return this.#panels[0]?.run.metadata.roundS ?? DEFAULT_ROUND_S;
@@ -156,7 +162,8 @@ export class RunPlayer {
     this.#redrawRings = figures.map(({ canvas, caption, i }) => {
       const height = (): number => {
         if (this.#panels[i]?.run.robots.count === 0) return EMPTY_HEIGHT;
-        const available = Math.max(RING_SIZE_MIN, window.innerHeight - CONTROLS_HEIGHT);
+        const aboveHeight = document.querySelector("#secret") === null ? 0 : SECRET_HEIGHT;
+        const available = Math.max(RING_SIZE_MIN, innerHeight - CONTROLS_HEIGHT - aboveHeight);
         return Math.min(canvas.clientWidth, available, RING_SIZE_MAX);
       };
       const { redraw, current } = createSurface(canvas, height, (sheet) => {
@@ -253,7 +260,7 @@ export class RunPlayer {
   #listen(axis: HTMLCanvasElement): void {
     const { playhead } = this;
     const seekTo = (x: number): void =>
-      playhead.seek(axisTime(x, { atS: playhead.atS, endS: playhead.endS }, axis.clientWidth));
+      playhead.seek(axisTime(x, this.#axisMoment, axis.clientWidth));
     axis.addEventListener("pointerdown", ({ offsetX, pointerId }) => {
       axis.setPointerCapture(pointerId);
       playhead.pause();

@@ -12,6 +12,8 @@ export interface RunMetadata {
   readonly endS: number;
   /** Earliest time for which events are still available. @default 0 */
   readonly knownFromS?: number;
+  /** Time of the first message, at which the charts start. @default 0 */
+  readonly firstMessageS?: number;
   readonly nodes: readonly string[];
   /** Number of robots in each node. Present only if the nodes are groups of robots. */
   readonly groupSizes?: readonly number[];

@@ -28,6 +28,7 @@ const TIME_WIDTH = 50;
 
 export interface AxisMoment {
   readonly atS: number;
+  readonly startS: number;
   readonly endS: number;
 }
 
@@ -73,12 +74,14 @@ export function curveColor(index: number, count: number): string {
   return count === 1 ? "know" : `series-${index}`;
 }
 
-function axisX(atS: number, { endS }: AxisMoment, width: number): number {
-  return LEFT_MARGIN + (atS / Math.max(endS, 1e-9)) * (width - LEFT_MARGIN - RIGHT_MARGIN);
+function axisX(atS: number, { startS, endS }: AxisMoment, width: number): number {
+  const fraction = Math.max(0, atS - startS) / Math.max(endS - startS, 1e-9);
+  return LEFT_MARGIN + fraction * (width - LEFT_MARGIN - RIGHT_MARGIN);
 }
 
-export function axisTime(x: number, { endS }: AxisMoment, width: number): number {
-  return ((x - LEFT_MARGIN) / Math.max(1, width - LEFT_MARGIN - RIGHT_MARGIN)) * endS;
+export function axisTime(x: number, { startS, endS }: AxisMoment, width: number): number {
+  const fraction = (x - LEFT_MARGIN) / Math.max(1, width - LEFT_MARGIN - RIGHT_MARGIN);
+  return startS + fraction * (endS - startS);
 }
 
 interface Plot {
@@ -137,7 +140,7 @@ function drawTicks(moment: AxisMoment, { top, bottom }: Plot, sheet: Surface): v
   }
   context.stroke();
   context.fillStyle = color("soft");
-  for (const atS of ticks(0, moment.endS, width / 110)) {
+  for (const atS of ticks(moment.startS, moment.endS, width / 110)) {
     const x = axisX(atS, moment, width);
     context.textAlign = x > width - TIME_WIDTH ? "right" : "start";
     context.fillText(`${Number(atS.toPrecision(6))} s`, x, bottom + BOTTOM_MARGIN / 2 + 2);

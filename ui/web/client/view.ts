@@ -13,6 +13,7 @@ const WIDTH_S_MIN = 20e-6;
 
 export class View {
   readonly #listeners: (() => void)[] = [];
+  #startS = 0;
   #fromS = 0;
   #toS: number;
   #endS: number;
@@ -26,11 +27,13 @@ export class View {
     return this.#endS;
   }
 
-  /** Updates the run's duration. A fully zoomed-out view stays fully zoomed out. */
-  set endS(endS: number) {
-    const isZoomedOut = this.#fromS === 0 && this.#toS === this.#endS;
-    this.#endS = Math.max(endS, WIDTH_S_MIN);
-    this.show(this.#fromS, isZoomedOut ? this.#endS : this.#toS);
+  /** Updates the time range of the run. A fully zoomed-out view stays fully zoomed out. */
+  setLimits(startS: number, endS: number): void {
+    const isZoomedOut = this.widthS >= this.#endS - this.#startS - WIDTH_S_MIN;
+    this.#startS = startS;
+    this.#endS = Math.max(endS, startS + WIDTH_S_MIN);
+    if (isZoomedOut) this.show(startS, this.#endS);
+    else this.show(this.#fromS, this.#toS);
   }
 
   get fromS(): number {
@@ -51,8 +54,8 @@ export class View {
 
   /** Sets the visible time range, clamped to the duration of the run. */
   show(fromS: number, toS: number): void {
-    const widthS = Math.min(this.endS, Math.max(WIDTH_S_MIN, toS - fromS));
-    this.#fromS = Math.max(0, Math.min(fromS, this.endS - widthS));
+    const widthS = Math.max(WIDTH_S_MIN, Math.min(this.endS - this.#startS, toS - fromS));
+    this.#fromS = Math.max(this.#startS, Math.min(fromS, this.endS - widthS));
     this.#toS = this.#fromS + widthS;
     for (const listener of this.#listeners) listener();
   }

@@ -1,0 +1,162 @@
+/**
+ * Shows the secret in the terminal as one robot knows it. Events carry only the positions of the
+ * known words. The text comes from the run's preview, which exists only if the secret may be shown.
+ *
+ * @module
+ */
+import { isUtf8 } from "node:buffer";
+import { formatThousands, pluralize } from "../../lib/format.ts";
+import { REPORTED_WORDS_MAX } from "../../robots/process/event_reporter.ts";
+import { Bitset } from "../../robots/secret/bitset.ts";
+import type { Glyphs } from "../../ui/terminal/glyphs.ts";
+import { lineWidth, span, type TerminalLine, type TextSpan } from "../../ui/terminal/line.ts";
+import { printable } from "../../ui/terminal/printable.ts";
+import { clipText, plainText, textWidth } from "../../ui/terminal/text.ts";
+import type { RunView } from "./run_view.ts";
+
+/** Longer words and chunks are cut to this many characters, which fit the screen of a phone. */
+const WORD_CHARACTERS_MAX = 24;
+
+/** Number of bytes shown for each piece of a binary secret. */
+const BINARY_BYTES_MAX = 4;
+
+/**
+ * Number of frames over which the whole secret is revealed. A small run converges within two
+ * reports, which would be too fast to see.
+ */
+const REVEAL_FRAMES = 10;
+
+/** The words of one robot that a frame shows. */
+export interface RevealedWords {
+  readonly robot: string;
+  /** Number of known words, including those whose position is not reported. */
+  readonly count: number;
+  readonly indexes: ReadonlySet<number>;
+  /** The indexes that the previous frame did not show. */
+  readonly added: ReadonlySet<number>;
+}
+
+/**
+ * Converts the first words of a secret to short, printable strings that can be concatenated. A
+ * secret that is not text is shown in hexadecimal.
+ */
+export function previewSecret(secret: Uint8Array, words: readonly Uint8Array[]): string[] {
+  const isText = isUtf8(secret) && !secret.includes(0);
+  const decoder = new TextDecoder();
+  return words.slice(0, REPORTED_WORDS_MAX).map((word) => {
+    if (!isText) {
+      const hex = Buffer.from(word.subarray(0, BINARY_BYTES_MAX)).toString("hex");
+      return word.length > BINARY_BYTES_MAX ? `${hex}... ` : `${hex} `;
+    }
+    // A chunk can end inside a character, which is then shown with the next chunk.
+    const text = decoder.decode(word, { stream: true }).replaceAll(/\s+/g, " ");
+    const characters = Array.from(printable(text.slice(0, 4 * WORD_CHARACTERS_MAX)));
+    return characters.length > WORD_CHARACTERS_MAX
+      ? `${characters.slice(0, WORD_CHARACTERS_MAX - 4).join("")}... `
+      : characters.join("");
+  });
+}
+
+/** Follows one running robot, or the winner, and reveals its words a few at a time. */
+export class WordRevealer {
+  #slot: string | undefined;
+  #indexes: ReadonlySet<number> = new Set();
+
+  /**
+   * Returns the words for the next frame, or `undefined` if no robot is running.
+   *
+   * @param isLast Whether to reveal all remaining words at once.
+   */
+  next(view: RunView, isLast = false): RevealedWords | undefined {
+    const known = this.#knownWords(view);
+    if (known === undefined) return undefined;
+    const reported = Math.min(view.config.secret.wordCount, REPORTED_WORDS_MAX);
+    const pending = known.indexes.filter((index) => !this.#indexes.has(index));
+    const added = pending.splice(0, isLast ? Infinity : Math.ceil(reported / REVEAL_FRAMES));
+    this.#indexes = new Set([...known.indexes.filter((i) => this.#indexes.has(i)), ...added]);
+    return {
+      robot: known.robot,
+      count: known.count - pending.length,
+      indexes: this.#indexes,
+      added: new Set(isLast ? [] : added),
+    };
+  }
+
+  #knownWords({
+    tally,
+    config,
+  }: RunView): { robot: string; count: number; indexes: number[] } | undefined {
+    const { wordCount } = config.secret;
+    if (tally.winner !== undefined) {
+      const indexes = Array.from({ length: Math.min(wordCount, REPORTED_WORDS_MAX) }, (_, i) => i);
+      return { robot: tally.winner, count: wordCount, indexes };
+    }
+    const wordsOf = (slot = "") =>
+      tally.isDown(slot) ? undefined : tally.robots.get(slot)?.knownWords;
+    if (!wordsOf(this.#slot)) this.#slot = tally.robots.keys().find((slot) => wordsOf(slot));
+    const words = wordsOf(this.#slot);
+    if (!words) return undefined;
+    const bitset = Bitset.fromBytes(wordCount, words.bitset ?? new Uint8Array());
+    return {
+      robot: words.robot ?? "",
+      count: words.count ?? 0,
+      indexes: [...(bitset?.values() ?? [])],
+    };
+  }
+}
+
+export interface SecretSpace {
+  readonly columns: number;
+  /** Maximum number of lines, including the heading. */
+  readonly lines: number;
+  readonly glyphs: Glyphs;
+}
+
+/** Renders a heading and as many words as fit. Every word of a hidden secret has the same width. */
+export function secretLines(
+  { config, preview }: RunView,
+  revealed: RevealedWords | undefined,
+  { columns, lines: linesMax, glyphs }: SecretSpace,
+): TerminalLine[] {
+  const { wordCount } = config.secret;
+  const lines: TextSpan[][] = [];
+  const mask = `${glyphs.cells.at(-1)!.repeat(2)} `;
+  let width = Infinity;
+  let index = 0;
+  for (; index < Math.min(wordCount, REPORTED_WORDS_MAX); index++) {
+    const word = clipText(plainText(preview?.[index] ?? mask), columns - 1, glyphs.ellipsis);
+    const letters = textWidth(word.trimEnd());
+    if (width + letters > columns) {
+      if (lines.length >= linesMax - 1) break;
+      lines.push([span(" ")]);
+      width = 1;
+    }
+    const gap = word.endsWith(" ") && width + letters < columns ? " " : "";
+    const style = revealed?.added.has(index) ? "cyan" : undefined;
+    lines
+      .at(-1)!
+      .push(
+        revealed?.indexes.has(index)
+          ? span(word.trimEnd() + gap, style)
+          : span(glyphs.rest.repeat(letters) + gap, "gray"),
+      );
+    width += letters + gap.length;
+  }
+  // Make room on the last line to say that the secret continues.
+  const last = lines.at(-1);
+  if (last !== undefined && index < wordCount) {
+    const rest = (): string => ` ${glyphs.ellipsis} ${formatThousands(wordCount - index)} more`;
+    for (; last.length > 1 && lineWidth(last) + rest().length > columns; index--) last.pop();
+    last.push(span(rest(), "dim"));
+  }
+  const progress =
+    revealed === undefined
+      ? "no robot is running"
+      : `${plainText(revealed.robot)} knows ${formatThousands(revealed.count)} of ${pluralize(wordCount, "word")}`;
+  const heading = [
+    span(" secret     ", "dim"),
+    span(progress, revealed?.count === wordCount ? "green" : "bold"),
+    span(preview === undefined ? `${glyphs.separator}hidden (see --show-secret)` : "", "dim"),
+  ];
+  return [heading, ...lines];
+}

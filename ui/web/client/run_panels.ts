@@ -1,0 +1,156 @@
+/**
+ * The parts of a run's live page that show the secret, the warnings and the data in Redis. All text
+ * is inserted as text, never as markup.
+ *
+ * @module
+ */
+import { formatThousands, pluralize } from "../../../lib/format.ts";
+import { element, find } from "./dom.ts";
+import type { KnownWordsRecord, PageSecret, RedisState } from "./panel_data.ts";
+import { isUp } from "./robots.ts";
+import type { RunData } from "./run.ts";
+
+/** Time over which newly known words appear. Without it, a small run would be too fast to see. */
+const REVEAL_MS = 900;
+
+/** Number of recent warnings on the page. The summary in the terminal lists the others. */
+const WARNINGS_MAX = 3;
+
+/** Shows the secret at the playback position, as the selected robot or the winner knows it. */
+export class SecretPanel {
+  readonly #records = new Map<string, KnownWordsRecord[]>();
+  #secret: PageSecret | undefined;
+  #spans: HTMLElement[] = [];
+  #winner: KnownWordsRecord | undefined;
+  /** The record on display, or null before the first update. */
+  #shown: KnownWordsRecord | undefined | null = null;
+
+  /** Discards all records. */
+  reset(secret: PageSecret): void {
+    this.#records.clear();
+    this.#winner = undefined;
+    this.#shown = null;
+    if (this.#secret !== undefined) return;
+    this.#secret = secret;
+    const words = secret.words ?? Array.from({ length: secret.shownCount }, () => " ");
+    this.#spans = words.map((word) => element("span", word.trimEnd()));
+    const paragraph = find("#secret-words");
+    paragraph.classList.toggle("masked", secret.words === null);
+    for (const [i, span] of this.#spans.entries())
+      paragraph.append(span, words[i]!.endsWith(" ") ? " " : "");
+    find("#secret").hidden = false;
+  }
+
+  add(record: KnownWordsRecord): void {
+    const records = this.#records.get(record.node) ?? [];
+    this.#records.set(record.node, records);
+    records.push(record);
+    if (record.isWinner) this.#winner = record;
+  }
+
+  /** @param selected Index of the node that the user selected, if any. */
+  show(run: RunData | undefined, atS: number, selected: number | undefined): void {
+    if (run === undefined || this.#secret === undefined) return;
+    const record = this.#recordAt(run, atS, selected);
+    const { wordCount, shownCount, words } = this.#secret;
+    const name = selected === undefined ? "no robot is" : `${run.metadata.nodes[selected]} is not`;
+    const title = [
+      record === undefined
+        ? `The secret: ${name} running`
+        : `The secret, as ${record.isWinner ? "the winner " : ""}${record.robot} knows it: ${formatThousands(record.count)} of ${pluralize(wordCount, "word")}`,
+      ...(shownCount < wordCount ? [`first ${formatThousands(shownCount)} shown`] : []),
+      ...(words === null ? ["hidden without --show-secret"] : []),
+    ];
+    setText("#secret-title", title.join(" · "));
+    if (record === this.#shown) return;
+    this.#shown = record;
+    for (const [i, span] of this.#spans.entries()) {
+      const bit = ((record?.bitset[i >> 3] ?? 0) >> (i & 7)) & 1;
+      const isKnown = bit === 1 || record?.count === wordCount;
+      span.style.transitionDelay = isKnown ? `${(i / shownCount) * REVEAL_MS}ms` : "";
+      span.classList.toggle("known", isKnown);
+      span.ariaHidden = String(!isKnown);
+    }
+  }
+
+  #recordAt(run: RunData, atS: number, selected?: number): KnownWordsRecord | undefined {
+    const recordOf = (slot: number): KnownWordsRecord | undefined => {
+      if (!isUp(run.robots.at(slot, atS))) return undefined;
+      return this.#records.get(run.metadata.nodes[slot]!)?.findLast((each) => each.atS <= atS);
+    };
+    if (selected !== undefined) return recordOf(selected);
+    if (this.#winner !== undefined && this.#winner.atS <= atS) return this.#winner;
+    for (const slot of run.metadata.nodes.keys()) {
+      const record = recordOf(slot);
+      if (record !== undefined) return record;
+    }
+    return undefined;
+  }
+}
+
+export function showWarnings(warnings: readonly string[]): void {
+  const recent = warnings.slice(-WARNINGS_MAX);
+  find("#warnings").replaceChildren(...recent.map((warning) => element("p", warning)));
+}
+
+export function showRedisState(state: RedisState): void {
+  const { inboxes, inboxCount, inboxEntries, tickQueues, supervision, restartJobs, winner } = state;
+  find("#redis").hidden = false;
+  const longest = inboxes.length < inboxCount ? ` The ${inboxes.length} longest are listed.` : "";
+  setText(
+    "#inbox-total",
+    `Unread entries in ${pluralize(inboxCount, "stream")}: ${formatThousands(inboxEntries)}. Robots remove entries as soon as they have read them.${longest}`,
+  );
+  find("#inboxes").replaceChildren(
+    ...inboxes.map(([name, entries]) => {
+      const item = element("li", `${name} `);
+      item.append(element("strong", formatThousands(entries)));
+      return item;
+    }),
+  );
+  setText("#winner-key", `GET ${winner.key}\n${winner.value ?? "(nil)"}`);
+  setText(
+    "#tick-total",
+    tickQueues === null
+      ? "None: with --ticks timer, each process has its own timer."
+      : "Each host has a BullMQ queue, whose jobs start the rounds of gossip.",
+  );
+  showTable(
+    "#tick-queues",
+    ["queue", "host", "jobs", "state"],
+    (tickQueues ?? []).map((queue) => [
+      queue.name,
+      queue.host,
+      formatThousands(queue.jobs),
+      queue.state,
+    ]),
+  );
+  setText(
+    "#restart-total",
+    `The BullMQ queue "supervision" starts and restarts processes. It ${supervision.isPaused ? "is paused and " : ""}has ${pluralize(supervision.waiting, "job")} waiting.`,
+  );
+  showTable(
+    "#restart-jobs",
+    ["job", "robot", "reason", "state"],
+    restartJobs.map((job) => [job.id, job.robot, job.reason, job.state]),
+  );
+}
+
+/** Replaces an element's text only if it differs, so that the user's selection is kept. */
+function setText(selector: string, text: string): void {
+  const target = find(selector);
+  if (target.textContent !== text) target.textContent = text;
+}
+
+/** Fills a table whose last column is a state. Paused and failed rows are highlighted. */
+function showTable(selector: string, titles: readonly string[], rows: readonly string[][]): void {
+  const table = find(selector);
+  table.hidden = rows.length === 0;
+  table.replaceChildren(
+    ...[titles, ...rows].map((cells, i) => {
+      const row = element("tr", "", ["paused", "failed"].includes(cells.at(-1)!) ? "lost" : "");
+      row.append(...cells.map((text) => element(i === 0 ? "th" : "td", text)));
+      return row;
+    }),
+  );
+}
