@@ -1,16 +1,21 @@
 /**
- * Monitors a run: reads its events and state, updates the view, enforces the timeout, and restores
- * the run if Redis loses its data.
+ * Monitors a run: reads its events and state, updates the view, notices dead robots, enforces the
+ * timeout, and restores the run if Redis loses its data.
  *
  * @module
  */
 import { monotonicNowMs } from "../lib/platform/clock.ts";
 import { sleep } from "../lib/platform/deadline.ts";
-import { EventReader } from "../robots/redis/event_stream.ts";
+import { appendEvents, EventReader } from "../robots/redis/event_stream.ts";
 import { hasEnded, type RunState } from "../robots/redis/run_config.ts";
 import { expireRunKeys } from "../robots/redis/run_keyspace.ts";
 import type { RobotId } from "../lib/ids.ts";
 import type { HearsayEvent } from "../lib/events.ts";
+import { NO_FAULTS } from "../lib/faults/plan.ts";
+import { LEASE_MS } from "./host/leases.ts";
+import { findVanished, Liveness } from "./observe/liveness.ts";
+import { ObstacleDetector, type Supervision } from "./observe/obstacles.ts";
+import { HostLiveness } from "./policy/host_liveness.ts";
 import { Backlogs } from "./observe/backlogs.ts";
 import { explainTimeout, STOP_REASON } from "./observe/run_result.ts";
 import { RunTally } from "./observe/run_tally.ts";
@@ -18,6 +23,9 @@ import { RejectionDetector } from "./rejection_detector.ts";
 import type { RunContext } from "./setup.ts";
 
 const POLL_MS = 100;
+
+/** Interval between checks of the leases and hosts. */
+const SUPERVISION_MS = 500;
 
 /** Interval at which the expiry of the run's keys is renewed, so that a long run never loses one. */
 const RENEW_EXPIRY_MS = 60_000;
@@ -31,6 +39,8 @@ export interface Termination {
   interruption?: string | undefined;
   /** Present only if the run ended early because it timed out. */
   timeout?: { readonly redisProblem: string | undefined } | undefined;
+  /** Whether the run ended early because nothing could make it finish. */
+  isHopeless?: boolean;
   /**
    * The run's final state. If Redis loses its data, this state is written back so that a finished
    * run does not appear to be running again.
@@ -53,6 +63,12 @@ export class RunMonitor {
   readonly #onEvent: (event: HearsayEvent) => void;
   readonly #reader: EventReader;
   readonly #backlogs: Backlogs | undefined;
+  readonly #liveness: Liveness;
+  readonly #hosts = new HostLiveness(LEASE_MS);
+  readonly #obstacles: ObstacleDetector;
+  /** The obstacle that the event stream holds, or `undefined` if Redis may have lost it. */
+  #reportedObstacle: string | undefined = "";
+  #endedAtMs = Infinity;
   #isPaused: boolean;
 
   constructor(
@@ -63,6 +79,9 @@ export class RunMonitor {
     const { slots, store, blocking, watcher } = context;
     this.tally = new RunTally(slots, context.config);
     this.#context = context;
+    this.#liveness = new Liveness(store, this.tally);
+    const { config, shares } = context;
+    this.#obstacles = new ObstacleDetector({ run: store.run, config, tally: this.tally, shares });
     this.#isPaused = store.isPaused;
     this.#termination = termination;
     this.#onEvent = onEvent;
@@ -82,6 +101,7 @@ export class RunMonitor {
     const interrupt = (reason: string): void => void (termination.interruption ??= reason);
     const rejections = new RejectionDetector(redisUrl, store.run, interrupt);
     let renewAtMs = monotonicNowMs() + RENEW_EXPIRY_MS;
+    let checkAtMs = 0;
     while (termination.interruption === undefined) {
       if (monotonicNowMs() >= renewAtMs) {
         renewAtMs = monotonicNowMs() + RENEW_EXPIRY_MS;
@@ -95,6 +115,12 @@ export class RunMonitor {
         termination.state = state;
         break;
       }
+      if (state === undefined || redisUnavailable) this.#liveness.reset();
+      else if (monotonicNowMs() >= checkAtMs) {
+        checkAtMs = monotonicNowMs() + SUPERVISION_MS;
+        // The next poll reports whether Redis is unavailable.
+        await this.#checkSupervision().catch(() => {});
+      }
       const deadlineMs = this.#isPaused ? Infinity : this.#context.startedAtMs + config.timeoutMs;
       if (monotonicNowMs() >= deadlineMs && termination.interruption === undefined) {
         const outage = redisUnavailable ? "Redis is not responding" : undefined;
@@ -102,7 +128,7 @@ export class RunMonitor {
         this.#updateTimeoutReason();
       }
     }
-    return monotonicNowMs();
+    return (this.#endedAtMs = monotonicNowMs());
   }
 
   /**
@@ -124,7 +150,61 @@ export class RunMonitor {
       const { eventCount } = await this.#poll();
       if (eventCount === 0 && !hasRemoteRobots()) break;
     } while (monotonicNowMs() < deadlineMs);
+    await this.#reportFinalDeaths(isHostedHere).catch(() => {});
     this.#updateTimeoutReason();
+  }
+
+  /** Reports robots that have disappeared, and why the run cannot finish. Ends a hopeless run. */
+  async #checkSupervision(): Promise<void> {
+    await this.#publish(await this.#liveness.check());
+    const supervision = await this.#readSupervision();
+    const { reason = "", isFatal } = this.#obstacles.diagnose(supervision, monotonicNowMs()) ?? {};
+    if (reason !== this.#reportedObstacle && (reason !== "" || this.tally.obstacle !== undefined)) {
+      await this.#publish([{ kind: "stuck", robot: "", reason, atMs: monotonicNowMs() }]);
+      this.#reportedObstacle = reason;
+    }
+    if (!isFatal || this.#termination.interruption !== undefined) return;
+    Object.assign(this.#termination, { interruption: reason, isHopeless: true });
+  }
+
+  async #readSupervision(): Promise<Supervision> {
+    const { store } = this.#context;
+    const { unheld, heldCount } = this.#liveness;
+    const [hosts, roster, { plan = NO_FAULTS }] = await Promise.all([
+      store.redis.hgetall(store.keys.hosts),
+      unheld.length > 0 ? store.roster() : undefined,
+      store.faults(),
+    ]);
+    let capacity = 0;
+    for (const [id, json] of Object.entries(hosts)) {
+      const host = JSON.parse(json) as { beat: number; capacity: number };
+      if (this.#hosts.isAlive(id, host.beat, monotonicNowMs())) capacity += host.capacity;
+    }
+    const isFailed = (slot: RobotId): boolean => roster?.get(slot)?.state === "failed";
+    const unattended = capacity > heldCount ? [] : unheld.filter((slot) => !isFailed(slot));
+    return { unattended, failed: unheld.filter(isFailed), plan };
+  }
+
+  /** Reports remote robots that disappeared shortly before the end, while they still had a lease. */
+  async #reportFinalDeaths(isHostedHere: (robot: string) => boolean): Promise<void> {
+    const { writtenAtMs } = this.tally;
+    const deaths = await findVanished(
+      this.#context.store,
+      this.tally,
+      ({ stopped, reportedAtMs }, slot) => {
+        const endMs = writtenAtMs ?? (stopped ? -Infinity : this.#endedAtMs);
+        return reportedAtMs < endMs && !isHostedHere(slot);
+      },
+    );
+    await this.#publish(deaths);
+    if (deaths.length > 0) await this.#poll();
+  }
+
+  /** Adds events to the stream, where all observers find them. Applying them twice is harmless. */
+  async #publish(events: readonly HearsayEvent[]): Promise<void> {
+    const { redis, keys, id } = this.#context.store;
+    await appendEvents(redis, keys, events, id);
+    for (const event of events) this.tally.apply(event);
   }
 
   async #poll(): Promise<PollResult> {
@@ -162,6 +242,8 @@ export class RunMonitor {
   async #restore(): Promise<void> {
     const { store, config, startedAtMs, shares, preview } = this.#context;
     const { state = "running" } = this.#termination;
+    this.#liveness.reset();
+    this.#reportedObstacle = undefined;
     // The tally would ignore a robot that restarted with a generation that it has had before.
     const generations = new Map(
       this.tally.robots.entries().map(([slot, { generation }]) => [slot as RobotId, generation]),

@@ -24,9 +24,9 @@ const EXPIRE_TIMEOUT_MS = 10_000;
  * in the meantime, the win stands and the interruption is cleared from `termination`.
  */
 export async function storeInterruption(store: RunStore, termination: Termination): Promise<void> {
-  const { interruption: reason, timeout } = termination;
+  const { interruption: reason, timeout, isHopeless } = termination;
   if (reason === undefined) return;
-  termination.state = timeout === undefined ? "stopped" : "failed";
+  termination.state = timeout === undefined && !isHopeless ? "stopped" : "failed";
   try {
     const { state } = await store.end(termination.state, { reason });
     termination.state = state;

@@ -64,6 +64,11 @@ export const EVENT_KINDS = [
   "faulted",
   /** The fault plan changed. `reason` holds the new plan as JSON. Not tied to a robot. */
   "planned",
+  /**
+   * The run cannot finish, and `reason` says why. An empty `reason` withdraws the previous one. Not
+   * tied to a robot.
+   */
+  "stuck",
   /** A mesh member set or deleted keys. */
   "wrote",
   /** A mesh member saw another member join. */
@@ -72,7 +77,7 @@ export const EVENT_KINDS = [
   "left",
   /** A mesh member considers another member to have failed. */
   "failed",
-  /** A mesh member saw another member rejoin or restart. */
+  /** A mesh member saw another member rejoin or restart, or a robot presumed dead is alive. */
   "returned",
 ] as const;
 

@@ -20,7 +20,7 @@ import { describeHolders, waitForLeases } from "./wait_for_leases.ts";
  * Name of the coordinator's lease. Leases are keyed by robot name, so the coordinator uses a
  * placeholder.
  */
-const COORDINATOR = robotId("coordinator");
+export const COORDINATOR = robotId("coordinator");
 
 /** How long to wait for the lease of a dead coordinator to expire. */
 const EXPIRY_WAIT_MS = 2 * LEASE_MS;

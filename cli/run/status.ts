@@ -86,7 +86,8 @@ function describeStatus(status: RunStatus, stream: NodeJS.WritableStream): strin
   ];
 }
 
-function warningsOf({ run, unattended }: RunStatus): string[] {
+function warningsOf({ run, unattended, obstacle }: RunStatus): string[] {
+  if (obstacle !== null) return [`the run cannot finish: ${printable(obstacle)}`];
   if (unattended.length === 0) return [];
   const names = formatList(unattended);
   return [

@@ -7,6 +7,7 @@ import type { RobotId } from "../../lib/ids.ts";
 import { describeRule } from "../../lib/faults/describe.ts";
 import { monotonicNowMs } from "../../lib/platform/clock.ts";
 import { inboxSizes } from "../../coordinator/observe/backlogs.ts";
+import { findVanished } from "../../coordinator/observe/liveness.ts";
 import { RunTally } from "../../coordinator/observe/run_tally.ts";
 import { Leases } from "../../coordinator/host/leases.ts";
 import { eventOf, isOfRun } from "../../robots/redis/event_stream.ts";
@@ -22,6 +23,7 @@ import {
 import { groupNames } from "../../robots/redis/robot_groups.ts";
 import type { Claim } from "../../robots/secret/winner_protocol.ts";
 import { readWinner } from "../../robots/redis/winner_key.ts";
+import { COORDINATOR } from "./name_lease.ts";
 import type { OpenRun } from "./open_run.ts";
 import { sortRobots } from "../../coordinator/host/robot_order.ts";
 import { scanEntries } from "../../robots/redis/scan_stream.ts";
@@ -62,6 +64,8 @@ export interface RunStatus {
   readonly robotsComplete: number;
   /** Robots that should be running but currently have no process. */
   readonly unattended: readonly RobotId[];
+  /** Why the run cannot finish at the moment, according to its coordinator. */
+  readonly obstacle: string | null;
   readonly winner: Claim | null;
   readonly file: string | null;
   /** Name of the host that has `file`. */
@@ -79,12 +83,16 @@ export async function takeSnapshot({ store, description }: OpenRun): Promise<Run
   const { config, state, startedAtMs } = description;
   const { redis, keys } = store;
   const replay = await replayEvents(store, config);
-  const [robots, fields, winner, { plan }, quarantined] = await Promise.all([
+  // The coordinator reports such deaths too, but it may be dead itself.
+  const deaths = hasEnded(state) ? [] : await findVanished(store, replay.tally);
+  for (const death of deaths) replay.tally.apply(death);
+  const [robots, fields, winner, { plan }, quarantined, coordinator] = await Promise.all([
     robotsOf(store, config, replay, hasEnded(state)),
     store.runFields(),
     readWinner(redis, keys),
     store.faults(),
     redis.xlen(keys.quarantine),
+    redis.get(keys.lease(COORDINATOR)),
   ]);
   // The run records its file only when it ends. After a failover, the `written` event may come from
   // a robot whose claim was lost.
@@ -100,6 +108,7 @@ export async function takeSnapshot({ store, description }: OpenRun): Promise<Run
     robotsStarted: replay.tally.started,
     robotsComplete: replay.tally.complete,
     unattended: hasEnded(state) ? [] : findUnattendedRobots(robots),
+    obstacle: hasEnded(state) || coordinator === null ? null : (replay.tally.obstacle ?? null),
     winner: winner ?? null,
     file: fields["file"] ?? reportedFile ?? null,
     host: written?.host || null,

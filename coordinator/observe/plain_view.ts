@@ -6,7 +6,7 @@
 import { monotonicNowMs } from "../../lib/platform/clock.ts";
 import type { HearsayEvent } from "../../lib/events.ts";
 import { describePause, knownFraction } from "./footer.ts";
-import { describeMissing, formatRobotCount } from "./progress_text.ts";
+import { describeDown, describeWaiting, formatRobotCount } from "./progress_text.ts";
 import { groupSize } from "../../robots/redis/robot_groups.ts";
 import type { RunView, RunWatcher } from "./run_view.ts";
 import { ASCII } from "../../ui/terminal/glyphs.ts";
@@ -51,7 +51,8 @@ export class PlainView implements RunWatcher {
     const { tally } = view;
     const parts = [
       `${formatRobotCount(tally.complete, tally)} know every word`,
-      describeMissing(tally),
+      describeDown(tally),
+      describeWaiting(tally),
       `${Math.floor(100 * knownFraction(view))}% of words known`,
     ];
     this.#line(view, parts.filter(Boolean).join("; "));
@@ -74,6 +75,8 @@ export class PlainView implements RunWatcher {
       this.#line(view, `${robot} knows every word`);
     else if (kind === "winner") this.#line(view, `${robot} is the winner`);
     else if (kind === "hindered") this.#line(view, `${robot} ${event.reason}`);
+    else if (kind === "stuck")
+      this.#line(view, event.reason ? `cannot finish: ${event.reason}` : "the run can continue");
     else if (kind === "written") this.#line(view, `${robot} wrote ${event.file?.path}`);
     else if (kind === "died" && view.tally.isDown(robot)) this.#line(view, `${robot} is down`);
     else if (kind === "restarted")

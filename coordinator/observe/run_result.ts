@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { formatRobotCount } from "./progress_text.ts";
+import { describeDown, formatRobotCount } from "./progress_text.ts";
 import type { MessageCounts, RunTally } from "./run_tally.ts";
 import type { SecretManifest } from "../../robots/redis/run_config.ts";
 
@@ -98,7 +98,10 @@ export function explainTimeout(tally: RunTally, timeoutMs: number): string {
   for (const [name, { blockedReason }] of tally.robots) {
     if (blockedReason) return `${prefix}: ${name} ${blockedReason}`;
   }
-  const progress = `no winner within ${timeoutMs} ms: ${formatRobotCount(tally.complete, tally)} knew every word`;
+  const knew = `no winner within ${timeoutMs} ms: ${formatRobotCount(tally.complete, tally)} knew every word`;
+  // The run has ended, so it is no longer waiting for anything.
+  const cause = tally.obstacle?.replace(/; waiting for .*/, "") ?? describeDown(tally);
+  const progress = cause === undefined ? knew : `${knew}; ${cause}`;
   if (tally.missing === 0) return progress;
   return `${progress}; ${formatRobotCount(tally.missing, tally)} never started (add robots with 'hearsay host' or 'hearsay robot', or lower --robots)`;
 }

@@ -40,6 +40,8 @@ export interface RobotTally {
   complete: number;
   restarts: number;
   lamport: number;
+  /** Time of the latest event about the process. */
+  reportedAtMs: number;
   /** Whether the robot's current process has reported that it stopped. */
   stopped: boolean;
   /**
@@ -70,6 +72,12 @@ export function warningOf({ kind, reason, robot, host }: HearsayEvent): string |
   const source = robot || (host && `host ${host}`);
   return text !== undefined && source ? `${source}: ${text}` : text;
 }
+
+/**
+ * Reason of a `died` event that an observer has inferred from an expired lease. Unlike a reported
+ * death, it is revoked if the process reports again.
+ */
+export const HOST_GONE = "its host is gone";
 
 export class RunTally {
   readonly messages: MessageCounts = {
@@ -102,6 +110,9 @@ export class RunTally {
   readonly writers = new Set<string>();
   winner: string | undefined;
   written: WrittenFile | undefined;
+  writtenAtMs: number | undefined;
+  /** Why the run cannot finish at the moment, according to its coordinator. */
+  obstacle: string | undefined;
   /** Time at which all of the initial robots first knew the whole secret. */
   convergedAtMs: number | undefined;
   /** Number of robots that have reported their progress, including those that joined later. */
@@ -118,6 +129,8 @@ export class RunTally {
   readonly #layout: GroupLayout;
   /** The generation that died, for each process that is down. */
   readonly #deadGenerations = new Map<string, number>();
+  /** The processes among those that are only presumed dead. */
+  readonly #presumedDead = new Set<string>();
   readonly #lastSeqs = new Map<string, number>();
 
   /**
@@ -144,6 +157,11 @@ export class RunTally {
     return this.started + this.missing;
   }
 
+  /** The processes that are down; see {@linkcode isDown}. */
+  get down(): string[] {
+    return [...this.#deadGenerations.keys()];
+  }
+
   /** Returns the state of the process that runs `robot`, if that process has reported an event. */
   processOf(robot: string): RobotTally | undefined {
     return this.robots.get(groupOf(this.#layout, robot));
@@ -157,6 +175,7 @@ export class RunTally {
   apply(event: HearsayEvent): void {
     const warning = warningOf(event);
     if (warning !== undefined) return this.#recordWarning(warning, event.atMs ?? 0);
+    if (event.kind === "stuck") this.obstacle = event.reason || undefined;
     // Plan changes and the warnings of hosts concern no robot.
     if (event.robot === "" || this.#isDuplicate(event)) return;
     const count = event.count ?? 1;
@@ -193,8 +212,9 @@ export class RunTally {
         this.#fire(event, count);
         break;
       case "restarted":
-        this.restarts += count;
-        robot.restarts += count;
+        // The restart of a whole process is counted by its generation.
+        if (isMember || event.seq || (event.generation ?? 0) <= 1)
+          this.#countRestarts(robot, count);
         break;
       case "invariant-violated":
         this.violations += count;
@@ -244,7 +264,15 @@ export class RunTally {
   }
 
   #addProcess(slot: string): RobotTally {
-    const counters = { known: 0, total: 0, started: 0, complete: 0, restarts: 0, lamport: 0 };
+    const counters = {
+      known: 0,
+      total: 0,
+      started: 0,
+      complete: 0,
+      restarts: 0,
+      lamport: 0,
+      reportedAtMs: 0,
+    };
     const robot = { host: "", generation: 0, ...counters, stopped: false, blockedReason: "" };
     this.robots.set(slot, robot);
     return robot;
@@ -255,6 +283,8 @@ export class RunTally {
     if (generation < robot.generation) return;
     this.#addToTotals(event.robot, robot, -1);
     if (generation > robot.generation) {
+      // Redis can lose or repeat the host's `restarted` event, but the generation shows only once.
+      if (generation > 1) this.#countRestarts(robot, 1);
       Object.assign(robot, {
         generation,
         known: 0,
@@ -264,20 +294,37 @@ export class RunTally {
         blockedReason: "",
       });
     }
+    if (event.kind !== "died") robot.reportedAtMs = event.atMs ?? 0;
     if (event.host) robot.host = event.host;
     if (event.lamport) robot.lamport = event.lamport;
     if (event.knownWords) robot.knownWords = event.knownWords;
     const progress = progressOf(event);
     if (progress)
       Object.assign(robot, progress, { started: Math.max(robot.started, progress.started) });
-    // Once the result is written, the run is ending and an exit no longer affects its progress.
-    if (event.kind === "died" && this.written === undefined)
-      this.#deadGenerations.set(event.robot, generation);
+    if (event.kind === "died") this.#recordDeath(event);
+    else if (progress && this.#presumedDead.delete(event.robot))
+      this.#deadGenerations.delete(event.robot);
     // The last events of a process can arrive after its host has reported the death.
     if (this.#deadGenerations.get(event.robot) === generation)
       Object.assign(robot, { known: 0, complete: 0 });
     else if (progress) this.#deadGenerations.delete(event.robot);
     this.#addToTotals(event.robot, robot, 1);
+  }
+
+  #recordDeath({ robot, generation, reason }: HearsayEvent): void {
+    if (reason === HOST_GONE) {
+      if (this.#deadGenerations.get(robot) !== generation) this.#presumedDead.add(robot);
+    } else {
+      // Once the result is written, the run is ending and an exit no longer affects its progress.
+      if (this.written !== undefined) return;
+      this.#presumedDead.delete(robot);
+    }
+    this.#deadGenerations.set(robot, generation ?? 0);
+  }
+
+  #countRestarts(robot: RobotTally, count: number): void {
+    this.restarts += count;
+    robot.restarts += count;
   }
 
   /** Adds a process's progress to the totals, or subtracts it if `sign` is -1. */
@@ -312,6 +359,7 @@ export class RunTally {
     // file as the actual winner.
     this.winner = event.robot;
     this.writers.add(event.robot);
+    this.writtenAtMs ??= event.atMs ?? undefined;
     this.written = {
       robot: event.robot,
       host: event.host || this.processOf(event.robot)!.host,

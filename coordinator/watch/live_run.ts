@@ -89,7 +89,7 @@ export class LiveRun {
     this.#recording.apply(event);
     this.tally.apply(event);
     if (this.#options.secret === undefined) return;
-    if (warningOf(event) !== undefined) this.#publishWarnings();
+    if (event.kind === "stuck" || warningOf(event) !== undefined) this.#publishWarnings();
     this.#publishKnownWords(event);
   }
 
@@ -133,6 +133,8 @@ export class LiveRun {
     const warnings = [...this.tally.warnings].map(
       ([warning, atMs]) => `Warning at ${formatSeconds(atMs - startedAtMs)}: ${warning}`,
     );
+    const { obstacle } = this.tally;
+    if (obstacle !== undefined) warnings.push(`The run cannot finish: ${obstacle}`);
     feed.publish("warnings", warnings);
   }
 

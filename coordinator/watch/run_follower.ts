@@ -15,6 +15,7 @@ import type { RunDescription, RunStore } from "../../robots/redis/run_store.ts";
 import { buildRealRunMetadata } from "../../ui/recording/run_metadata.ts";
 import type { LiveFeed } from "../../ui/web/live_feed.ts";
 import type { PageSecret } from "../../ui/web/client/panel_data.ts";
+import { Liveness } from "../observe/liveness.ts";
 import { LiveRun } from "./live_run.ts";
 import { RedisProbe } from "./redis_probe.ts";
 
@@ -50,6 +51,7 @@ export class RunFollower {
   readonly #finished: Promise<void>;
   readonly #options: RunFollowerOptions;
   #live: LiveRun | undefined;
+  #liveness: Liveness | undefined;
   /** The events read so far, as long as the run is paused. */
   #pausedEvents: HearsayEvent[] | undefined;
 
@@ -107,6 +109,7 @@ export class RunFollower {
       secret,
       metadata: (recording) => buildRealRunMetadata(config, recording, config.timeoutMs),
     });
+    this.#liveness = new Liveness(store, this.#live.tally);
     for (const event of this.#pausedEvents ?? []) this.#live.onEvent(event);
     this.#pausedEvents = isPaused ? [] : undefined;
   }
@@ -123,6 +126,9 @@ export class RunFollower {
       if (isPaused && description && !description.isPaused) this.#show(description, secret);
       if (hasEnded(description?.state)) break;
       if (signal.aborted) return false;
+      // The coordinator reports vanished robots too, but it may be dead itself.
+      const events = await this.#liveness!.check().catch(() => []);
+      for (const event of events) this.#live!.onEvent(event);
     }
     const endMs = performance.now() + FINAL_REPORTS_TIMEOUT_MS;
     const hasRunningRobots = (): boolean =>

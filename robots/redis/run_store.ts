@@ -343,8 +343,8 @@ export class RunStore {
 
   /** Returns the value of {@linkcode setPreview}, or `undefined` if the secret is hidden. */
   async preview(): Promise<string[] | undefined> {
-    const json = await this.redis.hget(this.keys.run, "preview");
-    return json === null ? undefined : (JSON.parse(json) as string[]);
+    const [json] = await this.#read((steps) => steps.hget(this.keys.run, "preview"));
+    return json === null ? undefined : (JSON.parse(json as string) as string[]);
   }
 
   async runFields(): Promise<Record<string, string>> {

@@ -30,10 +30,10 @@ test("--again replaces a finished or crashed run but not an active one", async (
   const exited = once(activeRun.process, "exit");
   activeRun.process.kill("SIGKILL");
   await exited;
-  await store.redis.set(`${store.keys.prefix}leftover`, "of the first run");
+  await store.redis.xadd(store.keys.quarantine, "*", "reason", "of the first run");
   for (const left of [0, 0]) {
     expect(await hearsay(["run", ...shared, ...QUICK, "--again"])).toMatchObject({ code: 0 });
-    expect(await store.redis.exists(`${store.keys.prefix}leftover`)).toBe(left);
+    expect(await store.redis.exists(store.keys.quarantine)).toBe(left);
   }
   const names = (await readdir(directory)).sort();
   const stamped: unknown = expect.stringMatching(`^${run}-\\d{8}T\\d{6}\\.\\d{3}$`);

@@ -1,6 +1,6 @@
 /** Tests how RunTally aggregates events. */
 import { describe, expect, test } from "vitest";
-import { RunTally } from "../../../coordinator/observe/run_tally.ts";
+import { HOST_GONE, RunTally } from "../../../coordinator/observe/run_tally.ts";
 import type { HearsayEvent } from "../../../lib/events.ts";
 import { merged } from "./views.ts";
 
@@ -63,6 +63,11 @@ describe("RunTally", () => {
       host: "other",
     });
     expect(tally.complete).toBe(0);
+  });
+
+  test("counts a restart once, even if Redis repeats or loses its event", () => {
+    const restarted = { kind: "restarted", robot: "r1", generation: 2 } as const;
+    expect(tallyOf(restarted, restarted, merged("r1", 1, 20, { generation: 3 })).restarts).toBe(2);
   });
 
   test("records when the initial robots first converged", () => {
@@ -150,6 +155,15 @@ describe("RunTally with a dead process", () => {
   test.each<[string, number, HearsayEvent[]]>([
     ["a death", 0, [died]],
     ["a late event of the dead process", 0, [died, converged]],
+    [
+      "the loss of its host",
+      0,
+      [
+        { kind: "written", robot: "r1" },
+        { ...died, reason: HOST_GONE },
+      ],
+    ],
+    ["a report from a process presumed dead", 5, [{ ...died, reason: HOST_GONE }, converged]],
     ["a restart", 5, [died, { ...converged, generation: 2 }]],
     ["a late report of the death", 5, [{ ...converged, generation: 2 }, died]],
     ["an exit at the end of the run", 5, [{ kind: "written", robot: "r1" }, died]],

@@ -1,0 +1,155 @@
+/**
+ * Works out why a run cannot finish, and whether anything could still change that. Performs no I/O.
+ *
+ * @module
+ */
+import { describeRule } from "../../lib/faults/describe.ts";
+import { type FaultPlan, isPartitionRule } from "../../lib/faults/plan.ts";
+import { formatList, pluralize } from "../../lib/format.ts";
+import type { RobotId } from "../../lib/ids.ts";
+import { ownCommand } from "../../lib/platform/own_command.ts";
+import { groupNames, groupOf, groupSize } from "../../robots/redis/robot_groups.ts";
+import type { RunConfig } from "../../robots/redis/run_config.ts";
+import { secretCodec } from "../../robots/secret/codec.ts";
+import type { RunTally } from "./run_tally.ts";
+
+/** How long the best robot must have learned nothing before the missing words are counted. */
+const SETTLED_MS = 1000;
+
+/**
+ * Gossip has stalled if no robot learns a word for this long and for this many rounds per robot.
+ * The rounds matter when they are slow, and while the tick queue is paused.
+ */
+const STALL_MS = 5000;
+const STALL_ROUNDS = 20;
+
+export interface Obstacle {
+  /** A sentence for the user. */
+  readonly reason: string;
+  /** Whether neither a new host nor a change of the fault plan could help. */
+  readonly isFatal: boolean;
+}
+
+/** The state of a run that its events do not reveal. */
+export interface Supervision {
+  /** Robots or groups that have no process, while no host has room for them. */
+  readonly unattended: readonly RobotId[];
+  /** Robots or groups that have used up their restarts. */
+  readonly failed: readonly RobotId[];
+  readonly plan: FaultPlan;
+}
+
+interface DiagnosedRun {
+  readonly run: string;
+  readonly config: RunConfig;
+  readonly tally: RunTally;
+  /** Each robot's encoded share of the secret. */
+  readonly shares: ReadonlyMap<RobotId, Uint8Array>;
+}
+
+export class ObstacleDetector {
+  readonly #run: DiagnosedRun;
+  readonly #initialSlots: ReadonlySet<RobotId>;
+  /** The most words that any process knows, and since when. */
+  #best = { known: -1, sinceMs: 0 };
+  /** The state of the tally when the sum of known words last changed. */
+  #progress = { knownWords: -1, sinceMs: 0, ticks: 0 };
+  /** Cache for `#countExclusiveWords`, which decodes every share. */
+  readonly #exclusiveWords = new Map<string, number>();
+
+  constructor(run: DiagnosedRun) {
+    this.#run = run;
+    this.#initialSlots = new Set(groupNames(run.config));
+  }
+
+  /** Returns what keeps the run from finishing, if anything. Call it about once per second. */
+  diagnose({ unattended, failed, plan }: Supervision, nowMs: number): Obstacle | undefined {
+    const { run, config, tally } = this.#run;
+    const isStalled = this.#trackProgress(nowMs);
+    if (tally.winner !== undefined) return undefined;
+    // Robots that joined later have no share, and nobody waits for them.
+    const lost = failed.filter((slot) => this.#initialSlots.has(slot));
+    const absent = unattended.filter((slot) => this.#initialSlots.has(slot));
+
+    const lostEffect = this.#effectOfAbsence(lost, nowMs);
+    if (lostEffect !== undefined) {
+      // Unless all other robots have exchanged their words, one of them may know the missing ones.
+      const isSettled = isStalled && absent.length === 0 && !plan.rules.some(isPartitionRule);
+      const isLastChance = lost.length === this.#initialSlots.size;
+      const isFatal = config.waitForAll || isLastChance || (isSettled && this.#othersAgree(lost));
+      const verb = isPlural(lost) ? "have used up their" : "has used up its";
+      return { reason: `${formatList(lost)} ${verb} restarts; ${lostEffect}`, isFatal };
+    }
+    const effect = absent.length > 0 && this.#effectOfAbsence([...absent, ...lost], nowMs);
+    if (effect) {
+      const remedy = `waiting for '${ownCommand()} host ${run}' on any machine`;
+      return { reason: `${this.#describeAbsence(absent)}; ${effect}; ${remedy}`, isFatal: false };
+    }
+    const isBlocked = config.waitForAll ? tally.complete < config.robots : tally.complete === 0;
+    if (!isStalled || !isBlocked || tally.missing > 0) return undefined;
+    const faults = plan.rules.map(describeRule).join("; ") || "none";
+    return { reason: `the robots have stopped learning words (faults: ${faults})`, isFatal: false };
+  }
+
+  /** Returns whether gossip has stalled. */
+  #trackProgress(nowMs: number): boolean {
+    const { robots, knownWords, ticks, started } = this.#run.tally;
+    const known = robots.values().reduce((most, robot) => Math.max(most, robot.known), 0);
+    if (known !== this.#best.known) this.#best = { known, sinceMs: nowMs };
+    if (knownWords !== this.#progress.knownWords) {
+      this.#progress = { knownWords, sinceMs: nowMs, ticks };
+    }
+    const rounds = (ticks - this.#progress.ticks) / started;
+    return nowMs - this.#progress.sinceMs >= STALL_MS && rounds >= STALL_ROUNDS;
+  }
+
+  /** Says why the run needs `slots`, or returns `undefined` if it can finish without them. */
+  #effectOfAbsence(slots: readonly RobotId[], nowMs: number): string | undefined {
+    const { config, tally } = this.#run;
+    if (slots.length === 0) return undefined;
+    if (config.waitForAll) return "--wait-for-all needs every robot";
+    if (tally.complete > 0 || nowMs - this.#best.sinceMs < SETTLED_MS) return undefined;
+    // The other robots may have learned some of these words in time.
+    const unknown = config.secret.wordCount - this.#best.known;
+    const words = Math.min(this.#countExclusiveWords(slots), unknown);
+    if (words === 0) return undefined;
+    return `${isPlural(slots) ? "they hold" : "it holds"} the only copy of ${pluralize(words, "word")}`;
+  }
+
+  #describeAbsence(slots: readonly RobotId[]): string {
+    const [names, many] = [formatList(slots), isPlural(slots)];
+    const them = many ? "them" : "it";
+    return slots.some((slot) => this.#run.tally.robots.has(slot))
+      ? `${names} ${many ? "are" : "is"} down and no host can take ${them} over`
+      : `${names} ${many ? "have" : "has"} not started and no host has room for ${them}`;
+  }
+
+  /** Checks whether all initial robots other than `slots` are up and know equally many words. */
+  #othersAgree(slots: readonly RobotId[]): boolean {
+    const { robots } = this.#run.tally;
+    const others = [...this.#initialSlots].filter((slot) => !slots.includes(slot));
+    return others.every((slot) => robots.get(slot)?.known === this.#best.known);
+  }
+
+  /** Counts the words that are in no share outside `slots`. */
+  #countExclusiveWords(slots: readonly RobotId[]): number {
+    const { config, shares } = this.#run;
+    const key = [shares.size, ...slots].join();
+    const cached = this.#exclusiveWords.get(key);
+    if (cached !== undefined) return cached;
+    const [absent, available] = [new Set(slots), new Set<number>()];
+    const codec = secretCodec(config.secret.wordCount);
+    for (const [robot, share] of shares) {
+      if (share.length === 0 || absent.has(groupOf(config, robot))) continue;
+      for (const { index } of codec.decodeUpdate(share) ?? []) available.add(index);
+    }
+    // One diagnosis needs two entries at most.
+    if (this.#exclusiveWords.size > 2) this.#exclusiveWords.clear();
+    this.#exclusiveWords.set(key, config.secret.wordCount - available.size);
+    return config.secret.wordCount - available.size;
+  }
+}
+
+function isPlural(slots: readonly RobotId[]): boolean {
+  return slots.length > 1 || groupSize(slots[0]!) > 1;
+}

@@ -1,0 +1,85 @@
+import { expect, test } from "vitest";
+
+import { ObstacleDetector, type Supervision } from "../../../coordinator/observe/obstacles.ts";
+import { explainTimeout } from "../../../coordinator/observe/run_result.ts";
+import { HOST_GONE, RunTally } from "../../../coordinator/observe/run_tally.ts";
+import { createShares } from "../../../coordinator/shares.ts";
+import type { HearsayEvent } from "../../../lib/events.ts";
+import { type FaultPlan, NO_FAULTS } from "../../../lib/faults/plan.ts";
+import { robotId } from "../../../lib/ids.ts";
+import { groupNames } from "../../../robots/redis/robot_groups.ts";
+import type { RunConfig } from "../../../robots/redis/run_config.ts";
+import { RUN_CONFIG } from "../../support/run_config.ts";
+
+const R3 = [robotId("r3")];
+const PARTITION: FaultPlan = { rules: [{ kind: "partition", groups: [["r1"]] }] };
+const ticked = (robot: string, known: number): HearsayEvent => ({
+  kind: "ticked",
+  robot,
+  generation: 1,
+  known,
+  total: 9,
+  count: 100,
+});
+const GONE: HearsayEvent = { kind: "died", robot: "r3", generation: 1, reason: HOST_GONE };
+
+/** Diagnoses three robots with three words each, after r1 and r2 have long known `known` words. */
+function diagnose(
+  known: number[],
+  supervision: Partial<Supervision>,
+  settings: Partial<RunConfig> = {},
+) {
+  const secret = { ...RUN_CONFIG.secret, wordCount: 9 };
+  const config = { ...RUN_CONFIG, robots: 3, copies: 1, secret, ...settings };
+  const shares = createShares(
+    Array.from({ length: 9 }, () => Uint8Array.of(1)),
+    config,
+  );
+  const tally = new RunTally(groupNames(config), config);
+  const detector = new ObstacleDetector({ run: "demo", config, tally, shares });
+  for (const event of [ticked("r3", 3), GONE]) tally.apply(event);
+  const [, obstacle] = [0, 60_000].map((nowMs) => {
+    for (const [i, words] of known.entries()) tally.apply(ticked(`r${i + 1}`, words));
+    return detector.diagnose(
+      { unattended: [], failed: [], plan: NO_FAULTS, ...supervision },
+      nowMs,
+    );
+  });
+  return obstacle;
+}
+
+test("counts only the words that no live robot has learned", () => {
+  expect(diagnose([7, 7], { unattended: R3 })).toEqual({
+    reason: expect.stringMatching(
+      /^r3 is down and no host can take it over; it holds the only copy of 2 words; waiting for /,
+    ),
+    isFatal: false,
+  });
+});
+
+test("finds no obstacle if a live robot has the whole secret, unless the run waits for all", () => {
+  expect(diagnose([9, 7], { unattended: R3 })).toBeUndefined();
+  expect(diagnose([9, 9], { failed: R3 })).toBeUndefined();
+  expect(diagnose([9, 9], { unattended: R3 }, { waitForAll: true })?.isFatal).toBe(false);
+  expect(diagnose([9, 9], { failed: R3 }, { waitForAll: true })?.isFatal).toBe(true);
+});
+
+test("gives up on a failed robot's words only once the others have exchanged theirs", () => {
+  const reason = "r3 has used up its restarts; it holds the only copy of 3 words";
+  expect(diagnose([6, 6], { failed: R3 })).toEqual({ reason, isFatal: true });
+  expect(diagnose([6, 5], { failed: R3 })).toEqual({ reason, isFatal: false });
+  expect(diagnose([6, 6], { failed: R3, plan: PARTITION })).toEqual({ reason, isFatal: false });
+});
+
+test("names the faults if gossip stalls although every word is available", () => {
+  const obstacle = diagnose([6, 6], { unattended: R3, plan: PARTITION }, { copies: 2 });
+  expect(obstacle?.reason).toMatch(/^the robots have stopped learning words \(faults: .*r1/);
+});
+
+test("the timeout message names the obstacle, or else the robots that are down", () => {
+  const tally = new RunTally(["r3"]);
+  for (const event of [ticked("r3", 9), GONE]) tally.apply(event);
+  expect(explainTimeout(tally, 5)).toMatch(/0 of 1 robots knew every word; r3 is down$/);
+  tally.apply({ kind: "stuck", robot: "", reason: "a cause; waiting for a host" });
+  expect(explainTimeout(tally, 5)).toMatch(/knew every word; a cause$/);
+});

@@ -1,0 +1,97 @@
+/** Tests that a run tells the truth about robots whose host has disappeared. */
+import { expect, test } from "vitest";
+
+import type { RunStatus } from "../../cli/run/status_snapshot.ts";
+import { robotId } from "../../lib/ids.ts";
+import { openStore } from "../cli/fixture.ts";
+import { hearsayInProcess } from "../cli/in_process.ts";
+import { BLOCK_CLAIMS, unblockClaims } from "../support/blocked_run.ts";
+import { eventually } from "../support/eventually.ts";
+import { onSharedRedis, resultOf, startHearsay, tempDirectory } from "../support/hearsay.ts";
+import { freshRun, redisUrl } from "../support/redis.ts";
+import { IS_LONG } from "../support/runs.ts";
+
+const ISOLATE_R2 = [
+  "--faults",
+  JSON.stringify({ rules: [{ kind: "partition", groups: [["r2"]] }] }),
+];
+
+/** Starts a run in which the coordinator hosts r1 and a second process hosts r2. */
+async function startRun(...args: string[]) {
+  const run = freshRun();
+  const dir = tempDirectory();
+  const job = ["--robots", "2", "--hosted", "1", "--copies", "1", "--secret", "a b c d e f"];
+  const settings = [...onSharedRedis(run, dir), ...job, "--quiet-ms", "0", "--json"];
+  const coordinator = startHearsay(["run", ...settings, ...args]);
+  const printed = (text: string) => eventually(() => coordinator.stderr().includes(text));
+  const startHost = () =>
+    startHearsay(["host", run, "--robots", "1", "--redis", redisUrl, "--dir", dir]);
+  const status = async (): Promise<RunStatus> =>
+    JSON.parse((await hearsayInProcess(["status", run, "--redis", redisUrl, "--json"])).stdout);
+  await printed("has not started and no host has room for it; ");
+  const host = startHost();
+  await eventually(async () => (await status()).robotsStarted === 2);
+  return { run, coordinator, host, printed, startHost, status };
+}
+
+test("names a dead robot that holds the only copy of some words, and waits for a new host", async () => {
+  const { run, coordinator, host, printed, startHost, status } = await startRun(...ISOLATE_R2);
+  const [lost] = (await status()).robots.filter(({ holder }) => holder?.includes(`/${host.pid}/`));
+  host.process.kill("SIGKILL");
+  const reason = `${lost!.robot} is down and no host can take it over; it holds the only copy of 3 words`;
+  await printed(`cannot finish: ${reason}`);
+  expect((await status()).obstacle).toContain(reason);
+
+  await unblockClaims(redisUrl, run);
+  startHost();
+  const done = await coordinator.finished;
+  expect(done.code, done.stderr).toBe(0);
+  expect(resultOf(done).restarts).toBe(1);
+});
+
+test.runIf(IS_LONG).for(["SIGKILL", "SIGTERM"] as const)(
+  "does not count a robot as complete if its host got %s just before the win",
+  async (signal) => {
+    const { run, coordinator, host, printed, status } = await startRun(...BLOCK_CLAIMS);
+    await printed("2 of 2 robots know every word");
+    host.process.kill(signal);
+    await host.finished;
+    await unblockClaims(redisUrl, run);
+    expect(resultOf(await coordinator.finished)).toMatchObject({ robotsComplete: 1, claims: 1 });
+    expect((await status()).robotsComplete).toBe(1);
+  },
+);
+
+test.runIf(IS_LONG)(
+  "`status` notices a dead host although the coordinator is dead too",
+  async () => {
+    const { coordinator, printed, status } = await startRun(...BLOCK_CLAIMS);
+    await printed("2 of 2 robots know every word");
+    coordinator.process.kill("SIGKILL");
+    await eventually(async () => (await status()).robotsComplete === 1);
+  },
+);
+
+test.runIf(IS_LONG).for([[["--wait-for-all"]], [[]]])(
+  "fails without waiting for the timeout if a needed robot has used up its restarts %j",
+  async ([flags]) => {
+    const { run, coordinator, host, status } = await startRun(...ISOLATE_R2, ...flags!);
+    const [lost] = (await status()).robots.filter(({ holder }) =>
+      holder?.includes(`/${host.pid}/`),
+    );
+    host.process.kill("SIGKILL");
+    await host.finished;
+    // Reaching the limit by crashing would take a minute.
+    const store = await openStore(run);
+    await store.setRoster(robotId(lost!.robot), {
+      host: "",
+      pid: 1,
+      generation: 1,
+      state: "failed",
+    });
+    await unblockClaims(redisUrl, run);
+    const { code, stderr } = await coordinator.finished;
+    expect(stderr).toContain(`the run failed: ${lost!.robot} has used up its restarts; `);
+    expect([code, (await status()).state]).toEqual([1, "failed"]);
+  },
+);
