@@ -36,6 +36,6 @@ USER node
 # Warm Node's per-user compile cache, because the file system is read-only at run time.
 RUN hearsay --version
 VOLUME /data
-# Run with --init: fault injection kills and pauses robots, and PID 1 ignores those signals.
+# Run with --init: PID 1 ignores signals from inside the container and must reap orphans.
 ENTRYPOINT ["hearsay"]
 CMD ["--help"]

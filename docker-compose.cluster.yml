@@ -6,10 +6,29 @@ services:
     scale: 6
     # A restarted node would have forgotten the cluster. Its replica takes over instead.
     restart: "no"
-    command: >-
-      redis-server --cluster-enabled yes --cluster-node-timeout 5000 --dir /tmp
-      --save "" --appendonly no --maxmemory-policy noeviction --hz 100 --repl-diskless-sync-delay 0
-      --requirepass "${HEARSAY_REDIS_PASSWORD:-}" --masterauth "${HEARSAY_REDIS_PASSWORD:-}"
+    # Compose would split a single string at the spaces and quotes in the password.
+    command:
+      - redis-server
+      - --cluster-enabled
+      - "yes"
+      - --cluster-node-timeout
+      - "5000"
+      - --dir
+      - /tmp
+      - --save
+      - ""
+      - --appendonly
+      - "no"
+      - --maxmemory-policy
+      - noeviction
+      - --hz
+      - "100"
+      - --repl-diskless-sync-delay
+      - "0"
+      - --requirepass
+      - "${HEARSAY_REDIS_PASSWORD:-}"
+      - --masterauth
+      - "${HEARSAY_REDIS_PASSWORD:-}"
     # Cluster nodes write their configuration to disk.
     tmpfs: ["/tmp"]
     # The nodes announce container addresses, which clients outside this network cannot reach.

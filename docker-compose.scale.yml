@@ -1,9 +1,34 @@
-# The default number of robot containers, which `--scale robot=N` overrides. docker-compose.yml
-# extends one of these services, because Compose has neither arithmetic nor conditionals.
+# The variants of the robot service. docker-compose.yml extends one of them, because Compose has
+# neither arithmetic nor conditionals.
 services:
-  robots:
+  # With the Redis of this project, the containers exit after the run, and `up` returns when they
+  # have. If `up` did not start the coordinator, one of the containers does, and finally stops
+  # Redis, because `up redis robot` would wait for it.
+  robots: &robots
+    command:
+      [
+        "host",
+        "demo",
+        "--add-robot",
+        "--coordinate",
+        "--stop-redis",
+        "--log-level",
+        "${HEARSAY_LOG_LEVEL:-warn}",
+      ]
+    # `--scale robot=N` overrides the number of containers.
+    scale: ${HEARSAY_ROBOTS:-10}
+
+  # With HEARSAY_REDIS, as on a second machine, the containers wait in the background for every run.
+  remote-robots: &remote-robots
+    command: ["host", "demo", "--add-robot", "--again"]
+    attach: false
     scale: ${HEARSAY_ROBOTS:-10}
 
   # With HEARSAY_ROBOTS_PER_PROCESS, a container per robot could mean thousands of containers.
   grouped-robots:
+    <<: *robots
+    scale: 1
+
+  grouped-remote-robots:
+    <<: *remote-robots
     scale: 1

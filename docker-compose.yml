@@ -2,6 +2,7 @@
 #
 #   docker compose up                               start a run; repeat for the next one
 #   docker compose up --scale robot=4               choose the number of robots
+#   docker compose up --scale robot=5 redis robot   the same, coordinated from a robot container
 #   docker compose run --rm live                    start a run with the live terminal view
 #   docker compose logs                             show the logs of all services
 #   docker compose cp robot:/data/. results         copy the winners' files
@@ -14,13 +15,50 @@ x-hearsay: &hearsay
   image: hearsay:0.1.0
   # The image is built locally and is not published.
   pull_policy: never
-  # Keep the robot from being PID 1, which ignores SIGKILL and SIGSTOP from inside the container.
+  # Keep hearsay from being PID 1, which ignores signals from inside and must reap orphans.
   init: true
   # Only the results volume needs to be writable.
   read_only: true
   cap_drop: ["ALL"]
   security_opt: ["no-new-privileges:true"]
   volumes: ["results:/data"]
+  # The robot containers get the run's settings too, because one of them may start the coordinator.
+  environment:
+    HEARSAY_REDIS: ${HEARSAY_REDIS:-redis://redis:6379}
+    # The summary prints a command that copies the results out of this project.
+    HEARSAY_COMPOSE_PROJECT: ${COMPOSE_PROJECT_NAME}
+    # Unless HEARSAY_ROBOTS is set, count the containers of the robot service.
+    HEARSAY_DISCOVER: robot
+    # Containers can be slow to start on a busy machine.
+    HEARSAY_TIMEOUT_MS: ${HEARSAY_TIMEOUT_MS:-300000}
+    HEARSAY_FAULTS: ${HEARSAY_FAULTS:+/faults}
+    HEARSAY_SECRET_FILE: ${HEARSAY_SECRET_FILE:+/secret}
+    # Passed through from the host environment when set.
+    HEARSAY_REDIS_PASSWORD:
+    HEARSAY_ROBOTS:
+    HEARSAY_ROBOTS_PER_PROCESS:
+    HEARSAY_WAIT_FOR_ALL:
+    HEARSAY_SECRET:
+    HEARSAY_SHOW_SECRET:
+    HEARSAY_CHUNK_BYTES:
+    HEARSAY_COPIES:
+    HEARSAY_GOSSIP_MS:
+    HEARSAY_FANOUT:
+    HEARSAY_EXCHANGE:
+    HEARSAY_QUIET_MS:
+    HEARSAY_LOSS:
+    HEARSAY_DUPLICATE:
+    HEARSAY_DUPLICATE_COUNT:
+    HEARSAY_DELAY_MS:
+    HEARSAY_INBOX_MAX:
+    HEARSAY_KILL_EVERY_MS:
+    HEARSAY_SEED:
+    HEARSAY_TICKS:
+    HEARSAY_JSON:
+    HEARSAY_LOG_LEVEL:
+  configs: ["faults", "secret"]
+  # Compose ignores a changed config path; a changed label makes it recreate the container.
+  labels: ["faults=${HEARSAY_FAULTS:-}", "secret=${HEARSAY_SECRET_FILE:-}"]
 
 services:
   redis:
@@ -30,8 +68,8 @@ services:
     read_only: true
     cap_drop: ["ALL"]
     security_opt: ["no-new-privileges:true"]
-    restart: unless-stopped
-    # `up` attaches only to the coordinator and exits when it does.
+    restart: on-failure
+    # `up` returns without waiting for Redis, which stays up so that the run can be inspected.
     attach: false
     command:
       - redis-server
@@ -62,56 +100,19 @@ services:
     <<: *hearsay
     # Only this service builds the image, because concurrent builds of one tag conflict.
     build: .
-    # Each container claims one slot in a run, then waits for the next run.
-    command: ["robot", "demo", "--again"]
-    # Ten containers by default.
+    # Each container is a host, which starts and restarts robots when it receives BullMQ jobs.
     extends:
       file: docker-compose.scale.yml
-      service: ${HEARSAY_ROBOTS_PER_PROCESS:+grouped-}robots
-    # A crashed robot restarts and reclaims its slot. Docker treats `docker kill` as a manual stop.
-    restart: on-failure
-    attach: false
-    environment:
-      HEARSAY_REDIS: ${HEARSAY_REDIS:-redis://:${HEARSAY_REDIS_PASSWORD:-}@redis:6379}
+      service: ${HEARSAY_ROBOTS_PER_PROCESS:+grouped-}${HEARSAY_REDIS:+remote-}robots
+    # Replaces a host that crashed. Other hosts run its robots in the meantime, and also after
+    # `docker kill`, which Docker treats as a manual stop.
+    restart: on-failure:3
 
   coordinator: &coordinator
     <<: *hearsay
     # The coordinator hosts no robots.
     command: ["run", "--run", "demo", "--again", "--hosted", "0"]
     restart: "no"
-    environment:
-      HEARSAY_REDIS: ${HEARSAY_REDIS:-redis://:${HEARSAY_REDIS_PASSWORD:-}@redis:6379}
-      # Unless HEARSAY_ROBOTS is set, count the containers of the robot service.
-      HEARSAY_DISCOVER: robot
-      # Containers can be slow to start on a busy machine.
-      HEARSAY_TIMEOUT_MS: ${HEARSAY_TIMEOUT_MS:-300000}
-      HEARSAY_FAULTS: ${HEARSAY_FAULTS:+/faults}
-      HEARSAY_SECRET_FILE: ${HEARSAY_SECRET_FILE:+/secret}
-      # Passed through from the host environment when set.
-      HEARSAY_ROBOTS:
-      HEARSAY_ROBOTS_PER_PROCESS:
-      HEARSAY_WAIT_FOR_ALL:
-      HEARSAY_SECRET:
-      HEARSAY_SHOW_SECRET:
-      HEARSAY_CHUNK_BYTES:
-      HEARSAY_COPIES:
-      HEARSAY_GOSSIP_MS:
-      HEARSAY_FANOUT:
-      HEARSAY_EXCHANGE:
-      HEARSAY_QUIET_MS:
-      HEARSAY_LOSS:
-      HEARSAY_DUPLICATE:
-      HEARSAY_DUPLICATE_COUNT:
-      HEARSAY_DELAY_MS:
-      HEARSAY_INBOX_MAX:
-      HEARSAY_KILL_EVERY_MS:
-      HEARSAY_SEED:
-      HEARSAY_TICKS:
-      HEARSAY_JSON:
-      HEARSAY_LOG_LEVEL:
-    configs: ["faults", "secret"]
-    # Compose ignores a changed config path; a changed label makes it recreate the container.
-    labels: ["faults=${HEARSAY_FAULTS:-}", "secret=${HEARSAY_SECRET_FILE:-}"]
     # Start Redis first, so that a failure there leaves no partly created coordinator.
     # The robots must be running before they are counted.
     depends_on: ["redis", "robot"]

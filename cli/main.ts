@@ -25,7 +25,7 @@ const COMMANDS: Readonly<Record<string, () => Promise<Command>>> = {
   glomers: async () => (await import("./glomers/command.ts")).glomersCommand(),
   node: async () => (await import("./workbench/node.ts")).nodeCommand(),
   host: async () => (await import("./run/host.ts")).hostCommand(),
-  robot: async () => (await import("./run/robot.ts")).robotCommand(),
+  robot: async () => (await import("./run/host.ts")).robotCommand(),
   status: async () => (await import("./run/status.ts")).statusCommand(),
   inspect: async () => (await import("./run/inspect.ts")).inspectCommand(),
   faults: async () => (await import("./run/faults.ts")).faultsCommand(),

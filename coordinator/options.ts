@@ -20,6 +20,8 @@ export interface RunOptions extends Omit<RunConfig, "version" | "secret" | "copi
   readonly hosted: number;
   /** Directory of the private Redis server, if the run has one. */
   readonly redisDirectory?: string | undefined;
+  /** Number of hosts that should register before the run starts. @default 0 */
+  readonly expectedHosts?: number;
   readonly redisUrl: string | undefined;
   readonly out: string | undefined;
   readonly dir: string;

@@ -49,7 +49,8 @@ export class Run {
 
   /** Creates the run in Redis and on disk; see {@linkcode setUpRun}. */
   async prepare(beforeStart: (directory: string) => Promise<string | undefined>): Promise<void> {
-    this.#context = await setUpRun(this.#inputs, beforeStart);
+    const isInterrupted = (): boolean => this.#termination.interruption !== undefined;
+    this.#context = await setUpRun(this.#inputs, beforeStart, isInterrupted);
   }
 
   /** Starts the robots, waits for the run to end, writes the results and releases all resources. */

@@ -11,7 +11,7 @@ import { chooseHashTags } from "../robots/redis/keys.ts";
 import type { RobotId } from "../lib/ids.ts";
 import { describeRule } from "../lib/faults/describe.ts";
 import { monotonicNowMs } from "../lib/platform/clock.ts";
-import { retryFor } from "../lib/platform/deadline.ts";
+import { pollUntil, retryFor } from "../lib/platform/deadline.ts";
 import type { Logger } from "../lib/platform/logger.ts";
 import { UserError } from "../lib/platform/user_error.ts";
 import { close, connect, whenReady } from "../robots/redis/connect.ts";
@@ -32,6 +32,9 @@ import { createRunConfig, createShares, splitSecret } from "./shares.ts";
 
 /** How long to keep retrying the setup while Redis is unavailable. */
 const SETUP_TIMEOUT_MS = 15_000;
+
+/** How long to wait for the expected hosts. Containers can be slow to start on a busy machine. */
+const HOSTS_TIMEOUT_MS = 30_000;
 
 /** The options and dependencies that the caller provides for a run. */
 export interface RunInputs {
@@ -76,6 +79,7 @@ export interface RunContext extends RunInputs {
 export async function setUpRun(
   inputs: RunInputs,
   beforeStart: (directory: string) => Promise<string | undefined>,
+  isInterrupted: () => boolean,
 ): Promise<RunContext> {
   const { options, redisUrl, watcher } = inputs;
   const { run, hostName: host, logLevel, faults } = options;
@@ -101,6 +105,7 @@ export async function setUpRun(
         ? new LogFile(join(directory.path, "log.jsonl"), logLevel, { run, host })
         : undefined;
     const pageUrl = await beforeStart(directory.path);
+    await waitForHosts(store, inputs, isInterrupted);
     // These steps are idempotent, so they are safe to retry.
     const startedAtMs = await retryFor(SETUP_TIMEOUT_MS, async () => {
       await store.setFaults(faults);
@@ -200,4 +205,18 @@ export function runSettings(context: RunContext): Record<string, unknown> {
     redis: redactRedisUrl(context.redisUrl),
     redisDirectory,
   };
+}
+
+/** Waits for the expected hosts to register, so that each starts only its own share of the robots. */
+async function waitForHosts(
+  { redis, keys }: RunStore,
+  { options: { expectedHosts = 0 }, watcher }: RunInputs,
+  isInterrupted: () => boolean,
+): Promise<void> {
+  if (expectedHosts === 0) return;
+  const countHosts = (): Promise<number> => redis.hlen(keys.hosts).catch(() => 0);
+  const isDone = (hosts: number): boolean => hosts >= expectedHosts || isInterrupted();
+  const hosts = await pollUntil(HOSTS_TIMEOUT_MS, countHosts, isDone);
+  if (isDone(hosts)) return;
+  watcher.note(`warning: starting with only ${hosts} of ${expectedHosts} expected hosts`);
 }

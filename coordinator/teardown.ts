@@ -4,7 +4,7 @@
  * @module
  */
 import { readFile } from "node:fs/promises";
-import { withDeadline } from "../lib/platform/deadline.ts";
+import { pollUntil, withDeadline } from "../lib/platform/deadline.ts";
 import { close } from "../robots/redis/connect.ts";
 import { expireRunKeys } from "../robots/redis/run_keyspace.ts";
 import type { RunStore } from "../robots/redis/run_store.ts";
@@ -18,6 +18,9 @@ import { type RunContext, runSettings } from "./setup.ts";
 
 /** Time limit for setting the keys' expiry, so that an unresponsive Redis cannot block the exit. */
 const EXPIRE_TIMEOUT_MS = 10_000;
+
+/** How long to wait for discovered hosts to leave. A host that was killed never does. */
+const HOSTS_EXIT_TIMEOUT_MS = 3000;
 
 /**
  * Marks an interrupted run as stopped or failed in Redis, which makes its robots exit. If a robot won
@@ -66,13 +69,28 @@ export async function writeResults(
   const hasRemoteRobots = [...tally.robots].some(
     ([robot, { generation }]) => generation > 0 && !isHostedHere(robot),
   );
+  const isFileRemote = tally.written !== undefined && fileSha256 === undefined;
   const warnings = [...tally.warnings.keys()];
-  return { result, problems, warnings, hasRemoteRobots, directory: directory.path, neverFired };
+  return {
+    result,
+    problems,
+    warnings,
+    hasRemoteRobots,
+    isFileRemote,
+    directory: directory.path,
+    neverFired,
+  };
 }
 
 /** Renews the expiry of the run's keys, and closes its files, view and Redis connections. */
 export async function closeRun(context: RunContext): Promise<void> {
   const { directory, watcher, store, blocking, logFile, logger } = context;
+  if (context.options.expectedHosts) {
+    // Outlast the hosts. Otherwise, the next Compose command could find their containers still
+    // running and not start them again.
+    const countHosts = (): Promise<number> => store.redis.hlen(store.keys.hosts).catch(() => 0);
+    await pollUntil(HOSTS_EXIT_TIMEOUT_MS, countHosts, (hosts) => hosts === 0);
+  }
   try {
     await withDeadline(expireRunKeys(store), EXPIRE_TIMEOUT_MS, "setting the expiry of the keys");
   } catch (error) {

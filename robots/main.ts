@@ -16,6 +16,7 @@ import {
   EXIT_PANIC,
   EXIT_STOPPED,
   EXIT_TERMINATED,
+  JOINED_MESSAGE,
   SETTINGS_VARIABLE,
 } from "./process/host_protocol.ts";
 
@@ -55,6 +56,7 @@ async function main(): Promise<number> {
       group.stop();
     });
     await group.start();
+    process.send?.(JOINED_MESSAGE, () => {});
     process
       .off("message", enqueue)
       .on("message", (message: ChildCommand) => dispatch(group, message));

@@ -8,6 +8,11 @@ import { lookup } from "node:dns/promises";
 import { UserError } from "../../lib/platform/user_error.ts";
 import { ROBOTS_MAX } from "./group_options.ts";
 
+/** Returns the number of hosts to wait for: one for each IPv4 address of `hostname`, if any. */
+export function discoverHosts(hostname: string): Promise<number> {
+  return countAddresses(hostname).catch(() => 0);
+}
+
 /**
  * Returns the number of robots, assuming one process for each IPv4 address of `hostname`.
  *

@@ -1,48 +1,62 @@
 /**
- * `hearsay host RUN`: hosts some of a run's robots on this machine.
+ * `hearsay host RUN` hosts some of a run's robots on this machine, and `hearsay robot RUN` is a host
+ * for exactly one robot process.
  *
  * @module
  */
-import { Argument, Command, Option } from "commander";
-import { type LogLevel, makeLogger } from "../../lib/platform/logger.ts";
-import { Host } from "../../coordinator/host/host.ts";
-import type { RunName } from "../../robots/redis/keys.ts";
+import { type Command, Option } from "commander";
+import { Host, type HostOptions } from "../../coordinator/host/host.ts";
+import { Leases } from "../../coordinator/host/leases.ts";
+import { checkRobotOrGroup } from "../../coordinator/nemesis/change_faults.ts";
 import { checkRequirements, CONNECTIONS } from "../../coordinator/redis_server/requirements.ts";
+import type { FoundRedis } from "../../coordinator/redis_server/find.ts";
+import type { RobotId } from "../../lib/ids.ts";
+import { monotonicNowMs } from "../../lib/platform/clock.ts";
+import { type Logger, type LogLevel, makeLogger } from "../../lib/platform/logger.ts";
 import { UserError } from "../../lib/platform/user_error.ts";
+import type { RunName } from "../../robots/redis/keys.ts";
+import { groupOf } from "../../robots/redis/robot_groups.ts";
+import { hasEnded } from "../../robots/redis/run_config.ts";
+import { RunStore } from "../../robots/redis/run_store.ts";
+import { booleanFromEnv, hostNameOption, logLevelOption } from "../shared/shared_options.ts";
 import { onSignals } from "../shared/signals.ts";
-import {
-  dirOption,
-  hostNameOption,
-  logLevelOption,
-  redisOfRun,
-  redisOption,
-} from "../shared/shared_options.ts";
-import { runName, integerInRange } from "../shared/values.ts";
-import type { RunConfig } from "../../robots/redis/run_config.ts";
+import { integerInRange, robotId } from "../shared/values.ts";
 import {
   checkGroupSize,
   checkMachine,
   ROBOTS_MAX,
   robotsPerProcessOption,
 } from "./group_options.ts";
+import { COORDINATOR } from "./name_lease.ts";
+import { commandOnRun, type OpenRun, type RunFlags, unknownRun, withStore } from "./open_run.ts";
+import { RETRY_DELAY_MS, RetryUntil } from "./retry_until.ts";
+import { REDIS_IDLE_MS, STANDBY_DELAY_MS, StandbyCoordinator } from "./standby_coordinator.ts";
 
 const PROCESSES_DEFAULT = 10;
 
-interface Flags {
-  robots?: number;
-  robotsPerProcess?: number;
-  hostName: string;
-  redis?: string;
-  dir: string;
-  logLevel: LogLevel;
+const DAY_MS = 86_400_000;
+
+const EXIT_CODES = `Exit codes: 0 (the run ended or the command was stopped), 1 (failure), 2 (usage error). With --again,
+the exit code for an invalid Redis URL is 0, to avoid a restart loop.`;
+
+interface Flags extends RunFlags {
+  readonly robots?: number;
+  readonly addRobot?: boolean;
+  readonly coordinate?: boolean;
+  readonly stopRedis?: boolean;
+  readonly robot?: RobotId;
+  readonly robotsPerProcess?: number;
+  readonly hostName: string;
+  readonly waitMs: number;
+  readonly again?: boolean;
+  readonly logLevel: LogLevel;
 }
 
 export function hostCommand(): Command {
-  return new Command("host")
-    .description(
-      "Add this machine to an existing run as a host for robots. If another host fails, this machine can take over that host's robots.",
-    )
-    .addArgument(new Argument("<run>", "name of the run").argParser(runName))
+  const command = commandOnRun(
+    "host",
+    "Add this machine to a run as a host for robots. If another host fails, this machine can take over that host's robots.",
+  )
     .addOption(
       new Option(
         "--robots <n>",
@@ -51,50 +65,243 @@ export function hostCommand(): Command {
         .argParser(integerInRange(1, ROBOTS_MAX))
         .env("HEARSAY_ROBOTS"),
     )
-    .addOption(robotsPerProcessOption())
-    .addOption(hostNameOption())
-    .addOption(redisOption())
-    .addOption(dirOption())
-    .addOption(logLevelOption())
-    .addHelpText(
-      "after",
-      `
+    .option(
+      "--add-robot",
+      "if the run has more hosts than robot processes, add a robot instead of standing by",
+    )
+    .addOption(
+      new Option(
+        "--coordinate",
+        `wait for the run; if no coordinator appears within ${STANDBY_DELAY_MS / 1000} s of the last host, one of the hosts starts it, with the settings in its HEARSAY_* variables`,
+      ).conflicts(["again", "waitMs"]),
+    )
+    .addOption(
+      new Option(
+        "--stop-redis",
+        `like --coordinate, but the host that started the coordinator finally shuts Redis down, after ${REDIS_IDLE_MS / 1000} s without a client`,
+      )
+        .implies({ coordinate: true })
+        .conflicts(["again", "waitMs"]),
+    );
+  return withSharedOptions(command, "host").addHelpText(
+    "after",
+    `
 Examples:
   hearsay run --run demo --redis redis://10.0.0.5 --hosted 0
   hearsay host demo --redis redis://10.0.0.5 --robots 5
+  hearsay host demo --redis redis://10.0.0.5 --again    wait for each run with this name
 
-The host exits when the run ends.`,
+${EXIT_CODES}`,
+  );
+}
+
+export function robotCommand(): Command {
+  const command = commandOnRun(
+    "robot",
+    "Add a single robot to a run, and restart it if it dies.",
+  ).addOption(
+    new Option("--robot <name>", "name of the robot to run")
+      .argParser(robotId)
+      .env("HEARSAY_ROBOT"),
+  );
+  return withSharedOptions(command, "robot").addHelpText(
+    "after",
+    `
+Examples:
+  hearsay run --run demo --redis redis://10.0.0.5 --hosted 0
+  hearsay robot demo --redis redis://10.0.0.5                  add a robot from any machine
+  hearsay robot demo --redis redis://10.0.0.5 --wait-ms 60000  wait for the run to start
+  hearsay robot demo --robot r3                                run as the robot named r3
+  hearsay robot demo --again                                   join every run with this name
+
+The command takes over a robot that is not running, along with its part of the secret. If all robots
+are running, it joins as a new robot that starts with no words. If the run was started with
+--robots-per-process, it runs a whole group of robots.
+${EXIT_CODES}`,
+  );
+}
+
+function withSharedOptions(command: Command, role: "host" | "robot"): Command {
+  return command
+    .addOption(
+      new Option(
+        "--wait-ms <n>",
+        "how long to retry at startup, in milliseconds, if Redis is unreachable or the run cannot be joined yet",
+      )
+        .argParser(integerInRange(0, DAY_MS))
+        .default(0)
+        .env("HEARSAY_WAIT_MS"),
     )
-    .action((run: RunName, flags: Flags) => perform(run, flags));
+    .option(
+      "--again",
+      "wait until the run is active, and rejoin whenever a new run starts under the same name",
+    )
+    .addOption(robotsPerProcessOption())
+    .addOption(hostNameOption())
+    .addOption(logLevelOption())
+    .action((run: RunName, flags: Flags) => new HostSession(role, run, flags).perform());
 }
 
-async function perform(run: RunName, flags: Flags): Promise<void> {
-  const { hostName: name, dir, logLevel } = flags;
-  const redis = await redisOfRun(run, flags);
-  const connections = CONNECTIONS.host + CONNECTIONS.ticks + CONNECTIONS.robot;
-  await checkRequirements(redis.url, { run, connections });
-  const logger = makeLogger(logLevel, { run, host: name });
-  for (const warning of redis.warnings) logger.warn({ event: "redis-warning", warning });
-  const capacity = (config: RunConfig): number => capacityFor(config, flags);
-  const host = new Host({ redisUrl: redis.url, run, name, capacity, dir, logger, logLevel });
-  onSignals(() => void host.close());
-  try {
-    await host.start();
-  } catch (error) {
-    await host.close();
-    if (error instanceof UserError) throw error;
-    throw new UserError(error instanceof Error ? error.message : String(error));
+/** The lifetime of either command: it waits for a run, hosts robots and, with `--again`, repeats. */
+class HostSession {
+  readonly #role: "host" | "robot";
+  readonly #run: RunName;
+  readonly #flags: Flags;
+  readonly #again: boolean;
+  readonly #logger: Logger;
+  #standby: StandbyCoordinator | undefined;
+  #retry!: RetryUntil;
+  #host: Host | undefined;
+  /** When this process began to wait. A run that started earlier and has ended is not its run. */
+  #waitingSinceMs = performance.timeOrigin;
+
+  constructor(role: "host" | "robot", run: RunName, flags: Flags) {
+    this.#role = role;
+    this.#run = run;
+    this.#flags = flags;
+    this.#again = flags.again === true || booleanFromEnv("HEARSAY_AGAIN");
+    if (this.#again && flags.coordinate) {
+      throw new UserError("cannot use --coordinate with HEARSAY_AGAIN", 2);
+    }
+    this.#logger = makeLogger(flags.logLevel, { run, host: flags.hostName });
+    if (flags.coordinate) this.#standby = new StandbyCoordinator(flags);
   }
-  logger.info({ event: "host-started" });
-  await host.ended;
-  await host.close();
-  logger.info({ event: "host-ended" });
+
+  async perform(): Promise<void> {
+    const removeHandlers = onSignals(() => {
+      this.#retry.stop();
+      this.#standby?.stop();
+      void this.#host?.close();
+    });
+    try {
+      while (((await this.#hostOneRun()) || (await this.#endStandby())) && !this.#retry.isStopped) {
+        this.#waitingSinceMs = monotonicNowMs();
+      }
+      this.#logger.info({ event: `${this.#role}-ended` });
+    } catch (error) {
+      if (!(error instanceof UserError)) {
+        const reason = error instanceof Error ? error.message : String(error);
+        throw new UserError(`${this.#role} failed in run ${this.#run}: ${reason}`);
+      }
+      if (!this.#again || error.exitCode !== 2) throw error;
+      process.stderr.write(`hearsay: ${error.message}\n`);
+    } finally {
+      await this.#standby?.close();
+      removeHandlers();
+    }
+  }
+
+  /** Waits for a run and hosts robots until it ends. Returns whether to wait for another run. */
+  async #hostOneRun(): Promise<boolean> {
+    const [run, flags, logger] = [this.#run, this.#flags, this.#logger];
+    this.#retry = new RetryUntil(this.#again || this.#standby ? Infinity : flags.waitMs, (reason) =>
+      logger.info({ event: `${this.#role}-waiting`, reason }),
+    );
+    const joined = await this.#retry.untilDone(() =>
+      withStore(run, flags, async (store, redis) => {
+        for (const warning of redis.warnings) logger.warn({ event: "redis-warning", warning });
+        const open = await this.#findRun(store, redis);
+        return open && { coordinator: await coordinatorOf(store), host: await this.#join(open) };
+      }),
+    );
+    if (joined === undefined) return false;
+    logger.info({ event: "host-started" });
+    const failure = await joined.host.ended;
+    await joined.host.close();
+    if (failure !== undefined) throw new UserError(failure);
+    if (this.#standby === undefined || this.#retry.isStopped) return this.#again;
+    // A new coordinator ends the run of a dead one, and then needs these hosts for its own run.
+    const coordinator = await withStore(run, flags, coordinatorOf).catch(() => undefined);
+    return coordinator !== undefined && coordinator !== joined.coordinator;
+  }
+
+  /** Outlasts the coordinator that this host started, if any. Returns whether another run follows. */
+  async #endStandby(): Promise<boolean> {
+    const standby = this.#standby;
+    if (!standby?.wasElected || !this.#flags.stopRedis) return false;
+    await standby.close();
+    if (this.#retry.isStopped) return false;
+    this.#standby = new StandbyCoordinator(this.#flags);
+    return withStore(this.#run, this.#flags, (store) => this.#standby!.stopIdleRedis(store));
+  }
+
+  /**
+   * Waits for the run to be active. Returns `undefined` if there is nothing left to wait for.
+   *
+   * @throws UserError if the run does not exist in time.
+   */
+  async #findRun(
+    { redis: client, run }: RunStore,
+    redis: FoundRedis,
+  ): Promise<OpenRun | undefined> {
+    while (!this.#retry.isStopped) {
+      // Create a new `RunStore` for each attempt. A store is bound to the first run that it reads,
+      // and that run may since have been replaced.
+      const store = new RunStore(client, run);
+      const description = await store.describe();
+      if (description === undefined) {
+        if (this.#retry.isExpired) throw unknownRun(run, redis);
+      } else if (!hasEnded(description.state)) {
+        return { store, description, redis };
+      } else {
+        const wasMissed = !this.#again && description.startedAtMs > this.#waitingSinceMs;
+        if (wasMissed || this.#retry.isExpired) return undefined;
+      }
+      if ((await this.#standby?.poll(store, redis.url)) === false) return undefined;
+      await this.#retry.pause(description ? "the run has ended" : unknownRun(run, redis).message);
+    }
+    return undefined;
+  }
+
+  async #join(open: OpenRun): Promise<Host> {
+    const { hostName: name, dir, logLevel } = this.#flags;
+    const [run, redisUrl, logger] = [this.#run, open.redis.url, this.#logger];
+    const placement = await this.#placement(open);
+    const ticks = open.description.config.ticks === "bullmq" ? CONNECTIONS.ticks : 0;
+    await checkRequirements(redisUrl, {
+      run,
+      connections: CONNECTIONS.host + ticks + CONNECTIONS.robot,
+    });
+    const host = new Host({
+      redisUrl,
+      run,
+      name,
+      dir,
+      logger,
+      logLevel,
+      ...placement,
+      onJoined: (robot, generation) => logger.info({ event: "robot-joined", robot, generation }),
+    });
+    this.#host = host;
+    if (this.#retry.isStopped) await host.close();
+    try {
+      await Promise.race([host.start(), host.ended]);
+      return host;
+    } catch (error) {
+      await host.close();
+      throw error;
+    }
+  }
+
+  /** Returns which robots to host. @throws UserError if the flags do not suit the run. */
+  async #placement({
+    store,
+    description: { config },
+  }: OpenRun): Promise<Pick<HostOptions, "capacity" | "pinned" | "addsRobot" | "settleMs">> {
+    const flags = this.#flags;
+    const robotsPerProcess = checkGroupSize(config, flags.robotsPerProcess);
+    if (this.#role === "robot") {
+      const { robot } = flags;
+      if (robot !== undefined) await checkRobotOrGroup(store, robot, `cannot run ${robot}`);
+      return { capacity: 0, pinned: { robot: robot && groupOf(config, robot) } };
+    }
+    const { robots = PROCESSES_DEFAULT * robotsPerProcess, addRobot = false } = flags;
+    checkMachine({ robots: Math.min(robots, config.robots), robotsPerProcess });
+    // Other waiting hosts notice the run up to one polling interval later than this one.
+    return { capacity: robots, addsRobot: addRobot, settleMs: 2 * RETRY_DELAY_MS };
+  }
 }
 
-/** Returns how many robots to host. @throws UserError if the flags do not suit the run. */
-function capacityFor(config: RunConfig, flags: Flags): number {
-  const robotsPerProcess = checkGroupSize(config, flags.robotsPerProcess);
-  const { robots = PROCESSES_DEFAULT * robotsPerProcess } = flags;
-  checkMachine({ robots: Math.min(robots, config.robots), robotsPerProcess });
-  return robots;
+async function coordinatorOf({ redis, keys }: RunStore): Promise<string | undefined> {
+  return (await new Leases(redis, keys).holders([COORDINATOR])).get(COORDINATOR);
 }

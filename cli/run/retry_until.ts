@@ -6,17 +6,15 @@
 import { UserError } from "../../lib/platform/user_error.ts";
 
 /**
- * Delay between attempts. It is fairly long to keep CPU usage low, since many robots on one machine
+ * Delay between attempts. It is fairly long to keep CPU usage low, since many hosts on one machine
  * may keep retrying for days.
  */
-const RETRY_DELAY_MS = 500;
+export const RETRY_DELAY_MS = 500;
 
 export class RetryUntil {
   readonly #endMs: number;
   readonly #onWait: (reason: string) => void;
-  readonly #stopped = Promise.withResolvers<void>();
   #isStopped = false;
-  #retriesDisabled = false;
   #lastReason: string | undefined;
   #wake = (): void => {};
 
@@ -33,20 +31,14 @@ export class RetryUntil {
     return this.#isStopped;
   }
 
+  /** Whether the deadline would pass before another attempt. */
+  get isExpired(): boolean {
+    return performance.now() + RETRY_DELAY_MS > this.#endMs;
+  }
+
   stop(): void {
     this.#isStopped = true;
-    this.#stopped.resolve();
     this.#wake();
-  }
-
-  /** Calls `fn` when the loop stops, even if it has already stopped. */
-  onStop(fn: () => void): void {
-    void this.#stopped.promise.then(fn);
-  }
-
-  /** Disables retries, so that any subsequent error is thrown immediately. */
-  disableRetries(): void {
-    this.#retriesDisabled = true;
   }
 
   /** Waits before the next attempt. Returns early if the loop is stopped. */
@@ -72,8 +64,7 @@ export class RetryUntil {
         return await attempt();
       } catch (error) {
         const isUsageError = error instanceof UserError && error.exitCode === 2;
-        const timedOut = performance.now() + RETRY_DELAY_MS > this.#endMs;
-        if (this.#retriesDisabled || isUsageError || timedOut) throw error;
+        if (isUsageError || this.isExpired) throw error;
         await this.pause(error instanceof Error ? error.message : String(error));
       }
     }

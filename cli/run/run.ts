@@ -25,7 +25,7 @@ import { makeWatcher } from "../../coordinator/observe/watcher.ts";
 import { expandRanges } from "../../coordinator/nemesis/change_faults.ts";
 import { type FaultFlags, plannedFaults } from "../shared/fault_flags.ts";
 import { defaultChunkBytes } from "../../coordinator/shares.ts";
-import { discoverRobots } from "./discover.ts";
+import { discoverHosts, discoverRobots } from "./discover.ts";
 import { readInput } from "../shared/read_input.ts";
 import { allowedHostsOption } from "../shared/serve.ts";
 import {
@@ -164,7 +164,7 @@ export function runCommand(): Command {
     )
     .option(
       "--discover <hostname>",
-      "unless --robots is set, expect one robot process for each IPv4 address of this DNS name",
+      "expect a host at each IPv4 address of this DNS name and, unless --robots is set, one robot process for each",
     )
     .addOption(hostNameOption())
     .addOption(redisOption())
@@ -237,8 +237,15 @@ async function perform(flags: Flags, command: Command): Promise<void> {
   const again = flags.again === true || booleanFromEnv("HEARSAY_AGAIN");
   const robots = await countRobots(flags, command);
   const checked = await resolveOptions({ ...flags, robots, again });
+  const expectedHosts =
+    flags.discover !== undefined && checked.hosted === 0 ? await discoverHosts(flags.discover) : 0;
   const logsToStderr = command.getOptionValueSource("logLevel") !== "default";
-  const options = { ...checked, ...reproductionOptions(command, checked), logsToStderr };
+  const options = {
+    ...checked,
+    ...reproductionOptions(command, checked),
+    logsToStderr,
+    expectedHosts,
+  };
   const json = flags.json === true || booleanFromEnv("HEARSAY_JSON");
   const live = flags.live && !booleanFromEnv("HEARSAY_NO_LIVE");
   const createWatcher = (): RunWatcher => makeWatcher({ json, live });

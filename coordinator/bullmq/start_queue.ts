@@ -83,6 +83,10 @@ export class StartQueue {
    * @throws Error if Redis does not respond in time.
    */
   async ensure(requests: readonly StartRequest[]): Promise<void> {
+    await this.#add(requests);
+  }
+
+  #add(requests: readonly StartRequest[]): Promise<Job<StartRequest>[]> {
     const added = this.#queue.addBulk(
       requests.map((data) => ({
         name: `start ${data.robot}`,
@@ -95,7 +99,18 @@ export class StartQueue {
         },
       })),
     );
-    await withDeadline(added, ENQUEUE_TIMEOUT_MS, "enqueuing start jobs");
+    return withDeadline(added, ENQUEUE_TIMEOUT_MS, "enqueuing start jobs");
+  }
+
+  /**
+   * Enqueues a job like {@linkcode ensure}, and moves it to the front of the queue. A host that
+   * accepts only one robot needs this, because the jobs that it declines stay at the front.
+   */
+  async ensureFirst(request: StartRequest): Promise<void> {
+    const [job] = await this.#add([request]);
+    // The job may have finished in the meantime.
+    const moved = job!.changePriority({ lifo: true }).catch(() => {});
+    await withDeadline(moved, ENQUEUE_TIMEOUT_MS, "moving a start job");
   }
 
   async close(): Promise<void> {
@@ -106,7 +121,8 @@ export class StartQueue {
 
 /**
  * BullMQ worker that starts robots. It calls `ensure` for each request, so that callback must be
- * fast and idempotent.
+ * fast and idempotent. A host that accepts only one robot passes `beforeRetry`, which is called
+ * between a declined job and the next one.
  */
 export class StartWorker {
   readonly #worker: Worker<StartRequest>;
@@ -115,6 +131,7 @@ export class StartWorker {
   constructor(
     { prefix, redisUrl, logger }: SupervisionOptions,
     ensure: (robot: RobotId) => Promise<StartOutcome>,
+    beforeRetry?: () => Promise<void>,
   ) {
     this.#redis = connect(redisUrl, { role: "bullmq", name: "hearsay-bullmq" });
     const work = async (job: Job<StartRequest>, token?: string): Promise<StartOutcome> => {
@@ -124,12 +141,13 @@ export class StartWorker {
       if (outcome !== "full") return outcome;
       await job.moveToWait(token);
       await sleep(FULL_BACKOFF_MS);
+      await beforeRetry?.().catch(() => {});
       throw new WaitingError();
     };
     this.#worker = new Worker(START_QUEUE, work, {
       prefix,
       connection: this.#redis,
-      concurrency: CONCURRENCY,
+      concurrency: beforeRetry === undefined ? CONCURRENCY : 1,
       drainDelay: 1,
       // Use a short lock duration so that another host takes over quickly if this one dies during a
       // job.

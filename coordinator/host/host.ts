@@ -10,21 +10,23 @@ import type { RobotId } from "../../lib/ids.ts";
 import { seededRandom } from "../../lib/random.ts";
 import { after, monotonicNowMs } from "../../lib/platform/clock.ts";
 import type { Logger, LogLevel } from "../../lib/platform/logger.ts";
-import { retryFor, sleep } from "../../lib/platform/deadline.ts";
+import { pollUntil, retryFor, sleep } from "../../lib/platform/deadline.ts";
+import { UserError } from "../../lib/platform/user_error.ts";
 import { close, connect, whenReady } from "../../robots/redis/connect.ts";
 import { fairShares } from "../policy/fair_share.ts";
 import { type HostedRobot, HostedRobots, STOP_TIMEOUT_MS } from "../policy/hosted_robots.ts";
 import type { ControlCommand } from "./control.ts";
 import { CompletionBarrier } from "../../robots/redis/completion_barrier.ts";
 import { appendEvents } from "../../robots/redis/event_stream.ts";
-import { HostRegistry } from "./host_registry.ts";
+import { HostRegistry, type RegisteredHost } from "./host_registry.ts";
 import type { RunName } from "../../robots/redis/keys.ts";
-import { Leases, newHolder } from "./leases.ts";
+import { claimAnySlot, unusedSlots } from "./claim_slot.ts";
+import { LEASE_MS, Leases, newHolder, RENEW_MS } from "./leases.ts";
 import { type RunDescription, RunStore } from "../../robots/redis/run_store.ts";
 import { LeaseKeeper } from "./lease_keeper.ts";
 import { type ChildExit, RobotChild } from "./robot_child.ts";
 import { EXIT_SUPERSEDED, EXIT_STOPPED } from "../../robots/process/host_protocol.ts";
-import { hasEnded, type RosterEntry, type RunConfig } from "../../robots/redis/run_config.ts";
+import { hasEnded, type RosterEntry } from "../../robots/redis/run_config.ts";
 import {
   INITIAL_START,
   type StartOutcome,
@@ -38,13 +40,36 @@ import { groupCount, groupOf, membersOf } from "../../robots/redis/robot_groups.
 /** How long to keep retrying each startup step while Redis is unavailable. */
 const STARTUP_TIMEOUT_MS = 15_000;
 
+/** How long to wait for the coordinator to distribute the secret, which can wait for hosts first. */
+const OPEN_TIMEOUT_MS = 60_000;
+
+/**
+ * How long a host must be without a share before it adds a robot. Until then, it may be the
+ * replacement of a dead host that is still registered.
+ */
+const SURPLUS_MS = LEASE_MS + RENEW_MS;
+
 export interface HostOptions {
   readonly redisUrl: string;
   readonly run: RunName;
   /** Display name of this machine. */
   readonly name: string;
   /** Maximum number of robots to run concurrently, rounded up to whole groups. */
-  readonly capacity: number | ((config: RunConfig) => number);
+  readonly capacity: number;
+  /**
+   * Makes the host run exactly one robot process, whose lease it keeps across restarts: `robot`, or
+   * any that is not running, or else a new one. `capacity` must then be 0.
+   */
+  readonly pinned?: { readonly robot: RobotId | undefined };
+  /** Whether to add a robot if the run has more hosts than robot processes. @default false */
+  readonly addsRobot?: boolean;
+  /**
+   * Time after the run's start during which other hosts may still register. The host takes no jobs
+   * until then, so that it does not start robots that would have to move. @default 0
+   */
+  readonly settleMs?: number;
+  /** Called when a robot process has started gossiping. */
+  readonly onJoined?: (robot: RobotId, generation: number) => void;
   /** Results directory. */
   readonly dir: string;
   /** Absolute path of an additional output file, written if a robot on this host wins. */
@@ -63,14 +88,20 @@ export class Host {
   readonly #leases: Leases;
   /** Shares of the secret, cached so that they can be restored after Redis loses its data. */
   readonly #shares = new Map<RobotId, Uint8Array>();
-  /** Why each robot's latest process on this host ended. */
-  readonly #exitReasons = new Map<RobotId, string>();
+  /** The reason for each robot's next start job. */
+  readonly #startReasons = new Map<RobotId, string>();
+  /** The latest process that this host started for each robot, even if it has exited. */
+  readonly #lastChildren = new Map<RobotId, RobotChild>();
   readonly #robots: HostedRobots<RobotChild>;
   readonly #relay = new TickRelay<RobotChild>((child) => child.tick());
-  readonly #ended = Promise.withResolvers<void>();
+  readonly #ended = Promise.withResolvers<string | undefined>();
   #run!: RunDescription;
   #barrier!: CompletionBarrier;
   #registry: HostRegistry | undefined;
+  /** The live hosts as of the last heartbeat. */
+  #hosts: readonly RegisteredHost[] = [];
+  #pinnedRobot: RobotId | undefined;
+  #surplusSinceMs: number | undefined;
   #queue: StartQueue | undefined;
   #worker: StartWorker | undefined;
   #ticks: Ticks | undefined;
@@ -79,8 +110,11 @@ export class Host {
   #keeper: LeaseKeeper | undefined;
   #closed: Promise<void> | undefined;
 
-  /** Resolves when the run ends or overruns its timeout, or when the host is closed. */
-  readonly ended: Promise<void> = this.#ended.promise;
+  /**
+   * Resolves when the run ends or overruns its timeout, or when the host is closed. If a pinned host
+   * can no longer run its robot, resolves with an error message.
+   */
+  readonly ended: Promise<string | undefined> = this.#ended.promise;
 
   constructor(options: HostOptions) {
     this.#options = options;
@@ -103,18 +137,18 @@ export class Host {
 
   /** Checks whether the latest process that this host started for `group` has this generation. */
   hasStarted(group: RobotId, generation: number | undefined): boolean {
-    return this.#robots.recordOf(group).generation === generation;
+    return generation !== undefined && this.#lastChildren.get(group)?.generation === generation;
   }
 
   /** Joins the run. @throws Error if Redis is unavailable or the run does not exist. */
   async start(): Promise<void> {
-    const { redisUrl, run, logger } = this.#options;
+    const { redisUrl, logger, pinned } = this.#options;
     await whenReady(this.#redis, STARTUP_TIMEOUT_MS);
-    const description = await retryFor(STARTUP_TIMEOUT_MS, () => this.#store.describeOpen());
-    if (description === undefined) throw new Error(`run ${run} not found`);
+    const description = await this.#register();
+    if (hasEnded(description.state)) return this.#ended.resolve(undefined);
     this.#run = { ...description, state: "running" };
     this.#barrier = new CompletionBarrier(this.#store, description.config);
-    this.#registry = this.#createRegistry(description.config);
+    if (pinned !== undefined) await this.#pin(pinned.robot);
     const bull = { prefix: this.#store.keys.bull, redisUrl, logger };
     this.#queue = new StartQueue(bull);
     const keeper = new LeaseKeeper({
@@ -123,20 +157,26 @@ export class Host {
       holder: this.#id,
       timeoutMs: description.config.timeoutMs,
       logger,
-      robots: () => this.#robots.held,
+      robots: () => (this.#pinnedRobot === undefined ? this.#robots.held : [this.#pinnedRobot]),
       execute: (command) => this.#onCommand(command),
       onLeaseLost: (robot) => {
         logger.warn({ event: "lease-lost", robot });
-        this.#robots.leaseLost(robot);
+        this.#onLeaseLost(robot);
       },
-      onOverdue: () => this.#ended.resolve(),
+      onOverdue: () => void this.#endOverdueRun(),
       poll: () => this.#poll(keeper),
     });
     this.#keeper = keeper;
     await retryFor(STARTUP_TIMEOUT_MS, () => keeper.refresh());
     await retryFor(STARTUP_TIMEOUT_MS, async () => this.#balance((await this.#store.poll()).slots));
-    this.#worker = new StartWorker(bull, (robot) => this.#handleStartRequest(robot));
     keeper.start();
+    await this.#waitForOtherHosts();
+    if (this.#closed) return;
+    this.#worker = new StartWorker(
+      bull,
+      (robot) => this.#handleStartRequest(robot),
+      pinned && (() => this.#requestPinnedRobot()),
+    );
   }
 
   /** Executes a command. Returns `false` if the robot is not running on this host. */
@@ -169,15 +209,46 @@ export class Host {
     return (this.#closed ??= this.#shutDown());
   }
 
-  #createRegistry(config: RunConfig): HostRegistry {
-    const { capacity } = this.#options;
-    const robots = typeof capacity === "number" ? capacity : capacity(config);
-    const self = {
-      id: this.#id,
-      name: this.#options.name,
-      capacity: groupCount({ ...config, robots }),
-    };
-    return new HostRegistry(this.#redis, this.#store.keys, self);
+  /**
+   * Waits until the secret is distributed. The host sends heartbeats in the meantime, so that the
+   * coordinator can wait for its hosts and they know of each other from the start.
+   */
+  async #register(): Promise<RunDescription> {
+    const { run, name, capacity: robots } = this.#options;
+    const deadlineMs = monotonicNowMs() + OPEN_TIMEOUT_MS;
+    for (;;) {
+      const description = await retryFor(STARTUP_TIMEOUT_MS, () => this.#store.describe());
+      if (description === undefined) throw new Error(`run ${run} not found`);
+      const self = { id: this.#id, name, capacity: groupCount({ ...description.config, robots }) };
+      this.#registry ??= new HostRegistry(this.#redis, this.#store.keys, self);
+      if (description.state !== "dealing") return description;
+      if (monotonicNowMs() > deadlineMs) {
+        throw new Error(`timed out waiting for run ${run} to distribute its secret`);
+      }
+      // The next round repeats a heartbeat that fails.
+      await this.#registry.announce(monotonicNowMs()).catch(() => {});
+      await sleep(RENEW_MS / 2);
+    }
+  }
+
+  /** Acquires the lease of the only robot that this host will run. */
+  async #pin(requested: RobotId | undefined): Promise<void> {
+    if (requested !== undefined && !(await this.#leases.acquire(requested, this.#id))) {
+      throw new UserError(
+        `cannot start robot ${requested} in run ${this.#options.run}: the robot name is already in use by ${await this.#holderOf(requested)}`,
+      );
+    }
+    const robot = requested ?? (await claimAnySlot(this.#store, this.#id));
+    this.#pinnedRobot = robot;
+    this.#registry!.pin(robot);
+    this.#startReasons.set(robot, reasonForTakeover(await this.#store.rosterEntry(robot)));
+  }
+
+  /** Waits for `settleMs`, unless further hosts could not lower this host's share. */
+  async #waitForOtherHosts(): Promise<void> {
+    const { settleMs = 0 } = this.#options;
+    const leftMs = Math.min(settleMs, this.#run.startedAtMs + settleMs - monotonicNowMs());
+    if (leftMs > 0) await pollUntil(leftMs, async () => this.#robots.spareCapacity <= 1, Boolean);
   }
 
   /** Starts the ticks, or moves them to another queue if this host's number has changed. */
@@ -207,32 +278,67 @@ export class Host {
     this.#keeper?.close();
     this.#relay.close();
     this.#robots.end();
-    const { held, children } = this.#robots;
+    const { children } = this.#robots;
     for (const child of children) child.stop();
     const all = Promise.all(children.map((child) => child.exited));
     await Promise.race([all, sleep(STOP_TIMEOUT_MS)]);
     for (const child of children) child.kill();
     await all;
     await Promise.all([this.#worker?.close(), this.#queue?.close(), this.#ticks?.close()]);
-    await this.#deregister(held).catch(() => {});
+    await this.#deregister().catch(() => {});
     await close(this.#redis);
-    this.#ended.resolve();
+    this.#ended.resolve(undefined);
   }
 
   /**
    * Deregisters this host and releases its leases, so that other hosts can take over its robots
    * immediately.
    */
-  async #deregister(robots: readonly RobotId[]): Promise<void> {
+  async #deregister(): Promise<void> {
+    const robots = new Set(this.#lastChildren.keys());
+    if (this.#pinnedRobot !== undefined) robots.add(this.#pinnedRobot);
+    const holders = await this.#leases.holders([...robots]);
+    const own = [...robots].filter((robot) => holders.get(robot) === this.#id);
+    const children = own.flatMap((robot) => this.#lastChildren.get(robot) ?? []);
+    await Promise.all(children.map((child) => this.#updateRoster(child, "stopped")));
+    await Promise.all(own.map((robot) => this.#leases.release(robot, this.#id)));
     await this.#registry?.deregister();
-    for (const robot of robots) await this.#leases.release(robot, this.#id);
+  }
+
+  /** Marks a run that has overrun its timeout as failed, since its coordinator has probably died. */
+  async #endOverdueRun(): Promise<void> {
+    this.#keeper?.close();
+    this.#options.logger.warn({ event: "run-overdue" });
+    const reason = `the coordinator did not end the run within ${this.#run.config.timeoutMs} ms`;
+    await this.#store.end("failed", { reason }).catch(() => {});
+    this.#ended.resolve(undefined);
+  }
+
+  #onLeaseLost(robot: RobotId): void {
+    this.#robots.leaseLost(robot);
+    if (robot !== this.#pinnedRobot) return;
+    this.#robots.end();
+    void this.#holderOf(robot).then((holder) => this.#failIfPinned(`was taken over by ${holder}`));
+  }
+
+  #failIfPinned(problem: string): void {
+    if (this.#pinnedRobot === undefined) return;
+    this.#ended.resolve(`robot ${this.#pinnedRobot} in run ${this.#options.run} ${problem}`);
+  }
+
+  async #holderOf(robot: RobotId): Promise<string> {
+    const holder = (await this.#leases.holders([robot]).catch(() => undefined))?.get(robot);
+    return holder === undefined || holder === this.#id ? "another process" : holder;
   }
 
   /** Handles a queued request to start a robot. */
   async #handleStartRequest(robot: RobotId): Promise<StartOutcome> {
+    const isPinnedElsewhere = this.#hosts.some((host) => host.robot === robot);
+    if (isPinnedElsewhere && robot !== this.#pinnedRobot) return "full";
     // After Redis has restarted from a snapshot, a job can name a robot of an earlier run.
-    const isKnown = this.#robots.recordOf(robot).generation > 0;
+    const isKnown = robot === this.#pinnedRobot || this.#lastChildren.has(robot);
     if (!isKnown && !(await this.#store.poll()).slots.includes(robot)) return "ended";
+    if (this.#pinnedRobot !== undefined && robot !== this.#pinnedRobot) return "full";
     const decision = this.#robots.request(robot);
     if (decision !== "start") return decision;
     const record = this.#robots.recordOf(robot);
@@ -273,6 +379,8 @@ export class Host {
     };
     const child = new RobotChild(settings, stderr);
     this.#robots.started(record, child);
+    this.#lastChildren.set(robot, child);
+    void child.joined.then(() => this.#options.onJoined?.(robot, generation));
     void child.exited.then((exit) => this.#exited(record, child, exit));
     logger.debug({ event: "robot-spawned", robot, generation, pid: child.pid });
     await this.#updateRoster(child, "running");
@@ -286,9 +394,9 @@ export class Host {
   ): Promise<void> {
     // A robot exits cleanly on its own only when it has detected that the run is over.
     if (exit.code === EXIT_STOPPED && record.state === "running") this.#robots.end();
-    if (exit.code === EXIT_SUPERSEDED) this.#robots.leaseLost(record.robot);
+    if (exit.code === EXIT_SUPERSEDED) this.#onLeaseLost(record.robot);
     const cause = exit.signal === null ? `exit code ${exit.code}` : `killed by ${exit.signal}`;
-    this.#exitReasons.set(
+    this.#startReasons.set(
       record.robot,
       record.state === "leaving" ? "moved to balance the hosts" : cause,
     );
@@ -303,6 +411,7 @@ export class Host {
       signal,
       uptimeMs: Math.round(uptimeMs),
     };
+    if (next === "failed" && this.#pinnedRobot !== undefined) this.#robots.end();
     const state = next === "failed" ? next : "restarting";
     if (next === "failed") this.#options.logger.error({ event: "robot-given-up", ...logFields });
     else this.#options.logger.info({ event: "robot-ended", ...logFields, delayMs: next });
@@ -311,21 +420,24 @@ export class Host {
     );
     // If Redis is unavailable, a host will restart the robot once its lease expires.
     await this.#updateRoster(child, state).catch(() => {});
-    if (next === "failed") await this.#leases.release(record.robot, this.#id).catch(() => {});
+    if (next !== "failed") return;
+    await this.#leases.release(record.robot, this.#id).catch(() => {});
+    this.#failIfPinned(`crashed too often and is not restarted (${cause})`);
   }
 
   async #poll(keeper: LeaseKeeper): Promise<void> {
     const { state, epoch, slots } = await this.#store.poll();
     if (hasEnded(state)) {
       this.#robots.end();
-      this.#ended.resolve();
+      this.#ended.resolve(undefined);
       return;
     }
     if (this.#closed) return;
     if (this.#store.hasLostData(epoch)) await this.#restoreAfterDataLoss();
     await keeper.refresh();
     await this.#balance(slots);
-    await this.#enqueueAbandonedRobots(slots);
+    if (this.#pinnedRobot === undefined) await this.#enqueueAbandonedRobots(slots);
+    else await this.#requestPinnedRobot();
   }
 
   async #restoreAfterDataLoss(): Promise<void> {
@@ -343,15 +455,35 @@ export class Host {
   }
 
   /** Computes how many robots this host should run and moves any surplus to other hosts. */
-  async #balance(robots: readonly RobotId[]): Promise<void> {
-    const hosts = await this.#registry!.announce(monotonicNowMs());
+  async #balance(slots: readonly RobotId[]): Promise<void> {
+    this.#hosts = await this.#registry!.announce(monotonicNowMs());
     this.#followTickQueue(this.#registry!.number);
-    // Use the configured robot count as a minimum, because the list in Redis may be incomplete
-    // after data loss.
-    const slots = Math.max(robots.length, groupCount(this.#run.config));
-    const share = fairShares(hosts, slots).get(this.#id) ?? 0;
+    const pinned = new Set(this.#hosts.map(({ robot }) => robot));
+    const shares = fairShares(this.#hosts, slots.filter((slot) => !pinned.has(slot)).length);
+    const share = this.#pinnedRobot === undefined ? (shares.get(this.#id) ?? 0) : 1;
     const robot = this.#robots.balance(share);
     if (robot) this.#options.logger.info({ event: "robot-leaving", robot, share });
+    if (!this.#options.addsRobot) return;
+    this.#surplusSinceMs = share > 0 ? undefined : (this.#surplusSinceMs ?? monotonicNowMs());
+    if (monotonicNowMs() - (this.#surplusSinceMs ?? Infinity) < SURPLUS_MS) return;
+    // Surplus hosts take turns, because a new robot goes to the one with the lowest number.
+    const next = this.#hosts.find(({ id, capacity }) => capacity > 0 && shares.get(id) === 0);
+    if (next?.id === this.#id) await this.#addRobot(slots);
+  }
+
+  /** Adds a robot that starts with no words, and enqueues its start job. */
+  async #addRobot(slots: readonly RobotId[]): Promise<void> {
+    const robot = unusedSlots(this.#run.config, slots).next().value;
+    const entry = { host: this.#options.name, pid: 0, generation: 0, state: "restarting" } as const;
+    if (!(await this.#store.addRobot(robot, entry))) return;
+    await this.#queue!.ensure([{ robot, reason: INITIAL_START }]);
+  }
+
+  /** Puts a start job for this host's only robot at the front of the queue, if it has no process. */
+  async #requestPinnedRobot(): Promise<void> {
+    const robot = this.#pinnedRobot!;
+    if (this.#robots.isOver || this.#robots.recordOf(robot).state !== "absent") return;
+    await this.#queue!.ensureFirst({ robot, reason: this.#startReasons.get(robot)! });
   }
 
   /**
@@ -359,8 +491,9 @@ export class Host {
    */
   async #requeue(robot: RobotId): Promise<void> {
     try {
+      if (robot === this.#pinnedRobot) return await this.#requestPinnedRobot();
       await this.#leases.release(robot, this.#id);
-      await this.#queue!.ensure([{ robot, reason: this.#exitReasons.get(robot)! }]);
+      await this.#queue!.ensure([{ robot, reason: this.#startReasons.get(robot)! }]);
     } catch (error) {
       // If Redis is unavailable, a host will restart the robot once its lease expires.
       this.#options.logger.debug({ event: "robot-requeue-failed", robot, error: String(error) });
@@ -401,6 +534,6 @@ export class Host {
 
 /** Explains why a robot that nobody holds needs a process, given its last roster entry. */
 function reasonForTakeover(entry: RosterEntry | undefined): string {
-  if (entry === undefined) return INITIAL_START;
+  if (entry === undefined || entry.generation === 0) return INITIAL_START;
   return `host ${entry.host} ${entry.state === "stopped" ? "left" : "lost"}`;
 }

@@ -4,6 +4,7 @@
  * @module
  */
 import type { RedisClient } from "../../robots/redis/client.ts";
+import type { RobotId } from "../../lib/ids.ts";
 import type { HostLoad } from "../policy/fair_share.ts";
 import { HostLiveness } from "../policy/host_liveness.ts";
 import { KEY_TTL_MS, type RunKeys } from "../../robots/redis/keys.ts";
@@ -32,12 +33,14 @@ export interface RegisteredHost extends HostLoad {
   readonly name: string;
   /** The lowest number, from 1, that no other host held when this host registered. */
   readonly number: number;
+  /** The only robot that the host runs, if it is pinned to one. Its capacity is then 0. */
+  readonly robot?: RobotId;
 }
 
 export class HostRegistry {
   readonly #redis: RedisClient;
   readonly #keys: RunKeys;
-  readonly #self: Omit<RegisteredHost, "number">;
+  #self: Omit<RegisteredHost, "number">;
   readonly #hosts = new HostLiveness(LEASE_MS);
   #beat = 0;
   #number = 0;
@@ -51,6 +54,11 @@ export class HostRegistry {
   /** This host's number as of the last heartbeat, or 0 before the first one. */
   get number(): number {
     return this.#number;
+  }
+
+  /** Announces from the next heartbeat on that this host runs only `robot`. */
+  pin(robot: RobotId): void {
+    this.#self = { ...this.#self, robot };
   }
 
   /** Sends a heartbeat and returns all live hosts, including this one, ordered by number. */

@@ -1,6 +1,5 @@
 /**
- * Renews the leases of local robots and dispatches control commands. Shared by hosts and standalone
- * robots.
+ * Renews the leases of local robots and dispatches control commands.
  *
  * @module
  */

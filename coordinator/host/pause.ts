@@ -13,8 +13,6 @@ import { signalProcess } from "../../lib/platform/signal_process.ts";
  */
 const RESUME_SCRIPT = 'read _; kill -CONT "$1"';
 
-const PAUSE_AND_RESUME_SCRIPT = 'kill -STOP "$1"; sleep "$2"; kill -CONT "$1"';
-
 /**
  * Pauses process `pid` with SIGSTOP and returns a function that resumes it. It is also resumed if
  * the calling process exits.
@@ -39,12 +37,4 @@ export function pauseUntilClosed(pid: number): () => void {
     guard.kill("SIGKILL");
     guard.stdin.destroy();
   };
-}
-
-/** Pauses this process for `forMs`. */
-export function pauseSelf(forMs: number): void {
-  const args = ["-c", PAUSE_AND_RESUME_SCRIPT, "sh", String(process.pid), String(forMs / 1000)];
-  const guard = spawn("sh", args, { stdio: "ignore", detached: true });
-  guard.on("error", () => {});
-  guard.unref();
 }

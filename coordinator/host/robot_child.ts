@@ -29,6 +29,8 @@ export class RobotChild {
   readonly pid: number;
   /** Resolves when the process exits; never rejects. */
   readonly exited: Promise<ChildExit>;
+  /** Resolves once the process has loaded the run and started its robots, which may be never. */
+  readonly joined: Promise<unknown>;
   readonly #process: ChildProcess;
   #tickPending = false;
   #pause: { readonly timer: NodeJS.Timeout; readonly end: () => void } | undefined;
@@ -44,6 +46,7 @@ export class RobotChild {
       stdio: ["ignore", "ignore", stderr, "ipc"],
     });
     this.pid = this.#process.pid ?? 0;
+    this.joined = new Promise((resolve) => this.#process.once("message", resolve));
     this.exited = new Promise((resolve) => {
       const end = (code: number | null, signal: NodeJS.Signals | null): void => {
         this.resume();

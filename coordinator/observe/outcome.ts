@@ -34,7 +34,10 @@ export function printOutcome(outcome: RunOutcome, { json, wallMs }: OutcomeOptio
     stdout.write(`${JSON.stringify(outcome.result)}\n`);
   } else {
     const color = hasColor(stdout, env);
-    const lines = outcomeLines(outcome, wallMs, glyphsOf(env));
+    const lines = [
+      ...outcomeLines(outcome, wallMs, glyphsOf(env)),
+      ...copyLines(outcome, env["HEARSAY_COMPOSE_PROJECT"]),
+    ];
     stdout.write(lines.map((line) => `${renderLine(line, color)}\n`).join(""));
   }
   for (const line of diagnostics(outcome)) stderr.write(`hearsay: ${plainText(line)}\n`);
@@ -80,6 +83,21 @@ export function outcomeLines(outcome: RunOutcome, wallMs: number, glyphs: Glyphs
     field("robots", list(robots)),
     field("health", list(health)),
     field("report", displayPath(join(directory, "report.html"))),
+  ];
+}
+
+/** Returns the command that copies the results out of a Compose project's volume, if there is one. */
+function copyLines(outcome: RunOutcome, project: string | undefined): TerminalLine[] {
+  if (project === undefined) return [];
+  const { directory, isFileRemote, result } = outcome;
+  const option = project === "hearsay" ? "" : ` -p ${project}`;
+  const heading = isFileRemote
+    ? `Copy the report here, and the secret on the machine of ${result.host}:`
+    : "Copy the results:";
+  return [
+    [],
+    [span(`   ${plainText(heading)}`, "dim")],
+    [span(`   docker compose${option} cp robot:${directory} .`)],
   ];
 }
 

@@ -8,6 +8,8 @@
 export interface HostLoad {
   /** Unique ID of the host process. */
   readonly id: string;
+  /** Hosts with lower numbers receive the remainder, so a new host displaces no robot. @default 0 */
+  readonly number?: number;
   /** Maximum number of robots that the host can run. */
   readonly capacity: number;
 }
@@ -19,7 +21,9 @@ export interface HostLoad {
  * @returns The number of robots for each host ID.
  */
 export function fairShares(hosts: readonly HostLoad[], robots: number): Map<string, number> {
-  const sorted = [...hosts].sort((a, b) => (a.id < b.id ? -1 : 1));
+  const sorted = [...hosts].sort(
+    (a, b) => (a.number ?? 0) - (b.number ?? 0) || (a.id < b.id ? -1 : 1),
+  );
   const shares = new Map(sorted.map(({ id }) => [id, 0]));
   let rest = robots;
   for (;;) {

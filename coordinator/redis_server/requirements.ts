@@ -43,7 +43,7 @@ export const CONNECTIONS = {
    */
   host: 4,
   /**
-   * BullMQ ticks use two connections per host or standalone robot, plus two more while recovering
+   * BullMQ ticks use two connections per host, plus two more while recovering
    * from a stall. Timer ticks use none.
    */
   ticks: 4,

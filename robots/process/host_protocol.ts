@@ -69,6 +69,9 @@ export type ChildCommand =
   | { readonly command: "tick" }
   | { readonly command: "stop" };
 
+/** The only message that a robot process sends to its host: its robots have started. */
+export const JOINED_MESSAGE = "joined";
+
 /** Exit code when the robot stops normally. */
 export const EXIT_STOPPED = 0;
 /**

@@ -1,7 +1,6 @@
 /**
  * Runs a group of robots, by default one, from process start to exit. The robots share the Redis
- * connections, the polling and the event batches. Hosted and standalone processes both use this
- * module.
+ * connections, the polling and the event batches.
  *
  * @module
  */

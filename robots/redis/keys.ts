@@ -50,7 +50,8 @@ export interface RunKeys {
   readonly roster: string;
   /**
    * Redis hash keyed by a host's random identity. Each value is a JSON object with the fields
-   * `number`, `name`, `capacity` and `beat` (a heartbeat counter).
+   * `number`, `name`, `capacity` and `beat` (a heartbeat counter), and `robot` if the host is
+   * pinned to one.
    */
   readonly hosts: string;
   /**
@@ -88,7 +89,6 @@ export interface RunKeys {
   ownsQueue(queue: string): boolean;
   /** BullMQ prefix of the restart queue and, except on a cluster, of the tick queues. */
   readonly bull: string;
-  ticks(process: string): string;
   /** Returns the BullMQ queue that delivers gossip ticks to the host with this number (from 1). */
   tickQueue(hostNumber: number, placement: KeyPlacement): { prefix: string; name: string };
   /**
@@ -126,7 +126,6 @@ export function runKeys(run: RunName, { isCluster } = { isCluster: false }): Run
     ownsQueue: (queue) =>
       [`{hearsay:${run}}`, `{hearsay:${run}:`].some((start) => queue.startsWith(start)),
     bull: `{hearsay:${run}}`,
-    ticks: (process) => `ticks-${process.replaceAll(/[^A-Za-z0-9_.-]/g, "-")}`,
     tickQueue(hostNumber, { hashTags }) {
       const tag = hashTags === undefined ? "" : `:${hashTags[(hostNumber - 1) % hashTags.length]}`;
       return { prefix: `{hearsay:${run}${tag}}`, name: `ticks-${hostNumber}` };

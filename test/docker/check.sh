@@ -1,9 +1,15 @@
 #!/usr/bin/env bash
-# Tests docker-compose.yml on a real engine: a first and second `up`, killed robots, an invalid
-# setting, `down`, scaling, robot groups, and the cluster and remote overrides.
-# Deletes the image and earlier results first. Takes a few minutes, mostly to build the image.
+# Tests docker-compose.yml on a real engine. Runs the sections named as arguments, by default all:
+#
+#   test/docker/check.sh supervision host_network
+#
+# Deletes earlier results. The `basics` section also deletes the image and builds it again.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
+
+SECTIONS=(basics supervision robots_only host_network scale cluster two_machines)
+# Contains every character that is special in a URL, a shell or a Compose file.
+PASSWORD=$'Zx9%41k @:/#?"\'$HOME\\'
 
 # The timeout only guards against hangs.
 compose() { timeout 900 docker compose "$@"; }
@@ -21,73 +27,172 @@ eventually() { # Retries a command until it succeeds.
   fail "timed out: $*"
 }
 hearsay() { compose exec -T robot hearsay "$@"; }
-results() { # Counts the result files that contain the secret.
-  compose exec -T robot sh -c 'cat /data/demo-*/secret.txt | grep -c "gossip is enough to reconstruct the secret."'
+redis() { compose exec -T redis redis-cli "$@"; }
+has_started() { [ "$(redis hlen hearsay:demo:roster)" = "$1" ]; }
+start_jobs() { # Prints the data of the completed start jobs.
+  redis eval "local jobs = redis.call('ZRANGE', KEYS[1] .. 'completed', 0, -1)
+    for i, id in ipairs(jobs) do jobs[i] = redis.call('HGET', KEYS[1] .. id, 'data') end
+    return jobs" 1 '{hearsay:demo}:supervision:'
 }
-has_restarted() { hearsay status demo --json | grep -Eq "\"robot\":\"$1\"[^}]*\"generation\":([2-9]|1[0-9])"; }
+has_jobs() { [ "$(start_jobs | grep -c "$2")" -ge "$1" ]; }
+count_hosts() { redis hvals hearsay:demo:roster | grep -o '"host":"[^"]*"' | sort -u | wc -l; }
+expect_winner() { grep -q "reconstructed the secret" "$log" || fail "no winner"; }
+expect_robots() { grep -Eq "robots +$1" "$log" || fail "the summary does not match: $1"; }
 win() { # Runs `up` and expects a winner. $1 names the step; further arguments go to `up`.
   step "$1"
   compose up "${@:2}" 2>&1 | tee "$log"
-  grep -q "reconstructed the secret" "$log" || fail "$1: no winner"
+  expect_winner
 }
-expect_robots() { # Checks the robot counts in the summary of the last `win`.
-  grep -Eq "robots +$1" "$log" || fail "the summary does not match: $1"
+finish() { # Waits for a detached run and expects a winner.
+  compose logs --follow coordinator | tee "$log"
+  expect_winner
+}
+copy_results() { # Runs the command that the summary printed, and checks the copy.
+  local command
+  command=$(grep -o 'docker compose .*cp robot:.* \.' "$log") || fail "no copy command"
+  $command
+  local directory=${command##*/}
+  mv "${directory% .}" "$scratch/copy"
+  grep -q "gossip is enough to reconstruct" "$scratch/copy/secret.txt" || fail "no secret in the copy"
+  [ -s "$scratch/copy/report.html" ] || fail "no report in the copy"
+  [ -n "$(find "$scratch/copy/secret.txt" -perm 600)" ] || fail "others can read the copy"
+  rm -r "$scratch/copy"
+}
+clean_up() {
+  docker ps --all --quiet --filter label=hearsay-check | xargs -r docker rm --force
+  docker compose -p hearsay-second down --volumes
+  docker compose down --volumes
+} >/dev/null 2>&1
+
+basics() {
+  docker image rm --force hearsay:0.1.0 2>/dev/null || true
+  win "first up, including the build"
+  expect_robots "10 configured.* 0 restarts"
+  copy_results
+  [ "$(compose exec -T redis id -u)" -gt 0 ] || fail "redis runs as root"
+  [ "$(compose run --rm -T --entrypoint id robot -u)" -gt 0 ] || fail "robot runs as root"
+  export HEARSAY_ROBOTS=3
+  win "second up"
+  for attempt in first second; do
+    step "$attempt run of the live service"
+    compose run --rm -T live 2>&1 | tee "$log"
+    expect_winner
+  done
+  copy_results
+  step "an invalid setting"
+  HEARSAY_LOSS=2 compose up 2>&1 | tee "$log"
+  grep -q "'--loss <rate>' value '2' .* Expected a number from 0 to 1" "$log" || fail "no validation error"
+  compose down
+  win "up after down"
 }
 
-log=$(mktemp)
-trap 'rm -f "$log"; compose down --volumes >/dev/null 2>&1' EXIT
-compose down --volumes --rmi local
-docker image rm --force hearsay:0.1.0 2>/dev/null || true
+supervision() {
+  # The partition keeps r1 to r6 apart, so the run needs every robot until it is healed.
+  echo '{"rules":[{"kind":"partition","groups":[["r1"],["r2"],["r3"],["r4"],["r5"],["r6"]]}]}' >"$scratch/plan.json"
+  chmod a+r "$scratch/plan.json"
+  export HEARSAY_COPIES=1 HEARSAY_FAULTS=$scratch/plan.json
+  step "six containers start one robot each"
+  compose up --detach --scale robot=6
+  eventually has_started 6
+  [ "$(count_hosts)" = 6 ] || fail "the robots are not spread evenly"
 
-win "first up, including the build"
-for service in robot redis; do
-  [ "$(compose exec -T "$service" id -u)" -gt 0 ] || fail "$service runs as root"
+  step "a BullMQ job restarts a killed robot process"
+  eventually hearsay kill demo r1
+  eventually has_jobs 1 '"robot":"r1","reason":"killed by SIGKILL"'
+  compose exec -T --index 2 robot sh -c 'kill -9 "$(pidof -s node)"'
+  eventually has_jobs 2 "killed by SIGKILL"
+
+  step "the other containers take over from two that were killed"
+  docker kill hearsay-robot-5 hearsay-robot-6
+  eventually has_jobs 2 '"reason":"host .* lost"'
+  start_jobs
+  hearsay status demo
+  hearsay faults demo heal
+  finish
+  expect_robots "6 configured.* 6 started"
+
+  step "an additional container adds a robot"
+  compose down
+  export HEARSAY_QUIET_MS=600000 HEARSAY_FAULTS=
+  compose up --detach --scale robot=2
+  eventually has_started 2
+  compose up --detach --scale robot=3 robot
+  eventually has_jobs 1 '"robot":"r3","reason":"initial start"'
+  [ "$(count_hosts)" = 3 ] || fail "the new robot is not in the new container"
+}
+
+robots_only() {
+  win "up without the coordinator service" --scale robot=5 redis robot
+  expect_robots "5 configured"
+  copy_results
+}
+
+host_network() {
+  step "three containers with the same host name and PID take three slots"
+  compose up --detach redis
+  local run=(docker run --init --network host --label hearsay-check --env HEARSAY_REDIS="redis://$(compose port redis 6379)")
+  for _ in 1 2 3; do "${run[@]}" --detach hearsay:0.1.0 robot demo --wait-ms 600000; done
+  "${run[@]}" hearsay:0.1.0 run --run demo --hosted 0 --robots 3 --copies 1 --timeout-ms 300000 | tee "$log"
+  expect_winner
+  expect_robots "3 configured.* 3 started.* 0 restarts"
+}
+
+scale() {
+  for count in 1 4 15; do
+    win "up with $count robot containers" --scale "robot=$count"
+    expect_robots "$count configured.* 0 restarts"
+  done
+  HEARSAY_ROBOTS_PER_PROCESS=250 HEARSAY_WAIT_FOR_ALL=1 win "250 robots per container" --scale robot=2
+  expect_robots "500 configured.* 500 started.* 500 complete"
+  HEARSAY_ROBOTS=12 HEARSAY_ROBOTS_PER_PROCESS=12 win "groups without --scale"
+  [ "$(compose ps --all --quiet robot | wc -l)" = 1 ] || fail "Compose started a container per robot"
+}
+
+cluster() {
+  export COMPOSE_FILE=docker-compose.yml:docker-compose.cluster.yml HEARSAY_REDIS_PASSWORD=$PASSWORD
+  win "up with the cluster override" --scale robot=3
+  compose exec -T --env REDISCLI_AUTH="$PASSWORD" redis redis-cli cluster info >"$log"
+  grep -q cluster_size:3 "$log" || fail "the cluster does not have three primaries"
+  win "second up on the same cluster" --scale robot=2
+}
+
+two_machines() {
+  step "the remote override requires a password"
+  # A second project stands in for the second machine. It reaches Redis through the published port.
+  HEARSAY_REDIS_BIND=$(docker network inspect bridge --format '{{(index .IPAM.Config 0).Gateway}}')
+  export HEARSAY_REDIS_BIND
+  local remote=(-f docker-compose.yml -f docker-compose.remote.yml)
+  if compose "${remote[@]}" config >"$log" 2>&1; then fail "Redis was published without a password"; fi
+  grep -q HEARSAY_REDIS_PASSWORD "$log" || fail "the error does not name the missing variable"
+
+  step "the second machine starts only robots"
+  export HEARSAY_REDIS_PASSWORD=$PASSWORD
+  HEARSAY_REDIS=redis://$HEARSAY_REDIS_BIND compose -p hearsay-second up --detach --scale robot=2 robot
+  [ "$(compose -p hearsay-second ps --all --services)" = robot ] || fail "other services were started"
+
+  step "both machines take part in a run"
+  HEARSAY_ROBOTS=4 HEARSAY_COPIES=1 compose "${remote[@]}" up --scale robot=2 2>&1 | tee "$log"
+  expect_winner
+  compose -p hearsay-second logs robot >"$log"
+  grep -q robot-joined "$log" || fail "the second machine ran no robot"
+  [ "$(compose port redis 6379)" = "$HEARSAY_REDIS_BIND:6379" ] || fail "Redis is not on the requested address"
+  redis ping | grep -q NOAUTH || fail "Redis accepts anonymous clients"
+}
+
+[ $# -gt 0 ] || set -- "${SECTIONS[@]}"
+for section in "$@"; do
+  [[ " ${SECTIONS[*]} " == *" $section "* ]] || {
+    echo "unknown section $section; choose from: ${SECTIONS[*]}" >&2
+    exit 2
+  }
 done
-win "second up"
-compose exec -T robot sh -c 'ls /data/demo-*/report.html' || fail "no report was written"
-[ "$(results)" = 2 ] || fail "each run must keep its result"
-
-step "robots killed during a run"
-HEARSAY_QUIET_MS=60000 compose up --detach
-eventually hearsay kill demo r1
-eventually has_restarted r1
-compose exec -T robot sh -c 'kill -9 $(pidof node)' || true
-compose wait coordinator || fail "no winner after the kills"
-[ "$(results)" = 3 ] || fail "a result is missing"
-
-step "an invalid setting"
-HEARSAY_LOSS=2 compose up 2>&1 | tee "$log"
-grep -q "'--loss <rate>' value '2' .* Expected a number from 0 to 1" "$log" || fail "no validation error"
-
-step "down, and up again"
-compose down
-win "up after down"
-
-for count in 1 4 15; do
-  win "up with $count robot containers" --scale "robot=$count"
-  expect_robots "$count configured"
+scratch=$(mktemp -d)
+log=$scratch/log
+trap 'clean_up; rm -r "$scratch"' EXIT
+[ "$1" = basics ] || compose build
+for section in "$@"; do
+  clean_up
+  # A subshell keeps the section's variables from affecting the next one.
+  ("$section")
 done
-
-HEARSAY_ROBOTS_PER_PROCESS=250 HEARSAY_WAIT_FOR_ALL=1 win "250 robots per container" --scale robot=2
-expect_robots "500 configured.* 500 started.* 500 complete"
-
-HEARSAY_ROBOTS=12 HEARSAY_ROBOTS_PER_PROCESS=12 win "groups without --scale"
-[ "$(compose ps --quiet robot | wc -l)" = 1 ] || fail "Compose started a container per robot"
-
-compose down
-export COMPOSE_FILE=docker-compose.yml:docker-compose.cluster.yml
-win "up with the cluster override"
-compose exec -T redis redis-cli cluster info >"$log"
-grep -q cluster_size:3 "$log" || fail "the cluster does not have three primaries"
-win "second up on the same cluster" --scale robot=4
-
-step "the remote override requires a password"
-compose down
-export COMPOSE_FILE=docker-compose.yml:docker-compose.remote.yml HEARSAY_REDIS_BIND=127.0.0.2
-if compose config >"$log" 2>&1; then fail "Redis was published without a password"; fi
-grep -q HEARSAY_REDIS_PASSWORD "$log" || fail "the error does not name the missing variable"
-export HEARSAY_REDIS_PASSWORD=whisper
-win "up with the remote override"
-[ "$(compose port redis 6379)" = 127.0.0.2:6379 ] || fail "Redis is not on the requested address"
-compose exec -T redis redis-cli ping | grep -q NOAUTH || fail "Redis accepts anonymous clients"
 step "all checks passed"

@@ -6,14 +6,19 @@ import { createHash } from "node:crypto";
 import { existsSync, readFileSync } from "node:fs";
 import { readdir, readFile } from "node:fs/promises";
 import { join } from "node:path";
+import { Redis } from "ioredis";
 import { describe, expect, it, test } from "vitest";
 import { parse } from "yaml";
 
 import { runCommand } from "../../cli/run/run.ts";
-import { tempDirectory, type Running, startHearsay } from "../support/hearsay.ts";
+import { type Finished, tempDirectory, type Running, startHearsay } from "../support/hearsay.ts";
+import { eventually } from "../support/eventually.ts";
+import { IS_LONG } from "../support/runs.ts";
 import { startRedis } from "../support/redis.ts";
 
 const ROOT = join(import.meta.dirname, "../..");
+
+type Variables = Readonly<Record<string, string>>;
 
 interface Service {
   readonly command: readonly string[];
@@ -32,19 +37,22 @@ function compose(): Compose {
   return parse(source, { merge: true }) as Compose;
 }
 
-/**
- * Expands `${NAME:-default}` and `${NAME:+alternative}` as Compose does when no variable is set.
- */
-function interpolate(text: string): string {
-  return text.replaceAll(/\$\{\w+:([-+])([^}]*)\}/g, (_, sign: string, word: string) =>
-    sign === "-" ? word : "",
-  );
+/** Expands `${NAME}`, `${NAME:-default}` and `${NAME:+alternative}` as Compose does. */
+function interpolate(text: string, variables: Variables = {}): string {
+  const expression = /\$\{(\w+)(?::([-+])([^}]*))?\}/g;
+  return text.replaceAll(expression, (_, name: string, sign?: string, word: string = "") => {
+    const value = variables[name] ?? "";
+    return sign === "+" ? value && word : value || word;
+  });
 }
 
-/** Returns the number of containers that a service inherits when no variable is set. */
-function defaultScale({ extends: base }: Service): string {
-  const { services } = parse(readFileSync(join(ROOT, base!.file), "utf8"));
-  return interpolate(services[interpolate(base!.service)].scale);
+/** Returns a service with the settings that it inherits through `extends`. */
+function resolve(service: Service, variables: Variables): Service {
+  if (service.extends === undefined) return service;
+  const { services } = parse(readFileSync(join(ROOT, service.extends.file), "utf8"), {
+    merge: true,
+  });
+  return { ...services[interpolate(service.extends.service, variables)], ...service };
 }
 
 /** Returns the environment variables that the Dockerfile sets. */
@@ -105,7 +113,10 @@ describe("docker-compose.yml", () => {
       .options.map((option) => option.long!.slice(2))
       .filter((name) => !others.includes(name));
     const variables = settings.map((name) => `HEARSAY_${name.replaceAll("-", "_").toUpperCase()}`);
-    expect(Object.keys(services.coordinator.environment!).sort()).toEqual(variables.sort());
+    variables.push("HEARSAY_REDIS_PASSWORD", "HEARSAY_COMPOSE_PROJECT");
+    for (const { environment } of [services.coordinator, services.robot]) {
+      expect(Object.keys(environment!).sort()).toEqual(variables.sort());
+    }
   });
 
   it("all Dockerfile COPY sources exist and are not excluded by .dockerignore", () => {
@@ -120,46 +131,102 @@ describe("docker-compose.yml", () => {
   });
 });
 
-test("the Compose services complete two consecutive runs with the same robots", async () => {
-  const { coordinator, robot } = compose().services;
-  const redis = await startRedis();
-  const directory = tempDirectory();
-  // Substitute local settings for the Compose network, its DNS and the volume.
-  const local = {
-    HEARSAY_REDIS: redis.url,
-    HEARSAY_ROBOTS: defaultScale(robot),
-    HEARSAY_DIR: directory,
-  };
-  const start = ({ environment, command }: Service): Running => {
-    const own = Object.entries({ ...imageEnvironment(), ...environment }).flatMap(([name, value]) =>
-      value === null ? [] : [[name, interpolate(value)] as const],
-    );
-    const env = { ...Object.fromEntries(own), ...local };
-    return startHearsay(command, { env, cwd: directory });
-  };
-  // Start the robots first, as Compose does.
-  const robots = Array.from({ length: Number(defaultScale(robot)) }, () => start(robot));
-  for (const up of [1, 2]) {
-    expect(await start(coordinator).finished, `up ${up}`).toMatchObject({ code: 0 });
-  }
-  for (const { process: child } of robots) child.kill("SIGTERM");
-  const ended = await Promise.all(robots.map(({ finished }) => finished));
-  for (const robotEnd of ended) expect(robotEnd).toMatchObject({ code: 0 });
+/** A password with every character that is special in a URL, a shell or a Compose file. */
+const PASSWORD = `Zx9%41k @:/#?"'$HOME\\`;
 
-  const results = (await readdir(directory)).sort();
-  expect(results).toEqual([expect.stringMatching(/^demo-\d{8}T/), expect.stringMatching(/^demo-/)]);
-  for (const name of results) {
-    const record = await readFile(join(directory, name, "run.json"), "utf8");
-    const { result, config } = JSON.parse(record);
-    expect(result).toMatchObject({ robots: 10, claims: 1, violations: 0 });
-    expect(result.file).toBe(join(directory, name, "secret.txt"));
-    const written = await readFile(result.file);
-    expect(createHash("sha256").update(written).digest("hex")).toBe(config.secret.sha256);
+/** Starts a Redis and returns a function that starts a service without Docker. */
+async function createProject(settings: Variables) {
+  const redis = await startRedis();
+  const admin = new Redis(redis.url);
+  await admin.config("SET", "requirepass", PASSWORD);
+  admin.disconnect();
+  const directory = tempDirectory();
+  const start = (name: "coordinator" | "robot", more: Variables = {}): Running => {
+    const variables: Variables = {
+      COMPOSE_PROJECT_NAME: "hearsay",
+      HEARSAY_REDIS_PASSWORD: PASSWORD,
+      ...settings,
+      ...more,
+    };
+    const { environment = {}, command } = resolve(compose().services[name], variables);
+    const env = Object.entries(environment).map(([variable, value]) => [
+      variable,
+      value === null ? (variables[variable] ?? "") : interpolate(value, variables),
+    ]);
+    // Substitute local settings for the Compose network, its DNS and the volume.
+    const local = {
+      HEARSAY_REDIS: `redis://127.0.0.1:${redis.port}`,
+      HEARSAY_DISCOVER: "127.0.0.1",
+      HEARSAY_DIR: directory,
+    };
+    const args = command.map((word) => interpolate(word, variables));
+    return startHearsay(args, { env: { ...Object.fromEntries(env), ...local }, cwd: directory });
+  };
+  return { directory, redis, start };
+}
+
+const finishAll = (services: readonly Running[]): Promise<Finished[]> =>
+  Promise.all(services.map(({ finished }) => finished));
+
+test("the coordinator and robot services complete a run with any password, and exit", async () => {
+  const { start } = await createProject({ HEARSAY_ROBOTS: "2" });
+  const [robot, coordinator] = await finishAll([start("robot"), start("coordinator")]);
+  expect([robot, coordinator]).toMatchObject([{ code: 0, stdout: "" }, { code: 0 }]);
+  expect(coordinator!.stdout).toMatch(/docker compose cp robot:\S+demo-\S+ \.\n/);
+});
+
+test.runIf(IS_LONG)(
+  "robot services start a coordinator if there is none, and then stop Redis",
+  async () => {
+    const { directory, redis, start } = await createProject({ HEARSAY_ROBOTS: "2" });
+    const alone = await finishAll([start("robot"), start("robot")]);
+    expect(alone).toMatchObject([{ code: 0 }, { code: 0 }]);
+    await redis.exited;
+    const summaries = alone.map(({ stdout }) => stdout).filter(Boolean);
+    expect(summaries).toEqual([expect.stringContaining("reconstructed the secret")]);
+
+    const results = (await readdir(directory)).sort();
+    expect(results).toEqual([expect.stringMatching(/^demo-\d{8}T/)]);
+    expect(summaries[0]).toContain(`docker compose cp robot:${join(directory, results[0]!)} .\n`);
+    for (const name of results) {
+      const record = await readFile(join(directory, name, "run.json"), "utf8");
+      const { result, config } = JSON.parse(record);
+      expect(result).toMatchObject({ robots: 2, claims: 1, violations: 0, restarts: 0 });
+      expect(result.file).toBe(join(directory, name, "secret.txt"));
+      const written = await readFile(result.file);
+      expect(createHash("sha256").update(written).digest("hex")).toBe(config.secret.sha256);
+    }
+  },
+);
+
+test.runIf(IS_LONG)("robot services exit if their coordinator rejects a setting", async () => {
+  const { start } = await createProject({ HEARSAY_LOSS: "2" });
+  const ends = await finishAll([start("robot"), start("robot")]);
+  expect(ends).toMatchObject([{ code: 0 }, { code: 0 }]);
+  expect(ends.map(({ stderr }) => stderr).join()).toContain("Expected a number from 0 to 1");
+});
+
+test.runIf(IS_LONG)(
+  "robot services stay for the run that replaces a dead coordinator's",
+  async () => {
+    const { start } = await createProject({ HEARSAY_ROBOTS: "1" });
+    const robot = start("robot", { HEARSAY_LOG_LEVEL: "info" });
+    const first = start("coordinator", { HEARSAY_QUIET_MS: "3600000" });
+    await eventually(() => robot.stderr().includes("robot-joined"));
+    first.process.kill("SIGKILL");
+    expect(await finishAll([start("coordinator"), robot])).toMatchObject([
+      { code: 0 },
+      { code: 0 },
+    ]);
+  },
+);
+
+test.runIf(IS_LONG)("the robot service of a second machine takes part in every run", async () => {
+  const { start } = await createProject({ HEARSAY_ROBOTS: "2" });
+  const robot = start("robot", { HEARSAY_REDIS: "redis://first-machine" });
+  for (const up of [1, 2]) {
+    expect(await start("coordinator").finished, `up ${up}`).toMatchObject({ code: 0 });
   }
-  // A slow robot may start after another has already won, so some robots may never join.
-  const slots = ended.map(({ stderr }) => [
-    ...stderr.matchAll(/"robot":"(r\d+)","generation":1}/g),
-  ]);
-  const first = slots.flatMap(([joined]) => joined?.[1] ?? []);
-  expect(first.length).toBeGreaterThan(1);
-}, 180_000);
+  robot.process.kill("SIGTERM");
+  expect(await robot.finished).toMatchObject({ code: 0, stdout: "" });
+});

@@ -1,5 +1,5 @@
 /**
- * Tests runs with several robots per process: kills, faults, takeover and standalone groups.
+ * Tests runs with several robots per process: kills, faults, takeover and `hearsay robot`.
  *
  * @module
  */
@@ -126,12 +126,12 @@ test.runIf(IS_LONG)("--wait-for-all stops counting a group while its process is 
 });
 
 test.runIf(IS_LONG)(
-  "a host takes over the group of a standalone process that was killed",
+  "a host takes over the group of a `hearsay robot` that was killed",
   async () => {
     const { target, waitForEvent, finish } = await startRun("--hosted", "0", "--wait-for-all");
-    const standalone = startHearsay(["robot", ...target, "--robot", "r15"]);
+    const robot = startHearsay(["robot", ...target, "--robot", "r15"]);
     await waitForEvent({ robot: SECOND, robotsStarted: 10 });
-    standalone.process.kill("SIGKILL");
+    robot.process.kill("SIGKILL");
     startHearsay(["host", ...target, "--robots-per-process", "10"]);
     await waitForEvent({ robot: SECOND, generation: 2, robotsStarted: 10 });
     const mismatch = await command("robot", ...target, "--robots-per-process", "3");

@@ -19,6 +19,7 @@ import {
   startHearsay,
 } from "../support/hearsay.ts";
 import { freshRun, redisUrl } from "../support/redis.ts";
+import { makeRun, r1 } from "../cli/fixture.ts";
 import { hearsayInProcess } from "../cli/in_process.ts";
 import { IS_LONG } from "../support/runs.ts";
 
@@ -44,10 +45,10 @@ async function startRun(...more: string[]) {
   await whenReady(redis, BOUNDED_MS);
   const store = new RunStore(redis, run);
   await eventually(async () => (await store.describe())?.state === "running");
-  const startHost = (name: string, robots: number, env = {}) => {
+  const startHost = (name: string, robots: number, env = {}, ...flags: string[]) => {
     const dir = tempDirectory();
     const where = ["--host-name", name, "--robots", `${robots}`, "--redis", redisUrl, "--dir", dir];
-    return { dir, ...startHearsay(["host", run, ...where], { env }) };
+    return { dir, ...startHearsay(["host", run, ...where, ...flags], { env }) };
   };
   /** Lists the robots running on a host. */
   const robotsOn = async (host: string): Promise<RobotId[]> =>
@@ -66,7 +67,6 @@ test("another host takes over a paused host's robots, and the old robot processe
     on: robotsOn,
   } = await startRun("--hosted", "0", "--robots", "4");
   const [earth, mars] = [startHost("earth", 4), startHost("mars", 4)];
-  // The first host starts all robots and then moves half of them to the second host.
   await eventually(
     async () => (await robotsOn("earth")).length === 2 && (await robotsOn("mars")).length === 2,
   );
@@ -145,3 +145,44 @@ test("a run finishes on the remaining host after the coordinator is killed", asy
   expect(state).toBe("won");
   expect((await readFile(join(venus.dir, run, "secret.txt"))).length).toBe(config.secret.bytes);
 });
+
+test("with --add-robot, a host that would stand by adds a robot to the run", async () => {
+  const { store, startHost, on: robotsOn } = await startRun("--hosted", "1", "--robots", "1");
+  await eventually(async () => (await store.roster()).size === 1);
+  startHost("extra", 4, {}, "--add-robot");
+  await eventually(async () => (await robotsOn("extra")).length > 0);
+  expect(await robotsOn("extra")).toEqual(["r2"]);
+  expect((await store.rosterEntry(r1))?.generation).toBe(1);
+});
+
+test.runIf(IS_LONG)("hosts that wait for a run start with equal shares", async () => {
+  const run = freshRun();
+  const location = ["--redis", redisUrl, "--dir", tempDirectory()];
+  const hosts = [1, 2, 3].map(() => startHearsay(["host", run, "--again", ...location]));
+  await eventually(() => hosts.every(({ stderr }) => stderr().includes("host-waiting")));
+  const args = ["--run", run, "--hosted", "0", "--robots", "6", "--wait-for-all", "--json"];
+  const done = await startHearsay(["run", ...args, ...location]).finished;
+  expect(resultOf(done)).toMatchObject({ restarts: 0, robotsComplete: 6 });
+  expect(hosts.map(({ stderr }) => stderr().match(/robot-joined/g)?.length)).toEqual([2, 2, 2]);
+});
+
+test.runIf(IS_LONG)(
+  "a host ends a run that overruns its timeout without a coordinator",
+  async () => {
+    const { run, store } = await makeRun({ config: { timeoutMs: 1, quietMs: 3_600_000 } });
+    const host = startHearsay([
+      "host",
+      run,
+      "--again",
+      "--redis",
+      redisUrl,
+      "--dir",
+      tempDirectory(),
+    ]);
+    await eventually(() => host.stderr().includes("the run has ended"));
+    expect(await store.runFields()).toMatchObject({
+      state: "failed",
+      reason: "the coordinator did not end the run within 1 ms",
+    });
+  },
+);

@@ -1,15 +1,18 @@
-/** Tests `hearsay robot` by starting it in child processes, as docker-compose.yml does. */
+/** Tests `hearsay robot` by starting it in child processes. */
+import { spawnSync } from "node:child_process";
 import { once } from "node:events";
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
-import { describe, expect, test } from "vitest";
+import { Queue } from "bullmq";
+import { describe, expect, onTestFinished, test } from "vitest";
 
 import { scanEntries } from "../../../robots/redis/scan_stream.ts";
-import { RENEW_MS } from "../../../coordinator/host/leases.ts";
 import { entryTimeMs } from "../../../robots/redis/redis_clock.ts";
 import type { RunStore } from "../../../robots/redis/run_store.ts";
 import type { RosterEntry } from "../../../robots/redis/run_config.ts";
-import type { RobotId } from "../../../lib/ids.ts";
+import { StartQueue } from "../../../coordinator/bullmq/start_queue.ts";
+import { type RobotId, robotId } from "../../../lib/ids.ts";
+import { makeLogger } from "../../../lib/platform/logger.ts";
 import { decodeEvent, type HearsayEvent } from "../../../lib/events.ts";
 import { eventually } from "../../support/eventually.ts";
 import { tempDirectory, hearsay, type Running, startHearsay } from "../../support/hearsay.ts";
@@ -22,6 +25,10 @@ import { IS_LONG } from "../../support/runs.ts";
  * before it can win.
  */
 const LONG_QUIET_PERIOD = { quietMs: 3_600_000 };
+
+/** Arguments for `unshare` that run a command as PID 1 of a new namespace, as in a container. */
+const UNSHARE = ["--map-root-user", "--pid", "--kill-child"];
+const CAN_UNSHARE = spawnSync("unshare", [...UNSHARE, "true"]).status === 0;
 
 function startRobot(run: string, ...more: string[]): Running {
   const url = more.includes("--redis") ? [] : ["--redis", redisUrl];
@@ -40,14 +47,19 @@ async function eventsOf({ redis, keys }: RunStore): Promise<HearsayEvent[]> {
   return events;
 }
 
-/** Waits until `robot` has started in the given process. */
-async function waitForStart(store: RunStore, robot: RobotId, { pid }: Running): Promise<void> {
-  await eventually(async () => {
-    const started = (await eventsOf(store)).some(
-      (event) => event.kind === "started" && event.robot === robot,
-    );
-    return started && (await rosterOf(store, robot))?.pid === pid;
-  });
+/** Waits until the command has started `robot`, and the robot has reported it. */
+async function waitForStart(store: RunStore, robot: RobotId, running: Running): Promise<void> {
+  await eventually(() => running.stderr().includes(`"robot-joined","robot":"${robot}"`));
+  await eventually(async () =>
+    (await eventsOf(store)).some((event) => event.kind === "started" && event.robot === robot),
+  );
+}
+
+/** Lists the completed start jobs as `robot: reason`. */
+async function startJobs({ keys, redis }: RunStore): Promise<string[]> {
+  const queue = new Queue("supervision", { prefix: keys.bull, connection: redis });
+  onTestFinished(() => queue.close());
+  return (await queue.getCompleted()).map(({ data }) => `${data.robot}: ${data.reason}`).sort();
 }
 
 async function killHard({ process: child }: Running): Promise<void> {
@@ -56,7 +68,7 @@ async function killHard({ process: child }: Running): Promise<void> {
   await exited;
 }
 
-test("standalone robots reconstruct the secret and exit when the run ends", async () => {
+test("single robots reconstruct the secret and exit when the run ends", async () => {
   const { run, store } = await makeRun({ robots: 2 });
   const dir = tempDirectory();
   const robots = [1, 2].map(() => startHearsay(["robot", run, "--dir", dir, "--redis", redisUrl]));
@@ -68,12 +80,12 @@ test("standalone robots reconstruct the secret and exit when the run ends", asyn
   expect((await rosterOf(store, r2))?.state).toBe("stopped");
 });
 
-test("creates no BullMQ keys when gossip is scheduled by a local timer", async () => {
+test("creates no tick queue when gossip is scheduled by a local timer", async () => {
   const { run, store } = await makeRun({ robots: 1, config: { ticks: "timer", gossipMs: 2 } });
   const { code } = await startRobot(run).finished;
   expect(code).toBe(0);
   expect((await store.describe())?.state).toBe("won");
-  expect(await store.redis.keys(`${store.keys.bull}:*`)).toEqual([]);
+  expect(await store.redis.keys(`${store.keys.bull}:ticks*`)).toEqual([]);
 });
 
 test("exits cleanly and releases its lease on SIGTERM", async () => {
@@ -97,7 +109,7 @@ test("a new process inherits a killed robot's name and share of the secret", asy
   await waitForStart(store, r1, second);
   expect(await rosterOf(store, r1)).toEqual({
     host: "box",
-    pid: second.pid,
+    pid: expect.any(Number),
     generation: 2,
     state: "running",
   });
@@ -142,7 +154,7 @@ test.runIf(IS_LONG)("joins as an extra robot when all slots are taken", async ()
   expect((await store.shares([r2])).get(r2)).toBeUndefined();
 });
 
-test("exits immediately when another process takes over the robot's lease", async () => {
+test("exits with an error when another process takes over the robot's lease", async () => {
   const { run, store } = await makeRun({ config: LONG_QUIET_PERIOD });
   const robot = startRobot(run);
   await waitForStart(store, r1, robot);
@@ -154,31 +166,49 @@ test("exits immediately when another process takes over the robot's lease", asyn
   expect(await rosterOf(store, r1)).toMatchObject({ state: "running" });
 });
 
-test("hearsay kill terminates only the targeted robot", async () => {
-  const { run, store } = await makeRun({ robots: 2, config: LONG_QUIET_PERIOD });
-  const [first, second] = [startRobot(run, "--robot", "r1"), startRobot(run, "--robot", "r2")];
-  await Promise.all([waitForStart(store, r1, first), waitForStart(store, r2, second)]);
-  const { code, stdout, stderr } = await command("kill", run, "r1");
-  expect(stderr).toBe("");
-  expect(stdout).toMatch(
-    new RegExp(`^killed r1 \\(process ${first.pid} on .+, generation 1\\); not restarted\n$`),
-  );
-  expect(code).toBe(0);
-  await first.finished;
-  expect(first.process.signalCode).toBe("SIGKILL");
-  const killedMs = Date.now();
-  const isLaterTick = ({ robot, kind, atMs }: HearsayEvent): boolean =>
-    robot === "r2" && kind === "ticked" && (atMs ?? 0) > killedMs + RENEW_MS;
-  await eventually(async () => (await eventsOf(store)).some(isLaterTick));
+test("a BullMQ job restarts a killed robot on its own host, ahead of jobs that nobody accepts", async () => {
+  const { run, store } = await makeRun({ robots: 8, config: LONG_QUIET_PERIOD });
+  const queue = new StartQueue({ prefix: store.keys.bull, redisUrl, logger: makeLogger("silent") });
+  onTestFinished(() => queue.close());
+  await queue.ensure((await store.slots()).map((robot) => ({ robot, reason: "initial start" })));
+  const r8 = robotId("r8");
+  const [any, last] = [startRobot(run), startRobot(run, "--robot", r8, "--host-name", "last")];
+  await Promise.all([waitForStart(store, r1, any), waitForStart(store, r8, last)]);
+  expect(await command("kill", run, r8)).toMatchObject({ code: 0, stderr: "" });
+  await eventually(async () => (await startJobs(store)).length === 3);
+  expect(await startJobs(store)).toEqual([
+    "r1: initial start",
+    "r8: initial start",
+    "r8: killed by SIGKILL",
+  ]);
+  expect(await rosterOf(store, r8)).toMatchObject({ host: "last", generation: 2 });
+  expect(await rosterOf(store, r1)).toMatchObject({ generation: 1 });
 });
 
-test("quarantines the message and exits with code 70 when a message violates an invariant", async () => {
-  const { run, store, leases } = await makeRun({ config: LONG_QUIET_PERIOD });
+test.runIf(CAN_UNSHARE)("robots with the same host name and PID take different slots", async () => {
+  const { run, store } = await makeRun({ robots: 2, config: LONG_QUIET_PERIOD });
+  const args = [
+    "robot",
+    run,
+    "--host-name",
+    "clone",
+    "--dir",
+    tempDirectory(),
+    "--redis",
+    redisUrl,
+  ];
+  for (const robot of [r1, r2]) {
+    await waitForStart(store, robot, startHearsay(args, { launcher: ["unshare", ...UNSHARE] }));
+  }
+  expect(await startJobs(store)).toEqual(["r1: initial start", "r2: initial start"]);
+});
+
+test("quarantines the message and restarts the robot when a message violates an invariant", async () => {
+  const { run, store } = await makeRun({ config: LONG_QUIET_PERIOD });
   const robot = startRobot(run, "--robot", "r1");
   await waitForStart(store, r1, robot);
   await addToInbox(store, r1, [message(r2, [{ index: 0, value: Buffer.from("forged ") }])]);
-  expect((await robot.finished).code).toBe(70);
-  expect((await leases.holders([r1])).get(r1)).toBeUndefined();
+  await eventually(async () => (await startJobs(store)).includes("r1: exit code 70"));
   const { stdout } = await command("inspect", run, "--stream", "events");
   expect(stdout).toMatch(/invariant-violated .*word 0 known "one " given "forged " by r2-1-7/);
   const evidence = await command("inspect", run, "--stream", "quarantine");
@@ -248,7 +278,7 @@ test("restores the robot's state in Redis after Redis loses its data", async () 
   const robot = startRobot(run, "--redis", url);
   await waitForStart(store, r1, robot);
   await store.redis.flushall();
-  await eventually(async () => (await rosterOf(store, r1))?.pid === robot.pid);
+  await eventually(async () => (await rosterOf(store, r1))?.state === "running");
   await eventually(async () => (await leases.holders([r1])).get(r1) !== undefined);
   await eventually(async () => (await store.shares([r1])).get(r1) !== undefined);
   await eventually(async () => (await store.redis.hget(store.keys.generations, "r1")) === "6");

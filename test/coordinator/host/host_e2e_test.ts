@@ -50,7 +50,7 @@ test("keeps a killed robot's lease and restarts the robot on a resume command", 
     "r2: initial start",
     "r2: killed by SIGKILL",
   ]);
-  expect(await store.redis.exists(`${store.keys.bull}:ticks-1:repeat`)).toBe(1);
+  await eventually(async () => (await store.redis.exists(`${store.keys.bull}:ticks-1:id`)) === 1);
   await host.close();
   expect([...(await leases.holders([r1, r2])).values()]).toEqual([undefined, undefined]);
 });

@@ -9,16 +9,12 @@ import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { pauseUntilClosed } from "../../../coordinator/host/pause.ts";
 import { eventually } from "../../support/eventually.ts";
-import { gatedSleep } from "../../support/gated_sleep.ts";
 
 const linux = process.platform === "linux";
 const PAUSE = join(import.meta.dirname, "../../../coordinator/host/pause.ts");
 
-function start(code: string, env: Record<string, string> = {}) {
-  const child = spawn(process.execPath, ["--input-type=module", "-e", code], {
-    stdio: "ignore",
-    env: { ...process.env, ...env },
-  });
+function start(code: string) {
+  const child = spawn(process.execPath, ["--input-type=module", "-e", code], { stdio: "ignore" });
   onTestFinished(() => void child.kill("SIGKILL"));
   return { child, pid: child.pid! };
 }
@@ -67,18 +63,4 @@ test.runIf(linux)("resumes a process if the process that paused it is killed", a
   pausingProcess.child.kill("SIGKILL");
   await eventually(async () => !(await isStopped(victim.pid)));
   expect(await stateOf(victim.pid)).not.toBe("");
-});
-
-test.runIf(linux)("pauseSelf() resumes the process after the given time", async () => {
-  const sleep = gatedSleep();
-  const { pid } = start(
-    `import { pauseSelf } from ${JSON.stringify(PAUSE)};
-     pauseSelf(300);
-     setInterval(() => {}, 1000);`,
-    sleep.env,
-  );
-  await eventually(() => isStopped(pid));
-  sleep.open();
-  await eventually(async () => !(await isStopped(pid)));
-  expect(await stateOf(pid)).not.toBe("");
 });

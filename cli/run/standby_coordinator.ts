@@ -1,0 +1,133 @@
+/**
+ * Implements `hearsay host --coordinate`: if no coordinator appears, the waiting hosts elect one of
+ * them to start it. Docker Compose needs this when it is asked for only `redis` and `robot`.
+ *
+ * @module
+ */
+import { type ChildProcess, spawn } from "node:child_process";
+import { join } from "node:path";
+import { Leases, newHolder, RENEW_MS } from "../../coordinator/host/leases.ts";
+import { robotId } from "../../lib/ids.ts";
+import { sleep } from "../../lib/platform/deadline.ts";
+import { PACKAGE_ROOT } from "../../lib/platform/paths.ts";
+import { close, connect } from "../../robots/redis/connect.ts";
+import type { RunStore } from "../../robots/redis/run_store.ts";
+import { COORDINATOR } from "./name_lease.ts";
+
+/**
+ * How long a coordinator has to appear after the last host did. Compose starts it right after the
+ * last host, and both take about equally long to load, even on a busy machine.
+ */
+export const STANDBY_DELAY_MS = 5000;
+
+/** How long Redis must be without other clients before it is stopped. */
+export const REDIS_IDLE_MS = 10_000;
+
+/** Name of the lease that each arriving host overwrites. The election starts when it expires. */
+const ARRIVAL = robotId("host-arrival");
+
+/** Name of the lease that the elected host holds while its coordinator runs. */
+const STANDBY = robotId("standby-coordinator");
+
+/**
+ * Replaces the holder of that lease when the coordinator has exited. A lease that merely expired
+ * proves nothing, because the elected host may only be slow.
+ */
+const EXITED = "exited";
+
+export class StandbyCoordinator {
+  readonly #holder: string;
+  readonly #env: NodeJS.ProcessEnv;
+  #hasArrived = false;
+  #hasExited = false;
+  #isStopped = false;
+  #child: ChildProcess | undefined;
+  #exited: Promise<void> | undefined;
+
+  constructor({ hostName, dir }: { readonly hostName: string; readonly dir: string }) {
+    this.#holder = newHolder(hostName);
+    this.#env = { ...process.env, HEARSAY_DIR: dir, HEARSAY_HOST_NAME: hostName };
+  }
+
+  /**
+   * Takes part in the election. Call it repeatedly while the run is not active.
+   *
+   * @returns `false` if the elected coordinator has exited without starting a run.
+   */
+  async poll(store: RunStore, redisUrl: string): Promise<boolean> {
+    const leases = new Leases(store.redis, store.keys);
+    if (!this.#hasArrived) {
+      await store.redis.set(store.keys.lease(ARRIVAL), this.#holder, "PX", STANDBY_DELAY_MS);
+      await leases.release(STANDBY, EXITED);
+      this.#hasArrived = true;
+    }
+    const holders = await leases.holders([COORDINATOR, ARRIVAL, STANDBY]);
+    if (holders.get(COORDINATOR) !== undefined || holders.get(ARRIVAL) !== undefined) return true;
+    if (this.wasElected) return !this.#hasExited;
+    if (holders.get(STANDBY) === EXITED) return false;
+    if (await leases.acquire(STANDBY, this.#holder)) this.#exited = this.#run(store, redisUrl);
+    return true;
+  }
+
+  /** Interrupts the coordinator, if this host started one. */
+  stop(): void {
+    this.#isStopped = true;
+    this.#child?.kill("SIGTERM");
+  }
+
+  /** Waits until the coordinator, if this host started one, has printed its summary and exited. */
+  async close(): Promise<void> {
+    await this.#exited;
+  }
+
+  /** Whether this host was elected and has started a coordinator. */
+  get wasElected(): boolean {
+    return this.#exited !== undefined;
+  }
+
+  /**
+   * Stops Redis once nobody has used it for `REDIS_IDLE_MS`. `docker compose up` returns only when
+   * every service named on its command line has exited.
+   *
+   * @returns `true` if another run is starting instead, which needs this host.
+   */
+  async stopIdleRedis({ redis, keys }: RunStore): Promise<boolean> {
+    if (redis.isCluster || this.#isStopped) return false;
+    process.stderr.write(`Redis stops after ${REDIS_IDLE_MS / 1000} s without a client.\n`);
+    let [connectionsBefore, usedAtMs] = ["", performance.now()];
+    while (!this.#isStopped) {
+      const holders = await new Leases(redis, keys).holders([COORDINATOR, ARRIVAL]);
+      if (holders.values().some((holder) => holder !== undefined)) return true;
+      const info = await redis.info();
+      const connections = /^total_connections_received:(\d+)/m.exec(info)?.[1] ?? "";
+      const isAlone = /^connected_clients:1\b/m.test(info);
+      if (!isAlone || connections !== connectionsBefore) usedAtMs = performance.now();
+      connectionsBefore = connections;
+      if (performance.now() - usedAtMs >= REDIS_IDLE_MS) {
+        // Redis closes the connection instead of replying.
+        await redis.shutdown().catch(() => {});
+        break;
+      }
+      await sleep(RENEW_MS);
+    }
+    return false;
+  }
+
+  async #run({ run, keys }: RunStore, redisUrl: string): Promise<void> {
+    const args = [join(PACKAGE_ROOT, "bin/hearsay.mjs"), "run", "--run", run, "--again"];
+    const child = spawn(process.execPath, [...args, "--hosted", "0", "--no-live"], {
+      env: { ...this.#env, HEARSAY_REDIS: redisUrl },
+      stdio: ["ignore", "inherit", "inherit"],
+    });
+    this.#child = child;
+    const redis = connect(redisUrl, { role: "commands", name: "hearsay-standby" });
+    const leases = new Leases(redis, keys);
+    const own = new Map([[STANDBY, this.#holder]]);
+    const renewal = setInterval(() => void leases.renew(own).catch(() => {}), RENEW_MS);
+    await new Promise((resolve) => child.once("exit", resolve).once("error", resolve));
+    clearInterval(renewal);
+    await redis.set(keys.lease(STANDBY), EXITED, "PX", 2 * STANDBY_DELAY_MS).catch(() => {});
+    this.#hasExited = true;
+    await close(redis);
+  }
+}
