@@ -6,9 +6,9 @@ import { EventReader } from "../../robots/redis/event_stream.ts";
 import { sleep } from "../../lib/platform/deadline.ts";
 import { makeRun, openStore } from "../cli/fixture.ts";
 import { eventually } from "../support/eventually.ts";
-import { startHearsay, tempDirectory } from "../support/hearsay.ts";
-import { redisUrl } from "../support/redis.ts";
-import { cases } from "../support/runs.ts";
+import { onSharedRedis, startHearsay, tempDirectory } from "../support/hearsay.ts";
+import { freshRun, redisUrl } from "../support/redis.ts";
+import { cases, IS_LONG } from "../support/runs.ts";
 
 test.for(cases(["bullmq"] as const, ["timer"] as const))(
   "with %s ticks, robots stay paused through data loss, and then report the words they know",
@@ -37,5 +37,22 @@ test.for(cases(["bullmq"] as const, ["timer"] as const))(
     await Promise.all(robots.map(({ finished }) => finished));
     expect(await read("written")).toHaveLength(1);
     expect([bitsOf("r1"), bitsOf("r2")]).toEqual([0xff, 0xff]);
+  },
+);
+
+test.runIf(IS_LONG)(
+  "the timeout of a run with --control counts from the start command",
+  async () => {
+    const location = onSharedRedis(freshRun(), tempDirectory());
+    const run = startHearsay(["run", ...location, "--robots=1", "--control", "--timeout-ms=500"]);
+    await eventually(() => run.stdout().includes("paused: open"));
+    await sleep(1500);
+    expect(run.stdout()).not.toContain("the run failed");
+    await fetch(`${/live at (\S+)/.exec(run.stdout())![1]}commands`, {
+      method: "POST",
+      headers: { "Content-Type": "application/json" },
+      body: JSON.stringify({ kind: "start" }),
+    });
+    expect((await run.finished).stderr).toContain("no winner within 500 ms");
   },
 );
