@@ -117,8 +117,9 @@ function tickAge(ageMs: number | null, ended: boolean): Cell {
   return ageMs > LATE_THRESHOLD_MS && !ended ? { text, style: "red" } : text;
 }
 
-function stateText({ state, startedAtMs, reason }: RunStatus): string {
+function stateText({ state, isPaused, startedAtMs, reason }: RunStatus): string {
   if (state === "dealing") return "distributing shares";
+  if (isPaused) return "paused until you press Start on its page";
   const since = `started ${formatSeconds(monotonicNowMs() - startedAtMs)} ago`;
   return `${state}${reason === null ? "" : ` (${printable(reason)})`}, ${since}`;
 }

@@ -54,6 +54,8 @@ export interface RobotStatus {
 export interface RunStatus {
   readonly run: string;
   readonly state: RunState;
+  /** Whether the run waits for the Start button of its page. */
+  readonly isPaused: boolean;
   readonly startedAtMs: number;
   readonly config: RunConfig;
   readonly reason: string | null;
@@ -101,6 +103,7 @@ export async function takeSnapshot({ store, description }: OpenRun): Promise<Run
   return {
     run: store.run,
     state,
+    isPaused: description.isPaused === true && !hasEnded(state),
     startedAtMs,
     config,
     reason: fields["reason"] ?? null,

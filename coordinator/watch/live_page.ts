@@ -32,9 +32,11 @@ main:has(#pause:not([hidden])) :is(.transport, #axis, .legend, #redis + section)
 #warnings p { margin: 0.25rem 0; overflow-wrap: anywhere; }
 #secret h2 { margin: 0.5rem 0 0.25rem; color: var(--soft); font-size: 0.875rem; font-weight: 400; }
 #secret-words { max-height: 18rem; margin: 0; overflow-y: auto; overflow-wrap: anywhere; }
+@media (min-width: 56rem) { #secret-words { max-height: 7.5rem; } }
+#secret-words.masked { line-height: 1.25; }
 #secret-words span { border-radius: 3px; background: var(--empty); color: transparent; user-select: none; unicode-bidi: isolate; }
 #secret-words .known { background: none; color: inherit; user-select: auto; transition: all 0.2s; }
-#secret-words.masked span { display: inline-block; width: 1.5em; height: 0.9em; }
+#secret-words.masked span { display: inline-block; width: 0.75em; height: 0.75em; }
 #secret-words.masked .known { background: var(--know); }
 @media (prefers-reduced-motion) { #secret-words .known { transition: none; transition-delay: 0s !important; } }
 .beside > #redis, .beside > #redis + section { grid-column: 1 / -1; }

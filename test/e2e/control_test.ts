@@ -40,6 +40,8 @@ it("the web page can partition the network, kill and restart robots, and set the
     await waitForText("#status", "Paused");
     await waitForText("#secret-title", "The secret, as r1 knows it: 1 of 4 words · hidden");
     expect(run.stderr()).toMatch(/paused: open http\S+, set faults if you like, and press Start/);
+    const status = await hearsayInProcess(["status", "control", ...at.slice(2)]);
+    expect(status.stdout).toContain("paused until you press Start");
 
     // A double click must add only one partition. Click twice in one task, so that the button cannot
     // change to "Heal partition" in between.

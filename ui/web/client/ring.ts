@@ -160,7 +160,7 @@ function drawNames(
   layout: RingLayout,
   { context, color }: Surface,
 ): void {
-  const fontScale = metadata.groupSizes === undefined ? 0.62 : 0.26;
+  const fontScale = metadata.groupSizes === undefined ? 0.62 : 0.4;
   context.font = `600 ${Math.round(layout.radius * fontScale)}px system-ui, sans-serif`;
   context.textAlign = "center";
   context.textBaseline = "middle";
@@ -168,7 +168,13 @@ function drawNames(
     const outline = INACTIVE_OUTLINES.find(([condition]) => condition === state.condition)?.[1];
     const isDark = state.known * 2 > robots.total;
     context.fillStyle = color(outline ?? (isDark ? "on-know" : "ink"));
-    context.fillText(metadata.nodes[robot]!, layout.x[robot]!, layout.y[robot]! + 1);
+    // The name of a group, such as r1-r5000, takes two lines.
+    const name = metadata.nodes[robot]!;
+    const lines = metadata.groupSizes === undefined ? [name] : name.split(/(?<=-)/);
+    for (const [i, line] of lines.entries()) {
+      const offset = (i - (lines.length - 1) / 2) * layout.radius * fontScale * 1.2;
+      context.fillText(line, layout.x[robot]!, layout.y[robot]! + offset + 1);
+    }
   }
   context.textAlign = "start";
 }
