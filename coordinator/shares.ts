@@ -32,7 +32,7 @@ export function splitSecret({ secret, chunkBytes }: RunOptions): Uint8Array[] {
 
 /**
  * Distributes `words` among the run's initial robots and encodes each robot's share for storage in
- * Redis.
+ * Redis. A robot that gets no words has no share, which is most robots in a large run.
  */
 export function createShares(
   words: readonly Uint8Array[],
@@ -40,9 +40,10 @@ export function createShares(
 ): Map<RobotId, Uint8Array> {
   const assignments = distributeShares(words.length, robots, copies, seededRandom(`${seed}:deal`));
   return new Map(
-    assignments.map((indexes, i) => {
+    assignments.flatMap((indexes, i) => {
+      if (indexes.length === 0) return [];
       const share = indexes.map((index) => ({ index, value: words[index]! }));
-      return [robotName(i), encodeUpdate(share)];
+      return [[robotName(i), encodeUpdate(share)] as const];
     }),
   );
 }

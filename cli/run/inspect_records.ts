@@ -40,7 +40,7 @@ export function quarantineRecord(entry: StreamEntry) {
 }
 
 /**
- * Decodes an inbox entry. The `from`, `kinds` and `ids` fields are set by the sender and are not
+ * Decodes an inbox entry. The `from`, `text`, `kinds` and `ids` fields are set by the sender and are not
  * validated.
  */
 export function inboxRecord(robot: string, entry: StreamEntry, codec: SecretCodec) {
@@ -48,6 +48,7 @@ export function inboxRecord(robot: string, entry: StreamEntry, codec: SecretCode
     ...headOf("inbox", entry, robot),
     from: textOf(entry, "from"),
     ...(entry.fields.has("to") && { to: textOf(entry, "to") }),
+    ...(entry.fields.has("text") && { text: textOf(entry, "text") }),
     kinds: textOf(entry, "kinds"),
     ids: textOf(entry, "ids"),
     messages: messagesOf(entry, codec),

@@ -27,8 +27,9 @@ export function describeRecord(record: StreamRecord): string[] {
     const details = `entry ${id}, source ${printable(record.source)}, ${evidence.length} bytes`;
     return [`${head}  ${printable(record.reason)}  (${details})`, ...dump(record.evidence)];
   }
-  const { from, to, kinds, ids, messages } = record;
-  const details = Object.entries({ from, ...(to !== undefined && { to }), kinds, ids }).map(
+  const { from, to, text, kinds, ids, messages } = record;
+  const fields = to === undefined ? { from, ...(text && { text }), kinds, ids } : { from, to };
+  const details = Object.entries(fields).map(
     ([name, value]) => `${name} ${printable(value) || "-"}`,
   );
   const lines = messages.flatMap(describeMessage).map((line) => `    ${line}`);

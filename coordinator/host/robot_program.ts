@@ -14,7 +14,7 @@ import { RobotBundle } from "./robot_bundle.ts";
  * another 5 MB out of 28 MB, but would make startup a third slower. Old space is not limited,
  * because the secret may be large.
  */
-const ROBOTS_PER_SEMI_SPACE_MB = 625;
+const ROBOTS_PER_SEMI_SPACE_MB = 2500;
 
 /**
  * V8 lets a busy heap grow to four times its live size between collections, which would double the

@@ -7,7 +7,7 @@
 import { isRobotId, type RobotId } from "../../lib/ids.ts";
 import { describeRule } from "../../lib/faults/describe.ts";
 import { LifecycleFaults } from "../../lib/faults/lifecycle_faults.ts";
-import { type FaultPlan, NO_FAULTS } from "../../lib/faults/plan.ts";
+import { type FaultPlan, isProcessRule, isStoreRule, NO_FAULTS } from "../../lib/faults/plan.ts";
 import {
   type ProcessFault,
   type RuleSchedule,
@@ -60,7 +60,7 @@ export class FaultNemesis {
   readonly #options: FaultNemesisOptions;
   #version: string | undefined;
   #plan: FaultPlan = NO_FAULTS;
-  #robots: readonly RobotId[];
+  #robots: readonly RobotId[] = [];
   #schedules: readonly RuleSchedule[] = [];
   #loops: LifecycleFaults | undefined;
   /** Index of the crash-loop rule that fired most recently. */
@@ -80,7 +80,6 @@ export class FaultNemesis {
 
   constructor(options: FaultNemesisOptions) {
     this.#options = options;
-    this.#robots = slotNames(options.config.robots);
   }
 
   /** Number of times fault injection deleted the Redis key that records the winner. */
@@ -106,6 +105,7 @@ export class FaultNemesis {
     if (kind !== (isGroup ? "started" : "restarted")) return;
     if (generation <= (this.#generations.get(robot) ?? 0)) return;
     this.#generations.set(robot, generation);
+    if (this.#loops === undefined) return;
     const members = new Set(membersOf(robot));
     const isCurrent = (): boolean => this.#generations.get(robot) === generation;
     for (const [slot, member] of this.#robots.entries()) {
@@ -161,9 +161,10 @@ export class FaultNemesis {
 
   async #activate(plan: FaultPlan): Promise<void> {
     const { store, config } = this.#options;
-    const robots = await store.robots();
+    // Listing every robot is costly in a large run, and message rules are not applied here.
+    const isNeeded = plan.rules.some((rule) => isProcessRule(rule) || isStoreRule(rule));
+    this.#robots = isNeeded ? robotsInOrder(slotNames(config.robots), await store.robots()) : [];
     this.#plan = plan;
-    this.#robots = robotsInOrder(slotNames(config.robots), robots);
     this.#schedules = schedulesOf(plan, config.seed, this.#robots);
     this.#loops = undefined;
     if (plan.rules.some(({ kind }) => kind === "crash-loop")) {

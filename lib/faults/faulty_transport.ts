@@ -34,7 +34,7 @@ export const HELD_MESSAGES_MAX = 16_384;
 export const HELD_BYTES_MAX = 64 * 1024 * 1024;
 
 /** Maximum number of links with their own fault state: all links among 64 robots. */
-const LINKS_MAX = 4096;
+export const LINKS_MAX = 4096;
 
 /** A clock and timer source. Timers with the same deadline must fire in creation order. */
 export type Timers = Pick<Environment, "nowMs" | "after">;
@@ -67,8 +67,6 @@ export interface FaultyTransportOptions {
    * @default now
    */
   readonly startedAtMs?: number;
-  /** Maximum number of delayed messages. Further ones are dropped. @default 16384 */
-  readonly heldMessagesMax?: number;
   /** Called synchronously from `send` for each fault. Must not throw or change the plan. */
   readonly onFault?: (fault: Fault) => void;
   /**
@@ -95,7 +93,6 @@ const OPTION_NAMES = Object.keys({
   robots: true,
   timers: true,
   startedAtMs: true,
-  heldMessagesMax: true,
   onFault: true,
   hasLabels: true,
   allowUnappliedRules: true,
@@ -112,7 +109,6 @@ export class FaultyTransport implements Transport {
   readonly #startedAtMs: number;
   readonly #onFault: ((fault: Fault) => void) | undefined;
   readonly #cancels = new Set<() => void>();
-  readonly #heldMessagesMax: number;
   readonly #hasLabels: boolean;
   readonly #allowUnappliedRules: boolean;
   #heldBytes = 0;
@@ -138,7 +134,6 @@ export class FaultyTransport implements Transport {
     this.#robots = options.robots ?? [];
     this.#timers = options.timers ?? REAL_TIME;
     this.#startedAtMs = options.startedAtMs ?? this.#timers.nowMs();
-    this.#heldMessagesMax = options.heldMessagesMax ?? HELD_MESSAGES_MAX;
     this.#onFault = options.onFault;
     this.#hasLabels = options.hasLabels ?? false;
     this.#allowUnappliedRules = options.allowUnappliedRules ?? false;
@@ -184,23 +179,17 @@ export class FaultyTransport implements Transport {
   /**
    * Sends `bytes` to robot `to`, subject to the plan. Does not wait for delayed copies.
    *
-   * @param from The sender, if several robots share this transport. Defaults to `self`.
    * @throws TransportClosedError (as a rejection) after {@linkcode close}.
    * @throws InvalidValueError (as a rejection) if the message exceeds `MESSAGE_BYTES_MAX`.
    */
-  send(
-    to: RobotId,
-    bytes: Uint8Array,
-    options?: SendOptions,
-    from: RobotId = this.self,
-  ): Promise<void> {
+  send(to: RobotId, bytes: Uint8Array, options?: SendOptions): Promise<void> {
     if (this.#injector.idle) return this.#inner.send(to, bytes, options);
     // Validate first, so that an invalid send fails even if the plan would drop the message.
     if (this.#closed) return Promise.reject(new TransportClosedError(this.self));
     if (bytes.length > MESSAGE_BYTES_MAX) return Promise.reject(messageTooLargeError(bytes.length));
     const label = options?.label;
     const sinceStartMs = this.#timers.nowMs() - this.#startedAtMs;
-    const outcome = this.#injector.decide(from, to, sinceStartMs, bytes, carriesUpdate(label));
+    const outcome = this.#injector.decide(this.self, to, sinceStartMs, bytes, carriesUpdate(label));
     switch (outcome.kind) {
       case "pass":
         return this.#inner.send(to, bytes, options);
@@ -210,7 +199,7 @@ export class FaultyTransport implements Transport {
         return Promise.resolve();
       case "deliver":
         for (const { rule, count } of outcome.firings) this.#report(to, count, rule, label);
-        return this.#deliver(from, to, outcome.copies, bytes, options);
+        return this.#deliver(to, outcome.copies, bytes, options);
       default:
         return outcome satisfies never;
     }
@@ -238,7 +227,6 @@ export class FaultyTransport implements Transport {
   }
 
   #deliver(
-    from: RobotId,
     to: RobotId,
     copies: readonly Copy[],
     original: Uint8Array,
@@ -246,7 +234,7 @@ export class FaultyTransport implements Transport {
   ): Promise<void> {
     const sent: Promise<void>[] = [];
     for (const { delayMs, bytes, toSender } of copies) {
-      const receiver = toSender ? from : to;
+      const receiver = toSender ? this.self : to;
       if (delayMs <= 0) sent.push(this.#inner.send(receiver, bytes ?? original, options));
       // Copy the bytes, because the sender may reuse its array as soon as `send` returns.
       else this.#hold(receiver, bytes ?? new Uint8Array(original), delayMs, options);
@@ -256,7 +244,7 @@ export class FaultyTransport implements Transport {
 
   #hold(to: RobotId, bytes: Uint8Array, delayMs: number, options: SendOptions | undefined): void {
     const full = this.#heldBytes + bytes.length > HELD_BYTES_MAX;
-    if (full || this.#cancels.size >= this.#heldMessagesMax) {
+    if (full || this.#cancels.size >= HELD_MESSAGES_MAX) {
       this.#handlers?.lost(to, 1, "outbox-full");
       return;
     }

@@ -27,8 +27,6 @@ const WAITING_BYTES_MAX = 16 * 1024 * 1024;
 /** Messages packed into one stream entry. */
 export interface OutboxEntry {
   readonly messages: Uint8Array[];
-  /** The recipient of each message, or empty if the peer is a single robot. */
-  readonly recipients: string[];
   readonly ids: string[];
   readonly kinds: string[];
   bytes: number;
@@ -75,13 +73,8 @@ export class Outbox {
     this.#options = options;
   }
 
-  /** Size of the queued messages, excluding batches in flight. */
-  get waitingBytes(): number {
-    return this.#waitingBytes;
-  }
-
   /** Queues a message. Resolves once it has been sent or dropped. */
-  add(bytes: Uint8Array, label: MessageLabel | undefined, recipient?: string): Promise<void> {
+  add(bytes: Uint8Array, label: MessageLabel | undefined): Promise<void> {
     if (
       this.#waitingMessages >= WAITING_MESSAGES_MAX ||
       this.#waitingBytes + bytes.length > WAITING_BYTES_MAX
@@ -92,7 +85,6 @@ export class Outbox {
     const batch = this.#batchFor(bytes);
     const entry = this.#entryFor(batch, bytes);
     entry.messages.push(bytes);
-    if (recipient !== undefined) entry.recipients.push(recipient);
     entry.bytes += bytes.length;
     if (label !== undefined) {
       entry.ids.push(label.id);
@@ -135,7 +127,7 @@ export class Outbox {
       last.messages.length < entryMessagesMax &&
       last.bytes + bytes.length <= entryBytesMax;
     if (fits) return last;
-    const entry: OutboxEntry = { messages: [], recipients: [], ids: [], kinds: [], bytes: 0 };
+    const entry: OutboxEntry = { messages: [], ids: [], kinds: [], bytes: 0 };
     entries.push(entry);
     return entry;
   }

@@ -19,22 +19,28 @@ const CHECKSUM_BYTES = 5;
 /**
  * Encodes a message, using `codec` for its summary and update. The last field is a CRC-32 of all
  * preceding bytes.
+ *
+ * @param into An empty protobuf writer to reuse. The result is a view of its buffer.
  */
 export function encodeMessage<Summary, Update>(
   message: GossipMessage<Summary, Update>,
   codec: ReplicaCodec<Summary, Update>,
+  into?: Parameters<typeof Envelope.encode>[1],
 ): Uint8Array {
   const { from, generation, seq, lamport, wantsUpdate, offersUpdate, summary, update } = message;
-  const writer = Envelope.encode({
-    from,
-    generation,
-    seq,
-    lamport,
-    wantsUpdate,
-    offersUpdate,
-    summary: summary === undefined ? null : codec.encodeSummary(summary),
-    update: update === undefined ? null : codec.encodeUpdate(update),
-  });
+  const writer = Envelope.encode(
+    {
+      from,
+      generation,
+      seq,
+      lamport,
+      wantsUpdate,
+      offersUpdate,
+      summary: summary === undefined ? null : codec.encodeSummary(summary),
+      update: update === undefined ? null : codec.encodeUpdate(update),
+    },
+    into,
+  );
   // Reserve space for the checksum and fill it in place. The writer's buffer is returned without a
   // copy.
   const bytes = writer.uint32(CHECKSUM_TAG).fixed32(0).finish(true);

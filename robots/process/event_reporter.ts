@@ -4,7 +4,7 @@
  *
  * @module
  */
-import type { RobotId } from "../../lib/ids.ts";
+import { messageId, type Origin, type RobotId } from "../../lib/ids.ts";
 import { monotonicNowMs } from "../../lib/platform/clock.ts";
 import {
   EventBuffer,
@@ -56,9 +56,38 @@ export interface RobotKnowledge {
 /** The reporter of one robot. */
 export type RobotReporter = Pick<EventReporter, "record" | "send">;
 
+/** Reports an event that occurs once per message or tick. */
+export class EventCounter {
+  /** Occurrences that are not in the event buffer yet. */
+  count = 0;
+  /** How many of those concern a message with an update. */
+  payloads = 0;
+  readonly kind: EventKind;
+  readonly reason: string | undefined;
+  readonly #details: EventReporter | undefined;
+
+  /** @param details Receives each occurrence with its message ID. A group only counts them. */
+  constructor(kind: EventKind, reason: string | undefined, details: EventReporter | undefined) {
+    this.kind = kind;
+    this.reason = reason;
+    this.#details = details;
+  }
+
+  add(count: number, payload = false, message?: Origin, peer?: RobotId): void {
+    if (this.#details === undefined) {
+      this.count += count;
+      if (payload) this.payloads += count;
+      return;
+    }
+    const about = message && peer && { messageId: messageId(message), peer };
+    this.#details.record(this.kind, { count, payload, reason: this.reason, ...about });
+  }
+}
+
 export class EventReporter extends EventBuffer {
   readonly #store: Pick<RunStore, "redis" | "keys" | "id">;
   readonly #aggregates: boolean;
+  readonly #counters = new Map<string, EventCounter>();
   #progress: (() => GroupProgress) | undefined;
   #knowledge: (() => RobotKnowledge | undefined) | undefined;
   #crashEvents = 0;
@@ -85,6 +114,16 @@ export class EventReporter extends EventBuffer {
     this.#knowledge = knowledge;
   }
 
+  /** Returns the counter for a frequent event. */
+  counter(kind: EventKind, reason?: string): EventCounter {
+    const key = `${kind}: ${reason}`;
+    const counter =
+      this.#counters.get(key) ??
+      new EventCounter(kind, reason, this.#aggregates ? undefined : this);
+    this.#counters.set(key, counter);
+    return counter;
+  }
+
   /** Returns a reporter whose rare events, such as `winner`, name the robot instead of the group. */
   forRobot(robot: RobotId, generation: number): RobotReporter {
     if (!this.#aggregates) return this;
@@ -103,6 +142,8 @@ export class EventReporter extends EventBuffer {
   /** Records an event at the current real time. */
   record(kind: EventKind, occurrence: Occurrence = {}): void {
     if (this.#aggregates) {
+      // Observers expect no further events from a process that has stopped.
+      if (kind === "stopped") this.#collectCounters();
       const { count = 1, payload = false, reason } = occurrence;
       return this.add(kind, monotonicNowMs(), { count, payload, reason });
     }
@@ -113,6 +154,7 @@ export class EventReporter extends EventBuffer {
   }
 
   override drain(): HearsayEvent[] {
+    this.#collectCounters();
     const events = super.drain();
     const progress = this.#progress?.();
     for (const event of events) if (PROGRESS_KINDS.has(event.kind)) Object.assign(event, progress);
@@ -137,6 +179,15 @@ export class EventReporter extends EventBuffer {
   send(): Promise<void> {
     this.#sending = this.#sending.catch(() => {}).then(() => this.#send());
     return this.#sending;
+  }
+
+  #collectCounters(): void {
+    for (const counter of this.#counters.values()) {
+      const { kind, reason, count, payloads } = counter;
+      const occurrence = { count, reason, alone: true, fields: { payloads } };
+      if (count > 0) this.add(kind, monotonicNowMs(), occurrence);
+      counter.count = counter.payloads = 0;
+    }
   }
 
   async #send(): Promise<void> {

@@ -8,27 +8,26 @@
  */
 import { setImmediate as nextTurn } from "node:timers/promises";
 import type { RobotId } from "../../lib/ids.ts";
+import { seededRandom } from "../../lib/random.ts";
+import type { MessageSource } from "../../lib/transport/transport.ts";
 import { Roster } from "../engine/roster.ts";
 import { monotonicNowMs } from "../../lib/platform/clock.ts";
 import { membersOf } from "../redis/robot_groups.ts";
-import { secretCodec } from "../secret/codec.ts";
-import type { GroupContext } from "./context.ts";
+import { numberOf } from "../redis/robot_names.ts";
 import type { GroupProgress, RobotKnowledge } from "./event_reporter.ts";
-import type { GroupNetwork } from "./group_network.ts";
 import type { ControlCommand } from "./host_protocol.ts";
 import type { GroupFaults } from "./injected_faults.ts";
-import { RobotInstance, type RobotInstanceOptions } from "./robot_instance.ts";
+import { RobotInstance, type RobotServices } from "./robot_instance.ts";
 import { tickRound } from "./tick_round.ts";
 
 /** Minimum downtime of a killed robot, which limits the rate of a crash loop. */
 const DOWN_MS_MIN = 100;
 
 export interface GroupMembersOptions extends Pick<
-  RobotInstanceOptions,
-  "faults" | "onDone" | "onPanic" | "onFailure"
+  RobotServices,
+  "context" | "network" | "onDone" | "onPanic"
 > {
-  readonly context: GroupContext;
-  readonly network: GroupNetwork;
+  readonly faults: GroupFaults | undefined;
   /** The robots' shares of the secret. The map is kept up to date. */
   readonly shares: Map<RobotId, Uint8Array>;
   /** How often each robot has been restarted alone. The map is kept up to date. */
@@ -38,8 +37,10 @@ export interface GroupMembersOptions extends Pick<
 
 export class GroupMembers {
   readonly #options: GroupMembersOptions;
-  readonly #common: Pick<RobotInstanceOptions, "codec" | "wordPool">;
-  readonly #instances = new Map<RobotId, RobotInstance>();
+  readonly #services: RobotServices;
+  /** The latest instance of each robot, in the order of their names. */
+  readonly #instances: RobotInstance[];
+  readonly #firstNumber: number;
   /** The earliest restart time of each killed robot. */
   readonly #downUntilMs = new Map<RobotId, number>();
   readonly #restarting = new Set<RobotId>();
@@ -54,11 +55,25 @@ export class GroupMembers {
 
   /** Creates the robots without starting them. @throws Error if a share cannot be decoded. */
   constructor(options: GroupMembersOptions) {
-    const { group, run } = options.context;
+    const { context, network, onDone, onPanic } = options;
+    const { group, generation, run, reporter } = context;
+    const deliver = this.#deliver.bind(this);
     this.#options = options;
-    this.#common = { codec: secretCodec(run.config.secret.wordCount), wordPool: [] };
+    this.#services = {
+      context,
+      network,
+      random: seededRandom(`${run.config.seed}:${group}:${generation}`),
+      wordPool: [],
+      ticked: reporter.counter("ticked"),
+      received: reporter.counter("received"),
+      // Messages wait in the inbox until the first robot starts.
+      onStart: () => network.start(deliver),
+      onDone,
+      onPanic,
+    };
     this.#faults = options.faults;
-    for (const robot of membersOf(group)) this.#create(robot);
+    this.#instances = membersOf(group).map((robot) => this.#create(robot));
+    this.#firstNumber = numberOf(this.#instances[0]!.id);
   }
 
   progress(): GroupProgress {
@@ -66,18 +81,21 @@ export class GroupMembers {
     let words = 0;
     let robotsStarted = this.#downUntilMs.size;
     let robotsComplete = 0;
-    for (const { replica, hasStarted } of this.#instances.values()) {
+    for (const { replica, hasStarted, isClosed, id } of this.#instances) {
+      if (isClosed && this.#downUntilMs.has(id)) continue;
       words += replica.known.count;
       if (hasStarted) robotsStarted += 1;
       if (hasStarted && replica.known.count === total) robotsComplete += 1;
     }
-    const known = Math.floor(words / (this.#instances.size + this.#downUntilMs.size));
+    const known = Math.floor(words / this.#instances.length);
     return { known, total, robotsStarted, robotsComplete };
   }
 
-  /** Returns the knowledge of the robot that has run longest, which represents the group. */
+  /** Returns the knowledge of the first running robot, which represents the group. */
   knowledge(): RobotKnowledge | undefined {
-    const instance = this.#instances.values().find(({ hasStarted }) => hasStarted);
+    const instance = this.#instances.find(
+      ({ hasStarted, id }) => hasStarted && !this.#downUntilMs.has(id),
+    );
     return instance && { robot: instance.id, known: instance.replica.known };
   }
 
@@ -86,8 +104,8 @@ export class GroupMembers {
    * delay a robot's first start.
    */
   start(): void {
-    for (const instance of this.#instances.values()) {
-      const lateMs = instance.context.generation === 1 && instance.faults?.lateStartMs();
+    for (const instance of this.#instances) {
+      const lateMs = instance.generation === 1 && instance.faults?.lateStartMs();
       if (lateMs) this.#lateStartsMs.set(instance, lateMs);
       else instance.start();
     }
@@ -111,21 +129,21 @@ export class GroupMembers {
     if (this.#isPaused) return;
     this.#ticking = true;
     const { network } = this.#options;
-    await tickRound(this.#instances.values(), () => !this.#closed && network.isCongested);
+    await tickRound(this.#instances, () => !this.#closed && network.isCongested);
     // Skip the ticks that piled up while the process was busy. They arrive in the same turn.
     await nextTurn();
     this.#ticking = false;
   }
 
-  setPeers(robots: readonly RobotId[]): void {
-    this.#peers = new Roster(robots);
-    for (const instance of this.#instances.values()) instance.setPeers(this.#peers);
+  setPeers(peers: Roster): void {
+    this.#peers = peers;
+    for (const instance of this.#instances) instance.setPeers(this.#peers);
   }
 
   /** Switches to a new fault plan and starts the robots that the previous plan delayed. */
   setFaults(faults: GroupFaults | undefined): void {
     this.#faults = faults;
-    for (const instance of this.#instances.values()) {
+    for (const instance of this.#instances) {
       instance.setFaults(faults);
       instance.start();
     }
@@ -135,7 +153,7 @@ export class GroupMembers {
   execute({ command, robot, forMs = 0, forget, reason }: ControlCommand): void {
     if (forget) this.#options.shares.delete(robot);
     if (command === "resume" && this.#downUntilMs.has(robot)) this.#downUntilMs.set(robot, 0);
-    const instance = this.#instances.get(robot);
+    const instance = this.#find(robot);
     if (instance === undefined) return;
     if (reason !== undefined) instance.context.reporter.record("faulted", { reason });
     if (command === "kill") this.kill(instance, "killed", forMs);
@@ -145,8 +163,7 @@ export class GroupMembers {
 
   /** Discards a robot's state. It restarts from its share on the first tick after `downMs`. */
   kill(instance: RobotInstance, reason: string, downMs = 0): void {
-    if (this.#instances.get(instance.id) !== instance) return;
-    this.#instances.delete(instance.id);
+    if (this.#find(instance.id) !== instance) return;
     this.#downUntilMs.set(instance.id, monotonicNowMs() + Math.max(downMs, DOWN_MS_MIN));
     instance.close();
     instance.context.reporter.record("died", { alone: true, reason });
@@ -158,7 +175,7 @@ export class GroupMembers {
     const { context, shares } = this.#options;
     const missing = membersOf(context.group).filter((robot) => !shares.has(robot));
     for (const [robot, share] of await context.store.shares(missing)) {
-      this.#instances.get(robot)?.addShare(share);
+      this.#find(robot)?.addShare(share);
       shares.set(robot, share);
     }
   }
@@ -166,27 +183,32 @@ export class GroupMembers {
   close(): void {
     this.#closed = true;
     for (const timer of this.#startTimers) clearTimeout(timer);
-    for (const instance of this.#instances.values()) instance.close();
+    for (const instance of this.#instances) instance.close();
+  }
+
+  /** Returns a robot's instance, or `undefined` if it is down or belongs to another process. */
+  #find(robot: RobotId): RobotInstance | undefined {
+    const number = numberOf(robot);
+    // A name without a number, such as `guest`, can only be the name of the process's only robot.
+    if (number === 0 && robot !== this.#options.context.group) return undefined;
+    const instance = this.#instances[number - this.#firstNumber];
+    return instance?.isClosed && this.#downUntilMs.has(robot) ? undefined : instance;
+  }
+
+  #deliver(to: RobotId, bytes: Uint8Array, source: MessageSource): boolean {
+    const instance = this.#find(to);
+    if (!instance?.hasStarted) return false;
+    instance.receive(bytes, source);
+    return true;
   }
 
   #create(robot: RobotId): RobotInstance {
-    const { context, network, shares, restarts, onDone, onPanic, onFailure } = this.#options;
-    const { store, run, logger } = context;
+    const { context, shares, restarts } = this.#options;
     const generation = context.generation + (restarts.get(robot) ?? 0);
-    const reporter = context.reporter.forRobot(robot, generation);
-    const instance = new RobotInstance({
-      context: { store, run, logger, robot, generation, reporter },
-      transport: network.endpoint(robot),
-      faults: this.#faults,
-      onDone,
-      onPanic,
-      onFailure,
-      ...this.#common,
-    });
+    const instance = new RobotInstance(robot, generation, this.#services, this.#faults);
     const share = shares.get(robot);
     if (share !== undefined) instance.addShare(share);
     instance.setPeers(this.#peers);
-    this.#instances.set(robot, instance);
     return instance;
   }
 
@@ -203,6 +225,7 @@ export class GroupMembers {
     restarts.set(robot, count);
     this.#downUntilMs.delete(robot);
     const instance = this.#create(robot);
+    this.#instances[numberOf(robot) - this.#firstNumber] = instance;
     instance.context.reporter.record("restarted", { alone: true });
     instance.start();
   }

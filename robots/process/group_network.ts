@@ -1,122 +1,305 @@
 /**
- * Multiplexes the robots of a process over one fault layer and one Redis inbox. Messages between
- * robots of the same process take the same path as all others.
+ * The data path of a robot process: one fault layer, one timing wheel and one Redis inbox for all of
+ * its robots. Messages between robots of the same process take the same path as all others.
+ *
+ * ```text
+ * robot ─► encode ─► fault injector ─► timing wheel ─► one batch per group ─► inbox streams
+ * ```
  *
  * @module
  */
-import type { RobotId } from "../../lib/ids.ts";
+import { hearsay } from "../../proto/gen/hearsay.js";
+import { messageId, type RobotId } from "../../lib/ids.ts";
 import { describeRule } from "../../lib/faults/describe.ts";
-import {
-  type Fault,
-  FaultyTransport,
-  HELD_MESSAGES_MAX,
-} from "../../lib/faults/faulty_transport.ts";
-import type { FaultPlan } from "../../lib/faults/plan.ts";
+import { faultOf } from "../../lib/faults/fault.ts";
+import { FaultInjector } from "../../lib/faults/fault_injector.ts";
+import { HELD_BYTES_MAX, HELD_MESSAGES_MAX, LINKS_MAX } from "../../lib/faults/faulty_transport.ts";
+import { type FaultPlan, isPartitionRule, NO_FAULTS } from "../../lib/faults/plan.ts";
+import { monotonicNowMs } from "../../lib/platform/clock.ts";
+import type { MessageLabel, MessageSource } from "../../lib/transport/transport.ts";
+import { encodeMessage, kindOf } from "../engine/envelope.ts";
+import type { GossipMessage } from "../engine/message.ts";
+import type { ReplicaCodec } from "../engine/replica.ts";
 import type { RedisClient } from "../redis/client.ts";
-import { REAL_TIME } from "../../lib/platform/clock.ts";
-import { groupOf, groupSize } from "../redis/robot_groups.ts";
-import { RedisStreamsTransport } from "../transport/redis_streams.ts";
-import type { MessageSource, Transport, TransportHandlers } from "../../lib/transport/transport.ts";
+import { groupAt, groupOf, groupSize } from "../redis/robot_groups.ts";
+import { NumberedRoster, numberOf } from "../redis/robot_names.ts";
+import { cachingSecretCodec, secretCodec } from "../secret/codec.ts";
+import type { SecretSummary, SecretUpdate } from "../secret/secret_replica.ts";
+import {
+  ENTRY_BYTES_MAX,
+  ENTRY_MESSAGES_MAX,
+  GROUPED_ENTRY_MESSAGES_MAX,
+  type InboxEntry,
+  RedisStreamsTransport,
+} from "../transport/redis_streams.ts";
 import type { GroupContext } from "./context.ts";
+import type { EventCounter } from "./event_reporter.ts";
 import { Quarantine } from "./quarantine.ts";
+
+export type SecretMessage = GossipMessage<SecretSummary, SecretUpdate>;
 
 /** Delayed messages allowed per robot in a large group: about two seconds of its traffic. */
 const HELD_MESSAGES_PER_ROBOT = 64;
 
-/** Backlog above which a group stops ticking. It leaves most of an outbox free for replies. */
-const BACKLOG_BYTES_MAX = 2 * 1024 * 1024;
+/**
+ * Resolution of the timing wheel if robots are grouped. A message waits up to this much longer than
+ * its delay, so that it can share a stream entry and a Redis command with others.
+ */
+const SLOT_MS_MIN = 5;
+
+/**
+ * A larger run has longer slots, because each batch is divided among more groups. At 100,000 robots,
+ * a slot lasts 100 ms, which is still a small part of the time that a round takes.
+ */
+const ROBOTS_PER_SLOT_MS = 1000;
+
+/** In a larger group, so few messages use a tracked link that looking for one is a waste of time. */
+const TRACKED_GROUP_SIZE_MAX = 1000;
+
+/** Unacknowledged bytes above which the robots stop ticking, which leaves room for their replies. */
+const SENDING_BYTES_MAX = 2 * 1024 * 1024;
+
+/** Protobuf tag of the `envelopes` field of a `Batch`. */
+const ENVELOPE_TAG = 10;
+
+/**
+ * A stream entry that is being filled. Messages are copied into its body at once, so that a delayed
+ * message is not an object that the garbage collector has to move.
+ */
+class PendingEntry {
+  count = 0;
+  bytes = 0;
+  readonly #body = hearsay.v1.Batch.encode({});
+  /** For a group: the number in each recipient's name. */
+  readonly #recipients: number[] = [];
+  readonly #labels: EntryLabel[] = [];
+
+  add(bytes: Uint8Array, to: RobotId, label: EntryLabel | undefined): void {
+    this.#body.uint32(ENVELOPE_TAG).bytes(bytes);
+    this.count += 1;
+    this.bytes += bytes.length;
+    if (label === undefined) this.#recipients.push(numberOf(to));
+    else this.#labels.push(label);
+  }
+
+  finish(): InboxEntry {
+    const [count, body, labels] = [this.count, this.#body.finish(true), this.#labels];
+    if (labels.length === 0) return { count, to: `r${this.#recipients.join(" r")}`, body };
+    const kinds = labels.map(({ kind }) => kind).filter((kind, i, all) => kind !== all[i - 1]);
+    const ids = labels.map(({ id }) => id).join(" ");
+    return { count, text: labels.at(-1)!.text, kinds: kinds.join(" "), ids, body };
+  }
+}
+
+/** Describes a message to people who read the inboxes of an ungrouped run. */
+interface EntryLabel extends MessageLabel {
+  readonly text: string;
+}
+
+/** One slot of the timing wheel: the entries that are due at the same time, by destination. */
+interface WheelSlot {
+  readonly entries: Map<RobotId, PendingEntry[]>;
+  readonly timer: NodeJS.Timeout;
+}
+
+/** Delivers a message to a robot of this process. Returns `false` if the robot is down. */
+export type Deliver = (to: RobotId, bytes: Uint8Array, source: MessageSource) => boolean;
 
 export class GroupNetwork {
-  readonly #streams: RedisStreamsTransport;
-  readonly #transport: FaultyTransport;
+  readonly codec: ReplicaCodec<SecretSummary, SecretUpdate>;
   readonly #context: GroupContext;
-  readonly #receivers = new Map<RobotId, TransportHandlers>();
-  /** The description of each rule of the active fault plan. */
-  #reasons: readonly string[] = [];
-  #started: Promise<void> | undefined;
+  readonly #streams: RedisStreamsTransport;
+  readonly #groupSize: number;
+  /** The names of the initial groups by index, filled in on first use. */
+  readonly #groupNames = new Map<number, RobotId>();
+  readonly #wheel = new Map<number, WheelSlot>();
+  readonly #writer = hearsay.v1.Envelope.encode({});
+  /** Commands that Redis has not answered yet. */
+  readonly #sending = new Set<Promise<void>>();
+  readonly #slotMs: number;
+  readonly #heldMessagesMax: number;
+  readonly #sent: EventCounter;
+  /** Messages that are delayed or in an unanswered command. */
+  #heldMessages = 0;
+  #heldBytes = 0;
+  #sendingBytes = 0;
+  #peers = new NumberedRoster(0);
+  #injector = new FaultInjector(NO_FAULTS, "");
+  /** The counter of each message rule of the active fault plan, created when it first fires. */
+  #firings: (EventCounter | undefined)[] = [];
+  #started = false;
   #closed = false;
 
   /** @param blocking A dedicated client for reading the inbox. */
   constructor(context: GroupContext, blocking: RedisClient) {
-    const { store, group, generation } = context;
+    const { store, group, reporter } = context;
     const { config } = context.run;
+    this.codec = (groupSize(group) > 1 ? cachingSecretCodec : secretCodec)(config.secret.wordCount);
     this.#context = context;
+    this.#groupSize = config.robotsPerProcess ?? 1;
+    this.#slotMs =
+      this.#groupSize === 1 ? 1 : Math.max(SLOT_MS_MIN, config.robots / ROBOTS_PER_SLOT_MS);
+    this.#heldMessagesMax = Math.max(HELD_MESSAGES_MAX, HELD_MESSAGES_PER_ROBOT * groupSize(group));
+    this.#sent = reporter.counter("sent");
     this.#streams = new RedisStreamsTransport({
       self: group,
       commands: store.redis,
       blocking,
       inboxKey: (owner) => store.keys.inbox(owner, config),
       inboxEntriesMax: config.inboxMax,
-      ...((config.robotsPerProcess ?? 1) > 1 && { groupOf: (robot) => groupOf(config, robot) }),
-    });
-    this.#transport = new FaultyTransport({
-      inner: this.#streams,
-      seed: `${config.seed}:${generation}`,
-      sharedSeed: config.seed,
-      // Read the start time on each use, because it moves when a paused run starts.
-      timers: { ...REAL_TIME, nowMs: () => REAL_TIME.nowMs() - context.run.startedAtMs },
-      startedAtMs: 0,
-      heldMessagesMax: Math.max(HELD_MESSAGES_MAX, HELD_MESSAGES_PER_ROBOT * groupSize(group)),
-      onFault: (fault) => this.#recordFault(fault),
-      // Other components apply the process and store rules, and the list of robots arrives later.
-      allowUnappliedRules: true,
+      grouped: this.#groupSize > 1,
     });
   }
 
   /** Whether the robots should start no new exchanges until the backlog has drained. */
   get isCongested(): boolean {
-    return this.#streams.backlogBytes > BACKLOG_BYTES_MAX;
+    return this.#sendingBytes > SENDING_BYTES_MAX || this.#streams.isBehind;
   }
 
-  /** Returns a robot's transport. The inbox is not read until the first robot starts. */
-  endpoint(robot: RobotId): Transport {
-    return {
-      self: robot,
-      start: (handlers) => {
-        this.#receivers.set(robot, handlers);
-        return (this.#started ??= this.#start());
-      },
-      send: (to, bytes, options) => this.#transport.send(to, bytes, options, robot),
-      discard: (source) => this.#transport.discard(source),
-      close: async () => void this.#receivers.delete(robot),
-    };
-  }
-
-  setPlan(plan: FaultPlan): void {
-    this.#reasons = plan.rules.map(describeRule);
-    this.#transport.setPlan(plan);
-  }
-
-  /** Sets the ordered list of all robots, among which random partitions are chosen. */
-  setRobots(robots: readonly RobotId[]): void {
-    this.#transport.setRobots(robots);
-  }
-
-  close(): Promise<void> {
-    this.#closed = true;
-    return this.#transport.close();
-  }
-
-  #start(): Promise<void> {
+  /** Starts reading the inbox. Idempotent. */
+  start(deliver: Deliver): void {
+    if (this.#started) return;
+    this.#started = true;
     const { group, reporter } = this.#context;
     const quarantine = new Quarantine({ ...this.#context, robot: group });
-    return this.#transport.start({
-      message: (bytes, source, to = group) => this.#deliver(to, bytes, source),
+    const undelivered = reporter.counter("lost", "robot is down");
+    void this.#streams.start({
+      message: (bytes, source, to = group) => {
+        if (!this.#closed && !deliver(to, bytes, source)) undelivered.add(1);
+      },
       malformed: (evidence, reason, source) => void quarantine.add(evidence, reason, source),
       lost: (peer, count, reason) =>
         reporter.record(reason === "inbox-full" ? "rejected" : "lost", { count, peer, reason }),
     });
   }
 
-  #deliver(to: RobotId, bytes: Uint8Array, source: MessageSource): void {
-    if (this.#closed) return;
-    const receiver = this.#receivers.get(to);
-    if (receiver === undefined) this.#context.reporter.record("lost", { reason: "robot is down" });
-    else receiver.message(bytes, source);
+  /**
+   * Encodes a message and sends it through the fault layer.
+   *
+   * @param position The recipient's index in the list of peers.
+   * @param known Number of words that the sender has, for the stream entry's text.
+   */
+  send(to: RobotId, position: number, message: SecretMessage, known: number): void {
+    const { from, update } = message;
+    const { group: ownGroup, run } = this.#context;
+    const sinceStartMs = monotonicNowMs() - run.startedAtMs;
+    const bytes = encodeMessage(message, this.codec, this.#writer.reset());
+    const label = this.#groupSize === 1 ? this.#labelOf(message, known) : undefined;
+    const group = this.#groupOf(to, position);
+    this.#sent.add(1, update !== undefined, message, to);
+    const outcome = this.#injector.decide(from, to, sinceStartMs, bytes, update !== undefined);
+    if (outcome.kind === "pass") return this.#hold(group, to, bytes, label, sinceStartMs);
+    if (outcome.kind !== "deliver") return this.#firingsOf(outcome.rule).add(1, false, message, to);
+    for (const { rule, count } of outcome.firings) {
+      this.#firingsOf(rule).add(count, false, message, to);
+    }
+    for (const { toSender, delayMs, bytes: copy = bytes } of outcome.copies) {
+      const dueMs = sinceStartMs + delayMs;
+      this.#hold(toSender ? ownGroup : group, toSender ? from : to, copy, label, dueMs);
+    }
   }
 
-  #recordFault({ kind, count, to, label, rule }: Fault): void {
-    const reason = this.#reasons[rule]!;
-    this.#context.reporter.record(kind, { count, peer: to, messageId: label?.id, reason });
+  /** Deletes an entry from the inbox, so that it is never redelivered. */
+  discard(source: MessageSource): Promise<void> {
+    return this.#streams.discard(source);
+  }
+
+  /** Applies a fault plan to further messages. Other components apply its process and store rules. */
+  setPlan(plan: FaultPlan): void {
+    const { run, generation } = this.#context;
+    const { seed } = run.config;
+    const linksMax = this.#groupSize > TRACKED_GROUP_SIZE_MAX ? 0 : LINKS_MAX;
+    this.#injector = new FaultInjector(plan, `${seed}:${generation}`, [], seed, linksMax);
+    this.#firings = [];
+    this.setPeers(this.#peers);
+  }
+
+  /** Sets the list of all robots, among which random partitions are chosen. */
+  setPeers(peers: NumberedRoster): void {
+    this.#peers = peers;
+    // Only partitions need the name of every robot, which is costly in a large run.
+    if (this.#injector.plan.rules.some(isPartitionRule)) this.#injector.setRobots(peers.toArray());
+  }
+
+  /** Drops the delayed messages, waits for those in transit and stops reading the inbox. */
+  async close(): Promise<void> {
+    this.#closed = true;
+    for (const { timer } of this.#wheel.values()) clearTimeout(timer);
+    this.#wheel.clear();
+    await Promise.all([...this.#sending, this.#streams.close()]);
+  }
+
+  #labelOf(message: SecretMessage, known: number): EntryLabel {
+    const { wordCount } = this.#context.run.config.secret;
+    const sends = message.update === undefined ? "" : `, sends ${message.update.length}`;
+    const text = `has ${known} of ${wordCount} words${sends}`;
+    return { id: messageId(message), kind: kindOf(message), text };
+  }
+
+  #groupOf(robot: RobotId, position: number): RobotId {
+    const { config } = this.#context.run;
+    if (position >= config.robots) return groupOf(config, robot);
+    const index = Math.floor(position / this.#groupSize);
+    let group = this.#groupNames.get(index);
+    if (group === undefined) this.#groupNames.set(index, (group = groupAt(config, index)));
+    return group;
+  }
+
+  #firingsOf(index: number): EventCounter {
+    const rule = this.#injector.plan.rules[index]!;
+    const { reporter } = this.#context;
+    return (this.#firings[index] ??= reporter.counter(faultOf(rule), describeRule(rule)));
+  }
+
+  /** Adds a message to the slot that follows `dueMs`, in milliseconds since the run's start. */
+  #hold(
+    group: RobotId,
+    to: RobotId,
+    bytes: Uint8Array,
+    label: EntryLabel | undefined,
+    dueMs: number,
+  ): void {
+    const { length } = bytes;
+    if (this.#heldMessages >= this.#heldMessagesMax || this.#heldBytes + length > HELD_BYTES_MAX) {
+      return this.#context.reporter.record("lost", { peer: to, reason: "outbox-full" });
+    }
+    this.#heldMessages += 1;
+    this.#heldBytes += length;
+    const index = Math.ceil(dueMs / this.#slotMs);
+    const slot = this.#wheel.get(index) ?? this.#addSlot(index);
+    let entries = slot.entries.get(group);
+    if (entries === undefined) slot.entries.set(group, (entries = []));
+    const countMax = label === undefined ? GROUPED_ENTRY_MESSAGES_MAX : ENTRY_MESSAGES_MAX;
+    let entry = entries.at(-1);
+    if (entry === undefined || entry.count === countMax || entry.bytes + length > ENTRY_BYTES_MAX) {
+      entries.push((entry = new PendingEntry()));
+    }
+    entry.add(bytes, to, label);
+  }
+
+  #addSlot(index: number): WheelSlot {
+    const entries: WheelSlot["entries"] = new Map();
+    const release = (): void => {
+      this.#wheel.delete(index);
+      for (const [group, due] of entries) this.#append(group, due);
+    };
+    const waitMs = this.#context.run.startedAtMs + index * this.#slotMs - monotonicNowMs();
+    const slot = { entries, timer: setTimeout(release, Math.max(1, waitMs)) };
+    this.#wheel.set(index, slot);
+    return slot;
+  }
+
+  #append(group: RobotId, entries: readonly PendingEntry[]): void {
+    const count = entries.reduce((sum, entry) => sum + entry.count, 0);
+    const bytes = entries.reduce((sum, entry) => sum + entry.bytes, 0);
+    this.#sendingBytes += bytes;
+    const finished = entries.map((entry) => entry.finish());
+    const sending = this.#streams.append(group, finished).finally(() => {
+      this.#sending.delete(sending);
+      this.#sendingBytes -= bytes;
+      this.#heldBytes -= bytes;
+      this.#heldMessages -= count;
+    });
+    this.#sending.add(sending);
   }
 }

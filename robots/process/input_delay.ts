@@ -3,7 +3,6 @@
  *
  * @module
  */
-import type { Transport } from "../../lib/transport/transport.ts";
 
 export interface SlowInputsOptions {
   /** Returns the delay for the next input, in milliseconds. Called once per input. */
@@ -78,20 +77,4 @@ export class SlowInputs {
       if (delayMs > 0) return this.#wait(delayMs);
     }
   }
-}
-
-/** Wraps a transport so that incoming messages pass through the delay queue. */
-export function withInputDelay(inner: Transport, inputs: SlowInputs): Transport {
-  return {
-    self: inner.self,
-    start: (handlers) =>
-      inner.start({
-        message: (bytes, source) => void inputs.enqueue(() => handlers.message(bytes, source)),
-        malformed: (evidence, reason, source) => handlers.malformed(evidence, reason, source),
-        lost: (to, count, reason) => handlers.lost(to, count, reason),
-      }),
-    send: (to, bytes, options) => inner.send(to, bytes, options),
-    discard: (source) => inner.discard(source),
-    close: () => inner.close(),
-  };
 }

@@ -8,8 +8,8 @@ import type { RobotId } from "../../lib/ids.ts";
 import { monotonicNowMs } from "../../lib/platform/clock.ts";
 import type { Logger } from "../../lib/platform/logger.ts";
 import type { RedisClient } from "../redis/client.ts";
-import { groupSize, membersOf } from "../redis/robot_groups.ts";
-import { robotsInOrder, slotNames } from "../redis/robot_names.ts";
+import { groupCount, groupSize, membersOf } from "../redis/robot_groups.ts";
+import { NumberedRoster } from "../redis/robot_names.ts";
 import { hasEnded } from "../redis/run_config.ts";
 import type { RunStore } from "../redis/run_store.ts";
 import { type ActivePlan, activatePlan } from "./active_fault_plan.ts";
@@ -24,6 +24,9 @@ import type { ControlCommand } from "./host_protocol.ts";
 const POLL_MS = 250;
 
 const REPORT_MS = 200;
+
+/** A larger group reports less often, because summing up its progress visits every robot. */
+const ROBOTS_PER_REPORT_MS = 20;
 
 export type GroupEnd =
   /** The run ended or the process was asked to stop. */
@@ -102,8 +105,9 @@ export class RobotGroup {
         if (instance.id === context.group) this.#end.resolve({ kind: "panic", reason });
         else this.#members.kill(instance, "invariant violated");
       },
-      onFailure: fail,
     });
+    // The initial robots follow from the configuration, so gossip does not depend on a poll.
+    this.#setSlots([]);
     context.reporter.trackProgress(() => this.#members.progress());
     context.reporter.trackKnowledge(() => this.#members.knowledge());
   }
@@ -136,6 +140,7 @@ export class RobotGroup {
   async start(): Promise<void> {
     const { run, reporter, logger } = this.#context;
     const { ticks, gossipMs } = run.config;
+    const reportMs = Math.max(REPORT_MS, groupSize(this.#context.group) / ROBOTS_PER_REPORT_MS);
     const report = (): void => void reporter.send().catch(() => {});
     this.#members.start();
     if (!this.#isPaused) this.#members.unpause();
@@ -143,7 +148,7 @@ export class RobotGroup {
     report();
     await this.#poll();
     this.#timers.push(setInterval(() => void this.#poll(), POLL_MS));
-    this.#timers.push(setInterval(report, REPORT_MS));
+    this.#timers.push(setInterval(report, reportMs));
     if (ticks === "timer") this.#timers.push(setInterval(() => this.tick(), gossipMs));
     logger.debug({ event: "robot-started", ...this.#members.progress() });
   }
@@ -217,10 +222,12 @@ export class RobotGroup {
   }
 
   #setSlots(slots: readonly RobotId[]): void {
-    const robots = slots.flatMap(membersOf);
+    const { config } = this.#context.run;
+    const joined = slots.slice(groupCount(config)).flatMap(membersOf);
+    const peers = new NumberedRoster(config.robots, joined.sort());
     this.#slots = slots;
-    this.#members.setPeers(robots);
-    this.#network.setRobots(robotsInOrder(slotNames(this.#context.run.config.robots), robots));
+    this.#members.setPeers(peers);
+    this.#network.setPeers(peers);
   }
 
   /** Loads the new fault plan. If it is invalid (edited by hand), the current plan stays active. */

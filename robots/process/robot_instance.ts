@@ -1,93 +1,94 @@
 /**
- * One generation of one robot: its replica of the secret, its gossip engine and its faults.
+ * One generation of one robot: its replica of the secret, its gossip engine and its faults. A
+ * process may run 10,000 instances, so each holds only its own state and no closures.
  *
  * @module
  */
 import type { RobotId } from "../../lib/ids.ts";
-import { seededRandom } from "../../lib/random.ts";
-import type { InvariantViolation, ReplicaCodec } from "../engine/replica.ts";
-import { Robot } from "../engine/robot.ts";
-import type { Roster } from "../engine/roster.ts";
 import { monotonicNowMs } from "../../lib/platform/clock.ts";
 import { retryFor } from "../../lib/platform/deadline.ts";
-import { Driver } from "../engine/driver.ts";
+import type { Random } from "../../lib/random.ts";
+import type { MessageSource } from "../../lib/transport/transport.ts";
+import { decodeMessage } from "../engine/envelope.ts";
+import { type Draft, emptyDraft } from "../engine/message.ts";
+import { InvariantViolation } from "../engine/replica.ts";
+import { type Effects, Robot, type RobotEvent } from "../engine/robot.ts";
+import type { Roster } from "../engine/roster.ts";
 import {
   SecretReplica,
   type SecretSummary,
   type SecretUpdate,
   type Word,
 } from "../secret/secret_replica.ts";
-import type { MessageSource, Transport } from "../../lib/transport/transport.ts";
-import type { InstanceContext } from "./context.ts";
+import type { GroupContext, InstanceContext } from "./context.ts";
+import type { EventCounter } from "./event_reporter.ts";
+import type { GroupNetwork, SecretMessage } from "./group_network.ts";
 import type { GroupFaults, RobotFaults } from "./injected_faults.ts";
-import { SlowInputs, withInputDelay } from "./input_delay.ts";
+import { SlowInputs } from "./input_delay.ts";
 import { Quarantine } from "./quarantine.ts";
 
 /** How long to keep trying to delete a poison message from the inbox. */
 const DISCARD_TIMEOUT_MS = 10_000;
 
-export interface RobotInstanceOptions {
-  readonly context: InstanceContext;
-  readonly transport: Transport;
-  readonly codec: ReplicaCodec<SecretSummary, SecretUpdate>;
+/** The message that a robot fills in. The network encodes it before the next one is filled in. */
+const DRAFT = emptyDraft<SecretSummary, SecretUpdate>();
+
+/** The services that a process provides to all of its robots. */
+export interface RobotServices {
+  readonly context: GroupContext;
+  readonly network: GroupNetwork;
+  /** Selects peers. */
+  readonly random: Random;
   /** Interns equal words within the process. A robot can read only the words it has received. */
   readonly wordPool: (Word | undefined)[];
-  readonly faults: GroupFaults | undefined;
+  readonly ticked: EventCounter;
+  readonly received: EventCounter;
+  /** Called when the robot starts. */
+  readonly onStart: () => void;
   /** Called once the robot may claim the winner key. */
   readonly onDone: (instance: RobotInstance) => void;
   /** Called after an invariant violation has been reported. The robot must be restarted. */
   readonly onPanic: (instance: RobotInstance, reason: string) => void;
-  /** Called if the transport fails permanently. */
-  readonly onFailure: (error: unknown) => void;
 }
 
-export class RobotInstance {
-  readonly context: InstanceContext;
+export class RobotInstance implements Effects<SecretSummary, SecretUpdate> {
+  readonly id: RobotId;
+  readonly generation: number;
   readonly replica: SecretReplica;
-  readonly #options: RobotInstanceOptions;
+  readonly #services: RobotServices;
   readonly #robot: Robot<SecretSummary, SecretUpdate>;
-  readonly #driver: Driver<SecretSummary, SecretUpdate>;
-  readonly #quarantine: Quarantine;
-  readonly #inputs: SlowInputs;
+  /** The queue of a robot that is slow or paused. Any other robot handles its inputs at once. */
+  #inputs: SlowInputs | undefined;
   #faults: RobotFaults | undefined;
   #started = false;
   #closed = false;
   #tickPending = false;
   #pausedUntilMs: number | undefined;
 
-  constructor(options: RobotInstanceOptions) {
-    const { robot: id, generation, run, reporter } = options.context;
-    const { exchange, fanout, quietMs, inboxMax, secret, seed } = run.config;
-    this.context = options.context;
-    this.#options = options;
-    this.#faults = options.faults?.forRobot(id, generation);
-    this.#quarantine = new Quarantine(this.context);
-    this.#inputs = new SlowInputs({
-      slowMs: () => this.#remainingPauseMs() || (this.#faults?.slowMs() ?? 0),
-      waitingMax: inboxMax,
-      onOverflow: () => reporter.record("lost", { reason: "input queue is full" }),
-    });
-    const now = (): number => this.#faults?.now() ?? monotonicNowMs();
-    const replica = new SecretReplica(id, secret.wordCount, options.wordPool);
+  constructor(id: RobotId, generation: number, services: RobotServices, faults?: GroupFaults) {
+    const { exchange, fanout, quietMs, secret } = services.context.run.config;
+    const replica = new SecretReplica(id, secret.wordCount, services.wordPool);
+    this.id = id;
+    this.generation = generation;
     this.replica = replica;
-    this.#robot = new Robot({ id, generation, replica, exchange, fanout, quietMs, nowMs: now() });
-    this.#driver = new Driver({
-      robot: this.#robot,
-      codec: options.codec,
-      transport: withInputDelay(options.transport, this.#inputs),
-      now,
-      random: seededRandom(`${seed}:${id}:${generation}`),
-      // Ignore the robot's timestamp, because fault injection may have skewed its clock.
-      events: { add: (kind, _atMs, occurrence) => reporter.record(kind, occurrence) },
-      quarantine: (evidence, reason, source) => void this.#quarantine.add(evidence, reason, source),
-      done: () => options.onDone(this),
-      panic: (violation, evidence, source) => void this.#panic(violation, evidence, source),
-      failed: options.onFailure,
-    });
+    this.#services = services;
+    this.#faults = faults?.forRobot(id, generation);
+    const nowMs = this.#nowMs();
+    this.#robot = new Robot({ id, generation, replica, exchange, fanout, quietMs, nowMs });
   }
 
-  get id(): RobotId {
-    return this.context.robot;
+  /** Builds the context for rare events, such as a claim or a crash. */
+  get context(): InstanceContext {
+    const { store, run, logger, reporter } = this.#services.context;
+    const { id: robot, generation } = this;
+    return {
+      store,
+      run,
+      logger,
+      robot,
+      generation,
+      reporter: reporter.forRobot(robot, generation),
+    };
   }
 
   get faults(): RobotFaults | undefined {
@@ -98,15 +99,23 @@ export class RobotInstance {
     return this.#started;
   }
 
+  get isClosed(): boolean {
+    return this.#closed;
+  }
+
+  get draft(): Draft<SecretSummary, SecretUpdate> {
+    return DRAFT;
+  }
+
   /** Merges the robot's share of the secret. @throws Error if the share cannot be decoded. */
   addShare(share: Uint8Array): void {
-    const words = this.#options.codec.decodeUpdate(share);
+    const words = this.#services.network.codec.decodeUpdate(share);
     if (words === undefined) {
       throw new Error(
         `cannot decode robot ${this.id}'s share of the secret: the data in Redis is invalid`,
       );
     }
-    this.replica.merge(words, { from: this.id, generation: this.context.generation, seq: 0 });
+    this.replica.merge(words, { from: this.id, generation: this.generation, seq: 0 });
   }
 
   setPeers(peers: Roster): void {
@@ -116,8 +125,8 @@ export class RobotInstance {
   /** Switches to a new fault plan, which ends the delays of the previous one. */
   setFaults(faults: GroupFaults | undefined): void {
     this.#faults?.close();
-    this.#faults = faults?.forRobot(this.id, this.context.generation);
-    this.#inputs.flush();
+    this.#faults = faults?.forRobot(this.id, this.generation);
+    this.#inputs?.flush();
   }
 
   /** Starts gossiping. Idempotent. */
@@ -125,25 +134,52 @@ export class RobotInstance {
     if (this.#started || this.#closed) return;
     this.#started = true;
     const { known, total = 0 } = this.replica.progress();
-    this.context.reporter.record("started", { alone: true, fields: { known, total } });
-    this.#driver.start().catch(this.#options.onFailure);
+    this.#services.context.reporter.record("started", { alone: true, fields: { known, total } });
+    this.#services.onStart();
   }
 
   /** Runs one gossip round. */
   tick(): void {
     if (!this.#started || this.#closed) return;
-    if (this.#faults === undefined) this.#enqueueTick();
-    else this.#faults.tick(() => this.#enqueueTick());
+    if (this.#faults !== undefined) this.#faults.tick(() => this.#enqueueTick());
+    else if (this.#inputs !== undefined) this.#enqueueTick();
+    else this.#handleTick();
+  }
+
+  /** Handles an encoded message from the inbox entry `source`. */
+  receive(bytes: Uint8Array, source: MessageSource): void {
+    if (this.#faults === undefined && this.#inputs === undefined) this.#handle(bytes, source);
+    else this.#enqueue(() => this.#handle(bytes, source));
+  }
+
+  /** Called by the gossip engine. */
+  send(to: RobotId, message: SecretMessage, position: number): void {
+    this.#services.network.send(to, position, message, this.replica.known.count);
+  }
+
+  /** Called by the gossip engine. */
+  event(event: RobotEvent): void {
+    const { reporter } = this.#services.context;
+    const { known, total = 0 } = this.replica.progress();
+    const fields = { known, total, lamport: this.#robot.lamport };
+    if (event.kind !== "merged") reporter.record(event.kind, { alone: true, fields });
+    else reporter.record("merged", { count: event.items, peer: event.peer, fields });
+  }
+
+  /** Called by the gossip engine. */
+  done(): void {
+    this.#services.onDone(this);
   }
 
   /** Queues all inputs for `forMs` or until {@linkcode resume} is called. */
   pause(forMs: number): void {
     this.#pausedUntilMs = monotonicNowMs() + forMs;
+    this.#inputs ??= this.#createInputs();
   }
 
   resume(): void {
     this.#pausedUntilMs = undefined;
-    this.#inputs.flush();
+    this.#inputs?.flush();
   }
 
   /**
@@ -151,29 +187,64 @@ export class RobotInstance {
    * words is to restart from the robot's original share.
    */
   rejectSecret(reason: string): void {
-    this.#quarantine.reportDigestMismatch(reason);
-    this.#options.onPanic(this, reason);
+    new Quarantine(this.context).reportDigestMismatch(reason);
+    this.#services.onPanic(this, reason);
   }
 
   close(): void {
     this.#closed = true;
     this.#faults?.close();
-    this.#inputs.close();
-    void this.#driver.stop();
+    this.#inputs?.close();
   }
 
-  #remainingPauseMs(): number {
-    const untilMs = this.#pausedUntilMs;
-    return untilMs === undefined ? 0 : Math.max(0, untilMs - monotonicNowMs());
+  /** Reads the robot's clock, which fault injection may have skewed. */
+  #nowMs(): number {
+    return this.#faults?.now() ?? monotonicNowMs();
+  }
+
+  #handleTick(): void {
+    if (this.#closed) return;
+    this.#services.ticked.add(1);
+    this.#robot.tick(this.#nowMs(), this.#services.random, this);
+  }
+
+  #handle(bytes: Uint8Array, source: MessageSource): void {
+    if (this.#closed) return;
+    const { network, received } = this.#services;
+    const decoded = decodeMessage(bytes, network.codec);
+    if (!decoded.ok) return void new Quarantine(this.context).add(bytes, decoded.problem, source);
+    const { message } = decoded;
+    received.add(1, message.update !== undefined, message, message.from);
+    try {
+      const refusal = this.#robot.receive(message, this.#nowMs(), this);
+      if (refusal !== undefined) void new Quarantine(this.context).add(bytes, refusal, source);
+    } catch (error) {
+      if (!(error instanceof InvariantViolation)) throw error;
+      void this.#panic(error, bytes, source);
+    }
+  }
+
+  #createInputs(): SlowInputs {
+    const { run, reporter } = this.#services.context;
+    const pausedMs = (): number => Math.max(0, (this.#pausedUntilMs ?? 0) - monotonicNowMs());
+    return new SlowInputs({
+      slowMs: () => pausedMs() || (this.#faults?.slowMs() ?? 0),
+      waitingMax: run.config.inboxMax,
+      onOverflow: () => reporter.record("lost", { reason: "input queue is full" }),
+    });
+  }
+
+  #enqueue(handle: () => void): boolean {
+    return (this.#inputs ??= this.#createInputs()).enqueue(handle);
   }
 
   /** Queues a tick unless the previous one is still waiting to be processed. */
   #enqueueTick(): void {
     if (this.#tickPending) return;
     this.#tickPending = true;
-    const isAccepted = this.#inputs.enqueue(() => {
+    const isAccepted = this.#enqueue(() => {
       this.#tickPending = false;
-      this.#driver.tick();
+      this.#handleTick();
     });
     if (!isAccepted) this.#tickPending = false;
   }
@@ -183,11 +254,13 @@ export class RobotInstance {
     evidence: Uint8Array,
     source: MessageSource,
   ): Promise<void> {
-    const { transport, onPanic } = this.#options;
-    this.#quarantine.reportViolation(violation);
+    const { network, onPanic } = this.#services;
+    const quarantine = new Quarantine(this.context);
+    this.close();
+    quarantine.reportViolation(violation);
     // Delete the message first, so that it cannot crash the robot again after the restart.
-    await retryFor(DISCARD_TIMEOUT_MS, () => transport.discard(source)).catch(() => {});
-    await this.#quarantine.add(evidence, violation.message, source);
+    await retryFor(DISCARD_TIMEOUT_MS, () => network.discard(source)).catch(() => {});
+    await quarantine.add(evidence, violation.message, source);
     onPanic(this, violation.message);
   }
 }

@@ -198,13 +198,13 @@ export class Bitset {
    * @param bytesMax Maximum length of the result. Indexes that do not fit are left out.
    */
   toBytes(bytesMax = Infinity): Uint8Array {
-    const bytes = new Uint8Array(Math.min(bytesMax, Math.ceil(this.size / 8)));
-    for (let i = 0; i < bytes.length; i++) {
-      bytes[i] = this.#word(i >>> 2) >>> ((i & 3) * 8);
-    }
-    let end = bytes.length;
-    while (end > 0 && bytes[end - 1] === 0) end -= 1;
-    return bytes.subarray(0, end);
+    const byteAt = (i: number): number => (this.#word(i >>> 2) >>> ((i & 3) * 8)) & 0xff;
+    // Find the length first, because `subarray()` is slow on a small array.
+    let length = Math.min(bytesMax, Math.ceil(this.#size / 8));
+    while (length > 0 && byteAt(length - 1) === 0) length -= 1;
+    const bytes = new Uint8Array(length);
+    for (let i = 0; i < length; i++) bytes[i] = byteAt(i);
+    return bytes;
   }
 
   /**

@@ -8,9 +8,6 @@
 /** Size of the big-endian length prefix (`>I4` in Lua's struct library). */
 const LENGTH_BYTES = 4;
 
-/** Maximum number of UTF-8 bytes per UTF-16 code unit. */
-const UTF8_BYTES_PER_UNIT = 3;
-
 export class FieldWriter {
   #buffer: Buffer;
   #end = 0;
@@ -21,7 +18,7 @@ export class FieldWriter {
   }
 
   text(text: string): void {
-    this.#reserve(LENGTH_BYTES + UTF8_BYTES_PER_UNIT * text.length);
+    this.#reserve(LENGTH_BYTES + Buffer.byteLength(text));
     const length = this.#buffer.write(text, this.#end + LENGTH_BYTES);
     this.#buffer.writeUInt32BE(length, this.#end);
     this.#end += LENGTH_BYTES + length;

@@ -2,9 +2,10 @@
  * Gossip over Redis Streams, with one bounded inbox stream per robot. Any robot may write to an
  * inbox. Only the owner reads it and trims consumed entries, so XLEN is the backlog.
  *
- * Each entry has human-readable `from`, `kinds` and `ids` fields and carries encoded envelopes in
- * `body`. Messages sent to a robot while a batch is in flight are combined into the next batch.
- * If a group of robots shares an inbox, a `to` field lists the recipient of each message.
+ * Each entry has human-readable `from`, `text`, `kinds` and `ids` fields and carries encoded
+ * envelopes in `body`. Messages sent to a robot while a batch is in flight are combined into the next batch.
+ * If a group of robots shares an inbox, entries have only `from`, `body` and a `to` field
+ * that lists the recipient of each message.
  *
  * @module
  */
@@ -13,7 +14,7 @@ import { InvalidValueError } from "../../lib/errors.ts";
 import { hearsay } from "../../proto/gen/hearsay.js";
 import type { RobotId } from "../../lib/ids.ts";
 import { FieldWriter } from "./field_writer.ts";
-import { Outbox, type OutboxBatch, type OutboxEntry } from "../../lib/transport/outbox.ts";
+import { Outbox, type OutboxEntry } from "../../lib/transport/outbox.ts";
 import type { StreamEntry } from "./stream_entry.ts";
 import { StreamReader } from "./stream_reader.ts";
 import {
@@ -40,19 +41,25 @@ export const INBOX_ENTRIES_MAX_DEFAULT = 1024;
  * Maximum number of messages per stream entry. It keeps the human-readable fields short and limits
  * how many messages are lost if an entry is malformed.
  */
-const ENTRY_MESSAGES_MAX = 64;
+export const ENTRY_MESSAGES_MAX = 64;
 
 /**
  * Maximum total size of the messages in one stream entry. It equals the message size limit, so even
  * the largest message fits.
  */
-const ENTRY_BYTES_MAX = MESSAGE_BYTES_MAX;
+export const ENTRY_BYTES_MAX = MESSAGE_BYTES_MAX;
+
+/** The same limit for a group's inbox, whose entries have no field that describes each message. */
+export const GROUPED_ENTRY_MESSAGES_MAX = 256;
+
+/**
+ * Maximum number of entries per read from a group's inbox. Their messages are handled in one turn of
+ * the event loop, which must end before any command times out.
+ */
+const GROUPED_READ_ENTRIES_MAX = 64;
 
 /** Estimated encoding overhead per stream entry. */
 const ENTRY_OVERHEAD_BYTES = 128;
-/** Estimated number of bytes needed to encode each message's length, kind and ID. */
-const MESSAGE_OVERHEAD_BYTES = 48;
-
 /** Maximum number of bytes to keep from a malformed entry for debugging. */
 const EVIDENCE_BYTES_MAX = 4096;
 
@@ -66,12 +73,14 @@ local capacity = tonumber(ARGV[1]) - redis.call('XLEN', KEYS[1])
 local from, entries = ARGV[2], ARGV[3]
 local accepted, at = 0, 1
 while at <= #entries and accepted < capacity do
-  local to, kinds, ids, body
-  to, kinds, ids, body, at = struct.unpack('>I4c0I4c0I4c0I4c0', entries, at)
-  if to == '' then
-    redis.call('XADD', KEYS[1], '*', 'from', from, 'kinds', kinds, 'ids', ids, 'body', body)
+  local to, text, kinds, ids, body
+  to, text, kinds, ids, body, at = struct.unpack('>I4c0I4c0I4c0I4c0I4c0', entries, at)
+  if to ~= '' then
+    redis.call('XADD', KEYS[1], '*', 'from', from, 'to', to, 'body', body)
+  elseif text ~= '' then
+    redis.call('XADD', KEYS[1], '*', 'from', from, 'text', text, 'kinds', kinds, 'ids', ids, 'body', body)
   else
-    redis.call('XADD', KEYS[1], '*', 'from', from, 'to', to, 'kinds', kinds, 'ids', ids, 'body', body)
+    redis.call('XADD', KEYS[1], '*', 'from', from, 'kinds', kinds, 'ids', ids, 'body', body)
   end
   accepted = accepted + 1
 end
@@ -81,6 +90,22 @@ return accepted`;
 type DeliveringRedis = (Redis | Cluster) & {
   hearsayDeliver(inbox: string, capacity: number, from: string, entries: Buffer): Promise<number>;
 };
+
+/** The fields of an inbox entry. Lists are separated by spaces. */
+export interface InboxEntry {
+  /** Number of messages in `body`. */
+  readonly count: number;
+  /** The recipient of each message, if a group shares the inbox. */
+  readonly to?: string;
+  /** A short description for people, such as `has 12 of 79 words`. */
+  readonly text?: string;
+  /** The kinds of the messages, without consecutive repeats. */
+  readonly kinds?: string;
+  /** The IDs of the messages. */
+  readonly ids?: string;
+  /** The messages, as a protobuf `Batch`. */
+  readonly body: Uint8Array;
+}
 
 /** Options for {@linkcode RedisStreamsTransport}. */
 export interface RedisStreamsOptions {
@@ -102,12 +127,12 @@ export interface RedisStreamsOptions {
    */
   readonly inboxEntriesMax?: number;
   /**
-   * Returns the group whose inbox a robot shares. If set, `self`, `inboxKey` and the `lost` handler
-   * refer to groups.
+   * Whether several robots share each inbox. If so, `self`, `inboxKey` and the `lost` handler refer
+   * to groups, and messages must be sent with {@linkcode RedisStreamsTransport.append}.
    *
-   * @default one inbox per robot
+   * @default false
    */
-  readonly groupOf?: (robot: RobotId) => RobotId;
+  readonly grouped?: boolean;
   /** Whether several messages may be packed into one stream entry. @default true */
   readonly packing?: boolean;
 }
@@ -118,7 +143,7 @@ export class RedisStreamsTransport implements Transport {
   readonly self: RobotId;
   readonly #commands: DeliveringRedis;
   readonly #inboxKey: (robot: RobotId) => string;
-  readonly #groupOf: RedisStreamsOptions["groupOf"];
+  readonly #grouped: boolean;
   readonly #inboxEntriesMax: number;
   readonly #entryMessagesMax: number;
   readonly #reader: StreamReader;
@@ -136,24 +161,23 @@ export class RedisStreamsTransport implements Transport {
     this.self = options.self;
     this.#commands = options.commands as DeliveringRedis;
     this.#inboxKey = options.inboxKey;
-    this.#groupOf = options.groupOf;
+    this.#grouped = options.grouped ?? false;
     this.#inboxEntriesMax = options.inboxEntriesMax ?? INBOX_ENTRIES_MAX_DEFAULT;
     this.#entryMessagesMax = (options.packing ?? true) ? ENTRY_MESSAGES_MAX : 1;
     this.#reader = new StreamReader({
       commands: options.commands,
       blocking: options.blocking,
       key: options.inboxKey(options.self),
+      ...(this.#grouped && { entriesMax: GROUPED_READ_ENTRIES_MAX }),
     });
     if (typeof this.#commands.hearsayDeliver !== "function") {
       this.#commands.defineCommand("hearsayDeliver", { numberOfKeys: 1, lua: DELIVER_SCRIPT });
     }
   }
 
-  /** Estimated backlog, for backpressure: unsent bytes plus the size of the latest inbox read. */
-  get backlogBytes(): number {
-    let bytes = this.#reader.lastReadBytes;
-    for (const outbox of this.#outboxes.values()) bytes += outbox.waitingBytes;
-    return bytes;
+  /** Whether more messages are waiting in the inbox than one read returns. */
+  get isBehind(): boolean {
+    return this.#reader.isBehind;
   }
 
   /** Starts reading the inbox, including any backlog. A message's source is its stream entry ID. */
@@ -172,19 +196,18 @@ export class RedisStreamsTransport implements Transport {
   send(to: RobotId, bytes: Uint8Array, options?: SendOptions): Promise<void> {
     if (this.#closed) return Promise.reject(new TransportClosedError(this.self));
     if (bytes.length > MESSAGE_BYTES_MAX) return Promise.reject(messageTooLargeError(bytes.length));
-    const owner = this.#groupOf?.(to) ?? to;
-    let outbox = this.#outboxes.get(owner);
+    let outbox = this.#outboxes.get(to);
     if (outbox === undefined) {
       outbox = new Outbox({
         entryMessagesMax: this.#entryMessagesMax,
         entryBytesMax: ENTRY_BYTES_MAX,
-        deliver: (batch) => this.#deliver(owner, batch),
-        lost: (count, reason) => this.#lost(owner, count, reason),
-        drained: () => void this.#outboxes.delete(owner),
+        deliver: (batch) => this.append(to, batch.entries.map(packEntry)),
+        lost: (count, reason) => this.#lost(to, count, reason),
+        drained: () => void this.#outboxes.delete(to),
       });
-      this.#outboxes.set(owner, outbox);
+      this.#outboxes.set(to, outbox);
     }
-    return outbox.add(bytes, options?.label, this.#groupOf && to);
+    return outbox.add(bytes, options?.label);
   }
 
   /** Deletes the stream entry `source` from the inbox, so that it is never redelivered. */
@@ -199,22 +222,23 @@ export class RedisStreamsTransport implements Transport {
     await this.#reader.close();
   }
 
-  async #deliver(to: RobotId, batch: OutboxBatch): Promise<void> {
-    let accepted: number;
-    try {
-      accepted = await this.#commands.hearsayDeliver(
-        this.#inboxKey(to),
+  /**
+   * Appends entries to an inbox with one command, bypassing the send queue. Never rejects: a full
+   * inbox or a Redis failure is reported to the `lost` handler.
+   */
+  async append(owner: RobotId, entries: readonly InboxEntry[]): Promise<void> {
+    const accepted = await this.#commands
+      .hearsayDeliver(
+        this.#inboxKey(owner),
         this.#inboxEntriesMax,
         this.self,
-        encodeEntries(batch.entries),
-      );
-    } catch {
-      this.#lost(to, batch.messageCount, "unreachable");
-      return;
-    }
+        encodeEntries(entries),
+      )
+      .catch(() => undefined);
     let dropped = 0;
-    for (const entry of batch.entries.slice(accepted)) dropped += entry.messages.length;
-    if (dropped > 0) this.#lost(to, dropped, "inbox-full");
+    for (const { count } of entries.slice(accepted)) dropped += count;
+    if (dropped > 0)
+      this.#lost(owner, dropped, accepted === undefined ? "unreachable" : "inbox-full");
   }
 
   #lost(to: RobotId, count: number, reason: LossReason): void {
@@ -240,12 +264,13 @@ export class RedisStreamsTransport implements Transport {
       handlers.malformed(evidenceOf(entry), "inbox entry is not a protobuf batch", entry.id);
       return;
     }
-    if (envelopes.length === 0 || envelopes.length > ENTRY_MESSAGES_MAX) {
-      const reason = `inbox entry must have 1 to ${ENTRY_MESSAGES_MAX} messages, got ${envelopes.length}`;
+    const messagesMax = this.#grouped ? GROUPED_ENTRY_MESSAGES_MAX : ENTRY_MESSAGES_MAX;
+    if (envelopes.length === 0 || envelopes.length > messagesMax) {
+      const reason = `inbox entry must have 1 to ${messagesMax} messages, got ${envelopes.length}`;
       handlers.malformed(evidenceOf(entry), reason, entry.id);
       return;
     }
-    if (this.#groupOf === undefined) {
+    if (!this.#grouped) {
       for (const bytes of envelopes) handlers.message(bytes, entry.id);
       return;
     }
@@ -255,23 +280,26 @@ export class RedisStreamsTransport implements Transport {
       handlers.malformed(evidenceOf(entry), reason, entry.id);
       return;
     }
-    for (const [i, bytes] of envelopes.entries()) handlers.message(bytes, entry.id, recipients[i]);
+    envelopes.forEach((bytes, i) => handlers.message(bytes, entry.id, recipients[i]));
   }
 }
 
+function packEntry({ kinds, ids, messages }: OutboxEntry): InboxEntry {
+  // A view of the encoder's buffer is enough, because `encodeEntries` copies it.
+  const body = Batch.encode({ envelopes: messages }).finish(true);
+  return { count: messages.length, kinds: kinds.join(" "), ids: ids.join(" "), body };
+}
+
 /** Encodes entries as the argument of {@linkcode DELIVER_SCRIPT}. */
-function encodeEntries(entries: readonly OutboxEntry[]): Buffer {
+function encodeEntries(entries: readonly InboxEntry[]): Buffer {
   let expected = 0;
-  for (const { bytes, messages } of entries) {
-    expected += bytes + ENTRY_OVERHEAD_BYTES + MESSAGE_OVERHEAD_BYTES * messages.length;
+  for (const { to = "", ids = "", body } of entries) {
+    expected += ENTRY_OVERHEAD_BYTES + to.length + ids.length + body.length;
   }
   const writer = new FieldWriter(expected);
-  for (const { recipients, kinds, ids, messages } of entries) {
-    writer.text(recipients.join(" "));
-    writer.text(kinds.join(" "));
-    writer.text(ids.join(" "));
-    // A view of the encoder's buffer is enough, because the writer copies it.
-    writer.bytes(Batch.encode({ envelopes: messages }).finish(true));
+  for (const { to = "", text = "", kinds = "", ids = "", body } of entries) {
+    for (const field of [to, text, kinds, ids]) writer.text(field);
+    writer.bytes(body);
   }
   return writer.finish();
 }

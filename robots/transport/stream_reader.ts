@@ -16,8 +16,10 @@ const BLOCK_MS = 1000;
 /** A read that takes longer than this is considered stuck and triggers a reconnect. */
 const READ_TIMEOUT_MS = BLOCK_MS + 2000;
 
-/** Maximum entries per read. */
-const READ_ENTRIES_MAX = 512;
+const READ_ENTRIES_MAX_DEFAULT = 512;
+
+/** A read of more bytes than this shows that the reader is falling behind. */
+const BACKLOG_BYTES_MAX = 2 * 1024 * 1024;
 
 /** Delay before retrying a failed read. */
 const RETRY_DELAY_MS = 50;
@@ -36,18 +38,22 @@ export interface StreamReaderOptions {
   /** Dedicated client for blocking reads. The reader closes it. */
   readonly blocking: Redis | Cluster;
   readonly key: string;
+  /** Maximum number of entries per read. @default 512 */
+  readonly entriesMax?: number;
 }
 
 export class StreamReader {
   readonly #options: StreamReaderOptions;
+  readonly #entriesMax: number;
+  #isBehind = false;
   #lastId = STREAM_START_ID;
-  #lastReadBytes = 0;
   #closed = false;
   #trimming: NodeJS.Immediate | undefined;
   #loop: Promise<void> | undefined;
 
   constructor(options: StreamReaderOptions) {
     this.#options = options;
+    this.#entriesMax = options.entriesMax ?? READ_ENTRIES_MAX_DEFAULT;
     // After a reconnect, read from the start of the stream. Redis may have restarted without its
     // data, so new entries could have IDs below the last ID read. This causes few duplicates,
     // because consumed entries are trimmed.
@@ -56,9 +62,9 @@ export class StreamReader {
     });
   }
 
-  /** Size of the entries that had accumulated when the stream was last read. */
-  get lastReadBytes(): number {
-    return this.#lastReadBytes;
+  /** Whether the latest read was full or very large, so that more entries are probably waiting. */
+  get isBehind(): boolean {
+    return this.#isBehind;
   }
 
   /**
@@ -87,7 +93,8 @@ export class StreamReader {
         await sleep(RETRY_DELAY_MS);
         continue;
       }
-      this.#lastReadBytes = entries.reduce((sum, { body }) => sum + (body?.length ?? 0), 0);
+      const bytes = entries.reduce((sum, { body }) => sum + (body?.length ?? 0), 0);
+      this.#isBehind = entries.length === this.#entriesMax || bytes > BACKLOG_BYTES_MAX;
       if (entries.length === 0) {
         // A cluster client emits no `ready` event when a shard fails over, so rewind when idle.
         if (blocking.isCluster) this.#lastId = STREAM_START_ID;
@@ -113,9 +120,10 @@ export class StreamReader {
     const { blocking, key } = this.#options;
     const reply = await blocking.xreadBuffer(
       "COUNT",
-      READ_ENTRIES_MAX,
+      this.#entriesMax,
       "BLOCK",
-      BLOCK_MS,
+      // Return at once after a backlog, so that `isBehind` does not stay set in an idle inbox.
+      this.#isBehind ? 1 : BLOCK_MS,
       "STREAMS",
       key,
       this.#lastId,

@@ -4,9 +4,7 @@
  * @module
  */
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
-import { SlowInputs, withInputDelay } from "../../../robots/process/input_delay.ts";
-import { robotId } from "../../../lib/ids.ts";
-import type { Transport, TransportHandlers } from "../../../lib/transport/transport.ts";
+import { SlowInputs } from "../../../robots/process/input_delay.ts";
 
 beforeEach(() => void vi.useFakeTimers());
 afterEach(() => void vi.useRealTimers());
@@ -84,36 +82,4 @@ test("discards both queued and new inputs after close()", () => {
   inputs.flush();
   vi.advanceTimersByTime(100);
   expect(state.handled).toEqual([]);
-});
-
-test("withInputDelay() delays incoming messages and forwards all other calls", async () => {
-  const { inputs } = fixture(10);
-  let handlers: TransportHandlers | undefined;
-  const called: string[] = [];
-  const recordCall = (name: string) => async (): Promise<void> => void called.push(name);
-  const inner: Transport = {
-    self: robotId("a"),
-    start: async (given) => void (handlers = given),
-    send: recordCall("send"),
-    discard: recordCall("discard"),
-    close: recordCall("close"),
-  };
-  const slow = withInputDelay(inner, inputs);
-  const received: string[] = [];
-  await slow.start({
-    message: (_, source) => received.push(source),
-    malformed: (_, reason) => received.push(reason),
-    lost: (to) => received.push(to),
-  });
-  handlers!.message(new Uint8Array(), "1-0");
-  handlers!.malformed(new Uint8Array(), "no message", "1-1");
-  handlers!.lost(robotId("b"), 1, "unreachable");
-  expect(received).toEqual(["no message", "b"]);
-  vi.advanceTimersByTime(10);
-  expect(received).toEqual(["no message", "b", "1-0"]);
-  await slow.send(robotId("b"), new Uint8Array());
-  await slow.discard("1-0");
-  await slow.close();
-  expect(called).toEqual(["send", "discard", "close"]);
-  expect(slow.self).toBe("a");
 });
