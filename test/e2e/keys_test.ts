@@ -53,8 +53,9 @@ test("a run creates the documented Redis keys and sets their expiry, and `hearsa
     }
     return fields.length > 0;
   });
-  const [from, sender, kinds, kind, ids, id, body] = fields;
-  expect([from, kinds, ids, body]).toEqual(["from", "kinds", "ids", "body"]);
+  const [from, sender, text, sentence, kinds, kind, ids, id, body] = fields;
+  expect([from, text, kinds, ids, body]).toEqual(["from", "text", "kinds", "ids", "body"]);
+  expect(sentence).toMatch(/^has \d+ of \d+ words(, sends \d+)?$/);
   expect(sender).toMatch(/^r[1-4]$/);
   expect(kind).toMatch(/^(summary|update|summary\+update)( |$)/);
   expect(id).toMatch(/^r[1-4]-\d+-\d+/);

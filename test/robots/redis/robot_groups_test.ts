@@ -11,7 +11,9 @@ import {
   groupSize,
   membersOf,
 } from "../../../robots/redis/robot_groups.ts";
-import { slotNames } from "../../../robots/redis/robot_names.ts";
+import { robotId } from "../../../lib/ids.ts";
+import { Roster } from "../../../robots/engine/roster.ts";
+import { NumberedRoster, slotNames } from "../../../robots/redis/robot_names.ts";
 
 test("names a group of one after its robot and a larger group after its range", () => {
   expect(groupNames({ robots: 2 })).toEqual(["r1", "r2"]);
@@ -34,4 +36,14 @@ test("puts every initial and joining robot into exactly one group", () => {
 
 test.each(["guest", "r5-r2", "r1-r999999999"])("treats %s as a single robot", (name) => {
   expect(groupSize(name)).toBe(1);
+});
+
+test("NumberedRoster behaves like the list of its robots", () => {
+  const joined = ["guest", "r13"].map(robotId);
+  const names = [...slotNames(12), ...joined];
+  const [numbered, listed] = [new NumberedRoster(12, joined), new Roster(names)];
+  expect(numbered.toArray()).toEqual(names);
+  for (const name of [...names, ...["r", "r0", "r01", "r14", "r1x", "r1-r2", "s1"].map(robotId)]) {
+    expect(numbered.positionOf(name), name).toBe(listed.positionOf(name));
+  }
 });

@@ -8,7 +8,7 @@ import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { hearsay } from "../../../proto/gen/hearsay.js";
 import { Bitset } from "../../../robots/secret/bitset.ts";
-import { encodeUpdate, secretCodec } from "../../../robots/secret/codec.ts";
+import { cachingSecretCodec, encodeUpdate, secretCodec } from "../../../robots/secret/codec.ts";
 import type { SecretUpdate } from "../../../robots/secret/secret_replica.ts";
 
 const { Summary, Update } = hearsay.v1;
@@ -162,5 +162,36 @@ test("decoding truncated, corrupted or random bytes neither throws nor returns a
       }
     }),
     { numRuns: 1000 },
+  );
+});
+
+test("the caching codec agrees with the plain one on repeated, forged and damaged updates", () => {
+  const wordCount = 20_000;
+  const plain = secretCodec(wordCount);
+  // Few distinct words make cache hits and conflicts likely. The indexes need 0 to 3 varint bytes.
+  const word = fc.record({
+    index: fc.constantFrom(0, 1, 8, 127, 128, 300, 16_384, wordCount),
+    value: fc.constantFrom("", "a", "b", "\b", "long".repeat(40)).map((text) => Buffer.from(text)),
+  });
+  const damage = fc.option(fc.tuple(fc.nat(), fc.nat(255), fc.boolean()));
+  const hex = (bytes: Uint8Array): string => Buffer.from(bytes).toString("hex");
+  const show = (words?: SecretUpdate) => words?.map(({ index, value }) => [index, hex(value)]);
+  fc.assert(
+    fc.property(
+      fc.array(fc.tuple(fc.array(word, { maxLength: 3 }), damage), { size: "medium" }),
+      (steps) => {
+        const caching = cachingSecretCodec(wordCount);
+        for (const [words, change] of steps) {
+          let bytes = new Uint8Array(encodeUpdate(words));
+          const at = (change?.[0] ?? 0) % (bytes.length || 1);
+          if (change?.[2]) bytes = bytes.subarray(0, at);
+          else if (change) bytes[at] = change[1];
+          const decoded = caching.decodeUpdate(bytes);
+          expect(show(decoded)).toEqual(show(plain.decodeUpdate(bytes)));
+          if (decoded)
+            expect(show(plain.decodeUpdate(caching.encodeUpdate(decoded)))).toEqual(show(decoded));
+        }
+      },
+    ),
   );
 });
