@@ -4,9 +4,9 @@
  * A job takes up to three round trips, so a distant Redis delivers fewer jobs than the gossip period
  * requires. Each job therefore starts one round for every period since the previous job.
  *
- * When jobs stop arriving, a watchdog asks Redis why. A paused queue is left alone. Otherwise, Redis
- * has lost the scheduler or a blocking read hangs, so the watchdog replaces the scheduler and its
- * clients. A local timer keeps the robots gossiping until the next job, and its use is reported.
+ * When jobs stop arriving, a watchdog asks Redis why. A paused queue is left alone. If Redis has lost
+ * the scheduler or a blocking read hangs, the watchdog replaces the scheduler and its clients. If the
+ * queue stays stuck, a local timer keeps the robots gossiping, and its use is reported.
  *
  * @module
  */
@@ -23,13 +23,16 @@ export const BULLMQ_PERIOD_MS_MIN = 10;
 /** How often the watchdog checks whether a tick is overdue. */
 const WATCHDOG_INTERVAL_MS = 200;
 
-/** How late a tick can be before the watchdog assumes that the job scheduler is gone. */
+/** How late a tick can be before the watchdog asks Redis about the queue. */
 const OVERDUE_THRESHOLD_MS = 600;
+
+/** How much longer an intact queue may take before it counts as stuck. A busy machine needs this. */
+const STUCK_THRESHOLD_MS = 1400;
 
 /** Sequential round trips that BullMQ needs to complete one job and fetch the next. */
 const ROUND_TRIPS_PER_JOB = 3;
 
-/** How long Redis may take to say whether the queue is paused. */
+/** How long Redis may take to say what state the queue is in. */
 const PROBE_TIMEOUT_MS = 2000;
 
 /** Time allowed for connecting and creating the scheduler, which takes about ten round trips. */
@@ -171,34 +174,43 @@ export class Ticks {
     this.#repairs = 0;
   }
 
-  #isOverdue(): boolean {
-    return !this.#closed && monotonicNowMs() - this.#lastTickMs >= this.#lateMs;
+  /** Returns by how much the next job is overdue. The result is negative if it is not. */
+  #overdueMs(): number {
+    return this.#closed ? -1 : monotonicNowMs() - this.#lastTickMs - this.#lateMs;
   }
 
   async #checkOverdue(): Promise<void> {
-    if (this.#isBusy || !this.#isOverdue()) return;
+    if (this.#isBusy || this.#overdueMs() < 0) return;
     this.#isBusy = true;
-    const isPaused = await this.#probe();
-    // On a busy machine, the job may have been waiting in the socket all along.
-    if (this.#isOverdue()) {
-      if (isPaused) this.#onPaused();
+    const state = await this.#probe();
+    // Check again, because on a busy machine the job may have been waiting in the socket all along.
+    const overdueMs = this.#overdueMs();
+    const isStuck = overdueMs >= STUCK_THRESHOLD_MS;
+    if (overdueMs >= 0 && state === "paused") this.#onPaused();
+    else if (isStuck || (overdueMs >= 0 && state !== "scheduled")) {
       // Robots cannot gossip while Redis is unreachable, and the queue might be paused.
-      else if (isPaused === false) this.#startFallback();
-      if (!isPaused && monotonicNowMs() >= this.#nextRepairMs) await this.#repair();
+      if (isStuck && state !== "unreachable") this.#startFallback();
+      if (monotonicNowMs() >= this.#nextRepairMs) await this.#repair();
     }
     this.#isBusy = false;
   }
 
-  /** Returns whether the queue is paused, or `undefined` if Redis does not answer. */
-  async #probe(): Promise<boolean | undefined> {
+  /** Asks Redis for the state of the queue, and measures the round trip. */
+  async #probe(): Promise<"paused" | "scheduled" | "unscheduled" | "unreachable"> {
+    const { queue } = this.#clients!;
     const sentAtMs = monotonicNowMs();
     try {
-      const probe = this.#clients!.queue.isPaused();
-      const isPaused = await withDeadline(probe, PROBE_TIMEOUT_MS, "checking the tick queue");
+      const probe = Promise.all([queue.isPaused(), queue.getJobSchedulersCount()]);
+      const [isPaused, schedulers] = await withDeadline(
+        probe,
+        PROBE_TIMEOUT_MS,
+        "checking a queue",
+      );
       this.#roundTripMs = Math.min(monotonicNowMs() - sentAtMs, OVERDUE_THRESHOLD_MS);
-      return isPaused;
+      if (isPaused) return "paused";
+      return schedulers > 0 ? "scheduled" : "unscheduled";
     } catch {
-      return undefined;
+      return "unreachable";
     }
   }
 

@@ -147,8 +147,8 @@ test("pausing the queue stops the ticks until it is resumed, and is reported onc
   await queue.pause();
   await eventually(() => warnings.some((warning) => warning.includes("ticks-test is paused")));
   const [ticked, warned] = [dueTimes.length, warnings.length];
-  // This is long enough for the watchdog to find the next tick overdue again.
-  await sleep(1200);
+  // This is long enough for the watchdog to consider a queue stuck.
+  await sleep(2500);
   expect([dueTimes.length, warnings.length]).toEqual([ticked, warned]);
   await queue.resume();
   await eventually(() => dueTimes.length > ticked + 3);
