@@ -13,7 +13,7 @@ import { plainText } from "../../ui/terminal/text.ts";
 
 const LABEL_COLUMNS = 12;
 
-const SPARKLINE_COLUMNS_MIN = 8;
+const SPARKLINE_COLUMNS_MIN = 4;
 const SPARKLINE_COLUMNS_MAX = 40;
 
 const FAULT_LINES_MAX = 4;

@@ -8,7 +8,13 @@ import { join, relative } from "node:path";
 import type { RunOutcome } from "./run_view.ts";
 import { pluralize, formatThousands } from "../../lib/format.ts";
 import type { Glyphs } from "../../ui/terminal/glyphs.ts";
-import { type TerminalLine, renderLine, type TextSpan, span } from "../../ui/terminal/line.ts";
+import {
+  type TerminalLine,
+  renderLine,
+  type TextSpan,
+  span,
+  wrapItems,
+} from "../../ui/terminal/line.ts";
 import { glyphsOf, hasColor } from "../../ui/terminal/terminal.ts";
 import { plainText } from "../../ui/terminal/text.ts";
 
@@ -18,6 +24,9 @@ export interface OutcomeOptions {
 }
 
 const LABEL_COLUMNS = 12;
+
+/** Width at which a list wraps, so that it fits a terminal of 80 columns. */
+const LIST_COLUMNS_MAX = 65;
 
 /** Covers all of a log at the default level, without decoding a large debug log. */
 const LOG_TAIL_BYTES = 1024 * 1024;
@@ -46,7 +55,12 @@ export function printOutcome(outcome: RunOutcome, { json, wallMs }: OutcomeOptio
 export function outcomeLines(outcome: RunOutcome, wallMs: number, glyphs: Glyphs): TerminalLine[] {
   const { result, directory } = outcome;
   const { messages, convergedMs } = result;
-  const list = (parts: readonly string[]): string => parts.join(glyphs.separator);
+  const list = (name: string, parts: readonly string[]): TerminalLine[] =>
+    wrapItems(
+      parts.map((part) => span(part)),
+      LIST_COLUMNS_MAX,
+      glyphs.separator,
+    ).map((line, i) => field(i === 0 ? name : "", renderLine(line, false)));
   const { sent, delivered, ...others } = messages;
   const faults = Object.entries(others)
     .filter(([, count]) => count > 0)
@@ -75,13 +89,13 @@ export function outcomeLines(outcome: RunOutcome, wallMs: number, glyphs: Glyphs
       "converged",
       convergedMs === null ? NEVER_CONVERGED : `after ${formatThousands(convergedMs)} ms`,
     ),
-    field(
-      "messages",
-      list([`${formatThousands(sent)} sent`, `${formatThousands(delivered)} delivered`]),
-    ),
-    field("faults", list(faults) || "none"),
-    field("robots", list(robots)),
-    field("health", list(health)),
+    ...list("messages", [
+      `${formatThousands(sent)} sent`,
+      `${formatThousands(delivered)} delivered`,
+    ]),
+    ...list("faults", faults.length > 0 ? faults : ["none"]),
+    ...list("robots", robots),
+    ...list("health", health),
     field("report", displayPath(join(directory, "report.html"))),
   ];
 }

@@ -20,12 +20,12 @@ const TARGET = join(import.meta.dirname, "../../docs/live.svg");
 
 const ARGUMENTS = "run --robots 10 --loss 0.3 --kill-every-ms 1000 --run demo".split(" ");
 
-const COLUMNS = 96;
-/** Terminal height in rows, large enough to show all of the output without scrolling. */
-const ROWS = 45;
+/** The default size of most terminals. */
+const COLUMNS = 80;
+const ROWS = 24;
 
 /** Maximum number of frames, chosen to balance smooth animation against file size. */
-const FRAMES_MAX = 14;
+const FRAMES_MAX = 20;
 const FRAME_MS_MIN = 150;
 const FRAME_MS_MAX = 900;
 const LAST_FRAME_MS = 4000;
@@ -74,8 +74,10 @@ function takeSnapshots({ chunks }: PseudoTerminal): Snapshot[] {
   const snapshots: Snapshot[] = [];
   let atMs = 0;
   const take = (): void => {
-    const top = screen.lines.findIndex((line) => line.startsWith(" hearsay "));
-    if (top < 0) return;
+    const title = screen.lines.findIndex((line) => line.startsWith(" hearsay "));
+    // Skip the setup messages. At the end, the summary scrolls the title off the screen.
+    if (title < 0 && snapshots.length === 0) return;
+    const top = Math.max(0, title);
     const lines = screen.lines.slice(top);
     const key = lines.filter((line) => !/^ (hearsay|knowledge) /.test(line)).join("\n");
     if (snapshots.at(-1)?.key === key) return;

@@ -70,6 +70,12 @@ test("formats the summary of a successful run", () => {
   ]);
 });
 
+test("wraps the counts of a large run at 80 columns", () => {
+  const counts = { robots: 100_000, robotsStarted: 100_000, robotsComplete: 100_000 };
+  for (const line of draw({ result: { ...RESULT, ...counts } }))
+    expect(line.length).toBeLessThan(80);
+});
+
 test("formats the summary of a failed run", () => {
   const nothing = { winner: null, file: null, bytes: null, sha256: null, convergedMs: null };
   const lines = draw({ result: { ...RESULT, ...nothing }, problems: ["no winner"] });
