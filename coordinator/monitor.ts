@@ -12,6 +12,7 @@ import { expireRunKeys } from "../robots/redis/run_keyspace.ts";
 import type { RobotId } from "../lib/ids.ts";
 import type { HearsayEvent } from "../lib/events.ts";
 import { NO_FAULTS } from "../lib/faults/plan.ts";
+import type { RegisteredHost } from "./host/host_registry.ts";
 import { LEASE_MS } from "./host/leases.ts";
 import { findVanished, Liveness } from "./observe/liveness.ts";
 import { ObstacleDetector, type Supervision } from "./observe/obstacles.ts";
@@ -177,8 +178,10 @@ export class RunMonitor {
     ]);
     let capacity = 0;
     for (const [id, json] of Object.entries(hosts)) {
-      const host = JSON.parse(json) as { beat: number; capacity: number };
-      if (this.#hosts.isAlive(id, host.beat, monotonicNowMs())) capacity += host.capacity;
+      const host = JSON.parse(json) as RegisteredHost & { beat: number };
+      if (!this.#hosts.isAlive(id, host.beat, monotonicNowMs())) continue;
+      // A host that is pinned to a robot has room for that one only.
+      capacity += host.robot === undefined ? host.capacity : 1;
     }
     const isFailed = (slot: RobotId): boolean => roster?.get(slot)?.state === "failed";
     const unattended = capacity > heldCount ? [] : unheld.filter((slot) => !isFailed(slot));

@@ -154,6 +154,8 @@ class HostSession {
   #host: Host | undefined;
   /** When this process began to wait. A run that started earlier and has ended is not its run. */
   #waitingSinceMs = performance.timeOrigin;
+  /** IDs of the runs that have ended. A Redis snapshot can make such a run look active again. */
+  readonly #endedRuns = new Set<string | undefined>();
 
   constructor(role: "host" | "robot", run: RunName, flags: Flags) {
     this.#role = role;
@@ -241,9 +243,10 @@ class HostSession {
       const description = await store.describe();
       if (description === undefined) {
         if (this.#retry.isExpired) throw unknownRun(run, redis);
-      } else if (!hasEnded(description.state)) {
+      } else if (!hasEnded(description.state) && !this.#endedRuns.has(store.id)) {
         return { store, description, redis };
       } else {
+        this.#endedRuns.add(store.id);
         const wasMissed = !this.#again && description.startedAtMs > this.#waitingSinceMs;
         if (wasMissed || this.#retry.isExpired) return undefined;
       }

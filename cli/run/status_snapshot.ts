@@ -10,7 +10,7 @@ import { inboxSizes } from "../../coordinator/observe/backlogs.ts";
 import { findVanished } from "../../coordinator/observe/liveness.ts";
 import { RunTally } from "../../coordinator/observe/run_tally.ts";
 import { Leases } from "../../coordinator/host/leases.ts";
-import { eventOf, isOfRun } from "../../robots/redis/event_stream.ts";
+import { eventOf } from "../../robots/redis/event_stream.ts";
 import { primaryOf } from "../../robots/redis/client.ts";
 import { fetchRedisOffsetMs } from "../../robots/redis/redis_clock.ts";
 import type { RunStore } from "../../robots/redis/run_store.ts";
@@ -177,7 +177,7 @@ async function replayEvents({ redis, keys, id }: RunStore, config: RunConfig): P
   const offsetMs = await fetchRedisOffsetMs(primaryOf(redis, keys.events));
   for await (const entry of scanEntries(redis, keys.events)) {
     const event = eventOf(entry, offsetMs);
-    if (event === undefined || !isOfRun(entry, id)) continue;
+    if (event === undefined || !entry.isOfRun(id)) continue;
     tally.apply(event);
     if (event.kind === "ticked") tickedAtMs.set(event.robot, event.atMs ?? 0);
   }

@@ -80,7 +80,7 @@ const OWN_COMMANDS = `GET *, SET * 1, DEL *, EVAL 1 1 *, EVALSHA 1 1 *, HGET * 1
 const BULLMQ_COMMANDS = `GET *, INCR *, EXISTS *, HEXISTS * 1, HMSET * 1 1, LLEN *, LPUSH * 1,
   LRANGE * 0 1, LREM * 1 1, RPOPLPUSH * *, RPUSH * 1, SADD * 1, SCARD *, SREM * 1, SMEMBERS *,
   ZADD * 1 1, ZCARD *, ZPOPMIN *, ZRANGE * 0 1, ZRANGEBYSCORE * 0 1, ZREM * 1,
-  ZREVRANGEBYSCORE * 1 0, ZSCORE * 1, BZPOPMIN * 1`;
+  ZREVRANGEBYSCORE * 1 0, ZSCORE * 1, BZPOPMIN * 1, ZREVRANGE * 0 1, ZREMRANGEBYRANK * 0 1`;
 
 /**
  * Checks that every primary at `url` meets the requirements, without modifying any data.

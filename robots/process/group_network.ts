@@ -21,6 +21,7 @@ import { encodeMessage, kindOf } from "../engine/envelope.ts";
 import type { GossipMessage } from "../engine/message.ts";
 import type { ReplicaCodec } from "../engine/replica.ts";
 import type { RedisClient } from "../redis/client.ts";
+import { KEY_TTL_MS } from "../redis/keys.ts";
 import { groupAt, groupOf, groupSize } from "../redis/robot_groups.ts";
 import { NumberedRoster, numberOf } from "../redis/robot_names.ts";
 import { cachingSecretCodec, secretCodec } from "../secret/codec.ts";
@@ -147,6 +148,8 @@ export class GroupNetwork {
       blocking,
       inboxKey: (owner) => store.keys.inbox(owner, config),
       inboxEntriesMax: config.inboxMax,
+      inboxTtlMs: KEY_TTL_MS,
+      runId: store.id,
       grouped: this.#groupSize > 1,
     });
   }

@@ -110,7 +110,7 @@ export class EventReader {
     ));
     const after = new Map([[this.#keys.events, this.#lastId]]);
     const [[, entries] = ["", []]] = await nextEntries(this.#redis, after, blockMs);
-    const own = entries.filter((entry) => isOfRun(entry, this.#run?.id));
+    const own = entries.filter((entry) => entry.isOfRun(this.#run?.id));
     this.#firstId ??= own[0]?.id;
     this.#lastId = entries.at(-1)?.id ?? this.#lastId;
     return own.flatMap((entry) => eventOf(entry, offsetMs) ?? []);
@@ -139,12 +139,6 @@ export class EventReader {
     ]);
     return first.length > 0 || length >= EVENTS_MAX;
   }
-}
-
-/** Checks that an event is not marked as belonging to a run other than `runId`. */
-export function isOfRun(entry: StreamEntry, runId: string | undefined): boolean {
-  const marked = entry.fields.get("run")?.toString();
-  return !marked || runId === undefined || marked === runId;
 }
 
 /**

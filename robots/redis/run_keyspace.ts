@@ -58,12 +58,19 @@ export async function removeDataKeys(keyspace: Keyspace, index: RunIndex): Promi
   return unlink(keyspace.redis, [...lasting, ...transient]);
 }
 
+/** Deletes the leases of the robots in `index`, and returns their number. */
+export function removeLeases({ redis, keys }: Keyspace, { slots }: RunIndex): Promise<number> {
+  return unlink(
+    redis,
+    slots.map((slot) => keys.lease(slot)),
+  );
+}
+
 /** Deletes all keys of the run, and returns their number. */
 export async function removeRunKeys(keyspace: Keyspace): Promise<number> {
   const { redis, keys } = keyspace;
   const index = await readRunIndex(keyspace);
-  const leases = index.slots.map((slot) => keys.lease(slot));
-  const removed = (await removeDataKeys(keyspace, index)) + (await unlink(redis, leases));
+  const removed = (await removeDataKeys(keyspace, index)) + (await removeLeases(keyspace, index));
   // The index goes last, so that an interrupted deletion can be repeated.
   return removed + (await redis.unlink(...controlKeys(keys)));
 }

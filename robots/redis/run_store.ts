@@ -33,7 +33,7 @@ import {
 } from "./keys.ts";
 import { fetchRedisOffsetMs, redisOffsetMs } from "./redis_clock.ts";
 import { groupNames, membersOf } from "./robot_groups.ts";
-import { readRunIndex, removeDataKeys } from "./run_keyspace.ts";
+import { readRunIndex, removeDataKeys, removeLeases } from "./run_keyspace.ts";
 
 const EXPIRE_FIRST_KEY = `redis.call('PEXPIRE', KEYS[1], ${KEY_TTL_MS})`;
 
@@ -543,6 +543,8 @@ export class RunStore {
   /** Deletes the run with the ID `stored`. If several processes try, exactly one does so. */
   async #purge(stored: string, id: string): Promise<void> {
     const index = await readRunIndex(this);
+    // The leases go first. A host that found one of them would kill its own robot.
+    await removeLeases(this, index);
     const keys = controlKeys(this.keys);
     const createdAtMs = Math.floor(orderOf(id) / 1000);
     const isPurged = await this.redis.eval(

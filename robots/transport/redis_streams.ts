@@ -69,26 +69,37 @@ const EVIDENCE_BYTES_MAX = 4096;
  * argument, because the Redis client is slow to encode many separate arguments.
  */
 const DELIVER_SCRIPT = `
-local capacity = tonumber(ARGV[1]) - redis.call('XLEN', KEYS[1])
-local from, entries = ARGV[2], ARGV[3]
+local length = redis.call('XLEN', KEYS[1])
+local capacity = tonumber(ARGV[1]) - length
+local from, entries, run, ttl = ARGV[2], ARGV[3], ARGV[4], ARGV[5]
+local tail = run == '' and { 'body', '' } or { 'run', run, 'body', '' }
 local accepted, at = 0, 1
 while at <= #entries and accepted < capacity do
   local to, text, kinds, ids, body
   to, text, kinds, ids, body, at = struct.unpack('>I4c0I4c0I4c0I4c0I4c0', entries, at)
+  tail[#tail] = body
   if to ~= '' then
-    redis.call('XADD', KEYS[1], '*', 'from', from, 'to', to, 'body', body)
+    redis.call('XADD', KEYS[1], '*', 'from', from, 'to', to, unpack(tail))
   elseif text ~= '' then
-    redis.call('XADD', KEYS[1], '*', 'from', from, 'text', text, 'kinds', kinds, 'ids', ids, 'body', body)
+    redis.call('XADD', KEYS[1], '*', 'from', from, 'text', text, 'kinds', kinds, 'ids', ids, unpack(tail))
   else
-    redis.call('XADD', KEYS[1], '*', 'from', from, 'kinds', kinds, 'ids', ids, 'body', body)
+    redis.call('XADD', KEYS[1], '*', 'from', from, 'kinds', kinds, 'ids', ids, unpack(tail))
   end
   accepted = accepted + 1
 end
+if length == 0 and ttl ~= '0' then redis.call('PEXPIRE', KEYS[1], ttl) end
 return accepted`;
 
 /** A client on which {@linkcode DELIVER_SCRIPT} is defined. */
 type DeliveringRedis = (Redis | Cluster) & {
-  hearsayDeliver(inbox: string, capacity: number, from: string, entries: Buffer): Promise<number>;
+  hearsayDeliver(
+    inbox: string,
+    capacity: number,
+    from: string,
+    entries: Buffer,
+    runId: string,
+    ttlMs: number,
+  ): Promise<number>;
 };
 
 /** The fields of an inbox entry. Lists are separated by spaces. */
@@ -133,6 +144,19 @@ export interface RedisStreamsOptions {
    * @default false
    */
   readonly grouped?: boolean;
+  /**
+   * Marks the entries that this transport sends. It skips entries with another mark, such as those
+   * of an earlier run that Redis has restored from a snapshot.
+   *
+   * @default no mark, and no entries are skipped
+   */
+  readonly runId?: string | undefined;
+  /**
+   * Expiry of an inbox in milliseconds, set whenever a message arrives in the empty inbox.
+   *
+   * @default no expiry
+   */
+  readonly inboxTtlMs?: number;
   /** Whether several messages may be packed into one stream entry. @default true */
   readonly packing?: boolean;
 }
@@ -146,6 +170,8 @@ export class RedisStreamsTransport implements Transport {
   readonly #grouped: boolean;
   readonly #inboxEntriesMax: number;
   readonly #entryMessagesMax: number;
+  readonly #runId: string;
+  readonly #inboxTtlMs: number;
   readonly #reader: StreamReader;
   readonly #outboxes = new Map<RobotId, Outbox>();
   #handlers: TransportHandlers | undefined;
@@ -164,6 +190,8 @@ export class RedisStreamsTransport implements Transport {
     this.#grouped = options.grouped ?? false;
     this.#inboxEntriesMax = options.inboxEntriesMax ?? INBOX_ENTRIES_MAX_DEFAULT;
     this.#entryMessagesMax = (options.packing ?? true) ? ENTRY_MESSAGES_MAX : 1;
+    this.#runId = options.runId ?? "";
+    this.#inboxTtlMs = options.inboxTtlMs ?? 0;
     this.#reader = new StreamReader({
       commands: options.commands,
       blocking: options.blocking,
@@ -233,6 +261,8 @@ export class RedisStreamsTransport implements Transport {
         this.#inboxEntriesMax,
         this.self,
         encodeEntries(entries),
+        this.#runId,
+        this.#inboxTtlMs,
       )
       .catch(() => undefined);
     let dropped = 0;
@@ -246,6 +276,7 @@ export class RedisStreamsTransport implements Transport {
   }
 
   #onEntry(entry: StreamEntry): void {
+    if (!entry.isOfRun(this.#runId)) return;
     const handlers = this.#handlers!;
     const body = entry.body;
     if (body === undefined) {

@@ -6,6 +6,7 @@
  */
 
 const BODY = Buffer.from("body");
+const RUN = Buffer.from("run");
 
 export class StreamEntry {
   /** Entry ID assigned by Redis, in the form `milliseconds-sequence`. */
@@ -26,15 +27,23 @@ export class StreamEntry {
     return fields;
   }
 
-  /**
-   * The value of the `body` field. Fields are searched from the end, because senders write `body`
-   * last.
-   */
+  /** The value of the `body` field. */
   get body(): Buffer | undefined {
+    return this.#find(BODY);
+  }
+
+  /** Checks that the entry is not marked as belonging to a run other than `runId`. */
+  isOfRun(runId: string | undefined): boolean {
+    const marked = runId ? this.#find(RUN)?.toString("latin1") : undefined;
+    return !marked || marked === runId;
+  }
+
+  /** Searches from the end, because senders write `run` and `body` last. */
+  #find(wanted: Buffer): Buffer | undefined {
     const flat = this.#namesAndValues;
     for (let i = flat.length - 2; i >= 0; i -= 2) {
       const name = flat[i]!;
-      if (name.length === BODY.length && name.equals(BODY)) return flat[i + 1];
+      if (name.length === wanted.length && name.equals(wanted)) return flat[i + 1];
     }
     return undefined;
   }

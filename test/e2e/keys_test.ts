@@ -53,8 +53,15 @@ test("a run creates the documented Redis keys and sets their expiry, and `hearsa
     }
     return fields.length > 0;
   });
-  const [from, sender, text, sentence, kinds, kind, ids, id, body] = fields;
-  expect([from, text, kinds, ids, body]).toEqual(["from", "text", "kinds", "ids", "body"]);
+  const [from, sender, text, sentence, kinds, kind, ids, id, mark, , body] = fields;
+  expect([from, text, kinds, ids, mark, body]).toEqual([
+    "from",
+    "text",
+    "kinds",
+    "ids",
+    "run",
+    "body",
+  ]);
   expect(sentence).toMatch(/^has \d+ of \d+ words(, sends \d+)?$/);
   expect(sender).toMatch(/^r[1-4]$/);
   expect(kind).toMatch(/^(summary|update|summary\+update)( |$)/);
@@ -78,6 +85,14 @@ test("a run creates the documented Redis keys and sets their expiry, and `hearsa
     "1",
   ]);
 
+  // At any moment, every key would expire if all processes were killed.
+  const findPermanent = `local found = {}
+    for _, key in ipairs(redis.call('KEYS', '*')) do
+      if redis.call('PTTL', key) == -1 then found[#found + 1] = key end
+    end
+    return found`;
+  expect(await redis.eval(findPermanent, 0)).toEqual(["unrelated:key"]);
+
   await unblockClaims(url, run);
   await eventually(async () => (await redis.exists(key("winner"))) === 1);
   expect(JSON.parse((await redis.get(key("winner")))!)).toEqual({
@@ -96,5 +111,6 @@ test("a run creates the documented Redis keys and sets their expiry, and `hearsa
   const cleaned = await hearsayInProcess(["clean", run, "--redis", url]);
   expect(cleaned.code, cleaned.stderr).toBe(0);
   expect(await redis.keys("*")).toEqual(["unrelated:key"]);
+  expect(await redis.info("commandstats")).not.toContain("cmdstat_scan");
   redis.disconnect();
 });

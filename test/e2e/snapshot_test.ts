@@ -1,0 +1,157 @@
+/** Tests that a run survives a Redis restart from an outdated snapshot. */
+import { readFile } from "node:fs/promises";
+import { expect, onTestFinished, test } from "vitest";
+
+import { robotId } from "../../lib/ids.ts";
+import { connect, whenReady } from "../../robots/redis/connect.ts";
+import { RunStore } from "../../robots/redis/run_store.ts";
+import { BLOCK_CLAIMS, unblockClaims } from "../support/blocked_run.ts";
+import { BOUNDED_MS, eventually } from "../support/eventually.ts";
+import { resultOf, type Running, startHearsay, tempDirectory } from "../support/hearsay.ts";
+import { freshRun, startRedis } from "../support/redis.ts";
+import { IS_LONG } from "../support/runs.ts";
+
+const [OLD_SECRET, SECRET] = ["six words of the earlier run", "the secret has six other words"];
+const R1 = robotId("r1");
+
+/** Starts a Redis server that can be restarted from the snapshot of its latest `SAVE`. */
+async function fixture() {
+  const extraArgs = ["--dir", tempDirectory()];
+  const server = await startRedis({ extraArgs });
+  const { url, port, pid } = server;
+  const redis = connect(url, { commandTimeoutMs: BOUNDED_MS });
+  onTestFinished(() => redis.disconnect());
+  await whenReady(redis, BOUNDED_MS);
+  const run = freshRun();
+  const env = { HEARSAY_REDIS: url, HEARSAY_DIR: tempDirectory() };
+  const start = (...args: string[]): Running => startHearsay(args, { env });
+  return {
+    url,
+    run,
+    store: new RunStore(redis, run),
+    start,
+    startRun: (secret: string, ...args: string[]): Running =>
+      start(
+        "run",
+        "--run",
+        run,
+        "--again",
+        "--secret",
+        secret,
+        "--quiet-ms",
+        "0",
+        "--json",
+        ...args,
+      ),
+    async rollBack(): Promise<void> {
+      process.kill(pid, "SIGKILL");
+      await server.exited;
+      await startRedis({ port, extraArgs });
+      await whenReady(redis, BOUNDED_MS);
+    },
+  };
+}
+
+function printed(running: Running, text: string): Promise<unknown> {
+  return eventually(() => running.stderr().includes(text));
+}
+
+async function expectCleanWin(running: Running, restarts = 0): Promise<void> {
+  const done = await running.finished;
+  expect(done.code, done.stderr).toBe(0);
+  const result = resultOf(done);
+  expect(result).toMatchObject({
+    claims: 1,
+    violations: 0,
+    quarantined: 0,
+    robotsStarted: 2,
+    restarts,
+  });
+  expect(await readFile(result.file!, "utf8")).toBe(SECRET);
+}
+
+test("ignores the words, events, robots and winner of an earlier run", async () => {
+  const { url, run, store, startRun, rollBack } = await fixture();
+  const { redis, keys } = store;
+  const earlier = startRun(
+    OLD_SECRET,
+    "--robots",
+    "3",
+    "--hosted",
+    "2",
+    "--copies",
+    "1",
+    "--exchange",
+    "push",
+  );
+  await eventually(async () => (await store.rosterEntry(R1)) !== undefined);
+  // No host has room for r3, so its start job stays queued. Words pile up in the inbox of r1.
+  const { pid } = (await store.rosterEntry(R1))!;
+  process.kill(pid, "SIGSTOP");
+  await eventually(async () => (await redis.xlen(keys.inbox(R1))) > 2).finally(() =>
+    process.kill(pid, "SIGKILL"),
+  );
+  await redis.set(keys.winner, JSON.stringify({ claimant: "r3", boot: 1, digest: "old" }));
+  await redis.hset(keys.generations, "r2", 9);
+  await redis.save();
+  earlier.process.kill("SIGINT");
+  await earlier.finished;
+
+  const running = startRun(SECRET, "--robots", "2", ...BLOCK_CLAIMS);
+  await printed(running, "2 of 2 robots know every word");
+  await rollBack();
+  await eventually(
+    async () => (await redis.hget(keys.faults, "inWords"))?.includes("store") ?? false,
+  );
+  await unblockClaims(url, run);
+  await expectCleanWin(running);
+});
+
+test.runIf(IS_LONG)("survives a finished run's snapshot with a separate --again host", async () => {
+  const { url, run, store, start, startRun, rollBack } = await fixture();
+  const args = ["--robots", "2", "--hosted", "0"];
+  start("host", run, "--robots", "2", "--again");
+  expect((await startRun(OLD_SECRET, ...args).finished).code).toBe(0);
+  await store.redis.save();
+  const running = startRun(SECRET, ...args, ...BLOCK_CLAIMS);
+  await printed(running, "2 of 2 robots know every word");
+  await rollBack();
+  await eventually(async () => (await store.redis.hget(store.keys.run, "state")) === "running");
+  await unblockClaims(url, run);
+  await expectCleanWin(running);
+});
+
+test.runIf(IS_LONG)(
+  "keeps the fault plan and generations that are newer than the snapshot",
+  async () => {
+    const { url, run, store, start, startRun, rollBack } = await fixture();
+    const running = startRun(SECRET, "--robots", "2", ...BLOCK_CLAIMS);
+    await printed(running, "2 of 2 robots know every word");
+    await store.redis.save();
+    await start("faults", run, "set", "--loss", "0.25", "--add").finished;
+    await start("kill", run, "r1").finished;
+    await eventually(() => running.stderr().split("r1 knows every word").length === 3);
+    await rollBack();
+    await eventually(async () =>
+      (await store.redis.hget(store.keys.faults, "inWords"))!.includes("25%"),
+    );
+    await eventually(async () => (await store.lastGeneration(R1)) === 2);
+    await unblockClaims(url, run);
+    await expectCleanWin(running, 1);
+  },
+);
+
+test.runIf(IS_LONG)("a waiting host does not rejoin a run that a snapshot revives", async () => {
+  const { url, run, store, start, startRun, rollBack } = await fixture();
+  const args = ["--robots", "2", "--hosted", "0"];
+  const host = start("host", run, "--robots", "2", "--again");
+  const earlier = startRun(OLD_SECRET, ...args, ...BLOCK_CLAIMS);
+  await printed(earlier, "2 of 2 robots know every word");
+  await store.redis.save();
+  await unblockClaims(url, run);
+  await earlier.finished;
+  await printed(host, "the run has ended");
+  await rollBack();
+  await expectCleanWin(startRun(SECRET, ...args));
+  expect(host.stderr().match(/"host-started"/g)).toHaveLength(2);
+});
