@@ -157,7 +157,9 @@ test("pausing the queue stops the ticks until it is resumed, and is reported onc
 test("a local timer replaces a stuck queue, is reported, and stops if the queue is paused", async () => {
   const { prefix, dueTimes, warnings } = await fixture(20);
   const queue = openQueue(prefix);
-  await queue.setGlobalRateLimit(1, 600_000);
+  // No repair helps against a job that occupies the queue's only place.
+  await queue.setGlobalConcurrency(1);
+  await (await admin()).lpush(`${prefix}:ticks-test:active`, "stuck");
   await eventually(() => warnings.some((warning) => warning.includes("a local timer")));
   await msUntilResumed(dueTimes, 0);
   await queue.pause();
