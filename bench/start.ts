@@ -5,8 +5,7 @@
  * @module
  */
 import { join } from "node:path";
-import { RobotBundle } from "../coordinator/host/robot_bundle.ts";
-import { robotProgram } from "../coordinator/host/robot_program.ts";
+import { prepareRobotProgram, robotProgram } from "../coordinator/host/robot_program.ts";
 import { sleep } from "../lib/platform/deadline.ts";
 import { atMost, type BenchContext, type Benchmark, type Measurement } from "./benchmark.ts";
 import { writePlainJavascript } from "./plain_javascript.ts";
@@ -34,7 +33,7 @@ export const start: Benchmark = {
 };
 
 async function run({ redisUrl, quick, progress }: BenchContext): Promise<Measurement> {
-  await new RobotBundle(ROOT).build();
+  await prepareRobotProgram();
   const plain = writePlainJavascript();
   const ours = robotProgram();
   const programs = {

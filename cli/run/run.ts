@@ -17,6 +17,8 @@ import {
   currentTimestamp,
   repeatDirectoryName,
 } from "../../coordinator/run_directory.ts";
+import { prepareRobotProgram } from "../../coordinator/host/robot_program.ts";
+import { defaultTimeoutMs } from "../../coordinator/policy/machine_fit.ts";
 import { DEFAULT_SECRET, type RunOptions } from "../../coordinator/options.ts";
 import { BULLMQ_PERIOD_MS_MIN } from "../../coordinator/bullmq/ticks.ts";
 import { UserError } from "../../lib/platform/user_error.ts";
@@ -56,10 +58,14 @@ const REDIS_STARTUP_TIMEOUT_MS = 30_000;
 interface Flags
   extends
     FaultFlags,
-    Omit<RunOptions, "run" | "seed" | "copies" | "secret" | "faults" | "hosted" | "redisUrl"> {
+    Omit<
+      RunOptions,
+      "run" | "seed" | "copies" | "secret" | "faults" | "hosted" | "redisUrl" | "timeoutMs"
+    > {
   readonly run?: RunName;
   readonly seed?: string;
   readonly copies?: number;
+  readonly timeoutMs?: number;
   readonly secret?: string;
   readonly secretFile?: string;
   readonly faults?: string;
@@ -110,7 +116,11 @@ export function runCommand(): Command {
       1000,
     )
     .option("--wait-for-all", "let a robot win only after all robots have the whole secret")
-    .option("--timeout-ms <n>", "time limit for the run, in milliseconds", period, 60_000)
+    .option(
+      "--timeout-ms <n>",
+      "time limit for the run, in milliseconds (default: 60000, or more for a large or slow run)",
+      period,
+    )
     .option("--loss <rate>", "fraction of messages to drop", rate, 0.1)
     .option("--duplicate <rate>", "fraction of messages to duplicate", rate, 0.1)
     .option(
@@ -251,6 +261,8 @@ async function perform(flags: Flags, command: Command): Promise<void> {
   const createWatcher = (): RunWatcher => makeWatcher({ json, live });
   const startupWatcher = createWatcher();
   if (options.out !== undefined) await checkOutput(options.out);
+  // The bundler works in other threads while Redis starts. The host waits for it to finish.
+  if (options.hosted > 0) void prepareRobotProgram();
   const allowDownload =
     flags.downloadRedis === true || booleanFromEnv("HEARSAY_DOWNLOAD_REDIS") || RUNS_FROM_SOURCE;
   // With --again, retry until Redis is ready. Docker Compose uses this flag, and it starts Redis at
@@ -370,6 +382,7 @@ async function resolveOptions(flags: Flags & { readonly again: boolean }): Promi
       flags.showSecret === true ||
       booleanFromEnv("HEARSAY_SHOW_SECRET"),
     copies,
+    timeoutMs: flags.timeoutMs ?? defaultTimeoutMs(flags),
     hosted,
     directory: flags.again ? repeatDirectoryName(run) : undefined,
     seed: flags.seed ?? randomBytes(4).toString("hex"),

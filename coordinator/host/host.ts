@@ -25,6 +25,7 @@ import { LEASE_MS, Leases, newHolder, RENEW_MS } from "./leases.ts";
 import { type RunDescription, RunStore } from "../../robots/redis/run_store.ts";
 import { LeaseKeeper } from "./lease_keeper.ts";
 import { type ChildExit, RobotChild } from "./robot_child.ts";
+import { prepareRobotProgram } from "./robot_program.ts";
 import { EXIT_SUPERSEDED, EXIT_STOPPED } from "../../robots/process/host_protocol.ts";
 import { hasEnded, type RosterEntry } from "../../robots/redis/run_config.ts";
 import {
@@ -143,6 +144,7 @@ export class Host {
   /** Joins the run. @throws Error if Redis is unavailable or the run does not exist. */
   async start(): Promise<void> {
     const { redisUrl, logger, pinned } = this.#options;
+    await prepareRobotProgram();
     await whenReady(this.#redis, STARTUP_TIMEOUT_MS);
     const description = await this.#register();
     if (hasEnded(description.state)) return this.#ended.resolve(undefined);

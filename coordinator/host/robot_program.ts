@@ -27,15 +27,18 @@ const PROGRAM = fileURLToPath(new URL("../../robots/main.ts", import.meta.url));
 let bundle: RobotBundle | undefined;
 
 /**
- * Returns the arguments and environment for `process.execPath`. In a source checkout, the first
- * call starts bundling in the background; robots run from source until the bundle is ready.
+ * In a source checkout, bundles the robot program unless that has been done. Await it before
+ * spawning robots, which would otherwise all strip the types from the same sources at once. Never
+ * rejects: without a bundler or a writable directory, robots run from source.
  */
+export async function prepareRobotProgram(): Promise<void> {
+  if (!RUNS_FROM_SOURCE) return;
+  bundle ??= new RobotBundle(join(import.meta.dirname, "../.."));
+  await bundle.build().catch(() => {});
+}
+
+/** Returns the arguments and environment for `process.execPath`. */
 export function robotProgram(robots = 1): { args: string[]; env: Record<string, string> } {
-  if (RUNS_FROM_SOURCE && bundle === undefined) {
-    bundle = new RobotBundle(join(import.meta.dirname, "../.."));
-    // If bundling fails (no bundler, read-only directory), robots keep running from source.
-    bundle.build().catch(() => {});
-  }
   return {
     args: [
       `--max-semi-space-size=${Math.ceil(robots / ROBOTS_PER_SEMI_SPACE_MB)}`,

@@ -1,5 +1,5 @@
 /**
- * Estimates whether a machine can run the requested robot processes.
+ * Estimates whether a machine can run the requested robot processes, and how long they may need.
  *
  * @module
  */
@@ -8,6 +8,7 @@ import {
   type GroupLayout,
   ROBOTS_PER_PROCESS_MAX,
 } from "../../robots/redis/robot_groups.ts";
+import type { RunConfig } from "../../robots/redis/run_config.ts";
 
 /** Measured private memory of a process with one robot and a small secret. */
 const PROCESS_BYTES = 35e6;
@@ -41,6 +42,23 @@ export function machineFit(
     return { kind: "slow", problem };
   }
   return { kind: "fits" };
+}
+
+const TIMEOUT_MS_MIN = 60_000;
+
+/** Time allowed per robot and per process: about ten times what two slow cores need. */
+const TIMEOUT_MS_PER_ROBOT = 5;
+const TIMEOUT_MS_PER_PROCESS = 2000;
+
+/** Gossip rounds allowed. Even 100,000 robots need fewer than 20. */
+const TIMEOUT_ROUNDS = 100;
+
+/** Returns a time limit that a healthy run of this size stays well within. */
+export function defaultTimeoutMs(
+  run: GroupLayout & Pick<RunConfig, "gossipMs" | "quietMs">,
+): number {
+  const workMs = run.robots * TIMEOUT_MS_PER_ROBOT + groupCount(run) * TIMEOUT_MS_PER_PROCESS;
+  return Math.max(TIMEOUT_MS_MIN, workMs + TIMEOUT_ROUNDS * run.gossipMs + run.quietMs);
 }
 
 function gigabytes(bytes: number): string {

@@ -5,8 +5,7 @@ import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 
 import { RobotBundle } from "../../../coordinator/host/robot_bundle.ts";
-import { robotProgram } from "../../../coordinator/host/robot_program.ts";
-import { eventually } from "../../support/eventually.ts";
+import { prepareRobotProgram, robotProgram } from "../../../coordinator/host/robot_program.ts";
 
 const ROOT = join(import.meta.dirname, "../../..");
 
@@ -125,7 +124,7 @@ describe("robotProgram", () => {
     const bundle = new RobotBundle(root);
     await bundle.build();
     expect((await readFile(bundle.path, "utf8")).length).toBeGreaterThan(100_000);
-    robotProgram();
-    await eventually(() => robotProgram().args.at(-1)!.endsWith(".mjs"));
+    await prepareRobotProgram();
+    expect(robotProgram().args.at(-1)).toMatch(/\.mjs$/);
   });
 });

@@ -4,7 +4,7 @@
  * @module
  */
 import { expect, test } from "vitest";
-import { machineFit } from "../../../coordinator/policy/machine_fit.ts";
+import { defaultTimeoutMs, machineFit } from "../../../coordinator/policy/machine_fit.ts";
 
 const MACHINE = { memoryBytes: 8e9, cores: 2 };
 
@@ -15,4 +15,11 @@ test.each([
   const problem = expect.stringMatching(`--robots-per-process ${size}$`);
   expect(machineFit({ robots }, MACHINE)).toEqual({ kind, problem });
   expect(machineFit({ robots, robotsPerProcess: size }, MACHINE)).toEqual({ kind: "fits" });
+});
+
+test("the default timeout is a minute unless the run is large or slow", () => {
+  const run = { robots: 10, gossipMs: 100, quietMs: 1000 };
+  expect(defaultTimeoutMs(run)).toBe(60_000);
+  expect(defaultTimeoutMs({ ...run, robots: 100_000, robotsPerProcess: 10_000 })).toBe(531_000);
+  expect(defaultTimeoutMs({ ...run, quietMs: 120_000 })).toBeGreaterThan(130_000);
 });
