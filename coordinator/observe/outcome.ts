@@ -6,7 +6,7 @@
 import { existsSync, readFileSync } from "node:fs";
 import { join, relative } from "node:path";
 import type { RunOutcome } from "./run_view.ts";
-import { pluralize, formatThousands } from "../../lib/format.ts";
+import { pluralize, formatList, formatThousands } from "../../lib/format.ts";
 import type { Glyphs } from "../../ui/terminal/glyphs.ts";
 import {
   type TerminalLine,
@@ -69,6 +69,7 @@ export function outcomeLines(outcome: RunOutcome, wallMs: number, glyphs: Glyphs
     `${formatThousands(result.robots)} configured`,
     `${formatThousands(result.robotsStarted)} started`,
     `${formatThousands(result.robotsComplete)} complete`,
+    ...(result.down.length > 0 ? [`${formatList(result.down)} down`] : []),
     pluralize(result.restarts, "restart"),
   ];
   const health = [

@@ -20,6 +20,8 @@ export interface RunResult {
   readonly robotsStarted: number;
   /** Number of robots that knew the whole secret when the run ended. */
   readonly robotsComplete: number;
+  /** The robots, or groups, that had died and were not running again when the run ended. */
+  readonly down: readonly string[];
   readonly winner: string | null;
   /** Name of the host that has `file`. */
   readonly host: string | null;
@@ -68,6 +70,7 @@ export function resultOf(ending: RunEnding): RunResult {
     robots,
     robotsStarted: tally.started,
     robotsComplete: tally.complete,
+    down: tally.down,
     winner: tally.winner ?? null,
     host: written?.host || null,
     file: written?.path ?? null,

@@ -119,6 +119,12 @@ export interface PolledRunState {
   readonly slots: readonly RobotId[];
 }
 
+interface StoredFaults {
+  readonly version: string | undefined;
+  /** The plan, or `undefined` if the stored plan is invalid. */
+  readonly plan: FaultPlan | undefined;
+}
+
 export interface RunDescription {
   readonly config: RunConfig;
   readonly state: RunState;
@@ -157,7 +163,7 @@ export class RunStore {
   /** The connection over which this store last knew that Redis had its data. */
   #connection: unknown;
   /** The newest fault plan that this store has seen. Data loss cannot bring back an older one. */
-  #plan: { readonly version: string; readonly json: string } | undefined;
+  #faults: StoredFaults = { version: undefined, plan: NO_FAULTS };
   readonly #queues = new Set<string>();
   #layout: KeyPlacement | undefined;
   /** The latest result of `slots()`, and the epoch and roster size at which it was read. */
@@ -441,16 +447,17 @@ export class RunStore {
     await execAll(pipeline);
   }
 
-  /** Reads the active fault plan. `plan` is `undefined` if the stored plan is invalid. */
-  async faults(): Promise<{ version: string | undefined; plan: FaultPlan | undefined }> {
-    const [fields] = await this.#read((steps) => steps.hmget(this.keys.faults, "version", "plan"));
+  /** Returns the active fault plan. A known version is not read again, so polling is cheap. */
+  async faults(): Promise<StoredFaults> {
+    const { faults } = this.keys;
+    if (this.#faults.version !== undefined) {
+      const [stored] = await this.#read((steps) => steps.hget(faults, "version"));
+      if (stored === this.#faults.version) return this.#faults;
+    }
+    const [fields] = await this.#read((steps) => steps.hmget(faults, "version", "plan"));
     const [version = null, json] = fields as (string | null)[];
-    if (version !== null && !this.#isOutdatedPlan(version))
-      this.#plan = { version, json: json ?? "" };
-    return {
-      version: this.#plan?.version,
-      plan: this.#plan?.json ? decodePlan(this.#plan.json) : NO_FAULTS,
-    };
+    if (version === null || this.#isOutdatedPlan(version)) return this.#faults;
+    return (this.#faults = { version, plan: json ? decodePlan(json) : NO_FAULTS });
   }
 
   /**
@@ -460,7 +467,7 @@ export class RunStore {
     const version = await this.#newOrderedId((await this.faults()).version);
     const fields = { version, ...planFields(plan) };
     await this.#write(this.keys.faults, (steps, key) => steps.hset(key, fields));
-    this.#plan = { version, json: fields.plan };
+    this.#faults = { version, plan };
     const event = {
       kind: "planned",
       robot: "",
@@ -504,9 +511,9 @@ export class RunStore {
   async #restoreFaults(): Promise<void> {
     const { faults } = this.keys;
     const stored = await this.redis.hget(faults, "version");
-    const plan = this.#plan && decodePlan(this.#plan.json);
-    if (plan === undefined || !this.#isOutdatedPlan(stored)) return;
-    const fields = Object.entries({ version: this.#plan!.version, ...planFields(plan) }).flat();
+    const { version, plan } = this.#faults;
+    if (version === undefined || plan === undefined || !this.#isOutdatedPlan(stored)) return;
+    const fields = Object.entries({ version, ...planFields(plan) }).flat();
     const isReplaced = await this.redis.eval(
       REPLACE_PLAN_SCRIPT,
       1,
@@ -519,7 +526,7 @@ export class RunStore {
   }
 
   #isOutdatedPlan(version: string | null): boolean {
-    return version === null || isEarlier(version, this.#plan?.version);
+    return version === null || isEarlier(version, this.#faults.version);
   }
 
   /** Runs commands on the control keys. If those belong to an earlier run, deletes them first. */

@@ -57,7 +57,11 @@ test.runIf(IS_LONG).for(["SIGKILL", "SIGTERM"] as const)(
     host.process.kill(signal);
     await host.finished;
     await unblockClaims(redisUrl, run);
-    expect(resultOf(await coordinator.finished)).toMatchObject({ robotsComplete: 1, claims: 1 });
+    expect(resultOf(await coordinator.finished)).toMatchObject({
+      robotsComplete: 1,
+      down: [expect.any(String)],
+      claims: 1,
+    });
     expect((await status()).robotsComplete).toBe(1);
   },
 );

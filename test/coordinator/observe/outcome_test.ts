@@ -14,6 +14,7 @@ const RESULT: RunResult = {
   robots: 10,
   robotsStarted: 9,
   robotsComplete: 8,
+  down: [],
   host: "yonder",
   winner: "r7",
   file: join(DIRECTORY, "secret.txt"),
