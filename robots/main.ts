@@ -87,4 +87,5 @@ if (!process.connected) process.exit(EXIT_FAILED);
 // Ctrl-C reaches the whole process group. Ignore it and let the host coordinate the shutdown.
 process.on("SIGINT", () => {});
 
-process.exit(await main());
+// The bundle of this program is CommonJS, which has no top-level await.
+void main().then((code) => process.exit(code));

@@ -30,7 +30,7 @@ export class RobotBundle {
   constructor(root: string) {
     this.#root = root;
     this.#directory = join(root, ".cache", "robot");
-    this.path = join(this.#directory, `${fingerprint(root)}.mjs`);
+    this.path = join(this.#directory, `${fingerprint(root)}.cjs`);
   }
 
   /**
@@ -72,7 +72,7 @@ export class RobotBundle {
   async #removeStale(): Promise<void> {
     for (const name of await readdir(this.#directory)) {
       const path = join(this.#directory, name);
-      if (name.endsWith(".mjs") && path !== this.path) await rm(path, { force: true });
+      if (!name.endsWith(".tmp") && path !== this.path) await rm(path, { force: true });
     }
   }
 }
@@ -101,7 +101,8 @@ async function bundle(entry: string): Promise<string> {
     platform: "node",
     write: false,
     logLevel: "silent",
-    output: { format: "esm", codeSplitting: false },
+    // Importing a built-in module from an ES module also loads its lazy parts, which takes longer.
+    output: { format: "cjs", codeSplitting: false, comments: false },
     plugins: [
       { name: "hearsay", transform: { filter: USES_IMPORT_META, handler: rejectImportMeta } },
     ],

@@ -125,6 +125,6 @@ describe("robotProgram", () => {
     await bundle.build();
     expect((await readFile(bundle.path, "utf8")).length).toBeGreaterThan(100_000);
     await prepareRobotProgram();
-    expect(robotProgram().args.at(-1)).toMatch(/\.mjs$/);
+    expect(robotProgram().args.at(-1)).toMatch(/\.cjs$/);
   });
 });
