@@ -10,7 +10,7 @@ import { UserError } from "../../lib/platform/user_error.ts";
 import { type GroupLayout, ROBOTS_PER_PROCESS_MAX } from "../../robots/redis/robot_groups.ts";
 import { integerInRange } from "../shared/values.ts";
 
-/** Maximum number of robots in a run. Every process keeps a list of their names. */
+/** Maximum number of robots in a run. Some fault rules make every process list them all. */
 export const ROBOTS_MAX = 100_000;
 
 export function robotsPerProcessOption(

@@ -45,6 +45,10 @@ export function robotProgram(robots = 1): { args: string[]; env: Record<string, 
       ...(robots > 1 ? GROUP_FLAGS : []),
       bundle?.exists ? bundle.path : PROGRAM,
     ],
-    env: { NODE_COMPILE_CACHE: join(cacheDirectory(), "compile") },
+    env: {
+      NODE_COMPILE_CACHE: join(cacheDirectory(), "compile"),
+      // glibc otherwise keeps freed memory for each of V8's threads: 12 MB in a large group.
+      MALLOC_ARENA_MAX: "1",
+    },
   };
 }

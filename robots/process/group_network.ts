@@ -26,13 +26,12 @@ import { groupAt, groupOf, groupSize } from "../redis/robot_groups.ts";
 import { NumberedRoster, numberOf } from "../redis/robot_names.ts";
 import { cachingSecretCodec, secretCodec } from "../secret/codec.ts";
 import type { SecretSummary, SecretUpdate } from "../secret/secret_replica.ts";
+import { type InboxEntry, RedisStreamsTransport } from "../transport/redis_streams.ts";
 import {
   ENTRY_BYTES_MAX,
   ENTRY_MESSAGES_MAX,
   GROUPED_ENTRY_MESSAGES_MAX,
-  type InboxEntry,
-  RedisStreamsTransport,
-} from "../transport/redis_streams.ts";
+} from "../transport/stream_entry.ts";
 import type { GroupContext } from "./context.ts";
 import type { EventCounter } from "./event_reporter.ts";
 import { Quarantine } from "./quarantine.ts";

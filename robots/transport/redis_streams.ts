@@ -15,7 +15,12 @@ import { hearsay } from "../../proto/gen/hearsay.js";
 import type { RobotId } from "../../lib/ids.ts";
 import { FieldWriter } from "./field_writer.ts";
 import { Outbox, type OutboxEntry } from "../../lib/transport/outbox.ts";
-import type { StreamEntry } from "./stream_entry.ts";
+import {
+  ENTRY_BYTES_MAX,
+  ENTRY_MESSAGES_MAX,
+  GROUPED_ENTRY_MESSAGES_MAX,
+  type StreamEntry,
+} from "./stream_entry.ts";
 import { StreamReader } from "./stream_reader.ts";
 import {
   type LossReason,
@@ -36,21 +41,6 @@ const { Batch } = hearsay.v1;
 
 /** Default maximum number of stream entries per inbox. */
 export const INBOX_ENTRIES_MAX_DEFAULT = 1024;
-
-/**
- * Maximum number of messages per stream entry. It keeps the human-readable fields short and limits
- * how many messages are lost if an entry is malformed.
- */
-export const ENTRY_MESSAGES_MAX = 64;
-
-/**
- * Maximum total size of the messages in one stream entry. It equals the message size limit, so even
- * the largest message fits.
- */
-export const ENTRY_BYTES_MAX = MESSAGE_BYTES_MAX;
-
-/** The same limit for a group's inbox, whose entries have no field that describes each message. */
-export const GROUPED_ENTRY_MESSAGES_MAX = 256;
 
 /**
  * Maximum number of entries per read from a group's inbox. Their messages are handled in one turn of

@@ -4,6 +4,22 @@
  *
  * @module
  */
+import { MESSAGE_BYTES_MAX } from "../../lib/transport/transport.ts";
+
+/**
+ * Maximum number of messages per inbox entry. It keeps the human-readable fields short and limits
+ * how many messages are lost if an entry is malformed.
+ */
+export const ENTRY_MESSAGES_MAX = 64;
+
+/** The same limit for a group's inbox, whose entries have no field that describes each message. */
+export const GROUPED_ENTRY_MESSAGES_MAX = 256;
+
+/**
+ * Maximum total size of the messages in one stream entry. It equals the message size limit, so even
+ * the largest message fits.
+ */
+export const ENTRY_BYTES_MAX = MESSAGE_BYTES_MAX;
 
 const BODY = Buffer.from("body");
 const RUN = Buffer.from("run");
