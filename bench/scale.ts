@@ -1,5 +1,5 @@
 /**
- * Measures real runs with up to 10,000 robots.
+ * Measures real runs with up to 100,000 robots.
  *
  * @module
  */
@@ -20,6 +20,8 @@ const FULL_PLAN = {
   shards: [1, 2, 3],
   /** About the most processes that two cores run at the full gossip rate. */
   processesMax: 50,
+  /** The size of the groups in the largest run, which has ten of them. */
+  groupSizeMax: 10_000,
   windowMs: 8000,
   heapTimesMs: [20_000, 40_000, 60_000, 80_000],
 };
@@ -28,6 +30,7 @@ const QUICK_PLAN: typeof FULL_PLAN = {
   robots: [100, 1000],
   shards: [3],
   processesMax: 10,
+  groupSizeMax: 200,
   windowMs: 1000,
   heapTimesMs: [3000, 4000],
 };
@@ -37,11 +40,14 @@ const PROCESSES = 2;
 
 export const scale: Benchmark = {
   name: "scale",
-  description: "cost of real runs with up to 10,000 robots",
+  description: "cost of real runs with up to 100,000 robots",
   page: "scale.md",
   async run(context) {
     const results = await measure(context);
-    return { rows: [...tickRows(results), heapRow(results)], ...scalePage(results) };
+    return {
+      rows: [...largeRunRows(results), ...tickRows(results), heapRow(results)],
+      ...scalePage(results),
+    };
   },
 };
 
@@ -57,6 +63,15 @@ async function measure({ quick, progress }: BenchContext): Promise<ScaleResults>
       runs.push(await measureRun({ robots, processes: PROCESSES, shards }));
     }
   }
+  const largeRun = (groups: number, size: number, shards: number): Promise<RunCost> => {
+    progress(`${groups * size} robots in groups of ${size} on ${describeShards(shards)}`);
+    return measureRun({ robots: groups * size, processes: groups, shards });
+  };
+  const largeRuns = {
+    oneGroup: await largeRun(1, plan.groupSizeMax, 1),
+    sharded: await largeRun(12, plan.groupSizeMax / 10, 3),
+    tenGroups: await largeRun(10, plan.groupSizeMax, 1),
+  };
   const tickCost = (robots: number, processes: number): Promise<TickCost> => {
     progress(`ticks of ${robots} robots, ${robots / processes} per process`);
     return measureTicks({ robots, processes, shards: 1 }, plan.windowMs);
@@ -70,7 +85,28 @@ async function measure({ quick, progress }: BenchContext): Promise<ScaleResults>
   };
   progress(`heap of ${robotsMax} robots`);
   const layout = { robots: robotsMax, processes: PROCESSES, shards: 1 };
-  return { runs, ticks, heap: await measureHeap(layout, plan.heapTimesMs) };
+  return { runs, largeRuns, ticks, heap: await measureHeap(layout, plan.heapTimesMs) };
+}
+
+function largeRunRows({ largeRuns: { oneGroup, tenGroups, sharded } }: ScaleResults): Row[] {
+  const cpuUs = (run: RunCost): number => (1000 * run.cpuMs) / run.robots;
+  const meanBytes = sharded.trafficBytes / sharded.shards;
+  return [
+    {
+      label: `CPU per robot for a whole run, ${figure(tenGroups.robots)} robots`,
+      ours: `${figure(cpuUs(tenGroups))} us`,
+      baseline: `${figure(cpuUs(oneGroup))} us, ${figure(oneGroup.robots)} robots`,
+      value: cpuUs(tenGroups) / cpuUs(oneGroup),
+      target: atMost(1.5),
+    },
+    {
+      label: `traffic of the busiest shard, ${sharded.processes} groups on ${sharded.shards} shards`,
+      ours: `${figure(sharded.busiestShardBytes / 1e6)} MB`,
+      baseline: `${figure(meanBytes / 1e6)} MB, mean of the shards`,
+      value: sharded.busiestShardBytes / meanBytes,
+      target: atMost(1.25),
+    },
+  ];
 }
 
 function tickRows({ ticks: { oneProcess, processEach, smallest, largest } }: ScaleResults): Row[] {

@@ -49,6 +49,7 @@ export interface HeapSample {
 
 export interface ScaleResults {
   readonly runs: readonly RunCost[];
+  readonly largeRuns: Readonly<Record<"oneGroup" | "sharded" | "tenGroups", RunCost>>;
   readonly ticks: Readonly<
     Record<"processEach" | "oneProcess" | "manyProcesses" | "smallest" | "largest", TickCost>
   >;

@@ -53,6 +53,7 @@ export function scalePage(results: ScaleResults): Omit<Measurement, "rows"> {
     ),
     sections: {
       runs: [...images, runTable(results.runs)].join("\n\n"),
+      large: runTable(Object.values(results.largeRuns)),
       ticks: tickTable(Object.values(results.ticks)),
       heap: heapTable(results),
       estimate: estimateTable(results),
@@ -90,8 +91,18 @@ function chartTitle(metrics: readonly Metric[]): string {
 
 function runTable(runs: readonly RunCost[]): string {
   return numberTable(
-    ["Robots", "Shards", ...TABLE_METRICS.map(({ title, unit }) => `${title} (${unit})`)],
-    runs.map((run) => [run.robots, run.shards, ...TABLE_METRICS.map(({ of }) => of(run))]),
+    [
+      "Robots",
+      "Processes",
+      "Shards",
+      ...TABLE_METRICS.map(({ title, unit }) => `${title} (${unit})`),
+    ],
+    runs.map((run) => [
+      run.robots,
+      run.processes,
+      run.shards,
+      ...TABLE_METRICS.map(({ of }) => of(run)),
+    ]),
   );
 }
 
