@@ -58,7 +58,9 @@ export class RedisProbe {
     clearInterval(this.#timer);
     const last = Promise.resolve(this.#polling).then(() => this.#read());
     const state = await withDeadline(last, CLOSE_TIMEOUT_MS, "reading queues").catch(() => {});
-    if (state) this.#feed.publish("redis", state);
+    // The hosts may not have removed their schedulers yet, but the run is over.
+    const tickQueues = state?.tickQueues?.map((queue) => ({ ...queue, state: "stopped" })) ?? null;
+    if (state) this.#feed.publish("redis", { ...state, tickQueues });
     const closing = Promise.all(this.#queues.values().map((queue) => queue.close()));
     await withDeadline(closing, CLOSE_TIMEOUT_MS, "closing queues").catch(() => {});
     await close(this.#redis);

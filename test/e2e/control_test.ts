@@ -3,6 +3,7 @@ import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
 
+import { sleep } from "../../lib/platform/deadline.ts";
 import { openWatched, startChromium } from "../../tools/chromium.ts";
 import { expectAccessible } from "../support/accessibility.ts";
 import { eventually } from "../support/eventually.ts";
@@ -119,7 +120,11 @@ it.runIf(IS_LONG)(
     const layout = (): Promise<unknown> =>
       page.evaluate("[cut, again, diagram].map((e) => [e.offsetLeft, e.offsetTop, e.offsetWidth])");
 
+    // Paused robots send no events. That silence must not count once they have started.
+    await waitForText("#secret-title", "The secret, as r");
+    await sleep(7000);
     await page.click("#start");
+    await waitForText("#status", "Live");
     // Progress is printed once a second, so this outlasts the usual quiet period.
     await eventually(() => count("2 of 2 robots know") >= 4);
     await waitForText("#rings", "2 of 2 know");

@@ -71,6 +71,7 @@ export function startLiveView(
   /** Description of how the run ended, once it has. */
   let outcome: string | undefined;
   let isPaused = false;
+  let isSilent = false;
   const onMetadata = (data: string): void => {
     // Metadata after the outcome belongs to the next run. Reloading resets every view.
     if (outcome !== undefined) {
@@ -96,6 +97,7 @@ export function startLiveView(
     // The run's clock starts over when the pause ends.
     if (isPaused && !isPausedNow) {
       listedS = 0;
+      isSilent = false;
       isSeekPending = true;
     }
     isPaused = isPausedNow;
@@ -119,7 +121,6 @@ export function startLiveView(
     player.refresh();
     if (block.untilS > listedS + LIST_REFRESH_S) listMessages();
   };
-  let isSilent = false;
   const updateStatus = (): void => {
     document.querySelector("#pause")?.toggleAttribute("hidden", !isPaused || outcome !== undefined);
     if (outcome !== undefined) showStatus(outcome, false);
