@@ -33,8 +33,9 @@ COPY --from=build /app ./
 RUN mkdir .cache /data && chown node:node .cache /data && \
     ln -s /app/bin/hearsay.mjs /usr/local/bin/hearsay
 USER node
-# Warm Node's per-user compile cache, because the file system is read-only at run time.
-RUN hearsay --version
+# Warm Node's per-user compile cache, because the file system is read-only at run time. Without a
+# host, the robot program loads its modules and exits with code 69.
+RUN hearsay --version && { NODE_COMPILE_CACHE=.cache/compile node robots/main.ts || [ $? = 69 ]; }
 VOLUME /data
 # Run with --init: PID 1 ignores signals from inside the container and must reap orphans.
 ENTRYPOINT ["hearsay"]

@@ -61,7 +61,7 @@ copy_results() { # Runs the command that the summary printed, and checks the cop
 clean_up() {
   docker ps --all --quiet --filter label=hearsay-check | xargs -r docker rm --force
   docker compose -p hearsay-second down --volumes
-  docker compose down --volumes
+  docker compose down --volumes --remove-orphans
 } >/dev/null 2>&1
 
 basics() {
