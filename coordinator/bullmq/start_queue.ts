@@ -12,7 +12,7 @@ import { type Job, Queue, WaitingError, Worker } from "bullmq";
 import type { RedisClient } from "../../robots/redis/client.ts";
 import type { RobotId } from "../../lib/ids.ts";
 import type { Logger } from "../../lib/platform/logger.ts";
-import { sleep, withDeadline } from "../../lib/platform/deadline.ts";
+import { withDeadline } from "../../lib/platform/deadline.ts";
 import { close, connect } from "../../robots/redis/connect.ts";
 import { START_QUEUE } from "../../robots/redis/keys.ts";
 
@@ -31,8 +31,11 @@ const LOCK_MS = 2000;
  */
 const STALLS_MAX = 1000;
 
-/** Backoff after a host declines a job because it is at capacity. */
-const FULL_BACKOFF_MS = 200;
+/**
+ * How long a worker pauses after declining a job, unless it is woken. Otherwise, the full hosts
+ * would keep taking the job away from the one that has room for it.
+ */
+const DECLINED_PAUSE_MS = 2000;
 
 const CLOSE_TIMEOUT_MS = 1000;
 
@@ -121,17 +124,17 @@ export class StartQueue {
 
 /**
  * BullMQ worker that starts robots. It calls `ensure` for each request, so that callback must be
- * fast and idempotent. A host that accepts only one robot passes `beforeRetry`, which is called
- * between a declined job and the next one.
+ * fast and idempotent.
  */
 export class StartWorker {
   readonly #worker: Worker<StartRequest>;
   readonly #redis: RedisClient;
+  #wakeTimer: NodeJS.Timeout | undefined;
+  #isClosed = false;
 
   constructor(
     { prefix, redisUrl, logger }: SupervisionOptions,
     ensure: (robot: RobotId) => Promise<StartOutcome>,
-    beforeRetry?: () => Promise<void>,
   ) {
     this.#redis = connect(redisUrl, { role: "bullmq", name: "hearsay-bullmq" });
     const work = async (job: Job<StartRequest>, token?: string): Promise<StartOutcome> => {
@@ -139,15 +142,14 @@ export class StartWorker {
       // Keep only the jobs that started a process in the history.
       if (outcome !== "started") job.opts.removeOnComplete = true;
       if (outcome !== "full") return outcome;
+      await this.#pause();
       await job.moveToWait(token);
-      await sleep(FULL_BACKOFF_MS);
-      await beforeRetry?.().catch(() => {});
       throw new WaitingError();
     };
     this.#worker = new Worker(START_QUEUE, work, {
       prefix,
       connection: this.#redis,
-      concurrency: beforeRetry === undefined ? CONCURRENCY : 1,
+      concurrency: CONCURRENCY,
       drainDelay: 1,
       // Use a short lock duration so that another host takes over quickly if this one dies during a
       // job.
@@ -160,7 +162,20 @@ export class StartWorker {
     );
   }
 
+  /** Ends the pause after a declined job. Call it when the host has room for a robot. */
+  wake(): void {
+    clearTimeout(this.#wakeTimer);
+    if (!this.#isClosed) void this.#worker.resume();
+  }
+
+  async #pause(): Promise<void> {
+    clearTimeout(this.#wakeTimer);
+    this.#wakeTimer = setTimeout(() => this.wake(), DECLINED_PAUSE_MS).unref();
+    await this.#worker.pause(true);
+  }
+
   async close(): Promise<void> {
+    this.#isClosed = true;
     // Wait for active jobs to finish so that their locks are released.
     await withDeadline(this.#worker.close(), CLOSE_TIMEOUT_MS, "closing a worker").catch(() => {});
     await close(this.#redis);

@@ -174,11 +174,7 @@ export class Host {
     keeper.start();
     await this.#waitForOtherHosts();
     if (this.#closed) return;
-    this.#worker = new StartWorker(
-      bull,
-      (robot) => this.#handleStartRequest(robot),
-      pinned && (() => this.#requestPinnedRobot()),
-    );
+    this.#worker = new StartWorker(bull, (robot) => this.#handleStartRequest(robot));
   }
 
   /** Executes a command. Returns `false` if the robot is not running on this host. */
@@ -440,6 +436,7 @@ export class Host {
     await this.#balance(slots);
     if (this.#pinnedRobot === undefined) await this.#enqueueAbandonedRobots(slots);
     else await this.#requestPinnedRobot();
+    if (this.#robots.spareCapacity > 0) this.#worker?.wake();
   }
 
   async #restoreAfterDataLoss(): Promise<void> {
@@ -493,9 +490,12 @@ export class Host {
    */
   async #requeue(robot: RobotId): Promise<void> {
     try {
-      if (robot === this.#pinnedRobot) return await this.#requestPinnedRobot();
-      await this.#leases.release(robot, this.#id);
-      await this.#queue!.ensure([{ robot, reason: this.#startReasons.get(robot)! }]);
+      if (robot === this.#pinnedRobot) await this.#requestPinnedRobot();
+      else {
+        await this.#leases.release(robot, this.#id);
+        await this.#queue!.ensure([{ robot, reason: this.#startReasons.get(robot)! }]);
+      }
+      if (this.#robots.spareCapacity > 0) this.#worker?.wake();
     } catch (error) {
       // If Redis is unavailable, a host will restart the robot once its lease expires.
       this.#options.logger.debug({ event: "robot-requeue-failed", robot, error: String(error) });

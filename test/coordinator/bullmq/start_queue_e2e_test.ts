@@ -91,15 +91,16 @@ test("hands a declined job to another host despite clock skew", async () => {
   expect(requested).toEqual([R1]);
 });
 
-test("retries a job until the host has spare capacity", async () => {
+test("a worker that declined a job takes it again once it is woken", async () => {
   const { queue, host } = fixture();
   let capacity = 0;
-  const { requested } = host(() => (capacity > 0 ? "started" : "full"));
+  const { requested, worker } = host(() => (capacity > 0 ? "started" : "full"));
   await queue.ensure(requests(R1));
-  await eventually(() => requested.length >= 2);
+  await eventually(() => requested.length > 0);
   capacity = 1;
   const before = requested.length;
-  await eventually(() => requested.length === before + 1);
+  worker.wake();
+  await eventually(() => requested.length > before);
   expect(new Set(requested)).toEqual(new Set([R1]));
 });
 
