@@ -102,7 +102,7 @@ export function outcomeLines(outcome: RunOutcome, wallMs: number, glyphs: Glyphs
 }
 
 /** Returns the command that copies the results out of a Compose project's volume, if there is one. */
-function copyLines(outcome: RunOutcome, project: string | undefined): TerminalLine[] {
+export function copyLines(outcome: RunOutcome, project: string | undefined): TerminalLine[] {
   if (project === undefined) return [];
   const { directory, isFileRemote, result } = outcome;
   const option = project === "hearsay" ? "" : ` -p ${project}`;

@@ -43,6 +43,8 @@ test.runIf(IS_LONG)(
 test("the summary counts a robot that joined later and names the host that has the file", async () => {
   const run = freshRun();
   const args = ["--robots", "1", "--hosted", "0", "--quiet-ms", "0", ...BLOCK_CLAIMS];
+  // The robots are remote although they share the coordinator's host name.
+  args.push("--host-name", "yonder");
   const running = startHearsay(["run", ...onSharedRedis(run, tempDirectory()), ...args]);
   startRemoteRobot(run);
   startRemoteRobot(run);

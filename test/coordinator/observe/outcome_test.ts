@@ -2,7 +2,7 @@
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { ASCII, UNICODE } from "../../../ui/terminal/glyphs.ts";
-import { outcomeLines } from "../../../coordinator/observe/outcome.ts";
+import { copyLines, outcomeLines } from "../../../coordinator/observe/outcome.ts";
 import type { RunOutcome } from "../../../coordinator/observe/run_view.ts";
 import type { RunResult } from "../../../coordinator/observe/run_result.ts";
 
@@ -100,4 +100,14 @@ test("prints the host and the full path of the file when robots ran on other hos
   expect(draw({ hasRemoteRobots: true })).toContain(
     `   file       ${RESULT.file} on host yonder (1,448 bytes)`,
   );
+});
+
+test("in Compose, names the project and the machine on which to copy the results", () => {
+  const flags = { problems: [], neverFired: [], warnings: [], hasRemoteRobots: true };
+  const outcome = { ...flags, result: RESULT, directory: "/data/demo", isFileRemote: true };
+  expect(copyLines(outcome, undefined)).toEqual([]);
+  expect(copyLines(outcome, "other").flatMap((line) => line.map(({ text }) => text))).toEqual([
+    "   Copy the report here, and the secret on the machine of yonder:",
+    "   docker compose -p other cp robot:/data/demo .",
+  ]);
 });
