@@ -88,8 +88,10 @@ async function measure({ quick, progress }: BenchContext): Promise<ScaleResults>
   return { runs, largeRuns, ticks, heap: await measureHeap(layout, plan.heapTimesMs) };
 }
 
+/** Returns the CPU time of a run per robot. */
+const cpuUs = (run: RunCost): number => (1000 * run.cpuMs) / run.robots;
+
 function largeRunRows({ largeRuns: { oneGroup, tenGroups, sharded } }: ScaleResults): Row[] {
-  const cpuUs = (run: RunCost): number => (1000 * run.cpuMs) / run.robots;
   const meanBytes = sharded.trafficBytes / sharded.shards;
   return [
     {

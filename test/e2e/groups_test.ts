@@ -3,10 +3,11 @@
  *
  * @module
  */
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test } from "vitest";
 import { sendControl } from "../../coordinator/host/control.ts";
 import { hearsay as wire } from "../../proto/gen/hearsay.js";
 import { robotId } from "../../lib/ids.ts";
+import { close, connect, whenReady } from "../../robots/redis/connect.ts";
 import { EventReader } from "../../robots/redis/event_stream.ts";
 import { claimWinner } from "../../robots/redis/winner_key.ts";
 import { encodeMessage } from "../../robots/engine/envelope.ts";
@@ -17,7 +18,7 @@ import { command, message, openStore, r1, r2, r3, SECRET, WORDS } from "../cli/f
 import { BLOCK_CLAIMS, unblockClaims } from "../support/blocked_run.ts";
 import { eventually } from "../support/eventually.ts";
 import { onSharedRedis, resultOf, startHearsay, tempDirectory } from "../support/hearsay.ts";
-import { freshRun, redisUrl } from "../support/redis.ts";
+import { freshRun, redisUrl, startRedis } from "../support/redis.ts";
 import { IS_LONG } from "../support/runs.ts";
 
 const FIRST = robotId("r1-r10");
@@ -144,4 +145,23 @@ test("refuses to start more processes than fit the machine and names the option"
   const { code, stderr } = await startHearsay(["run", "--robots", "100000"]).finished;
   expect(code).toBe(2);
   expect(stderr).toMatch(/100000 robot processes need .* --robots-per-process \d+/);
+});
+
+test("a process reads far less than the names of all robots when it joins a large run", async () => {
+  const { url } = await startRedis();
+  const redis = connect(url);
+  onTestFinished(() => close(redis));
+  await whenReady(redis);
+  const target = ["--redis", url, "--dir", tempDirectory()];
+  const flags = "--run big --robots 100000 --robots-per-process 1000 --hosted 0".split(" ");
+  const run = startHearsay(["run", ...flags, ...target]);
+  await eventually(async () => (await redis.hget("hearsay:big:run", "state")) === "running");
+  run.process.kill("SIGKILL");
+  await run.finished;
+  await redis.config("RESETSTAT");
+  startHearsay(["robot", "big", ...target]);
+  await eventually(async () => (await redis.keys("hearsay:big:inbox:*")).length > 0);
+  const [, bytes] = /total_net_output_bytes:(\d+)/.exec(await redis.info("stats"))!;
+  // One list of the names has 1.2 MB.
+  expect(Number(bytes)).toBeLessThan(600_000);
 });

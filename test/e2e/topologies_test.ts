@@ -52,7 +52,12 @@ test.for(
   const redis = connect(url, { env, commandTimeoutMs: BOUNDED_MS });
   onTestFinished(() => close(redis));
   await whenReady(redis, BOUNDED_MS);
-  await new RunStore(redis, name).setFaults({ rules: [] });
+  const store = new RunStore(redis, name);
+  const layout = await store.layout();
+  const inboxes = (await store.slots()).map((slot) => store.keys.inbox(slot, layout));
+  const owners = new Set(inboxes.map((inbox) => primaryOf(redis, inbox)));
+  expect(owners.size, "every shard holds an inbox").toBe(primaries(redis).length);
+  await store.setFaults({ rules: [] });
   expect(await outputOf(run)).toContain("is the winner");
   await outputOf(robot);
 

@@ -176,7 +176,8 @@ test("limits the queue's event stream, also after Redis loses its data", async (
   const limit = () => redis.hget(`${prefix}:ticks-test:meta`, "opts.maxLenEvents");
   await eventually(async () => (await limit()) === "10");
   await redis.flushall();
-  await eventually(async () => (await limit()) === "10");
+  await eventually(async () => (await limit()) !== null);
+  expect(await limit()).toBe("10");
 });
 
 test("a job from a distant Redis starts the rounds of the jobs that were skipped", async () => {

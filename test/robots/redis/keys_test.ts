@@ -50,10 +50,10 @@ describe("runKeys", () => {
     // Resharding leaves each shard with many small ranges of slots.
     const shardOf = (key: string): string => String((hashSlot(key) >> 5) % layout.shards);
     const placement = { ...layout, hashTags: chooseHashTags(run, layout.shards, shardOf) };
-    const { inbox, tickQueue } = runKeys(run, { isCluster: true });
+    const clusterKeys = runKeys(run, { isCluster: true });
     const groups = groupNames(layout);
-    const inboxes = groups.map((group) => inbox(group, placement));
-    const queues = groups.map((_, i) => tickQueue(i + 1, placement).prefix);
+    const inboxes = groups.map((group) => clusterKeys.inbox(group, placement));
+    const queues = groups.map((_, i) => clusterKeys.tickQueue(i + 1, placement).prefix);
     for (const spread of [inboxes, queues]) {
       const counts = [...Map.groupBy(spread, shardOf).values()].map(({ length }) => length);
       expect(counts).toEqual(Array(layout.shards).fill(groups.length / layout.shards));

@@ -165,6 +165,8 @@ test("decoding truncated, corrupted or random bytes neither throws nor returns a
   );
 });
 
+const show = (words?: SecretUpdate) => words?.map(({ index, value }) => [index, [...value]]);
+
 test("the caching codec agrees with the plain one on repeated, forged and damaged updates", () => {
   const wordCount = 20_000;
   const plain = secretCodec(wordCount);
@@ -174,8 +176,6 @@ test("the caching codec agrees with the plain one on repeated, forged and damage
     value: fc.constantFrom("", "a", "b", "\b", "long".repeat(40)).map((text) => Buffer.from(text)),
   });
   const damage = fc.option(fc.tuple(fc.nat(), fc.nat(255), fc.boolean()));
-  const hex = (bytes: Uint8Array): string => Buffer.from(bytes).toString("hex");
-  const show = (words?: SecretUpdate) => words?.map(({ index, value }) => [index, hex(value)]);
   fc.assert(
     fc.property(
       fc.array(fc.tuple(fc.array(word, { maxLength: 3 }), damage), { size: "medium" }),
