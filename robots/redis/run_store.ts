@@ -592,7 +592,7 @@ export class RunStore {
 }
 
 /** Checks whether both are ordered IDs, such as run IDs, and `id` was created before `other`. */
-export function isEarlier(id: string | undefined, other: string | undefined): boolean {
+function isEarlier(id: string | undefined, other: string | undefined): boolean {
   return orderOf(id) < orderOf(other);
 }
 
