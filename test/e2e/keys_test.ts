@@ -6,6 +6,8 @@ import { BLOCK_CLAIMS, unblockClaims } from "../support/blocked_run.ts";
 import { BOUNDED_MS, eventually } from "../support/eventually.ts";
 import { tempDirectory, startHearsay } from "../support/hearsay.ts";
 import { freshRun, startRedis } from "../support/redis.ts";
+import { startCluster } from "../support/redis_topologies.ts";
+import { IS_LONG } from "../support/runs.ts";
 import { hearsayInProcess } from "../cli/in_process.ts";
 
 test("a run creates the documented Redis keys and sets their expiry, and `hearsay clean` removes them all", async () => {
@@ -114,3 +116,30 @@ test("a run creates the documented Redis keys and sets their expiry, and `hearsa
   expect(await redis.info("commandstats")).not.toContain("cmdstat_scan");
   redis.disconnect();
 });
+
+test.runIf(IS_LONG)(
+  "on a cluster, the keys of a killed run expire and can be cleaned",
+  { timeout: 5 * BOUNDED_MS },
+  async () => {
+    const { url, shards } = await startCluster();
+    const run = freshRun();
+    const args = `run --run ${run} --robots 3 --wait-for-all --kill-every-ms 1500 --json`.split(
+      " ",
+    );
+    const env = { HEARSAY_REDIS: url, HEARSAY_DIR: tempDirectory() };
+    const running = startHearsay([...args, ...BLOCK_CLAIMS], { env });
+    await eventually(() => running.stderr().includes("was restarted"));
+    running.process.kill("SIGKILL");
+    await running.finished;
+    for (const { primary } of shards) {
+      for (const key of await primary.redis.keys("*"))
+        expect(await primary.redis.pttl(key), key).not.toBe(-1);
+    }
+    const cleaned = await hearsayInProcess(["clean", run, "--force", "--redis", url]);
+    expect(cleaned.code, cleaned.stderr).toBe(0);
+    // Only the dead coordinator's lease may remain, for at most 3 s.
+    for (const { primary } of shards) {
+      expect((await primary.redis.keys("*")).filter((key) => !key.includes(":lease:"))).toEqual([]);
+    }
+  },
+);

@@ -73,6 +73,7 @@ test.runIf(IS_LONG)(
     await printed("2 of 2 robots know every word");
     coordinator.process.kill("SIGKILL");
     await eventually(async () => (await status()).robotsComplete === 1);
+    expect((await status()).unattended).toHaveLength(1);
   },
 );
 

@@ -4,11 +4,13 @@ import { expect, onTestFinished, test } from "vitest";
 
 import { robotId } from "../../lib/ids.ts";
 import { connect, whenReady } from "../../robots/redis/connect.ts";
+import { runKeys } from "../../robots/redis/keys.ts";
 import { RunStore } from "../../robots/redis/run_store.ts";
 import { BLOCK_CLAIMS, unblockClaims } from "../support/blocked_run.ts";
 import { BOUNDED_MS, eventually } from "../support/eventually.ts";
 import { resultOf, type Running, startHearsay, tempDirectory } from "../support/hearsay.ts";
 import { freshRun, startRedis } from "../support/redis.ts";
+import { startCluster } from "../support/redis_topologies.ts";
 import { IS_LONG } from "../support/runs.ts";
 
 const [OLD_SECRET, SECRET] = ["six words of the earlier run", "the secret has six other words"];
@@ -43,7 +45,7 @@ async function fixture() {
         "--json",
         ...args,
       ),
-    async rollBack(): Promise<void> {
+    rollBack: async (): Promise<void> => {
       process.kill(pid, "SIGKILL");
       await server.exited;
       await startRedis({ port, extraArgs });
@@ -155,3 +157,29 @@ test.runIf(IS_LONG)("a waiting host does not rejoin a run that a snapshot revive
   await expectCleanWin(startRun(SECRET, ...args));
   expect(host.stderr().match(/"host-started"/g)).toHaveLength(2);
 });
+
+test.runIf(IS_LONG)(
+  "survives a cluster failover to a replica that still has an earlier run",
+  { timeout: 5 * BOUNDED_MS },
+  async () => {
+    const cluster = await startCluster();
+    const run = freshRun();
+    const keys = runKeys(run, { isCluster: true });
+    const env = { HEARSAY_REDIS: cluster.url, HEARSAY_DIR: tempDirectory() };
+    const args = `run --run ${run} --again --robots 2 --quiet-ms 0 --json --secret`.split(" ");
+    expect((await startHearsay([...args, OLD_SECRET], { env }).finished).code).toBe(0);
+    const { primary, replica } = cluster.shardOf(keys.run);
+    // With a wrong user, the replica cannot reconnect, and so stays behind.
+    await replica.redis.config("SET", "masteruser", "nobody", "masterauth", "wrong");
+    await primary.redis.call("CLIENT", "KILL", "TYPE", "replica");
+
+    const running = startHearsay([...args, SECRET, ...BLOCK_CLAIMS], { env });
+    await printed(running, "2 of 2 robots know every word");
+    await cluster.failover("killed", keys.run);
+    await eventually(async () => (await replica.redis.hget(keys.run, "state")) === "running");
+    await unblockClaims(cluster.url, run);
+    const done = await running.finished;
+    expect(done.code, done.stderr).toBe(0);
+    expect(await readFile(resultOf(done).file!, "utf8")).toBe(SECRET);
+  },
+);

@@ -1,7 +1,7 @@
 import { once } from "node:events";
 import { readFileSync } from "node:fs";
 import { connect as connectTcp, createServer, type AddressInfo, type Socket } from "node:net";
-import { pipeline } from "node:stream";
+import { pipeline as pipeStreams } from "node:stream";
 import { createServer as createTlsServer } from "node:tls";
 import type { Redis } from "ioredis";
 import type { RedisClient } from "../../../robots/redis/client.ts";
@@ -298,7 +298,7 @@ describe("rediss://", () => {
         const settings = { cert: readFileSync(cert), key: readFileSync(key) };
         const proxy = createTlsServer(settings, (client) => {
           names.push(client.servername);
-          pipeline(client, connectTcp(target(), "127.0.0.1"), client, () => {});
+          pipeStreams(client, connectTcp(target(), "127.0.0.1"), client, () => {});
         });
         await once(proxy.listen(0, "localhost"), "listening");
         onTestFinished(() => void proxy.close());
