@@ -25,7 +25,7 @@ const COLUMNS = 80;
 const ROWS = 24;
 
 /** Maximum number of frames, chosen to balance smooth animation against file size. */
-const FRAMES_MAX = 20;
+const FRAMES_MAX = 16;
 const FRAME_MS_MIN = 150;
 const FRAME_MS_MAX = 900;
 const LAST_FRAME_MS = 4000;
@@ -81,6 +81,8 @@ function takeSnapshots({ chunks }: PseudoTerminal): Snapshot[] {
     const lines = screen.lines.slice(top);
     const key = lines.filter((line) => !/^ (hearsay|knowledge) /.test(line)).join("\n");
     if (snapshots.at(-1)?.key === key) return;
+    // Start with the last frame before the first robot reports.
+    if (key.includes("waiting for 10 of 10 robots")) snapshots.length = 0;
     snapshots.push({ atMs, key, rows: screen.cells.slice(top).map((row) => [...row]) });
   };
   screen.onUpdate = take;
