@@ -15,7 +15,7 @@ import { NO_FAULTS } from "../lib/faults/plan.ts";
 import type { RegisteredHost } from "./host/host_registry.ts";
 import { LEASE_MS } from "./host/leases.ts";
 import { findVanished, Liveness } from "./observe/liveness.ts";
-import { ObstacleDetector, type Supervision } from "./observe/obstacles.ts";
+import { ObstacleDetector, type SupervisionState } from "./observe/obstacles.ts";
 import { HostLiveness } from "./policy/host_liveness.ts";
 import { Backlogs } from "./observe/backlogs.ts";
 import { explainTimeout, STOP_REASON } from "./observe/run_result.ts";
@@ -168,7 +168,7 @@ export class RunMonitor {
     Object.assign(this.#termination, { interruption: reason, isHopeless: true });
   }
 
-  async #readSupervision(): Promise<Supervision> {
+  async #readSupervision(): Promise<SupervisionState> {
     const { store } = this.#context;
     const { unheld, heldCount } = this.#liveness;
     const [hosts, roster, { plan = NO_FAULTS }] = await Promise.all([

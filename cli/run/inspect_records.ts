@@ -90,12 +90,13 @@ function plainMessage(bytes: Uint8Array, codec: SecretCodec) {
 }
 
 /** Converts an event to a JSON-compatible object, omitting fields that are zero or empty. */
-function plainEvent({ violation, ...rest }: HearsayEvent) {
+function plainEvent({ violation, knownWords, ...rest }: HearsayEvent) {
   const set = Object.entries(rest).filter(([, value]) =>
     Array.isArray(value) ? value.length > 0 : Boolean(value),
   );
   return {
     ...(Object.fromEntries(set) as typeof rest),
+    ...(knownWords && { knownWords: { robot: knownWords.robot, count: knownWords.count ?? 0 } }),
     ...(violation && {
       violation: {
         ...violation,

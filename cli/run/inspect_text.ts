@@ -59,7 +59,8 @@ function describeMessage(message: PlainMessage): string[] {
 }
 
 function describeEvent(event: PlainEvent): string {
-  const { kind, robot: _, atMs: __, passages: ___, violation, file, known, total, ...rest } = event;
+  const { kind, robot: _, atMs: __, passages: ___, knownWords: ____, ...details } = event;
+  const { violation, file, known, total, ...rest } = details;
   const parts = [kind.padEnd(8)];
   for (const [name, value] of Object.entries(rest))
     parts.push(`${name} ${printable(String(value))}`);

@@ -7,9 +7,9 @@
 import type { HearsayEvent } from "../../lib/events.ts";
 import type { RobotId } from "../../lib/ids.ts";
 import { monotonicNowMs } from "../../lib/platform/clock.ts";
+import { execEach } from "../../robots/redis/pipeline.ts";
 import { groupNames } from "../../robots/redis/robot_groups.ts";
 import type { RunStore } from "../../robots/redis/run_store.ts";
-import { Leases } from "../host/leases.ts";
 import { HOST_GONE, type RobotTally, type RunTally } from "./run_tally.ts";
 
 /**
@@ -111,6 +111,7 @@ function isSilent({ reportedAtMs }: RobotTally): boolean {
 }
 
 async function withoutLease({ redis, keys }: RunStore, slots: RobotId[]): Promise<RobotId[]> {
-  const holders = await new Leases(redis, keys).holders(slots);
-  return slots.filter((slot) => holders.get(slot) === undefined);
+  const leases = slots.map((slot) => keys.lease(slot));
+  const holders = await execEach(redis, leases, (pipeline, lease) => pipeline.get(lease));
+  return slots.filter((_, i) => holders[i] === null);
 }

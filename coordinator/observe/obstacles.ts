@@ -31,7 +31,7 @@ export interface Obstacle {
 }
 
 /** The state of a run that its events do not reveal. */
-export interface Supervision {
+export interface SupervisionState {
   /** Robots or groups that have no process, while no host has room for them. */
   readonly unattended: readonly RobotId[];
   /** Robots or groups that have used up their restarts. */
@@ -63,7 +63,7 @@ export class ObstacleDetector {
   }
 
   /** Returns what keeps the run from finishing, if anything. Call it about once per second. */
-  diagnose({ unattended, failed, plan }: Supervision, nowMs: number): Obstacle | undefined {
+  diagnose({ unattended, failed, plan }: SupervisionState, nowMs: number): Obstacle | undefined {
     const { run, config, tally } = this.#run;
     const isStalled = this.#trackProgress(nowMs);
     if (tally.winner !== undefined) return undefined;

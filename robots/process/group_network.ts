@@ -36,7 +36,7 @@ import type { GroupContext } from "./context.ts";
 import type { EventCounter } from "./event_reporter.ts";
 import { Quarantine } from "./quarantine.ts";
 
-export type SecretMessage = GossipMessage<SecretSummary, SecretUpdate>;
+export type RobotMessage = GossipMessage<SecretSummary, SecretUpdate>;
 
 /** Delayed messages allowed per robot in a large group: about two seconds of its traffic. */
 const HELD_MESSAGES_PER_ROBOT = 64;
@@ -181,7 +181,7 @@ export class GroupNetwork {
    * @param position The recipient's index in the list of peers.
    * @param known Number of words that the sender has, for the stream entry's text.
    */
-  send(to: RobotId, position: number, message: SecretMessage, known: number): void {
+  send(to: RobotId, position: number, message: RobotMessage, known: number): void {
     const { from, update } = message;
     const { group: ownGroup, run } = this.#context;
     const sinceStartMs = monotonicNowMs() - run.startedAtMs;
@@ -231,7 +231,7 @@ export class GroupNetwork {
     await Promise.all([...this.#sending, this.#streams.close()]);
   }
 
-  #labelOf(message: SecretMessage, known: number): EntryLabel {
+  #labelOf(message: RobotMessage, known: number): EntryLabel {
     const { wordCount } = this.#context.run.config.secret;
     const sends = message.update === undefined ? "" : `, sends ${message.update.length}`;
     const text = `has ${known} of ${wordCount} words${sends}`;

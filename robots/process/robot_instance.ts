@@ -22,7 +22,7 @@ import {
 } from "../secret/secret_replica.ts";
 import type { GroupContext, InstanceContext } from "./context.ts";
 import type { EventCounter } from "./event_reporter.ts";
-import type { GroupNetwork, SecretMessage } from "./group_network.ts";
+import type { GroupNetwork, RobotMessage } from "./group_network.ts";
 import type { GroupFaults, RobotFaults } from "./injected_faults.ts";
 import { SlowInputs } from "./input_delay.ts";
 import { Quarantine } from "./quarantine.ts";
@@ -153,7 +153,7 @@ export class RobotInstance implements Effects<SecretSummary, SecretUpdate> {
   }
 
   /** Called by the gossip engine. */
-  send(to: RobotId, message: SecretMessage, position: number): void {
+  send(to: RobotId, message: RobotMessage, position: number): void {
     this.#services.network.send(to, position, message, this.replica.known.count);
   }
 

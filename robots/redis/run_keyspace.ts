@@ -9,10 +9,12 @@ import type { RedisClient } from "./client.ts";
 import { controlKeys, KEY_TTL_MS, type KeyPlacement, queueKeys, type RunKeys } from "./keys.ts";
 import { execAll, execEach } from "./pipeline.ts";
 import { groupNames } from "./robot_groups.ts";
-import type { RunStore } from "./run_store.ts";
 import { decodeRunConfig } from "./stored_json.ts";
 
-type Keyspace = Pick<RunStore, "redis" | "keys">;
+interface Keyspace {
+  readonly redis: RedisClient;
+  readonly keys: RunKeys;
+}
 
 /** The data from which the names of a run's keys follow. */
 export interface RunIndex {
@@ -43,7 +45,9 @@ export async function readRunIndex({ redis, keys }: Keyspace): Promise<RunIndex>
 }
 
 /** Makes the run's keys expire one day from now, unless another run has taken over its name. */
-export async function expireRunKeys(store: RunStore): Promise<void> {
+export async function expireRunKeys(
+  store: Keyspace & { isReplaced(): Promise<boolean> },
+): Promise<void> {
   const { redis, keys } = store;
   const { lasting } = await listDataKeys(store, await readRunIndex(store));
   if (await store.isReplaced()) return;

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 
-import { ObstacleDetector, type Supervision } from "../../../coordinator/observe/obstacles.ts";
+import { ObstacleDetector, type SupervisionState } from "../../../coordinator/observe/obstacles.ts";
 import { explainTimeout } from "../../../coordinator/observe/run_result.ts";
 import { HOST_GONE, RunTally } from "../../../coordinator/observe/run_tally.ts";
 import { createShares } from "../../../coordinator/shares.ts";
@@ -26,7 +26,7 @@ const GONE: HearsayEvent = { kind: "died", robot: "r3", generation: 1, reason: H
 /** Diagnoses three robots with three words each, after r1 and r2 have long known `known` words. */
 function diagnose(
   known: number[],
-  supervision: Partial<Supervision>,
+  supervision: Partial<SupervisionState>,
   settings: Partial<RunConfig> = {},
 ) {
   const secret = { ...RUN_CONFIG.secret, wordCount: 9 };
