@@ -203,7 +203,10 @@ class HostSession {
       withStore(run, flags, async (store, redis) => {
         for (const warning of redis.warnings) logger.warn({ event: "redis-warning", warning });
         const open = await this.#findRun(store, redis);
-        return open && { coordinator: await coordinatorOf(store), host: await this.#join(open) };
+        if (open === undefined) return undefined;
+        const coordinator = await coordinatorOf(store);
+        this.#standby?.yieldTo(coordinator);
+        return { coordinator, host: await this.#join(open) };
       }),
     );
     if (joined === undefined) return false;

@@ -5,6 +5,7 @@
  * @module
  */
 import { type ChildProcess, spawn } from "node:child_process";
+import { randomBytes } from "node:crypto";
 import { join } from "node:path";
 import { Leases, newHolder, RENEW_MS } from "../../coordinator/host/leases.ts";
 import { robotId } from "../../lib/ids.ts";
@@ -37,6 +38,8 @@ const EXITED = "exited";
 
 export class StandbyCoordinator {
   readonly #holder: string;
+  /** A unique host name for the coordinator, by which its lease can be recognized. */
+  readonly #label = `standby-${randomBytes(6).toString("hex")}`;
   readonly #env: NodeJS.ProcessEnv;
   #hasArrived = false;
   #hasExited = false;
@@ -46,7 +49,7 @@ export class StandbyCoordinator {
 
   constructor({ hostName, dir }: { readonly hostName: string; readonly dir: string }) {
     this.#holder = newHolder(hostName);
-    this.#env = { ...process.env, HEARSAY_DIR: dir, HEARSAY_HOST_NAME: hostName };
+    this.#env = { ...process.env, HEARSAY_DIR: dir, HEARSAY_HOST_NAME: this.#label };
   }
 
   /**
@@ -67,6 +70,16 @@ export class StandbyCoordinator {
     if (holders.get(STANDBY) === EXITED) return false;
     if (await leases.acquire(STANDBY, this.#holder)) this.#exited = this.#run(store, redisUrl);
     return true;
+  }
+
+  /**
+   * Kills this host's coordinator if another one, which was only slow, holds the run's name. It would
+   * otherwise wait for the name and start a second run.
+   */
+  yieldTo(coordinator: string | undefined): void {
+    if (coordinator === undefined || coordinator.startsWith(`${this.#label}/`)) return;
+    this.#child?.kill("SIGKILL");
+    this.#exited = undefined;
   }
 
   /** Interrupts the coordinator, if this host started one. */

@@ -165,12 +165,23 @@ async function createProject(settings: Variables) {
   return { directory, redis, start };
 }
 
+/** Waits until the coordinator holds the run's name, so that no robot service starts its own. */
+async function startCoordinator(
+  start: (name: "coordinator", more: Variables) => Running,
+  more: Variables = {},
+): Promise<Running> {
+  const coordinator = start("coordinator", more);
+  await eventually(() => (coordinator.stdout() + coordinator.stderr()).includes("run demo, seed"));
+  return coordinator;
+}
+
 const finishAll = (services: readonly Running[]): Promise<Finished[]> =>
   Promise.all(services.map(({ finished }) => finished));
 
 test("the coordinator and robot services complete a run with any password, and exit", async () => {
   const { start } = await createProject({ HEARSAY_ROBOTS: "2" });
-  const [robot, coordinator] = await finishAll([start("robot"), start("coordinator")]);
+  const first = await startCoordinator(start);
+  const [robot, coordinator] = await finishAll([start("robot"), first]);
   expect([robot, coordinator]).toMatchObject([{ code: 0, stdout: "" }, { code: 0 }]);
   expect(coordinator!.stdout).toMatch(/docker compose cp robot:\S+demo-\S+ \.\n/);
 });
@@ -210,14 +221,13 @@ test.runIf(IS_LONG)(
   "robot services stay for the run that replaces a dead coordinator's",
   async () => {
     const { start } = await createProject({ HEARSAY_ROBOTS: "1" });
+    const first = await startCoordinator(start, { HEARSAY_QUIET_MS: "3600000" });
     const robot = start("robot", { HEARSAY_LOG_LEVEL: "info" });
-    const first = start("coordinator", { HEARSAY_QUIET_MS: "3600000" });
     await eventually(() => robot.stderr().includes("robot-joined"));
     first.process.kill("SIGKILL");
-    expect(await finishAll([start("coordinator"), robot])).toMatchObject([
-      { code: 0 },
-      { code: 0 },
-    ]);
+    const ends = await finishAll([start("coordinator"), robot]);
+    const logs = ends.map(({ stderr }) => stderr).join("\n");
+    expect(ends, logs).toMatchObject([{ code: 0 }, { code: 0 }]);
   },
 );
 

@@ -7,7 +7,7 @@ import type { RunStatus } from "../../cli/run/status_snapshot.ts";
 import { connect, whenReady } from "../../robots/redis/connect.ts";
 import { sendControl } from "../../coordinator/host/control.ts";
 import { RunStore } from "../../robots/redis/run_store.ts";
-import type { RobotId } from "../../lib/ids.ts";
+import { type RobotId, robotId } from "../../lib/ids.ts";
 import type { FaultPlan } from "../../lib/faults/plan.ts";
 import { BOUNDED_MS, eventually } from "../support/eventually.ts";
 import {
@@ -19,7 +19,7 @@ import {
   startHearsay,
 } from "../support/hearsay.ts";
 import { freshRun, redisUrl } from "../support/redis.ts";
-import { makeRun, r1 } from "../cli/fixture.ts";
+import { makeRun, openStore, r1 } from "../cli/fixture.ts";
 import { hearsayInProcess } from "../cli/in_process.ts";
 import { IS_LONG } from "../support/runs.ts";
 
@@ -184,5 +184,30 @@ test.runIf(IS_LONG)(
       state: "failed",
       reason: "the coordinator did not end the run within 1 ms",
     });
+  },
+);
+
+test.runIf(IS_LONG)(
+  "with --coordinate, a host yields to a coordinator that was only slow",
+  async () => {
+    const run = freshRun();
+    const { redis, keys } = await openStore(run);
+    const host = startHearsay([
+      "host",
+      run,
+      "--coordinate",
+      "--redis",
+      redisUrl,
+      "--dir",
+      tempDirectory(),
+    ]);
+    await eventually(
+      async () => (await redis.exists(keys.lease(robotId("standby-coordinator")))) === 1,
+    );
+    await redis.set(keys.lease(robotId("coordinator")), "slow/1/token");
+    await makeRun({ run, robots: 1 });
+    const { code, stderr } = await host.finished;
+    expect(code).toBe(0);
+    expect(stderr).not.toContain("hearsay: ");
   },
 );
