@@ -9,6 +9,7 @@ import { sleep } from "../lib/platform/deadline.ts";
 import { appendEvents, EventReader } from "../robots/redis/event_stream.ts";
 import { hasEnded, type RunState } from "../robots/redis/run_config.ts";
 import { expireRunKeys } from "../robots/redis/run_keyspace.ts";
+import { readWinner } from "../robots/redis/winner_key.ts";
 import type { RobotId } from "../lib/ids.ts";
 import type { HearsayEvent } from "../lib/events.ts";
 import { NO_FAULTS } from "../lib/faults/plan.ts";
@@ -171,9 +172,11 @@ export class RunMonitor {
   async #readSupervision(): Promise<SupervisionState> {
     const { store } = this.#context;
     const { unheld, heldCount } = this.#liveness;
-    const [hosts, roster, { plan = NO_FAULTS }] = await Promise.all([
+    const [hosts, roster, claim, { plan = NO_FAULTS }] = await Promise.all([
       store.redis.hgetall(store.keys.hosts),
       unheld.length > 0 ? store.roster() : undefined,
+      // A robot can die between setting the winner key and reporting it.
+      unheld.length > 0 ? readWinner(store.redis, store.keys) : undefined,
       store.faults(),
     ]);
     let capacity = 0;
@@ -185,7 +188,7 @@ export class RunMonitor {
     }
     const isFailed = (slot: RobotId): boolean => roster?.get(slot)?.state === "failed";
     const unattended = capacity > heldCount ? [] : unheld.filter((slot) => !isFailed(slot));
-    return { unattended, failed: unheld.filter(isFailed), plan };
+    return { unattended, failed: unheld.filter(isFailed), plan, claimant: claim?.claimant };
   }
 
   /** Reports remote robots that disappeared shortly before the end, while they still had a lease. */

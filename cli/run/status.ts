@@ -9,6 +9,7 @@ import { formatList, formatThousands, pluralize } from "../../lib/format.ts";
 import { monotonicNowMs } from "../../lib/platform/clock.ts";
 import { hasEnded } from "../../robots/redis/run_config.ts";
 import { formatSeconds } from "../../coordinator/observe/footer.ts";
+import { describeObstacle } from "../../coordinator/observe/progress_text.ts";
 import { printable } from "../../ui/terminal/printable.ts";
 import { type RobotStatus, type RunStatus, takeSnapshot } from "./status_snapshot.ts";
 import { type Cell, type Column, type TableStyle, styled, table } from "../../ui/terminal/table.ts";
@@ -87,7 +88,7 @@ function describeStatus(status: RunStatus, stream: NodeJS.WritableStream): strin
 }
 
 function warningsOf({ run, unattended, obstacle }: RunStatus): string[] {
-  if (obstacle !== null) return [`the run cannot finish: ${printable(obstacle)}`];
+  if (obstacle !== null) return [describeObstacle(printable(obstacle), "the run ")];
   if (unattended.length === 0) return [];
   const names = formatList(unattended);
   return [

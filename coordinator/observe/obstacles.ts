@@ -11,6 +11,7 @@ import { ownCommand } from "../../lib/platform/own_command.ts";
 import { groupNames, groupOf, groupSize } from "../../robots/redis/robot_groups.ts";
 import type { RunConfig } from "../../robots/redis/run_config.ts";
 import { secretCodec } from "../../robots/secret/codec.ts";
+import { NO_PROGRESS } from "./progress_text.ts";
 import type { RunTally } from "./run_tally.ts";
 
 /** How long the best robot must have learned nothing before the missing words are counted. */
@@ -37,6 +38,8 @@ export interface SupervisionState {
   /** Robots or groups that have used up their restarts. */
   readonly failed: readonly RobotId[];
   readonly plan: FaultPlan;
+  /** The robot that the winner key names. It is needed only if a process is missing. */
+  readonly claimant?: RobotId | undefined;
 }
 
 interface DiagnosedRun {
@@ -54,8 +57,8 @@ export class ObstacleDetector {
   #best = { known: -1, sinceMs: 0 };
   /** The state of the tally when the sum of known words last changed. */
   #progress = { knownWords: -1, sinceMs: 0, ticks: 0 };
-  /** Cache for `#countExclusiveWords`, which decodes every share. */
-  readonly #exclusiveWords = new Map<string, number>();
+  /** Cache for `#findExclusiveWords`, which decodes every share. */
+  readonly #exclusiveWords = new Map<string, number[]>();
 
   constructor(run: DiagnosedRun) {
     this.#run = run;
@@ -63,10 +66,13 @@ export class ObstacleDetector {
   }
 
   /** Returns what keeps the run from finishing, if anything. Call it about once per second. */
-  diagnose({ unattended, failed, plan }: SupervisionState, nowMs: number): Obstacle | undefined {
-    const { run, config, tally } = this.#run;
+  diagnose(supervision: SupervisionState, nowMs: number): Obstacle | undefined {
+    const { unattended, failed, plan, claimant } = supervision;
+    const { config, tally } = this.#run;
     const isStalled = this.#trackProgress(nowMs);
-    if (tally.winner !== undefined) return undefined;
+    const silent = isStalled ? this.#findSilent(nowMs) : [];
+    const winner = claimant ?? tally.winner;
+    if (winner !== undefined) return this.#diagnoseWinner(winner, supervision, silent);
     // Robots that joined later have no share, and nobody waits for them.
     const lost = failed.filter((slot) => this.#initialSlots.has(slot));
     const absent = unattended.filter((slot) => this.#initialSlots.has(slot));
@@ -77,18 +83,49 @@ export class ObstacleDetector {
       const isSettled = isStalled && absent.length === 0 && !plan.rules.some(isPartitionRule);
       const isLastChance = lost.length === this.#initialSlots.size;
       const isFatal = config.waitForAll || isLastChance || (isSettled && this.#othersAgree(lost));
-      const verb = isPlural(lost) ? "have used up their" : "has used up its";
-      return { reason: `${formatList(lost)} ${verb} restarts; ${lostEffect}`, isFatal };
+      return { reason: `${describeFailure(lost)}; ${lostEffect}`, isFatal };
     }
     const effect = absent.length > 0 && this.#effectOfAbsence([...absent, ...lost], nowMs);
-    if (effect) {
-      const remedy = `waiting for '${ownCommand()} host ${run}' on any machine`;
-      return { reason: `${this.#describeAbsence(absent)}; ${effect}; ${remedy}`, isFatal: false };
-    }
+    if (effect) return this.#waitForHost(absent, effect);
     const isBlocked = config.waitForAll ? tally.complete < config.robots : tally.complete === 0;
     if (!isStalled || !isBlocked || tally.missing > 0) return undefined;
     const faults = plan.rules.map(describeRule).join("; ") || "none";
-    return { reason: `the robots have stopped learning words (faults: ${faults})`, isFatal: false };
+    const cause = silent.length > 0 ? `${describeSilence(silent)}; ` : "";
+    const reason = `${NO_PROGRESS}the robots have stopped learning words (${cause}faults: ${faults})`;
+    return { reason, isFatal: false };
+  }
+
+  /** Only the robot that holds the winner key may write the file and end the run. */
+  #diagnoseWinner(
+    winner: string,
+    { unattended, failed, plan, claimant }: SupervisionState,
+    silent: readonly RobotId[],
+  ): Obstacle | undefined {
+    const { config, tally } = this.#run;
+    // After the write, the run is about to end. Without the key, another robot can win.
+    if (tally.written !== undefined) return undefined;
+    if (plan.rules.some(({ kind }) => kind === "store-amnesia")) return undefined;
+    const slot = groupOf(config, winner);
+    const effect = `${winner} has won but has not written the file`;
+    if (claimant !== undefined && failed.includes(slot))
+      return { reason: `${describeFailure([slot])}; ${effect}`, isFatal: true };
+    if (claimant !== undefined && unattended.includes(slot))
+      return this.#waitForHost([slot], effect);
+    if (!silent.includes(slot)) return undefined;
+    return { reason: `${NO_PROGRESS}${describeSilence([slot])}; ${effect}`, isFatal: false };
+  }
+
+  #waitForHost(slots: readonly RobotId[], effect: string): Obstacle {
+    const remedy = `waiting for '${ownCommand()} host ${this.#run.run}' on any machine`;
+    return { reason: `${this.#describeAbsence(slots)}; ${effect}; ${remedy}`, isFatal: false };
+  }
+
+  /** Lists the processes that are not known to be dead but report nothing, such as frozen ones. */
+  #findSilent(nowMs: number): RobotId[] {
+    const { tally } = this.#run;
+    return [...tally.robots].flatMap(([slot, { reportedAtMs }]) =>
+      nowMs - reportedAtMs >= STALL_MS && !tally.isDown(slot) ? (slot as RobotId) : [],
+    );
   }
 
   /** Returns whether gossip has stalled. */
@@ -111,7 +148,13 @@ export class ObstacleDetector {
     if (tally.complete > 0 || nowMs - this.#best.sinceMs < SETTLED_MS) return undefined;
     // The other robots may have learned some of these words in time.
     const unknown = config.secret.wordCount - this.#best.known;
-    const words = Math.min(this.#countExclusiveWords(slots), unknown);
+    const bitsets = [...tally.robots].flatMap(([slot, { knownWords }]) =>
+      knownWords?.bitset && !tally.isDown(slot) ? [knownWords.bitset] : [],
+    );
+    const exclusive = this.#findExclusiveWords(slots).filter(
+      (index) => !bitsets.some((bitset) => (bitset[index >> 3] ?? 0) & (1 << (index & 7))),
+    );
+    const words = Math.min(exclusive.length, unknown);
     if (words === 0) return undefined;
     return `${isPlural(slots) ? "they hold" : "it holds"} the only copy of ${pluralize(words, "word")}`;
   }
@@ -131,8 +174,8 @@ export class ObstacleDetector {
     return others.every((slot) => robots.get(slot)?.known === this.#best.known);
   }
 
-  /** Counts the words that are in no share outside `slots`. */
-  #countExclusiveWords(slots: readonly RobotId[]): number {
+  /** Lists the indexes of the words that are in no share outside `slots`. */
+  #findExclusiveWords(slots: readonly RobotId[]): number[] {
     const { config, shares } = this.#run;
     const key = [shares.size, ...slots].join();
     const cached = this.#exclusiveWords.get(key);
@@ -145,9 +188,20 @@ export class ObstacleDetector {
     }
     // One diagnosis needs two entries at most.
     if (this.#exclusiveWords.size > 2) this.#exclusiveWords.clear();
-    this.#exclusiveWords.set(key, config.secret.wordCount - available.size);
-    return config.secret.wordCount - available.size;
+    const indexes = Array.from({ length: config.secret.wordCount }, (_, index) => index);
+    const exclusive = indexes.filter((index) => !available.has(index));
+    this.#exclusiveWords.set(key, exclusive);
+    return exclusive;
   }
+}
+
+function describeFailure(slots: readonly RobotId[]): string {
+  const verb = isPlural(slots) ? "have used up their" : "has used up its";
+  return `${formatList(slots)} ${verb} restarts`;
+}
+
+function describeSilence(slots: readonly RobotId[]): string {
+  return `${formatList(slots)} ${isPlural(slots) ? "have" : "has"} stopped reporting`;
 }
 
 function isPlural(slots: readonly RobotId[]): boolean {

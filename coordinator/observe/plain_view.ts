@@ -6,7 +6,12 @@
 import { monotonicNowMs } from "../../lib/platform/clock.ts";
 import type { HearsayEvent } from "../../lib/events.ts";
 import { describePause, knownFraction } from "./footer.ts";
-import { describeDown, describeWaiting, formatRobotCount } from "./progress_text.ts";
+import {
+  describeDown,
+  describeObstacle,
+  describeWaiting,
+  formatRobotCount,
+} from "./progress_text.ts";
 import { groupSize } from "../../robots/redis/robot_groups.ts";
 import type { RunView, RunWatcher } from "./run_view.ts";
 import { ASCII } from "../../ui/terminal/glyphs.ts";
@@ -76,7 +81,7 @@ export class PlainView implements RunWatcher {
     else if (kind === "winner") this.#line(view, `${robot} is the winner`);
     else if (kind === "hindered") this.#line(view, `${robot} ${event.reason}`);
     else if (kind === "stuck")
-      this.#line(view, event.reason ? `cannot finish: ${event.reason}` : "the run can continue");
+      this.#line(view, event.reason ? describeObstacle(event.reason) : "the run can continue");
     else if (kind === "written") this.#line(view, `${robot} wrote ${event.file?.path}`);
     else if (kind === "died" && view.tally.isDown(robot)) this.#line(view, `${robot} is down`);
     else if (kind === "restarted")

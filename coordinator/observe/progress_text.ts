@@ -12,9 +12,17 @@ export function formatRobotCount(count: number, tally: RunTally): string {
   return `${formatThousands(count)} of ${formatThousands(tally.expected)} robots`;
 }
 
+/** Starts the reason of an obstacle that may pass without help, such as a long delay. */
+export const NO_PROGRESS = "no progress: ";
+
+/** Turns an obstacle's reason into a sentence. `subject`, such as `the run `, is optional. */
+export function describeObstacle(reason: string, subject = ""): string {
+  return reason.startsWith(NO_PROGRESS) ? reason : `${subject}cannot finish: ${reason}`;
+}
+
 /** Says why the run cannot finish or is waiting, or returns `undefined` if all is well. */
 export function describeMissing(tally: RunTally): string | undefined {
-  return tally.obstacle === undefined ? describeWaiting(tally) : `cannot finish: ${tally.obstacle}`;
+  return tally.obstacle === undefined ? describeWaiting(tally) : describeObstacle(tally.obstacle);
 }
 
 /** Describes the robots that have not started, or returns `undefined` if there are none. */

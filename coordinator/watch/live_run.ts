@@ -11,6 +11,7 @@ import { monotonicNowMs } from "../../lib/platform/clock.ts";
 import type { HearsayEvent } from "../../lib/events.ts";
 import { EventRecording, type EventRecordingOptions } from "../../ui/recording/event_recording.ts";
 import { groupOf } from "../../robots/redis/robot_groups.ts";
+import { describeObstacle } from "../observe/progress_text.ts";
 import { RunTally, warningOf } from "../observe/run_tally.ts";
 import type { RunMetadata } from "../../ui/web/client/run.ts";
 import type { KnownWordsRecord, PageSecret } from "../../ui/web/client/panel_data.ts";
@@ -134,7 +135,7 @@ export class LiveRun {
       ([warning, atMs]) => `Warning at ${formatSeconds(atMs - startedAtMs)}: ${warning}`,
     );
     const { obstacle } = this.tally;
-    if (obstacle !== undefined) warnings.push(`The run cannot finish: ${obstacle}`);
+    if (obstacle !== undefined) warnings.push(describeObstacle(obstacle, "The run "));
     feed.publish("warnings", warnings);
   }
 

@@ -49,6 +49,24 @@ test("names a dead robot that holds the only copy of some words, and waits for a
   expect(resultOf(done).restarts).toBe(1);
 });
 
+test.runIf(IS_LONG)("names a winner that vanished before it wrote the file", async () => {
+  const run = freshRun();
+  const shared = ["--redis", redisUrl, "--dir", tempDirectory()];
+  const faults = JSON.stringify({ rules: [{ kind: "write-error", rate: 1 }] });
+  const job = ["--run", run, "--robots", "2", "--hosted", "0", "--faults", faults, "--json"];
+  const coordinator = startHearsay(["run", ...shared, ...job]);
+  const printed = (text: string) => eventually(() => coordinator.stderr().includes(text));
+  await printed("waiting for 2 of 2 robots");
+  const host = startHearsay(["host", run, "--robots", "2", ...shared]);
+  await printed("is the winner");
+  host.process.kill("SIGKILL");
+  await printed("has won but has not written the file; waiting for ");
+
+  await unblockClaims(redisUrl, run);
+  startHearsay(["host", run, "--robots", "2", ...shared]);
+  expect(resultOf(await coordinator.finished).claims).toBe(1);
+});
+
 test.runIf(IS_LONG).for(["SIGKILL", "SIGTERM"] as const)(
   "does not count a robot as complete if its host got %s just before the win",
   async (signal) => {

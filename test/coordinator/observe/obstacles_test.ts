@@ -1,6 +1,7 @@
 import { expect, test } from "vitest";
 
 import { ObstacleDetector, type SupervisionState } from "../../../coordinator/observe/obstacles.ts";
+import { describeObstacle } from "../../../coordinator/observe/progress_text.ts";
 import { explainTimeout } from "../../../coordinator/observe/run_result.ts";
 import { HOST_GONE, RunTally } from "../../../coordinator/observe/run_tally.ts";
 import { createShares } from "../../../coordinator/shares.ts";
@@ -28,6 +29,7 @@ function diagnose(
   known: number[],
   supervision: Partial<SupervisionState>,
   settings: Partial<RunConfig> = {},
+  events: HearsayEvent[] = [],
 ) {
   const secret = { ...RUN_CONFIG.secret, wordCount: 9 };
   const config = { ...RUN_CONFIG, robots: 3, copies: 1, secret, ...settings };
@@ -39,7 +41,9 @@ function diagnose(
   const detector = new ObstacleDetector({ run: "demo", config, tally, shares });
   for (const event of [ticked("r3", 3), GONE]) tally.apply(event);
   const [, obstacle] = [0, 60_000].map((nowMs) => {
-    for (const [i, words] of known.entries()) tally.apply(ticked(`r${i + 1}`, words));
+    for (const [i, words] of known.entries())
+      tally.apply({ ...ticked(`r${i + 1}`, words), atMs: nowMs });
+    for (const event of events) tally.apply(event);
     return detector.diagnose(
       { unattended: [], failed: [], plan: NO_FAULTS, ...supervision },
       nowMs,
@@ -73,7 +77,37 @@ test("gives up on a failed robot's words only once the others have exchanged the
 
 test("names the faults if gossip stalls although every word is available", () => {
   const obstacle = diagnose([6, 6], { unattended: R3, plan: PARTITION }, { copies: 2 });
-  expect(obstacle?.reason).toMatch(/^the robots have stopped learning words \(faults: .*r1/);
+  // The stall may pass, so the views must not say that the run cannot finish.
+  expect(describeObstacle(obstacle!.reason)).toMatch(
+    /^no progress: the robots have stopped learning words \(faults: .*r1/,
+  );
+});
+
+test("does not count the words that a robot other than the best one has learned", () => {
+  const learned = (bitset: Uint8Array) =>
+    diagnose([6, 6], { unattended: R3, plan: PARTITION }, {}, [
+      { ...ticked("r2", 6), atMs: 60_000, knownWords: { robot: "r2", count: 6, bitset } },
+    ])?.reason;
+  expect(learned(Uint8Array.of(0, 0))).toContain("the only copy of 3 words");
+  expect(learned(Uint8Array.of(0xff, 1))).toMatch(/^no progress: /);
+});
+
+test("names a process that has stopped reporting", () => {
+  const frozen = { ...ticked("r2", 3), count: 0, atMs: 0 };
+  expect(diagnose([3], {}, {}, [frozen])?.reason).toContain("(r2 has stopped reporting; faults");
+  expect(diagnose([9], {}, {}, [frozen, { ...frozen, kind: "winner" }])?.reason).toBe(
+    "no progress: r2 has stopped reporting; r2 has won but has not written the file",
+  );
+});
+
+test("needs the robot that holds the winner key, although others have the whole secret", () => {
+  const claimant = R3[0];
+  expect(diagnose([9, 9], { unattended: R3, claimant })).toEqual({
+    reason: expect.stringMatching(/^r3 is down .*; r3 has won but has not written the file; wait/),
+    isFatal: false,
+  });
+  expect(diagnose([9, 9], { failed: R3, claimant })?.isFatal).toBe(true);
+  expect(diagnose([9, 9], { failed: R3, claimant: robotId("r1") })).toBeUndefined();
 });
 
 test("the timeout message names the obstacle, or else the robots that are down", () => {
