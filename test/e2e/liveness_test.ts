@@ -49,6 +49,33 @@ test("names a dead robot that holds the only copy of some words, and waits for a
   expect(resultOf(done).restarts).toBe(1);
 });
 
+test("`status` knows the robots' progress after Redis has lost their events", async () => {
+  const run = freshRun();
+  const job = ["--robots", "1", "--copies", "1", "--quiet-ms", "600000", "--json"];
+  const coordinator = startHearsay(["run", ...onSharedRedis(run, tempDirectory()), ...job]);
+  await eventually(() => coordinator.stderr().includes("r1 knows every word"));
+  const { redis, keys } = await openStore(run);
+  await redis.xtrim(keys.events, "MAXLEN", 0);
+  await eventually(async () => {
+    const { stdout } = await hearsayInProcess(["status", run, "--redis", redisUrl, "--json"]);
+    return JSON.parse(stdout).robotsComplete === 1;
+  });
+});
+
+test.runIf(IS_LONG)("counts a robot again after it and its host were frozen", async () => {
+  const { host, printed, status } = await startRun(...BLOCK_CLAIMS);
+  await printed("2 of 2 robots know every word");
+  const frozen = (await status()).robots.find(({ holder }) => holder?.includes(`/${host.pid}/`))!;
+  const pids = [frozen.pid!, host.pid];
+  try {
+    for (const pid of pids) process.kill(pid, "SIGSTOP");
+    await printed(`${frozen.robot} is down`);
+  } finally {
+    for (const pid of pids) process.kill(pid, "SIGCONT");
+  }
+  await eventually(async () => (await status()).robotsComplete === 2);
+});
+
 test.runIf(IS_LONG)("names a winner that vanished before it wrote the file", async () => {
   const run = freshRun();
   const shared = ["--redis", redisUrl, "--dir", tempDirectory()];
