@@ -76,6 +76,7 @@ export class Ticks {
   /** Scheduled time of the latest job, or `undefined` after an interruption. */
   #lastDueAtMs: number | undefined;
   #lastTickMs = 0;
+  #lastCheckMs = 0;
   #roundTripMs = 0;
   #nextRepairMs = 0;
   #repairs = 0;
@@ -180,6 +181,11 @@ export class Ticks {
   }
 
   async #checkOverdue(): Promise<void> {
+    // The time during which this process was frozen says nothing about the queue.
+    const nowMs = monotonicNowMs();
+    const gapMs = nowMs - this.#lastCheckMs;
+    if (gapMs > STUCK_THRESHOLD_MS) this.#lastTickMs = Math.min(this.#lastTickMs + gapMs, nowMs);
+    this.#lastCheckMs = nowMs;
     if (this.#isBusy || this.#overdueMs() < 0) return;
     this.#isBusy = true;
     const state = await this.#probe();

@@ -169,6 +169,19 @@ test("a local timer replaces a stuck queue, is reported, and stops if the queue 
   expect(dueTimes).toHaveLength(ticked);
 });
 
+test("a frozen process does not report its queue as stuck", async () => {
+  const { prefix, dueTimes, warnings } = await fixture(20);
+  await eventually(() => dueTimes.length > 0);
+  // Hold back the next job, so that the watchdog runs first when the process continues.
+  const redis = await admin();
+  await openQueue(prefix).setGlobalConcurrency(1);
+  await redis.lpush(`${prefix}:ticks-test:active`, "held");
+  await sleep(100);
+  Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 2200);
+  await sleep(300);
+  expect(warnings).toEqual([]);
+});
+
 test("limits the queue's event stream, also after Redis loses its data", async () => {
   const { url } = await startRedis();
   const { prefix } = await fixture(10, url);
