@@ -56,10 +56,10 @@ test("`status` knows the robots' progress after Redis has lost their events", as
   await eventually(() => coordinator.stderr().includes("r1 knows every word"));
   const { redis, keys } = await openStore(run);
   await redis.xtrim(keys.events, "MAXLEN", 0);
-  await eventually(async () => {
-    const { stdout } = await hearsayInProcess(["status", run, "--redis", redisUrl, "--json"]);
-    return JSON.parse(stdout).robotsComplete === 1;
-  });
+  const status = async (): Promise<RunStatus> =>
+    JSON.parse((await hearsayInProcess(["status", run, "--redis", redisUrl, "--json"])).stdout);
+  await eventually(async () => (await status()).robotsStarted === 1);
+  expect((await status()).robotsComplete).toBe(1);
 });
 
 test.runIf(IS_LONG)("counts a robot again after it and its host were frozen", async () => {
@@ -74,6 +74,7 @@ test.runIf(IS_LONG)("counts a robot again after it and its host were frozen", as
     for (const pid of pids) process.kill(pid, "SIGCONT");
   }
   await eventually(async () => (await status()).robotsComplete === 2);
+  expect((await status()).unattended).toEqual([]);
 });
 
 test.runIf(IS_LONG)("names a winner that vanished before it wrote the file", async () => {

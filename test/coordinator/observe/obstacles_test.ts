@@ -84,12 +84,13 @@ test("names the faults if gossip stalls although every word is available", () =>
 });
 
 test("does not count the words that a robot other than the best one has learned", () => {
-  const learned = (bitset: Uint8Array) =>
+  const [none, all] = [Uint8Array.of(0, 0), Uint8Array.of(0xff, 1)].map((bitset) =>
     diagnose([6, 6], { unattended: R3, plan: PARTITION }, {}, [
       { ...ticked("r2", 6), atMs: 60_000, knownWords: { robot: "r2", count: 6, bitset } },
-    ])?.reason;
-  expect(learned(Uint8Array.of(0, 0))).toContain("the only copy of 3 words");
-  expect(learned(Uint8Array.of(0xff, 1))).toMatch(/^no progress: /);
+    ]),
+  );
+  expect(none?.reason).toContain("the only copy of 3 words");
+  expect(all?.reason).toMatch(/^no progress: /);
 });
 
 test("names a process that has stopped reporting", () => {
