@@ -8,6 +8,7 @@ import { monotonicNowMs } from "../lib/platform/clock.ts";
 import { sleep } from "../lib/platform/deadline.ts";
 import { appendEvents, EventReader } from "../robots/redis/event_stream.ts";
 import { hasEnded, type RunState } from "../robots/redis/run_config.ts";
+import { queueKeys } from "../robots/redis/keys.ts";
 import { expireRunKeys } from "../robots/redis/run_keyspace.ts";
 import { readWinner } from "../robots/redis/winner_key.ts";
 import type { RobotId } from "../lib/ids.ts";
@@ -172,11 +173,12 @@ export class RunMonitor {
   async #readSupervision(): Promise<SupervisionState> {
     const { store } = this.#context;
     const { unheld, heldCount } = this.#liveness;
-    const [hosts, roster, claim, { plan = NO_FAULTS }] = await Promise.all([
+    const [hosts, roster, claim, paused, { plan = NO_FAULTS }] = await Promise.all([
       store.redis.hgetall(store.keys.hosts),
       unheld.length > 0 ? store.roster() : undefined,
       // A robot can die between setting the winner key and reporting it.
       unheld.length > 0 ? readWinner(store.redis, store.keys) : undefined,
+      unheld.length > 0 ? store.redis.hget(queueKeys(store.keys.startQueue).meta, "paused") : null,
       store.faults(),
     ]);
     let capacity = 0;
@@ -187,8 +189,16 @@ export class RunMonitor {
       capacity += host.robot === undefined ? host.capacity : 1;
     }
     const isFailed = (slot: RobotId): boolean => roster?.get(slot)?.state === "failed";
-    const unattended = capacity > heldCount ? [] : unheld.filter((slot) => !isFailed(slot));
-    return { unattended, failed: unheld.filter(isFailed), plan, claimant: claim?.claimant };
+    const isQueuePaused = paused !== null;
+    const unattended =
+      capacity > heldCount && !isQueuePaused ? [] : unheld.filter((slot) => !isFailed(slot));
+    return {
+      unattended,
+      failed: unheld.filter(isFailed),
+      plan,
+      isQueuePaused,
+      claimant: claim?.claimant,
+    };
   }
 
   /** Reports remote robots that disappeared shortly before the end, while they still had a lease. */

@@ -14,7 +14,7 @@ import type { RobotId } from "../../lib/ids.ts";
 import type { Logger } from "../../lib/platform/logger.ts";
 import { withDeadline } from "../../lib/platform/deadline.ts";
 import { close, connect } from "../../robots/redis/connect.ts";
-import { START_QUEUE } from "../../robots/redis/keys.ts";
+import { queueKeys, START_QUEUE } from "../../robots/redis/keys.ts";
 
 /** Number of jobs that one host processes concurrently. */
 const CONCURRENCY = 4;
@@ -36,6 +36,9 @@ const STALLS_MAX = 1000;
  * would keep taking the job away from the one that has room for it.
  */
 const DECLINED_PAUSE_MS = 2000;
+
+/** Maximum length of the event stream that BullMQ keeps for the queue. */
+const QUEUE_EVENTS_MAX = 1000;
 
 const CLOSE_TIMEOUT_MS = 1000;
 
@@ -73,7 +76,7 @@ export class StartQueue {
     this.#queue = new Queue(START_QUEUE, {
       prefix,
       connection: this.#redis,
-      streams: { events: { maxLen: 1000 } },
+      streams: { events: { maxLen: QUEUE_EVENTS_MAX } },
     });
     this.#queue.on("error", (error) =>
       logger.debug({ event: "queue-error", error: error.message }),
@@ -90,6 +93,9 @@ export class StartQueue {
   }
 
   #add(requests: readonly StartRequest[]): Promise<Job<StartRequest>[]> {
+    // BullMQ stores this limit only once, and would use 10,000 after Redis has lost its data.
+    const { meta } = queueKeys(this.#queue.qualifiedName);
+    this.#redis.hset(meta, "opts.maxLenEvents", QUEUE_EVENTS_MAX).catch(() => {});
     const added = this.#queue.addBulk(
       requests.map((data) => ({
         name: `start ${data.robot}`,

@@ -38,6 +38,8 @@ export interface SupervisionState {
   /** Robots or groups that have used up their restarts. */
   readonly failed: readonly RobotId[];
   readonly plan: FaultPlan;
+  /** Whether the queue of start jobs is paused, which leaves robots unattended too. */
+  readonly isQueuePaused?: boolean;
   /** The robot that the winner key names. It is needed only if a process is missing. */
   readonly claimant?: RobotId | undefined;
 }
@@ -86,7 +88,7 @@ export class ObstacleDetector {
       return { reason: `${describeFailure(lost)}; ${lostEffect}`, isFatal };
     }
     const effect = absent.length > 0 && this.#effectOfAbsence([...absent, ...lost], nowMs);
-    if (effect) return this.#waitForHost(absent, effect);
+    if (effect) return this.#waitForHost(absent, effect, supervision);
     const isBlocked = config.waitForAll ? tally.complete < config.robots : tally.complete === 0;
     if (!isStalled || !isBlocked || tally.missing > 0) return undefined;
     const faults = plan.rules.map(describeRule).join("; ") || "none";
@@ -98,9 +100,10 @@ export class ObstacleDetector {
   /** Only the robot that holds the winner key may write the file and end the run. */
   #diagnoseWinner(
     winner: string,
-    { unattended, failed, plan, claimant }: SupervisionState,
+    supervision: SupervisionState,
     silent: readonly RobotId[],
   ): Obstacle | undefined {
+    const { unattended, failed, plan, claimant } = supervision;
     const { config, tally } = this.#run;
     // After the write, the run is about to end. Without the key, another robot can win.
     if (tally.written !== undefined) return undefined;
@@ -110,14 +113,27 @@ export class ObstacleDetector {
     if (claimant !== undefined && failed.includes(slot))
       return { reason: `${describeFailure([slot])}; ${effect}`, isFatal: true };
     if (claimant !== undefined && unattended.includes(slot))
-      return this.#waitForHost([slot], effect);
+      return this.#waitForHost([slot], effect, supervision);
     if (!silent.includes(slot)) return undefined;
     return { reason: `${NO_PROGRESS}${describeSilence([slot])}; ${effect}`, isFatal: false };
   }
 
-  #waitForHost(slots: readonly RobotId[], effect: string): Obstacle {
+  #waitForHost(
+    slots: readonly RobotId[],
+    effect: string,
+    { isQueuePaused }: SupervisionState,
+  ): Obstacle {
+    if (isQueuePaused) {
+      const reason = `the supervision queue is paused, so ${formatList(slots)} cannot start; ${effect}`;
+      return { reason, isFatal: false };
+    }
+    // It is normal to start the coordinator before any host.
+    const prefix = this.#run.tally.robots.size === 0 ? NO_PROGRESS : "";
     const remedy = `waiting for '${ownCommand()} host ${this.#run.run}' on any machine`;
-    return { reason: `${this.#describeAbsence(slots)}; ${effect}; ${remedy}`, isFatal: false };
+    return {
+      reason: `${prefix}${this.#describeAbsence(slots)}; ${effect}; ${remedy}`,
+      isFatal: false,
+    };
   }
 
   /** Lists the processes that are not known to be dead but report nothing, such as frozen ones. */

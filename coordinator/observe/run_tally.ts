@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { type GroupLayout, groupOf } from "../../robots/redis/robot_groups.ts";
+import { type GroupLayout, groupOf, groupSize } from "../../robots/redis/robot_groups.ts";
 import type { HearsayEvent } from "../../lib/events.ts";
 import { progressOf } from "../../ui/recording/event_progress.ts";
 
@@ -131,6 +131,8 @@ export class RunTally {
   readonly #deadGenerations = new Map<string, number>();
   /** The processes among those that are only presumed dead. */
   readonly #presumedDead = new Set<string>();
+  /** The robots that are down inside a live process, by group. */
+  readonly #downMembers = new Map<string, Set<string>>();
   readonly #lastSeqs = new Map<string, number>();
 
   /**
@@ -157,9 +159,12 @@ export class RunTally {
     return this.started + this.missing;
   }
 
-  /** The processes that are down; see {@linkcode isDown}. */
+  /** The processes that are down (see {@linkcode isDown}), and the robots that are down in others. */
   get down(): string[] {
-    return [...this.#deadGenerations.keys()];
+    const members = [...this.#downMembers].flatMap(([slot, robots]) =>
+      this.isDown(slot) ? [] : [...robots],
+    );
+    return [...this.#deadGenerations.keys(), ...members];
   }
 
   /** Returns the state of the process that runs `robot`, if that process has reported an event. */
@@ -183,6 +188,7 @@ export class RunTally {
     const robot = this.robots.get(slot) ?? this.#addProcess(slot);
     // A member of a group has its own generation and progress, which do not apply to the group.
     const isMember = slot !== event.robot;
+    this.#trackMembers(slot, event);
     if (!isMember) this.#updateProcess(robot, event);
     switch (event.kind) {
       case "sent":
@@ -261,6 +267,17 @@ export class RunTally {
     if (seq <= (this.#lastSeqs.get(reporter) ?? 0)) return true;
     this.#lastSeqs.set(reporter, seq);
     return false;
+  }
+
+  #trackMembers(slot: string, { kind, robot, robotsComplete }: HearsayEvent): void {
+    const down = this.#downMembers.get(slot);
+    if (robot !== slot) {
+      if (kind === "died") this.#downMembers.set(slot, (down ?? new Set<string>()).add(robot));
+      if (kind === "restarted") down?.delete(robot);
+    } else if (down !== undefined && (kind === "restarted" || robotsComplete === groupSize(slot))) {
+      // The process has restarted, or the restarts of its robots were lost or too many to name.
+      this.#downMembers.delete(slot);
+    }
   }
 
   #addProcess(slot: string): RobotTally {

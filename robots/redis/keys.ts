@@ -168,6 +168,8 @@ export interface QueueKeys {
   readonly others: readonly string[];
   /** Keys to which BullMQ gives a short expiry. */
   readonly timers: readonly string[];
+  /** The hash of the queue's settings, which is one of `others`. */
+  readonly meta: string;
   readonly job: (id: string) => string[];
   readonly lock: (jobId: string) => string;
   readonly scheduler: (id: string) => string;
@@ -183,6 +185,7 @@ export function queueKeys(queue: string): QueueKeys {
     schedulers: key("repeat"),
     others: ["id", "meta", "events", "marker", "pc", "stalled"].map(key),
     timers: ["stalled-check", "limiter"].map(key),
+    meta: key("meta"),
     job: (id) => [key(id), key(`${id}:logs`)],
     lock: (jobId) => key(`${jobId}:lock`),
     scheduler: (id) => key(`repeat:${id}`),

@@ -1,5 +1,6 @@
 /** Tests that a run tells the truth about robots whose host has disappeared. */
-import { expect, test } from "vitest";
+import { Queue } from "bullmq";
+import { expect, onTestFinished, test } from "vitest";
 
 import type { RunStatus } from "../../cli/run/status_snapshot.ts";
 import { robotId } from "../../lib/ids.ts";
@@ -47,6 +48,23 @@ test("names a dead robot that holds the only copy of some words, and waits for a
   const done = await coordinator.finished;
   expect(done.code, done.stderr).toBe(0);
   expect(resultOf(done).restarts).toBe(1);
+});
+
+test("says that a killed robot cannot restart while the supervision queue is paused", async () => {
+  const run = freshRun();
+  const job = ["--robots", "1", "--quiet-ms", "600000", "--json"];
+  const coordinator = startHearsay(["run", ...onSharedRedis(run, tempDirectory()), ...job]);
+  await eventually(() => coordinator.stderr().includes("r1 knows every word"));
+  const store = await openStore(run);
+  const queue = new Queue("supervision", {
+    prefix: store.keys.bull,
+    connection: { url: redisUrl },
+  });
+  onTestFinished(() => queue.close());
+  await queue.pause();
+  process.kill((await store.rosterEntry(robotId("r1")))!.pid, "SIGKILL");
+  await eventually(() => coordinator.stderr().includes("cannot finish"));
+  expect(coordinator.stderr()).toContain("the supervision queue is paused, so r1 cannot start");
 });
 
 test("`status` knows the robots' progress after Redis has lost their events", async () => {

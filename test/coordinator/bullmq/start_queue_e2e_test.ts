@@ -4,6 +4,7 @@
  *
  * @module
  */
+import { Redis } from "ioredis";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { runKeys } from "../../../robots/redis/keys.ts";
 import {
@@ -166,4 +167,17 @@ test("close() does not hang while Redis is down", async () => {
   const beforeMs = performance.now();
   await Promise.all([queue.close(), worker.close()]);
   expect(performance.now() - beforeMs).toBeLessThan(BOUNDED_MS);
+});
+
+test("keeps the limit on its events after Redis loses its data", async () => {
+  const { url } = await startRedis();
+  const redis = new Redis(url);
+  onTestFinished(() => redis.disconnect());
+  const { queue } = fixture(url);
+  await queue.ensure(requests(R1));
+  await redis.flushall();
+  await queue.ensure(requests(R1));
+  const [meta] = await redis.keys("*:meta");
+  expect(await redis.hget(meta!, "opts.maxLenEvents")).toBe("1000");
+  expect(await redis.pttl(meta!)).toBeGreaterThan(0);
 });

@@ -173,3 +173,15 @@ describe("RunTally with a dead process", () => {
     expect(tally).toMatchObject({ started: 5, complete, knownWords: 8 * complete });
   });
 });
+
+test("lists the robots that are down inside a live group", () => {
+  const tally = new RunTally(["r1-r3"], { robots: 3, robotsPerProcess: 3 });
+  for (const robot of ["r1", "r2"]) tally.apply({ kind: "died", robot, generation: 1 });
+  tally.apply({ kind: "restarted", robot: "r1", generation: 2 });
+  expect(tally.down).toEqual(["r2"]);
+  tally.apply({ kind: "died", robot: "r1-r3", generation: 1 });
+  expect(tally.down).toEqual(["r1-r3"]);
+  tally.apply({ kind: "restarted", robot: "r1-r3", generation: 2 });
+  tally.apply({ kind: "started", robot: "r1-r3", generation: 2, known: 0, total: 3 });
+  expect(tally.down).toEqual([]);
+});
