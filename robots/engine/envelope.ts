@@ -28,19 +28,17 @@ export function encodeMessage<Summary, Update>(
   into?: Parameters<typeof Envelope.encode>[1],
 ): Uint8Array {
   const { from, generation, seq, lamport, wantsUpdate, offersUpdate, summary, update } = message;
-  const writer = Envelope.encode(
-    {
-      from,
-      generation,
-      seq,
-      lamport,
-      wantsUpdate,
-      offersUpdate,
-      summary: summary === undefined ? null : codec.encodeSummary(summary),
-      update: update === undefined ? null : codec.encodeUpdate(update),
-    },
-    into,
-  );
+  const fields = {
+    from,
+    generation,
+    seq,
+    lamport,
+    wantsUpdate,
+    offersUpdate,
+    summary: summary === undefined ? null : codec.encodeSummary(summary),
+    update: update === undefined ? null : codec.encodeUpdate(update),
+  };
+  const writer = Envelope.encode(fields, into);
   // Reserve space for the checksum and fill it in place. The writer's buffer is returned without a
   // copy.
   const bytes = writer.uint32(CHECKSUM_TAG).fixed32(0).finish(true);

@@ -211,26 +211,26 @@ export const BITSET_ON_THE_WIRE: readonly Mutant[] = inFile(
   [
     {
       name: "bytes-of-wrong-word",
-      find: "bytes[i] = this.#word(i >>> 2) >>> ((i & 3) * 8);",
-      replace: "bytes[i] = this.#word(i >>> 2) >>> ((i & 1) * 8);",
+      find: "(this.#word(i >>> 2) >>> ((i & 3) * 8))",
+      replace: "(this.#word(i >>> 2) >>> ((i & 1) * 8))",
       description: "bytes 2 and 3 of each block repeat bytes 0 and 1",
     },
     {
       name: "bytes-cut-too-short",
-      find: "return bytes.subarray(0, end);",
-      replace: "return bytes.subarray(0, end - 1);",
+      find: "for (let i = 0; i < length; i++) bytes[i]",
+      replace: "for (let i = 0; i < length - 1; i++) bytes[i]",
       description: "off by one: drops the last nonzero byte",
     },
     {
       name: "bytes-rounded-down",
-      find: "new Uint8Array(Math.ceil(this.size / 8))",
-      replace: "new Uint8Array(Math.floor(this.size / 8))",
+      find: "Math.min(bytesMax, Math.ceil(this.#size / 8))",
+      replace: "Math.min(bytesMax, Math.floor(this.#size / 8))",
       description: "does not encode the last partial byte",
     },
     {
       name: "bytes-not-zero-kept",
-      find: "while (end > 0 && bytes[end - 1] === 0) end -= 1;",
-      replace: "while (end > 0 && bytes[end - 1] !== 0) end -= 1;",
+      find: "while (length > 0 && byteAt(length - 1) === 0) length -= 1;",
+      replace: "while (length > 0 && byteAt(length - 1) !== 0) length -= 1;",
       description: "inverted condition: trims trailing nonzero bytes",
     },
     {
