@@ -57,8 +57,8 @@ export class ObstacleDetector {
   readonly #initialSlots: ReadonlySet<RobotId>;
   /** The most words that any process knows, and since when. */
   #best = { known: -1, sinceMs: 0 };
-  /** The state of the tally when the sum of known words last changed. */
-  #progress = { knownWords: -1, sinceMs: 0, ticks: 0 };
+  /** The state of the tally when the sum of known words or the fault plan last changed. */
+  #progress = { knownWords: -1, rules: "", sinceMs: 0, ticks: 0 };
   /** Cache for `#findExclusiveWords`, which decodes every share. */
   readonly #exclusiveWords = new Map<string, number[]>();
 
@@ -71,7 +71,7 @@ export class ObstacleDetector {
   diagnose(supervision: SupervisionState, nowMs: number): Obstacle | undefined {
     const { unattended, failed, plan, claimant } = supervision;
     const { config, tally } = this.#run;
-    const isStalled = this.#trackProgress(nowMs);
+    const isStalled = this.#trackProgress(plan, nowMs);
     const silent = isStalled ? this.#findSilent(nowMs) : [];
     const winner = claimant ?? tally.winner;
     if (winner !== undefined) return this.#diagnoseWinner(winner, supervision, silent);
@@ -145,12 +145,14 @@ export class ObstacleDetector {
   }
 
   /** Returns whether gossip has stalled. */
-  #trackProgress(nowMs: number): boolean {
+  #trackProgress(plan: FaultPlan, nowMs: number): boolean {
     const { robots, knownWords, ticks, started } = this.#run.tally;
     const known = robots.values().reduce((most, robot) => Math.max(most, robot.known), 0);
     if (known !== this.#best.known) this.#best = { known, sinceMs: nowMs };
-    if (knownWords !== this.#progress.knownWords) {
-      this.#progress = { knownWords, sinceMs: nowMs, ticks };
+    // A stall under the previous faults says nothing about the current ones.
+    const rules = JSON.stringify(plan.rules);
+    if (knownWords !== this.#progress.knownWords || rules !== this.#progress.rules) {
+      this.#progress = { knownWords, rules, sinceMs: nowMs, ticks };
     }
     const rounds = (ticks - this.#progress.ticks) / started;
     return nowMs - this.#progress.sinceMs >= STALL_MS && rounds >= STALL_ROUNDS;

@@ -111,6 +111,17 @@ test("needs the robot that holds the winner key, although others have the whole 
   expect(diagnose([9, 9], { failed: R3, claimant: robotId("r1") })).toBeUndefined();
 });
 
+test("does not blame the remaining faults for a stall right after a partition heals", () => {
+  const config = { ...RUN_CONFIG, robots: 1 };
+  const tally = new RunTally(groupNames(config), config);
+  const detector = new ObstacleDetector({ run: "demo", config, tally, shares: new Map() });
+  const isStalled = [PARTITION, PARTITION, NO_FAULTS, NO_FAULTS].map((plan, i) => {
+    tally.apply(ticked("r1", 3));
+    return detector.diagnose({ unattended: [], failed: [], plan }, i * 60_000) !== undefined;
+  });
+  expect(isStalled).toEqual([false, true, false, true]);
+});
+
 test("the timeout message names the obstacle, or else the robots that are down", () => {
   const tally = new RunTally(["r3"]);
   for (const event of [ticked("r3", 9), GONE]) tally.apply(event);
