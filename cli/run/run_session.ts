@@ -92,7 +92,8 @@ export class RunSession {
           this.#command = undefined;
         }
         if (options.control) {
-          watcher.note("with --control, no robot wins unless you set --quiet-ms (try 10000)");
+          if (options.quietMs >= options.timeoutMs)
+            watcher.note("with --control, no robot wins unless you set --quiet-ms (try 10000)");
           watcher.note("end the run on the page, or press Ctrl-C to exit");
         }
         return this.#page?.url;

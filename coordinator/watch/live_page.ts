@@ -18,6 +18,8 @@ export interface LivePageOptions extends Omit<LiveServerOptions, "page" | "metri
   readonly shows: { readonly roundS?: number; readonly gossip?: unknown };
   /** Whether to show the "End run" and "Run again" buttons. @default false */
   readonly hasSessionControls?: boolean;
+  /** Whether the quiet period is short enough for a robot to win. @default true */
+  readonly canWin?: boolean;
 }
 
 const STYLE = `
@@ -93,13 +95,14 @@ const STATUS = html`<p class="hint">
 </p>`;
 
 const SESSION_CONTROLS = html`<div class="row">
-    <button type="button" id="end">End run</button>
-    <button type="button" id="again">Run again</button>
-  </div>
-  <p class="hint">
-    By default, no robot wins: they gossip until you end the run. To let one win, start with
-    <code>--quiet-ms 10000</code>.
-  </p>`;
+  <button type="button" id="end">End run</button>
+  <button type="button" id="again">Run again</button>
+</div>`;
+
+const NO_WINNER_HINT = html`<p class="hint">
+  By default, no robot wins: they gossip until you end the run. To let one win, start with
+  <code>--quiet-ms 10000</code>.
+</p>`;
 
 /** Starts the server. @throws UserError if the port is unavailable. */
 export async function serveRun(options: LivePageOptions): Promise<PageServer> {
@@ -113,11 +116,13 @@ async function livePage({
   shows,
   execute,
   hasSessionControls = false,
+  canWin = true,
 }: LivePageOptions): Promise<string> {
   const hasControls = execute !== undefined;
   // The status varies in length. Below the buttons, it cannot move them while they are being used.
   const controls = html`<aside aria-label="Controls">
-    ${controlElements()} ${hasSessionControls && SESSION_CONTROLS} ${STATUS}
+    ${controlElements()} ${hasSessionControls && SESSION_CONTROLS}
+    ${hasSessionControls && !canWin && NO_WINNER_HINT} ${STATUS}
   </aside>`;
   return renderDocument({
     title: "hearsay: live",

@@ -53,6 +53,9 @@ export interface LiveMetadata {
   readonly network: NetworkFaults;
 }
 
+/** Whether events are arriving, and if not, whether paused tick queues explain it. */
+type Silence = "none" | "ticks-paused" | "unexplained";
+
 export class LiveRun {
   readonly tally: RunTally;
   readonly #options: LiveRunOptions;
@@ -64,7 +67,8 @@ export class LiveRun {
   readonly #knownWords = new Map<string, KnownWordsRecord>();
   #ending: string | undefined;
   #lastEventMs = monotonicNowMs();
-  #isSilent = false;
+  #ticksPausedAtMs = -Infinity;
+  #silence: Silence = "none";
   /** Time at which the retained event history begins. */
   #historyStartMs: number;
 
@@ -92,6 +96,11 @@ export class LiveRun {
     if (this.#options.secret === undefined) return;
     if (event.kind === "stuck" || warningOf(event) !== undefined) this.#publishWarnings();
     this.#publishKnownWords(event);
+  }
+
+  /** Notes that Redis has just shown all tick queues as paused. Robots then have nothing to report. */
+  onTicksPaused(): void {
+    this.#ticksPausedAtMs = monotonicNowMs();
   }
 
   /** Flushes the remaining events and sends the outcome to browsers. */
@@ -156,9 +165,11 @@ export class LiveRun {
     const { messages, restarts, missing } = this.tally;
     const figures = { sent: messages.sent, lost: messages.lost, restarts, missing };
     feed.publish("block", { untilS: (untilMs - startedAtMs) / 1000, block, figures });
-    const isSilent = monotonicNowMs() - this.#lastEventMs > STALE_AFTER_MS;
-    if (isSilent !== this.#isSilent) feed.publish("silence", isSilent);
-    this.#isSilent = isSilent;
+    const staleBeforeMs = monotonicNowMs() - STALE_AFTER_MS;
+    const reason = this.#ticksPausedAtMs < staleBeforeMs ? "unexplained" : "ticks-paused";
+    const silence = this.#lastEventMs < staleBeforeMs ? reason : "none";
+    if (silence !== this.#silence) feed.publish("silence", silence);
+    this.#silence = silence;
   }
 
   #sendMetadata(isFresh: boolean, untilMs: number): void {

@@ -38,6 +38,7 @@ export class RedisProbe {
   readonly #store: RunStore;
   readonly #config: RunConfig;
   readonly #feed: LiveFeed;
+  readonly #onTicksPaused: () => void;
   readonly #redis: RedisClient;
   readonly #queues = new Map<string, Queue>();
   /** Every tick queue seen so far, by host number. A queue stays listed after its host is gone. */
@@ -45,7 +46,14 @@ export class RedisProbe {
   readonly #timer: NodeJS.Timeout;
   #polling: Promise<void> | undefined;
 
-  constructor(redisUrl: string, store: RunStore, config: RunConfig, feed: LiveFeed) {
+  constructor(
+    redisUrl: string,
+    store: RunStore,
+    config: RunConfig,
+    feed: LiveFeed,
+    onTicksPaused: () => void,
+  ) {
+    this.#onTicksPaused = onTicksPaused;
     this.#store = store;
     this.#config = config;
     this.#feed = feed;
@@ -69,10 +77,16 @@ export class RedisProbe {
   #poll(): void {
     if (this.#feed.listeners === 0) return;
     this.#polling ??= this.#read()
-      .then((state) => this.#feed.broadcast("redis", state))
+      .then((state) => this.#broadcast(state))
       // During an outage, the page keeps the previous snapshot and reports that it may be stale.
       .catch(() => {})
       .finally(() => (this.#polling = undefined));
+  }
+
+  #broadcast(state: RedisState): void {
+    this.#feed.broadcast("redis", state);
+    const states = new Set(state.tickQueues?.map((queue) => queue.state));
+    if (states.has("paused") && !states.has("running")) this.#onTicksPaused();
   }
 
   async #read(): Promise<RedisState> {

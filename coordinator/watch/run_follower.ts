@@ -80,7 +80,9 @@ export class RunFollower {
     const shownCount = Math.min(wordCount, REPORTED_WORDS_MAX);
     const secret = { wordCount, shownCount, words: preview ?? null };
     this.#show(started, secret);
-    const probe = new RedisProbe(redisUrl, store, started.config, feed);
+    const probe = new RedisProbe(redisUrl, store, started.config, feed, () =>
+      this.#live?.onTicksPaused(),
+    );
     const hasRunEnded = await this.#forwardEvents(secret);
     await probe.close();
     const live = this.#live!;

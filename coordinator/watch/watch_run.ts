@@ -84,6 +84,7 @@ export async function watchRun({
       shows: { roundS: 1, gossip: true },
       ...(control && { execute }),
       hasSessionControls: onSessionCommand !== undefined,
+      canWin: description.config.quietMs < description.config.timeoutMs,
       ...address,
     });
     const follow = (reportDirectory: string | undefined): void => {

@@ -1,6 +1,7 @@
 /** Tests that the controls on a run's page have the same effect as the CLI commands. */
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
+import { Queue } from "bullmq";
 import { expect, it, onTestFinished } from "vitest";
 
 import { sleep } from "../../lib/platform/deadline.ts";
@@ -14,6 +15,7 @@ import {
   robotProcessesOf,
   startHearsay,
 } from "../support/hearsay.ts";
+import { redisUrl } from "../support/redis.ts";
 import { hearsayInProcess } from "../cli/in_process.ts";
 import { IS_LONG } from "../support/runs.ts";
 
@@ -157,5 +159,42 @@ it.runIf(IS_LONG)(
     expect(await robotProcessesOf("control-again")).toEqual([]);
     await eventually(() => page.isDisabled("#again"));
     expect(errors).toEqual([]);
+  },
+);
+
+it.runIf(IS_LONG)(
+  "explains a paused tick queue, and does not deny a winner with --quiet-ms",
+  async () => {
+    const at = onSharedRedis("control-ticks", tempDirectory());
+    const run = startHearsay([
+      "run",
+      ...at,
+      "--robots",
+      "2",
+      "--control",
+      ..."--quiet-ms 600000 --timeout-ms 900000".split(" "),
+    ]);
+    const browser = await startChromium();
+    onTestFinished(() => browser.close());
+    await eventually(() => run.stdout().includes("end the run on the page"));
+    const { page } = await openWatched(browser);
+    await page.goto(/live at (\S+)/.exec(run.stdout())![1]!);
+    const status = async (): Promise<string> => (await page.textContent("#status"))!;
+    await page.click("#start");
+    await eventually(async () => (await page.textContent("#rings"))!.startsWith("2 of 2 know"));
+    expect(run.stdout() + (await page.textContent("aside"))).not.toContain("no robot wins");
+
+    const queue = new Queue("ticks-1", {
+      prefix: "{hearsay:control-ticks}",
+      connection: { url: redisUrl },
+    });
+    onTestFinished(() => queue.close());
+    await queue.pause();
+    await eventually(async () => (await status()) !== "Live");
+    expect(await status()).toBe("The tick queues are paused");
+    await queue.resume();
+    await eventually(async () => (await status()) === "Live");
+    run.process.kill("SIGINT");
+    await run.finished;
   },
 );

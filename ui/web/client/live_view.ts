@@ -71,7 +71,7 @@ export function startLiveView(
   /** Description of how the run ended, once it has. */
   let outcome: string | undefined;
   let isPaused = false;
-  let isSilent = false;
+  let silence = "none";
   const onMetadata = (data: string): void => {
     // Metadata after the outcome belongs to the next run. Reloading resets every view.
     if (outcome !== undefined) {
@@ -97,7 +97,7 @@ export function startLiveView(
     // The run's clock starts over when the pause ends.
     if (isPaused && !isPausedNow) {
       listedS = 0;
-      isSilent = false;
+      silence = "none";
       isSeekPending = true;
     }
     isPaused = isPausedNow;
@@ -125,7 +125,8 @@ export function startLiveView(
     document.querySelector("#pause")?.toggleAttribute("hidden", !isPaused || outcome !== undefined);
     if (outcome !== undefined) showStatus(outcome, false);
     else if (isPaused) showStatus("Paused", false);
-    else if (!isSilent) showStatus("Live", false);
+    else if (silence === "none") showStatus("Live", false);
+    else if (silence === "ticks-paused") showStatus("The tick queues are paused", false);
     else if (run?.robots.upAt(run.endS) === 0) showStatus("Waiting for the first robot…", false);
     else showStatus("No recent reports. This view may be stale.", true);
   };
@@ -156,7 +157,7 @@ export function startLiveView(
       follow();
     },
     silence: (data) => {
-      isSilent = data === "true";
+      silence = JSON.parse(data) as string;
       updateStatus();
     },
     over: (data) => {
