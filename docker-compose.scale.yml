@@ -5,12 +5,13 @@ services:
   # have. If `up` did not start the coordinator, one of the containers does, and finally stops
   # Redis, because `up redis robot` would wait for it.
   robots: &robots
-    command:
-      [
+    command: [
         "host",
         "demo",
         "--add-robot",
         "--coordinate",
+        # The name resolves while that service runs. The dot keeps search domains from applying.
+        "--defer-to=coordinator.",
         "--stop-redis",
         "--log-level",
         "${HEARSAY_LOG_LEVEL:-warn}",

@@ -78,6 +78,9 @@ services:
       - ""
       - --appendonly
       - "no"
+      # Marks the server as one that `hearsay host --stop-redis` may stop. The file is never written.
+      - --dbfilename
+      - hearsay-disposable.rdb
       - --maxmemory-policy
       - noeviction
       # At the default hz of 10, BullMQ ticks are up to 100 ms late.

@@ -30,7 +30,12 @@ import {
 import { COORDINATOR } from "./name_lease.ts";
 import { commandOnRun, type OpenRun, type RunFlags, unknownRun, withStore } from "./open_run.ts";
 import { RETRY_DELAY_MS, RetryUntil } from "./retry_until.ts";
-import { REDIS_IDLE_MS, STANDBY_DELAY_MS, StandbyCoordinator } from "./standby_coordinator.ts";
+import {
+  DISPOSABLE_DBFILENAME,
+  REDIS_IDLE_MS,
+  STANDBY_DELAY_MS,
+  StandbyCoordinator,
+} from "./standby_coordinator.ts";
 
 const PROCESSES_DEFAULT = 10;
 
@@ -43,6 +48,7 @@ interface Flags extends RunFlags {
   readonly robots?: number;
   readonly addRobot?: boolean;
   readonly coordinate?: boolean;
+  readonly deferTo?: string;
   readonly stopRedis?: boolean;
   readonly robot?: RobotId;
   readonly robotsPerProcess?: number;
@@ -77,8 +83,16 @@ export function hostCommand(): Command {
     )
     .addOption(
       new Option(
+        "--defer-to <hostname>",
+        "like --coordinate, but if this DNS name resolves, wait for the coordinator there, and exit if the name disappears",
+      )
+        .implies({ coordinate: true })
+        .conflicts(["again", "waitMs"]),
+    )
+    .addOption(
+      new Option(
         "--stop-redis",
-        `like --coordinate, but the host that started the coordinator finally shuts Redis down, after ${REDIS_IDLE_MS / 1000} s without a client`,
+        `like --coordinate, but if a host started the coordinator, one host finally shuts Redis down, after ${REDIS_IDLE_MS / 1000} s without a client, if it was started with --dbfilename ${DISPOSABLE_DBFILENAME}`,
       )
         .implies({ coordinate: true })
         .conflicts(["again", "waitMs"]),
@@ -220,14 +234,17 @@ class HostSession {
     return coordinator !== undefined && coordinator !== joined.coordinator;
   }
 
-  /** Outlasts the coordinator that this host started, if any. Returns whether another run follows. */
+  /** Outlasts the coordinator, if a host started it. Returns whether another run follows. */
   async #endStandby(): Promise<boolean> {
     const standby = this.#standby;
-    if (!standby?.wasElected || !this.#flags.stopRedis) return false;
+    if (!standby?.wasNeeded || !this.#flags.stopRedis) return false;
     await standby.close();
     if (this.#retry.isStopped) return false;
+    const isRunStarting = await withStore(this.#run, this.#flags, (store) =>
+      standby.stopRedis(store),
+    );
     this.#standby = new StandbyCoordinator(this.#flags);
-    return withStore(this.#run, this.#flags, (store) => this.#standby!.stopIdleRedis(store));
+    return isRunStarting;
   }
 
   /**

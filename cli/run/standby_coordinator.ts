@@ -13,6 +13,8 @@ import { sleep } from "../../lib/platform/deadline.ts";
 import { PACKAGE_ROOT } from "../../lib/platform/paths.ts";
 import { close, connect } from "../../robots/redis/connect.ts";
 import type { RunStore } from "../../robots/redis/run_store.ts";
+import { readWinner } from "../../robots/redis/winner_key.ts";
+import { discoverHosts } from "./discover.ts";
 import { COORDINATOR } from "./name_lease.ts";
 
 /**
@@ -23,6 +25,12 @@ export const STANDBY_DELAY_MS = 5000;
 
 /** How long Redis must be without other clients before it is stopped. */
 export const REDIS_IDLE_MS = 10_000;
+
+/**
+ * The `dbfilename` with which a server consents to being stopped. Any other server may hold someone
+ * else's data, and an idle one looks no different from an unused one.
+ */
+export const DISPOSABLE_DBFILENAME = "hearsay-disposable.rdb";
 
 /** Name of the lease that each arriving host overwrites. The election starts when it expires. */
 const ARRIVAL = robotId("host-arrival");
@@ -36,18 +44,36 @@ const STANDBY = robotId("standby-coordinator");
  */
 const EXITED = "exited";
 
+/** Name of the lease of the one host that stays after the run to stop Redis. */
+const STOPPER = robotId("redis-stopper");
+
+const LABEL_PREFIX = "standby-";
+
+interface StandbyOptions {
+  readonly hostName: string;
+  readonly dir: string;
+  /** DNS name that resolves while a regular coordinator is starting or running. */
+  readonly deferTo?: string;
+}
+
 export class StandbyCoordinator {
   readonly #holder: string;
   /** A unique host name for the coordinator, by which its lease can be recognized. */
-  readonly #label = `standby-${randomBytes(6).toString("hex")}`;
+  readonly #label = `${LABEL_PREFIX}${randomBytes(6).toString("hex")}`;
   readonly #env: NodeJS.ProcessEnv;
+  readonly #deferTo: string | undefined;
+  #lookup: Promise<boolean> | undefined;
+  #hasSeenRegular = false;
+  /** The coordinator of the run that this host joined, if any host started it. */
+  #joined: string | undefined;
   #hasArrived = false;
   #hasExited = false;
   #isStopped = false;
   #child: ChildProcess | undefined;
   #exited: Promise<void> | undefined;
 
-  constructor({ hostName, dir }: { readonly hostName: string; readonly dir: string }) {
+  constructor({ hostName, dir, deferTo }: StandbyOptions) {
+    this.#deferTo = deferTo;
     this.#holder = newHolder(hostName);
     this.#env = { ...process.env, HEARSAY_DIR: dir, HEARSAY_HOST_NAME: this.#label };
   }
@@ -55,7 +81,7 @@ export class StandbyCoordinator {
   /**
    * Takes part in the election. Call it repeatedly while the run is not active.
    *
-   * @returns `false` if the elected coordinator has exited without starting a run.
+   * @returns `false` if the regular or elected coordinator has exited without starting a run.
    */
   async poll(store: RunStore, redisUrl: string): Promise<boolean> {
     const leases = new Leases(store.redis, store.keys);
@@ -64,10 +90,17 @@ export class StandbyCoordinator {
       await leases.release(STANDBY, EXITED);
       this.#hasArrived = true;
     }
+    // Look on every poll, because a coordinator with an invalid setting exits quickly. Do not wait
+    // yet, because looking up an unknown name can take seconds.
+    const isRegularUp = this.#lookUpRegular();
     const holders = await leases.holders([COORDINATOR, ARRIVAL, STANDBY]);
     if (holders.get(COORDINATOR) !== undefined || holders.get(ARRIVAL) !== undefined) return true;
-    if (this.wasElected) return !this.#hasExited;
+    if (this.#wasElected) return !this.#hasExited;
     if (holders.get(STANDBY) === EXITED) return false;
+    if (holders.get(STANDBY) !== undefined || (await isRegularUp)) return true;
+    if (this.#hasSeenRegular) return false;
+    // The election may have ended during a slow lookup.
+    if ((await leases.holders([COORDINATOR])).get(COORDINATOR) !== undefined) return true;
     if (await leases.acquire(STANDBY, this.#holder)) this.#exited = this.#run(store, redisUrl);
     return true;
   }
@@ -77,6 +110,7 @@ export class StandbyCoordinator {
    * otherwise wait for the name and start a second run.
    */
   yieldTo(coordinator: string | undefined): void {
+    this.#joined = coordinator?.startsWith(LABEL_PREFIX) ? coordinator : undefined;
     if (coordinator === undefined || coordinator.startsWith(`${this.#label}/`)) return;
     this.#child?.kill("SIGKILL");
     this.#exited = undefined;
@@ -94,22 +128,60 @@ export class StandbyCoordinator {
   }
 
   /** Whether this host was elected and has started a coordinator. */
-  get wasElected(): boolean {
+  get #wasElected(): boolean {
     return this.#exited !== undefined;
+  }
+
+  /** Whether this or another host started the coordinator. */
+  get wasNeeded(): boolean {
+    return this.#wasElected || this.#joined !== undefined;
+  }
+
+  /**
+   * Waits for the coordinator to exit, and then lets one host stop Redis. Any host can do so, because
+   * the elected one may have died together with its coordinator.
+   *
+   * @returns `true` if another run is starting instead, which needs this host.
+   */
+  async stopRedis(store: RunStore): Promise<boolean> {
+    const leases = new Leases(store.redis, store.keys);
+    while (!this.#isStopped) {
+      const holders = await leases.holders([COORDINATOR, STANDBY]);
+      const [coordinator, standby] = [holders.get(COORDINATOR), holders.get(STANDBY)];
+      if (coordinator !== undefined && coordinator !== this.#joined) return true;
+      if (coordinator === undefined && (standby === undefined || standby === EXITED)) {
+        if (!(await leases.acquire(STOPPER, this.#holder))) return false;
+        if (standby === undefined) await reportLostCoordinator(store);
+        return this.#stopIdleRedis(store);
+      }
+      await sleep(RENEW_MS);
+    }
+    return false;
   }
 
   /**
    * Stops Redis once nobody has used it for `REDIS_IDLE_MS`. `docker compose up` returns only when
-   * every service named on its command line has exited.
+   * every service named on its command line has exited. A server that is not marked as disposable
+   * is left running, with a warning.
    *
    * @returns `true` if another run is starting instead, which needs this host.
    */
-  async stopIdleRedis({ redis, keys }: RunStore): Promise<boolean> {
+  async #stopIdleRedis({ redis, keys }: RunStore): Promise<boolean> {
     if (redis.isCluster || this.#isStopped) return false;
+    // Managed servers refuse CONFIG.
+    const setting = await redis.config("GET", "dbfilename").catch(() => []);
+    if (!Object.values(setting as object).includes(DISPOSABLE_DBFILENAME)) {
+      process.stderr.write(
+        `hearsay: warning: Redis stays up, because --stop-redis only stops a server that was started with --dbfilename ${DISPOSABLE_DBFILENAME}\n`,
+      );
+      return false;
+    }
     process.stderr.write(`Redis stops after ${REDIS_IDLE_MS / 1000} s without a client.\n`);
     let [connectionsBefore, usedAtMs] = ["", performance.now()];
     while (!this.#isStopped) {
-      const holders = await new Leases(redis, keys).holders([COORDINATOR, ARRIVAL]);
+      const leases = new Leases(redis, keys);
+      if ((await leases.renew(new Map([[STOPPER, this.#holder]]))).length > 0) break;
+      const holders = await leases.holders([COORDINATOR, ARRIVAL]);
       if (holders.values().some((holder) => holder !== undefined)) return true;
       const info = await redis.info();
       const connections = /^total_connections_received:(\d+)/m.exec(info)?.[1] ?? "";
@@ -124,6 +196,15 @@ export class StandbyCoordinator {
       await sleep(RENEW_MS);
     }
     return false;
+  }
+
+  #lookUpRegular(): Promise<boolean> {
+    if (this.#deferTo === undefined) return Promise.resolve(false);
+    return (this.#lookup ??= discoverHosts(this.#deferTo).then((addresses) => {
+      this.#lookup = undefined;
+      this.#hasSeenRegular ||= addresses > 0;
+      return addresses > 0;
+    }));
   }
 
   async #run({ run, keys }: RunStore, redisUrl: string): Promise<void> {
@@ -143,4 +224,15 @@ export class StandbyCoordinator {
     this.#hasExited = true;
     await close(redis);
   }
+}
+
+/** Prints the outcome of a run whose coordinator could not. */
+async function reportLostCoordinator({ redis, keys, run }: RunStore): Promise<void> {
+  const winner = await readWinner(redis, keys);
+  const outcome = winner
+    ? `${winner.claimant} won; its file is in the results directory of its host`
+    : "no robot won";
+  process.stderr.write(
+    `hearsay: the coordinator of run ${run} died, so there is no summary or report; ${outcome}\n`,
+  );
 }

@@ -27,8 +27,12 @@ export function readInput(path: string, description: string): Buffer {
     return readFileSync(path);
   } catch (error) {
     const { code, message } = error as NodeJS.ErrnoException;
+    const isMounted = code === "EACCES" && process.env["HEARSAY_COMPOSE_PROJECT"] !== undefined;
+    const hint = isMounted
+      ? `; the container runs as user ${process.getuid?.()}, so run 'chmod a+r' on the file on the host (a directory with mode 700 keeps it private)`
+      : "";
     throw new UserError(
-      `cannot read the ${description} ${path}: ${REASONS[code ?? ""] ?? message}`,
+      `cannot read the ${description} ${path}: ${REASONS[code ?? ""] ?? message}${hint}`,
       2,
     );
   }

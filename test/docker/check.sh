@@ -82,6 +82,14 @@ basics() {
   step "an invalid setting"
   HEARSAY_LOSS=2 compose up 2>&1 | tee "$log"
   grep -q "'--loss <rate>' value '2' .* Expected a number from 0 to 1" "$log" || fail "no validation error"
+  [ "$(grep -c "is invalid" "$log")" = 1 ] || fail "the error was repeated"
+  [ "$(redis ping)" = PONG ] || fail "Redis was stopped"
+  step "a secret file that the containers cannot read"
+  (umask 777 && echo hush >"$scratch/secret")
+  HEARSAY_SECRET_FILE=$scratch/secret compose up 2>&1 | tee "$log"
+  grep -q "permission denied; .*chmod a+r" "$log" || fail "no remedy for the unreadable file"
+  chmod a+r "$scratch/secret"
+  HEARSAY_SECRET_FILE=$scratch/secret win "a readable secret file in a private directory"
   compose down
   win "up after down"
 }
@@ -125,6 +133,15 @@ robots_only() {
   win "up without the coordinator service" --scale robot=5 redis robot
   expect_robots "5 configured"
   copy_results
+
+  step "no robot container coordinates while the coordinator service is slow"
+  compose down
+  compose up --detach --scale robot=2
+  docker pause hearsay-coordinator-1
+  sleep 20
+  docker unpause hearsay-coordinator-1
+  finish
+  if compose logs robot | grep "run demo"; then fail "there were two coordinators"; fi
 }
 
 host_network() {

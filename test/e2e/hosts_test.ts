@@ -19,6 +19,7 @@ import {
   startHearsay,
 } from "../support/hearsay.ts";
 import { freshRun, redisUrl } from "../support/redis.ts";
+import { startNode } from "../support/redis_node.ts";
 import { makeRun, openStore, r1 } from "../cli/fixture.ts";
 import { hearsayInProcess } from "../cli/in_process.ts";
 import { IS_LONG } from "../support/runs.ts";
@@ -211,3 +212,46 @@ test.runIf(IS_LONG)(
     expect(stderr).not.toContain("hearsay: ");
   },
 );
+
+/** Runs `host --stop-redis` on a server that holds other data. */
+async function runOn(settings: readonly string[]) {
+  const { port, redis } = await startNode("standalone", {}, settings);
+  await redis.set("customer", "data");
+  redis.disconnect();
+  const args = ["--redis", `redis://127.0.0.1:${port}`, "--dir", tempDirectory()];
+  const env = { HEARSAY_ROBOTS: "1" };
+  const host = startHearsay(["host", freshRun(), "--stop-redis", ...args], { env });
+  return { redis, ...(await host.finished) };
+}
+
+test.runIf(IS_LONG)("--stop-redis stops only a server that is marked as disposable", async () => {
+  const [shared, disposable] = await Promise.all([
+    runOn([]),
+    runOn(["dbfilename hearsay-disposable.rdb"]),
+  ]);
+  expect(shared.stderr).toContain("Redis stays up");
+  await shared.redis.connect();
+  expect(await shared.redis.get("customer")).toBe("data");
+  await expect(disposable.redis.connect()).rejects.toThrow("Connection is closed");
+  expect([shared.code, disposable.code]).toEqual([0, 0]);
+});
+
+test.runIf(IS_LONG)("--stop-redis works after the coordinating host has died", async () => {
+  const { port, redis } = await startNode("standalone", {}, ["dbfilename hearsay-disposable.rdb"]);
+  const run = freshRun();
+  const { keys } = new RunStore(redis, run);
+  const args = ["--stop-redis", "--redis", `redis://127.0.0.1:${port}`, "--dir", tempDirectory()];
+  const env = { HEARSAY_ROBOTS: "3", HEARSAY_QUIET_MS: "5000" };
+  const hosts = [1, 2, 3].map(() => startHearsay(["host", run, ...args], { env }));
+  await eventually(() => hosts.every(({ stderr }) => stderr().includes("host-started")));
+  for (const lease of ["standby-coordinator", "coordinator"]) {
+    const holder = await redis.get(keys.lease(robotId(lease)));
+    process.kill(Number(holder!.split("/")[1]), "SIGKILL");
+  }
+  redis.disconnect();
+  const stderr = (await Promise.all(hosts.map((host) => host.finished)))
+    .map((done) => done.stderr)
+    .join("");
+  expect(stderr.match(/the coordinator of run \S+ died.* r\d won/g)).toHaveLength(1);
+  await expect(redis.connect()).rejects.toThrow("Connection is closed");
+});
