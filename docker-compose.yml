@@ -4,7 +4,7 @@
 #   docker compose up --scale robot=4               choose the number of robots
 #   docker compose up --scale robot=5 redis robot   the same, coordinated from a robot container
 #   docker compose run --rm live                    start a run with the live terminal view
-#   docker compose logs                             show the logs of all services
+#   docker compose logs robot coordinator           show the logs
 #   docker compose cp robot:/data/. results         copy the winners' files
 #   docker compose down                             stop everything; results are kept
 #
