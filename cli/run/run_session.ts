@@ -10,11 +10,7 @@ import type { RunWatcher } from "../../coordinator/observe/run_view.ts";
 import type { RunOptions } from "../../coordinator/options.ts";
 import { Run } from "../../coordinator/run.ts";
 import { repeatDirectoryName } from "../../coordinator/run_directory.ts";
-import {
-  type SessionCommand,
-  type WatchedRun,
-  watchRun,
-} from "../../coordinator/watch/watch_run.ts";
+import type { SessionCommand, WatchedRun } from "../../coordinator/watch/watch_run.ts";
 import type { ListenOptions } from "../../ui/web/http_server.ts";
 import { pollUntil } from "../../lib/platform/deadline.ts";
 import { makeLogger } from "../../lib/platform/logger.ts";
@@ -111,6 +107,8 @@ export class RunSession {
   async #openPage(directory: string, watcher: RunWatcher): Promise<void> {
     const { options, redisUrl, listen } = this.#inputs;
     if (listen === undefined) return;
+    // Most runs have no page, and start sooner without the web server.
+    const { watchRun } = await import("../../coordinator/watch/watch_run.ts");
     const { run, control = false } = options;
     const onSessionCommand = (command: SessionCommand): void => this.#onCommand(command);
     const pageOptions = { run, redisUrl, control, directory, ...listen };

@@ -4,7 +4,6 @@
  * @module
  */
 import { readFileSync } from "node:fs";
-import { parseReplay, type ReplayFormat } from "../../lab/simulator/experiment/replay_file.ts";
 import { UserError } from "../../lib/platform/user_error.ts";
 
 const REASONS: Record<string, string> = {
@@ -36,15 +35,4 @@ export function readInput(path: string, description: string): Buffer {
       2,
     );
   }
-}
-
-/**
- * Reads a replay file.
- *
- * @throws UserError (exit code 2) if it is unreadable or does not match `format`.
- */
-export function readReplay<T>(path: string, format: ReplayFormat<T>): T {
-  const parsed = parseReplay(readInput(path, "replay file").toString("utf8"), format);
-  if (parsed.ok) return parsed.replay;
-  throw new UserError(`cannot use the replay file ${path}: ${parsed.problem}`, 2);
 }

@@ -5,7 +5,6 @@
  */
 import { Command, InvalidArgumentError, Option } from "commander";
 import type { ListenOptions, PageServer } from "../../ui/web/http_server.ts";
-import { serveStore } from "../../lab/workbench/page/store_server.ts";
 import { onSignals } from "./signals.ts";
 import { PORT_MAX, integerInRange } from "./values.ts";
 
@@ -58,6 +57,8 @@ export const allowedHostsOption = (): Option =>
 
 /** Serves the test results in the `store` directory until the user presses Ctrl-C. */
 export async function serveUntilSignal(store: string, options: ListenOptions): Promise<void> {
+  // Other commands import only the options from this module, and do not need the web server.
+  const { serveStore } = await import("../../lab/workbench/page/store_server.ts");
   await keepServingUntilSignal(await serveStore(store, options), `Serving ${store}`);
 }
 

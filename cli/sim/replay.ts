@@ -19,7 +19,7 @@ import type { SimulationStep } from "../../lab/simulator/world/step.ts";
 import { UserError } from "../../lib/platform/user_error.ts";
 import { VERSION } from "../../lib/platform/version.ts";
 import { exitOnClosedPipe } from "../shared/signals.ts";
-import { readReplay } from "../shared/read_input.ts";
+import { readReplay } from "../shared/read_replay.ts";
 import { describeSize } from "./failure.ts";
 import { whyRunIsInconclusive } from "./inconclusive.ts";
 import { resolveSystem } from "./system.ts";

@@ -24,7 +24,7 @@ import {
 } from "../../lab/workbench/plan.ts";
 import { checkPlan } from "../../coordinator/nemesis/change_faults.ts";
 import { readPlan } from "../shared/fault_flags.ts";
-import { readReplay } from "../shared/read_input.ts";
+import { readReplay } from "../shared/read_replay.ts";
 
 export interface TestFlags extends Pick<
   TestPlan,

@@ -15,6 +15,7 @@ import {
 } from "../../robots/process/host_protocol.ts";
 import { robotProgram } from "./robot_program.ts";
 import { groupSize } from "../../robots/redis/robot_groups.ts";
+import { parseRedisUrl } from "../../robots/redis/url.ts";
 
 /** Exit status of a robot process. */
 export interface ChildExit {
@@ -41,8 +42,10 @@ export class RobotChild {
     this.generation = settings.generation;
     const spawnedAtMs = monotonicNowMs();
     const { args, env } = robotProgram(groupSize(settings.robot));
+    // Node parses these certificates at startup, which can take a tenth of a robot's processor time.
+    const unused = parseRedisUrl(settings.redisUrl).tls ? {} : { NODE_EXTRA_CA_CERTS: undefined };
     this.#process = spawn(process.execPath, args, {
-      env: { ...process.env, ...env, [SETTINGS_VARIABLE]: JSON.stringify(settings) },
+      env: { ...process.env, ...env, ...unused, [SETTINGS_VARIABLE]: JSON.stringify(settings) },
       stdio: ["ignore", "ignore", stderr, "ipc"],
     });
     this.pid = this.#process.pid ?? 0;

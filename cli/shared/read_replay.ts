@@ -1,0 +1,19 @@
+/**
+ * Reads replay files. This is apart from read_input.ts, so that other commands do not load zod.
+ *
+ * @module
+ */
+import { parseReplay, type ReplayFormat } from "../../lab/simulator/experiment/replay_file.ts";
+import { UserError } from "../../lib/platform/user_error.ts";
+import { readInput } from "./read_input.ts";
+
+/**
+ * Reads a replay file.
+ *
+ * @throws UserError (exit code 2) if it is unreadable or does not match `format`.
+ */
+export function readReplay<T>(path: string, format: ReplayFormat<T>): T {
+  const parsed = parseReplay(readInput(path, "replay file").toString("utf8"), format);
+  if (parsed.ok) return parsed.replay;
+  throw new UserError(`cannot use the replay file ${path}: ${parsed.problem}`, 2);
+}
