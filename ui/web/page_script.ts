@@ -6,9 +6,13 @@
  *
  * @module
  */
-import { existsSync } from "node:fs";
+import { randomUUID } from "node:crypto";
+import { existsSync, statSync } from "node:fs";
 import { readFile } from "node:fs/promises";
+import { join } from "node:path";
 import { fileURLToPath } from "node:url";
+import { cacheDirectory, PACKAGE_ROOT } from "../../lib/platform/paths.ts";
+import { sha256, writeAtomically } from "../../lib/storage/write_atomically.ts";
 
 const scripts = new Map<string, Promise<string>>();
 
@@ -21,10 +25,38 @@ export function loadPageScript(entry: URL): Promise<string> {
   let script = scripts.get(path);
   if (script === undefined) {
     const prebuilt = prebuiltPath(path);
-    script = existsSync(prebuilt) ? readFile(prebuilt, "utf8") : bundleScript(path);
+    script = existsSync(prebuilt) ? readFile(prebuilt, "utf8") : cachedScript(path);
     scripts.set(path, script);
   }
   return script;
+}
+
+/** Bundles an entry module, unless the cache directory has a bundle of the same sources. */
+async function cachedScript(entry: string): Promise<string> {
+  const file = join(cacheDirectory(), "pages", `${sha256(Buffer.from(entry)).slice(0, 16)}.json`);
+  try {
+    const cached = JSON.parse(await readFile(file, "utf8")) as CachedScript;
+    if (cached.fingerprint === fingerprintOf(cached.sources)) return cached.code;
+  } catch {
+    // There is no usable bundle yet.
+  }
+  const sources = [import.meta.filename, join(PACKAGE_ROOT, "package-lock.json")];
+  const code = await bundleScript(entry, {}, (source) => void sources.push(source));
+  const cached: CachedScript = { sources, fingerprint: fingerprintOf(sources), code };
+  // The cache only saves the time and the 50 MB that the bundler needs, so it may be read-only.
+  await writeAtomically(file, Buffer.from(JSON.stringify(cached)), randomUUID()).catch(() => {});
+  return code;
+}
+
+interface CachedScript {
+  readonly sources: readonly string[];
+  readonly fingerprint: string;
+  readonly code: string;
+}
+
+function fingerprintOf(paths: readonly string[]): string {
+  const stats = paths.map((path) => statSync(path, { throwIfNoEntry: false }));
+  return stats.map((stat) => `${stat?.size}@${stat?.mtimeMs}`).join();
 }
 
 /** Maps an entry module (`main.ts`, or `main.js` in the package) to `main.bundle.js`. */
@@ -37,11 +69,13 @@ export function prebuiltPath(entry: string): string {
  * does not depend on comments or file paths.
  *
  * @param alias Replacement modules, by import specifier.
+ * @param onSource Called with the path of each module that is read.
  * @throws Error if bundling fails or the code would break out of the element.
  */
 export async function bundleScript(
   entry: string,
   alias: Record<string, string> = {},
+  onSource: (path: string) => void = () => {},
 ): Promise<string> {
   const { build } = await import("rolldown");
   const { output } = await build({
@@ -49,6 +83,7 @@ export async function bundleScript(
     platform: "browser",
     resolve: { alias },
     write: false,
+    plugins: [{ name: "sources", load: onSource }],
     output: { format: "iife", minify: true, strict: true },
     // Treat unresolved imports as errors. By default they are only warnings, and the page would
     // then fail in the browser.

@@ -1,6 +1,7 @@
 /**
  * Tests that browser scripts can be bundled in advance and then loaded without their source files.
  */
+import { execFileSync } from "node:child_process";
 import { globSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { pathToFileURL } from "node:url";
@@ -39,4 +40,17 @@ test("rejects a page script that imports a Node module", async () => {
   const entry = join(tempDirectory(), "main.ts");
   writeFileSync(entry, 'import { readFileSync } from "node:fs"; readFileSync("x");');
   await expect(bundleScript(entry)).rejects.toThrow("node:fs");
+});
+
+test("a later process bundles a script again if one of its imports has changed", () => {
+  const directory = tempDirectory();
+  const entry = pathToFileURL(join(directory, "main.ts"));
+  writeFileSync(entry, 'import { WORD } from "./word.ts"; console.log(WORD);');
+  const program = `const { loadPageScript } = await import("./ui/web/page_script.ts");
+    console.log(await loadPageScript(new URL(process.argv[1])));`;
+  for (const word of ["first", "second"]) {
+    writeFileSync(join(directory, "word.ts"), `export const WORD = "${word}";`);
+    const output = execFileSync(process.execPath, ["-e", program, entry.href], { cwd: ROOT });
+    expect(String(output)).toContain(word);
+  }
 });
