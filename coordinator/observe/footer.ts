@@ -50,7 +50,9 @@ export function convergenceLine(
   const all = tally.complete === tally.expected;
   const { convergedAtMs } = tally;
   const since =
-    convergedAtMs === undefined ? "" : `, all after ${formatSeconds(convergedAtMs - startedAtMs)}`;
+    convergedAtMs === undefined || !all
+      ? ""
+      : `, all after ${formatSeconds(convergedAtMs - startedAtMs)}`;
   const text = `  ${formatRobotCount(tally.complete, tally)} know every word${since}`;
   const available = Math.max(SPARKLINE_COLUMNS_MIN, columns - LABEL_COLUMNS - text.length);
   return [
