@@ -6,7 +6,6 @@ import { createHash } from "node:crypto";
 import { existsSync, readFileSync } from "node:fs";
 import { readdir, readFile } from "node:fs/promises";
 import { join } from "node:path";
-import { Redis } from "ioredis";
 import { describe, expect, it, test } from "vitest";
 import { parse } from "yaml";
 
@@ -14,7 +13,7 @@ import { runCommand } from "../../cli/run/run.ts";
 import { type Finished, tempDirectory, type Running, startHearsay } from "../support/hearsay.ts";
 import { eventually } from "../support/eventually.ts";
 import { IS_LONG } from "../support/runs.ts";
-import { startRedis } from "../support/redis.ts";
+import { startNode } from "../support/redis_node.ts";
 
 const ROOT = join(import.meta.dirname, "../..");
 
@@ -136,10 +135,10 @@ const PASSWORD = `Zx9%41k @:/#?"'$HOME\\`;
 
 /** Starts a Redis and returns a function that starts a service without Docker. */
 async function createProject(settings: Variables) {
-  const redis = await startRedis();
-  const admin = new Redis(redis.url);
-  await admin.config("SET", "requirepass", PASSWORD);
-  admin.disconnect();
+  const redis = await startNode("standalone", {}, ["dbfilename hearsay-disposable.rdb"]);
+  await redis.redis.config("SET", "requirepass", PASSWORD);
+  // Redis is stopped only when it has no other client.
+  redis.redis.disconnect();
   const directory = tempDirectory();
   const start = (name: "coordinator" | "robot", more: Variables = {}): Running => {
     const variables: Variables = {
@@ -192,7 +191,7 @@ test.runIf(IS_LONG)(
     const { directory, redis, start } = await createProject({ HEARSAY_ROBOTS: "2" });
     const alone = await finishAll([start("robot"), start("robot")]);
     expect(alone).toMatchObject([{ code: 0 }, { code: 0 }]);
-    await redis.exited;
+    await expect(redis.redis.connect()).rejects.toThrow("Connection is closed");
     const summaries = alone.map(({ stdout }) => stdout).filter(Boolean);
     expect(summaries).toEqual([expect.stringContaining("reconstructed the secret")]);
 
