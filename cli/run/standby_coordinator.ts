@@ -160,7 +160,7 @@ export class StandbyCoordinator {
   }
 
   /**
-   * Stops Redis once nobody has used it for `REDIS_IDLE_MS`. `docker compose up` returns only when
+   * Stops Redis once it has been idle for `REDIS_IDLE_MS`. `docker compose up` returns only when
    * every service named on its command line has exited. A server that is not marked as disposable
    * is left running, with a warning.
    *

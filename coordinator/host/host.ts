@@ -534,7 +534,7 @@ export class Host {
   }
 }
 
-/** Explains why a robot that nobody holds needs a process, given its last roster entry. */
+/** Explains why a robot without a lease needs a process, given its last roster entry. */
 function reasonForTakeover(entry: RosterEntry | undefined): string {
   if (entry === undefined || entry.generation === 0) return INITIAL_START;
   return `host ${entry.host} ${entry.state === "stopped" ? "left" : "lost"}`;

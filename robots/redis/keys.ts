@@ -24,7 +24,7 @@ export function isRunName(text: string): text is RunName {
 export const KEY_PERMISSIONS = { own: "~hearsay:*", bullmq: "~{hearsay:*" } as const;
 
 /**
- * Time to live of a run's keys. Whoever creates a key sets it, so that the keys expire even if every
+ * Time to live of a run's keys. It is set when a key is created, so the keys expire even if every
  * process is killed, and the coordinator renews it. One day leaves time for `status` and `inspect`.
  */
 export const KEY_TTL_MS = 86_400_000;

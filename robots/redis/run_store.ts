@@ -218,7 +218,7 @@ export class RunStore {
     await this.#write(this.keys.queues, (steps, key) => steps.sadd(key, queue));
   }
 
-  /** Lets the robots of a run that started paused gossip, and restarts its clock. Idempotent. */
+  /** Starts gossip in a paused run and resets its start time. Idempotent. */
   async unpause(): Promise<void> {
     const offsetMs = await fetchRedisOffsetMs(primaryOf(this.redis, this.keys.run));
     await this.#write(this.keys.run, (steps, key) =>

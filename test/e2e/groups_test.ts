@@ -162,6 +162,6 @@ test("a process reads far less than the names of all robots when it joins a larg
   startHearsay(["robot", "big", ...target]);
   await eventually(async () => (await redis.keys("hearsay:big:inbox:*")).length > 0);
   const [, bytes] = /total_net_output_bytes:(\d+)/.exec(await redis.info("stats"))!;
-  // One list of the names has 1.2 MB.
+  // Downloading all 100,000 robot names just once would take about 1.2 MB.
   expect(Number(bytes)).toBeLessThan(600_000);
 });

@@ -166,7 +166,7 @@ test("exits with an error when another process takes over the robot's lease", as
   expect(await rosterOf(store, r1)).toMatchObject({ state: "running" });
 });
 
-test("a BullMQ job restarts a killed robot on its own host, ahead of jobs that nobody accepts", async () => {
+test("a BullMQ job restarts a killed robot on its own host, ahead of jobs that no host accepts", async () => {
   const { run, store } = await makeRun({ robots: 8, config: LONG_QUIET_PERIOD });
   const queue = new StartQueue({ prefix: store.keys.bull, redisUrl, logger: makeLogger("silent") });
   onTestFinished(() => queue.close());
