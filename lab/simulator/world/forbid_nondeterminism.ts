@@ -7,6 +7,7 @@
  */
 import { AsyncLocalStorage } from "node:async_hooks";
 import nodeCrypto from "node:crypto";
+import fs from "node:fs";
 import { syncBuiltinESMExports } from "node:module";
 import timers from "node:timers";
 import timersPromises from "node:timers/promises";
@@ -123,22 +124,28 @@ function guardPlatform(): void {
   guard(nodeCrypto, "randomBytes", "randomBytes");
   guard(nodeCrypto, "randomInt", "randomInt");
   guard(process, "exit", "process.exit");
-  exemptConsole();
+  // Vitest timestamps each line of console output, and drops the line if that throws.
+  for (const name of ["debug", "dir", "error", "info", "log", "warn"] as const)
+    exempt(console, name);
+  // The graceful-fs package, which many tools load, patches `closeSync` to read the clock. Node.js
+  // calls the patched function whenever it loads a module.
+  exempt(fs, "closeSync");
   // Make named ESM imports of built-in modules see the patched functions too.
   syncBuiltinESMExports();
 }
 
-/** Lets the console read the clock. Vitest timestamps each line, and drops the line if that throws. */
-function exemptConsole(): void {
-  for (const name of ["debug", "dir", "error", "info", "log", "warn"] as const) {
-    const original: (...args: never[]) => void = Reflect.get(console, name);
-    if (GUARDS.has(original)) continue;
-    const exempt = new Proxy(original, {
-      apply: (target, self, args) => allowNondeterminism(() => Reflect.apply(target, self, args)),
-    });
-    GUARDS.set(exempt, original);
-    Reflect.set(console, name, exempt);
-  }
+/** Lets a function use the real clock, randomness and timers, even if it is called during a run. */
+function exempt<Name extends string>(
+  owner: Record<Name, (...args: never[]) => void>,
+  name: Name,
+): void {
+  const original = owner[name];
+  if (GUARDS.has(original)) return;
+  const exempted = new Proxy(original, {
+    apply: (target, self, args) => allowNondeterminism(() => Reflect.apply(target, self, args)),
+  });
+  GUARDS.set(exempted, original);
+  Reflect.set(owner, name, exempted);
 }
 
 function guard<Name extends string>(

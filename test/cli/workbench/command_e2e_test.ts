@@ -249,6 +249,22 @@ describe("misbehaving modules", () => {
     expect(stderr).toContain("use node.random()");
   });
 
+  it("accepts a correct node if a preloaded library reads the clock when a file is closed", async () => {
+    // The graceful-fs package patches `closeSync` in this way.
+    const preload = join(tempDirectory(), "preload.cjs");
+    writeFileSync(
+      preload,
+      `const fs = require("node:fs");
+      const { closeSync } = fs;
+      fs.closeSync = (fd) => void (closeSync(fd), Date.now());`,
+    );
+    const { code, stderr } = await hearsay(["test", ...ECHO, "--module", correctNode("echo")], {
+      cwd: tempDirectory(),
+      env: { NODE_OPTIONS: `--require ${JSON.stringify(preload)}` },
+    });
+    expect({ code, stderr }).toEqual({ code: 0, stderr: "" });
+  });
+
   it("warns if the node program declares module-level state", async () => {
     const { code, stderr } = await runTestOnSource(
       `let requests = 0;
