@@ -3,9 +3,8 @@
  *
  * @module
  */
-import { onTestFinished, vi } from "vitest";
+import { vi } from "vitest";
 
-import { close, connect, whenReady } from "../../robots/redis/connect.ts";
 import type { RunName } from "../../robots/redis/keys.ts";
 import { Leases } from "../../coordinator/host/leases.ts";
 import { RunStore } from "../../robots/redis/run_store.ts";
@@ -22,8 +21,8 @@ import {
   type SecretUpdate,
 } from "../../robots/secret/secret_replica.ts";
 import { splitWords } from "../../robots/secret/split.ts";
-import { BOUNDED_MS, eventually } from "../support/eventually.ts";
-import { freshRun, redisUrl } from "../support/redis.ts";
+import { eventually } from "../support/eventually.ts";
+import { freshRun, openRedis, redisUrl } from "../support/redis.ts";
 import { type CommandResult, hearsayInProcess } from "./in_process.ts";
 
 export const SECRET = "one two three four five six seven eight";
@@ -82,9 +81,7 @@ export async function makeRun(shape: RunShape = {}): Promise<TestRun> {
 
 /** Connects to Redis and returns a `RunStore`. The connection is closed when the test finishes. */
 export async function openStore(run: RunName, url = redisUrl): Promise<RunStore> {
-  const redis = connect(url, { name: "hearsay-test" });
-  onTestFinished(() => close(redis));
-  await whenReady(redis, BOUNDED_MS);
+  const redis = await openRedis(url);
   return new RunStore(redis, run);
 }
 

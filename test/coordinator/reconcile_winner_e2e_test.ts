@@ -1,21 +1,17 @@
 /** Tests that the result, the winner key and the run's hash agree after Redis loses one of them. */
-import { expect, onTestFinished, test } from "vitest";
+import { expect, test } from "vitest";
 
 import { RunTally } from "../../coordinator/observe/run_tally.ts";
 import { reconcileWinner } from "../../coordinator/reconcile_winner.ts";
 import { robotId } from "../../lib/ids.ts";
-import { close, connect, whenReady } from "../../robots/redis/connect.ts";
 import { RunStore } from "../../robots/redis/run_store.ts";
 import { claimWinner, readWinner } from "../../robots/redis/winner_key.ts";
-import { BOUNDED_MS } from "../support/eventually.ts";
-import { freshRun, redisUrl } from "../support/redis.ts";
+import { freshRun, openRedis } from "../support/redis.ts";
 import { RUN_CONFIG } from "../support/run_config.ts";
 
 /** Returns a run in which the coordinator saw r1 win, but Redis has no record of it. */
 async function lostWin(): Promise<{ store: RunStore; tally: RunTally }> {
-  const redis = connect(redisUrl, { commandTimeoutMs: BOUNDED_MS });
-  onTestFinished(() => close(redis));
-  await whenReady(redis, BOUNDED_MS);
+  const redis = await openRedis();
   const store = new RunStore(redis, freshRun());
   await store.create(RUN_CONFIG);
   const tally = new RunTally(["r1", "r2"]);

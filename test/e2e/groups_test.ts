@@ -3,11 +3,10 @@
  *
  * @module
  */
-import { expect, onTestFinished, test } from "vitest";
+import { expect, test } from "vitest";
 import { sendControl } from "../../coordinator/host/control.ts";
 import { hearsay as wire } from "../../proto/gen/hearsay.js";
 import { robotId } from "../../lib/ids.ts";
-import { close, connect, whenReady } from "../../robots/redis/connect.ts";
 import { EventReader } from "../../robots/redis/event_stream.ts";
 import { claimWinner } from "../../robots/redis/winner_key.ts";
 import { encodeMessage } from "../../robots/engine/envelope.ts";
@@ -18,7 +17,7 @@ import { command, message, openStore, r1, r2, r3, SECRET, WORDS } from "../cli/f
 import { BLOCK_CLAIMS, unblockClaims } from "../support/blocked_run.ts";
 import { eventually } from "../support/eventually.ts";
 import { onSharedRedis, resultOf, startHearsay, tempDirectory } from "../support/hearsay.ts";
-import { freshRun, redisUrl, startRedis } from "../support/redis.ts";
+import { freshRun, openRedis, redisUrl, startRedis } from "../support/redis.ts";
 import { IS_LONG } from "../support/runs.ts";
 
 const FIRST = robotId("r1-r10");
@@ -149,9 +148,7 @@ test("refuses to start more processes than fit the machine and names the option"
 
 test("a process reads far less than the names of all robots when it joins a large run", async () => {
   const { url } = await startRedis();
-  const redis = connect(url);
-  onTestFinished(() => close(redis));
-  await whenReady(redis);
+  const redis = await openRedis(url);
   const target = ["--redis", url, "--dir", tempDirectory()];
   const flags = "--run big --robots 100000 --robots-per-process 1000 --hosted 0".split(" ");
   const run = startHearsay(["run", ...flags, ...target]);

@@ -1,15 +1,14 @@
 /** Tests that a multi-host run survives the loss of any host. */
 import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { expect, onTestFinished, test } from "vitest";
+import { expect, test } from "vitest";
 
 import type { RunStatus } from "../../cli/run/status_snapshot.ts";
-import { connect, whenReady } from "../../robots/redis/connect.ts";
 import { sendControl } from "../../coordinator/host/control.ts";
 import { RunStore } from "../../robots/redis/run_store.ts";
 import { type RobotId, robotId } from "../../lib/ids.ts";
 import type { FaultPlan } from "../../lib/faults/plan.ts";
-import { BOUNDED_MS, eventually } from "../support/eventually.ts";
+import { eventually } from "../support/eventually.ts";
 import {
   tempDirectory,
   onSharedRedis,
@@ -18,7 +17,7 @@ import {
   skewedClock,
   startHearsay,
 } from "../support/hearsay.ts";
-import { freshRun, redisUrl } from "../support/redis.ts";
+import { freshRun, openRedis, redisUrl } from "../support/redis.ts";
 import { startNode } from "../support/redis_node.ts";
 import { makeRun, openStore, r1 } from "../cli/fixture.ts";
 import { hearsayInProcess } from "../cli/in_process.ts";
@@ -41,9 +40,7 @@ async function startRun(...more: string[]) {
   await writeFile(plan, JSON.stringify(BLOCK_WRITES_PLAN));
   const args = ["--faults", plan, "--quiet-ms", "300", "--json", ...more];
   const coordinator = startHearsay(["run", ...onSharedRedis(run, directory), ...args]);
-  const redis = connect(redisUrl);
-  onTestFinished(() => redis.disconnect());
-  await whenReady(redis, BOUNDED_MS);
+  const redis = await openRedis();
   const store = new RunStore(redis, run);
   await eventually(async () => (await store.describe())?.state === "running");
   const startHost = (name: string, robots: number, env = {}, ...flags: string[]) => {

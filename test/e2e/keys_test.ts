@@ -1,11 +1,10 @@
 /** Tests that the Redis keys of an active run match ARCHITECTURE.md. */
 import { expect, test } from "vitest";
 
-import { connect, whenReady } from "../../robots/redis/connect.ts";
 import { BLOCK_CLAIMS, unblockClaims } from "../support/blocked_run.ts";
 import { BOUNDED_MS, eventually } from "../support/eventually.ts";
 import { tempDirectory, startHearsay } from "../support/hearsay.ts";
-import { freshRun, startRedis } from "../support/redis.ts";
+import { freshRun, openRedis, startRedis } from "../support/redis.ts";
 import { startCluster } from "../support/redis_topologies.ts";
 import { IS_LONG } from "../support/runs.ts";
 import { hearsayInProcess } from "../cli/in_process.ts";
@@ -13,8 +12,7 @@ import { hearsayInProcess } from "../cli/in_process.ts";
 test("a run creates the documented Redis keys and sets their expiry, and `hearsay clean` removes them all", async () => {
   const { url } = await startRedis();
   const run = freshRun();
-  const redis = connect(url);
-  await whenReady(redis, BOUNDED_MS);
+  const redis = await openRedis(url);
   await redis.set("unrelated:key", "stays");
   const dir = tempDirectory();
   // Blocking claims keeps the run active while the test inspects its Redis keys.
@@ -114,7 +112,6 @@ test("a run creates the documented Redis keys and sets their expiry, and `hearsa
   expect(cleaned.code, cleaned.stderr).toBe(0);
   expect(await redis.keys("*")).toEqual(["unrelated:key"]);
   expect(await redis.info("commandstats")).not.toContain("cmdstat_scan");
-  redis.disconnect();
 });
 
 test.runIf(IS_LONG)(

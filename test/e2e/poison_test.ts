@@ -7,7 +7,6 @@ import { join } from "node:path";
 import type { RedisClient } from "../../robots/redis/client.ts";
 import { expect, test } from "vitest";
 
-import { connect, whenReady } from "../../robots/redis/connect.ts";
 import { RunStore } from "../../robots/redis/run_store.ts";
 import { hearsay as wire } from "../../proto/gen/hearsay.js";
 import { robotId } from "../../lib/ids.ts";
@@ -15,10 +14,10 @@ import { encodeMessage } from "../../robots/engine/envelope.ts";
 import type { HearsayEvent } from "../../lib/events.ts";
 import { secretCodec } from "../../robots/secret/codec.ts";
 import { blockWinnerKey } from "../support/blocked_run.ts";
-import { BOUNDED_MS, eventually } from "../support/eventually.ts";
+import { eventually } from "../support/eventually.ts";
 import { tempDirectory, onSharedRedis, resultOf, startHearsay } from "../support/hearsay.ts";
 import { DEFAULT_SECRET } from "../../coordinator/options.ts";
-import { freshRun, redisUrl } from "../support/redis.ts";
+import { freshRun, openRedis } from "../support/redis.ts";
 
 const victim = robotId("r1");
 
@@ -30,8 +29,7 @@ async function startRun() {
   args.push("--secret", DEFAULT_SECRET);
   const unblock = await blockWinnerKey(run);
   const running = startHearsay(["run", ...onSharedRedis(run, directory), ...args]);
-  const redis = connect(redisUrl);
-  await whenReady(redis, BOUNDED_MS);
+  const redis = await openRedis();
   const store = new RunStore(redis, run);
   await eventually(() => running.stderr().includes("3 of 3 robots know every word"));
   return { run, directory, running, redis, store, unblock };
@@ -83,7 +81,6 @@ test("a run quarantines garbage in an inbox, ignores an invalid fault plan and c
   expect(kept.map(({ robot }) => robot)).toEqual(garbage.map(() => victim));
   expect(kept.every(({ reason }) => reason !== undefined && reason.length > 10)).toBe(true);
   expect(kept[0]!["body"]).toBe("hello=world");
-  redis.disconnect();
 });
 
 test("a robot quarantines a conflicting forged update and restarts once", async () => {
@@ -131,5 +128,4 @@ test("a robot quarantines a conflicting forged update and restarts once", async 
   const [evidence] = await readQuarantine(redis, store.keys.quarantine);
   expect(evidence).toMatchObject({ robot: victim });
   expect(evidence!["reason"]).toMatch(/a word must never change.*mallory-1-1/);
-  redis.disconnect();
 });

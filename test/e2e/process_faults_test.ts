@@ -8,14 +8,13 @@ import { readdir, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 
-import { connect, whenReady } from "../../robots/redis/connect.ts";
 import type { RunName } from "../../robots/redis/keys.ts";
 import { RunStore } from "../../robots/redis/run_store.ts";
 import { robotId } from "../../lib/ids.ts";
 import { type Rule, RULE_KINDS } from "../../lib/faults/plan.ts";
 import type { HearsayEvent } from "../../lib/events.ts";
 import { secretCodec } from "../../robots/secret/codec.ts";
-import { BOUNDED_MS, eventually } from "../support/eventually.ts";
+import { eventually } from "../support/eventually.ts";
 import {
   tempDirectory,
   onSharedRedis,
@@ -23,7 +22,7 @@ import {
   robotProcessesOf,
   startHearsay,
 } from "../support/hearsay.ts";
-import { freshRun, redisUrl } from "../support/redis.ts";
+import { freshRun, openRedis, redisUrl } from "../support/redis.ts";
 import { hearsayInProcess } from "../cli/in_process.ts";
 import { IS_LONG } from "../support/runs.ts";
 
@@ -47,9 +46,7 @@ async function startRun(rules: readonly Rule[], ...more: string[]) {
 
 /** Returns the run's store once the run has started. */
 async function openStore(run: RunName): Promise<RunStore> {
-  const redis = connect(redisUrl);
-  onTestFinished(() => redis.disconnect());
-  await whenReady(redis, BOUNDED_MS);
+  const redis = await openRedis();
   const store = new RunStore(redis, run);
   await eventually(async () => (await store.describe())?.state === "running");
   return store;

@@ -2,13 +2,12 @@
 import { join } from "node:path";
 import { describe, expect, it, onTestFinished } from "vitest";
 
-import { close, connect, whenReady } from "../../robots/redis/connect.ts";
 import { RunStore } from "../../robots/redis/run_store.ts";
 import { openWatched, startChromium } from "../../tools/chromium.ts";
 import { eventually } from "../support/eventually.ts";
 import { tempDirectory, onSharedRedis } from "../support/hearsay.ts";
 import { startInTerminal, noPseudoTerminal } from "../support/pseudo_terminal.ts";
-import { freshRun, redisUrl } from "../support/redis.ts";
+import { freshRun, openRedis } from "../support/redis.ts";
 
 const SHIM = join(import.meta.dirname, "../../bin/hearsay.mjs");
 
@@ -25,9 +24,7 @@ describe.skipIf(noPseudoTerminal())("hearsay run --watch", () => {
     const printed = (): string => terminal.chunks.map(({ text }) => text).join("");
     const address = /live at (http:\S+\/): waiting briefly for you to open the page/;
     await eventually(() => address.test(printed()));
-    const client = connect(redisUrl, { role: "commands", name: "test" });
-    onTestFinished(() => close(client));
-    await whenReady(client);
+    const client = await openRedis();
     expect((await new RunStore(client, run).describe())?.state).toBe("dealing");
 
     const browser = await startChromium();

@@ -1,15 +1,15 @@
 /** Tests that a run survives a Redis restart from an outdated snapshot. */
 import { readFile } from "node:fs/promises";
-import { expect, onTestFinished, test } from "vitest";
+import { expect, test } from "vitest";
 
 import { robotId } from "../../lib/ids.ts";
-import { connect, whenReady } from "../../robots/redis/connect.ts";
+import { whenReady } from "../../robots/redis/connect.ts";
 import { runKeys } from "../../robots/redis/keys.ts";
 import { RunStore } from "../../robots/redis/run_store.ts";
 import { BLOCK_CLAIMS, unblockClaims } from "../support/blocked_run.ts";
 import { BOUNDED_MS, eventually } from "../support/eventually.ts";
 import { resultOf, type Running, startHearsay, tempDirectory } from "../support/hearsay.ts";
-import { freshRun, startRedis } from "../support/redis.ts";
+import { freshRun, openRedis, startRedis } from "../support/redis.ts";
 import { startCluster } from "../support/redis_topologies.ts";
 import { IS_LONG } from "../support/runs.ts";
 
@@ -21,9 +21,7 @@ async function fixture() {
   const extraArgs = ["--dir", tempDirectory()];
   const server = await startRedis({ extraArgs });
   const { url, port, pid } = server;
-  const redis = connect(url, { commandTimeoutMs: BOUNDED_MS });
-  onTestFinished(() => redis.disconnect());
-  await whenReady(redis, BOUNDED_MS);
+  const redis = await openRedis(url);
   const run = freshRun();
   const env = { HEARSAY_REDIS: url, HEARSAY_DIR: tempDirectory() };
   const start = (...args: string[]): Running => startHearsay(args, { env });

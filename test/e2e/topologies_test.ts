@@ -9,7 +9,7 @@ import { BLOCK_CLAIMS } from "../support/blocked_run.ts";
 import { createSelfSignedCertificate } from "../support/certificate.ts";
 import { BOUNDED_MS, eventually } from "../support/eventually.ts";
 import { type Running, startHearsay, tempDirectory } from "../support/hearsay.ts";
-import { freshRun } from "../support/redis.ts";
+import { freshRun, openRedis } from "../support/redis.ts";
 import { startCluster, startSentinel } from "../support/redis_topologies.ts";
 import { cases, IS_LONG } from "../support/runs.ts";
 
@@ -99,17 +99,13 @@ test.for([
 ])("reaches a protected primary through a Sentinel with $name", async ({ security, query }) => {
   const { url } = await startSentinel({ password }, security);
   expect(await probe(url + query, BOUNDED_MS)).toMatchObject({ mode: "standalone" });
-  const redis = connect(url + query, { commandTimeoutMs: BOUNDED_MS });
-  onTestFinished(() => close(redis));
-  await whenReady(redis, BOUNDED_MS);
+  const redis = await openRedis(url + query);
   expect(await redis.set("key", "value")).toBe("OK");
 });
 
 test("an idle client follows a Sentinel failover although the old connection stays open", async () => {
   const deployment = await startSentinel();
-  const redis = connect(deployment.url, { commandTimeoutMs: BOUNDED_MS });
-  onTestFinished(() => close(redis));
-  await whenReady(redis, BOUNDED_MS);
+  const redis = await openRedis(deployment.url);
   await deployment.failover("frozen", "key");
   const { port } = deployment.shardOf("key").replica;
   await eventually(() => primaryOf(redis, "key").stream.remotePort === port);

@@ -3,13 +3,12 @@
  *
  * @module
  */
-import { onTestFinished } from "vitest";
 
 import { connect, whenReady } from "../../robots/redis/connect.ts";
 import { runKeys, type RunName } from "../../robots/redis/keys.ts";
 import { RunStore } from "../../robots/redis/run_store.ts";
 import { BOUNDED_MS } from "./eventually.ts";
-import { redisUrl } from "./redis.ts";
+import { openRedis } from "./redis.ts";
 
 /** Arguments for `hearsay run` that make every attempt to claim the winner key fail. */
 export const BLOCK_CLAIMS = [
@@ -35,9 +34,7 @@ export async function unblockClaims(url: string, run: RunName): Promise<void> {
  * @returns A function that lets claims succeed.
  */
 export async function blockWinnerKey(run: RunName): Promise<() => Promise<void>> {
-  const redis = connect(redisUrl, { commandTimeoutMs: BOUNDED_MS });
-  onTestFinished(() => redis.disconnect());
-  await whenReady(redis, BOUNDED_MS);
+  const redis = await openRedis();
   const { winner } = runKeys(run);
   await redis.set(winner, "junk");
   return async () => void (await redis.del(winner));

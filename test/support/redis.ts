@@ -8,6 +8,8 @@ import { join } from "node:path";
 import { inject, onTestFinished } from "vitest";
 
 import { redisOnPath, type RedisBinary } from "../../coordinator/redis_server/binary.ts";
+import type { RedisClient } from "../../robots/redis/client.ts";
+import { close, connect, whenReady } from "../../robots/redis/connect.ts";
 import { isRunName, type RunName } from "../../robots/redis/keys.ts";
 import {
   type PrivateServer,
@@ -15,6 +17,7 @@ import {
   startPrivateServer,
 } from "../../coordinator/redis_server/private_server.ts";
 import { cachedRedis } from "../../coordinator/redis_server/unpack.ts";
+import { BOUNDED_MS } from "./eventually.ts";
 
 /** Directory in which the downloaded redis-server binary is cached. */
 export const cacheDir = join(import.meta.dirname, "../../.cache");
@@ -27,6 +30,17 @@ export function freshRun(): RunName {
   const name = `test-${randomBytes(6).toString("hex")}`;
   if (!isRunName(name)) throw new Error(`invalid run name: ${name}`);
   return name;
+}
+
+/**
+ * Connects a client with which the current test prepares or inspects Redis, and closes it when the
+ * test finishes. Unlike a robot, a test does not retry, so the client outwaits a slow server.
+ */
+export async function openRedis(url = redisUrl): Promise<RedisClient> {
+  const redis = connect(url, { commandTimeoutMs: BOUNDED_MS });
+  onTestFinished(() => close(redis));
+  await whenReady(redis, BOUNDED_MS);
+  return redis;
 }
 
 /**

@@ -8,12 +8,12 @@ import { type AddressInfo, createConnection, createServer } from "node:net";
 import { setTimeout as sleep } from "node:timers/promises";
 import { Queue } from "bullmq";
 import { expect, onTestFinished, test, vi } from "vitest";
-import { close, connect, whenReady } from "../../../robots/redis/connect.ts";
+import { close, connect } from "../../../robots/redis/connect.ts";
 import { runKeys } from "../../../robots/redis/keys.ts";
 import { Ticks } from "../../../coordinator/bullmq/ticks.ts";
 import { makeLogger } from "../../../lib/platform/logger.ts";
 import { BOUNDED_MS, eventually } from "../../support/eventually.ts";
-import { freshRun, redisUrl, startRedis } from "../../support/redis.ts";
+import { freshRun, openRedis, redisUrl, startRedis } from "../../support/redis.ts";
 
 async function fixture(everyMs: number, url = redisUrl) {
   const prefix = runKeys(freshRun()).bull;
@@ -31,13 +31,6 @@ async function fixture(everyMs: number, url = redisUrl) {
   onTestFinished(() => ticks.close());
   await ticks.start();
   return { prefix, dueTimes, warnings, ticks };
-}
-
-async function admin(url = redisUrl) {
-  const redis = connect(url);
-  onTestFinished(() => close(redis));
-  await whenReady(redis, BOUNDED_MS);
-  return redis;
 }
 
 /** Waits until ticks resume and returns the milliseconds elapsed since `beforeMs`. */
@@ -62,7 +55,7 @@ test("emits ticks at the configured interval, with their scheduled time", async 
 
 test("resumes ticking after its Redis keys are deleted", async () => {
   const { prefix, dueTimes } = await fixture(50);
-  const redis = await admin();
+  const redis = await openRedis();
   await eventually(() => dueTimes.length > 3);
   const keys = await redis.keys(`${prefix.replaceAll(/[{}]/g, "?")}*`);
   expect(keys.length).toBeGreaterThan(0);
@@ -83,7 +76,7 @@ test("resumes ticking after Redis restarts and loses its data", async () => {
 test("resumes ticking after all Redis connections are killed", async () => {
   const { url } = await startRedis();
   const { dueTimes } = await fixture(50, url);
-  const redis = await admin(url);
+  const redis = await openRedis(url);
   await eventually(() => dueTimes.length > 3);
   await redis.call("CLIENT", "KILL", "TYPE", "normal", "SKIPME", "yes");
   expect(await msUntilResumed(dueTimes, performance.now())).toBeLessThan(BOUNDED_MS);
@@ -101,7 +94,7 @@ test.each([-600_000, 600_000])("keeps ticking when the clock jumps by %d ms", as
 test("close() removes the scheduler, closes all connections and stops ticking", async () => {
   const { url } = await startRedis();
   const { prefix, dueTimes, ticks } = await fixture(20, url);
-  const redis = await admin(url);
+  const redis = await openRedis(url);
   await eventually(() => dueTimes.length > 3);
   expect(await redis.zcard(`${prefix}:ticks-test:repeat`)).toBe(1);
   await ticks.close();
@@ -159,7 +152,7 @@ test("a local timer replaces a stuck queue, is reported, and stops if the queue 
   const queue = openQueue(prefix);
   // No repair helps against a job that occupies the queue's only place.
   await queue.setGlobalConcurrency(1);
-  await (await admin()).lpush(`${prefix}:ticks-test:active`, "stuck");
+  await (await openRedis()).lpush(`${prefix}:ticks-test:active`, "stuck");
   await eventually(() => warnings.some((warning) => warning.includes("a local timer")));
   await msUntilResumed(dueTimes, 0);
   await queue.pause();
@@ -173,7 +166,7 @@ test("a frozen process does not report its queue as stuck", async () => {
   const { prefix, dueTimes, warnings } = await fixture(20);
   await eventually(() => dueTimes.length > 0);
   // Hold back the next job, so that the watchdog runs first when the process continues.
-  const redis = await admin();
+  const redis = await openRedis();
   await openQueue(prefix).setGlobalConcurrency(1);
   await redis.lpush(`${prefix}:ticks-test:active`, "held");
   await sleep(100);
@@ -185,7 +178,7 @@ test("a frozen process does not report its queue as stuck", async () => {
 test("limits the queue's event stream, also after Redis loses its data", async () => {
   const { url } = await startRedis();
   const { prefix } = await fixture(10, url);
-  const redis = await admin(url);
+  const redis = await openRedis(url);
   const limit = () => redis.hget(`${prefix}:ticks-test:meta`, "opts.maxLenEvents");
   await eventually(async () => (await limit()) === "10");
   await redis.flushall();
@@ -212,7 +205,7 @@ test("a job from a distant Redis starts the rounds of the jobs that were skipped
   const { prefix, dueTimes } = await fixture(20, `redis://127.0.0.1:${port}`);
   await eventually(() => dueTimes.length >= 50);
   // A job takes at least two round trips, which is ten periods.
-  const jobs = Number(await (await admin(server.url)).get(`${prefix}:ticks-test:id`));
+  const jobs = Number(await (await openRedis(server.url)).get(`${prefix}:ticks-test:id`));
   expect(jobs).toBeLessThan(dueTimes.length / 2);
 });
 

@@ -3,20 +3,15 @@
  *
  * @module
  */
-import type { RedisClient } from "../../../robots/redis/client.ts";
-import { expect, onTestFinished, test } from "vitest";
-import { close, connect, whenReady } from "../../../robots/redis/connect.ts";
+import { expect, test } from "vitest";
 import { ControlReader, sendControl } from "../../../coordinator/host/control.ts";
 import { runKeys } from "../../../robots/redis/keys.ts";
 import { robotId } from "../../../lib/ids.ts";
 import { DELAY_MS_MAX } from "../../../lib/faults/plan.ts";
-import { freshRun, redisUrl } from "../../support/redis.ts";
-import { BOUNDED_MS } from "../../support/eventually.ts";
+import { freshRun, openRedis } from "../../support/redis.ts";
 
 async function fixture() {
-  const redis: RedisClient = connect(redisUrl);
-  onTestFinished(() => close(redis));
-  await whenReady(redis, BOUNDED_MS);
+  const redis = await openRedis();
   const keys = runKeys(freshRun());
   const kill = (robot: string) =>
     sendControl(redis, keys, { command: "kill", robot: robotId(robot) });

@@ -3,19 +3,15 @@
  *
  * @module
  */
-import type { RedisClient } from "../../../robots/redis/client.ts";
-import { expect, onTestFinished, test } from "vitest";
-import { close, connect, whenReady } from "../../../robots/redis/connect.ts";
+import { expect, test } from "vitest";
+import { close } from "../../../robots/redis/connect.ts";
 import { HostRegistry } from "../../../coordinator/host/host_registry.ts";
 import { runKeys } from "../../../robots/redis/keys.ts";
 import { LEASE_MS } from "../../../coordinator/host/leases.ts";
-import { freshRun, redisUrl } from "../../support/redis.ts";
-import { BOUNDED_MS } from "../../support/eventually.ts";
+import { freshRun, openRedis } from "../../support/redis.ts";
 
 async function fixture(...hosts: string[]) {
-  const redis: RedisClient = connect(redisUrl);
-  onTestFinished(() => close(redis));
-  await whenReady(redis, BOUNDED_MS);
+  const redis = await openRedis();
   const keys = runKeys(freshRun());
   return {
     redis,

@@ -3,14 +3,13 @@
  *
  * @module
  */
-import type { RedisClient } from "../../../robots/redis/client.ts";
-import { expect, onTestFinished, test } from "vitest";
-import { close, connect, whenReady } from "../../../robots/redis/connect.ts";
+import { expect, test } from "vitest";
+import { close } from "../../../robots/redis/connect.ts";
 import { runKeys } from "../../../robots/redis/keys.ts";
 import { LEASE_MS, Leases, RENEW_MS } from "../../../coordinator/host/leases.ts";
 import { robotId } from "../../../lib/ids.ts";
-import { BOUNDED_MS, eventually } from "../../support/eventually.ts";
-import { freshRun, redisUrl } from "../../support/redis.ts";
+import { eventually } from "../../support/eventually.ts";
+import { freshRun, openRedis } from "../../support/redis.ts";
 
 const [R1, R2, R3] = ["r1", "r2", "r3"].map(robotId) as [
   ReturnType<typeof robotId>,
@@ -19,9 +18,7 @@ const [R1, R2, R3] = ["r1", "r2", "r3"].map(robotId) as [
 ];
 
 async function fixture() {
-  const redis: RedisClient = connect(redisUrl);
-  onTestFinished(() => close(redis));
-  await whenReady(redis, BOUNDED_MS);
+  const redis = await openRedis();
   const keys = runKeys(freshRun());
   return { redis, keys, leases: new Leases(redis, keys) };
 }

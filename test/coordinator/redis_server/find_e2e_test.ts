@@ -17,7 +17,7 @@ import { UserError } from "../../../lib/platform/user_error.ts";
 import { close, connect, whenReady } from "../../../robots/redis/connect.ts";
 import { BOUNDED_MS } from "../../support/eventually.ts";
 import { startCluster } from "../../support/redis_topologies.ts";
-import { cacheDir, redisBinary, redisUrl, startRedis } from "../../support/redis.ts";
+import { cacheDir, openRedis, redisBinary, redisUrl, startRedis } from "../../support/redis.ts";
 import { IS_LONG } from "../../support/runs.ts";
 
 const NOWHERE = "redis://:hunter2@127.0.0.1:1";
@@ -101,9 +101,7 @@ describe("findRedis with a configured URL", () => {
     ]) {
       const found = await find({ url: `redis://${user}127.0.0.1:${port}${rest}`, env });
       expect(found.source).not.toContain("Zx9");
-      const redis = connect(found.url);
-      onTestFinished(() => close(redis));
-      await whenReady(redis, BOUNDED_MS);
+      const redis = await openRedis(found.url);
       expect(await redis.ping()).toBe("PONG");
     }
     expect((await find({ url, env: { HEARSAY_REDIS_PASSWORD: "other" } })).url).toBe(url);

@@ -10,23 +10,15 @@ import type { RedisClient } from "../../../robots/redis/client.ts";
 import { describe, expect, it, onTestFinished } from "vitest";
 
 import { environmentOf } from "../../../coordinator/redis_server/binary.ts";
-import { connect, whenReady } from "../../../robots/redis/connect.ts";
 import { startPrivateServer } from "../../../coordinator/redis_server/private_server.ts";
 import { UserError } from "../../../lib/platform/user_error.ts";
 import { BOUNDED_MS, eventually } from "../../support/eventually.ts";
-import { redisBinary, startRedis } from "../../support/redis.ts";
+import { openRedis, redisBinary, startRedis } from "../../support/redis.ts";
 
 const PRIVATE_SERVER = join(
   import.meta.dirname,
   "../../../coordinator/redis_server/private_server.ts",
 );
-
-async function client(url: string): Promise<RedisClient> {
-  const redis = connect(url);
-  onTestFinished(() => redis.disconnect());
-  await whenReady(redis, BOUNDED_MS);
-  return redis;
-}
 
 async function temporaryDirectory(): Promise<string> {
   const directory = await mkdtemp(join(tmpdir(), "hearsay-test-"));
@@ -64,7 +56,7 @@ describe("startPrivateServer", () => {
     const { url, port, pid, info } = await startRedis();
     expect(url).toBe(`redis://127.0.0.1:${port}`);
     expect(info).toMatchObject({ hz: 100, maxmemoryPolicy: "noeviction", pid });
-    const redis = await client(url);
+    const redis = await openRedis(url);
     const settings = await redis.config("GET", "[bas][ipa]*");
     const setting = (name: string): string | undefined => settings[settings.indexOf(name) + 1];
     expect(setting("bind")).toBe("127.0.0.1");
@@ -75,8 +67,8 @@ describe("startPrivateServer", () => {
   it("servers started concurrently use different ports and share no data", async () => {
     const [one, two] = await Promise.all([startRedis(), startRedis()]);
     expect(one.port).not.toBe(two.port);
-    await (await client(one.url)).set("key", "one");
-    expect(await (await client(two.url)).get("key")).toBeNull();
+    await (await openRedis(one.url)).set("key", "one");
+    expect(await (await openRedis(two.url)).get("key")).toBeNull();
   });
 
   it("fails with a one-line error when the port is in use", async () => {
@@ -111,7 +103,7 @@ exec "${binary.path}" "$@"
     const server = await startPrivateServer({ ...binary, path });
     onTestFinished(server.stop);
     expect(existsSync(join(directory, "second"))).toBe(true);
-    expect(await (await client(server.url)).ping()).toBe("PONG");
+    expect(await (await openRedis(server.url)).ping()).toBe("PONG");
   });
 
   it("reports the last log line when the server fails to start", async () => {
@@ -126,12 +118,12 @@ exec "${binary.path}" "$@"
     for (const options of [{}, { persistence }]) {
       const first = await startRedis(options);
       const { url, port } = first;
-      await (await client(url)).set("key", "value");
+      await (await openRedis(url)).set("key", "value");
       process.kill(first.pid, "SIGKILL");
       await first.exited;
       await startRedis({ ...options, port });
       const kept = "persistence" in options ? "value" : null;
-      expect(await (await client(url)).get("key")).toBe(kept);
+      expect(await (await openRedis(url)).get("key")).toBe(kept);
     }
   });
 });
@@ -139,7 +131,7 @@ exec "${binary.path}" "$@"
 describe("stop", () => {
   it("stops the server and removes its directory, even if called more than once", async () => {
     const server = await startRedis();
-    const directory = await directoryOf(await client(server.url));
+    const directory = await directoryOf(await openRedis(server.url));
     expect(processesMatching(directory)).not.toEqual([]);
     await Promise.all([server.stop(), server.stop()]);
     await server.stop();
@@ -177,7 +169,7 @@ describe("stop", () => {
 
   it("stop() succeeds if the server has already exited and its directory has been removed", async () => {
     const server = await startRedis();
-    const directory = await directoryOf(await client(server.url));
+    const directory = await directoryOf(await openRedis(server.url));
     process.kill(server.pid, "SIGKILL");
     await server.exited;
     expect(existsSync(directory)).toBe(false);
@@ -211,7 +203,7 @@ describe("guard process", () => {
     "stops the server when its owner process receives %s",
     async (name) => {
       const { owner, pid, url } = await startOwner("wait");
-      const directory = await directoryOf(await client(url));
+      const directory = await directoryOf(await openRedis(url));
       expect(isAlive(pid)).toBe(true);
       owner.kill(name);
       await eventually(() => !isAlive(pid));

@@ -7,7 +7,7 @@ import { KEY_PERMISSIONS } from "../../../robots/redis/keys.ts";
 import { checkRequirements } from "../../../coordinator/redis_server/requirements.ts";
 import { RedisRejectedError } from "../../../robots/redis/errors.ts";
 import { eventually } from "../../support/eventually.ts";
-import { freshRun, startRedis } from "../../support/redis.ts";
+import { freshRun, openRedis, startRedis } from "../../support/redis.ts";
 
 const run = freshRun();
 const KEYS = Object.values(KEY_PERMISSIONS);
@@ -39,9 +39,7 @@ async function failureReason(url: string, needs: object = {}): Promise<string> {
 test("passes without writing any keys when all requirements are met", async () => {
   const { url } = await startRedis();
   await checkRequirements(url, { run, connections: 100, bytes: 1e9 });
-  const redis = connect(url);
-  onTestFinished(() => redis.disconnect());
-  await whenReady(redis, 5000);
+  const redis = await openRedis(url);
   expect(await redis.dbsize()).toBe(0);
 });
 

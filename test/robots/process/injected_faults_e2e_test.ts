@@ -5,7 +5,6 @@
  */
 import { afterEach, expect, onTestFinished, test, vi } from "vitest";
 import type { ClaimOutcome } from "../../../robots/secret/winner_protocol.ts";
-import { close, connect, whenReady } from "../../../robots/redis/connect.ts";
 import { runKeys } from "../../../robots/redis/keys.ts";
 import {
   GroupFaults,
@@ -15,8 +14,8 @@ import {
 import { type RobotId, robotId } from "../../../lib/ids.ts";
 import type { Rule } from "../../../lib/faults/plan.ts";
 import { monotonicNowMs } from "../../../lib/platform/clock.ts";
-import { BOUNDED_MS, eventually } from "../../support/eventually.ts";
-import { freshRun, redisUrl } from "../../support/redis.ts";
+import { eventually } from "../../support/eventually.ts";
+import { freshRun, openRedis } from "../../support/redis.ts";
 
 const [R1, R2] = ["r1", "r2"].map(robotId) as [
   ReturnType<typeof robotId>,
@@ -26,9 +25,7 @@ const [R1, R2] = ["r1", "r2"].map(robotId) as [
 afterEach(() => void vi.restoreAllMocks());
 
 async function fixture(...rules: Rule[]) {
-  const redis = connect(redisUrl);
-  onTestFinished(() => close(redis));
-  await whenReady(redis, BOUNDED_MS);
+  const redis = await openRedis();
   const keys = runKeys(freshRun());
   const fired: number[] = rules.map(() => 0);
   const make = ({

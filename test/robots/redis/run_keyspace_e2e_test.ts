@@ -1,17 +1,14 @@
 /** Tests the expiry of a finished run's keys. */
-import { expect, onTestFinished, test } from "vitest";
+import { expect, test } from "vitest";
 
-import { close, connect, whenReady } from "../../../robots/redis/connect.ts";
 import { expireRunKeys } from "../../../robots/redis/run_keyspace.ts";
 import { RunStore } from "../../../robots/redis/run_store.ts";
 import { BOUNDED_MS } from "../../support/eventually.ts";
-import { freshRun, redisUrl } from "../../support/redis.ts";
+import { freshRun, openRedis } from "../../support/redis.ts";
 import { RUN_CONFIG } from "../../support/run_config.ts";
 
 test("does not renew the keys of a newer run with the same name", async () => {
-  const redis = connect(redisUrl, { commandTimeoutMs: BOUNDED_MS });
-  onTestFinished(() => close(redis));
-  await whenReady(redis, BOUNDED_MS);
+  const redis = await openRedis();
   const older = new RunStore(redis, freshRun());
   await older.create(RUN_CONFIG);
   await redis.del(older.keys.run);

@@ -3,17 +3,16 @@
  *
  * @module
  */
-import { primaryOf, type RedisClient } from "../../../robots/redis/client.ts";
+import { primaryOf } from "../../../robots/redis/client.ts";
 import { slotNames } from "../../../robots/redis/robot_names.ts";
-import { expect, onTestFinished, test } from "vitest";
-import { close, connect, whenReady } from "../../../robots/redis/connect.ts";
+import { expect, test } from "vitest";
+import { close } from "../../../robots/redis/connect.ts";
 import { RunStore } from "../../../robots/redis/run_store.ts";
 import type { RosterEntry } from "../../../robots/redis/run_config.ts";
 import { robotId } from "../../../lib/ids.ts";
 import type { FaultPlan } from "../../../lib/faults/plan.ts";
 import { monotonicNowMs } from "../../../lib/platform/clock.ts";
-import { freshRun, redisUrl, startRedis } from "../../support/redis.ts";
-import { BOUNDED_MS } from "../../support/eventually.ts";
+import { freshRun, openRedis, startRedis } from "../../support/redis.ts";
 import { RUN_CONFIG } from "../../support/run_config.ts";
 
 const [R1, R2] = [robotId("r1"), robotId("r2")];
@@ -29,15 +28,8 @@ const near = (timeMs: number): unknown =>
 const RUNNING: RosterEntry = { host: "here", pid: 7, generation: 1, state: "running" };
 const LOSSY: FaultPlan = { rules: [{ kind: "loss", rate: 0.5 }] };
 
-async function open(url = redisUrl): Promise<RedisClient> {
-  const redis = connect(url);
-  onTestFinished(() => close(redis));
-  await whenReady(redis, BOUNDED_MS);
-  return redis;
-}
-
 async function freshStore(): Promise<RunStore> {
-  return new RunStore(await open(), freshRun());
+  return new RunStore(await openRedis(), freshRun());
 }
 
 /** Deletes the run's keys to simulate data loss. */
@@ -94,7 +86,7 @@ test("round-trips shares that contain binary data", async () => {
 
 test("storeShares() rejects when Redis is out of memory", async () => {
   const { url } = await startRedis();
-  const redis = await open(url);
+  const redis = await openRedis(url);
   const store = new RunStore(redis, freshRun());
   await redis.config("SET", "maxmemory", "1");
   await expect(store.storeShares(new Map([[R1, new Uint8Array(1000)]]))).rejects.toThrow(/OOM/);
@@ -307,7 +299,7 @@ test("poll() rejects on a closed connection instead of reporting data loss", asy
 
 test("writes no keys outside the run prefix", async () => {
   const { url } = await startRedis();
-  const store = new RunStore(await open(url), freshRun());
+  const store = new RunStore(await openRedis(url), freshRun());
   await store.create(RUN_CONFIG);
   await store.open();
   await store.storeShares(new Map([[R1, Buffer.from("x")]]));

@@ -2,16 +2,14 @@
 import { expect, onTestFinished, test } from "vitest";
 
 import { robotId } from "../../../lib/ids.ts";
-import { close, connect, whenReady } from "../../../robots/redis/connect.ts";
+import { connect } from "../../../robots/redis/connect.ts";
 import { RedisStreamsTransport } from "../../../robots/transport/redis_streams.ts";
-import { BOUNDED_MS, eventually } from "../../support/eventually.ts";
-import { freshRun, redisUrl } from "../../support/redis.ts";
+import { eventually } from "../../support/eventually.ts";
+import { freshRun, openRedis, redisUrl } from "../../support/redis.ts";
 
 test("skips the entries of another run, and lets the inbox expire", async () => {
   const [self, inbox] = [robotId("r1"), `${freshRun()}:inbox`];
-  const commands = connect(redisUrl, { commandTimeoutMs: BOUNDED_MS });
-  onTestFinished(() => close(commands));
-  await whenReady(commands, BOUNDED_MS);
+  const commands = await openRedis();
   const open = (runId?: string): RedisStreamsTransport => {
     const blocking = connect(redisUrl, { role: "blocking" });
     const options = { self, commands, blocking, runId, inboxTtlMs: 3_600_000 };

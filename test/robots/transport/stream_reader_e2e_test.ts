@@ -162,7 +162,9 @@ test("resumes after Redis is paused for longer than the read timeout", async () 
   await expect(admin.ping()).rejects.toThrow("timed out");
   await expect(admin.ping()).rejects.toThrow("timed out");
   process.kill(pid, "SIGCONT");
-  await eventually(() => add(2).then(Boolean, () => false));
+  // Retry a ping instead of the write, because a write that timed out may still have added an entry.
+  await eventually(() => admin.ping().then(Boolean, () => false));
+  await add(2);
   await eventually(() => entries.length >= 2);
   expect(texts()).toEqual(numbers(1, 2));
 });
