@@ -3,32 +3,31 @@
  *
  * @module
  */
-import { expect, onTestFinished, test } from "vitest";
-import { close, connect, whenReady } from "../../../robots/redis/connect.ts";
-import { EventReader } from "../../../robots/redis/event_stream.ts";
+import { expect, test } from "vitest";
+import { eventOf } from "../../../robots/redis/event_stream.ts";
 import { runKeys } from "../../../robots/redis/keys.ts";
 import { membersOf } from "../../../robots/redis/robot_groups.ts";
+import { newestEntries } from "../../../robots/redis/scan_stream.ts";
 import { EventReporter } from "../../../robots/process/event_reporter.ts";
 import { robotId } from "../../../lib/ids.ts";
-import { freshRun, redisUrl, startRedis } from "../../support/redis.ts";
-import { BOUNDED_MS } from "../../support/eventually.ts";
+import { freshRun, openRedis, redisUrl, startRedis } from "../../support/redis.ts";
 
 async function fixture(url = redisUrl, group = robotId("r1")) {
-  const [redis, blocking] = [connect(url), connect(url, { role: "blocking" })];
-  onTestFinished(async () => void (await Promise.all([close(redis), close(blocking)])));
-  await Promise.all([whenReady(redis, BOUNDED_MS), whenReady(blocking, BOUNDED_MS)]);
+  const redis = await openRedis(url);
   const keys = runKeys(freshRun());
   const reporter = new EventReporter({ redis, keys, id: undefined }, group, 2, "here");
-  return { reporter, reader: new EventReader(blocking, keys) };
+  return { reporter, redis, keys };
 }
 
 test("timestamps events with the real time", async () => {
-  const { reporter, reader } = await fixture();
+  const { reporter, redis, keys } = await fixture();
   const beforeMs = Date.now() - 1;
   reporter.record("converged", { alone: true });
   reporter.record("faulted", { reason: "stop r1", count: 3 });
   await reporter.send();
-  const events = await reader.read(1000);
+  // Keep the times on the Redis clock, which is this machine's. `EventReader` would convert them
+  // with an estimated offset, which is off by several milliseconds when Redis is slow to respond.
+  const events = (await newestEntries(redis, keys.events, 10)).map((entry) => eventOf(entry)!);
   expect(events).toMatchObject([
     { kind: "converged", robot: "r1", generation: 2, host: "here" },
     { kind: "faulted", count: 3, reason: "stop r1" },
