@@ -127,8 +127,12 @@ export function runKeys(run: RunName, { isCluster } = { isCluster: false }): Run
       [`{hearsay:${run}}`, `{hearsay:${run}:`].some((start) => queue.startsWith(start)),
     bull: `{hearsay:${run}}`,
     tickQueue(hostNumber, { hashTags }) {
-      const tag = hashTags === undefined ? "" : `:${hashTags[(hostNumber - 1) % hashTags.length]}`;
-      return { prefix: `{hearsay:${run}${tag}}`, name: `ticks-${hostNumber}` };
+      const tag = hashTags?.[(hostNumber - 1) % hashTags.length];
+      // The tag must not come last. Redis hashes keys with CRC16, which is linear, so the slots of
+      // the queue and of the inbox with the same tag would differ by a fixed bit pattern. For some
+      // run names, `chooseHashTags` would then find no tag that puts both on a given shard.
+      const suffix = tag === undefined ? "" : `:${tag}:ticks`;
+      return { prefix: `{hearsay:${run}${suffix}}`, name: `ticks-${hostNumber}` };
     },
     inbox(group, placement) {
       const tag = placement?.hashTags?.[groupIndex(placement, group) % placement.hashTags.length];

@@ -60,6 +60,18 @@ describe("runKeys", () => {
     }
   });
 
+  it.each([2, 3, 8])("uses all %i shards of a new cluster, whatever the run name", (shards) => {
+    // A new cluster gives each shard one contiguous range of the 16,384 slots.
+    const shardOf = (key: string): string => String(Math.floor((hashSlot(key) * shards) / 16_384));
+    for (let i = 0; i < 50; i++) {
+      const run = `run-${i}` as RunName;
+      const placement = { robots: shards, hashTags: chooseHashTags(run, shards, shardOf) };
+      const clusterKeys = runKeys(run, { isCluster: true });
+      const inboxes = groupNames(placement).map((group) => clusterKeys.inbox(group, placement));
+      expect(new Set(inboxes.map(shardOf)).size, run).toBe(shards);
+    }
+  });
+
   it("keeps the keys of two runs separate when their names share a prefix", () => {
     const other = runKeys("demo2" as RunName);
     expect(other.inbox(robot).startsWith(keys.prefix)).toBe(false);
