@@ -27,7 +27,8 @@ it("the web page can partition the network, kill and restart robots, and set the
     "run",
     ...at,
     "--secret",
-    "hush1 hush2 hush3 hush4",
+    // The hyphens keep these words from occurring by chance in the base64 data of the report.
+    "hush-1 hush-2 hush-3 hush-4",
     ...flags.split(" "),
   ]);
   const faults = async (): Promise<string> =>
@@ -87,7 +88,7 @@ it("the web page can partition the network, kill and restart robots, and set the
     const files = readdirSync(join(dir, "control")).map((name) => join(dir, "control", name));
     const outputs = [run.stdout(), run.stderr(), await feed, await page.content()];
     for (const text of [...outputs, ...files.map((file) => readFileSync(file, "utf8"))])
-      expect(text).not.toContain("hush");
+      expect(text).not.toContain("hush-");
     expect(run.stderr()).not.toContain('{"level"');
     const report = readFileSync(join(dir, "control/report.html"), "utf8");
     expect(report).toContain(
