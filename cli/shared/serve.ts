@@ -57,7 +57,7 @@ export const allowedHostsOption = (): Option =>
 
 /** Serves the test results in the `store` directory until the user presses Ctrl-C. */
 export async function serveUntilSignal(store: string, options: ListenOptions): Promise<void> {
-  // Other commands import only the options from this module, and do not need the web server.
+  // Import the server lazily, so that commands that use only the options above start faster.
   const { serveStore } = await import("../../lab/workbench/page/store_server.ts");
   await keepServingUntilSignal(await serveStore(store, options), `Serving ${store}`);
 }

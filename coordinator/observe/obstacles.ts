@@ -75,7 +75,7 @@ export class ObstacleDetector {
     const silent = isStalled ? this.#findSilent(nowMs) : [];
     const winner = claimant ?? tally.winner;
     if (winner !== undefined) return this.#diagnoseWinner(winner, supervision, silent);
-    // Robots that joined later have no share, so the run can finish without them.
+    // Robots added after the start hold no share of the secret, so the run can finish without them.
     const lost = failed.filter((slot) => this.#initialSlots.has(slot));
     const absent = unattended.filter((slot) => this.#initialSlots.has(slot));
 

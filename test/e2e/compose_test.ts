@@ -137,7 +137,7 @@ const PASSWORD = `Zx9%41k @:/#?"'$HOME\\`;
 async function createProject(settings: Variables) {
   const redis = await startNode("standalone", {}, ["dbfilename hearsay-disposable.rdb"]);
   await redis.redis.config("SET", "requirepass", PASSWORD);
-  // Redis is stopped only when it has no other client.
+  // Close this connection, because `--stop-redis` waits until Redis has no other clients.
   redis.redis.disconnect();
   const directory = tempDirectory();
   const start = (name: "coordinator" | "robot", more: Variables = {}): Running => {
