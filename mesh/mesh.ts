@@ -238,6 +238,8 @@ export class Mesh implements AsyncDisposable {
       keyCount: this.#map.size,
       alive: membership.size - 1,
       seeds: this.#core.seeds.statuses,
+      sendErrors: this.#core.diagnostics.sendErrors,
+      ignoredMembers: this.#core.diagnostics.ignoredMemberCount,
       observers: observers.ids,
       skewedNodes: clock.skewedNodes,
       clockSkewMs: Math.round(clock.time.skewMs),

@@ -168,6 +168,8 @@ export class MeshCore {
       keys: this.replica.index.size,
       tombstones: this.replica.status.tombstones,
       peerBacklogBytes: backlog.peerBytes,
+      sendErrors: this.diagnostics.sendErrors.count,
+      ignoredMembers: this.diagnostics.ignoredMemberCount,
       ...this.#lag.totals,
       ...this.#transport.stats?.(),
       ...(journal && { diskErrors: journal.errorCount, diskBacklogBytes: backlog.diskBytes }),
@@ -178,6 +180,7 @@ export class MeshCore {
   async start(): Promise<void> {
     this.#transport.onPeer?.((peer) => this.#onHandshake(peer));
     this.#transport.onPeer?.((peer) => this.#addressVerifier.onHandshake(peer));
+    this.#transport.onSendError?.(this.diagnostics.onSendError);
     await this.#transport.start({
       message: (bytes) => this.#receive(bytes),
       malformed: () => {},
@@ -207,6 +210,9 @@ export class MeshCore {
       {
         send: (to, message, unreliable) => this.#send([to], MEMBERSHIP, message, unreliable),
         changed: (kind, member) => this.#onMemberChange(kind, member),
+        moved: (member) => this.#setAddress(member),
+        address: () => this.#transport.address ?? "",
+        overflowed: (member) => this.diagnostics.onMemberListFull(member, this.membership.size),
         superseded: (newer) => this.#onSuperseded(newer),
         reaped: ({ id }) => this.#transport.removePeer?.(id as RobotId),
         reconnect: (member) => this.#reconnect(member),
@@ -274,7 +280,7 @@ export class MeshCore {
       if (this.blocked.has(to) || this.#backlog.isCongested(to)) continue;
       const sent = this.#transport.send(to as RobotId, message, { unreliable });
       // Treat a send error as packet loss, which every protocol tolerates.
-      this.#backlog.track(to, message.length, sent);
+      this.#backlog.track(to, message.length, sent, this.diagnostics.onSendError);
     }
   }
 
@@ -297,16 +303,20 @@ export class MeshCore {
   }
 
   #onMemberChange(kind: MemberEventKind, member: Member): void {
-    const { id, address } = member;
+    const { id } = member;
     this.#nameConflicts.onContact(this.#platform.nowMs());
     if (!isLive(member)) this.clock.forget(id);
-    else tryAdvertisedAddress(address, (at) => this.#transport.setAddress?.(id as RobotId, at));
+    else this.#setAddress(member);
     this.#addressVerifier.onMemberChange(member);
     this.diagnostics.onMemberChange(kind, member);
     this.replicator.onMemberChange(id, kind === "joined");
     this.observers.memberChanged(kind, member);
     this.store.publish(id);
     this.#effects.onMemberChange(kind, id);
+  }
+
+  #setAddress({ id, address }: Member): void {
+    tryAdvertisedAddress(address, (at) => this.#transport.setAddress?.(id as RobotId, at));
   }
 
   #onSuperseded({ generation, address }: Member): void {

@@ -4,6 +4,7 @@
  * @module
  */
 import type { Change } from "./collections/mesh_map.ts";
+import type { SendErrors } from "./discovery/diagnostics.ts";
 import type { SeedStatus } from "./discovery/seed_status.ts";
 import type { NameConflictError } from "./errors.ts";
 import type { MemberStatus } from "./membership/member.ts";
@@ -38,6 +39,10 @@ export interface MeshStatus {
   readonly alive: number;
   /** State and last error of each seed. */
   readonly seeds: readonly SeedStatus[];
+  /** Failures to send, for example because the machine has no route to a peer. */
+  readonly sendErrors: SendErrors;
+  /** Number of times that a new member was ignored because the member list was full. */
+  readonly ignoredMembers: number;
   /** IDs of the observers subscribed to this node. */
   readonly observers: readonly string[];
   /**

@@ -41,7 +41,7 @@ export interface MeshTransport extends Transport {
    * nodes share an ID, the node with the higher generation leaves.
    */
   readonly generation?: string;
-  /** Address advertised to peers. */
+  /** Address advertised to peers. The mesh reads it once per probe interval and announces changes. */
   readonly address?: string;
   /** Encryption keys, if the transport supports encryption. */
   readonly keyring?: Keyring;
@@ -64,6 +64,8 @@ export interface MeshTransport extends Transport {
   isListening?(address: string): Promise<boolean>;
   /** Adds a listener that is called when a handshake is refused by either side. */
   onRejected?(listener: (rejection: Rejection) => void): void;
+  /** Sets the listener for send errors that `send()` does not report by rejecting. */
+  onSendError?(listener: (error: Error) => void): void;
   /** Makes one handshake attempt that succeeds only if node `id` is at `address`. */
   reconnect?(id: RobotId, address: string, onConnected?: () => void): void;
   /** Returns the traffic counters, for metrics. */
@@ -95,7 +97,7 @@ export interface UdpOptions {
    * Address at which peers reach this node, as `host` or `host:port`. Set it behind NAT or a
    * published container port. A host name is resolved once, at startup.
    *
-   * @default the bound address, or the first external IP address if that is a wildcard
+   * @default the bound address, or the machine's current external IP address if that is a wildcard
    */
   readonly advertise?: string;
   /** Cluster name. Nodes with different names refuse to connect. @default "hearsay" */

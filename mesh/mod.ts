@@ -44,7 +44,7 @@ export type { NodeSample } from "./monitoring/node_sample.ts";
 export type { MemberStatus } from "./membership/member.ts";
 export type { InputOf, Json, JsonInput, Value, MeshInput } from "./values.ts";
 export type { Platform } from "../lib/platform/platform.ts";
-export type { MeshLogger } from "./discovery/diagnostics.ts";
+export type { MeshLogger, SendErrors } from "./discovery/diagnostics.ts";
 export type { SeedError, SeedStatus } from "./discovery/seed_status.ts";
 export { JoinError, MergeRuleConflictError, MeshClosedError, NameConflictError } from "./errors.ts";
 export { InvalidTypeError, InvalidValueError } from "../lib/errors.ts";

@@ -20,11 +20,19 @@ export class SendBacklog {
     return (this.#bytesByPeer.get(peer) ?? 0) > this.#bytesMax;
   }
 
-  /** Counts a message until `sent` settles. Ignores a rejection. */
-  track(peer: string, sizeBytes: number, sent: Promise<void>): void {
+  /** Counts a message until `sent` settles. Passes a rejection to `onError`. */
+  track(
+    peer: string,
+    sizeBytes: number,
+    sent: Promise<void>,
+    onError?: (error: unknown) => void,
+  ): void {
     const release = (): void => this.#add(peer, -sizeBytes);
     this.#add(peer, sizeBytes);
-    sent.then(release, release);
+    sent.then(release, (error: unknown) => {
+      release();
+      onError?.(error);
+    });
   }
 
   #add(peer: string, sizeBytes: number): void {

@@ -105,7 +105,7 @@ const SHELL_COMMANDS: Readonly<Record<string, ShellCommand>> = {
     argsMin: 0,
     execute(_first, _rest, { mesh }) {
       const status = mesh.status();
-      const { observers, skewedNodes, partitionedFrom } = status;
+      const { observers, skewedNodes, partitionedFrom, sendErrors } = status;
       return {
         lines: [
           `${status.id}${status.address === "" ? "" : ` at ${status.address}`}: ${pluralize(status.keyCount, "key")}, ${pluralize(status.alive, "other member")} alive`,
@@ -113,6 +113,12 @@ const SHELL_COMMANDS: Readonly<Record<string, ShellCommand>> = {
           ...(partitionedFrom.length > 0
             ? [`partitioned from ${formatList(partitionedFrom)} (type "heal" to reconnect)`]
             : []),
+          ...(sendErrors.count > 0
+            ? [
+                `${pluralize(sendErrors.count, "send error")}, most recently: ${sendErrors.lastMessage}`,
+              ]
+            : []),
+          ...(status.ignoredMembers > 0 ? ["members were ignored: the member list was full"] : []),
           ...(observers.length > 0 ? [`watched by ${formatList(observers)}`] : []),
           ...(skewedNodes.length > 0
             ? [`clock skew of 1 s or more detected on: ${formatList(skewedNodes)}`]

@@ -20,6 +20,19 @@ export function reachableHost(host: string): string {
   return chosen?.address ?? (family === "IPv6" ? "::1" : "127.0.0.1");
 }
 
+/**
+ * Returns a function that reports the current {@linkcode reachableHost}. While the machine has no
+ * external address, it reports the previous one, which usually comes back after an outage.
+ */
+export function followReachableHost(host: string): () => string {
+  let current = reachableHost(host);
+  return () => {
+    const latest = reachableHost(host);
+    if (!isLoopbackIp(latest)) current = latest;
+    return current;
+  };
+}
+
 /** Returns every IP address of this machine if `host` is a wildcard address, and none otherwise. */
 export function wildcardAliases(host: string): string[] {
   return isWildcard(host) ? interfaceAddresses().map(({ address }) => address) : [];
@@ -41,5 +54,10 @@ export function isWildcard(host: string): boolean {
 }
 
 function interfaceAddresses(): NetworkInterfaceInfo[] {
-  return Object.values(networkInterfaces()).flatMap((addresses) => addresses ?? []);
+  try {
+    return Object.values(networkInterfaces()).flatMap((addresses) => addresses ?? []);
+  } catch {
+    // The call needs a file descriptor. Running out of them must not crash a periodic check.
+    return [];
+  }
 }

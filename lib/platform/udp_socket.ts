@@ -7,11 +7,14 @@ import { createSocket } from "node:dgram";
 import { lookup } from "node:dns";
 import { once } from "node:events";
 import { isIP, isIPv4, isIPv6 } from "node:net";
-import { isLoopbackIp, reachableHost, wildcardAliases } from "./reachable_host.ts";
+import { followReachableHost, isLoopbackIp, wildcardAliases } from "./reachable_host.ts";
 
 /** A bound UDP socket. */
 export interface UdpSocket {
-  /** IP address at which peers can reach the socket. Never a wildcard address. */
+  /**
+   * IP address at which peers can reach the socket. Never a wildcard address. If the socket is
+   * bound to one, this property and `aliases` change with the machine's addresses.
+   */
   readonly host: string;
   /** Further IP addresses of a socket that is bound to a wildcard address. */
   readonly aliases?: readonly string[];
@@ -25,6 +28,8 @@ export interface UdpSocket {
   listen(listener: (datagram: Uint8Array, host: string, port: number) => void): void;
   /** Sends a datagram. Delivery failures are not reported. */
   send(datagram: Uint8Array, host: string, port: number): void;
+  /** Sets the listener for datagrams that the operating system refuses to send. */
+  onSendError?(listener: (error: Error) => void): void;
   /** Releases the port. Must be called at most once. */
   close(): Promise<void>;
 }
@@ -61,9 +66,18 @@ export async function bindUdp(host: string, port: number): Promise<UdpSocket> {
   socket.on("error", () => {});
   const bound = socket.address();
   const isDualStack = bound.address === "::";
+  const currentHost = followReachableHost(bound.address);
+  let onSendError: ((error: Error) => void) | undefined;
+  const onSent = (error: Error | null): void => {
+    if (error) onSendError?.(error);
+  };
   return {
-    host: reachableHost(bound.address),
-    aliases: wildcardAliases(bound.address),
+    get host() {
+      return currentHost();
+    },
+    get aliases() {
+      return wildcardAliases(bound.address);
+    },
     port: bound.port,
     isLoopback: isLoopbackIp(bound.address),
     isDualStack,
@@ -74,7 +88,10 @@ export async function bindUdp(host: string, port: number): Promise<UdpSocket> {
     },
     send(datagram, toHost, toPort) {
       const ip = isDualStack && isIPv4(toHost) ? IPV4_MAPPED_PREFIX + toHost : toHost;
-      socket.send(datagram, toPort, ip);
+      socket.send(datagram, toPort, ip, onSent);
+    },
+    onSendError(listener) {
+      onSendError = listener;
     },
     async close() {
       socket.close();

@@ -23,6 +23,17 @@ export interface MeshLogger {
   error(fields: object, message: string): void;
 }
 
+/** Failures to hand data to the network. The mesh treats them as packet loss. */
+export interface SendErrors {
+  /** Number of failures since the node started. */
+  readonly count: number;
+  /** Message of the latest failure, such as `send ENETUNREACH 10.0.0.1:5001`. */
+  readonly lastMessage?: string;
+}
+
+/** Minimum interval between two logs of a problem that can recur with every datagram. */
+const REPEAT_INTERVAL_MS = 60_000;
+
 /**
  * Maximum number of refused handshakes that are logged per window. Anyone who can reach the port
  * can cause them at any rate.
@@ -37,12 +48,16 @@ const WARNINGS_MAX = 20;
 const OUTAGE_REASONS: ReadonlySet<SeedError["reason"]> = new Set(["timeout", "dns", "http"]);
 
 export class Diagnostics {
+  sendErrors: SendErrors = { count: 0 };
+  /** Number of times that a new member was ignored because the member list was full. */
+  ignoredMemberCount = 0;
   readonly #node: string;
   readonly #platform: Platform;
   readonly #logger: MeshLogger | undefined;
   readonly #warnings = new Set<string>();
   /** The latest message about each seed. */
   #seedMessages = new Map<string, string | undefined>();
+  readonly #loggedAtMs = new Map<string, number>();
   #rejections = { endMs: -Infinity, messages: new Set<string>() };
   #hasHadPeers = false;
 
@@ -91,6 +106,21 @@ export class Diagnostics {
     this.#warnOnce(message);
   }
 
+  readonly onSendError = (error: unknown): void => {
+    const lastMessage = error instanceof Error ? error.message : String(error);
+    this.sendErrors = { count: this.sendErrors.count + 1, lastMessage };
+    if (this.#isDue("send_failed"))
+      this.#log("warn", "send_failed", this.sendErrors, `cannot send to a peer: ${lastMessage}`);
+  };
+
+  onMemberListFull({ id }: Member, size: number): void {
+    this.ignoredMemberCount += 1;
+    if (!this.#isDue("member_list_full")) return;
+    const message = `cannot add members: the member list is full with ${size} live members; use fewer nodes or shorter IDs`;
+    this.#log("error", "member_list_full", { member: id, size }, message);
+    this.#warnOnce(message);
+  }
+
   /** Reports a background error. `isHandled` is true if a listener also receives it. */
   onError(event: string, error: Error, isHandled: boolean): void {
     // pino serializes errors under the key `err`.
@@ -109,6 +139,14 @@ export class Diagnostics {
       message,
     );
     if (needsAttention) this.#warnOnce(message);
+  }
+
+  /** Returns whether to log a recurring event now, and if so, starts its next interval. */
+  #isDue(event: string): boolean {
+    const nowMs = this.#platform.nowMs();
+    if (nowMs - (this.#loggedAtMs.get(event) ?? -Infinity) < REPEAT_INTERVAL_MS) return false;
+    this.#loggedAtMs.set(event, nowMs);
+    return true;
   }
 
   #log(level: keyof MeshLogger, event: string, fields: object, message: string): void {

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import type { Environment } from "../../lib/environment.ts";
+import type { Cancel, Environment } from "../../lib/environment.ts";
 import type { AddressRecord } from "../transport/datagrams/address_records.ts";
 import { isLive, type Member } from "../membership/member.ts";
 import type { MeshTransport } from "../mesh_transport.ts";
@@ -39,6 +39,7 @@ export class SeedRecord {
   /** Time since the record was added or last led to a live node. */
   #unreachedMs = 0;
   #hasTimedOut = false;
+  #cancelTimeout: Cancel = () => {};
   /** Whether no process was listening when the record was added. */
   #isDown = false;
 
@@ -86,10 +87,7 @@ export class SeedRecord {
 
   /** Makes the first attempt and starts the timeout. */
   start(): void {
-    this.#context.environment.after(this.#context.timeoutMs, () => {
-      this.#hasTimedOut = true;
-      this.#context.onChange();
-    });
+    this.#startTimeout();
     this.connect();
     void this.#probe();
   }
@@ -109,7 +107,20 @@ export class SeedRecord {
     if (this.isReached) this.#rejection = undefined;
   }
 
+  #startTimeout(): void {
+    this.#hasTimedOut = false;
+    this.#cancelTimeout();
+    this.#cancelTimeout = this.#context.environment.after(this.#context.timeoutMs, () => {
+      this.#hasTimedOut = true;
+      this.#context.onChange();
+    });
+  }
+
   readonly #onConnected = (id: string): void => {
+    // If the machine has only now received this address, the other seeds could not respond so far.
+    // Give them the full timeout before this node may start a new mesh.
+    const isLate = !this.isSelf && this.#unreachedMs > 0;
+    if (isLate && id === this.#context.transport.self) this.#startTimeout();
     if (id !== this.#id) this.#unreachedMs = 0;
     this.#id = id;
     this.#rejection = undefined;

@@ -79,6 +79,12 @@ export interface MembershipEffects {
    */
   send(to: string, message: Uint8Array, unreliable: boolean): void;
   changed(kind: MemberEventKind, member: Member): void;
+  /** Called when a live member has announced a new address. */
+  moved(member: Member): void;
+  /** Returns the local node's current address. */
+  address(): string;
+  /** Called when a new member is ignored because live members fill the member list. */
+  overflowed(member: Member): void;
   /** Called with the payload of each ping or ack from a live member. */
   onProbePayload(member: Member, payload: Uint8Array): void;
   /** Returns the time on the mesh's shared clock, in milliseconds. */
@@ -192,6 +198,7 @@ export class Membership {
   join(ids: readonly string[]): void {
     for (const id of ids) {
       if (this.#table.isLive(id)) continue;
+      this.#followAddress();
       this.#reconnector.addSeed(id);
       this.#send(id, SYNC, 0);
     }
@@ -235,9 +242,7 @@ export class Membership {
 
   /** Switches the local node to a higher generation number and announces it. */
   restart(generation: number): void {
-    this.#table.self = { ...this.self, generation, incarnation: 0 };
-    this.#disseminator.broadcast(this.self);
-    for (const { id } of this.sample(ANNOUNCE_FANOUT)) this.syncWith(id);
+    this.#announce({ ...this.self, generation, incarnation: 0 });
   }
 
   /**
@@ -266,6 +271,20 @@ export class Membership {
       this.#effects.onProbePayload(sender, payload);
     this.#dispatch(kind, sender.id, seq, target);
     return true;
+  }
+
+  #announce(self: Member): void {
+    this.#table.self = self;
+    this.#disseminator.broadcast(self);
+    for (const { id } of this.sample(ANNOUNCE_FANOUT)) this.syncWith(id);
+  }
+
+  /** Announces a change of the local address, with an incarnation that overrides the old record. */
+  #followAddress(): void {
+    const address = this.#effects.address();
+    if (address === this.self.address) return;
+    const incarnation = Math.min(this.self.incarnation + 1, Number.MAX_SAFE_INTEGER);
+    this.#announce({ ...this.self, address, incarnation });
   }
 
   #dispatch(kind: number, from: string, seq: number, target: string): void {
@@ -315,7 +334,10 @@ export class Membership {
    * that reap at different times would pass dead members back and forth forever.
    */
   #admit(newcomer: Member): boolean {
-    return newcomer.status === "alive" && this.#reaper.freeCapacityFor(newcomer);
+    if (newcomer.status !== "alive") return false;
+    const fits = this.#reaper.freeCapacityFor(newcomer);
+    if (!fits) this.#effects.overflowed(newcomer);
+    return fits;
   }
 
   #accept(current: Member | undefined, update: Member): void {
@@ -328,6 +350,7 @@ export class Membership {
     const kind = eventOf(current, update);
     if (kind === "joined" && this.size === 2) this.#repeatFirstSync(id);
     if (kind !== undefined) this.#effects.changed(kind, update);
+    else if (isLive(update) && update.address !== current?.address) this.#effects.moved(update);
   }
 
   /**
@@ -394,6 +417,7 @@ export class Membership {
 
   #probe(): void {
     this.#schedule(this.#probeIntervalMs * this.#slowdown, () => this.#probe());
+    this.#followAddress();
     const target = this.#nextTarget();
     if (target !== undefined) this.#probes.probe(target);
     // A suspect that receives its own record refutes it.

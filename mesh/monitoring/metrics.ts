@@ -30,6 +30,10 @@ export interface MeshMetrics {
   readonly diskBacklogBytes?: number;
   /** Number of failed attempts to write the journal. Absent without `dir`. */
   readonly diskErrors?: number;
+  /** Number of failures to send. */
+  readonly sendErrors?: number;
+  /** Number of times that a new member was ignored because the member list was full. */
+  readonly ignoredMembers?: number;
   /** Bytes sent. Absent, like the next three counters, if the transport has no `stats()`. */
   readonly sentBytes?: number;
   /** Bytes received. */
@@ -74,6 +78,13 @@ const DEFINITIONS: readonly Definition[] = [
   ["received_bytes_total", "counter", "Bytes received.", scalar("receivedBytes")],
   ["retransmissions_total", "counter", "Retransmitted datagrams.", scalar("retransmissions")],
   ["rejected_datagrams_total", "counter", "Rejected datagrams.", scalar("rejectedDatagrams")],
+  ["send_errors_total", "counter", "Failures to send.", scalar("sendErrors")],
+  [
+    "ignored_members_total",
+    "counter",
+    "Member records ignored because the member list was full.",
+    scalar("ignoredMembers"),
+  ],
   ["disk_errors_total", "counter", "Failed attempts to write the journal.", scalar("diskErrors")],
 ];
 

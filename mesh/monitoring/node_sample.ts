@@ -41,6 +41,8 @@ const OPTIONAL_COUNTERS = [
   "retransmissions",
   "rejectedDatagrams",
   "diskBacklogBytes",
+  "sendErrors",
+  "ignoredMembers",
 ] as const;
 
 /**

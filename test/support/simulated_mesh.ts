@@ -96,6 +96,11 @@ export class MeshSimulation {
     throw new Error(`condition is still false after ${timeoutMs} ms: ${String(condition)}`);
   }
 
+  /** Changes or removes the address of a host. `address` keeps returning the original one. */
+  setIp(name: string, ip: string | undefined): void {
+    this.cluster.network.setAddress(this.host(name).networkInterface, ip);
+  }
+
   kill(name: string): void {
     this.process(name).kill();
   }

@@ -12,7 +12,8 @@ const DYNAMIC_PORT_MIN = 49_152;
 
 export class NetworkInterface {
   readonly name: string;
-  readonly ip: string;
+  /** The current address, if there is one. Change it with `SimulatedNetwork.setAddress`. */
+  ip: string | undefined;
   /** Size above which outgoing datagrams are silently dropped. Healing does not reset it. */
   datagramBytesMax = Infinity;
   readonly #receivers = new Map<number, Receiver>();

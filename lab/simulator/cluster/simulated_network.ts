@@ -56,7 +56,17 @@ export class SimulatedNetwork {
   }
 
   attach(host: NetworkInterface): void {
-    this.#hostsByIp.set(host.ip, host);
+    if (host.ip !== undefined) this.#hostsByIp.set(host.ip, host);
+  }
+
+  /**
+   * Changes or removes the address of a host, as DHCP does. Its sockets follow the change, and fail
+   * to send while it has no address.
+   */
+  setAddress(host: NetworkInterface, ip: string | undefined): void {
+    if (host.ip !== undefined) this.#hostsByIp.delete(host.ip);
+    host.ip = ip;
+    this.attach(host);
   }
 
   observe(observer: NetworkObserver): void {
@@ -114,11 +124,12 @@ export class SimulatedNetwork {
     const { after, random } = this.#environment;
     // Real sockets deliver a Buffer, whose `slice` does not copy, so use the same type here.
     const bytes = Buffer.from(datagram.bytes);
+    const sourceIp = source.host.ip;
     after(delayMs + this.#latencyMs + random() * this.#jitterMs, () => {
       const receive = target.host.receiverAt(target.port);
-      if (receive === undefined) return;
+      if (receive === undefined || sourceIp === undefined) return;
       this.#observer?.onReceive(datagram);
-      receive(bytes, source.host.ip, source.port);
+      receive(bytes, sourceIp, source.port);
     });
   }
 }

@@ -125,8 +125,11 @@ export class SimulatedProcess {
     const port = host.bind(ip, requestedPort, (datagram, fromIp, fromPort) =>
       this.#loop.dispatch(() => listener?.(datagram, fromIp, fromPort)),
     );
+    let lastIp = host.ip ?? "127.0.0.1";
     const socket: UdpSocket = {
-      host: host.ip,
+      get host() {
+        return (lastIp = host.ip ?? lastIp);
+      },
       port,
       isLoopback: false,
       listen: (receiver) => {
@@ -134,6 +137,7 @@ export class SimulatedProcess {
       },
       send: (datagram, toIp, toPort) => {
         if (!this.#sockets.has(socket)) return;
+        if (host.ip === undefined) throw networkError("send", "ENETUNREACH", `${toIp}:${toPort}`);
         this.usage.datagramsSent += 1;
         this.usage.bytesSent += datagram.length;
         this.#infrastructure.network.send({ host, port }, datagram, toIp, toPort);

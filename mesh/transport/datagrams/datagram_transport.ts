@@ -34,12 +34,14 @@ import { RETRY_DEFAULTS, type RetryOptions } from "./round_trip.ts";
 
 /** The underlying channel that carries datagrams. It may drop, duplicate and reorder them. */
 export interface DatagramMedium extends Transport {
-  /** Address advertised to peers. */
+  /** Address advertised to peers. It may change. */
   readonly address: string;
   /** Further source addresses that datagrams from this medium can have. */
   readonly aliases?: readonly string[];
   /** Whether the address is reachable only from this machine. */
   readonly isLocal: boolean;
+  /** Sets the listener for datagrams that could not be sent. */
+  onSendError?(listener: (error: Error) => void): void;
   /** Sets the address to which datagrams for `id` are sent. */
   route(id: RobotId, address: string): void;
   /** Releases the route to `id` and any other resources held for it. */
@@ -98,8 +100,6 @@ export class DatagramTransport implements Transport {
   readonly self: RobotId;
   /** Identifier of this node instance. It changes on every restart. */
   readonly generation: string;
-  /** Address advertised to peers. */
-  readonly address: string;
   /** Encryption keys, which can be rotated at any time. */
   readonly keyring: Keyring;
   readonly #platform: Platform;
@@ -134,11 +134,10 @@ export class DatagramTransport implements Transport {
       throw new InvalidValueError(
         `generation must be at most ${GENERATION_BYTES_MAX} bytes, got ${generationBytes}`,
       );
-    this.address = carrier.address;
     this.keyring = new Keyring(options.keys);
     if (!carrier.isLocal && !this.keyring.first.isEncrypted && !insecure) {
       throw new KeyRequiredError(
-        `cannot listen on non-loopback address ${this.address} without encryption: set a cluster key or pass "insecure: true"`,
+        `cannot listen on non-loopback address ${carrier.address} without encryption: set a cluster key or pass "insecure: true"`,
       );
     }
     this.#carrier = carrier;
@@ -147,7 +146,9 @@ export class DatagramTransport implements Transport {
       self: this.self,
       generation: this.generation,
       cluster: options.cluster,
-      ownAddresses: [carrier.address, ...(carrier.aliases ?? [])],
+      get ownAddresses() {
+        return [carrier.address, ...(carrier.aliases ?? [])];
+      },
       environment: platform,
       keys: this.keyring,
       retry: { ...RETRY_DEFAULTS, ...retry },
@@ -166,6 +167,11 @@ export class DatagramTransport implements Transport {
         for (const listener of this.#listeners) listener(peer);
       },
     });
+  }
+
+  /** Address advertised to peers. With a wildcard bind, it follows the machine's addresses. */
+  get address(): string {
+    return this.#carrier.address;
   }
 
   /**
@@ -283,6 +289,11 @@ export class DatagramTransport implements Transport {
    */
   onRejected(listener: (rejection: Rejection) => void): void {
     this.#rejectionListeners.add(listener);
+  }
+
+  /** Sets the listener for datagrams that could not be sent, for example for lack of a route. */
+  onSendError(listener: (error: Error) => void): void {
+    this.#carrier.onSendError?.(listener);
   }
 
   /** Returns a snapshot of the traffic counters. */

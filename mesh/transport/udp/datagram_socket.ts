@@ -18,27 +18,37 @@ const SENT = Promise.resolve();
 
 export class DatagramSocket implements DatagramMedium {
   readonly self: RobotId;
-  /** Advertised address as `host:port`. */
-  readonly address: string;
-  readonly aliases: readonly string[];
   readonly isLocal: boolean;
   readonly #socket: UdpSocket;
-  readonly #advertisedIp: string;
+  readonly #advertised: HostPort;
   readonly #lookup: Platform["lookup"];
   readonly #routes = new Routes();
+  #onSendError: (error: Error) => void = () => {};
   #isClosed = false;
 
+  /** @param advertised A fixed address, or the socket itself in order to follow its address. */
   constructor(self: RobotId, socket: UdpSocket, advertised: HostPort, lookup: Platform["lookup"]) {
     this.self = self;
     this.#socket = socket;
     this.#lookup = lookup;
-    this.#advertisedIp = advertised.host;
-    this.address = formatAddress(advertised.host, advertised.port);
-    this.aliases = [socket.host, ...(socket.aliases ?? [])].map((host) =>
-      formatAddress(host, socket.port),
-    );
+    this.#advertised = advertised;
     this.isLocal = socket.isLoopback;
     this.route(self, this.address);
+  }
+
+  /** Advertised address as `host:port`. */
+  get address(): string {
+    return formatAddress(this.#advertised.host, this.#advertised.port);
+  }
+
+  get aliases(): string[] {
+    const { host, aliases = [], port } = this.#socket;
+    return [host, ...aliases].map((each) => formatAddress(each, port));
+  }
+
+  onSendError(listener: (error: Error) => void): void {
+    this.#onSendError = listener;
+    this.#socket.onSendError?.(listener);
   }
 
   route(id: RobotId, address: string): void {
@@ -63,9 +73,10 @@ export class DatagramSocket implements DatagramMedium {
     try {
       const { host, port } = parseAddress(this.#routes.of(to));
       if (!this.#isClosed) this.#socket.send(datagram, host, port);
-    } catch {
+    } catch (error) {
       // Treat an unusable address as packet loss. Throwing from a receive handler or timer would
       // crash the process.
+      this.#onSendError(error as Error);
     }
     return SENT;
   }
@@ -89,7 +100,7 @@ export class DatagramSocket implements DatagramMedium {
     return {
       host,
       addressAt: (ip) => formatAddress(ip, port),
-      unreachableReason: (ip) => unreachableReason(this.#socket, this.#advertisedIp, ip),
+      unreachableReason: (ip) => unreachableReason(this.#socket, this.#advertised.host, ip),
     };
   }
 

@@ -30,7 +30,7 @@ export interface UdpTransportOptions extends DatagramTransportOptions {
    * Address at which peers reach this node, as `host` or `host:port`. Set it behind NAT or a
    * published container port. A host name is resolved once, at startup.
    *
-   * @default the bound address, or the first external IP address if that is a wildcard
+   * @default the bound address, or the machine's current external IP address if that is a wildcard
    */
   readonly advertise?: string;
 }
