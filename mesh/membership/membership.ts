@@ -289,12 +289,18 @@ export class Membership {
 
   #dispatch(kind: number, from: string, seq: number, target: string): void {
     if (kind === PING) this.#send(from, ACK, seq);
-    else if (kind === ACK) this.#probes.onAck(seq);
+    else if (kind === ACK) this.#onAck(seq);
     else if (kind === NACK) this.#probes.onNack(seq);
     else if (kind === SYNC) this.#send(from, SYNC_REPLY, 0);
     else if (kind === PING_REQ) {
       this.#probes.probeForPeer(target, (isAlive) => this.#send(from, isAlive ? ACK : NACK, seq));
     }
+  }
+
+  #onAck(seq: number): void {
+    const slowdown = this.#slowdown;
+    this.#probes.onAck(seq);
+    if (this.#slowdown !== slowdown) this.#suspicions.reschedule();
   }
 
   /**
@@ -442,7 +448,9 @@ export class Membership {
   #nextTarget(): string | undefined {
     const ids = [this.self, ...this.#table.livePeers].map(({ id }) => id).sort();
     if (ids.length === 1) return undefined;
-    const turn = Math.floor(this.#effects.nowMs() / this.#probeIntervalMs) % (ids.length - 1);
+    // Count in stretched intervals. Skipping turns could pick the same few members every time.
+    const intervalMs = this.#probeIntervalMs * this.#slowdown;
+    const turn = Math.floor(this.#effects.nowMs() / intervalMs) % (ids.length - 1);
     return ids[(ids.indexOf(this.self.id) + 1 + turn) % ids.length];
   }
 

@@ -104,6 +104,14 @@ export class Suspicions {
     this.#scheduleExpiry(suspicion);
   }
 
+  /**
+   * Recomputes every deadline. Call it when the minimum timeout changes. Otherwise, a suspicion
+   * that began during a brief overload would keep its long timeout for minutes afterward.
+   */
+  reschedule(): void {
+    for (const suspicion of this.#suspicions.values()) this.#scheduleExpiry(suspicion);
+  }
+
   #scheduleExpiry(suspicion: Suspicion): void {
     const { nowMs, after } = this.#environment;
     suspicion.cancel();

@@ -186,3 +186,19 @@ test("a closed node emits no further membership events", () =>
     // High latency ensures that a probe is outstanding when the node closes.
     { latencyMs: 400 },
   ));
+
+test("a suspicion that began during a brief overload ends soon after the overload", () =>
+  simulateMesh(async (sim) => {
+    // This node is too slow to confirm the suspicion, so only the timer of `a` can end it.
+    await sim.open("bystander", { probeIntervalMs: 3_600_000 });
+    const [a] = await sim.openAll(["a", "victim"], { seeds: ["bystander", "a"] });
+    await sim.sleep(5000);
+    const copies = [{ delayMs: 3000, bytes: undefined, toSender: false }];
+    sim.cluster.network.inject({ decide: () => ({ kind: "deliver", firings: [], copies }) });
+    await sim.sleep(120_000);
+    sim.kill("victim");
+    const status = (): MemberStatus => a.peers.find(({ id }) => id === "victim")!.status;
+    await sim.until(() => status() === "suspect", 120_000);
+    sim.heal();
+    await sim.until(() => status() === "dead", 30_000);
+  }));
