@@ -4,6 +4,12 @@
  * not be synchronized. If the wall clocks of a majority of the live members agree with each other
  * but not with mesh time, mesh time steps forward or backward to their median.
  *
+ * The monotonic clock stops while a machine is suspended, so the wall clock appears to jump ahead
+ * when it resumes. A node cannot tell that from a wall clock that was set forward by mistake. It
+ * assumes a suspension and adds the jump to its own readings, because an expired key must not be
+ * served, whereas hiding a key is reversible. The jump never moves a peer's clock, and is dropped
+ * when a peer whose clock did not jump reports the time.
+ *
  * @module
  */
 
@@ -20,6 +26,15 @@ export interface MeshTime {
   readonly originMs: number;
   /** Offset of the node's wall clock from the shared clock; positive if the wall clock is ahead. */
   readonly skewMs: number;
+  /** Whether the node may have been suspended, in which case `nowMs` is behind. */
+  readonly hasJumped: boolean;
+}
+
+export interface MeshClockEffects {
+  /** Returns the number of live members, including this node. */
+  liveCount(): number;
+  /** Called when the wall clock has jumped ahead of the monotonic clock. Must not read the clock. */
+  onJump(jumpMs: number): void;
 }
 
 /** Tolerance for network delay when deciding which of two clocks has been running longer. */
@@ -35,7 +50,7 @@ export class MeshClock {
   readonly #self: string;
   readonly #localMs: () => number;
   readonly #wallMs: () => number;
-  readonly #liveCount: () => number;
+  readonly #effects: MeshClockEffects;
   /** Offset of each live peer's wall clock from this node's mesh time. */
   readonly #peerSkewsMs = new Map<string, number>();
   #offsetMs: number;
@@ -46,31 +61,45 @@ export class MeshClock {
    * so, the node does not return to its wall clock when it loses all peers.
    */
   #isOutvoted = false;
+  /** This node's skew when mesh time was last known to be right. Jumps are measured from it. */
+  #baselineSkewMs = 0;
+  /** Monotonic time at which the current jump was noticed, or `undefined` if there is none. */
+  #jumpedAtMs: number | undefined;
 
   /**
    * @param localMs Monotonic clock.
    * @param wallMs Wall clock, in milliseconds since the Unix epoch.
-   * @param liveCount Returns the number of live members, including this node.
    */
-  constructor(self: string, localMs: () => number, wallMs: () => number, liveCount: () => number) {
+  constructor(
+    self: string,
+    localMs: () => number,
+    wallMs: () => number,
+    effects: MeshClockEffects,
+  ) {
     this.#self = self;
     this.#localMs = localMs;
     this.#wallMs = wallMs;
-    this.#liveCount = liveCount;
+    this.#effects = effects;
     this.#originMs = Math.trunc(wallMs());
     this.#offsetMs = wallMs() - localMs();
   }
 
+  /** Returns mesh time, including any time for which this node may have been suspended. */
   nowMs(): number {
-    // A node without peers follows its own wall clock, unless that clock is known to be wrong.
-    if (this.#liveCount() === 1 && !this.#isOutvoted && isSkewed(this.#ownSkewMs))
-      this.#step(Math.round(this.#ownSkewMs));
-    return this.#localMs() + this.#offsetMs;
+    const jumpMs = this.#checkWallClock();
+    return this.#localMs() + this.#offsetMs + jumpMs;
   }
 
+  /** The report for peers. Its `nowMs` does not include a jump. */
   get time(): MeshTime {
-    const nowMs = this.nowMs();
-    return { nowMs, epoch: this.#epoch, originMs: this.#originMs, skewMs: this.#ownSkewMs };
+    const hasJumped = this.#checkWallClock() > 0;
+    return {
+      nowMs: this.#localMs() + this.#offsetMs,
+      epoch: this.#epoch,
+      originMs: this.#originMs,
+      skewMs: this.#ownSkewMs,
+      hasJumped,
+    };
   }
 
   /**
@@ -93,20 +122,30 @@ export class MeshClock {
     return id === this.#self ? this.time.skewMs : this.#peerSkewsMs.get(id);
   }
 
-  /** Records the report of a live peer and adjusts mesh time if necessary. */
-  observe(id: string, remote: MeshTime): void {
+  /**
+   * Records the report of a live peer and adjusts mesh time if necessary.
+   *
+   * @param requestedAtMs Monotonic time of the probe that the report answers, if there is one.
+   */
+  observe(id: string, remote: MeshTime, requestedAtMs = -Infinity): void {
     if (!isValidTime(remote.nowMs)) return;
     const local = this.time;
     const aheadMs = remote.nowMs - local.nowMs;
-    if (remote.epoch === local.epoch && remote.originMs === local.originMs) {
+    // Any other report may have waited in a socket buffer since before the suspension.
+    const settlesJump = requestedAtMs >= (this.#jumpedAtMs ?? Infinity);
+    if (remote.hasJumped) {
+      // The peer's mesh time may be behind, so only its wall clock is of use.
+      this.#peerSkewsMs.set(id, remote.skewMs + aheadMs);
+    } else if (remote.epoch === local.epoch && remote.originMs === local.originMs) {
       // Both nodes follow the same clock. A report that is behind was only delayed by the network,
-      // so ignore it. A report that is ahead means that the local monotonic clock is slow, so catch
-      // up with it.
+      // so ignore it. A report that is ahead means that the local monotonic clock is slow or was
+      // stopped, so catch up with it.
       this.#offsetMs += Math.max(0, aheadMs);
       this.#peerSkewsMs.set(id, remote.skewMs);
+      if (settlesJump || this.#checkWallClock() === 0) this.#dropJump();
     } else {
       this.#peerSkewsMs.set(id, remote.skewMs + aheadMs);
-      if (takesPrecedence(remote, local)) this.#adopt(remote, aheadMs);
+      if (settlesJump || takesPrecedence(remote, local)) this.#adopt(remote, aheadMs);
     }
     this.#followMajority();
   }
@@ -120,6 +159,27 @@ export class MeshClock {
     return this.#wallMs() - this.#localMs() - this.#offsetMs;
   }
 
+  /** Reacts to changes of the wall clock, and returns the size of the current jump, or 0. */
+  #checkWallClock(): number {
+    const skewMs = this.#ownSkewMs;
+    const jumpMs = skewMs - this.#baselineSkewMs;
+    // A wall clock that jumps to mesh time was corrected.
+    const hasJumped = jumpMs >= SKEW_THRESHOLD_MS && isSkewed(skewMs);
+    if (!hasJumped) this.#jumpedAtMs = undefined;
+    else if (this.#jumpedAtMs === undefined) {
+      this.#jumpedAtMs = this.#localMs();
+      this.#effects.onJump(Math.round(jumpMs));
+    }
+    if (!isSkewed(skewMs) || this.#isOutvoted || this.#effects.liveCount() > 1)
+      return hasJumped ? jumpMs : 0;
+    // A node without peers follows its own wall clock, unless that clock is known to be wrong.
+    this.#step(Math.round(skewMs));
+    // A clock that was set back counts as new. Its earlier origin would otherwise give it
+    // precedence over the undisturbed clock of a peer.
+    if (skewMs < 0) this.#originMs = Math.trunc(this.#localMs() + this.#offsetMs);
+    return 0;
+  }
+
   /** Switches to a peer's clock, unless a majority contradicts it. */
   #adopt({ epoch, originMs }: MeshTime, aheadMs: number): void {
     const majorityMs = this.#majoritySkewMs();
@@ -131,7 +191,7 @@ export class MeshClock {
 
   #followMajority(): void {
     const majorityMs = this.#majoritySkewMs();
-    if (majorityMs === undefined || !isValidTime(this.nowMs() + majorityMs)) return;
+    if (majorityMs === undefined || !isValidTime(this.time.nowMs + majorityMs)) return;
     this.#isOutvoted = isSkewed(this.#ownSkewMs - majorityMs);
     if (!isSkewed(majorityMs)) return;
     this.#step(Math.round(majorityMs));
@@ -144,12 +204,18 @@ export class MeshClock {
     const skewsMs = [this.#ownSkewMs, ...this.#peerSkewsMs.values()].sort((a, b) => a - b);
     const medianMs = skewsMs[skewsMs.length >> 1]!;
     const votes = skewsMs.filter((skewMs) => !isSkewed(skewMs - medianMs)).length;
-    return 2 * votes > this.#liveCount() ? medianMs : undefined;
+    return 2 * votes > this.#effects.liveCount() ? medianMs : undefined;
+  }
+
+  #dropJump(): void {
+    this.#baselineSkewMs = this.#ownSkewMs;
+    this.#jumpedAtMs = undefined;
   }
 
   #step(stepMs: number): void {
     this.#offsetMs += stepMs;
     this.#originMs += stepMs;
+    this.#dropJump();
     for (const [id, skewMs] of this.#peerSkewsMs) this.#peerSkewsMs.set(id, skewMs - stepMs);
   }
 }

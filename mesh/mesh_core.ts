@@ -109,7 +109,11 @@ export class MeshCore {
       random: platform.random,
       after: this.#timers.after,
     };
-    this.clock = new MeshClock(id, platform.nowMs, platform.wallMs, () => this.membership.size);
+    this.clock = new MeshClock(id, platform.nowMs, platform.wallMs, {
+      liveCount: () => this.membership.size,
+      // The clock is read in the middle of other operations, so react in a later turn.
+      onJump: (jumpMs) => void this.#timers.after(0, () => this.#onClockJump(jumpMs)),
+    });
     this.membership = this.#createMembership(environment, generation);
     this.observers = this.#createObservers(generation);
     this.diagnostics = new Diagnostics(id, platform, options.logger);
@@ -217,7 +221,8 @@ export class MeshCore {
         reaped: ({ id }) => this.#transport.removePeer?.(id as RobotId),
         reconnect: (member) => this.#reconnect(member),
         nowMs: () => this.clock.nowMs(),
-        onProbePayload: (member, payload) => this.#onProbePayload(member, payload),
+        onProbePayload: (member, payload, probedAtMs) =>
+          this.#onProbePayload(member, payload, probedAtMs),
         probePayload: () =>
           encodeProbePayload({
             time: this.clock.time,
@@ -333,10 +338,16 @@ export class MeshCore {
     this.store.publish(this.#options.id);
   }
 
-  #onProbePayload({ id }: Member, bytes: Uint8Array): void {
+  #onClockJump(jumpMs: number): void {
+    this.diagnostics.onClockJump(jumpMs);
+    // The ack shows whether the time has really passed.
+    this.membership.probeNow();
+  }
+
+  #onProbePayload({ id }: Member, bytes: Uint8Array, probedAtMs: number | undefined): void {
     const payload = decodeProbePayload(bytes);
     if (payload === undefined) return;
-    this.clock.observe(id, payload.time);
+    this.clock.observe(id, payload.time, probedAtMs);
     this.replicator.initialSync.onClockReport(id);
     this.replicator.antiEntropy.onPeerDigest(id, payload.digest);
     // If the member lists differ, only the node with the lower hash starts the exchange.

@@ -17,7 +17,7 @@ import { describeFailure, rejectionError, type SeedError, type SeedStatus } from
 export interface MeshLogger {
   /** Logs normal operation, such as a member joining. */
   info(fields: object, message: string): void;
-  /** Logs a failed member, seed or handshake. */
+  /** Logs a failed member, seed or handshake, or a jump of the wall clock. */
   warn(fields: object, message: string): void;
   /** Logs a disk error, name conflict or merge rule conflict. */
   error(fields: object, message: string): void;
@@ -119,6 +119,11 @@ export class Diagnostics {
     const message = `cannot add members: the member list is full with ${size} live members; use fewer nodes or shorter IDs`;
     this.#log("error", "member_list_full", { member: id, size }, message);
     this.#warnOnce(message);
+  }
+
+  onClockJump(jumpMs: number): void {
+    const message = `the wall clock jumped ahead by ${jumpMs} ms: the machine was suspended, or its clock was set`;
+    this.#log("warn", "clock_jumped", { jumpMs }, message);
   }
 
   /** Reports a background error. `isHandled` is true if a listener also receives it. */

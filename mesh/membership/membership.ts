@@ -85,8 +85,12 @@ export interface MembershipEffects {
   address(): string;
   /** Called when a new member is ignored because live members fill the member list. */
   overflowed(member: Member): void;
-  /** Called with the payload of each ping or ack from a live member. */
-  onProbePayload(member: Member, payload: Uint8Array): void;
+  /**
+   * Called with the payload of each ping or ack from a live member.
+   *
+   * @param probedAtMs Monotonic time of this node's probe, if the message answers one.
+   */
+  onProbePayload(member: Member, payload: Uint8Array, probedAtMs: number | undefined): void;
   /** Returns the time on the mesh's shared clock, in milliseconds. */
   nowMs(): number;
   /** Returns a small payload to piggyback on an outgoing ping or ack. */
@@ -222,6 +226,11 @@ export class Membership {
     this.#send(id, PING, 0, "", this.memberOf(id));
   }
 
+  /** Probes a random live member without waiting for the next probe interval. */
+  probeNow(): void {
+    for (const { id } of this.sample(1)) this.#probes.probe(id);
+  }
+
   /** Stops retrying a seed that turned out not to be a member. */
   removeSeed(id: string): void {
     this.#reconnector.remove(id);
@@ -267,8 +276,9 @@ export class Membership {
     for (const member of [sender, ...updates]) this.#mergeReport(member, sender.id);
     if (this.#isStopped || this.memberOf(sender.id) === undefined) return true;
     this.#sendCorrections(sender, updates);
+    const probedAtMs = kind === ACK ? this.#probes.roundTrips.sentAtMs(seq) : undefined;
     if (payload.length > 0 && this.#table.isLive(sender.id))
-      this.#effects.onProbePayload(sender, payload);
+      this.#effects.onProbePayload(sender, payload, probedAtMs);
     this.#dispatch(kind, sender.id, seq, target);
     return true;
   }

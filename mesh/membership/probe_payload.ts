@@ -4,7 +4,7 @@
  *
  * ```text
  * payload   time, state digest, member list hash, attachment
- * time      mesh time, clock epoch, clock age, wall clock skew
+ * time      mesh time, 2 * clock epoch + jump flag, clock age, wall clock skew
  * ```
  *
  * @module
@@ -40,14 +40,21 @@ export function decodeProbePayload(bytes: Uint8Array): ProbePayload | undefined 
 
 function writeTime(writer: ByteWriter, time: MeshTime): void {
   const nowMs = Math.trunc(time.nowMs);
-  const fields = [nowMs, time.epoch, nowMs - time.originMs, zigzag(Math.trunc(time.skewMs))];
+  const epochAndFlag = 2 * time.epoch + Number(time.hasJumped);
+  const fields = [nowMs, epochAndFlag, nowMs - time.originMs, zigzag(Math.trunc(time.skewMs))];
   // A forged report can push the clock out of the range of a varint.
   for (const field of fields) writer.number(Math.min(Math.max(0, field), Number.MAX_SAFE_INTEGER));
 }
 
 function readTime(reader: ByteReader): MeshTime {
-  const [nowMs, epoch, ageMs] = [reader.number(), reader.number(), reader.number()];
-  return { nowMs, epoch, originMs: nowMs - ageMs, skewMs: unzigzag(reader.number()) };
+  const [nowMs, epochAndFlag, ageMs] = [reader.number(), reader.number(), reader.number()];
+  return {
+    nowMs,
+    epoch: Math.floor(epochAndFlag / 2),
+    originMs: nowMs - ageMs,
+    skewMs: unzigzag(reader.number()),
+    hasJumped: epochAndFlag % 2 === 1,
+  };
 }
 
 function zigzag(value: number): number {

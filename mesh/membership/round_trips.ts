@@ -31,6 +31,11 @@ export class RoundTrips {
     return Math.min(SLOWDOWN_MAX, Math.max(1, Math.min(...this.#samplesMs) / this.#normalMs));
   }
 
+  /** Returns the time at which an unanswered probe was sent. */
+  sentAtMs(seq: number): number | undefined {
+    return this.#sentAtMs.get(seq);
+  }
+
   onSent(seq: number, nowMs: number): void {
     this.#sentAtMs.set(seq, nowMs);
     const [oldest] = this.#sentAtMs.keys();

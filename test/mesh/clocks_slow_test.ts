@@ -133,6 +133,8 @@ test("a node whose clock jumped keeps the majority's time while it is isolated",
   simulateMesh(async (sim) => {
     const nodes = await startMesh(sim, [0, 0, 0]);
     sim.host("a").clockSkewMs = HOUR_MS;
+    // The node assumes that it was suspended, until a peer answers.
+    expect(await sampleErrorsMs(sim, nodes, 100)).toEqual([HOUR_MS, 0]);
     expect(await sampleErrorsMs(sim, nodes)).toEqual([0]);
     expectSkewed(nodes, ["a"]);
     sim.partition(["a"]);

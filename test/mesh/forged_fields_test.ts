@@ -107,8 +107,8 @@ test("members with an invalid ID or an oversized address are not admitted", () =
   }));
 
 test.each([
-  { nowMs: Number.MAX_SAFE_INTEGER, epoch: 9, originMs: 0, skewMs: 0 },
-  { nowMs: 0, epoch: 0, originMs: 0, skewMs: -1e15 },
+  { nowMs: Number.MAX_SAFE_INTEGER, epoch: 9, originMs: 0, skewMs: 0, hasJumped: false },
+  { nowMs: 0, epoch: 0, originMs: 0, skewMs: -1e15, hasJumped: false },
 ])("a majority cannot move the clock out of range with %o", (time) =>
   simulateMesh(async (sim) => {
     const { mesh, ping } = await openVictim(sim);
