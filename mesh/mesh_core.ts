@@ -182,6 +182,7 @@ export class MeshCore {
 
   /** Starts receiving messages and contacting the seed peers. */
   async start(): Promise<void> {
+    this.replicator.initialSync.start();
     this.#transport.onPeer?.((peer) => this.#onHandshake(peer));
     this.#transport.onPeer?.((peer) => this.#addressVerifier.onHandshake(peer));
     this.#transport.onSendError?.(this.diagnostics.onSendError);
@@ -216,6 +217,7 @@ export class MeshCore {
         changed: (kind, member) => this.#onMemberChange(kind, member),
         moved: (member) => this.#setAddress(member),
         address: () => this.#transport.address ?? "",
+        dataTag: () => this.replicator.initialSync.dataTag,
         overflowed: (member) => this.diagnostics.onMemberListFull(member, this.membership.size),
         superseded: (newer) => this.#onSuperseded(newer),
         reaped: ({ id }) => this.#transport.removePeer?.(id as RobotId),

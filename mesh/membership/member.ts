@@ -3,7 +3,7 @@
  * Weakly-consistent Infection-style Process Group Membership Protocol").
  *
  * ```text
- * member   id, generation, incarnation, status, address, [accuser, if it is suspected]
+ * member   id, generation, incarnation, status, address, data tag, [accuser, if it is suspected]
  * ```
  *
  * @module
@@ -29,6 +29,12 @@ export type MemberStatus = (typeof MEMBER_STATUSES)[number];
  */
 export type MemberEventKind = "joined" | "left" | "failed" | "returned";
 
+/** The data tag of a member that started without data. */
+export const NO_DATA = 0;
+
+/** The data tag of a member that has joined and has had data. It replaces any other tag. */
+export const JOINED_WITH_DATA = 1;
+
 /** A node's entry in the member list. */
 export interface Member {
   /** Unique node ID. */
@@ -43,6 +49,13 @@ export interface Member {
   readonly status: MemberStatus;
   /** Transport address, or an empty string if the transport routes by node ID. */
   readonly address: string;
+  /**
+   * Tells a joining node whether the member is worth pulling from: {@linkcode JOINED_WITH_DATA}, or
+   * else a hash of the data that the member started with.
+   *
+   * @default NO_DATA
+   */
+  readonly dataTag?: number;
   /** ID of the member that suspects this one of having failed. */
   readonly accuser?: string;
 }
@@ -70,6 +83,7 @@ function rankOf({ status }: Member): number {
 export function writeMember(writer: ByteWriter, member: Member): void {
   const { id, generation, incarnation, address, accuser = "" } = member;
   writer.text(id).number(generation).number(incarnation).number(rankOf(member)).text(address);
+  writer.number(member.dataTag ?? NO_DATA);
   if (member.status === "suspect") writer.text(accuser);
 }
 
@@ -83,10 +97,11 @@ export function readMember(reader: ByteReader): Member {
   const incarnation = reader.number();
   const status = MEMBER_STATUSES[reader.number()];
   const address = reader.text();
+  const dataTag = reader.number();
   const accuser = status === "suspect" ? reader.text() : "";
   const hasValidIds = isRobotId(id) && (accuser === "" || isRobotId(accuser));
   if (!hasValidIds || status === undefined || address.length > ADDRESS_LENGTH_MAX) reader.fail();
-  const member = { id, generation, incarnation, status: status ?? "dead", address };
+  const member = { id, generation, incarnation, status: status ?? "dead", address, dataTag };
   return status === "suspect" ? { ...member, accuser } : member;
 }
 

@@ -16,6 +16,7 @@ import {
   compareMembers,
   eventOf,
   isLive,
+  JOINED_WITH_DATA,
   type Member,
   type MemberEventKind,
   sampleMembers,
@@ -83,6 +84,8 @@ export interface MembershipEffects {
   moved(member: Member): void;
   /** Returns the local node's current address. */
   address(): string;
+  /** Returns the local node's current {@linkcode Member.dataTag}. */
+  dataTag(): number;
   /** Called when a new member is ignored because live members fill the member list. */
   overflowed(member: Member): void;
   /**
@@ -285,7 +288,7 @@ export class Membership {
 
   #announce(self: Member): void {
     this.#table.self = self;
-    this.#disseminator.broadcast(self);
+    this.#disseminator.broadcast(this.#sender);
     for (const { id } of this.sample(ANNOUNCE_FANOUT)) this.syncWith(id);
   }
 
@@ -338,6 +341,9 @@ export class Membership {
     const order = current === undefined ? 1 : compareMembers(update, current);
     if (order < 0) return;
     if (order > 0) this.#accept(current, update);
+    // A change of the tag is not gossiped. It spreads with the messages that are sent anyway.
+    else if (update.dataTag === JOINED_WITH_DATA && current!.dataTag !== JOINED_WITH_DATA)
+      this.#table.set({ ...current!, dataTag: JOINED_WITH_DATA });
     if (update.status === "suspect" && this.#table.isLive(update.id)) {
       const { id, accuser = "" } = update;
       // Gossip the suspicion again whenever another member confirms it.
@@ -397,7 +403,7 @@ export class Membership {
       }
       this.#table.self = { ...this.self, incarnation: update.incarnation + 1 };
       this.#probes.health.worsen();
-      this.#disseminator.broadcast(this.self);
+      this.#disseminator.broadcast(this.#sender);
     }
   }
 
@@ -427,6 +433,11 @@ export class Membership {
     }
   }
 
+  /** The local node's record as it is sent to peers. */
+  get #sender(): Member {
+    return { ...this.self, dataTag: this.#effects.dataTag() };
+  }
+
   get #slowdown(): number {
     return this.#probes.roundTrips.slowdown;
   }
@@ -447,7 +458,13 @@ export class Membership {
    * those in turn, and the exchange of corrections might never end.
    */
   #sendRecord(to: string, member: Member): void {
-    const head = { kind: RUMORS, sender: this.self, seq: 0, target: "", payload: new Uint8Array() };
+    const head = {
+      kind: RUMORS,
+      sender: this.#sender,
+      seq: 0,
+      target: "",
+      payload: new Uint8Array(),
+    };
     this.#effects.send(to, encodeMembership(head, [encodeMember(member)]), true);
   }
 
@@ -500,7 +517,7 @@ export class Membership {
       ? this.#table.peers.map(encodeMember)
       : this.#disseminator.take(kind === RUMORS ? "gossip" : "probe");
     if (first !== undefined) updates.unshift(encodeMember(first));
-    const head = { kind, sender: this.self, seq, target, payload };
+    const head = { kind, sender: this.#sender, seq, target, payload };
     this.#effects.send(to, encodeMembership(head, updates), !isSync);
   }
 

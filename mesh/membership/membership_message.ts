@@ -26,7 +26,7 @@ export const SYNC = 6;
 export const SYNC_REPLY = 7;
 
 /** Minimum encoded size of a member record. */
-const MEMBER_BYTES_MIN = 6;
+const MEMBER_BYTES_MIN = 7;
 
 interface Header {
   readonly kind: number;

@@ -6,15 +6,22 @@
  * synced with a peer that has joined and has data, it therefore also pulls from the other members,
  * and waits for the seeds that have not responded to time out.
  *
+ * In a large mesh, pulling from every member would take quadratic work. Each member record has a
+ * tag that describes the member's data, and the node skips the members that have none or the same
+ * as it has already received. It cannot tell whether those are still waiting for a seed of their
+ * own, so it waits for the seed timeout instead.
+ *
  * Each peer must also report its clock, because reads and writes with a TTL are wrong until the
  * node has adopted mesh time.
  *
  * @module
  */
 import type { Environment } from "../../lib/environment.ts";
+import { JOINED_WITH_DATA, NO_DATA } from "../membership/member.ts";
 import type { Membership } from "../membership/membership.ts";
 import type { Seeds } from "../discovery/seeds.ts";
 import type { JoinStatus } from "./frame.ts";
+import type { MeshReplica } from "./mesh_replica.ts";
 import type { Partners } from "./partners.ts";
 import type { SyncScheduler } from "./sync_scheduler.ts";
 
@@ -24,7 +31,14 @@ const RETRY_MS = 200;
 /** A live member that leaves this many pulls in a row unanswered is considered unreachable. */
 const UNANSWERED_MAX = 10;
 
+/** Number of members up to which pulling from each one is faster than the default seed timeout. */
+const SMALL_MESH_SIZE_MAX = 16;
+
+/** Number of peers that a node in a large mesh pulls from, whatever their tags are. */
+const UNCONDITIONAL_PEER_COUNT = 3;
+
 export interface InitialSyncOptions {
+  readonly replica: MeshReplica;
   readonly environment: Environment;
   readonly membership: Membership;
   readonly partners: Partners;
@@ -52,6 +66,7 @@ export class InitialSync {
   /** Whether this node has synced with a peer that has joined and has data. */
   #hasSource = false;
   #hasJoined = false;
+  #dataTag = NO_DATA;
   #isUpdateScheduled = false;
 
   constructor(options: InitialSyncOptions) {
@@ -61,6 +76,18 @@ export class InitialSync {
   get phase(): JoinStatus["phase"] {
     if (this.#hasJoined) return "joined";
     return this.#options.seeds.isPending ? "discovering" : "syncing";
+  }
+
+  /** The tag for this node's member record. */
+  get dataTag(): number {
+    if (this.#hasJoined && this.#options.replica.durable.size > 0) this.#dataTag = JOINED_WITH_DATA;
+    return this.#dataTag;
+  }
+
+  /** Records which data the node starts with. Call it before any message is sent. */
+  start(): void {
+    const { digest } = this.#options.replica;
+    if (digest !== 0) this.#dataTag = JOINED_WITH_DATA + digest;
   }
 
   /**
@@ -125,14 +152,34 @@ export class InitialSync {
 
   /** Returns the peers that this node still has to pull from, in order of preference. */
   #remainingPeers(): string[] {
+    if (this.#haveSeedsJoined) return [];
     const { partners, seeds } = this.#options;
-    const liveSeeds = seeds.liveIds;
-    const haveSeedsJoined =
-      liveSeeds.length > 0 && liveSeeds.every((id) => this.#completedPhaseOf(id) === "joined");
-    if (haveSeedsJoined) return [];
-    return [...new Set([...liveSeeds, ...(this.#hasSource ? [] : partners.livePeers)])]
+    const peers = [...new Set([...seeds.liveIds, ...(this.#hasSource ? [] : partners.livePeers)])];
+    return (this.#isLargeMesh ? this.#selectByTag(peers) : peers)
       .filter((id) => this.#completedPhaseOf(id) === undefined)
       .sort((a, b) => this.#progressOf(a).pulls - this.#progressOf(b).pulls);
+  }
+
+  /** Returns the peers that may have data that this node lacks, and a few seeds or other peers. */
+  #selectByTag(peers: readonly string[]): string[] {
+    const { membership, seeds } = this.#options;
+    const tagOf = (id: string): number => membership.memberOf(id)?.dataTag ?? NO_DATA;
+    const completed = this.#progress.keys().filter((id) => this.#completedPhaseOf(id));
+    const received = new Set([NO_DATA, this.#dataTag, ...completed.map(tagOf)]);
+    const joined = peers.filter((id) => tagOf(id) === JOINED_WITH_DATA);
+    const restored = peers.filter((id) => !received.has(tagOf(id)));
+    const { liveIds } = seeds;
+    const unconditional = (liveIds.length > 0 ? liveIds : peers).slice(0, UNCONDITIONAL_PEER_COUNT);
+    return [...new Set([...joined, ...unconditional, ...restored])];
+  }
+
+  get #isLargeMesh(): boolean {
+    return this.#options.membership.size > SMALL_MESH_SIZE_MAX;
+  }
+
+  get #haveSeedsJoined(): boolean {
+    const { liveIds } = this.#options.seeds;
+    return liveIds.length > 0 && liveIds.every((id) => this.#completedPhaseOf(id) === "joined");
   }
 
   /** Returns a peer's `syncedPhase`, provided that it has also reported its clock. */
@@ -146,6 +193,10 @@ export class InitialSync {
     const isReachable = (id: string): boolean => this.#progressOf(id).unanswered <= UNANSWERED_MAX;
     const awaitsSeeds = seeds.isPending && (!this.#hasSource || seeds.isInGracePeriod);
     if (awaitsSeeds || this.#remainingPeers().some(isReachable)) return false;
+    // In a cold start, a node that first has to read its journal appears later than the empty ones.
+    const isColdStart = !this.#hasSource && !this.#haveSeedsJoined;
+    if (isColdStart && (this.#isLargeMesh ? !seeds.hasTimedOut : seeds.isInGracePeriod))
+      return false;
     // If there are live peers, require a completed sync with at least one of them. Otherwise a node
     // that receives no replies would conclude that the mesh is empty.
     const isAlone = this.#options.membership.size === 1;
