@@ -220,7 +220,10 @@ export class MeshCore {
         dataTag: () => this.replicator.initialSync.dataTag,
         overflowed: (member) => this.diagnostics.onMemberListFull(member, this.membership.size),
         superseded: (newer) => this.#onSuperseded(newer),
-        reaped: ({ id }) => this.#transport.removePeer?.(id as RobotId),
+        reaped: ({ id }) => {
+          this.#transport.removePeer?.(id as RobotId);
+          this.replicator.initialSync.onMemberChange();
+        },
         reconnect: (member) => this.#reconnect(member),
         nowMs: () => this.clock.nowMs(),
         onProbePayload: (member, payload, probedAtMs) =>

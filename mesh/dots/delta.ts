@@ -167,7 +167,7 @@ interface GrowingSection extends DeltaSection {
 export class DeltaDecoder {
   readonly #sections = new Map<string, GrowingSection>();
 
-  /** The decoded delta. It is valid only after the last page has been added. */
+  /** The pages decoded so far. The delta may be merged only after the last page has been added. */
   get delta(): Delta {
     return [...this.#sections.values()];
   }

@@ -1,6 +1,6 @@
 /**
  * Sends and receives replication messages of any size over a best-effort transport. A message is
- * delivered only when it is complete, so an interrupted transfer has no effect.
+ * delivered only when it is complete.
  *
  * A message is split into pages. `send()` transmits all pages at once. For a large reply, `offer()`
  * only announces the message, and the recipient fetches the pages at its own pace. Such a transfer
@@ -48,6 +48,8 @@ export interface ChannelEffects {
   /** Called once per message and recipient. */
   onSent(message: Origin & { readonly header: Header }, to: string): void;
   onMessage(message: ReplicationMessage): void;
+  /** Called with the part of an offered message that arrived before its download stalled. */
+  onInterrupted(from: string, prefix: Delta): void;
   /** Called for each page of a push that arrives. */
   onPushPage(from: string): void;
   /** Called when a peer advances in fetching an offered message. */
@@ -163,6 +165,10 @@ export class Channel {
       onEnd: (received) => {
         this.#active = undefined;
         if (received) this.#effects.onMessage({ ...offer, ...received, isDownload: true });
+      },
+      onInterrupted: (prefix) => {
+        this.#active = undefined;
+        this.#effects.onInterrupted(offer.from, prefix);
       },
     });
     this.#active = { offer, download };

@@ -19,7 +19,7 @@ export const WINDOW_PAGES_MAX = 32;
  */
 const WINDOW_MS = 2000;
 
-/** A transfer is abandoned after this long without progress. */
+/** A transfer is interrupted after this long without progress. */
 export const TRANSFER_TIMEOUT_MS = 20_000;
 
 /** The shorter timeout that applies once the source may have stopped. */
@@ -51,6 +51,11 @@ export class Reassembly {
     return this.#decoded.length;
   }
 
+  /** The part of the delta that precedes the first missing page. */
+  get prefix(): Delta {
+    return this.#decoder.delta;
+  }
+
   has(index: number): boolean {
     return index < this.nextIndex || this.#early.has(index);
   }
@@ -72,8 +77,10 @@ export class Reassembly {
 
 export interface DownloadEffects {
   fetch(index: number): void;
-  /** Called once, with `undefined` if the download failed. */
+  /** Called after the last page, with `undefined` if a page was malformed. */
   onEnd(received: ReceivedDelta | undefined): void;
+  /** Called instead of `onEnd` if pages stop arriving, with the part received so far. */
+  onInterrupted(prefix: Delta): void;
 }
 
 /** Fetches the pages of an offered message with a sliding window, and retries lost pages. */
@@ -134,7 +141,7 @@ export class Download {
     const delayMs = Math.min(RETRY_MS + 2 * this.#intervalMs + stalledMs / 4, RETRY_MS_MAX);
     this.#cancelRetry = this.#environment.after(delayMs, () => {
       const isSilent = this.#environment.nowMs() - this.#receivedAtMs >= this.#timeoutMs;
-      if (isSilent) return this.#effects.onEnd(undefined);
+      if (isSilent) return this.#effects.onInterrupted(this.#pages.prefix);
       const first = this.#pages.nextIndex;
       // Request the first missing page and any gaps up to the highest page received. Later pages
       // may not be lost, but only queued behind the missing one.

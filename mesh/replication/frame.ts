@@ -29,8 +29,8 @@ export type Header =
   /** The delta is a commit made by the node `root`. */
   | { readonly kind: "push"; readonly root: string }
   /**
-   * Requests the changes that the sender lacks. The delta has no entries, and only carries the
-   * sender's context.
+   * Requests the changes that the sender lacks. The delta has no entries. It carries the sender's
+   * context, and how much it has kept of interrupted replies; see `PartialDelta`.
    */
   | { readonly kind: "pull"; readonly requestId: number }
   | { readonly kind: "pullReply"; readonly requestId: number; readonly status: JoinStatus }

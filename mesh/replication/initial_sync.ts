@@ -46,6 +46,8 @@ export interface InitialSyncOptions {
   readonly scheduler: SyncScheduler;
   /** Returns whether a delta has been only partly downloaded or merged. */
   readonly isReceiving: () => boolean;
+  /** Returns whether this node has yet to merge the data of an interrupted download. */
+  readonly lacksData: () => boolean;
   readonly onJoined: () => void;
 }
 
@@ -58,6 +60,8 @@ interface PeerProgress {
    */
   syncedPhase?: JoinStatus["phase"];
   hasReportedClock?: boolean;
+  /** The peer's generation, if a download from it was interrupted. */
+  interruptedGeneration?: number | undefined;
 }
 
 export class InitialSync {
@@ -133,6 +137,13 @@ export class InitialSync {
     this.update();
   }
 
+  /** Records that a download from `peer` has stalled. */
+  onInterrupted(peer: string): void {
+    if (this.#hasJoined) return;
+    const generation = this.#options.membership.memberOf(peer)?.generation;
+    this.#progressOf(peer).interruptedGeneration = generation;
+  }
+
   /** Records that a ping or ack has delivered a peer's mesh time. */
   onClockReport(peer: string): void {
     if (this.#hasJoined) return;
@@ -197,12 +208,25 @@ export class InitialSync {
     const isColdStart = !this.#hasSource && !this.#haveSeedsJoined;
     if (isColdStart && (this.#isLargeMesh ? !seeds.hasTimedOut : seeds.isInGracePeriod))
       return false;
+    const lacksData = !this.#hasSource && this.#options.lacksData();
+    if (lacksData && this.#progress.keys().some((id) => this.#mayResume(id))) return false;
     // If there are live peers, require a completed sync with at least one of them. Otherwise a node
     // that receives no replies would conclude that the mesh is empty.
     const isAlone = this.#options.membership.size === 1;
     return (
       (isAlone && seeds.canStartAlone) || this.#progress.values().some((each) => each.syncedPhase)
     );
+  }
+
+  /**
+   * Returns whether a peer had begun to send data, and may only be behind a link that is down. The
+   * node must not conclude in the meantime that the mesh is empty.
+   */
+  #mayResume(peer: string): boolean {
+    const { interruptedGeneration, syncedPhase } = this.#progressOf(peer);
+    const member = this.#options.membership.memberOf(peer);
+    if (member === undefined || member.status === "left" || syncedPhase !== undefined) return false;
+    return member.generation === interruptedGeneration;
   }
 
   #progressOf(peer: string): PeerProgress {

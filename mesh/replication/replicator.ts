@@ -9,6 +9,7 @@
  * @module
  */
 import { type Delta, encodeDelta, type Page, requiredContext, requirement } from "../dots/delta.ts";
+import { omitKept, PartialDelta } from "../dots/partial_delta.ts";
 import type { VersionVector } from "../../lib/version_vector.ts";
 import type { Cancel, Environment } from "../../lib/environment.ts";
 import type { Journal } from "../../lib/storage/journal_contract.ts";
@@ -52,6 +53,9 @@ const CLEANUP_INTERVAL_MS = 2000;
 /** Tombstones are dropped after this long without a change, when live peers no longer need them. */
 const TOMBSTONE_IDLE_MS = 60_000;
 
+/** The entries of an interrupted pull are dropped if no peer supplies the rest for this long. */
+const PARTIAL_IDLE_MS = 3_600_000;
+
 export interface ReplicatorOptions {
   readonly environment: Environment;
   readonly replica: MeshReplica;
@@ -85,6 +89,8 @@ export class Replicator {
   readonly #barrier: Barrier;
   readonly #gapRepair: GapRepair;
   readonly #commitTimer: CommitTimer;
+  readonly #partial = new PartialDelta();
+  #keptAtMs = -Infinity;
   #confirmingCount = 0;
 
   constructor(options: ReplicatorOptions) {
@@ -97,15 +103,23 @@ export class Replicator {
     const isReceiving = (): boolean =>
       channel.isDownloading || queue.isPaused || this.#isDiskBehind;
     const scheduler = (this.#scheduler = new SyncScheduler(environment, {
-      pull: (peer, requestId) =>
-        this.#sendContext([peer], { kind: "pull", requestId }, replica.context),
+      pull: (peer, requestId) => {
+        const request = this.#partial.request(replica.context);
+        channel.send([peer], { kind: "pull", requestId }, encodeDelta(request));
+      },
       isReceiving,
     }));
     const barrier = (this.#barrier = new Barrier(environment, (peers, requestId) =>
       channel.send(peers, { kind: "barrier", requestId }),
     ));
     this.#gapRepair = new GapRepair({ environment, queue, barrier, scheduler, replica, channel });
-    this.initialSync = new InitialSync({ ...options, partners, scheduler, isReceiving });
+    this.initialSync = new InitialSync({
+      ...options,
+      partners,
+      scheduler,
+      isReceiving,
+      lacksData: () => !this.#partial.isEmpty || replica.durable.size === 0,
+    });
     this.antiEntropy = new AntiEntropy(environment, options.syncIntervalMs, {
       startRound: () => this.#sendDigest(partners.sample(1, environment.random), "digest"),
       requestHeads: (peer) => channel.send([peer], { kind: "heads" }),
@@ -212,6 +226,10 @@ export class Replicator {
         observers.received(message, carriesData(message.header));
         if (!this.#replica.isForged(message.delta)) this.#onMessage(message);
       },
+      onInterrupted: (from, prefix) => {
+        this.#keep(prefix);
+        this.initialSync.onInterrupted(from);
+      },
       onPushPage: (from) => this.#barrier.onActivity(from),
       onFetch: (from) => this.#broadcaster.windowOf(from)?.onProgress(),
     });
@@ -262,12 +280,7 @@ export class Replicator {
       case "pull":
         return this.#enqueue(message, [], () => this.#onPull(from, header.requestId, delta));
       case "pullReply":
-        // A reply omits the changes that the requester already had. Ignore a reply to a request
-        // from before a restart, because this process may lack those changes.
-        if (!this.#scheduler.requestIds.has(header.requestId)) return;
-        return this.#enqueue(message, durablePart(delta), () =>
-          this.#onPullReply(message, header.requestId, header.status),
-        );
+        return this.#onPullReply(message, header.requestId, header.status);
       case "confirm":
         return this.#enqueue(message, delta, () => this.#onConfirm(from, header.requestId));
       case "confirmReply":
@@ -331,17 +344,37 @@ export class Replicator {
     // empty.
     const phase = !hasData && this.#channel.isDownloading ? "discovering" : this.initialSync.phase;
     const status = { phase, hasData, roster: this.#options.membership.roster };
-    const delta = this.#replica.deltaSince(requiredContext(request));
+    const delta = omitKept(this.#replica.deltaSince(requiredContext(request)), request);
     this.#channel.offer(from, { kind: "pullReply", requestId, status }, delta);
     this.#broadcaster.windowOf(from)?.onPull();
   }
 
-  *#onPullReply(
-    { from, delta, pages }: ReplicationMessage,
+  #onPullReply(message: ReplicationMessage, requestId: number, status: JoinStatus): void {
+    // A reply omits the changes that the requester already had. Ignore a reply to a request
+    // from before a restart, because this process may lack those changes.
+    if (!this.#scheduler.requestIds.has(requestId)) return;
+    const delta = this.#partial.complete(message.delta, this.#replica.context);
+    if (!this.#replica.canMerge(durablePart(delta)))
+      return this.#keep(delta.filter((section) => this.#replica.canMerge([section])));
+    // The received pages can be journaled only if they hold the entire delta.
+    const pages = delta === message.delta ? message.pages : undefined;
+    const merge = this.#merge(message.from, delta, pages);
+    this.#enqueue(message, [], () => this.#finishPull(merge, message.from, requestId, status));
+  }
+
+  /** Keeps the entries of a reply that cannot be merged, so that the next pull need not fetch them. */
+  #keep(reply: Delta): void {
+    this.#partial.add(reply);
+    this.#keptAtMs = this.#options.environment.nowMs();
+  }
+
+  *#finishPull(
+    merge: Generator<void, void>,
+    from: string,
     requestId: number,
     status: JoinStatus,
   ): Generator<void, void> {
-    yield* this.#merge(from, delta, pages);
+    yield* merge;
     // Send the local digest, so that the peer notices and pulls any data that this node wrote or
     // loaded from disk before it joined.
     if (this.initialSync.phase !== "joined") this.#sendDigest([from], "digestReply");
@@ -396,8 +429,17 @@ export class Replicator {
       // The download may hold the dependencies of the waiting messages.
       if (!this.#channel.isDownloading) this.#queue.expire();
       if (this.antiEntropy.idleMs > TOMBSTONE_IDLE_MS) this.#replica.dropTombstones();
+      this.#trimPartial();
       this.#cleanUpPeriodically();
     });
+  }
+
+  #trimPartial(): void {
+    if (this.#partial.isEmpty || this.#channel.isDownloading) return;
+    const idleMs = this.#options.environment.nowMs() - this.#keptAtMs;
+    if (idleMs > PARTIAL_IDLE_MS) this.#partial.clear();
+    else this.#partial.trim(this.#replica.context);
+    if (this.#partial.isEmpty) this.initialSync.update();
   }
 }
 

@@ -7,11 +7,13 @@ import { MemoryNetwork } from "../../lib/transport/memory_network.ts";
 import { seeds } from "../support/runs.ts";
 import { type MeshSimulation, simulateMesh } from "../support/simulated_mesh.ts";
 import {
+  countBytes,
   DIR,
   durationMs,
   expectConvergence,
   fill,
   limitBandwidth,
+  repeat,
   writeEverywhere,
 } from "./scenarios.ts";
 
@@ -96,6 +98,77 @@ describe.each(seeds(1, 10))("seed %s", (seed) => {
         await expectConvergence(sim, meshes, values);
       },
       { seed },
+    ));
+});
+
+describe.each(seeds(1, 5))("a join over a link that is down 8 s in every 30 (seed %s)", (seed) => {
+  const KEY_COUNT = 500;
+  const VALUE_BYTES = 10_000;
+  const PAYLOAD_BYTES = KEY_COUNT * VALUE_BYTES;
+
+  /** Starts a newcomer behind a link that needs 40 s of connectivity for the payload. */
+  async function startJoin(sim: MeshSimulation, hosts: readonly string[]): Promise<Mesh> {
+    sim.drop(({ from, to }) => [from, to].includes("new") && sim.nowMs() % 30_000 > 22_000);
+    let busyUntilMs = 0;
+    sim.cluster.network.inject({
+      decide(_, to, nowMs, bytes) {
+        if (to !== "new") return { kind: "pass" };
+        const queueMs = Math.max(0, busyUntilMs - nowMs);
+        if (queueMs > 300) return { kind: "deliver", firings: [], copies: [] };
+        const delayMs = queueMs + (40_000 * (bytes as Uint8Array).length) / PAYLOAD_BYTES;
+        busyUntilMs = nowMs + delayMs;
+        const copies = [{ delayMs, bytes: undefined, toSender: false }];
+        return { kind: "deliver", firings: [], copies };
+      },
+    });
+    return await sim.open("new", { seeds: hosts, dir: DIR });
+  }
+
+  test.each(["stays", "is replaced halfway"])("sends at most 1.5x if the source %s", (fate) =>
+    simulateMesh(
+      async (sim) => {
+        const [source, other] = await sim.openAll(["source", "other"]);
+        fill(source, KEY_COUNT, VALUE_BYTES);
+        await source.flush();
+        const stopBlocking = sim.partition(["other"]);
+        const sentBytes = countBytes(sim, "new");
+        const newcomer = await startJoin(sim, ["source", "new"]);
+        if (fate !== "stays") {
+          await sim.until(() => sentBytes() > PAYLOAD_BYTES / 2);
+          sim.kill("source");
+          stopBlocking();
+          void newcomer.join([sim.address("other")]).catch(() => {});
+        }
+        expect(await durationMs(sim, newcomer.joined())).toBeLessThan(120_000);
+        expect([...newcomer.entries()]).toEqual([...other.entries()]);
+        expect(sentBytes()).toBeLessThan(1.5 * PAYLOAD_BYTES);
+      },
+      { seed, latencyMs: 25 },
+    ),
+  );
+
+  test("stores and journals the latest state if keys change during the transfer", () =>
+    simulateMesh(
+      async (sim) => {
+        const source = await sim.open("source");
+        fill(source, KEY_COUNT, VALUE_BYTES);
+        const random = seededRandom(seed);
+        let hasJoined = false;
+        repeat(sim, 500, () => {
+          const key = String(Math.floor(KEY_COUNT * random()));
+          if (hasJoined) return;
+          if (random() < 0.5) source.delete(key);
+          else source.set(key, random());
+        });
+        const newcomer = await startJoin(sim, ["source"]);
+        expect(await durationMs(sim, newcomer.joined())).toBeLessThan(120_000);
+        hasJoined = true;
+        await sim.sleep(30_000);
+        await Promise.all([newcomer.close(), source.close()]);
+        const restarted = await sim.open("new", { dir: DIR });
+        expect([...restarted.entries()]).toEqual([...source.entries()]);
+      },
+      { seed, latencyMs: 25 },
     ));
 });
 

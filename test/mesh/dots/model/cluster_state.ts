@@ -80,6 +80,17 @@ export class ClusterState {
     }
   }
 
+  /** Checks each pull that one earlier state begins to answer and another one finishes. */
+  checkResumedPulls(): void {
+    const latest = this.#past.at(-1)!;
+    const states = this.#past.filter(({ history }) => history.isCommitted);
+    for (const requester of states)
+      for (const first of states)
+        for (const second of states)
+          if (requester === latest || first === latest || second === latest)
+            requester.checkResumedPull(first.replyTo(requester), second.replyTo(requester));
+  }
+
   /** Checks that the replicas converge to the specified values when they pull along a ring. */
   checkFullSync(): void {
     const seen = new Set(this.#replicas.flatMap(({ history }) => [...history.seen]));

@@ -64,6 +64,20 @@ export const MUTANTS: readonly Mutant[] = [
       replace: "false",
     },
   ]),
+  ...inFile("mesh/dots/partial_delta.ts", [
+    {
+      name: "loss-omitted-entry-missing",
+      description: "A resumed reply is merged although an omitted entry was never received.",
+      find: "this.#retain(writer, (entry) => entry.seq < seq);",
+      replace: "continue;",
+    },
+    {
+      name: "resurrection-kept-entry",
+      description: "A resumed reply does not say which of the kept entries were removed.",
+      find: "yield* findGaps([requires + 1, seq], entries);",
+      replace: "",
+    },
+  ]),
   ...inFile("mesh/dots/contribution.ts", [
     {
       name: "double-count-baseline-ignored",

@@ -51,6 +51,7 @@ export class ProcessState {
   readonly tombstoneCount: number;
   readonly #shared: Shared;
   #transitions: Map<Message | string, ProcessState> | undefined;
+  #resumed: Map<Message, Set<Message>> | undefined;
   #replies: Map<number, Message> | undefined;
 
   /** Returns the state of a process that starts without a journal. */
@@ -140,6 +141,24 @@ export class ProcessState {
     return getOrCreate(this.#replies, digest, () =>
       this.#message(this.rebuild().deltaSince(context)),
     );
+  }
+
+  /**
+   * Interrupts the reply `first` after each of its entries, and resumes with the source of `second`.
+   * The outcome must be the same as that of receiving `second` alone.
+   */
+  checkResumedPull(first: Message, second: Message): void {
+    const checked = getOrCreate((this.#resumed ??= new Map()), first, () => new Set<Message>());
+    if (checked.size === checked.add(second).size) return;
+    const { implementation } = this.#shared;
+    const count = first.delta.reduce((sum, { entries }) => sum + entries.length, 0);
+    for (let receivedCount = 1; receivedCount <= count; receivedCount++) {
+      const replica = this.rebuild();
+      replica.merge(implementation.resume(this.context, first.delta, receivedCount, second.delta));
+      const { dots, digest } = this.receive(second);
+      assert.equal(replica.dots(), dots, "a resumed pull stored different entries");
+      assert.equal(replica.context.digest, digest, "a resumed pull gave a different context");
+    }
   }
 
   #summary(): string {

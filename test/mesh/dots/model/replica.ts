@@ -16,6 +16,8 @@ import {
 } from "../../../../mesh/dots/contribution.ts";
 import { type Delta, DeltaDecoder, encodeDelta } from "../../../../mesh/dots/delta.ts";
 import { DotStore } from "../../../../mesh/dots/dot_store.ts";
+import { omitKept, PartialDelta } from "../../../../mesh/dots/partial_delta.ts";
+import { type VersionVector, versionOf } from "../../../../lib/version_vector.ts";
 import type { Operation } from "./specification.ts";
 
 const COUNTER_PREFIX = "counter/";
@@ -29,6 +31,26 @@ export class Replica extends DotStore {
     const decoder = new DeltaDecoder();
     for (const { bytes } of encodeDelta(delta)) assert(decoder.add(bytes), "page is malformed");
     return decoder.delta;
+  }
+
+  /** Keeps `receivedCount` entries of the reply `first`, and pulls the rest of `second`. */
+  static resume(context: VersionVector, first: Delta, receivedCount: number, second: Delta): Delta {
+    const received = new Set(first.flatMap(({ entries }) => entries).slice(0, receivedCount));
+    const partial = new PartialDelta();
+    partial.add(
+      first.map((section) => ({
+        ...section,
+        entries: section.entries.filter((entry) => received.has(entry)),
+      })),
+    );
+    // The first attempt may reveal that an omitted entry is missing.
+    for (let attempt = 0; attempt < 2; attempt++) {
+      const request = Replica.roundTrip(partial.request(context));
+      const reply = partial.complete(Replica.roundTrip(omitKept(second, request)), context);
+      if (reply.every(({ writer, requires }) => requires <= versionOf(context, writer)))
+        return reply;
+    }
+    return assert.fail("a resumed pull did not complete");
   }
 
   apply({ kind, key, id, amount }: Operation): void {

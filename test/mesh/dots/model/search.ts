@@ -27,6 +27,7 @@ export function search(implementation: typeof Replica, scope: Scope, depth: numb
         const next = state.after(step);
         if (next === state || !addIfNew(visited, next.key)) continue;
         next.checkContexts();
+        next.checkResumedPulls();
         if (addIfNew(synced, next.replicasKey)) next.checkFullSync();
         if (path.length + 1 < depth) queue.push({ state: next, path: [...path, step] });
       } catch (error) {
