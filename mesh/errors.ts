@@ -27,6 +27,17 @@ export class JoinError extends Error {
   readonly code = "ERR_JOIN_FAILED";
 }
 
+/** Thrown by `Mesh.flush()` on a node that has neither a directory nor a peer that is staying. */
+export class NoPeerError extends Error {
+  override readonly name = "NoPeerError";
+  /** Stable identifier of this error. */
+  readonly code = "ERR_NO_PEER";
+
+  constructor() {
+    super("cannot flush: no peer is staying to keep a copy; set `dir` or start another node");
+  }
+}
+
 /**
  * Emitted with the `nameConflict` event when a node leaves the mesh because another node has the
  * same ID.

@@ -24,6 +24,7 @@ import type { MeshSet } from "./collections/mesh_set.ts";
 import { CollectionRegistry } from "./collections/registry.ts";
 import { joinOutcome } from "./discovery/seed.ts";
 import { MeshClosedError, NameConflictError } from "./errors.ts";
+import type { DrainResult } from "./handoff.ts";
 import { Emitter, Listeners } from "./listeners.ts";
 import { MeshCore, type MeshResources } from "./mesh_core.ts";
 import {
@@ -203,10 +204,11 @@ export class Mesh implements AsyncDisposable {
   get peers(): readonly MeshPeer[] {
     return this.#core.membership.members
       .filter(({ id }) => id !== this.id)
-      .map(({ id, address, status }) => ({
+      .map(({ id, address, status, isLeaving = false }) => ({
         id,
         address,
         status,
+        isLeaving,
         clockSkewMs: this.#core.clock.skewMsOf(id) ?? 0,
       }));
   }
@@ -237,6 +239,7 @@ export class Mesh implements AsyncDisposable {
       address: membership.self.address,
       keyCount: this.#map.size,
       alive: membership.size - 1,
+      isLeaving: membership.self.isLeaving ?? false,
       seeds: this.#core.seeds.statuses,
       sendErrors: this.#core.diagnostics.sendErrors,
       ignoredMembers: this.#core.diagnostics.ignoredMemberCount,
@@ -424,11 +427,13 @@ export class Mesh implements AsyncDisposable {
 
   /**
    * Resolves once everything that this node has written or received so far would survive its crash.
-   * With `dir`, the data is on this node's disk. Without `dir`, at least one peer has the data, on
-   * disk if that peer has `dir`. The promise stays pending until such a peer is reachable.
+   * With `dir`, the data is on this node's disk. Without `dir`, at least one peer that is not leaving
+   * has the data, on disk if that peer has `dir`. While the only candidates are failed peers or
+   * silent seeds, the promise stays pending and the node issues a warning.
    *
    * Time complexity: O(m + g) for m members and g generations that have written, plus the wait.
    *
+   * @throws NoPeerError if the node has no `dir`, and has had no candidate for 5 seconds.
    * @throws MeshClosedError if the mesh is closed first.
    * @throws Error with a system code such as `ENOSPC` if the journal cannot be written.
    */
@@ -436,32 +441,28 @@ export class Mesh implements AsyncDisposable {
     const { replicator } = this.#core;
     return this.#pending.run("flush", options, (resolve, reject) => {
       this.#checkOpen("flush");
-      if (replicator.journal === undefined) return replicator.confirm(resolve);
+      if (replicator.journal === undefined) return this.#core.handoff.flush(resolve, reject);
       replicator.commit();
       return void replicator.journal.flush().then(resolve, reject);
     });
   }
 
   /**
-   * Resolves once a peer has everything that this node has written or received so far, or once no
-   * live peer remains. Call it before shutting down a node that may hold the only copy. A node that
-   * has just started first waits up to `seedTimeoutMs` for its seeds.
+   * Prepares this node for {@linkcode Mesh.close}. Resolves once a peer that is staying has
+   * everything that this node has written or received so far, or once no such peer is live. The
+   * result says which. A node that has just started first waits up to `seedTimeoutMs` for its seeds.
+   *
+   * From this call on, even if it is aborted, the node is leaving: it still replicates, but no peer's
+   * `flush()` or `drain()` relies on it.
    *
    * Time complexity: O(m + g) for m members and g generations that have written, plus the wait.
    *
    * @throws MeshClosedError if the mesh is closed first.
    */
-  drain(options: WaitOptions = {}): Promise<void> {
-    return this.#pending.run("drain", options, (resolve) => {
+  drain(options: WaitOptions = {}): Promise<DrainResult> {
+    return this.#pending.run<DrainResult>("drain", options, (resolve) => {
       this.#checkOpen("drain");
-      if (this.#core.isAlone) return resolve();
-      const resolveIfAlone = (): void => {
-        if (this.#core.isAlone) resolve();
-      };
-      const cancels = [this.#core.replicator.confirm(resolve), this.#watchPeers(resolveIfAlone)];
-      return () => {
-        for (const cancel of cancels) cancel();
-      };
+      return this.#core.handoff.drain(resolve);
     });
   }
 

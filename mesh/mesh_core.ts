@@ -14,6 +14,7 @@ import type { Journal } from "../lib/storage/journal_contract.ts";
 import { AddressVerifier } from "./discovery/address_verifier.ts";
 import { Diagnostics } from "./discovery/diagnostics.ts";
 import { SEED_TIMEOUT_MS_DEFAULT, Seeds } from "./discovery/seeds.ts";
+import { Handoff } from "./handoff.ts";
 import { isLive, type Member } from "./membership/member.ts";
 import { type MemberEventKind, Membership } from "./membership/membership.ts";
 import { MeshClock } from "./mesh_clock.ts";
@@ -77,6 +78,7 @@ export class MeshCore {
   readonly observers: Observers;
   readonly replica: MeshReplica;
   readonly replicator: Replicator;
+  readonly handoff: Handoff;
   readonly seeds: Seeds;
   readonly diagnostics: Diagnostics;
   readonly store: MeshStore;
@@ -141,6 +143,12 @@ export class MeshCore {
       onJoined: () => effects.onJoined(),
       onDiskError: (error) => effects.onDiskError(error),
     });
+    this.handoff = new Handoff({
+      after: this.#timers.after,
+      membership: this.membership,
+      replicator: this.replicator,
+      onFlushStalled: () => this.diagnostics.onFlushStalled(),
+    });
     try {
       this.replicator.journal?.replay(this.replica, dir);
     } catch (error) {
@@ -158,11 +166,6 @@ export class MeshCore {
 
   get isClosed(): boolean {
     return this.#isClosed;
-  }
-
-  /** Whether there is no live peer, and the node is not waiting for a seed to respond. */
-  get isAlone(): boolean {
-    return this.membership.size === 1 && this.replicator.initialSync.phase !== "discovering";
   }
 
   get metrics(): MeshMetrics {
@@ -219,6 +222,7 @@ export class MeshCore {
         address: () => this.#transport.address ?? "",
         dataTag: () => this.replicator.initialSync.dataTag,
         overflowed: (member) => this.diagnostics.onMemberListFull(member, this.membership.size),
+        leaving: () => this.handoff.update(),
         superseded: (newer) => this.#onSuperseded(newer),
         reaped: ({ id }) => {
           this.#transport.removePeer?.(id as RobotId);
@@ -254,6 +258,7 @@ export class MeshCore {
         onChange: () => {
           if (this.#isClosed) return;
           this.replicator.initialSync.update();
+          this.handoff.update();
           this.#effects.onSeedsChange();
         },
       },
@@ -320,6 +325,7 @@ export class MeshCore {
     this.#addressVerifier.onMemberChange(member);
     this.diagnostics.onMemberChange(kind, member);
     this.replicator.onMemberChange(id, kind === "joined");
+    this.handoff.update();
     this.observers.memberChanged(kind, member);
     this.store.publish(id);
     this.#effects.onMemberChange(kind, id);

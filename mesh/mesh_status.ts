@@ -20,6 +20,8 @@ export interface MeshPeer {
   readonly address: string;
   /** The peer's status, as determined by the failure detector. */
   readonly status: MemberStatus;
+  /** Whether the peer has called `drain()`, so that it no longer counts as a copy of the data. */
+  readonly isLeaving: boolean;
   /**
    * The peer's clock skew in milliseconds. Positive if its wall clock is ahead of the mesh's shared
    * clock.
@@ -37,6 +39,8 @@ export interface MeshStatus {
   readonly keyCount: number;
   /** Number of other members whose status is `alive` or `suspect`. */
   readonly alive: number;
+  /** Whether `drain()` has been called on this node. */
+  readonly isLeaving: boolean;
   /** State and last error of each seed. */
   readonly seeds: readonly SeedStatus[];
   /** Failures to send, for example because the machine has no route to a peer. */

@@ -28,6 +28,7 @@ export type {
 export type { MeshSet } from "./collections/mesh_set.ts";
 export type { Backlog } from "./replication/backpressure.ts";
 export type { StorageStatus } from "./replication/mesh_replica.ts";
+export type { DrainResult } from "./handoff.ts";
 export type { WaitOptions } from "./pending_operations.ts";
 export type { ClusterSecret, Keyring, MeshTransport, RetryOptions } from "./mesh_transport.ts";
 export type { MemberEventKind } from "./membership/membership.ts";
@@ -46,7 +47,13 @@ export type { InputOf, Json, JsonInput, Value, MeshInput } from "./values.ts";
 export type { Platform } from "../lib/platform/platform.ts";
 export type { MeshLogger, SendErrors } from "./discovery/diagnostics.ts";
 export type { SeedError, SeedStatus } from "./discovery/seed_status.ts";
-export { JoinError, MergeRuleConflictError, MeshClosedError, NameConflictError } from "./errors.ts";
+export {
+  JoinError,
+  MergeRuleConflictError,
+  MeshClosedError,
+  NameConflictError,
+  NoPeerError,
+} from "./errors.ts";
 export { InvalidTypeError, InvalidValueError } from "../lib/errors.ts";
 export {
   StorageCorruptError,

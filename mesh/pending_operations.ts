@@ -21,26 +21,26 @@ export interface WaitOptions {
 }
 
 /** Starts an operation. It may return a function that is called once the promise has settled. */
-type Start = (resolve: () => void, reject: (reason: unknown) => void) => Cancel | void;
+type Start<T> = (resolve: (result: T) => void, reject: (reason: unknown) => void) => Cancel | void;
 
 export class PendingOperations {
   readonly #onClose = new Set<() => void>();
 
   /** Runs an operation. `name` appears in the error if the mesh closes first. */
-  async run(name: string, options: WaitOptions, start: Start): Promise<void> {
+  async run<T = void>(name: string, options: WaitOptions, start: Start<T>): Promise<T> {
     checkOptionTypes(options, { signal: "any" });
     const { signal } = options;
     if (signal !== undefined && !(signal instanceof AbortSignal))
       throw new InvalidTypeError(`signal must be an AbortSignal, got ${describeType(signal)}`);
     signal?.throwIfAborted();
-    const { promise, resolve, reject } = Promise.withResolvers<void>();
+    const { promise, resolve, reject } = Promise.withResolvers<T>();
     const onAbort = (): void => reject(signal!.reason);
     const onClose = (): void => reject(new MeshClosedError(name));
     const cleanUp = start(resolve, reject);
     signal?.addEventListener("abort", onAbort);
     this.#onClose.add(onClose);
     try {
-      await promise;
+      return await promise;
     } finally {
       signal?.removeEventListener("abort", onAbort);
       this.#onClose.delete(onClose);

@@ -176,10 +176,11 @@ export class ScoresServer {
     service.close();
     // Continue the shutdown if no peer responds in time or a name conflict closes the mesh.
     const signal = AbortSignal.timeout(DRAIN_TIMEOUT_MS);
-    await mesh.drain({ signal }).catch(() => {
-      if (signal.aborted)
-        this.#options.warn?.("stopping before a peer has confirmed the latest writes");
-    });
+    const result = await mesh.drain({ signal }).catch(() => undefined);
+    const { dir, warn } = this.#options;
+    if (signal.aborted) warn?.("stopping before a peer has confirmed the latest writes");
+    else if (result?.isHandedOff === false && dir === undefined)
+      warn?.("no peer took the scores, and without --dir this node keeps none");
     await this.#started;
     // A name conflict restarted the node while it was shutting down, so close the new mesh too.
     if (mesh !== this.mesh) return this.close();

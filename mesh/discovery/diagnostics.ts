@@ -126,6 +126,14 @@ export class Diagnostics {
     this.#log("warn", "clock_jumped", { jumpMs }, message);
   }
 
+  /** Reports a `flush()` that is waiting for an unreachable peer. Many calls may wait at once. */
+  onFlushStalled(): void {
+    if (!this.#isDue("flush_stalled")) return;
+    const message = "flush() is waiting: this node has no `dir`, and no peer is reachable";
+    this.#log("warn", "flush_stalled", {}, message);
+    this.#warnOnce(message);
+  }
+
   /** Reports a background error. `isHandled` is true if a listener also receives it. */
   onError(event: string, error: Error, isHandled: boolean): void {
     // pino serializes errors under the key `err`.

@@ -3,7 +3,8 @@
  * Weakly-consistent Infection-style Process Group Membership Protocol").
  *
  * ```text
- * member   id, generation, incarnation, status, address, data tag, [accuser, if it is suspected]
+ * member   id, generation, incarnation, state, address, data tag, [accuser, if it is suspected]
+ * state    index of the status, plus 4 if the member is leaving
  * ```
  *
  * @module
@@ -47,6 +48,8 @@ export interface Member {
   readonly incarnation: number;
   /** The member's status, as determined by the failure detector. */
   readonly status: MemberStatus;
+  /** Whether the member has begun to drain, so that its copy of the data is about to disappear. */
+  readonly isLeaving?: boolean;
   /** Transport address, or an empty string if the transport routes by node ID. */
   readonly address: string;
   /**
@@ -59,6 +62,8 @@ export interface Member {
   /** ID of the member that suspects this one of having failed. */
   readonly accuser?: string;
 }
+
+const LEAVING_FLAG = 4;
 
 /** Longer than any address of the UDP and HTTP transports. */
 const ADDRESS_LENGTH_MAX = 512;
@@ -76,13 +81,19 @@ export function isLive({ status }: Member): boolean {
   return status === "alive" || status === "suspect";
 }
 
+/** Returns whether the member is live and not leaving, so that it can keep a copy of the data. */
+export function isStaying(member: Member): boolean {
+  return isLive(member) && !member.isLeaving;
+}
+
 function rankOf({ status }: Member): number {
   return MEMBER_STATUSES.indexOf(status);
 }
 
 export function writeMember(writer: ByteWriter, member: Member): void {
   const { id, generation, incarnation, address, accuser = "" } = member;
-  writer.text(id).number(generation).number(incarnation).number(rankOf(member)).text(address);
+  const state = rankOf(member) + (member.isLeaving ? LEAVING_FLAG : 0);
+  writer.text(id).number(generation).number(incarnation).number(state).text(address);
   writer.number(member.dataTag ?? NO_DATA);
   if (member.status === "suspect") writer.text(accuser);
 }
@@ -95,13 +106,23 @@ export function readMember(reader: ByteReader): Member {
   const id = reader.text();
   const generation = reader.number();
   const incarnation = reader.number();
-  const status = MEMBER_STATUSES[reader.number()];
+  const state = reader.number();
+  const isLeaving = state >= LEAVING_FLAG;
+  const status = MEMBER_STATUSES[isLeaving ? state - LEAVING_FLAG : state];
   const address = reader.text();
   const dataTag = reader.number();
   const accuser = status === "suspect" ? reader.text() : "";
   const hasValidIds = isRobotId(id) && (accuser === "" || isRobotId(accuser));
   if (!hasValidIds || status === undefined || address.length > ADDRESS_LENGTH_MAX) reader.fail();
-  const member = { id, generation, incarnation, status: status ?? "dead", address, dataTag };
+  const member = {
+    id,
+    generation,
+    incarnation,
+    status: status ?? "dead",
+    address,
+    dataTag,
+    ...(isLeaving && { isLeaving }),
+  };
   return status === "suspect" ? { ...member, accuser } : member;
 }
 

@@ -16,6 +16,7 @@ import {
   compareMembers,
   eventOf,
   isLive,
+  isStaying,
   JOINED_WITH_DATA,
   type Member,
   type MemberEventKind,
@@ -82,6 +83,8 @@ export interface MembershipEffects {
   changed(kind: MemberEventKind, member: Member): void;
   /** Called when a live member has announced a new address. */
   moved(member: Member): void;
+  /** Called when a live member begins to drain. */
+  leaving(member: Member): void;
   /** Returns the local node's current address. */
   address(): string;
   /** Returns the local node's current {@linkcode Member.dataTag}. */
@@ -114,10 +117,12 @@ const INDIRECT_PROBE_COUNT = 3;
 const SYNC_INTERVAL_MS = 30_000;
 /** Mesh size above which full member lists are exchanged less often. */
 const SYNC_SCALING_THRESHOLD = 32;
-/** Number of members that a node notifies directly when it leaves or changes its generation. */
+/** Number of members that receive the member list when a node leaves or changes its generation. */
 const ANNOUNCE_FANOUT = 6;
 /** Number of members notified directly of a new suspicion. Limits the burst in a large mesh. */
 const SUSPICION_FANOUT = 64;
+/** Number of members notified directly that a node is draining. The others hear it by gossip. */
+const LEAVING_FANOUT = 64;
 
 /** The member list and failure detector of one node. */
 export class Membership {
@@ -257,11 +262,27 @@ export class Membership {
     this.#announce({ ...this.self, generation, incarnation: 0 });
   }
 
+  /** Announces that this node is draining and will close soon. It remains a live member. */
+  startLeaving(): void {
+    if (this.self.isLeaving) return;
+    this.#table.self = { ...this.self, incarnation: this.#nextIncarnation, isLeaving: true };
+    this.#disseminator.broadcast(this.self);
+    for (const { id } of this.sample(LEAVING_FANOUT, isStaying)) this.announceTo(id);
+  }
+
+  /** Sends this node's own record to a member, and retransmits it if necessary. */
+  announceTo(id: string): void {
+    this.#sendRecord(id, this.self, false);
+  }
+
   /**
-   * Notifies a few members that this node is leaving, then stops. Those members inform the rest.
+   * Notifies the members that this node has left, then stops. Gossip alone would not do, because
+   * the members that are told first may be closing too. A few of them also receive the member list,
+   * since they may know no other member.
    */
   leave(): void {
     this.#table.self = { ...this.self, status: "left" };
+    for (const { id } of this.#table.livePeers) this.announceTo(id);
     for (const { id } of this.sample(ANNOUNCE_FANOUT)) this.#send(id, SYNC_REPLY, 0);
     this.stop();
   }
@@ -296,8 +317,11 @@ export class Membership {
   #followAddress(): void {
     const address = this.#effects.address();
     if (address === this.self.address) return;
-    const incarnation = Math.min(this.self.incarnation + 1, Number.MAX_SAFE_INTEGER);
-    this.#announce({ ...this.self, address, incarnation });
+    this.#announce({ ...this.self, address, incarnation: this.#nextIncarnation });
+  }
+
+  get #nextIncarnation(): number {
+    return Math.min(this.self.incarnation + 1, Number.MAX_SAFE_INTEGER);
   }
 
   #dispatch(kind: number, from: string, seq: number, target: string): void {
@@ -373,6 +397,7 @@ export class Membership {
     if (kind === "joined" && this.size === 2) this.#repeatFirstSync(id);
     if (kind !== undefined) this.#effects.changed(kind, update);
     else if (isLive(update) && update.address !== current?.address) this.#effects.moved(update);
+    if (update.isLeaving && !current?.isLeaving) this.#effects.leaving(update);
   }
 
   /**
@@ -457,7 +482,7 @@ export class Membership {
    * Sends one member record. No other updates are piggybacked, because the recipient might correct
    * those in turn, and the exchange of corrections might never end.
    */
-  #sendRecord(to: string, member: Member): void {
+  #sendRecord(to: string, member: Member, unreliable = true): void {
     const head = {
       kind: RUMORS,
       sender: this.#sender,
@@ -465,7 +490,7 @@ export class Membership {
       target: "",
       payload: new Uint8Array(),
     };
-    this.#effects.send(to, encodeMembership(head, [encodeMember(member)]), true);
+    this.#effects.send(to, encodeMembership(head, [encodeMember(member)]), unreliable);
   }
 
   /**
@@ -497,7 +522,9 @@ export class Membership {
 
   #declareDead(id: string): void {
     const member = this.#table.get(id);
-    if (member?.status === "suspect") this.#merge({ ...member, status: "dead" });
+    if (member?.status !== "suspect") return;
+    // A leaving member is expected to stop responding, even if its last message is lost.
+    this.#merge({ ...member, status: member.isLeaving ? "left" : "dead" });
   }
 
   #syncWithAny(): void {

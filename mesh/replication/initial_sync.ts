@@ -94,6 +94,11 @@ export class InitialSync {
     if (digest !== 0) this.#dataTag = JOINED_WITH_DATA + digest;
   }
 
+  /** Whether this node has seeds and has not joined through them yet. */
+  get awaitsMesh(): boolean {
+    return !this.#hasJoined && this.#options.seeds.statuses.length > 0;
+  }
+
   /**
    * Schedules one {@linkcode update} for all changes in the current membership message. An update
    * scans the member list, so one per changed member would take quadratic time.

@@ -5,7 +5,7 @@
  */
 import { samplePeers } from "../../lib/peer_sampling.ts";
 import type { Random } from "../../lib/random.ts";
-import { isLive } from "../membership/member.ts";
+import { isLive, isStaying } from "../membership/member.ts";
 import type { Membership } from "../membership/membership.ts";
 
 export class Partners {
@@ -24,14 +24,20 @@ export class Partners {
     return this.#liveIds.filter((id) => id !== this.#membership.self.id);
   }
 
+  /** IDs of the other live members that are not leaving, starting after this node in ID order. */
+  get stayingPeers(): string[] {
+    const self = this.#membership.self.id;
+    const ids = this.#liveIds.filter((id) => isStaying(this.#membership.memberOf(id)!));
+    return [...ids.filter((id) => id > self), ...ids.filter((id) => id < self)];
+  }
+
   /** Invalidates the cached member list after a membership change. */
   invalidate(): void {
     this.#sortedIds = undefined;
   }
 
-  /** Returns up to `count` random live peers. */
-  sample(count: number, random: Random): string[] {
-    const peers = this.livePeers;
+  /** Returns up to `count` random `peers`. */
+  sample(count: number, random: Random, peers = this.livePeers): string[] {
     return samplePeers(peers.length, Math.min(count, peers.length), random).map((at) => peers[at]!);
   }
 

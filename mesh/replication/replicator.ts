@@ -138,6 +138,11 @@ export class Replicator {
     return { peerBytes: this.#broadcaster.backlogBytes, diskBytes: this.#diskBytes };
   }
 
+  /** Whether this node has committed and received no changes. */
+  get isEmpty(): boolean {
+    return this.#replica.heads.size === 0;
+  }
+
   receive(frame: Uint8Array): void {
     this.#channel.receive(frame);
   }
@@ -159,12 +164,11 @@ export class Replicator {
     this.#broadcaster.broadcast(this.#options.membership.self.id, pages);
   }
 
-  /** Calls `onConfirmed` once a peer has stored everything that this node has seen so far. */
+  /** Calls `onConfirmed` once a peer that is staying has stored all that this node has seen. */
   confirm(onConfirmed: () => void): Cancel {
     this.commit();
-    const { heads } = this.#replica;
-    if (heads.size === 0) return this.#options.environment.after(0, onConfirmed);
-    return this.#confirmations.request(heads, onConfirmed);
+    if (this.isEmpty) return this.#options.environment.after(0, onConfirmed);
+    return this.#confirmations.request(this.#replica.heads, onConfirmed);
   }
 
   /**
@@ -236,11 +240,13 @@ export class Replicator {
   }
 
   #createConfirmations(): Confirmations {
-    const { environment, membership } = this.#options;
+    const { environment } = this.#options;
     return new Confirmations(environment, (requestId, target, isRetry) => {
+      // The first peers in this order are those that receive this node's commits directly.
+      const { stayingPeers } = this.#partners;
       const peers = isRetry
-        ? this.#partners.sample(CONFIRM_FANOUT, environment.random)
-        : this.#partners.childrenFor(membership.self.id).slice(0, CONFIRM_FANOUT);
+        ? this.#partners.sample(CONFIRM_FANOUT, environment.random, stayingPeers)
+        : stayingPeers.slice(0, CONFIRM_FANOUT);
       this.#sendContext(peers, { kind: "confirm", requestId }, target);
     });
   }
@@ -384,7 +390,13 @@ export class Replicator {
   }
 
   #onConfirm(from: string, requestId: number): void {
-    const reply = (): void => this.#channel.send([from], { kind: "confirmReply", requestId });
+    const { membership } = this.#options;
+    const reply = (): void => {
+      // This node's copy is about to disappear, so tell the requester to rely on another peer. If
+      // the node begins to leave only after this reply, its own drain covers the requester's data.
+      if (membership.self.isLeaving) membership.announceTo(from);
+      else this.#channel.send([from], { kind: "confirmReply", requestId });
+    };
     if (this.journal === undefined) return reply();
     if (this.#confirmingCount === CONFIRMING_MAX) return;
     this.#confirmingCount += 1;

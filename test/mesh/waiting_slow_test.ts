@@ -97,7 +97,7 @@ test("flush() without dir waits for a peer, and for that peer's disk", () =>
     const a = await sim.open("a");
     writeEverywhere(a, 1);
     const flushed = a.flush();
-    expect(await isPendingAfter(sim, 30_000, flushed)).toBe(true);
+    expect(await isPendingAfter(sim, 4000, flushed)).toBe(true);
     await sim.open("b", { seeds: ["a"], dir: DIR });
     await flushed;
     for (const id of ["a", "b"]) sim.powerCut(id);
