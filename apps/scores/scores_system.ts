@@ -15,12 +15,14 @@ import { simulateDeployment } from "../../lab/simulator/deployment/simulate_depl
 import type {
   LifecycleEvent,
   NodeGeneration,
+  ProcedureHooks,
   RunningNode,
   DeploymentWorkload,
   WorkloadContext,
 } from "../../lab/simulator/deployment/workload.ts";
 import { stringifyJson } from "../../lib/json.ts";
 import { type Random, randomBelow } from "../../lib/random.ts";
+import type { VersionVector } from "../../lib/version_vector.ts";
 import type { MeshSet } from "../../mesh/collections/mesh_set.ts";
 import { Mesh } from "../../mesh/mesh.ts";
 import { SCORE_RULES, type ScoreRule } from "./core/shared_scores.ts";
@@ -66,6 +68,16 @@ interface ScoresApp {
 type ScoresNode = RunningNode<ScoresApp>;
 
 class ScoresWorkload implements DeploymentWorkload<ScoresApp> {
+  readonly procedureHooks: ProcedureHooks<ScoresApp> = {
+    meshOf: ({ mesh }) => mesh,
+    isReady: ({ client }) => client.isHealthy(),
+    write: async (node, random) => {
+      await this.#write(node, random);
+      return operationsOf(node.app);
+    },
+    writesOf: operationsOf,
+    checkReads: (node) => this.#checkNode(node),
+  };
   readonly #context: WorkloadContext<ScoresApp>;
   readonly #rule: ScoreRule;
   readonly #model: ScoreModel;
@@ -110,23 +122,9 @@ class ScoresWorkload implements DeploymentWorkload<ScoresApp> {
   }
 
   async operate(node: ScoresNode, random: Random): Promise<void> {
-    const { markers, executed, location } = node.app;
-    const { players } = await this.#checkNode(node);
-    const player = `p${randomBelow(random, PLAYER_COUNT)}`;
-    const id = String(++this.#operationCount);
-    const operation = { id, player, node: node.options.id, seen: new Set(markers.values()) };
-    markers.add(id);
-    executed.add(id);
-    const { status } = await this.#execute(
-      node,
-      operation,
-      players.find((each) => each.id === player),
-      random,
-    );
-    if (status === 503) return;
-    if (status !== 200) throw new Error(`operation ${id} failed with status ${status}`);
-    this.#acknowledgments.add([id, ...operation.seen], [location]);
-    if (node.options.dir === undefined) await this.#flushToPeer(node, operation);
+    const operation = await this.#write(node, random);
+    if (operation !== undefined && node.options.dir === undefined)
+      await this.#flushToPeer(node, operation);
   }
 
   onEvent(event: LifecycleEvent): void {
@@ -146,6 +144,27 @@ class ScoresWorkload implements DeploymentWorkload<ScoresApp> {
     count("conflicts listed", (await client.conflicts()).length);
     const lost = this.#acknowledgments.findLost(new Set(markers.values()), this.#context);
     if (lost !== undefined) fail("no_score_lost", `acknowledged operation ${lost} was lost`);
+  }
+
+  /** Performs a random operation, and returns it if the node has acknowledged it. */
+  async #write(node: ScoresNode, random: Random): Promise<ScoreOperation | undefined> {
+    const { markers, executed, location } = node.app;
+    const { players } = await this.#checkNode(node);
+    const player = `p${randomBelow(random, PLAYER_COUNT)}`;
+    const id = String(++this.#operationCount);
+    const operation = { id, player, node: node.options.id, seen: new Set(markers.values()) };
+    markers.add(id);
+    executed.add(id);
+    const { status } = await this.#execute(
+      node,
+      operation,
+      players.find((each) => each.id === player),
+      random,
+    );
+    if (status === 503) return undefined;
+    if (status !== 200) throw new Error(`operation ${id} failed with status ${status}`);
+    this.#acknowledgments.add([id, ...operation.seen], [location]);
+    return operation;
   }
 
   /** Sends a random request and records it in the model without waiting for the response. */
@@ -208,6 +227,11 @@ class ScoresWorkload implements DeploymentWorkload<ScoresApp> {
       if (message !== undefined) this.#context.fail(checker, message, index);
     return leaderboard;
   }
+}
+
+/** Returns the operations that a node has seen. Each counts as a writer with one write. */
+function operationsOf({ markers }: ScoresApp): VersionVector {
+  return new Map(Array.from(markers.values(), (id) => [id, 1]));
 }
 
 /** Returns whether all nodes are healthy and report the same state. */

@@ -10,13 +10,26 @@ import type { Cancel, Environment } from "../../../lib/environment.ts";
 const TURN_MS = 0.01;
 
 export class EventLoop {
-  readonly #after: Environment["after"];
+  readonly #clock: Pick<Environment, "nowMs" | "after">;
   /** Callbacks that became due during a pause. */
   readonly #backlog: (() => void)[] = [];
   #state: "running" | "paused" | "stopped" = "running";
+  /** The value at which the monotonic clock stands still while the machine is suspended. */
+  #frozenMs: number | undefined;
+  /** Total time that the monotonic clock has not counted. */
+  #sleptMs = 0;
 
-  constructor(after: Environment["after"]) {
-    this.#after = after;
+  constructor(clock: Pick<Environment, "nowMs" | "after">) {
+    this.#clock = clock;
+  }
+
+  get isSuspended(): boolean {
+    return this.#frozenMs !== undefined;
+  }
+
+  /** Returns the monotonic time, which does not advance while the machine is suspended. */
+  nowMs(): number {
+    return this.#frozenMs ?? this.#clock.nowMs() - this.#sleptMs;
   }
 
   get state(): "running" | "paused" | "stopped" {
@@ -29,9 +42,20 @@ export class EventLoop {
     else if (this.#state === "paused") this.#backlog.push(callback);
   }
 
-  /** Dispatches `callback` after a delay. Canceling has no effect once it has been deferred. */
+  /** Dispatches `callback` after a delay on the monotonic clock. */
   after(delayMs: number, callback: () => void): Cancel {
-    return this.#after(Math.max(0, delayMs) + TURN_MS, () => this.dispatch(callback));
+    const [dueMs, sleptMs] = [this.nowMs() + delayMs, this.#sleptMs];
+    let isCanceled = false;
+    const fire = (): void => {
+      if (isCanceled) return;
+      if (this.#sleptMs === sleptMs) callback();
+      else cancel = this.after(dueMs - this.nowMs(), callback);
+    };
+    let cancel = this.#clock.after(Math.max(0, delayMs) + TURN_MS, () => this.dispatch(fire));
+    return () => {
+      isCanceled = true;
+      cancel();
+    };
   }
 
   /** Resolves after a delay, or never if the loop stops first. */
@@ -43,8 +67,16 @@ export class EventLoop {
     if (this.#state === "running") this.#state = "paused";
   }
 
+  /** Pauses the loop and stops its monotonic clock. */
+  suspend(): void {
+    if (this.#state === "running") this.#frozenMs = this.nowMs();
+    this.pause();
+  }
+
   resume(): void {
     if (this.#state !== "paused") return;
+    if (this.#frozenMs !== undefined) this.#sleptMs = this.#clock.nowMs() - this.#frozenMs;
+    this.#frozenMs = undefined;
     this.#state = "running";
     // One timer per callback lets microtasks run in between, as in Node.js.
     for (const callback of this.#backlog.splice(0)) this.after(0, callback);

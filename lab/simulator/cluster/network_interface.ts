@@ -16,6 +16,8 @@ export class NetworkInterface {
   ip: string | undefined;
   /** Size above which outgoing datagrams are silently dropped. Healing does not reset it. */
   datagramBytesMax = Infinity;
+  /** Whether the link is up. Otherwise all traffic is silently lost. */
+  isUp = true;
   readonly #receivers = new Map<number, Receiver>();
   #nextDynamicPort = DYNAMIC_PORT_MIN;
 

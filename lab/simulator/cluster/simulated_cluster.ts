@@ -75,6 +75,10 @@ export class SimulatedCluster implements Infrastructure {
     return true;
   }
 
+  hasHost(name: string): boolean {
+    return this.#hosts.has(name);
+  }
+
   /** Returns the host called `name`, creating it with a new IP address on first use. */
   host(name: string): SimulatedHost {
     const known = this.#hosts.get(name);

@@ -42,6 +42,7 @@ export class SimulatedNetwork {
   readonly #jitterMs: number;
   readonly #hostsByIp = new Map<string, NetworkInterface>();
   readonly #filters = new Set<(datagram: Datagram) => boolean>();
+  #rewrite: ((datagram: Datagram) => Uint8Array) | undefined;
   #injector: Pick<FaultInjector, "decide"> | undefined;
   #observer: NetworkObserver | undefined;
   #nextId = 1;
@@ -84,6 +85,12 @@ export class SimulatedNetwork {
     return () => void this.#filters.delete(matches);
   }
 
+  /** Replaces the content of every datagram, until the returned function is called. */
+  rewrite(contentOf: (datagram: Datagram) => Uint8Array): Cancel {
+    this.#rewrite = contentOf;
+    return () => (this.#rewrite = undefined);
+  }
+
   /** Drops all traffic between groups of hosts. Unlisted hosts form one more group. */
   partition(...groups: readonly (readonly string[])[]): Cancel {
     const groupOf = new Map(groups.flatMap((group) => group.map((name) => [name, group])));
@@ -96,12 +103,15 @@ export class SimulatedNetwork {
     this.#injector = undefined;
   }
 
-  /** Sends a copy of `bytes`. Datagrams for unknown addresses are dropped. */
-  send(source: SocketAddress, bytes: Uint8Array, ip: string, port: number): void {
+  /** Sends a copy of `content`. Datagrams for unknown addresses are dropped. */
+  send(source: SocketAddress, content: Uint8Array, ip: string, port: number): void {
     const host = this.#hostsByIp.get(ip);
-    if (host === undefined || bytes.length > source.host.datagramBytesMax) return;
+    if (host === undefined || content.length > source.host.datagramBytesMax) return;
+    if (!source.host.isUp || !host.isUp) return;
     const [from, to] = [source.host.name, host.name];
-    const datagram = { id: this.#nextId++, from, to, bytes };
+    const id = this.#nextId++;
+    const bytes = this.#rewrite?.({ id, from, to, bytes: content }) ?? content;
+    const datagram = { id, from, to, bytes };
     for (const matches of this.#filters) if (matches(datagram)) return;
     const outcome = this.#injector?.decide(from, to, this.#environment.nowMs(), bytes) ?? PASS;
     this.#observer?.onSend(datagram, outcome);

@@ -45,14 +45,14 @@ export class SimulatedProcess {
   readonly #sockets = new Set<UdpSocket>();
 
   constructor(infrastructure: Infrastructure, host: HostResources, random: Random) {
-    const { nowMs, after, warnings } = infrastructure;
+    const { nowMs, warnings } = infrastructure;
     // Like the real monotonic clock, start at the wall-clock time and ignore later jumps.
     const originMs = START_WALL_MS + host.clockSkewMs;
     this.host = host;
     this.#infrastructure = infrastructure;
-    this.#loop = new EventLoop(after);
+    this.#loop = new EventLoop(infrastructure);
     this.platform = {
-      nowMs: () => originMs + nowMs(),
+      nowMs: () => originMs + this.#loop.nowMs(),
       wallMs: () => Math.floor(START_WALL_MS + host.clockSkewMs + nowMs()),
       after: (delayMs, action) => this.#startTimer(delayMs, action),
       random,
@@ -82,6 +82,14 @@ export class SimulatedProcess {
   /** Suspends the process, like SIGSTOP. Timers and datagrams queue up until it resumes. */
   pause(): void {
     this.#loop.pause();
+  }
+
+  /**
+   * Suspends the machine, like closing a laptop. The monotonic clock and the timers stop, the wall
+   * clock goes on, and datagrams are lost.
+   */
+  suspend(): void {
+    this.#loop.suspend();
   }
 
   resume(): void {
@@ -122,9 +130,10 @@ export class SimulatedProcess {
     await this.#loop.sleep(0);
     const host = this.host.networkInterface;
     let listener: Receiver | undefined;
-    const port = host.bind(ip, requestedPort, (datagram, fromIp, fromPort) =>
-      this.#loop.dispatch(() => listener?.(datagram, fromIp, fromPort)),
-    );
+    const port = host.bind(ip, requestedPort, (datagram, fromIp, fromPort) => {
+      if (!this.#loop.isSuspended)
+        this.#loop.dispatch(() => listener?.(datagram, fromIp, fromPort));
+    });
     let lastIp = host.ip ?? "127.0.0.1";
     const socket: UdpSocket = {
       get host() {

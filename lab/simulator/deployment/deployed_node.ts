@@ -16,10 +16,13 @@ import type {
   DeploymentWorkload,
 } from "./workload.ts";
 
+/** The options that a node keeps across restarts. */
+export type NodeConfig = Omit<NodeOptions, "platform">;
+
 export interface DeployedNodeOptions<App> {
   readonly index: number;
   readonly host: SimulatedHost;
-  readonly config: Omit<NodeOptions, "platform">;
+  readonly config: NodeConfig;
   readonly application: Pick<DeploymentWorkload<App>, "open" | "close">;
   readonly emit: (change: NodeChange) => void;
   readonly fail: (checker: string, message: string) => void;
@@ -31,12 +34,19 @@ type State<App> =
   | { readonly kind: "open"; readonly node: RunningNode<App> };
 
 export class DeployedNode<App> {
+  readonly index: number;
+  readonly host: SimulatedHost;
   readonly storage: NodeStorage;
+  /** The options for the next start. */
+  config: NodeConfig;
   readonly #options: DeployedNodeOptions<App>;
   #state: State<App> = { kind: "down" };
   #generation = 0;
 
   constructor(options: DeployedNodeOptions<App>) {
+    this.index = options.index;
+    this.host = options.host;
+    this.config = options.config;
     this.#options = options;
     this.storage = new NodeStorage(options.host.disk, options.emit);
   }
@@ -63,7 +73,7 @@ export class DeployedNode<App> {
   start(): void {
     if (this.state === "closing") this.kill();
     if (this.state !== "down") return;
-    const { index, host, config } = this.#options;
+    const { index, host, config } = this;
     const process = host.spawn();
     const options = { ...config, platform: process.platform };
     this.#generation += 1;
@@ -83,7 +93,7 @@ export class DeployedNode<App> {
   }
 
   powerCut(): void {
-    this.#options.host.powerCut();
+    this.host.powerCut();
     this.#exit("power-cut");
   }
 
@@ -99,14 +109,26 @@ export class DeployedNode<App> {
     this.#options.emit({ kind: "paused" });
   }
 
+  suspend(): void {
+    if (this.#process?.isRunning !== true) return;
+    this.#process.suspend();
+    this.#options.emit({ kind: "suspended" });
+  }
+
   resume(): void {
     if (this.#process?.isPaused !== true) return;
     this.#process.resume();
     this.#options.emit({ kind: "resumed" });
   }
 
+  setLink(isUp: boolean): void {
+    if (this.host.networkInterface.isUp === isUp) return;
+    this.host.networkInterface.isUp = isUp;
+    this.#options.emit({ kind: isUp ? "link-up" : "link-down" });
+  }
+
   setClock(skewMs: number): void {
-    this.#options.host.clockSkewMs = skewMs;
+    this.host.clockSkewMs = skewMs;
     this.#options.emit({ kind: "clock-set", skewMs });
   }
 

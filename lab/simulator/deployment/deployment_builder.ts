@@ -3,11 +3,14 @@
  *
  * @module
  */
-import type {
-  Deployment,
-  DeploymentAction,
-  DeploymentStep,
-  NodePlan,
+import {
+  type Deployment,
+  type DeploymentAction,
+  type DeploymentStep,
+  needsEncryption,
+  type NodePlan,
+  PROCEDURE_NAMES,
+  type ProcedureName,
 } from "../world/deployment.ts";
 import type { SwarmRandom } from "../world/swarm_random.ts";
 
@@ -90,12 +93,24 @@ export class DeploymentBuilder {
   }
 
   build(): Deployment {
+    const isEncrypted = this.random.chance(0.2);
     return {
-      isEncrypted: this.random.chance(0.2),
+      isEncrypted,
       usesServiceName: this.random.chance(0.5),
       nodes: this.#nodes,
       steps: this.#sortedSteps(),
+      procedures: this.#drawProcedures(isEncrypted),
     };
+  }
+
+  /** Draws each procedure at most once, in random order. Each occurs in about a tenth of the seeds. */
+  #drawProcedures(isEncrypted: boolean): ProcedureName[] {
+    const { random } = this;
+    const drawn: ProcedureName[] = [];
+    for (const name of PROCEDURE_NAMES)
+      if (needsEncryption(name) ? isEncrypted && random.chance(0.5) : random.chance(0.1))
+        drawn.splice(random.integer(0, drawn.length), 0, name);
+    return drawn;
   }
 
   #sortedSteps(): DeploymentStep[] {

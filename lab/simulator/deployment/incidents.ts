@@ -15,10 +15,13 @@ export const INCIDENTS: readonly Incident[] = [
   outage,
   outage,
   rollingReplacement,
+  scaleIn,
   permanentLoss,
   restoreBackup,
   cloneDirectory,
-  pause,
+  (plan, atMs) => freeze(plan, atMs, "pause"),
+  (plan, atMs) => freeze(plan, atMs, "suspend"),
+  flappingLink,
   clockJump,
   fullDisk,
   bitFlip,
@@ -97,6 +100,18 @@ function rollingReplacement(plan: DeploymentBuilder, atMs: number): void {
   }
 }
 
+/** Shuts down several members at once and for good, sometimes while new nodes start. */
+function scaleIn(plan: DeploymentBuilder, atMs: number): void {
+  const { random, members } = plan;
+  const spreadMs = random.pick([0, 20, 500]);
+  const soonMs = (): number => atMs + random.integer(0, spreadMs);
+  const leaving = random.sample(random.integer(members.length >> 1, members.length - 1), members);
+  for (const node of plan.addNodes(random.pick([0, 1, 2])))
+    plan.add(soonMs(), node, { kind: "start" });
+  for (const node of leaving)
+    plan.add(takeDown(plan, soonMs(), node, "stop"), node, { kind: "retire" });
+}
+
 function permanentLoss(plan: DeploymentBuilder, atMs: number): void {
   if (plan.members.length < 2) return;
   const node = plan.random.pick(plan.members);
@@ -123,11 +138,23 @@ function cloneDirectory(plan: DeploymentBuilder, atMs: number): void {
   plan.add(atMs, clone, { kind: "start" });
 }
 
-function pause(plan: DeploymentBuilder, atMs: number): void {
+function freeze(plan: DeploymentBuilder, atMs: number, kind: "pause" | "suspend"): void {
   const node = plan.random.pick(plan.members);
   operateBefore(plan, atMs, node);
-  plan.add(atMs, node, { kind: "pause" });
+  plan.add(atMs, node, { kind });
   plan.add(atMs + downtimeMs(plan), node, { kind: "resume" });
+}
+
+function flappingLink(plan: DeploymentBuilder, atMs: number): void {
+  const { random } = plan;
+  const node = random.pick(plan.members);
+  const [downMs, upMs] = [downtimeMs(plan), downtimeMs(plan)];
+  for (let cycle = random.integer(1, 8); cycle >= 0; cycle--) {
+    const downAtMs = atMs + cycle * (downMs + upMs);
+    operateBefore(plan, downAtMs, node);
+    plan.add(downAtMs, node, { kind: "link-down" });
+    plan.add(downAtMs + downMs, node, { kind: "link-up" });
+  }
 }
 
 function fullDisk(plan: DeploymentBuilder, atMs: number): void {

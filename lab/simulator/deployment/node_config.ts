@@ -7,12 +7,12 @@ import { robotName } from "../../../lib/ids.ts";
 import { KEY_BYTES } from "../../../mesh/transport/datagrams/seal.ts";
 import type { SimulatedCluster } from "../cluster/simulated_cluster.ts";
 import type { Deployment } from "../world/deployment.ts";
-import type { NodeOptions } from "./workload.ts";
+import type { NodeConfig } from "./deployed_node.ts";
 
-const PORT = 7946;
+export const PORT = 7946;
 
 /** A nested path, so that applications must create and sync its parent too. */
-const DATA_DIRECTORY = "/data/node";
+export const DATA_DIRECTORY = "/data/node";
 
 /** A raw key, because deriving one from a passphrase is deliberately slow. */
 const CLUSTER_KEY = new Uint8Array(KEY_BYTES).fill(1);
@@ -21,7 +21,7 @@ export function nodeConfig(
   cluster: SimulatedCluster,
   deployment: Deployment,
   index: number,
-): Omit<NodeOptions, "platform"> {
+): NodeConfig {
   const { nodes, isEncrypted } = deployment;
   const { hasDir } = nodes[index]!;
   const id = robotName(index);

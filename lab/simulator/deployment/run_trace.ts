@@ -16,6 +16,9 @@ type UntimedStep<Step = SimulationStep> = Step extends unknown ? Omit<Step, "atM
 
 const DESCRIPTIONS = {
   retired: "is retired permanently",
+  suspended: "is suspended with its machine",
+  "link-down": "loses its network link",
+  "link-up": "has a network link again",
   "disk-filled": "runs out of disk space",
   "disk-freed": "has disk space again",
   "backed-up": "is backed up",

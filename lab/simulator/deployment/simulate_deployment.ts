@@ -1,6 +1,6 @@
 /**
  * Runs a workload on simulated hosts: executes the deployment's steps under network faults, heals
- * the cluster, lets the workload check the result and shuts down.
+ * the cluster, lets the workload check the result, follows the plan's procedures and shuts down.
  *
  * @module
  */
@@ -11,15 +11,22 @@ import { parsePlan } from "../../../lib/faults/parse_plan.ts";
 import { FaultInjector } from "../../../lib/faults/fault_injector.ts";
 import { SimulatedCluster } from "../cluster/simulated_cluster.ts";
 import type { Violation } from "../invariants/checker.ts";
-import { type Deployment, type DeploymentStep, survivorsOf } from "../world/deployment.ts";
+import {
+  type Deployment,
+  type DeploymentStep,
+  needsEncryption,
+  survivorsOf,
+} from "../world/deployment.ts";
 import { describeException, NO_EXCEPTION } from "../world/exceptions.ts";
 import { liftGuards, runDeterministicallyAsync } from "../world/forbid_nondeterminism.ts";
 import type { SimulationOutcome } from "../world/outcome.ts";
 import type { Scenario } from "../world/scenario.ts";
 import type { SimulateOptions } from "../world/simulate.ts";
-import { DeployedNode } from "./deployed_node.ts";
+import { DeployedNode, type NodeConfig } from "./deployed_node.ts";
 import { LARGE_CLUSTER_NODES } from "./deployment_scenario.ts";
 import { nodeConfig } from "./node_config.ts";
+import { Operator } from "./operator.ts";
+import { PROCEDURES } from "./procedures.ts";
 import { RunTrace } from "./run_trace.ts";
 import { connectSurvivors } from "./seed_graph.ts";
 import {
@@ -28,6 +35,7 @@ import {
   type RunningNode,
   type DeploymentWorkload,
   type DeploymentWorkloadFactory,
+  type WorkloadContext,
 } from "./workload.ts";
 
 /** Time allowed for opening or closing once faults have ended, far beyond any protocol timeout. */
@@ -57,7 +65,9 @@ class DeploymentRun<App> {
   readonly #cluster: SimulatedCluster;
   readonly #injector: FaultInjector;
   readonly #trace: RunTrace;
-  readonly #nodes: readonly DeployedNode<App>[];
+  /** The nodes of the plan by index, followed by those that procedures have added. */
+  readonly #nodes: DeployedNode<App>[] = [];
+  readonly #context: WorkloadContext<App>;
   readonly #workload: DeploymentWorkload<App>;
   readonly #counters: Record<string, number> = { [OPERATIONS_COUNTER]: 0 };
   readonly #violations: Violation[] = [];
@@ -81,8 +91,9 @@ class DeploymentRun<App> {
     this.#cluster = new SimulatedCluster({ seed, latencyMs, latencyJitterMs, timeLimitMs });
     this.#injector = new FaultInjector(plan, seed, ids);
     this.#trace = new RunTrace(this.#cluster.nowMs, recorder);
-    this.#nodes = ids.map((_, index) => this.#createNode(index));
-    this.#workload = createWorkload({
+    for (const index of ids.keys())
+      this.#addNode(index, nodeConfig(this.#cluster, this.#deployment, index));
+    this.#context = {
       deployment: this.#deployment,
       cluster: this.#cluster,
       random: seededRandom(`${seed}:workload`),
@@ -90,7 +101,8 @@ class DeploymentRun<App> {
       fail: (checker, message, node) => this.#fail(checker, message, node),
       count: (name, amount) => this.#count(name, amount),
       note: (robot, text) => this.#trace.add({ kind: "noted", robot, text }),
-    });
+    };
+    this.#workload = createWorkload(this.#context);
   }
 
   async run(): Promise<SimulationOutcome> {
@@ -123,11 +135,33 @@ class DeploymentRun<App> {
   async #runPhases(): Promise<void> {
     await this.#injectFaults();
     this.#heal();
-    if (!(await this.#moveSurvivors("down", "open", (node) => node.start()))) return;
+    const survivors = survivorsOf(this.#deployment).map((index) => this.#nodes[index]!);
+    if (!(await this.#move(survivors, "down", "open", (node) => node.start()))) return;
     this.#updatePeakSize();
     await this.#workload.check(this.#running());
     if (this.#violations.length > 0) return;
-    await this.#moveSurvivors("open", "down", (node) => node.stop());
+    const members = await this.#followProcedures(survivors);
+    await this.#move(members, "open", "down", (node) => node.stop());
+  }
+
+  /** Returns the members that the mesh has after the plan's procedures. */
+  async #followProcedures(
+    members: readonly DeployedNode<App>[],
+  ): Promise<readonly DeployedNode<App>[]> {
+    const { procedures = [], isEncrypted } = this.#deployment;
+    const hooks = this.#workload.procedureHooks;
+    if (hooks === undefined) return members;
+    const operator = new Operator({
+      context: this.#context,
+      hooks,
+      members,
+      createNode: (index, config) => this.#addNode(index, config),
+    });
+    for (const name of procedures.filter((each) => isEncrypted || !needsEncryption(each))) {
+      const random = seededRandom(`${this.#scenario.seed}:${name}`);
+      await operator.follow(name, random, () => PROCEDURES[name](operator));
+    }
+    return operator.members;
   }
 
   #injectFaults(): Promise<void> {
@@ -143,25 +177,26 @@ class DeploymentRun<App> {
     this.#cluster.network.heal();
     for (const node of this.#nodes) {
       node.storage.free();
+      node.setLink(true);
       node.resume();
     }
   }
 
-  /** Applies `request` to survivors in state `from`, and returns whether all reach state `to`. */
-  async #moveSurvivors(
+  /** Applies `request` to the nodes in state `from`, and returns whether all reach state `to`. */
+  async #move(
+    nodes: readonly DeployedNode<App>[],
     from: "open" | "down",
     to: "open" | "down",
     request: (node: DeployedNode<App>) => void,
   ): Promise<boolean> {
-    const survivors = survivorsOf(this.#deployment).map((index) => this.#nodes[index]!);
     await this.#cluster.until(() => {
-      for (const node of survivors) if (node.state === from) request(node);
-      return survivors.every(({ state }) => state === to);
+      for (const node of nodes) if (node.state === from) request(node);
+      return nodes.every(({ state }) => state === to);
     }, TRANSITION_MS_MAX);
-    const stuck = survivors.find(({ state }) => state !== to);
+    const stuck = nodes.find(({ state }) => state !== to);
     if (stuck === undefined) return true;
     const message = `the node is still ${stuck.state} after ${TRANSITION_MS_MAX} ms without faults`;
-    this.#fail("liveness", message, this.#nodes.indexOf(stuck));
+    this.#fail("liveness", message, stuck.index);
     return false;
   }
 
@@ -175,10 +210,14 @@ class DeploymentRun<App> {
       case "kill":
       case "retire":
       case "pause":
+      case "suspend":
       case "resume":
         return node[step.kind]();
       case "power-cut":
         return node.powerCut();
+      case "link-down":
+      case "link-up":
+        return node.setLink(step.kind === "link-up");
       case "set-clock":
         return node.setClock(step.skewMs);
       case "set-mtu":
@@ -212,11 +251,11 @@ class DeploymentRun<App> {
     void this.#workload.operate(node, seededRandom(`${this.#scenario.seed}:${node.index}:${atMs}`));
   }
 
-  #createNode(index: number): DeployedNode<App> {
-    return new DeployedNode({
+  #addNode(index: number, config: NodeConfig): DeployedNode<App> {
+    const added = new DeployedNode<App>({
       index,
       host: this.#cluster.host(robotName(index)),
-      config: nodeConfig(this.#cluster, this.#deployment, index),
+      config,
       application: {
         open: (node) => {
           this.#trace.add({
@@ -234,6 +273,8 @@ class DeploymentRun<App> {
       emit: (change) => this.#onEvent({ ...change, node: index }),
       fail: (checker, message) => this.#fail(checker, message, index),
     });
+    this.#nodes.push(added);
+    return added;
   }
 
   #onEvent(event: LifecycleEvent): void {

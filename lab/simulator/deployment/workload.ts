@@ -6,6 +6,8 @@
  */
 import type { Random } from "../../../lib/random.ts";
 import type { Platform } from "../../../lib/platform/platform.ts";
+import type { VersionVector } from "../../../lib/version_vector.ts";
+import type { Mesh } from "../../../mesh/mod.ts";
 import type { SimulatedCluster } from "../cluster/simulated_cluster.ts";
 import type { SimulatedProcess } from "../cluster/simulated_process.ts";
 import type { Deployment } from "../world/deployment.ts";
@@ -20,6 +22,7 @@ export interface NodeOptions {
   readonly peers: readonly string[];
   readonly keys: readonly Uint8Array[];
   readonly insecure: boolean;
+  readonly cluster?: string;
   readonly dir?: string;
   readonly platform: Platform;
 }
@@ -50,7 +53,8 @@ export type NodeChange =
   | { readonly kind: "exited"; readonly cause: ExitCause }
   /** The node is down and never returns. Only its backup can still be restored elsewhere. */
   | { readonly kind: "retired" }
-  | { readonly kind: "paused" | "resumed" | "disk-filled" | "disk-freed" }
+  | { readonly kind: "paused" | "suspended" | "resumed" }
+  | { readonly kind: "link-down" | "link-up" | "disk-filled" | "disk-freed" }
   /** The wall clock now differs from the true time by `skewMs`. */
   | { readonly kind: "clock-set"; readonly skewMs: number }
   /** The disk was copied, replacing the node's previous backup. The node may be running. */
@@ -82,6 +86,19 @@ export interface WorkloadContext<App> {
   readonly note: (node: number, text: string) => void;
 }
 
+/** The access to an application that the operator needs to follow the deployment guide. */
+export interface ProcedureHooks<App> {
+  meshOf(app: App): Mesh;
+  /** Returns the result of the application's readiness probe. */
+  isReady(app: App): boolean | Promise<boolean>;
+  /** Makes one write, and returns the writes that the node has seen, including that one. */
+  write(node: RunningNode<App>, random: Random): VersionVector | Promise<VersionVector>;
+  /** Returns the writes that a node has seen. */
+  writesOf(app: App): VersionVector;
+  /** Compares a node's reads with the application's model. */
+  checkReads(node: RunningNode<App>): unknown;
+}
+
 /** An application, its clients and its oracle, for one run. Any exception is a violation. */
 export interface DeploymentWorkload<App> {
   /** Opens the application without waiting for peers. Must pass storage errors on unchanged. */
@@ -100,6 +117,8 @@ export interface DeploymentWorkload<App> {
    * that were not retired are open. There is at least one, and their seed lists connect them.
    */
   check(nodes: readonly RunningNode<App>[]): Promise<void>;
+  /** Enables the plan's procedures, which run after `check`. */
+  readonly procedureHooks?: ProcedureHooks<App>;
 }
 
 /** Creates the workload for one run. */

@@ -6,7 +6,7 @@
 import { z } from "zod";
 import { STRATEGY_NAMES } from "../../../crdt/reconcile/strategy.ts";
 import { EXCHANGES } from "../../../robots/engine/robot.ts";
-import { type Deployment, SIMPLE_STEP_KINDS } from "../world/deployment.ts";
+import { type Deployment, PROCEDURE_NAMES, SIMPLE_STEP_KINDS } from "../world/deployment.ts";
 import { ROBOTS_MAX, VIRTUAL_MS_MAX, WORDS_MAX } from "./limits.ts";
 import { planSchema } from "./replay_file.ts";
 
@@ -61,6 +61,7 @@ const deployment = z
     usesServiceName: z.boolean().optional(),
     nodes: z.array(nodePlan).readonly(),
     steps: z.array(deploymentStep).readonly(),
+    procedures: z.array(z.enum(PROCEDURE_NAMES, "the name of a procedure")).readonly().optional(),
   })
   .refine(refersToKnownNodes, "a plan that refers only to its own nodes");
 

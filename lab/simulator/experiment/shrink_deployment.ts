@@ -32,6 +32,9 @@ export class DeploymentTrials {
     let before: Scenario;
     do {
       before = this.#best();
+      yield* minimize(this.#deployment.procedures ?? [], (procedures) => [
+        this.#with({ procedures }),
+      ]);
       yield* minimize(rules(), (kept) => [this.#withRules(kept)]);
       if (this.#deployment.isEncrypted) yield this.#with({ isEncrypted: false });
       yield* this.#dropSteps(({ node }) => node);

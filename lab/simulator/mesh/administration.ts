@@ -1,12 +1,11 @@
 /**
- * Administrative tasks on a mesh that has converged: monitoring, key rotation, manual partitions,
+ * Administrative tasks on a mesh that has converged: monitoring, manual partitions,
  * starting a node twice by mistake, reusing an address, and surviving disk, power and clock faults.
  *
  * @module
  */
 import { Mesh, MeshObserver } from "../../../mesh/mod.ts";
 import { hasErrorCode } from "../../../lib/platform/file_system.ts";
-import { KEY_BYTES } from "../../../mesh/transport/datagrams/seal.ts";
 import type { NodeOptions, WorkloadContext } from "../deployment/workload.ts";
 import { errorOf } from "./api_checks.ts";
 import type { MeshClient } from "./client.ts";
@@ -24,8 +23,6 @@ const RECONNECT_MS = 15_000;
 
 const TASK_PROBABILITY = 0.2;
 
-const NEW_KEY = new Uint8Array(KEY_BYTES).fill(2);
-
 export class Administration {
   readonly #context: WorkloadContext<MeshClient>;
   readonly #meshes: readonly Mesh[];
@@ -39,17 +36,16 @@ export class Administration {
     this.#target = survivors[0]!;
   }
 
-  /** Performs a random subset of the tasks. Their writes bypass the model, so call this last. */
+  /** Performs a random subset of the tasks. Their writes bypass the model of the default map. */
   async run(): Promise<void> {
     const isChosen = (): boolean => this.#context.random() < TASK_PROBABILITY;
-    const { dir, insecure } = this.#target.node.options;
+    const { dir } = this.#target.node.options;
     if (isChosen()) await this.#observe();
     if (isChosen()) await this.#publishProbePayload();
     if (isChosen()) await this.#partition();
     if (isChosen()) await this.#reuseId();
     if (isChosen()) await this.#reuseAddress();
     if (isChosen() && dir !== undefined) await this.#reuseDirectory();
-    if (!insecure) await this.#rotateKey();
     if (isChosen()) await this.#openOnFullDisk();
     if (isChosen()) await this.#cutPowerAfterFlush();
     if (isChosen())
@@ -138,15 +134,6 @@ export class Administration {
     const error = await errorOf(() => Mesh.open(this.#target.node.options));
     if (!hasErrorCode(error, "ERR_STORAGE_LOCKED"))
       this.#context.fail("directory_lock", `expected a locked directory, got ${String(error)}`);
-  }
-
-  /** Follows the documented procedure. The mesh must replicate after each step. */
-  async #rotateKey(): Promise<void> {
-    const oldKey = this.#target.node.options.keys[0]!;
-    for (const step of ["add", "use", "remove"] as const) {
-      for (const { keyring } of this.#meshes) keyring[step](step === "remove" ? oldKey : NEW_KEY);
-      await this.#replicate(`keyring.${step}`);
-    }
   }
 
   async #openOnFullDisk(): Promise<void> {

@@ -25,7 +25,8 @@ export class DiskErrorMonitor {
   onEvent({ kind }: LifecycleEvent): void {
     const wasExcused = this.#isExcused;
     if (kind === "disk-filled" || kind === "disk-freed") this.#isFull = kind === "disk-filled";
-    else if (kind === "paused" || kind === "resumed") this.#isPaused = kind === "paused";
+    else if (kind === "paused" || kind === "suspended") this.#isPaused = true;
+    else if (kind === "resumed") this.#isPaused = false;
     else if (kind === "exited") this.#isPaused = this.#hasReported = false;
     if (wasExcused)
       this.#excusedUntilMs = this.#isPaused ? Infinity : this.#nowMs() + REPORT_DELAY_MS;

@@ -10,6 +10,7 @@ import { simulateDeployment } from "../deployment/simulate_deployment.ts";
 import type {
   LifecycleEvent,
   NodeGeneration,
+  ProcedureHooks,
   RunningNode,
   DeploymentWorkload,
   WorkloadContext,
@@ -41,6 +42,16 @@ const TURN_MS = 2;
 const SMALL_COLLECTIONS = COLLECTION_NAMES.filter((name) => name !== "bulk");
 
 class MeshWorkload implements DeploymentWorkload<MeshClient> {
+  readonly procedureHooks: ProcedureHooks<MeshClient> = {
+    meshOf: ({ mesh }) => mesh,
+    isReady: (client) => this.#oracle.hasJoined(client),
+    write: ({ app }) => {
+      this.#updates.insert(app);
+      return app.observe();
+    },
+    writesOf: ({ markers }) => markers.read(),
+    checkReads: ({ app }) => app.checkReads(),
+  };
   readonly #context: WorkloadContext<MeshClient>;
   readonly #oracle: MeshOracle;
   readonly #updates: UpdateGenerator;
@@ -73,7 +84,7 @@ class MeshWorkload implements DeploymentWorkload<MeshClient> {
 
   async open(
     node: NodeGeneration,
-    seeds = this.#context.deployment.nodes[node.index]!.seeds,
+    seeds = this.#context.deployment.nodes[node.index]?.seeds ?? [],
   ): Promise<MeshClient> {
     const { index, options } = node;
     const client: MeshClient = new MeshClient({

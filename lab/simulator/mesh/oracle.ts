@@ -44,7 +44,15 @@ export class MeshOracle {
 
   constructor(context: WorkloadContext<MeshClient>) {
     this.#context = context;
-    this.#ledger = new DurabilityLedger((node) => context.deployment.nodes[node]?.hasDir ?? false);
+    this.#ledger = new DurabilityLedger(
+      (index) =>
+        context.deployment.nodes[index]?.hasDir ??
+        this.#clients.some((client) => client.node.index === index && hasDir(client)),
+    );
+  }
+
+  hasJoined(client: MeshClient): boolean {
+    return this.#joined.has(client);
   }
 
   /** The unsettled calls of all processes that still exist. */

@@ -22,13 +22,42 @@ export const SIMPLE_STEP_KINDS = [
   "power-cut",
   "retire",
   "pause",
+  "suspend",
   "resume",
+  "link-down",
+  "link-up",
   "fill-disk",
   "free-disk",
   "flip-bit",
   "back-up",
   "operate",
 ] as const;
+
+/** The operating procedures that a plan can contain. See docs/simulate.md for their steps. */
+export const PROCEDURE_NAMES = [
+  "replace",
+  "replace-wrong-key",
+  "replace-wrong-cluster",
+  "replace-wrong-version",
+  "scale-in",
+  "scale-in-while-joining",
+  "restart-all",
+  "rotate-key-by-keyring",
+  "rotate-key-by-restarts",
+  "restore-into-mesh",
+  "restore-as-new-cluster",
+  "suspend",
+  "flapping-link",
+  "late-address",
+  "crash-during-overload",
+] as const;
+
+export type ProcedureName = (typeof PROCEDURE_NAMES)[number];
+
+/** Returns whether a procedure applies only to a deployment whose nodes share a key. */
+export function needsEncryption(name: ProcedureName): boolean {
+  return name.startsWith("rotate-key");
+}
 
 /** An action on one node. */
 export type DeploymentAction =
@@ -53,6 +82,8 @@ export interface Deployment {
    * every subset is a valid plan.
    */
   readonly steps: readonly DeploymentStep[];
+  /** Procedures that an operator follows, in order, once the survivors have converged. @default [] */
+  readonly procedures?: readonly ProcedureName[] | undefined;
 }
 
 /** Returns the indexes of the nodes that have a step of the given kind, in ascending order. */

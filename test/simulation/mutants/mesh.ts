@@ -214,6 +214,25 @@ const BROKEN_GUARANTEES: readonly Mutant[] = [
   },
 ];
 
+/** Bugs that appear only while a mesh is being operated. */
+const OPERATION_BUGS: readonly Mutant[] = [
+  {
+    name: "other-version-accepted",
+    file: "mesh/transport/datagrams/control.ts",
+    find: "return reader.fixed() === crc32(bytes) ? { kind, token, version, body, bytes } : undefined;",
+    replace: `if (reader.fixed() !== crc32(bytes)) return undefined;
+      return { kind, token, version: PROTOCOL_VERSION, body, bytes: bytes.with(5, PROTOCOL_VERSION) };`,
+    description: "takes a release with another wire format for its own",
+  },
+  {
+    name: "suspicion-outlasts-overload",
+    file: "mesh/membership/suspicions.ts",
+    find: "reschedule(): void {",
+    replace: "reschedule(): void { return;",
+    description: "keeps the stretched timeout of a suspicion that began during an overload",
+  },
+];
+
 /** One bug for each promise of `ttlMs`. */
 const EXPIRY_BUGS: readonly Mutant[] = [
   {
@@ -273,5 +292,6 @@ export const MESH_MUTANTS = [
   ...REPLICATION_BUGS,
   ...REGRESSIONS,
   ...BROKEN_GUARANTEES,
+  ...OPERATION_BUGS,
   ...EXPIRY_BUGS,
 ];

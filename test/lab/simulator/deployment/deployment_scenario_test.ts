@@ -6,6 +6,7 @@ import { connectSurvivors } from "../../../../lab/simulator/deployment/seed_grap
 import { scenarioSchema } from "../../../../lab/simulator/experiment/scenario_schema.ts";
 import {
   type Deployment,
+  PROCEDURE_NAMES,
   SIMPLE_STEP_KINDS,
   survivorsOf,
 } from "../../../../lab/simulator/world/deployment.ts";
@@ -34,6 +35,11 @@ test("generates every kind of step and configuration", () => {
     nodes.map(({ hasDir, usesDns }) => [isEncrypted, hasDir, usesDns].join()),
   );
   expect(new Set(configurations).size).toBe(8);
+});
+
+test.each(PROCEDURE_NAMES)("plans the procedure %s in more than one seed in twenty", (name) => {
+  const plans = DEPLOYMENTS.filter(({ procedures }) => procedures?.includes(name));
+  expect(plans.length).toBeGreaterThan(DEPLOYMENTS.length / 20);
 });
 
 test("adds a seed only where a retired node was the sole link between survivors", () => {
