@@ -27,3 +27,43 @@ jobs:
           cache: npm
       - name: Test
         run: npm run test:long -- --shard ${{ matrix.shard }}/${{ strategy.job-total }}
+
+  simulate:
+    name: Simulate ${{ matrix.system }} on new seeds
+    runs-on: ubuntu-latest
+    timeout-minutes: 90
+    strategy:
+      fail-fast: false
+      matrix:
+        system: [secret, mesh, scores, chat]
+    steps:
+      - uses: actions/checkout@v6
+        with:
+          persist-credentials: false
+      - uses: actions/setup-node@v6
+        with:
+          node-version: "26"
+          cache: npm
+      - name: Install
+        run: npm ci
+      - name: Simulate for 30 minutes
+        env:
+          SYSTEM: ${{ matrix.system }}
+        # The first seed grows faster with the date than any run can use seeds, so none is repeated.
+        run: |
+          first=$(($(date +%s) * 1000000))
+          node bin/hearsay.mjs sim --system "$SYSTEM" --swarm --seeds "$first..$((first + 999999999))" --duration 1800
+      - name: Upload the replay file
+        if: failure()
+        uses: actions/upload-artifact@v5
+        with:
+          name: replay-${{ matrix.system }}
+          path: runs/sim-*.json
+      - name: Explain how to replay the failure
+        if: failure()
+        env:
+          SYSTEM: ${{ matrix.system }}
+        run: |
+          echo "git checkout $GITHUB_SHA"
+          echo "gh run download $GITHUB_RUN_ID --name replay-$SYSTEM --dir runs"
+          for file in runs/sim-*.json; do echo "npx hearsay sim --replay $file"; done
