@@ -82,9 +82,13 @@ export class ExpiryClient {
       this.#write(model, view, 1 + randomBelow(random, VALUE_MAX), pick(TTLS_MS, random));
   }
 
-  /** Allows time for overdue timers. Call it when the process resumes from a pause. */
+  /**
+   * Allows time for overdue timers. Call it when the process resumes, and when its wall clock is
+   * set, which can make mesh time step forward and back again before the next poll.
+   */
   allowCatchUp(): void {
-    this.#steadyFromMs = this.#context.cluster.nowMs() + CLOCK_STEP_LAG_MS + EVENT_LAG_MS;
+    const lagMs = POLL_INTERVAL_MS + CLOCK_STEP_LAG_MS + EVENT_LAG_MS;
+    this.#steadyFromMs = this.#context.cluster.nowMs() + lagMs;
   }
 
   #write(model: ExpiringKey, view: ExpiryView, value: number, ttlMs: number | undefined): void {

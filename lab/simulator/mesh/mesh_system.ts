@@ -130,7 +130,8 @@ class MeshWorkload implements DeploymentWorkload<MeshClient> {
 
   onEvent(event: LifecycleEvent): void {
     this.#oracle.onEvent(event);
-    if (event.kind === "resumed") this.#expiryClients.get(event.node)?.allowCatchUp();
+    if (event.kind === "resumed" || event.kind === "clock-set")
+      this.#expiryClients.get(event.node)?.allowCatchUp();
   }
 
   async check(nodes: readonly RunningNode<MeshClient>[]): Promise<void> {
