@@ -70,7 +70,8 @@ type ScoresNode = RunningNode<ScoresApp>;
 class ScoresWorkload implements DeploymentWorkload<ScoresApp> {
   readonly procedureHooks: ProcedureHooks<ScoresApp> = {
     meshOf: ({ mesh }) => mesh,
-    isReady: ({ client }) => client.isHealthy(),
+    // Without TCP seeds, the service does not wait for the initial sync by itself.
+    isReady: async (app) => this.#joined.has(app) && (await app.client.isHealthy()),
     write: async (node, random) => {
       await this.#write(node, random);
       return operationsOf(node.app);
@@ -84,6 +85,7 @@ class ScoresWorkload implements DeploymentWorkload<ScoresApp> {
   readonly #acknowledgments = new Acknowledgments();
   /** Includes exited nodes, because their flush acknowledgments may still be in flight. */
   readonly #apps: ScoresApp[] = [];
+  readonly #joined = new Set<ScoresApp>();
   #operationCount = 0;
 
   constructor(context: WorkloadContext<ScoresApp>) {
@@ -113,6 +115,10 @@ class ScoresWorkload implements DeploymentWorkload<ScoresApp> {
           : this.#acknowledgments.diskOf(node),
     };
     this.#apps.push(app);
+    mesh.joined().then(
+      () => this.#joined.add(app),
+      () => {},
+    );
     return app;
   }
 

@@ -165,7 +165,7 @@ export class Operator<App> {
     this.context.note(node.index, "drains");
     void this.meshOf(node)
       .drain()
-      .then(() => (isHandedOff = true));
+      .then((result) => (isHandedOff = result.isHandedOff));
     await this.expect(
       "drain_handoff",
       `drain() did not end on ${id}`,

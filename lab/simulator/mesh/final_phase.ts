@@ -92,6 +92,8 @@ export class FinalPhase {
     crashing.node.process.kill();
     await this.#converge([...this.#survivors, leaving]);
     await this.#checkPromptness([leaving, ...this.#survivors]);
+    void this.#options.oracle.wait(leaving, "drain");
+    await this.#checkPromptness([leaving]);
     await leaving.close();
     await this.#converge(this.#survivors);
   }

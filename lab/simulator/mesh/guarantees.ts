@@ -11,7 +11,7 @@
 export type Guarantee =
   /** Flushed writes and deletes survive unless a copy that `flush()` relied on was destroyed. */
   | "flush_durability"
-  /** `drain()` resolves only once a peer has the node's state, or no live peer remains. */
+  /** `drain()` reports a handoff to a staying peer, and gives up only if no such peer is live. */
   | "drain_handoff"
   /** A value stays intact until a write or delete that has observed it removes it. */
   | "no_lost_write"

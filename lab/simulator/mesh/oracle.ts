@@ -5,7 +5,12 @@
  * @module
  */
 import { mergeVersions, type VersionVector, versionOf } from "../../../lib/version_vector.ts";
-import { MergeRuleConflictError, MeshClosedError } from "../../../mesh/mod.ts";
+import {
+  type DrainResult,
+  MergeRuleConflictError,
+  MeshClosedError,
+  NoPeerError,
+} from "../../../mesh/mod.ts";
 import type { LifecycleEvent, WorkloadContext } from "../deployment/workload.ts";
 import type { MeshClient } from "./client.ts";
 import { DiskErrorMonitor } from "./disk_errors.ts";
@@ -14,9 +19,10 @@ import { ExpiringKey, EXPIRY_RULES } from "./expiry_model.ts";
 import { findMissing, History } from "./history.ts";
 import { checkJoin } from "./join_rule.ts";
 
-export const WAIT_METHODS = ["flush", "drain", "joined", "writable"] as const;
+/** The waiting methods that a node may call at any time. After `drain()`, it has to close. */
+export const WAIT_METHODS = ["flush", "joined", "writable"] as const;
 
-type WaitMethod = (typeof WAIT_METHODS)[number];
+type WaitMethod = (typeof WAIT_METHODS)[number] | "drain";
 
 /** The documented default of `seedTimeoutMs`. */
 export const SEED_TIMEOUT_MS = 5000;
@@ -100,15 +106,17 @@ export class MeshOracle {
   /** Calls a waiting method and checks its outcome. Returns whether the call resolved. */
   async wait(client: MeshClient, method: WaitMethod, abortAfterMs?: number): Promise<boolean> {
     const [target, peers] = [client.observe(), this.#trackPeers(client)];
-    if (!(await this.#call({ client, method }, abortAfterMs))) return false;
+    // A peer that begins to leave later may have replied before it did.
+    const leaving = new Set(peers().filter(({ mesh }) => mesh.status().isLeaving));
+    const outcome = await this.#call({ client, method }, abortAfterMs);
+    if (outcome === undefined) return false;
     if (method === "joined" || method === "writable" || target.size === 0) return true;
     const isLocal = method === "flush" && hasDir(client);
     const holders = isLocal
       ? [client]
-      : peers().filter(({ markers }) => !findMissing(markers.read(), target));
+      : peers().filter((peer) => !leaving.has(peer) && !findMissing(peer.markers.read(), target));
     if (method === "flush") this.#onFlushed(client, target, holders);
-    else if (holders.length === 0 && client.livePeers.length > 0)
-      client.fail("drain_handoff", "drain() resolved, but no peer has the node's state");
+    else this.#onDrained(client, outcome.result!, target, holders);
     return true;
   }
 
@@ -123,7 +131,10 @@ export class MeshOracle {
     }
   }
 
-  async #call(wait: Wait, abortAfterMs: number | undefined): Promise<boolean> {
+  async #call(
+    wait: Wait,
+    abortAfterMs: number | undefined,
+  ): Promise<{ result: DrainResult | undefined } | undefined> {
     const { client, method } = wait;
     const controller = new AbortController();
     const { signal } = controller;
@@ -140,15 +151,15 @@ export class MeshOracle {
     this.#waits.add(wait);
     client.note(`calls ${method}()`);
     try {
-      await client.mesh[method](cancel && { signal });
+      const result = await client.mesh[method](cancel && { signal });
       client.note(`completes ${method}()`);
       if (signal.aborted) client.fail("abort_signal", `${method}() resolved after it was aborted`);
-      return true;
+      return { result: result ?? undefined };
     } catch (error) {
       if (!signal.aborted) this.#checkRejection(wait, error);
       else if (error !== signal.reason)
         client.fail("abort_signal", `the aborted ${method}() rejected with ${String(error)}`);
-      return false;
+      return undefined;
     } finally {
       cancel?.();
       this.#waits.delete(wait);
@@ -158,6 +169,7 @@ export class MeshOracle {
   #checkRejection({ client, method }: Wait, error: unknown): void {
     if (client.isClosing && error instanceof MeshClosedError) return;
     if (method !== "flush") throw error;
+    if (error instanceof NoPeerError && !hasDir(client) && !hasStayingPeer(client)) return;
     this.#diskErrorsOf(client.node.index).check(
       client.isClosing ? "close" : "flush",
       error,
@@ -171,9 +183,28 @@ export class MeshOracle {
     holders: readonly MeshClient[],
   ): void {
     if (holders.length === 0)
-      fail("flush_durability", "flush() resolved, but no peer has the node's state");
+      fail("flush_durability", "flush() resolved, but no staying peer has the node's state");
     if (versionOf(target, writer) > versionOf(this.#flushed, writer))
       this.#flushed.set(writer, versionOf(target, writer));
+    this.#promise(target, holders);
+  }
+
+  #onDrained(
+    client: MeshClient,
+    { isHandedOff }: DrainResult,
+    target: VersionVector,
+    holders: readonly MeshClient[],
+  ): void {
+    this.#context.count(isHandedOff ? "drained to a peer" : "drained without a peer");
+    if (!isHandedOff) {
+      if (hasStayingPeer(client))
+        client.fail("drain_handoff", "drain() gave up, although a live peer is staying");
+    } else if (holders.length > 0) this.#promise(target, holders);
+    else
+      client.fail("drain_handoff", "drain() reported a handoff, but no staying peer has the state");
+  }
+
+  #promise(target: VersionVector, holders: readonly MeshClient[]): void {
     // A holder that has exited may have lost its copy while its confirmation was in flight.
     if (!holders.some(hasExited))
       this.#ledger.promise(
@@ -215,6 +246,10 @@ export class MeshOracle {
 
 function hasExited({ node }: MeshClient): boolean {
   return node.process.hasExited;
+}
+
+function hasStayingPeer({ mesh, livePeers }: MeshClient): boolean {
+  return mesh.peers.some(({ id, isLeaving }) => !isLeaving && livePeers.includes(id));
 }
 
 function hasDir({ node }: MeshClient): boolean {

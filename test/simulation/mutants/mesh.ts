@@ -217,6 +217,13 @@ const BROKEN_GUARANTEES: readonly Mutant[] = [
 /** Bugs that appear only while a mesh is being operated. */
 const OPERATION_BUGS: readonly Mutant[] = [
   {
+    name: "leaving-peer-confirms",
+    file: "mesh/membership/membership.ts",
+    find: "startLeaving(): void {",
+    replace: "startLeaving(): void { return;",
+    description: "nodes that shut down together confirm each other's drain",
+  },
+  {
     name: "other-version-accepted",
     file: "mesh/transport/datagrams/control.ts",
     find: "return reader.fixed() === crc32(bytes) ? { kind, token, version, body, bytes } : undefined;",
