@@ -162,6 +162,8 @@ export class MeshClock {
   /** Reacts to changes of the wall clock, and returns the size of the current jump, or 0. */
   #checkWallClock(): number {
     const skewMs = this.#ownSkewMs;
+    // After a step back, the old baseline would hide a suspension of up to the same length.
+    if (skewMs <= this.#baselineSkewMs - SKEW_THRESHOLD_MS) this.#baselineSkewMs = skewMs;
     const jumpMs = skewMs - this.#baselineSkewMs;
     // A wall clock that jumps to mesh time was corrected.
     const hasJumped = jumpMs >= SKEW_THRESHOLD_MS && isSkewed(skewMs);

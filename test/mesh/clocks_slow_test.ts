@@ -129,6 +129,17 @@ test.each([1, 3])("mesh time follows when all %i wall clocks are corrected", (co
   }),
 );
 
+test("a node notices a suspension that follows the correction of its fast clock", () =>
+  simulateMesh(async (sim) => {
+    const nodes = await startMesh(sim, [0, 0, HOUR_MS]);
+    sim.host("c").clockSkewMs = 0;
+    nodes[2]!.nowMs();
+    sim.process("c").suspend();
+    await sim.sleep(60_000);
+    sim.process("c").resume();
+    expect(await sampleErrorsMs(sim, nodes, 100)).toEqual([0]);
+  }));
+
 test("a node whose clock jumped keeps the majority's time while it is isolated", () =>
   simulateMesh(async (sim) => {
     const nodes = await startMesh(sim, [0, 0, 0]);
