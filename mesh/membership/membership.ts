@@ -11,6 +11,7 @@
  */
 import { randomBelow } from "../../lib/random.ts";
 import type { Environment } from "../../lib/environment.ts";
+import { TokenBucket } from "../token_bucket.ts";
 import { Disseminator } from "./disseminator.ts";
 import {
   compareMembers,
@@ -124,6 +125,18 @@ const SUSPICION_FANOUT = 64;
 /** Number of members notified directly that a node is draining. The others hear it by gossip. */
 const LEAVING_FANOUT = 64;
 
+/**
+ * The budget for all messages other than direct probes, their replies and the periodic exchange of
+ * member lists. Overload causes suspicions, so without a budget their traffic would sustain it. The
+ * burst lets a few simultaneous changes spread at full speed.
+ */
+const BUDGET_BURST_MAX = 32;
+const BUDGET_PER_PROBE_INTERVAL = 3;
+/** Part of the budget that is kept for the messages that clear a false suspicion. */
+const BUDGET_RESERVE = 6;
+/** Cost of an indirect probe or an exchange of member lists, in datagrams. */
+const EXCHANGE_COST = 3;
+
 /** The member list and failure detector of one node. */
 export class Membership {
   readonly #environment: Environment;
@@ -135,6 +148,9 @@ export class Membership {
   readonly #disseminator: Disseminator;
   readonly #suspicions: Suspicions;
   readonly #probes: Probes;
+  readonly #budget: TokenBucket;
+  /** Elapsed fraction of the time between two probes. */
+  #probeProgress = 0;
   #isStopped = false;
 
   constructor(
@@ -149,6 +165,11 @@ export class Membership {
     const { probeTimeoutMs = probeIntervalMs / 2, peerTimeoutMs = 4 * probeIntervalMs } = options;
     this.#probeIntervalMs = probeIntervalMs;
     this.#table = new MemberTable({ ...self, incarnation: 0, status: "alive" }, environment.nowMs);
+    this.#budget = new TokenBucket(
+      BUDGET_BURST_MAX,
+      environment.nowMs,
+      () => (probeIntervalMs * this.#slowdown) / BUDGET_PER_PROBE_INTERVAL,
+    );
     this.#reaper = new Reaper(this.#table, reapTimeoutMs, (member) => this.#onReaped(member));
     this.#reconnector = new Reconnector(this.#table, environment, {
       ping: (id) => this.ping(id),
@@ -156,7 +177,9 @@ export class Membership {
     });
     this.#disseminator = new Disseminator(this.#table, environment, {
       scheduleRound: (round) => this.#schedule(rumorIntervalMs * this.#slowdown, round),
-      gossip: (to) => this.#send(to, RUMORS, 0),
+      gossip: (to) => {
+        if (this.#budget.take(1, BUDGET_RESERVE)) this.#send(to, RUMORS, 0);
+      },
     });
     const minTimeoutMs = (): number =>
       Math.max(1, Math.log10(this.size)) * peerTimeoutMs * this.#slowdown;
@@ -168,10 +191,13 @@ export class Membership {
     this.#probes = new Probes(environment, timing, {
       ping: (to, seq) => this.#send(to, PING, seq, "", this.#pickSuspectFor(to)),
       pingRequest: (helper, target, seq) => this.#send(helper, PING_REQ, seq, target),
-      helpers: (target) => this.sample(INDIRECT_PROBE_COUNT, (each) => each.id !== target),
+      helpers: (target) =>
+        this.sample(INDIRECT_PROBE_COUNT, (each) => each.id !== target).filter(() =>
+          this.#budget.take(EXCHANGE_COST, BUDGET_RESERVE),
+        ),
       failed: (id, isHealthy) => this.#suspect(id, isHealthy),
     });
-    this.#schedule(randomBelow(environment.random, probeIntervalMs), () => this.#probe());
+    this.#schedule(randomBelow(environment.random, probeIntervalMs), () => this.#tick());
     this.#schedule(this.#syncMs(), () => this.#syncWithAny());
   }
 
@@ -226,7 +252,7 @@ export class Membership {
    * spreading changes, because all lists differ while many nodes join.
    */
   onRosterMismatch(id: string): void {
-    if (this.#disseminator.isIdle) this.syncWith(id);
+    if (this.#disseminator.isIdle) this.#trySync(id);
   }
 
   /** Pings a node outside the probe schedule. If it is not a live member but is running, it rejoins. */
@@ -453,7 +479,7 @@ export class Membership {
     for (const member of [sender, ...accused]) {
       const known = this.memberOf(member.id);
       if (known === undefined || compareMembers(member, known) >= 0) continue;
-      this.#sendRecord(sender.id, known);
+      if (this.#budget.take()) this.#sendRecord(sender.id, known);
       return;
     }
   }
@@ -467,15 +493,38 @@ export class Membership {
     return this.#probes.roundTrips.slowdown;
   }
 
-  #probe(): void {
-    this.#schedule(this.#probeIntervalMs * this.#slowdown, () => this.#probe());
+  /**
+   * Runs once per probe interval. Only the probes slow down under overload, because the slowdown is
+   * not measured during an outage and must not delay reconnecting afterward.
+   */
+  #tick(): void {
+    this.#schedule(this.#probeIntervalMs, () => this.#tick());
     this.#followAddress();
-    const target = this.#nextTarget();
-    if (target !== undefined) this.#probes.probe(target);
-    // A suspect that receives its own record refutes it.
-    for (const id of this.#suspicions.overdue) this.#sendRecord(id, this.#table.get(id)!);
+    this.#probeProgress += 1 / this.#slowdown;
+    if (this.#probeProgress >= 1) this.#probe();
+    this.#checkOverdueSuspects();
     this.#reaper.reapExpired(this.#environment.nowMs());
     this.#reconnector.tick();
+  }
+
+  #probe(): void {
+    this.#probeProgress -= 1;
+    const target = this.#nextTarget();
+    if (target !== undefined) this.#probes.probe(target);
+  }
+
+  /** Looks for refutations that gossip has not delivered. */
+  #checkOverdueSuspects(): void {
+    const { overdue } = this.#suspicions;
+    // One exchange of member lists fetches many refutations at once.
+    if (overdue.length > EXCHANGE_COST)
+      for (const { id } of this.sample(1, ({ status }) => status === "alive")) this.#trySync(id);
+    // A suspect that receives its own record refutes it.
+    for (const id of overdue) if (this.#budget.take()) this.#sendRecord(id, this.#table.get(id)!);
+  }
+
+  #trySync(id: string): void {
+    if (this.#budget.take(EXCHANGE_COST)) this.syncWith(id);
   }
 
   /**
@@ -513,7 +562,8 @@ export class Membership {
     // Each member starts its own timeout when it hears of a suspicion, so notifying members
     // directly detects a failure sooner than gossip would. Skip this if the mesh is overloaded or
     // already spreading other updates, because gossip batches updates into fewer messages.
-    if (member.status === "alive" && isHealthy && this.#disseminator.isIdle) {
+    const isIsolated = member.status === "alive" && isHealthy && this.#disseminator.isIdle;
+    if (isIsolated && this.#budget.take(EXCHANGE_COST, BUDGET_RESERVE)) {
       const others = this.sample(SUSPICION_FANOUT, (each) => each.id !== id);
       for (const recipient of [member, ...others]) this.#sendRecord(recipient.id, suspect);
     }

@@ -22,6 +22,8 @@ interface Suspicion {
   readonly accusers: Set<string>;
   isReportedDead: boolean;
   endMs: number;
+  /** End of the time that the member is given to refute after the timeout has been shortened. */
+  graceEndMs: number;
   cancel: Cancel;
 }
 
@@ -64,8 +66,9 @@ export class Suspicions {
    */
   get overdue(): string[] {
     const [nowMs, minTimeoutMs] = [this.#environment.nowMs(), this.#minTimeoutMs()];
-    const isOverdue = ({ sinceMs }: Suspicion): boolean =>
-      nowMs - sinceMs >= GOSSIP_FRACTION * minTimeoutMs && nowMs - sinceMs < minTimeoutMs;
+    const isOverdue = ({ sinceMs, graceEndMs }: Suspicion): boolean =>
+      nowMs - sinceMs >= GOSSIP_FRACTION * minTimeoutMs &&
+      nowMs < Math.max(sinceMs + minTimeoutMs, graceEndMs);
     return [...this.#suspicions.values()].filter(isOverdue).map(({ id }) => id);
   }
 
@@ -83,6 +86,7 @@ export class Suspicions {
       accusers: new Set(),
       isReportedDead: false,
       endMs: 0,
+      graceEndMs: 0,
       cancel: () => {},
     };
     suspicion.accusers.add(accuser);
@@ -106,16 +110,24 @@ export class Suspicions {
 
   /**
    * Recomputes every deadline. Call it when the minimum timeout changes. Otherwise, a suspicion
-   * that began during a brief overload would keep its long timeout for minutes afterward.
+   * that began during a brief overload would keep its long timeout for minutes afterward. Each
+   * suspect keeps one minimum timeout to refute, which the overload may have prevented so far.
    */
   reschedule(): void {
-    for (const suspicion of this.#suspicions.values()) this.#scheduleExpiry(suspicion);
+    const graceEndMs = this.#environment.nowMs() + this.#minTimeoutMs();
+    for (const suspicion of this.#suspicions.values()) {
+      suspicion.graceEndMs = Math.min(suspicion.endMs, graceEndMs);
+      this.#scheduleExpiry(suspicion);
+    }
   }
 
   #scheduleExpiry(suspicion: Suspicion): void {
     const { nowMs, after } = this.#environment;
     suspicion.cancel();
-    suspicion.endMs = suspicion.sinceMs + this.#timeoutMs(suspicion);
+    suspicion.endMs = Math.max(
+      suspicion.sinceMs + this.#timeoutMs(suspicion),
+      suspicion.graceEndMs,
+    );
     suspicion.cancel = after(Math.max(0, suspicion.endMs - nowMs()), () => {
       this.#suspicions.delete(suspicion.id);
       this.#expired(suspicion.id);

@@ -2,38 +2,91 @@
 import { expect, test } from "vitest";
 
 import type { Mesh } from "../../mesh/mod.ts";
-import { simulateMesh } from "../support/simulated_mesh.ts";
-import { IS_LONG } from "../support/runs.ts";
+import { type MeshSimulation, simulateMesh } from "../support/simulated_mesh.ts";
+import { cases, IS_LONG } from "../support/runs.ts";
 
-const NODE_COUNT = 50;
+/** An idle node sends a probe and an ack per second, and occasionally its member list. */
+const IDLE_DATAGRAMS_PER_SECOND_MAX = 3;
 
-/** The bottleneck passes 1,500 datagrams per second. The idle mesh sends about 110. */
-const DATAGRAM_MS = 1000 / 1500;
+/** One queue that all datagrams pass through. */
+class Bottleneck {
+  readonly #sim: MeshSimulation;
+  #busyUntilMs = 0;
 
-test.runIf(IS_LONG)(
-  "50 nodes that start together behind one bottleneck form a mesh and become idle",
-  () =>
+  constructor(sim: MeshSimulation, datagramsPerSecond: number, queueMsMax: number) {
+    this.#sim = sim;
+    sim.drop(() => this.queueMs > queueMsMax);
+    sim.cluster.network.inject({
+      decide: () => {
+        this.stall(1000 / datagramsPerSecond);
+        const copies = [{ delayMs: this.queueMs, bytes: undefined, toSender: false }];
+        return { kind: "deliver", firings: [], copies };
+      },
+    });
+  }
+
+  get queueMs(): number {
+    return Math.max(0, this.#busyUntilMs - this.#sim.nowMs());
+  }
+
+  stall(durationMs: number): void {
+    this.#busyUntilMs = this.#sim.nowMs() + this.queueMs + durationMs;
+  }
+}
+
+async function openInTurn(sim: MeshSimulation, size: number): Promise<Mesh[]> {
+  const nodes: Mesh[] = [];
+  for (let index = 0; index < size; index++) {
+    nodes.push(await sim.open(`n${index}`, { seeds: ["n0"] }));
+    await sim.sleep(100);
+  }
+  return nodes;
+}
+
+/** Waits until all nodes see each other as alive and have sent only idle traffic for five seconds. */
+async function expectIdle(sim: MeshSimulation, nodes: Mesh[], queue: Bottleneck): Promise<void> {
+  const sentCount = (): number =>
+    nodes.reduce((sum, { id }) => sum + sim.process(id).usage.datagramsSent, 0);
+  for (let round = 0; round < 24; round++) {
+    const before = sentCount();
+    await sim.sleep(5000);
+    expect(queue.queueMs).toBeLessThan(20_000);
+    const isQuiet = (sentCount() - before) / 5 / nodes.length < IDLE_DATAGRAMS_PER_SECOND_MAX;
+    const isFormed = nodes.every((node) => node.status().alive === nodes.length - 1);
+    if (isQuiet && isFormed && queue.queueMs < 200) return;
+  }
+  throw new Error("the mesh is not idle after two minutes");
+}
+
+test.each(
+  cases(
+    [[50, 750, Infinity]],
+    [
+      [50, 750, 200],
+      [50, 400, Infinity],
+      [50, 400, 200],
+      [20, 150, Infinity],
+      [100, 1500, Infinity],
+    ],
+  ),
+)(
+  "%i nodes behind %i datagrams/s and a queue of up to %d ms form a mesh and become idle",
+  (size, datagramsPerSecond, queueMsMax) =>
     simulateMesh(async (sim) => {
-      let busyUntilMs = 0;
-      const queueMs = (): number => Math.max(0, busyUntilMs - sim.nowMs());
-      sim.cluster.network.inject({
-        decide: () => {
-          busyUntilMs = sim.nowMs() + queueMs() + DATAGRAM_MS;
-          return {
-            kind: "deliver",
-            firings: [],
-            copies: [{ delayMs: queueMs(), bytes: undefined, toSender: false }],
-          };
-        },
-      });
-      const nodes: Mesh[] = [];
-      for (let index = 0; index < NODE_COUNT; index++) {
-        nodes.push(await sim.open(`n${index}`, { seeds: ["n0"] }));
-        await sim.sleep(100);
-      }
-      await sim.until(() => {
-        expect(queueMs()).toBeLessThan(20_000);
-        return queueMs() === 0 && nodes.every((node) => node.status().alive === NODE_COUNT - 1);
-      }, 180_000);
+      const bottleneck = new Bottleneck(sim, datagramsPerSecond, queueMsMax);
+      await expectIdle(sim, await openInTurn(sim, size), bottleneck);
     }),
+);
+
+test.runIf(IS_LONG)("no member fails when a bottleneck appears later and stalls for 8 s", () =>
+  simulateMesh(async (sim) => {
+    const nodes = await openInTurn(sim, 50);
+    await sim.sleep(60_000);
+    const events: unknown[] = [];
+    for (const node of nodes) node.on("peer", (event) => events.push(event));
+    const bottleneck = new Bottleneck(sim, 750, Infinity);
+    bottleneck.stall(8000);
+    await expectIdle(sim, nodes, bottleneck);
+    expect(events).toEqual([]);
+  }),
 );

@@ -56,7 +56,9 @@ interface Peer {
   generation: string | undefined;
   /** Sessions with this peer, newest first. */
   sessions: Session[];
+  /** Whether a handshake is running or waiting for the budget. */
   isConnecting: boolean;
+  readonly startHandshake: () => void;
   lastSeenMs: number;
   lastResetMs: number;
 }
@@ -131,6 +133,7 @@ export class Endpoint {
     if (peer === undefined) return;
     const { link, route } = peer;
     this.#peers.delete(id);
+    this.#initiator.budget.cancel(peer.startHandshake);
     route.close();
     link.close();
     this.#initialSeq = Math.max(this.#initialSeq, link.outgoing.next);
@@ -172,12 +175,14 @@ export class Endpoint {
   /** Stops delivering incoming messages, but keeps retransmitting outgoing ones. */
   stopReceiving(): void {
     this.#isClosing = true;
+    this.#initiator.budget.lift();
   }
 
   /** Cancels all timers. */
   close(): void {
     this.#initiator.close();
-    for (const { link, route } of this.#peers.values()) {
+    for (const { link, route, startHandshake } of this.#peers.values()) {
+      this.#initiator.budget.cancel(startHandshake);
       route.close();
       link.close();
     }
@@ -188,6 +193,11 @@ export class Endpoint {
     const peer = this.#peer(id, address);
     const isOtherGeneration = peer.generation !== generation;
     if (isOtherGeneration) this.#setGeneration(peer, generation);
+    if (peer.sessions.length === 0 && peer.isConnecting) {
+      // If both sides have dialed, one session is enough.
+      this.#initiator.budget.cancel(peer.startHandshake);
+      this.#initiator.stopRetrying(id);
+    }
     peer.sessions.unshift(session);
     for (const old of peer.sessions.splice(SESSIONS_PER_PEER_MAX)) this.#layer.sessions.end(old);
     peer.isConnecting = false;
@@ -246,6 +256,11 @@ export class Endpoint {
   #connect(peer: Peer): void {
     if (peer.isConnecting) return;
     peer.isConnecting = true;
+    this.#initiator.budget.cancel(peer.startHandshake);
+    this.#initiator.budget.request(peer.startHandshake);
+  }
+
+  #startHandshake(peer: Peer): void {
     this.#initiator.connect({
       addresses: () => peer.route.knownAddresses,
       to: peer.id,
@@ -296,6 +311,7 @@ export class Endpoint {
       generation: undefined,
       sessions: [],
       isConnecting: false,
+      startHandshake: () => this.#startHandshake(peer),
       lastSeenMs: environment.nowMs(),
       lastResetMs: -Infinity,
     };

@@ -17,6 +17,7 @@ import {
   REJECT_REASONS,
   RETRY,
 } from "./control.ts";
+import { HandshakeBudget } from "./handshake_budget.ts";
 import { DEFAULT_CLUSTER, type HandshakeOptions } from "./handshake_options.ts";
 import {
   clusterTagOf,
@@ -97,6 +98,7 @@ interface PendingHandshake extends ConnectOptions {
 export type EstablishedListener = (session: Session, address: string, isDialed: boolean) => void;
 
 export class Initiator {
+  readonly budget: HandshakeBudget;
   readonly #options: HandshakeOptions;
   readonly #cluster: string;
   readonly #sessions: SessionTable;
@@ -111,6 +113,7 @@ export class Initiator {
     this.#options = options;
     this.#cluster = options.cluster ?? DEFAULT_CLUSTER;
     this.#sessions = sessions;
+    this.budget = new HandshakeBudget(options.environment);
     this.#onEstablished = onEstablished;
   }
 
@@ -178,6 +181,12 @@ export class Initiator {
     for (const listener of handshake.listeners) listener(self);
   }
 
+  /** Stops retrying the handshakes with a peer, but still accepts their replies. */
+  stopRetrying(id: RobotId): void {
+    for (const handshake of this.#pending.values())
+      if (handshake.to === id && !handshake.isLingering) this.#linger(handshake);
+  }
+
   /** Cancels the handshakes with a peer. */
   cancel(id: RobotId): void {
     for (const handshake of this.#pending.values())
@@ -206,7 +215,10 @@ export class Initiator {
       handshake.cancel = environment.after(delayMs, () => this.#attempt(handshake, tries + 1));
       if (handshake.offer.key !== keys.first) handshake.offer = this.#createOffer(token, to);
       handshake.triedCookies.clear();
-      this.#sendHello(handshake, tries === 0 || isPaced ? 1 : HELLO_COPIES);
+      const copies = tries === 0 ? 1 : this.budget.takeForRetry(isPaced ? 1 : HELLO_COPIES);
+      // A seed is retried even without a budget. Otherwise it could time out unheard, and this node
+      // would start an empty mesh.
+      this.#sendHello(handshake, to === undefined ? Math.max(1, copies) : copies);
     }
     if (tries > 0) onTimeout?.(tries, handshake.isLingering);
   }
@@ -286,6 +298,7 @@ export class Initiator {
     this.#sessions.establish(session);
     this.#onEstablished(session, source, listeners !== undefined);
     for (const listener of listeners ?? []) listener(peer.id);
+    this.budget.onCompleted(this.#options.environment.nowMs() - handshake.startedAtMs);
     return true;
   }
 

@@ -82,8 +82,8 @@ export class RoundTripEstimator {
     const measuredMs = this.#smoothedMs + Math.max(1, 4 * this.#variationMs) + ACK_DELAY_MS;
     const baseMs = this.#smoothedMs === 0 ? firstTimeoutMs : Math.max(timeoutMsMin, measuredMs);
     const backoff = Math.floor(this.#ambiguousAcks / AMBIGUOUS_ACKS_PER_BACKOFF);
-    const delayMs = baseMs * 2 ** Math.max(tries, backoff);
-    return Math.min(timeoutMsMax, Math.max(delayMs, this.#handshakeMs));
+    const delayMs = Math.max(baseMs, this.#handshakeMs) * 2 ** Math.max(tries, backoff);
+    return Math.min(timeoutMsMax, delayMs);
   }
 
   /** Records the duration of a handshake, which is the minimum timeout until the next RTT sample. */

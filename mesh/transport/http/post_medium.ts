@@ -30,8 +30,8 @@ const OUTBOXES_MAX = 10_000;
  * because a peer may start at that address later, or a proxy may have answered in its place.
  */
 const BACKOFF_MS_MIN = 1000;
-/** Maximum delay before retrying an HTTP server that is not a hearsay peer. */
-const BACKOFF_MS_MAX = 600_000;
+/** Maximum delay. It is short because a proxy may answer for a member throughout an outage. */
+const BACKOFF_MS_MAX = 4000;
 
 const SENT = Promise.resolve();
 

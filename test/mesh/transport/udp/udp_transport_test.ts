@@ -104,7 +104,8 @@ test.each(["127.0.0.1:0", "no-port", "[]:1"])(
     await using a = await Mesh.open({ id: "a" });
     const events: unknown[] = [];
     a.on("peer", ({ id }) => events.push(id));
-    const transport = Object.assign(await openUdpTransport({ self: "b" }), { address });
+    const transport = await openUdpTransport({ self: "b" });
+    Object.defineProperty(transport, "address", { value: address });
     await using b = await Mesh.open({ id: "b", transport, peers: [a.status().address] });
     await eventually(() => a.status().alive === 1);
     expect(events).toContain(b.id);
