@@ -48,6 +48,26 @@ describe("processes", () => {
       }),
   );
 
+  it("stops the monotonic clock and the timers during a suspend, and loses datagrams", () =>
+    simulate(async (cluster) => {
+      const sender = await listen(cluster, "a");
+      const { process, received } = await listen(cluster, "b");
+      const { after, nowMs, wallMs } = process.platform;
+      const startMs = [nowMs(), wallMs()];
+      for (const delayMs of [50, 200]) after(delayMs, () => received.push(delayMs));
+      process.suspend();
+      await sender.send("b", 1);
+      await cluster.sleep(90);
+      process.resume();
+      expect([nowMs() - startMs[0]!, wallMs() - startMs[1]!].map(Math.round)).toEqual([0, 100]);
+      await cluster.sleep(40);
+      expect(received).toEqual([]);
+      await cluster.sleep(150);
+      expect(received).toEqual([50]);
+      await cluster.sleep(20);
+      expect(received).toEqual([50, 200]);
+    }));
+
   it("holds ports and locks until the process is killed", () =>
     simulate(async (cluster) => {
       const first = await listen(cluster, "a");

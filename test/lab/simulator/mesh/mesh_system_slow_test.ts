@@ -5,6 +5,7 @@ import { expect, test } from "vitest";
 
 import { deploymentScenario } from "../../../../lab/simulator/deployment/deployment_scenario.ts";
 import { simulate } from "../../../../lab/simulator/mesh/mesh_system.ts";
+import { PROCEDURE_NAMES } from "../../../../lab/simulator/world/deployment.ts";
 import { runs, seeds } from "../../../support/runs.ts";
 
 const NODES_MAX = runs(4, 8);
@@ -13,6 +14,16 @@ test.each(seeds(6, 200))("keeps every guarantee with seed %s", async (seed) => {
   const nodes = 1 + (Number(seed) % NODES_MAX);
   const { violations } = await simulate(deploymentScenario(seed, { nodes }));
   expect(violations).toEqual([]);
+});
+
+test.each(seeds(1, 20))("keeps its data through every procedure with seed %s", async (seed) => {
+  const scenario = deploymentScenario(seed, { nodes: 2, faultsMs: 2000 });
+  const { violations, counters } = await simulate({
+    ...scenario,
+    deployment: { ...scenario.deployment!, isEncrypted: true, procedures: PROCEDURE_NAMES },
+  });
+  expect(violations).toEqual([]);
+  for (const name of PROCEDURE_NAMES) expect(counters?.[`seeds with procedure: ${name}`]).toBe(1);
 });
 
 test("checks flushed transactions and produces the same outcome for the same seed", async () => {
