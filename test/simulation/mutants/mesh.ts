@@ -72,7 +72,7 @@ const REGRESSIONS: readonly Mutant[] = [
     extraEdits: [
       {
         file: "mesh/transport/udp/datagram_socket.ts",
-        find: "} catch {",
+        find: "} catch (error) {",
         replace: "} catch (error) { throw error;",
       },
     ],
