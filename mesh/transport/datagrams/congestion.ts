@@ -9,6 +9,9 @@
  * - Heavy loss, or loss together with queueing delay, lowers the rate and caps the data in flight.
  *   Otherwise, transfers would keep a short queue full and crowd out the failure detector's probes.
  *
+ * A longer RTT may mean a queue or a longer route. To find out, the sender briefly lets its
+ * data drain and measures again, like BBR's ProbeRTT.
+ *
  * @module
  */
 import { ACK_DELAY_MS, type RoundTripEstimator } from "./round_trip.ts";
@@ -61,6 +64,9 @@ const LOSS_AVERAGE_SEGMENTS = 128;
 /** Loss rate of a round that indicates congestion even without queueing delay. */
 const HEAVY_LOSS_RATE = 0.15;
 
+/** Average loss rate that confirms heavy loss. In a short round, a few random losses look heavy. */
+const SUSTAINED_LOSS_RATE = 0.1;
+
 /** Factor by which the cap on data in flight rises in each round without congestion. */
 const CEILING_GROWTH = 1.1;
 
@@ -69,6 +75,12 @@ const CEILING_GROWTH = 1.1;
  * been idle or blocked by a full window may send this much at once.
  */
 const BURST_MS = 4;
+
+/** Number of consecutive rounds with a raised RTT after which the sender checks the route. */
+const ROUTE_CHECK_ROUNDS = 3;
+
+/** Minimum interval between two checks of the route. Each leaves the path idle for about one RTT. */
+const ROUTE_CHECK_INTERVAL_MS = 5000;
 
 /** One transmission of a segment, and the delivery counters at that time. */
 export interface Transmission {
@@ -118,6 +130,10 @@ export class CongestionControl {
    */
   #isWaitingForTimer = false;
   #averageLossRate = 0;
+  #slowRoundCount = 0;
+  #routeCheckedAtMs = -Infinity;
+  /** While the route is being checked, the `order` of the last transmission before the check. */
+  #routeCheckAfterOrder: number | undefined;
 
   constructor(roundTrip: RoundTripEstimator) {
     this.#roundTrip = roundTrip;
@@ -125,6 +141,8 @@ export class CongestionControl {
 
   /** Earliest time of the next transmission, or infinity while too much data is in flight. */
   get sendAtMs(): number {
+    if (this.#routeCheckAfterOrder !== undefined)
+      return this.#inFlightBytes < UNPACED_WINDOW_MIN * DATAGRAM_BYTES_MAX ? -Infinity : Infinity;
     if (this.#inFlightBytes < this.#unpacedWindow * DATAGRAM_BYTES_MAX) return -Infinity;
     return this.#isWindowOpen ? this.#pacedAtMs : Infinity;
   }
@@ -180,7 +198,41 @@ export class CongestionControl {
     this.#bytesPerMs = Math.max(this.#bytesPerMs, bytesPerMs);
     round.bytesPerMs = Math.max(round.bytesPerMs, bytesPerMs);
     round.roundTripMsMin = Math.min(round.roundTripMsMin, this.#roundTrip.latestMs);
-    if (latest.order > round.afterOrder) this.#endRound(round);
+    if (latest.order <= round.afterOrder) return;
+    this.#endRound(round);
+    this.#checkRouteIfSlow(round, nowMs);
+  }
+
+  /** Completes a check of the route if the latest RTT sample was taken without a queue. */
+  onRoundTripSample({ order }: Transmission): void {
+    if (order <= (this.#routeCheckAfterOrder ?? Infinity)) return;
+    this.#routeCheckAfterOrder = undefined;
+    if (!this.#isDelayed(this.#roundTrip.latestMs)) return;
+    // The rates since the change were limited by a window for the old RTT, so start over.
+    this.#roundTrip.resetMinimum();
+    this.#recentRates = [];
+    this.#isStartup = true;
+    this.#phase = 0;
+    this.#ceilingBytes = Infinity;
+    this.#round = newRound(this.#order);
+  }
+
+  get #hasSustainedLoss(): boolean {
+    return this.#averageLossRate > SUSTAINED_LOSS_RATE;
+  }
+
+  #isDelayed(roundTripMs: number): boolean {
+    return roundTripMs > GROWTH_MIN * this.#roundTrip.minimumMs + ACK_DELAY_MS;
+  }
+
+  #checkRouteIfSlow({ roundTripMsMin }: Round, nowMs: number): void {
+    // Sustained loss suggests a queue that other senders keep full, which draining would not empty.
+    const isSlow = this.#isDelayed(roundTripMsMin) && !this.#hasSustainedLoss;
+    this.#slowRoundCount = isSlow ? this.#slowRoundCount + 1 : 0;
+    if (this.#slowRoundCount < ROUTE_CHECK_ROUNDS) return;
+    if (nowMs - this.#routeCheckedAtMs < ROUTE_CHECK_INTERVAL_MS) return;
+    this.#routeCheckedAtMs = nowMs;
+    this.#routeCheckAfterOrder ??= this.#order;
   }
 
   get #isWindowOpen(): boolean {
@@ -206,9 +258,10 @@ export class CongestionControl {
     // rate is not overestimated.
     const deliveredBytes = Math.max(round.deliveredBytes, this.#previousRoundBytes);
     const lossRate = round.lostBytes / (round.lostBytes + deliveredBytes);
-    const hasQueue = round.roundTripMsMin > GROWTH_MIN * this.#roundTrip.minimumMs + ACK_DELAY_MS;
+    const hasQueue = this.#isDelayed(round.roundTripMsMin);
     const hasLoss = lossRate > 0 && this.#averageLossRate > LIGHT_LOSS_RATE;
-    const isCongested = hasLoss && (hasQueue || lossRate > HEAVY_LOSS_RATE);
+    const isCongested =
+      hasLoss && (hasQueue || (lossRate > HEAVY_LOSS_RATE && this.#hasSustainedLoss));
     this.#resizeUnpacedWindow(hasLoss, hasQueue);
     this.#ceilingBytes = isCongested ? deliveredBytes : this.#ceilingBytes * CEILING_GROWTH;
     if (isCongested) this.#backOff(round.bytesPerMs);

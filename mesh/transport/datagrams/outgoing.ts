@@ -218,6 +218,7 @@ export class Outgoing {
     if (isRetransmitted) this.#roundTrip.recordAmbiguousAck();
     else this.#roundTrip.recordSample(nowMs - transmission.sentAtMs, nowMs);
     this.#congestion.measure(transmission, nowMs);
+    if (!isRetransmitted) this.#congestion.onRoundTripSample(transmission);
   }
 
   #detectLosses(nowMs: number): void {

@@ -86,6 +86,11 @@ export class RoundTripEstimator {
     return Math.min(timeoutMsMax, delayMs);
   }
 
+  /** Discards the earlier, lower samples, because the latest one includes no queueing delay. */
+  resetMinimum(): void {
+    this.#minimumMs = this.#periodMinimumMs = this.#latestMs;
+  }
+
   /** Records the duration of a handshake, which is the minimum timeout until the next RTT sample. */
   recordHandshake(durationMs: number): void {
     this.#handshakeMs = Math.min(durationMs + 2 * ACK_DELAY_MS, HANDSHAKE_MS_MAX);
@@ -103,7 +108,8 @@ export class RoundTripEstimator {
   recordSample(roundTripMs: number, nowMs: number): void {
     this.#ambiguousAcks = 0;
     this.#handshakeMs = 0;
-    const tripMs = Math.max(roundTripMs, Number.MIN_VALUE);
+    // A longer sample means that the process was paused, and would delay loss detection for as long.
+    const tripMs = Math.min(Math.max(roundTripMs, Number.MIN_VALUE), this.#retry.timeoutMsMax);
     this.#latestMs = tripMs;
     if (nowMs >= this.#periodEndMs) {
       this.#minimumMs = this.#periodMinimumMs;

@@ -5,7 +5,7 @@ import { createServer, type Server } from "node:http";
 import { createServer as createSecureServer } from "node:https";
 import type { AddressInfo } from "node:net";
 import { Readable } from "node:stream";
-import { expect, onTestFinished, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 
 import { seededRandom } from "../../../../lib/random.ts";
 import { FaultyTransport } from "../../../../lib/faults/faulty_transport.ts";
@@ -137,6 +137,26 @@ test("backs off after HTTP 400 and resumes sending once a request arrives from t
   medium.respond([], address, () => {});
   await send();
   expect(requests).toBe(before + 1);
+});
+
+test("retries within seconds, however long a proxy has answered in place of the peer", async () => {
+  let requests = 0;
+  const server = createServer((_, response) => {
+    requests += 1;
+    response.writeHead(404).end();
+  });
+  const address = urlOf(`127.0.0.1:${await listen(server)}`);
+  const medium = createMedium();
+  onTestFinished(() => medium.close());
+  medium.route(robotId("b"), address);
+  const realNow = performance.now.bind(performance);
+  let skippedMs = 0;
+  using _now = vi.spyOn(performance, "now").mockImplementation(() => realNow() + skippedMs);
+  for (let attempt = 0; attempt < 12; attempt++) {
+    await medium.send(robotId("b"), Uint8Array.of(1));
+    skippedMs += 5000;
+  }
+  expect(requests).toBeGreaterThan(8);
 });
 
 test("does not hang if a server responds with a protocol upgrade", async () => {
