@@ -9,7 +9,7 @@ import { combineDigests } from "../dots/causal_context.ts";
 import type { Delta, DeltaSection, EntryValue } from "../dots/delta.ts";
 import { DotStore, type WriteOptions } from "../dots/dot_store.ts";
 import { KeyIndex } from "../dots/key_index.ts";
-import { HybridLogicalClock, isAhead } from "../../lib/hybrid_logical_clock.ts";
+import { type HlcTimestamp, HybridLogicalClock, isAhead } from "../../lib/hybrid_logical_clock.ts";
 import type { VersionVector } from "../../lib/version_vector.ts";
 
 /** The writer of ephemeral entries is this prefix followed by the owner's generation name. */
@@ -63,14 +63,12 @@ export class MeshReplica {
   readonly index = new KeyIndex();
   readonly durable: DotStore;
   readonly #options: MeshReplicaOptions;
-  readonly #clock: HybridLogicalClock;
   /** Ephemeral entries of other members, keyed by writer. */
   readonly #remoteEphemeral = new Map<string, DotStore>();
   #localEphemeral: DotStore;
 
   constructor(options: MeshReplicaOptions) {
     this.#options = options;
-    this.#clock = new HybridLogicalClock(options.id);
     this.durable = new DotStore(options.writer, this.index);
     this.#localEphemeral = new DotStore(EPHEMERAL_PREFIX + options.owner, this.index);
   }
@@ -111,7 +109,7 @@ export class MeshReplica {
   /** Writes a value that replaces the key's durable entries and this node's ephemeral entry. */
   set(key: string, value: EntryValue, options?: ReplicaWriteOptions): void {
     const ephemeral = options?.ephemeral;
-    const stamp = this.#clock.next(this.#options.nowMs());
+    const stamp = this.#stampFor(key, options);
     (ephemeral ? this.durable : this.#localEphemeral).delete(key);
     (ephemeral ? this.#localEphemeral : this.durable).set(key, value, stamp, options);
   }
@@ -149,10 +147,6 @@ export class MeshReplica {
 
   /** See {@linkcode DotStore.mergeInSteps}. Skips ephemeral sections that cannot be merged. */
   *mergeInSteps(delta: Delta): Generator<void, void> {
-    for (const { entries } of delta) {
-      const newest = entries.at(-1);
-      if (newest && !isAhead(newest, this.#options.nowMs())) this.#clock.observe(newest);
-    }
     yield* this.durable.mergeInSteps(durablePart(delta));
     for (const section of delta.filter(isEphemeral)) {
       const store = this.#storeFor(section);
@@ -181,6 +175,23 @@ export class MeshReplica {
 
   dropTombstones(): void {
     for (const { tombstones } of this.#stores) tombstones.trim(0);
+  }
+
+  /**
+   * Returns the timestamp of a write: the mesh time, or later than the siblings that the write does
+   * not replace. Timestamps only order the siblings of one key, so nothing else may advance them.
+   * A clock that is shared by all keys would carry one node's wrong time into unrelated writes.
+   */
+  #stampFor(key: string, options: ReplicaWriteOptions | undefined): HlcTimestamp {
+    const nowMs = this.#options.nowMs();
+    const clock = new HybridLogicalClock(this.#options.id);
+    for (const sibling of this.index.get(key)) {
+      const remains = isEphemeral(sibling)
+        ? sibling.writer !== this.#localEphemeral.writer
+        : options?.replaces?.(sibling) === false;
+      if (remains && !isAhead(sibling, nowMs)) clock.observe(sibling);
+    }
+    return clock.next(nowMs);
   }
 
   get #stores(): DotStore[] {
