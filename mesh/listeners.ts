@@ -37,13 +37,22 @@ export class EventQueue {
   }
 }
 
+/** @throws InvalidTypeError if `listener` is not a function. */
+export function checkListener(listener: unknown): void {
+  if (typeof listener !== "function")
+    throw new InvalidTypeError(`listener must be a function, got ${describeType(listener)}`);
+}
+
 /** The listeners of a single event. */
 export class Emitter<Args extends unknown[]> {
   readonly #queue: EventQueue;
   readonly #listeners = new Set<(...args: Args) => void>();
+  readonly #onListenersChange: (() => void) | undefined;
 
-  constructor(queue: EventQueue) {
+  /** @param onListenersChange Called after a listener has been added or removed. */
+  constructor(queue: EventQueue, onListenersChange?: () => void) {
     this.#queue = queue;
+    this.#onListenersChange = onListenersChange;
   }
 
   get hasListeners(): boolean {
@@ -56,10 +65,12 @@ export class Emitter<Args extends unknown[]> {
    * @throws InvalidTypeError if the listener is not a function.
    */
   add(listener: (...args: Args) => void): () => void {
-    if (typeof listener !== "function")
-      throw new InvalidTypeError(`listener must be a function, got ${describeType(listener)}`);
+    checkListener(listener);
     this.#listeners.add(listener);
-    return () => void this.#listeners.delete(listener);
+    this.#onListenersChange?.();
+    return () => {
+      if (this.#listeners.delete(listener)) this.#onListenersChange?.();
+    };
   }
 
   /**

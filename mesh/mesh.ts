@@ -46,9 +46,8 @@ import {
   checkString,
   type Json,
   type JsonInput,
-  KIND,
   type MeshInput,
-  prefixOf,
+  rejectOptions,
   type Value,
 } from "./values.ts";
 
@@ -105,9 +104,8 @@ export class Mesh implements AsyncDisposable {
     this.#listeners = new Listeners<MeshEvents>(store.events, EVENTS);
     this.#seedsChanged = new Emitter(store.events);
     this.#joined = new Emitter(store.events);
-    store.watch(prefixOf(KIND.last, ""), (changes) => this.#emitChanges(changes));
     this.#collections = new CollectionRegistry(store, () => this.nowMs(), onError);
-    this.#map = this.map("");
+    this.#map = this.#collections.defaultMap((changes) => this.#emitChanges(changes));
   }
 
   /**
@@ -272,6 +270,7 @@ export class Mesh implements AsyncDisposable {
    * @throws InvalidValueError if the member is alive.
    */
   removeMember(id: string): boolean {
+    rejectOptions("removeMember()", arguments[1]);
     const { membership } = this.#core;
     if (membership.memberOf(checkString("id", id))?.status === "alive")
       throw new InvalidValueError(`cannot remove member ${quote(id)}: it is alive`);
@@ -293,6 +292,7 @@ export class Mesh implements AsyncDisposable {
    * Time complexity: O(1).
    */
   get(key: string): Value | undefined {
+    rejectOptions("get()", arguments[1]);
     return this.#map.get(key);
   }
 
@@ -321,6 +321,7 @@ export class Mesh implements AsyncDisposable {
    * @throws MeshClosedError if the key exists and the mesh is closed.
    */
   delete(key: string): boolean {
+    rejectOptions("delete()", arguments[1]);
     return this.#map.delete(key);
   }
 
@@ -341,6 +342,7 @@ export class Mesh implements AsyncDisposable {
    * Time complexity: O(1) per change, regardless of the backlog.
    */
   changes(): AsyncIterableIterator<Change> {
+    rejectOptions("changes()", arguments[0]);
     const queue = new ChangeQueue<Change>(() => void this.#changeQueues.delete(queue));
     if (this.#core.isClosed) void queue.return();
     else this.#changeQueues.add(queue);
@@ -355,6 +357,7 @@ export class Mesh implements AsyncDisposable {
    * @throws InvalidTypeError if the event is unknown or the listener is not a function.
    */
   on<K extends keyof MeshEvents>(event: K, listener: (payload: MeshEvents[K]) => void): () => void {
+    rejectOptions("on()", arguments[2]);
     return this.#listeners.of(event).add(listener);
   }
 
@@ -389,7 +392,8 @@ export class Mesh implements AsyncDisposable {
     options?: { readonly merge?: "last" | MergeRule<V> },
   ): MeshMap | MergedMap<V> {
     checkOptionTypes(options, { merge: "any" });
-    return this.#collections.map(name, options?.merge ?? "last");
+    const { merge = "last" } = options ?? {};
+    return this.#collections.map(name, merge);
   }
 
   /**
@@ -400,6 +404,7 @@ export class Mesh implements AsyncDisposable {
    * @throws InvalidValueError if `name` contains a NUL character.
    */
   counter(name: string): MeshCounter {
+    rejectOptions("counter()", arguments[1]);
     return this.#collections.counter(name);
   }
 
@@ -411,6 +416,7 @@ export class Mesh implements AsyncDisposable {
    * @throws InvalidValueError if `name` contains a NUL character.
    */
   valueSet<V extends JsonInput = Json>(name: string): MeshSet<V> {
+    rejectOptions("valueSet()", arguments[1]);
     return this.#collections.valueSet(name);
   }
 
@@ -422,6 +428,7 @@ export class Mesh implements AsyncDisposable {
    * @throws InvalidValueError if `name` contains a NUL character.
    */
   log<V extends MeshInput = Value>(name: string): MeshLog<V> {
+    rejectOptions("log()", arguments[1]);
     return this.#collections.log(name);
   }
 
@@ -506,6 +513,7 @@ export class Mesh implements AsyncDisposable {
    * @throws InvalidTypeError if `ids` is neither an array of strings nor `"all"`.
    */
   partition(ids: readonly string[] | "all"): void {
+    rejectOptions("partition()", arguments[1]);
     if (ids !== "all")
       checkArray('ids must be an array of strings or "all"', ids, (id) => typeof id === "string");
     this.#core.blocked = ids === "all" ? ids : new Set(ids);
@@ -520,6 +528,7 @@ export class Mesh implements AsyncDisposable {
    * @throws Error with a system code such as `ENOSPC` if the journal cannot be written.
    */
   close(): Promise<void> {
+    rejectOptions("close()", arguments[0]);
     for (const queue of this.#changeQueues) void queue.return();
     return (this.#closing ??= this.#core.close().finally(() => this.#pending.rejectAll()));
   }

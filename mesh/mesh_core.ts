@@ -158,7 +158,7 @@ export class MeshCore {
     this.store = new MeshStore(id, this.replica, environment, {
       nowMs: () => this.clock.nowMs(),
       onEvict: (removals) => this.replicator.journal?.appendEviction(removals),
-      compact: () => this.replicator.journal?.compact(),
+      checkpoint: () => this.replicator.journal?.appendCheckpoint(),
       onWrite: () => this.replicator.commitSoon(),
       onChange: (keys, origin) => this.observers.changed(keys, origin),
     });

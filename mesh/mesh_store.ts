@@ -4,6 +4,7 @@
  *
  * @module
  */
+import { ChurnMap } from "./dots/churn_map.ts";
 import type { Delta, Entry, Expiry } from "./dots/delta.ts";
 import { removalOf } from "./dots/writer_entries.ts";
 import type { Environment } from "../lib/environment.ts";
@@ -13,7 +14,7 @@ import { ExpirySweeper } from "./expiry/expiry_sweeper.ts";
 import { expiryAfter } from "./expiry/ttl.ts";
 import { EventQueue } from "./listeners.ts";
 import type { MeshReplica, ReplicaWriteOptions } from "./replication/mesh_replica.ts";
-import { SortedKeys } from "./sorted_keys.ts";
+import { SortedKeys } from "../lib/sorted_keys.ts";
 import {
   checkKey,
   collectionOf,
@@ -37,7 +38,10 @@ export interface StoredChange {
   readonly origin: string;
 }
 
-/** Receives the changes to a collection. It may emit events but must not write. */
+/**
+ * Receives the changes to a collection, which are empty if only hidden entries have changed. It may
+ * emit events but must not write.
+ */
 export type Watcher = (changes: readonly StoredChange[]) => void;
 
 export interface MeshStoreEffects {
@@ -45,8 +49,8 @@ export interface MeshStoreEffects {
   nowMs(): number;
   /** Called with the removals of expired entries, which must be persisted but not replicated. */
   onEvict(removals: Delta): void;
-  /** Rewrites the journal, which persists the remaining retention times of expiring entries. */
-  compact(): void;
+  /** Persists the time that has passed, so that a restart does not begin the countdowns again. */
+  checkpoint(): void;
   /** Called after every local write. */
   onWrite(): void;
   /** Called with the stored keys of every batch of changes. */
@@ -55,16 +59,18 @@ export interface MeshStoreEffects {
 
 export class MeshStore {
   readonly events = new EventQueue();
+  /** Returns the watcher of the collection with the given prefix, if it has one. */
+  watcherOf: (prefix: string) => Watcher | undefined = () => undefined;
   readonly #id: string;
   readonly #replica: MeshReplica;
   readonly #effects: MeshStoreEffects;
   readonly #expiries: ExpiryIndex;
   readonly #sweeper: ExpirySweeper;
-  /** Sorted keys of each collection, by collection prefix. */
-  readonly #keys = new Map<string, SortedKeys>();
-  readonly #watchers = new Map<string, Watcher[]>();
+  /** Sorted keys of each collection that has any, by collection prefix. */
+  readonly #keys = new ChurnMap<string, SortedKeys>();
   /** The previous siblings of each key that has changed since the last `publish`. */
   #unpublished = new Map<string, readonly Entry[]>();
+  #lastSerial = 0;
   #isClosed = false;
 
   /** @param id ID of this node. */
@@ -82,10 +88,11 @@ export class MeshStore {
     this.#expiries = new ExpiryIndex(() => effects.nowMs(), environment.nowMs);
     this.#sweeper = new ExpirySweeper(this.#expiries, environment, {
       expire: (keys, evictable) => this.#expire(keys, evictable),
-      checkpoint: () => this.#checkpoint(),
+      checkpoint: () => effects.checkpoint(),
     });
     for (const key of replica.index.keysWhere(hasExpiry))
       this.#expiries.update(collectionOf(key), [], replica.index.get(key));
+    if (this.#expiries.size > 0) effects.checkpoint();
     this.#sweeper.schedule();
     replica.index.onChange = (key, siblings) => {
       if (!this.#unpublished.has(key)) this.#unpublished.set(key, siblings);
@@ -95,6 +102,11 @@ export class MeshStore {
   /** A name that is unique to this node and changes on every restart. */
   get writer(): string {
     return this.#replica.durable.writer;
+  }
+
+  /** Returns a number that this {@linkcode writer} has not used before. */
+  nextSerial(): number {
+    return ++this.#lastSerial;
   }
 
   /** Returns the concurrent writes to `key` that have not expired, newest first. */
@@ -192,9 +204,9 @@ export class MeshStore {
     return (this.#keys.get(prefix)?.size ?? 0) - this.#expiries.countExpiredKeys(prefix);
   }
 
-  /** Adds a watcher for the collection with the given prefix. */
-  watch(prefix: string, watcher: Watcher): void {
-    this.#watchers.set(prefix, [...(this.#watchers.get(prefix) ?? []), watcher]);
+  /** Returns whether a collection has any stored key, even an expired one. */
+  hasKeys(prefix: string): boolean {
+    return this.#keys.has(prefix);
   }
 
   /**
@@ -212,13 +224,16 @@ export class MeshStore {
   /** Rejects all further writes. Call it before closing the journal. */
   close(): void {
     this.#isClosed = true;
-    this.#checkpoint();
+    if (this.#expiries.size > 0) this.#effects.checkpoint();
   }
 
   #notifyWatchers(source: string): void {
     const unpublished = this.#unpublished;
     this.#unpublished = new Map();
-    const byCollection = new Map<string, StoredChange[]>();
+    const byCollection = new Map<
+      string,
+      { watcher: Watcher; changes: StoredChange[] } | undefined
+    >();
     let hasExpiringKeys = false;
     let prefix: string | undefined;
     for (const [key, previous] of unpublished) {
@@ -228,23 +243,25 @@ export class MeshStore {
       let before = previous;
       let after = current;
       if (before.length === 0 && after.length > 0) this.#keysOf(prefix).add(key);
-      if (before.length > 0 && after.length === 0) this.#keysOf(prefix).delete(key);
+      if (before.length > 0 && after.length === 0) this.#deleteKey(prefix, key);
       if (previous.some(hasExpiry) || current.some(hasExpiry)) {
         hasExpiringKeys = true;
         before = withoutHidden(previous);
         this.#expiries.update(prefix, previous, current);
         after = withoutHidden(current);
-        if (areSameEntries(before, after)) continue;
       }
-      if (!this.#watchers.has(prefix)) continue;
-      if (!byCollection.has(prefix)) byCollection.set(prefix, []);
+      if (!byCollection.has(prefix)) {
+        const watcher = this.watcherOf(prefix);
+        byCollection.set(prefix, watcher && { watcher, changes: [] });
+      }
+      const changes = byCollection.get(prefix)?.changes;
+      if (changes === undefined || (before !== previous && areSameEntries(before, after))) continue;
       const origin = after.find((entry) => !before.includes(entry))?.node ?? source;
-      byCollection.get(prefix)!.push({ key: key.slice(prefix.length), before, after, origin });
+      changes.push({ key: key.slice(prefix.length), before, after, origin });
     }
     if (hasExpiringKeys) this.#sweeper.schedule();
     this.events.hold(() => {
-      for (const [collection, changes] of byCollection)
-        for (const watcher of this.#watchers.get(collection)!) watcher(changes);
+      for (const batch of byCollection.values()) batch?.watcher(batch.changes);
     });
   }
 
@@ -266,15 +283,6 @@ export class MeshStore {
     this.#notifyWatchers(this.#id);
   }
 
-  /**
-   * Persists the remaining retention times if most entries have expired and are waiting for
-   * eviction. A restart resumes from the persisted times, so without this, a node that restarts
-   * more often than its TTLs would never evict anything.
-   */
-  #checkpoint(): void {
-    if (2 * this.#expiries.hiddenCount > this.#replica.size) this.#effects.compact();
-  }
-
   #checkOpen(): void {
     if (this.#isClosed) throw new MeshClosedError("write");
   }
@@ -288,6 +296,12 @@ export class MeshStore {
     let keys = this.#keys.get(prefix);
     if (keys === undefined) this.#keys.set(prefix, (keys = new SortedKeys()));
     return keys;
+  }
+
+  #deleteKey(prefix: string, key: string): void {
+    const keys = this.#keysOf(prefix);
+    keys.delete(key);
+    if (keys.size === 0) this.#keys.delete(prefix);
   }
 }
 

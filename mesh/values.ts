@@ -16,7 +16,10 @@ import { checkOptionNames } from "../lib/options.ts";
 
 export type { Json };
 
-/** A stored value: JSON or bytes. */
+/**
+ * A stored value: JSON or bytes. Writing anything that would be read back as another type throws,
+ * such as a `Date`, nested bytes, or a `bigint` that is a safe integer.
+ */
 export type Value = Json | Uint8Array;
 
 /** A JSON value to write. The type includes `object`, because interfaces are not assignable to `Json`. */
@@ -36,8 +39,6 @@ const KEY_LENGTH_MAX = 8000;
 
 /** Maximum nesting of arrays and objects. Much deeper values overflow the stack when serialized. */
 const DEPTH_MAX = 256;
-
-const JSON_TYPES = new Set(["string", "boolean", "bigint"]);
 
 /**
  * Encodes a value for storage.
@@ -79,26 +80,9 @@ function sortFields(value: unknown): unknown {
 }
 
 function encodeJson(value: unknown, expected: string): string {
-  const text = serialize(value);
-  // `text` is undefined if the value's `toJSON()` returns undefined.
-  const nonJson = findNonJson(value) ?? (text === undefined ? "undefined" : undefined);
-  if (nonJson !== undefined)
-    throw new InvalidTypeError(`value must be ${expected}, got ${nonJson}`);
-  // Parse only if the text has enough brackets to exceed the limit.
-  const mayBeTooDeep =
-    text.length > 2 * DEPTH_MAX && text.split(/[[{]/, DEPTH_MAX + 1).length > DEPTH_MAX;
-  if (!mayBeTooDeep || decodeValue(text) !== undefined) return text;
-  throw new InvalidValueError(`value must be nested at most ${DEPTH_MAX} levels deep`);
-}
-
-function serialize(value: unknown): string {
-  try {
-    return stringifyJson(value);
-  } catch (cause) {
-    if (!(cause instanceof TypeError)) throw cause;
-    const [reason] = cause.message.split("\n");
-    throw new InvalidTypeError(`cannot serialize value: ${reason}`, { cause });
-  }
+  const nonJson = findNonJson(value, []);
+  if (nonJson === undefined) return stringifyJson(value);
+  throw new InvalidTypeError(`value must be ${expected}, got ${nonJson}`);
 }
 
 /** Describes the type of a value for an error message, without revealing the value. */
@@ -155,6 +139,23 @@ export function checkOptionTypes(
 }
 
 /**
+ * Rejects options that are passed to a method that has none. Methods read them from `arguments`, so
+ * that their signatures stay exact. Other extra arguments are allowed, as in `keys.map(map.get, map)`.
+ *
+ * @throws InvalidValueError if `options` is an object that sets any option.
+ */
+export function rejectOptions(method: string, options: unknown): void {
+  if (!isObject(options)) return;
+  const name =
+    options instanceof AbortSignal
+      ? "signal"
+      : Object.keys(options).find((each) => options[each] !== undefined);
+  if (name === undefined) return;
+  const reason = name === "ttlMs" ? "only durable map entries expire" : "it has no options";
+  throw new InvalidValueError(`cannot use ${name} with ${method}: ${reason}`);
+}
+
+/**
  * Checks the types of an array argument and its items.
  *
  * @throws InvalidTypeError if `value` is not an array or an item fails `isItem`.
@@ -182,35 +183,43 @@ function lengthOf(text: string): number {
   return text.length <= VALUE_BYTES_MAX / 3 ? text.length : utf8(text).length;
 }
 
-/** Describes the first part of `value` that JSON serialization would drop or alter, if any. */
-function findNonJson(value: unknown): string | undefined {
+/**
+ * Describes the first part of `value` that would not be read back as it was written, if any.
+ *
+ * @param ancestors The arrays and objects that contain `value`.
+ * @throws InvalidValueError if `value` is nested too deeply.
+ */
+function findNonJson(value: unknown, ancestors: object[]): string | undefined {
+  if (value === null || typeof value === "string" || typeof value === "boolean") return undefined;
   if (typeof value === "number") return Number.isFinite(value) ? undefined : String(value);
-  if (typeof value !== "object") return JSON_TYPES.has(typeof value) ? undefined : typeof value;
-  // Objects such as dates define their own JSON representation.
-  if (value === null || "toJSON" in value) return undefined;
-  if (Array.isArray(value)) return findFirstNonJson(value);
-  const prototype: unknown = Object.getPrototypeOf(value);
-  if (
-    prototype !== Object.prototype &&
-    prototype !== null &&
-    Object.getPrototypeOf(prototype) !== null
-  )
-    return `a ${value.constructor.name}`;
-  for (const name in value) {
-    const field: unknown = value[name as keyof object];
-    const nonJson =
-      field !== undefined && Object.hasOwn(value, name) ? findNonJson(field) : undefined;
+  if (typeof value === "bigint")
+    return Number.isSafeInteger(Number(value)) ? "a bigint that fits in a number" : undefined;
+  if (typeof value !== "object") return typeof value;
+  if (!isPlain(value)) return `a ${value.constructor?.name || "class instance"}`;
+  if ("toJSON" in value && typeof value.toJSON === "function") return "an object with toJSON()";
+  if (ancestors.length === DEPTH_MAX) {
+    if (new Set(ancestors).size < DEPTH_MAX) return "a circular structure";
+    throw new InvalidValueError(`value must be nested at most ${DEPTH_MAX} levels deep`);
+  }
+  const isArray = Array.isArray(value);
+  ancestors.push(value);
+  for (const child of isArray ? (value as unknown[]) : Object.values(value)) {
+    // An undefined field is omitted, so it still reads as undefined. An array item would be null.
+    const nonJson = child === undefined && !isArray ? undefined : findNonJson(child, ancestors);
     if (nonJson !== undefined) return nonJson;
   }
+  ancestors.pop();
   return undefined;
 }
 
-function findFirstNonJson(values: readonly unknown[]): string | undefined {
-  for (const value of values) {
-    const nonJson = findNonJson(value);
-    if (nonJson !== undefined) return nonJson;
-  }
-  return undefined;
+/**
+ * Returns whether `value` is a plain object or array. It counts prototypes instead of comparing
+ * them, so that values from another realm, such as a Jest test, are accepted.
+ */
+function isPlain(value: object): boolean {
+  let prototype: unknown = Object.getPrototypeOf(value);
+  if (prototype !== null && Array.isArray(value)) prototype = Object.getPrototypeOf(prototype);
+  return prototype === null || Object.getPrototypeOf(prototype) === null;
 }
 
 /**

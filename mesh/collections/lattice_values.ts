@@ -7,11 +7,12 @@
  * @module
  */
 import type { Entry } from "../dots/delta.ts";
-import { Emitter } from "../listeners.ts";
+import type { Emitter } from "../listeners.ts";
 import type { MeshStore, StoredChange } from "../mesh_store.ts";
 import { canonicalJson, decodeValue, type JsonInput } from "../values.ts";
 import type { Merge, MergedValues } from "./merged_map.ts";
 import type { Change } from "./mesh_map.ts";
+import type { OpenCollection } from "./open_collection.ts";
 
 export interface Lattice<V extends JsonInput> {
   readonly merge: Merge<V>;
@@ -29,12 +30,12 @@ export class LatticeValues<V extends JsonInput> implements MergedValues<V> {
   readonly #prefix: string;
   readonly #lattice: Lattice<V>;
 
-  constructor(store: MeshStore, prefix: string, lattice: Lattice<V>) {
-    this.changes = new Emitter(store.events);
-    this.#store = store;
-    this.#prefix = prefix;
+  constructor(collection: OpenCollection, lattice: Lattice<V>) {
+    this.changes = collection.createEmitter();
+    this.#store = collection.store;
+    this.#prefix = collection.prefix;
     this.#lattice = lattice;
-    store.watch(prefix, (changes) => {
+    collection.watchers.push((changes) => {
       if (this.changes.hasListeners) for (const change of changes) this.#onChange(change);
     });
   }

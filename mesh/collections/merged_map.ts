@@ -3,9 +3,8 @@
  *
  * @module
  */
-import { rejectTtl } from "../expiry/ttl.ts";
-import type { Emitter } from "../listeners.ts";
-import { checkOptionTypes, checkString, type JsonInput } from "../values.ts";
+import { checkListener, type Emitter } from "../listeners.ts";
+import { checkOptionTypes, checkString, type JsonInput, rejectOptions } from "../values.ts";
 import type { Change, EntriesOptions } from "./mesh_map.ts";
 
 /** A function that merges two values. It must be commutative, associative and idempotent. */
@@ -55,6 +54,7 @@ export class MergedMap<V extends JsonInput> {
    * Time complexity: O(w) for w contributions to the key.
    */
   get(key: string): V | undefined {
+    rejectOptions("a map's get()", arguments[1]);
     return this.#values.get(checkString("key", key));
   }
 
@@ -64,6 +64,7 @@ export class MergedMap<V extends JsonInput> {
    * Time complexity: O(w) for w contributions to the key.
    */
   has(key: string): boolean {
+    rejectOptions("a map's has()", arguments[1]);
     return this.get(key) !== undefined;
   }
 
@@ -93,6 +94,7 @@ export class MergedMap<V extends JsonInput> {
    * @throws MeshClosedError if the key exists and the mesh is closed.
    */
   delete(key: string): boolean {
+    rejectOptions("a map's delete()", arguments[1]);
     const exists = this.has(key);
     this.#values.delete(key);
     return exists;
@@ -116,6 +118,7 @@ export class MergedMap<V extends JsonInput> {
    * Time complexity: O(w) per event, for w contributions.
    */
   onChange(listener: (change: Change<V>) => void): () => void {
+    rejectOptions("a map's onChange()", arguments[1]);
     return this.#values.changes.add(listener);
   }
 
@@ -155,9 +158,8 @@ export class MeshCounter {
    * @throws InvalidValueError if `delta` is not finite.
    * @throws MeshClosedError if the mesh is closed.
    */
-  add(delta?: number): void;
-  add(delta = 1, options?: unknown): void {
-    rejectTtl("a counter", options);
+  add(delta = 1): void {
+    rejectOptions("a counter's add()", arguments[1]);
     this.#sums.add("", delta);
   }
 
@@ -167,6 +169,8 @@ export class MeshCounter {
    * Time complexity: O(w) per event, for w contributions.
    */
   onChange(listener: (value: number, origin: string) => void): () => void {
+    rejectOptions("a counter's onChange()", arguments[1]);
+    checkListener(listener);
     return this.#sums.changes.add(({ value = 0, origin }) => listener(value, origin));
   }
 }

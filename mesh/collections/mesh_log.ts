@@ -2,30 +2,36 @@
  * The replicated append-only log.
  *
  * ```text
- * entry ID   mesh time (11 base-36 digits), counter (5 digits), ".", writer name
+ * entry ID   ["z", era (6 digits)], mesh time (11 base-36 digits), counter (5 digits), ".", writer name
  * cursor     local writer name, hash of the log name, ":", position in the arrival order
  * ```
+ *
+ * An ID is a hybrid logical time (see `lib/hybrid_logical_clock.ts`). An append that follows an entry
+ * from far in the future starts a new era instead of adopting that entry's time. Era 0 is omitted.
  *
  * @module
  */
 import { quote } from "../../lib/format.ts";
 import { hash32 } from "../../lib/random.ts";
 import { InvalidValueError } from "../../lib/errors.ts";
-import { rejectTtl } from "../expiry/ttl.ts";
-import { Emitter } from "../listeners.ts";
+import { FUTURE_MS_MAX } from "../../lib/hybrid_logical_clock.ts";
+import type { Emitter } from "../listeners.ts";
 import type { MeshStore } from "../mesh_store.ts";
 import {
   checkOptionTypes,
   decodeValue,
   type InputOf,
-  KIND,
   type MeshInput,
-  prefixOf,
+  rejectOptions,
   type Value,
 } from "../values.ts";
 import { ArrivalOrder } from "./arrival_order.ts";
+import type { OpenCollection } from "./open_collection.ts";
 
 const RADIX = 36;
+/** Starts the ID of an entry whose era is not 0. It sorts after the first digit of any time. */
+const ERA_MARK = "z";
+const ERA_DIGITS = 6;
 const TIME_DIGITS = 11;
 const COUNTER_DIGITS = 5;
 
@@ -66,15 +72,16 @@ export class MeshLog<V extends MeshInput = Value> {
   #highestId: string;
 
   /** For internal use only. Applications create collections by calling the methods of `Mesh`. */
-  constructor(store: MeshStore, name: string, nowMs: () => number) {
+  constructor(collection: OpenCollection, name: string, nowMs: () => number) {
+    const { store, prefix } = collection;
     this.#store = store;
-    this.#prefix = prefixOf(KIND.log, name);
+    this.#prefix = prefix;
     this.#nowMs = nowMs;
     this.#cursorScope = store.writer + hash32(name).toString(RADIX);
-    this.#appends = new Emitter(store.events);
+    this.#appends = collection.createEmitter();
     this.#arrivals = new ArrivalOrder(store.keys(this.#prefix), store.count(this.#prefix));
     this.#highestId = store.lastKey(this.#prefix) ?? "";
-    store.watch(this.#prefix, (changes) => {
+    collection.watchers.push((changes) => {
       const added = changes.filter(({ before }) => before.length === 0).map(({ key }) => key);
       for (const id of added.sort()) this.#onArrival(id);
     });
@@ -89,9 +96,8 @@ export class MeshLog<V extends MeshInput = Value> {
    * @throws InvalidValueError if the value exceeds 100 KiB.
    * @throws MeshClosedError if the mesh is closed.
    */
-  append(value: InputOf<V>): string;
-  append(value: InputOf<V>, options?: unknown): string {
-    rejectTtl("a log", options);
+  append(value: InputOf<V>): string {
+    rejectOptions("a log's append()", arguments[1]);
     const cursor = this.#cursorAt(this.#arrivals.length + 1);
     this.#store.set(this.#prefix + this.#nextId(), value);
     return cursor;
@@ -118,6 +124,7 @@ export class MeshLog<V extends MeshInput = Value> {
    * Time complexity: O(1) per event.
    */
   onAppend(listener: (entry: LogEntry<V>) => void): () => void {
+    rejectOptions("a log's onAppend()", arguments[1]);
     return this.#appends.add(listener);
   }
 
@@ -164,10 +171,12 @@ export class MeshLog<V extends MeshInput = Value> {
   /** Returns an ID that sorts after all known IDs, even if the mesh time has moved backward. */
   #nextId(): string {
     const highest = parseId(this.#highestId);
-    const isCounterFull = highest.counter + 1 === RADIX ** COUNTER_DIGITS;
-    const atMs = Math.max(Math.trunc(this.#nowMs()), highest.atMs + Number(isCounterFull));
-    const counter = atMs === highest.atMs ? highest.counter + 1 : 0;
-    return `${toDigits(atMs, TIME_DIGITS)}${toDigits(counter, COUNTER_DIGITS)}.${this.#store.writer}`;
+    const nowMs = Math.max(0, Math.trunc(this.#nowMs()));
+    const counter = highest.counter + 1;
+    let next = { era: highest.era, atMs: nowMs, counter: 0 };
+    if (highest.atMs > nowMs + FUTURE_MS_MAX || counter === RADIX ** COUNTER_DIGITS) next.era += 1;
+    else if (highest.atMs >= nowMs) next = { ...highest, counter };
+    return `${formatTime(next)}.${this.#store.writer}`;
   }
 
   #cursorAt(position: number): string {
@@ -190,9 +199,24 @@ function toDigits(value: number, width: number): string {
   return value.toString(RADIX).padStart(width, "0");
 }
 
-function parseId(id: string): { readonly atMs: number; readonly counter: number } {
+interface LogTime {
+  readonly era: number;
+  readonly atMs: number;
+  readonly counter: number;
+}
+
+function formatTime({ era, atMs, counter }: LogTime): string {
+  const prefix = era === 0 ? "" : ERA_MARK + toDigits(era, ERA_DIGITS);
+  return prefix + toDigits(atMs, TIME_DIGITS) + toDigits(counter, COUNTER_DIGITS);
+}
+
+function parseId(id: string): LogTime {
+  const read = (start: number, length: number): number =>
+    Number.parseInt(id.slice(start, start + length), RADIX) || 0;
+  const start = id.startsWith(ERA_MARK) ? ERA_MARK.length + ERA_DIGITS : 0;
   return {
-    atMs: Number.parseInt(id.slice(0, TIME_DIGITS), RADIX) || 0,
-    counter: Number.parseInt(id.slice(TIME_DIGITS, TIME_DIGITS + COUNTER_DIGITS), RADIX) || 0,
+    era: start === 0 ? 0 : read(ERA_MARK.length, ERA_DIGITS),
+    atMs: read(start, TIME_DIGITS),
+    counter: read(start + TIME_DIGITS, COUNTER_DIGITS),
   };
 }

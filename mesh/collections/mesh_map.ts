@@ -4,19 +4,19 @@
  *
  * @module
  */
-import { rejectTtl } from "../expiry/ttl.ts";
-import { Emitter } from "../listeners.ts";
+import { InvalidValueError } from "../../lib/errors.ts";
+import type { Emitter } from "../listeners.ts";
 import type { MeshStore, StoredChange } from "../mesh_store.ts";
 import {
   checkOptionTypes,
   checkString,
   decodeValue,
   type InputOf,
-  KIND,
   type MeshInput,
-  prefixOf,
+  rejectOptions,
   type Value,
 } from "../values.ts";
+import type { OpenCollection } from "./open_collection.ts";
 
 /** A local or remote change to a key. */
 export interface Change<V extends MeshInput = Value> {
@@ -82,12 +82,12 @@ export class MeshMap<V extends MeshInput = Value> {
   readonly #siblingChanges: Emitter<[key: string]>;
 
   /** For internal use only. Applications create collections by calling the methods of `Mesh`. */
-  constructor(store: MeshStore, name: string) {
-    this.#store = store;
-    this.#prefix = prefixOf(KIND.last, name);
-    this.#changes = new Emitter(store.events);
-    this.#siblingChanges = new Emitter(store.events);
-    store.watch(this.#prefix, (changes) => {
+  constructor(collection: OpenCollection) {
+    this.#store = collection.store;
+    this.#prefix = collection.prefix;
+    this.#changes = collection.createEmitter();
+    this.#siblingChanges = collection.createEmitter();
+    collection.watchers.push((changes) => {
       for (const stored of changes) {
         const change = this.#changes.hasListeners && visibleChange(stored);
         if (change) this.#changes.emit(change as Change<V>);
@@ -112,6 +112,7 @@ export class MeshMap<V extends MeshInput = Value> {
    * Time complexity: O(1).
    */
   get(key: string): V | undefined {
+    rejectOptions("a map's get()", arguments[1]);
     return this.#store.get(this.#storedKey(key)) as V | undefined;
   }
 
@@ -121,6 +122,7 @@ export class MeshMap<V extends MeshInput = Value> {
    * Time complexity: O(1).
    */
   has(key: string): boolean {
+    rejectOptions("a map's has()", arguments[1]);
     return this.#store.siblings(this.#storedKey(key)).length > 0;
   }
 
@@ -130,6 +132,7 @@ export class MeshMap<V extends MeshInput = Value> {
    * Time complexity: O(1).
    */
   writerOf(key: string): string {
+    rejectOptions("a map's writerOf()", arguments[1]);
     return this.#store.siblings(this.#storedKey(key))[0]?.node ?? "";
   }
 
@@ -140,6 +143,7 @@ export class MeshMap<V extends MeshInput = Value> {
    * Time complexity: O(k) for k concurrent writes.
    */
   siblings(key: string): Sibling<V>[] {
+    rejectOptions("a map's siblings()", arguments[1]);
     return this.#store
       .siblings(this.#storedKey(key))
       .map(({ value, node }) => ({ value: decodeValue(value) as V, origin: node }))
@@ -160,7 +164,10 @@ export class MeshMap<V extends MeshInput = Value> {
   set(key: string, value: InputOf<V>, options?: SetOptions): void {
     checkOptionTypes(options, { ephemeral: "boolean", ttlMs: "number" });
     const ephemeral = options?.ephemeral;
-    if (ephemeral) rejectTtl("an ephemeral key", options);
+    if (ephemeral && options?.ttlMs !== undefined)
+      throw new InvalidValueError(
+        "cannot use ttlMs with an ephemeral key: only durable map entries expire",
+      );
     const expiry = this.#store.expiryAfter(options?.ttlMs);
     this.#store.set(this.#storedKey(key), value, { ephemeral, expiry });
   }
@@ -174,6 +181,7 @@ export class MeshMap<V extends MeshInput = Value> {
    * @throws MeshClosedError if the key exists and the mesh is closed.
    */
   delete(key: string): boolean {
+    rejectOptions("a map's delete()", arguments[1]);
     return this.#store.deleteIfPresent(this.#storedKey(key));
   }
 
@@ -195,6 +203,7 @@ export class MeshMap<V extends MeshInput = Value> {
    * Time complexity: O(1) per event.
    */
   onChange(listener: (change: Change<V>) => void): () => void {
+    rejectOptions("a map's onChange()", arguments[1]);
     return this.#changes.add(listener);
   }
 
@@ -205,6 +214,7 @@ export class MeshMap<V extends MeshInput = Value> {
    * Time complexity: O(1) per event.
    */
   onSiblingsChange(listener: (key: string) => void): () => void {
+    rejectOptions("a map's onSiblingsChange()", arguments[1]);
     return this.#siblingChanges.add(listener);
   }
 

@@ -3,8 +3,7 @@
  *
  * @module
  */
-import { rejectTtl } from "../expiry/ttl.ts";
-import { Emitter } from "../listeners.ts";
+import type { Emitter } from "../listeners.ts";
 import type { MeshStore } from "../mesh_store.ts";
 import {
   canonicalJson,
@@ -12,9 +11,9 @@ import {
   type Json,
   type JsonInput,
   type InputOf,
-  KIND,
-  prefixOf,
+  rejectOptions,
 } from "../values.ts";
+import type { OpenCollection } from "./open_collection.ts";
 
 /**
  * An observed-remove set (Shapiro et al. 2011): if a value is added and deleted concurrently, the
@@ -26,11 +25,11 @@ export class MeshSet<V extends JsonInput = Json> {
   readonly #changes: Emitter<[value: V, isPresent: boolean, origin: string]>;
 
   /** For internal use only. Applications create collections by calling the methods of `Mesh`. */
-  constructor(store: MeshStore, name: string) {
-    this.#store = store;
-    this.#prefix = prefixOf(KIND.set, name);
-    this.#changes = new Emitter(store.events);
-    store.watch(this.#prefix, (changes) => {
+  constructor(collection: OpenCollection) {
+    this.#store = collection.store;
+    this.#prefix = collection.prefix;
+    this.#changes = collection.createEmitter();
+    collection.watchers.push((changes) => {
       for (const { key, before, after, origin } of changes) {
         const [wasPresent, isPresent] = [before.length > 0, after.length > 0];
         const value = wasPresent === isPresent ? undefined : decodeValue(key);
@@ -48,9 +47,8 @@ export class MeshSet<V extends JsonInput = Json> {
    * @throws InvalidValueError if its encoding exceeds the key limit of 8,000 characters.
    * @throws MeshClosedError if the mesh is closed.
    */
-  add(value: InputOf<V>): void;
-  add(value: InputOf<V>, options?: unknown): void {
-    rejectTtl("a set", options);
+  add(value: InputOf<V>): void {
+    rejectOptions("a set's add()", arguments[1]);
     this.#store.set(this.#prefix + canonicalJson(value), true);
   }
 
@@ -63,6 +61,7 @@ export class MeshSet<V extends JsonInput = Json> {
    * @throws MeshClosedError if the mesh is closed.
    */
   delete(value: InputOf<V>): boolean {
+    rejectOptions("a set's delete()", arguments[1]);
     return this.#store.delete(this.#prefix + canonicalJson(value));
   }
 
@@ -74,6 +73,7 @@ export class MeshSet<V extends JsonInput = Json> {
    * @throws InvalidTypeError if the value is not JSON.
    */
   has(value: InputOf<V>): boolean {
+    rejectOptions("a set's has()", arguments[1]);
     return this.#store.siblings(this.#prefix + canonicalJson(value)).length > 0;
   }
 
@@ -82,11 +82,9 @@ export class MeshSet<V extends JsonInput = Json> {
    *
    * Time complexity: O(log n + k) to read k of n values.
    */
-  *values(): Generator<V> {
-    for (const [key] of this.#store.entries(this.#prefix)) {
-      const value = decodeValue(key);
-      if (value !== undefined) yield value as V;
-    }
+  values(): Generator<V> {
+    rejectOptions("a set's values()", arguments[0]);
+    return this.#values();
   }
 
   /**
@@ -95,6 +93,14 @@ export class MeshSet<V extends JsonInput = Json> {
    * Time complexity: O(1) per event.
    */
   onChange(listener: (value: V, isPresent: boolean, origin: string) => void): () => void {
+    rejectOptions("a set's onChange()", arguments[1]);
     return this.#changes.add(listener);
+  }
+
+  *#values(): Generator<V> {
+    for (const [key] of this.#store.entries(this.#prefix)) {
+      const value = decodeValue(key);
+      if (value !== undefined) yield value as V;
+    }
   }
 }

@@ -18,12 +18,13 @@ import {
   NO_CONTRIBUTION,
   reset,
 } from "../dots/contribution.ts";
-import { Emitter } from "../listeners.ts";
+import type { Emitter } from "../listeners.ts";
 import type { MeshStore, StoredChange } from "../mesh_store.ts";
-import { SortedKeys } from "../sorted_keys.ts";
+import { SortedKeys } from "../../lib/sorted_keys.ts";
 import { checkFinite, decodeValue, SEPARATOR } from "../values.ts";
 import type { MergedValues } from "./merged_map.ts";
 import type { Change } from "./mesh_map.ts";
+import type { OpenCollection } from "./open_collection.ts";
 
 /** Separates a writer's name from the serial number of its expiring contribution. */
 const SERIAL_SEPARATOR = "#";
@@ -46,14 +47,14 @@ export class Sums implements MergedValues<number> {
    * happens when a contribution has passed its deadline but the store has not yet reported that.
    */
   readonly #reportedEarly = new Map<string, number | undefined>();
-  #lastSerial = 0;
 
-  constructor(store: MeshStore, prefix: string) {
-    this.changes = new Emitter(store.events);
+  constructor(collection: OpenCollection) {
+    const { store, prefix } = collection;
+    this.changes = collection.createEmitter();
     this.#store = store;
     this.#prefix = prefix;
     for (const key of store.keys(prefix)) this.#refresh(...splitKey(key));
-    store.watch(prefix, (changes) => this.#onChanges(changes));
+    collection.watchers.push((changes) => this.#onChanges(changes));
   }
 
   get(key: string): number | undefined {
@@ -113,7 +114,7 @@ export class Sums implements MergedValues<number> {
     const start = this.#store.writer + SERIAL_SEPARATOR;
     for (const writer of this.#amounts.get(key)?.keys() ?? [])
       if (writer.startsWith(start) && !this.#hasExpired(key, writer)) return writer;
-    return start + String(++this.#lastSerial);
+    return start + String(this.#store.nextSerial());
   }
 
   #onChanges(changes: readonly StoredChange[]): void {

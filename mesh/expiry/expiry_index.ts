@@ -52,9 +52,9 @@ export class ExpiryIndex {
     return this.#addedCount;
   }
 
-  /** Number of entries that are hidden but not yet evicted. */
-  get hiddenCount(): number {
-    return this.#hidden.size;
+  /** Number of entries that have not been evicted yet. */
+  get size(): number {
+    return this.#retained.size;
   }
 
   /** Time until the next deadline or eviction, or infinity if the index is empty. */

@@ -17,16 +17,19 @@ const BATCH_SIZE = 1024;
 /** Longest pause between sweeps. Mesh time can jump, so a longer timer could miss a deadline. */
 const DELAY_MS_MAX = 1000;
 
+/** Uptime at which the elapsed time is first persisted. */
+const FIRST_CHECKPOINT_MS = 100;
+
 /**
- * Uptime at which the remaining retention times are first persisted. Each later checkpoint happens
- * at twice the previous uptime, so a crash forgets at most half of the time that has elapsed.
+ * Factor by which the uptime grows between checkpoints. A crash then forgets at most a fifth of the
+ * uptime, and the first day needs about 60 small disk writes.
  */
-const FIRST_CHECKPOINT_MS = 10_000;
+const CHECKPOINT_GROWTH = 1.25;
 
 export interface ExpirySweeperEffects {
   /** Evicts entries, and updates the index for them and for `outdatedKeys`. */
   expire(outdatedKeys: readonly string[], evictable: readonly Entry[]): void;
-  /** Called at growing intervals to persist the remaining retention times. */
+  /** Called at growing intervals to persist the elapsed time. */
   checkpoint(): void;
 }
 
@@ -53,7 +56,10 @@ export class ExpirySweeper {
   /** Starts the timer or moves it forward if necessary. Call it after updating the index. */
   schedule(): void {
     const delayMs = this.#index.nextDelayMs;
-    if (delayMs < Infinity) this.#sweepWithin(Math.max(1, Math.min(delayMs, DELAY_MS_MAX)));
+    if (delayMs === Infinity) return;
+    const checkpointDelayMs =
+      this.#startedAtMs + this.#checkpointUptimeMs - this.#environment.nowMs();
+    this.#sweepWithin(Math.max(1, Math.min(delayMs, checkpointDelayMs, DELAY_MS_MAX)));
   }
 
   #sweepWithin(delayMs: number): void {
@@ -84,7 +90,7 @@ export class ExpirySweeper {
   #checkpointIfDue(): void {
     const uptimeMs = this.#environment.nowMs() - this.#startedAtMs;
     if (uptimeMs < this.#checkpointUptimeMs) return;
-    this.#checkpointUptimeMs = 2 * uptimeMs;
+    this.#checkpointUptimeMs = CHECKPOINT_GROWTH * uptimeMs;
     this.#effects.checkpoint();
   }
 }

@@ -26,13 +26,3 @@ export function expiryAfter(ttlMs: number, nowMs: number): Expiry {
     throw new InvalidValueError(`ttlMs must be greater than 0 and at most 2^47, got ${ttlMs}`);
   return { deadlineMs: Math.max(0, Math.ceil(nowMs + ttlMs)), retentionMs: ttlMs + GRACE_MS };
 }
-
-/**
- * Rejects `ttlMs` where it is not supported, because ignoring it would keep the value forever.
- *
- * @throws InvalidValueError if `options` has a `ttlMs`.
- */
-export function rejectTtl(target: string, options: unknown): void {
-  if ((options as { readonly ttlMs?: unknown } | undefined)?.ttlMs !== undefined)
-    throw new InvalidValueError(`cannot use ttlMs with ${target}: only durable map entries expire`);
-}

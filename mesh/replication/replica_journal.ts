@@ -3,14 +3,25 @@
  * removals and context together, and an incomplete delta is ignored on replay. The restored context
  * therefore always matches the restored entries. A delta without dots records an eviction.
  *
+ * A checkpoint record holds the uptime since the previous checkpoint. Replay subtracts it from the
+ * retention times of the entries that precede both. It has the form of an incomplete delta, so that
+ * earlier releases skip it.
+ *
  * ```text
- * record   format version, flags (1: first page of a delta, 2: last page), page
+ * record   format version, flags (1: first page of a delta, 2: last page, 4: checkpoint), page
  * ```
  *
  * @module
  */
 import { ByteWriter } from "../../lib/bytes.ts";
-import { type Delta, DeltaDecoder, encodeDelta, type Page } from "../dots/delta.ts";
+import {
+  type Delta,
+  DeltaDecoder,
+  encodeDelta,
+  type Entry,
+  type Page,
+  requirement,
+} from "../dots/delta.ts";
 import type { Environment } from "../../lib/environment.ts";
 import { StorageCorruptError, StorageVersionError } from "../../lib/storage/errors.ts";
 import type { Journal } from "../../lib/storage/journal_contract.ts";
@@ -20,6 +31,7 @@ import { durablePart, type MeshReplica } from "./mesh_replica.ts";
 const FORMAT_VERSION = 2;
 const FIRST_PAGE = 1;
 const LAST_PAGE = 2;
+const CHECKPOINT = 4;
 
 /** The journal is compacted when it exceeds this size plus three times the size of a snapshot. */
 const COMPACTION_THRESHOLD_BYTES = 64 * 1024;
@@ -72,6 +84,8 @@ export class ReplicaJournal {
   #snapshotBytes = 0;
   #snapshotEntries = 0;
   #rewriting: Promise<void> | undefined;
+  /** Monotonic time of this process's latest checkpoint. */
+  #checkpointAtMs: number | undefined;
   #errorCount = 0;
   #isFailing = false;
   #isClosed = false;
@@ -108,6 +122,7 @@ export class ReplicaJournal {
   replay(replica: MeshReplica, directory: string): void {
     let decoder: DeltaDecoder | undefined;
     let [totalBytes, totalEntries] = [0, 0];
+    const uptime = new RecordedUptime();
     for (const record of this.#journal.records) {
       const [version, flags = 0] = record;
       if (version !== 1 && version !== FORMAT_VERSION)
@@ -115,14 +130,17 @@ export class ReplicaJournal {
       if (flags & FIRST_PAGE) decoder = new DeltaDecoder();
       if (!decoder?.add(record.subarray(2))) throw invalidRecordError(directory);
       totalBytes += record.length;
+      if (flags & CHECKPOINT) uptime.addCheckpoint(decoder.delta[0]?.requires ?? 0);
       if (!(flags & LAST_PAGE)) continue;
       const { delta } = decoder;
       if (!replica.canMerge(delta)) throw invalidRecordError(directory);
       if (delta.every(({ seq }) => seq === 0)) replica.evict(delta);
       else Array.from(replica.mergeInSteps(delta));
       for (const { entries } of delta) totalEntries += entries.length;
+      uptime.addEntries(delta);
       decoder = undefined;
     }
+    uptime.shortenRetentions();
     // This estimate assumes that current and replaced entries have the same average size.
     this.#snapshotBytes = (totalBytes * replica.size) / Math.max(1, totalEntries);
     this.#snapshotEntries = replica.size;
@@ -172,8 +190,20 @@ export class ReplicaJournal {
     this.append(encodeRecords(durablePart(removals)));
   }
 
+  /** Records the uptime since the previous checkpoint, or 0 for the first one of this process. */
+  appendCheckpoint(): void {
+    // A snapshot reads the retention times while it is being written, so the time that follows a
+    // checkpoint made now could be subtracted twice.
+    if (this.#rewriting !== undefined) return;
+    const nowMs = this.#environment.nowMs();
+    const elapsedMs = Math.floor(nowMs - (this.#checkpointAtMs ?? nowMs));
+    this.#checkpointAtMs = nowMs;
+    const [page] = encodeDelta(requirement(new Map([["", elapsedMs]])));
+    this.append([Uint8Array.of(FORMAT_VERSION, FIRST_PAGE | CHECKPOINT, ...page!.bytes)]);
+  }
+
   /** Replaces the journal with a snapshot in the background, unless a merge is in progress. */
-  compact(): void {
+  #compact(): void {
     if (this.#isClosed || this.#effects.isMerging()) return;
     this.#rewrite().then(
       // Most of the snapshot's entries may have been removed while it was being written.
@@ -210,7 +240,7 @@ export class ReplicaJournal {
     const liveShare = Math.min(1, (this.#effects.entryCount() + 1) / (this.#snapshotEntries + 1));
     const limitBytes = COMPACTION_THRESHOLD_BYTES + 3 * liveShare * this.#snapshotBytes;
     const isLarge = this.#snapshotBytes + this.#appendedBytes > limitBytes;
-    if (isLarge) this.compact();
+    if (isLarge) this.#compact();
   }
 
   #rewrite(): Promise<void> {
@@ -248,6 +278,37 @@ export class ReplicaJournal {
     // Records that were appended during the retry have not been flushed. An empty append flushes
     // them and detects a new failure.
     this.append([]);
+  }
+}
+
+/** Adds up the checkpoints that follow each expiring entry of a journal. */
+class RecordedUptime {
+  /** The entries between two checkpoints, and the total uptime at the later of the two. */
+  readonly #groups: { readonly entries: Entry[]; readonly startMs: number }[] = [];
+  #latest: Entry[] = [];
+  #totalMs = 0;
+
+  addEntries(delta: Delta): void {
+    for (const { entries } of delta)
+      for (const entry of entries) if (entry.expiry !== undefined) this.#latest.push(entry);
+  }
+
+  addCheckpoint(elapsedMs: number): void {
+    this.#totalMs += elapsedMs;
+    this.#groups.push({ entries: this.#latest, startMs: this.#totalMs });
+    this.#latest = [];
+  }
+
+  shortenRetentions(): void {
+    for (const { entries, startMs } of this.#groups) {
+      for (const entry of entries) {
+        const { deadlineMs, retentionMs } = entry.expiry!;
+        entry.expiry = {
+          deadlineMs,
+          retentionMs: Math.max(0, retentionMs - (this.#totalMs - startMs)),
+        };
+      }
+    }
   }
 }
 

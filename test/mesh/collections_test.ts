@@ -42,7 +42,7 @@ describe("a map", () => {
       mesh.set("x", 1);
       expect(() => mesh.set("x", new Uint8Array(102_401))).toThrow("at most 102400 bytes");
       expect(() => mesh.set("x", () => 1)).toThrow("JSON or a Uint8Array");
-      expect(() => mesh.set("x", { toJSON() {} })).toThrow("Uint8Array, got undefined");
+      expect(() => mesh.set("x", { toJSON() {} })).toThrow("got an object with toJSON()");
       expect(() => mesh.set("\ud800", 2)).toThrow("key must be valid Unicode");
       expect(mesh.get("x")).toBe(1);
     }));

@@ -317,22 +317,41 @@ describe("resources", () => {
       expect(storedCount(mesh)).toBeLessThan(4000);
     }));
 
-  test.each(["closes", "crashes"])("a node that %s more often than the TTL still evicts", (how) =>
+  test.each([
+    ["closes", 8000],
+    ["crashes", 8000],
+    ["crashes", 700],
+  ])("a node that %s every %i ms evicts after about a TTL of uptime", (how, uptimeMs) =>
     simulateMesh(async (sim) => {
+      const ttlMs = 30_000;
       let mesh = await sim.open("a", DURABLE);
-      fill(mesh, 10, 30_000);
-      const keyCounts: number[] = [];
-      for (let restart = 0; restart < 10; restart++) {
-        await sim.sleep(how === "closes" ? 8000 : 12_000);
+      for (let i = 0; i < 100; i++) mesh.set(`permanent/${i}`, true);
+      fill(mesh, 10, ttlMs);
+      const startMs = sim.nowMs();
+      while (storedCount(mesh) > 100 && sim.nowMs() < startMs + 2 * ttlMs) {
+        await sim.sleep(uptimeMs);
         if (how === "closes") await mesh.close();
         else sim.kill("a");
         mesh = await sim.open("a", DURABLE);
-        keyCounts.push(mesh.status().keyCount);
+        if (sim.nowMs() < startMs + ttlMs) expect(mesh.status().keyCount).toBe(110);
       }
-      expect(keyCounts.indexOf(0)).toBe(how === "closes" ? 3 : 2);
-      expect(storedCount(mesh)).toBe(0);
+      expect(storedCount(mesh)).toBe(100);
+      expect(sim.nowMs() - startMs).toBeLessThan(1.3 * ttlMs + uptimeMs + 1000);
     }),
   );
+
+  test("the uptime before a write does not count toward its TTL after a restart", () =>
+    simulateMesh(async (sim) => {
+      const first = await sim.open("a", DURABLE);
+      first.set("early", 1, { ttlMs: DAY_MS });
+      await sim.sleep(200_000);
+      first.set("late", 1, { ttlMs: 5000 });
+      await sim.sleep(100);
+      await first.close();
+      const mesh = await sim.open("a", DURABLE);
+      await sim.sleep(4500);
+      expect(mesh.get("late")).toBe(1);
+    }));
 });
 
 test("an invalid or unsupported ttlMs is rejected without writing", () =>

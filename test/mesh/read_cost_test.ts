@@ -3,7 +3,7 @@ import { expect, test, vi } from "vitest";
 
 import { KeyIndex } from "../../mesh/dots/key_index.ts";
 import type { Mesh } from "../../mesh/mod.ts";
-import { SortedKeys } from "../../mesh/sorted_keys.ts";
+import { SortedKeys } from "../../lib/sorted_keys.ts";
 import { simulateMesh } from "../support/simulated_mesh.ts";
 
 const SIZE = 1000;

@@ -41,12 +41,11 @@ export function unpack(body: Uint8Array): Uint8Array[] | undefined {
 
 /** Reads a body, or returns `undefined` if it exceeds {@linkcode BODY_BYTES_MAX}. */
 export async function readBody(chunks: AsyncIterable<Uint8Array>): Promise<Uint8Array | undefined> {
-  const read: Uint8Array[] = [];
-  let bytes = 0;
+  // Copy each chunk at once, because keeping a million one-byte chunks would take far more memory.
+  const body = new ByteWriter(2048);
   for await (const chunk of chunks) {
-    bytes += chunk.length;
-    if (bytes > BODY_BYTES_MAX) return undefined;
-    read.push(chunk);
+    if (body.length + chunk.length > BODY_BYTES_MAX) return undefined;
+    body.raw(chunk);
   }
-  return read.length === 1 ? read[0] : Buffer.concat(read);
+  return body.view(0);
 }

@@ -2,7 +2,7 @@
 import { expect, test } from "vitest";
 
 import { randomBelow, seededRandom } from "../../lib/random.ts";
-import { SortedKeys } from "../../mesh/sorted_keys.ts";
+import { SortedKeys } from "../../lib/sorted_keys.ts";
 
 /** Enough keys for three levels. */
 const KEY_COUNT = 8000;
