@@ -13,7 +13,7 @@ import type { MeshMap } from "../../mesh/collections/mesh_map.ts";
 import type { Json } from "../../mesh/values.ts";
 import { METRICS_CONTENT_TYPE } from "../../lib/platform/prometheus.ts";
 import type { Conflicts } from "./core/conflicts.ts";
-import { playerText, parseState, stateOf, stateChunks } from "./core/json_state.ts";
+import { playerText, parseState, SLICE_LENGTH, stateOf, stateChunks } from "./core/json_state.ts";
 import type { Player } from "./core/player.ts";
 import type { Scoreboard } from "./core/scoreboard.ts";
 import { ADDRESS_HEADER } from "../../mesh/transport/http/body.ts";
@@ -81,6 +81,9 @@ const STREAM_THRESHOLD_PLAYERS = 1000;
 /** Number of players to merge or scan before yielding to the event loop. */
 const PLAYERS_PER_YIELD = 500;
 
+/** Number of characters to serialize before yielding to the event loop. Metadata can be large. */
+const CHARACTERS_PER_YIELD = 32 * 1024;
+
 /** Default leaderboard page size. */
 const DEFAULT_PAGE_SIZE = 10;
 const PAGE_SIZE_MAX = 1000;
@@ -142,11 +145,11 @@ function addGossipRoutes(app: Hono, api: Api): void {
     c.header(ADDRESS_HEADER, api.address);
     if (gossipDisabledReason !== undefined) throw new HttpError(403, gossipDisabledReason);
     guard.check(c);
-    const state = parseState(await readText(c, STATE_BYTES_MAX));
+    const state = await runInSteps(parseState(await readText(c, STATE_BYTES_MAX)));
     if (state === undefined)
       throw new HttpError(
         400,
-        'body must have the form {"PLAYER":{"score":INTEGER,"timestamp":NANOSECONDS},…}',
+        `body must have the form {"PLAYER":{"score":INTEGER,"timestamp":NANOSECONDS},…}, with at most ${formatThousands(SLICE_LENGTH)} characters per player`,
       );
     const { players, leftOut } = state;
     for (const [i, [id, entry]] of players.entries()) {
@@ -211,17 +214,14 @@ function addLeaderboardRoute(app: Hono, api: Api): void {
       // Resume from the player's current rank, which may have changed.
       players = board.from(board.rankOf(player));
     }
-    const rows = [...found]
-      .flatMap((id) => board.get(id) ?? [])
-      .map((player) => playerJson(api, player));
-    return c.body(`{"total":${board.size},"players":[${rows.join(",")}]}`, 200, JSON_TYPE);
+    return c.body(await runInSteps(leaderboardJson(api, found)), 200, JSON_TYPE);
   });
 }
 
 /** Adds the conflict, health and metrics endpoints. */
 function addMonitoringRoutes(app: Hono, api: Api): void {
   const { conflicts } = api;
-  app.get("/conflicts", (c) => c.json({ conflicts: conflicts.list() }));
+  app.get("/conflicts", async (c) => c.json({ conflicts: await runInSteps(conflicts.list()) }));
   app.get("/health", (c) => c.json(api.state.health(), api.state.status === "ok" ? 200 : 503));
   app.get("/metrics", (c) =>
     c.body(api.state.metrics(), 200, { "Content-Type": METRICS_CONTENT_TYPE }),
@@ -277,6 +277,36 @@ function playerJson({ board, metadata }: Api, player: Player): string {
   return playerText(player, board.rankOf(player) + 1, metadata.get(player.id));
 }
 
+/** Serializes a page of the leaderboard, with the ranks that the players have at the start. */
+function* leaderboardJson(
+  { board, metadata }: Api,
+  ids: Iterable<string>,
+): Generator<void, string> {
+  const total = board.size;
+  const ranked = [...ids]
+    .flatMap((id) => board.get(id) ?? [])
+    .map((player) => ({ player, rank: board.rankOf(player) + 1 }));
+  const rows: string[] = [];
+  let length = 0;
+  for (const { player, rank } of ranked) {
+    const row = playerText(player, rank, metadata.get(player.id));
+    rows.push(row);
+    length += row.length;
+    if (length < CHARACTERS_PER_YIELD) continue;
+    length = 0;
+    yield;
+  }
+  return `{"total":${total},"players":[${rows.join(",")}]}`;
+}
+
+/** Runs a generator to its end, and yields to the event loop whenever it pauses. */
+async function runInSteps<T>(steps: Generator<void, T>): Promise<T> {
+  for (let step = steps.next(); ; step = steps.next()) {
+    if (step.done) return step.value;
+    await setImmediate();
+  }
+}
+
 /** Responds once pending writes are on disk, or immediately on an in-memory node. */
 function respondWhenDurable(
   { flush }: Api,
@@ -307,7 +337,11 @@ function hasBody(c: Context): boolean {
 }
 
 function streamOf(chunks: Iterable<string>): ReadableStream {
+  // A client that reads as fast as the node writes never makes the stream wait for I/O.
+  async function* paced(): AsyncGenerator<string> {
+    for (const chunk of chunks) yield await setImmediate(chunk);
+  }
   // The DOM types do not declare `ReadableStream.from` yet.
-  const stream = NodeReadableStream.from(chunks) as ReadableStream<string>;
+  const stream = NodeReadableStream.from(paced()) as ReadableStream<string>;
   return stream.pipeThrough(new TextEncoderStream());
 }

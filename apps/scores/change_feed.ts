@@ -21,10 +21,15 @@ const SUBSCRIBERS_MAX = 1000;
 /** Delay for batching changes. */
 const BATCH_MS = 20;
 
+/** Number of characters to serialize for a subscriber before yielding to the event loop. */
+const CHARACTERS_PER_WRITE = 32 * 1024;
+
 export class ChangeFeed {
   readonly #textOf: (id: string) => string;
   /** Log of the IDs of changed players. */
   readonly #feed: SseFeed;
+  /** The rest of the batch that each subscriber is receiving, in reverse order. */
+  readonly #batches = new WeakMap<Subscriber, string[]>();
   #isSending = false;
 
   /**
@@ -62,19 +67,29 @@ export class ChangeFeed {
     // A resuming client may have no pending events, so send an SSE comment to flush the response
     // headers.
     if (subscriber.next >= 0) response.write(HEARTBEAT);
-    response.on("drain", () => this.#send(subscriber));
+    response.on("drain", () => setImmediate(() => this.#send(subscriber)));
     this.#send(subscriber);
   }
 
   #send(subscriber: Subscriber): void {
-    if (subscriber.response.writableNeedDrain || subscriber.next === this.#feed.end) return;
-    const ids = this.#feed.takeUnsent(subscriber);
-    const events =
-      ids === undefined
-        ? [formatEvent("reset", "{}")]
-        : [...new Set(ids)].map((id) => formatEvent("player", this.#textOf(id)));
-    // Only the last event carries an id, so an interrupted batch is resent in full.
-    const last = events.pop()!;
-    subscriber.response.write(events.join("") + this.#feed.idLine(subscriber.next) + last);
+    const { response } = subscriber;
+    if (response.writableNeedDrain || !this.#feed.subscribers.has(subscriber)) return;
+    let batch = this.#batches.get(subscriber) ?? [];
+    if (batch.length === 0) {
+      if (subscriber.next === this.#feed.end) return;
+      const ids = this.#feed.takeUnsent(subscriber);
+      if (ids === undefined)
+        return void response.write(this.#feed.idLine(subscriber.next) + formatEvent("reset", "{}"));
+      batch = [...new Set(ids)].toReversed();
+      this.#batches.set(subscriber, batch);
+    }
+    let text = "";
+    while (batch.length > 0 && text.length < CHARACTERS_PER_WRITE) {
+      // Only the last event carries an id, so an interrupted batch is resent in full.
+      if (batch.length === 1) text += this.#feed.idLine(subscriber.next);
+      text += formatEvent("player", this.#textOf(batch.pop()!));
+    }
+    const hasMore = batch.length > 0 || subscriber.next < this.#feed.end;
+    if (response.write(text) && hasMore) setImmediate(() => this.#send(subscriber));
   }
 }

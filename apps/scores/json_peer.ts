@@ -35,6 +35,11 @@ export class JsonPeer {
   #nextFullSyncMs = 0;
   #retryMs = RETRY_MS_MIN;
   #cancel: (() => void) | undefined;
+  /**
+   * Whether the last request showed that the address belongs to a JSON peer. Until then it gets no
+   * scores, because it may be a node of another cluster.
+   */
+  #isConfirmed = false;
   /** Whether all changes have been sent. */
   #isIdle = false;
   #isClosed = false;
@@ -72,20 +77,22 @@ export class JsonPeer {
     // replicates to it.
     if (this.#isMember(this.#url)) return this.close();
     const nowMs = performance.now();
-    if (nowMs >= this.#nextFullSyncMs) {
+    if (nowMs >= this.#nextFullSyncMs && this.#isConfirmed) {
       for (const { id } of this.#board.from(0)) this.#dirty.add(id);
       this.#nextFullSyncMs = nowMs + FULL_SYNC_INTERVAL_MS;
     }
-    const ids = [...this.#dirty].slice(0, PLAYERS_MAX);
+    const ids = [...this.#dirty.values().take(this.#isConfirmed ? PLAYERS_MAX : 0)];
     for (const id of ids) this.#dirty.delete(id);
     const players = ids.flatMap((id) => this.#board.get(id) ?? []);
     const isSent = await this.#post([...stateChunks(players)].join(""));
-    if (isSent === "member") return this.close();
+    if (isSent === "member" || this.#isClosed) return this.close();
+    this.#isConfirmed = isSent;
+    if (isSent) this.#board.markJsonPeer();
     this.#retryMs = isSent ? RETRY_MS_MIN : Math.min(RETRY_MS_MAX, 2 * this.#retryMs);
     // The peer may have restarted, so send the full state next time.
     if (!isSent) this.#nextFullSyncMs = 0;
     if (!isSent) this.#sendIn(this.#retryMs);
-    else this.#sendIn(this.#dirty.size > 0 ? BATCH_MS : this.#nextFullSyncMs - nowMs);
+    else this.#sendIn(this.#dirty.size > 0 ? BATCH_MS : Math.max(0, this.#nextFullSyncMs - nowMs));
     this.#isIdle = isSent && this.#dirty.size === 0;
   }
 

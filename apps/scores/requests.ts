@@ -4,7 +4,7 @@
  * @module
  */
 import type { Context } from "hono";
-import { bodyLimit } from "hono/body-limit";
+import { ByteWriter } from "../../lib/bytes.ts";
 import { formatThousands, quote } from "../../lib/format.ts";
 import { isObject, parseJson } from "../../lib/json.ts";
 import { encodeValue, type Json } from "../../mesh/values.ts";
@@ -113,14 +113,24 @@ export function parsePlayerUpdate(text: string): PlayerUpdate {
 
 /** Reads a request body. Authorize the request first, so that strangers cannot fill memory. */
 export async function readText(c: Context, maxSize: number): Promise<string> {
-  const enforceLimit = bodyLimit({
-    maxSize,
-    onError: () => {
+  const checkSize = (size: number): void => {
+    if (size > maxSize)
       throw new HttpError(413, `body must be at most ${formatThousands(maxSize)} bytes`);
-    },
-  });
-  await enforceLimit(c, () => Promise.resolve());
-  return c.req.text();
+  };
+  const length = c.req.header("content-length");
+  if (length !== undefined) {
+    checkSize(Number(length));
+    return c.req.text();
+  }
+  // Copy each chunk at once. A body can consist of millions of one-byte chunks, and keeping them
+  // all would take gigabytes.
+  const body = new ByteWriter();
+  const reader = c.req.raw.body?.getReader();
+  for (let chunk = await reader?.read(); chunk?.value; chunk = await reader?.read()) {
+    checkSize(body.length + chunk.value.length);
+    body.raw(chunk.value);
+  }
+  return new TextDecoder().decode(body.finish());
 }
 
 function bytesOf(metadata: Json): number {

@@ -38,8 +38,6 @@ export interface ScoresOptions extends ScoresServiceOptions {
    * @default derived from the `host` option or from one of this machine's addresses
    */
   readonly advertise?: string;
-  /** Cluster name, which must be the same on every node. @default "hearsay" */
-  readonly cluster?: string;
   /** Names to accept in the Host header, besides those in `host`, `advertise` and `peers`. */
   readonly allowedHosts?: readonly string[];
   /** Receives the mesh's log events, such as the reason why a seed cannot be joined. */

@@ -9,6 +9,7 @@ import { Conflicts } from "./core/conflicts.ts";
 import { playerText } from "./core/json_state.ts";
 import { Scoreboard } from "./core/scoreboard.ts";
 import { type ScoreRule, sharedScores } from "./core/shared_scores.ts";
+import { DEFAULT_CLUSTER } from "../../mesh/transport/datagrams/handshake_options.ts";
 import { urlOf } from "../../mesh/transport/http/gossip_url.ts";
 import { type ApiOptions, scoresApi } from "./api.ts";
 import { ChangeFeed } from "./change_feed.ts";
@@ -22,6 +23,8 @@ export interface ScoresServiceOptions
   extends WriteGuardOptions, Omit<ApiOptions, "gossipDisabledReason"> {
   /** Addresses of other nodes, each as `host:port`. */
   readonly peers: readonly string[];
+  /** Cluster name, which must be the same on every node. @default "hearsay" */
+  readonly cluster?: string;
   /** Merge rule for concurrent writes. Must be the same on all nodes. @default "last" */
   readonly merge?: ScoreRule;
   /** Directory in which to persist scores. If omitted, scores are kept in memory. */
@@ -43,9 +46,11 @@ export class ScoresService {
 
   /** @param address Advertised mesh address of this node. */
   constructor(mesh: Mesh, address: string, options: ScoresServiceOptions) {
-    const { dir, keys = [], merge = "last", peers } = options;
+    const { dir, merge = "last", peers } = options;
     const metadata = mesh.map<Json>("metadata");
-    const board = new Scoreboard(sharedScores(mesh, merge), () => mesh.nowMs());
+    const board = new Scoreboard(sharedScores(mesh, merge), mesh.valueSet("protocols"), () =>
+      mesh.nowMs(),
+    );
     const textOf = (id: string): string => {
       const player = board.get(id);
       if (player === undefined) return JSON.stringify({ id, deleted: true });
@@ -78,11 +83,7 @@ export class ScoresService {
       page: () => scoresPage(mesh.id, merge),
       address,
     };
-    const reason =
-      merge === "sum"
-        ? "JSON gossip is not supported with --merge sum"
-        : "gossip requires the cluster key";
-    const gossipDisabledReason = merge === "sum" || keys.length > 0 ? reason : undefined;
+    const gossipDisabledReason = gossipDisabledReasonOf(options);
     this.fetch = scoresApi(dependencies, { ...options, gossipDisabledReason }).fetch;
     const isMember = (url: string): boolean =>
       mesh.peers.some((peer) => peer.address === url) ||
@@ -102,4 +103,13 @@ export class ScoresService {
     this.#guard.close();
     for (const peer of this.#jsonPeers) peer.close();
   }
+}
+
+/** Returns why the node neither sends nor accepts JSON gossip, or `undefined` if it does both. */
+function gossipDisabledReasonOf(options: ScoresServiceOptions): string | undefined {
+  const { cluster = DEFAULT_CLUSTER, keys = [], merge } = options;
+  if (merge === "sum") return "JSON gossip is not supported with --merge sum";
+  if (keys.length > 0) return "gossip requires the cluster key";
+  // The protocol has no cluster name, and a JSON peer passes scores on to any other cluster.
+  return cluster === DEFAULT_CLUSTER ? undefined : "JSON gossip is not supported with --cluster";
 }

@@ -46,11 +46,21 @@ export class Conflicts {
     });
   }
 
-  /** Returns the most recent conflicts, newest first. */
-  list(): readonly Conflict[] {
-    const all = [...this.#map.entries()].flatMap(([, value]) => readConflict(value) ?? []);
-    return all.sort((a, b) => b.lostAtMs - a.lostAtMs).slice(0, LISTED_MAX);
+  /** Returns the most recent conflicts, newest first. Pauses regularly, because it reads all. */
+  *list(): Generator<void, readonly Conflict[]> {
+    let conflicts: Conflict[] = [];
+    for (const [, value] of this.#map.entries()) {
+      const conflict = readConflict(value);
+      if (conflict === undefined || conflicts.push(conflict) < 2 * LISTED_MAX) continue;
+      conflicts = newest(conflicts);
+      yield;
+    }
+    return newest(conflicts);
   }
+}
+
+function newest(conflicts: Conflict[]): Conflict[] {
+  return conflicts.sort((a, b) => b.lostAtMs - a.lostAtMs).slice(0, LISTED_MAX);
 }
 
 /** Validates a conflict that a peer recorded. */

@@ -20,6 +20,12 @@ const TIMESTAMP_MAX = 9n * 10n ** 18n;
  */
 const CHUNK_PLAYERS = 1000;
 
+/**
+ * Number of characters of a state object that are parsed at once, which is also the maximum length
+ * of one player's entry. Converting a long number takes more than linear time.
+ */
+export const SLICE_LENGTH = 16 * 1024;
+
 /** Serializes players as a state object, in chunks. */
 export function* stateChunks(players: Iterable<Player>): Generator<string> {
   let chunk = "{";
@@ -52,24 +58,61 @@ export function playerText(player: Player, rank: number, metadata: Json | undefi
 }
 
 export interface ParsedState {
-  readonly players: readonly (readonly [id: string, entry: TimedScore])[];
+  readonly players: (readonly [id: string, entry: TimedScore])[];
   /** Ids of players skipped because the id is invalid or the score or timestamp is out of range. */
   readonly leftOut: string[];
 }
 
-/** Parses a state object. Returns `undefined` if it is malformed. */
-export function parseState(text: string): ParsedState | undefined {
-  const players: [string, TimedScore][] = [];
-  const leftOut: string[] = [];
-  for (const [id, value] of entriesOf(text) ?? [["", undefined] as const]) {
-    if (!isObject(value)) return undefined;
-    const { score, timestamp } = value;
-    if (!isInteger(score) || !isInteger(timestamp) || timestamp < 0) return undefined;
-    if (isPlayerId(id) && Number.isSafeInteger(score) && timestamp <= TIMESTAMP_MAX)
-      players.push([id, { score: score as number, ...timeOf(String(timestamp)) }]);
-    else leftOut.push(id);
+/**
+ * Parses a state object, and pauses after each slice so that the caller can serve other requests.
+ * Returns `undefined` if it is malformed.
+ */
+export function* parseState(text: string): Generator<void, ParsedState | undefined> {
+  const state: ParsedState = { players: [], leftOut: [] };
+  const object = text.trim();
+  if (!object.startsWith("{") || !object.endsWith("}")) return undefined;
+  const fields = object.slice(1, -1);
+  for (let start = 0; ;) {
+    const end = sliceEnd(fields, start);
+    const entries = end === undefined ? undefined : entriesOf(`{${fields.slice(start, end)}}`);
+    // An empty slice next to a comma would hide a syntax error.
+    if (entries === undefined || (entries.length === 0 && end! - start < fields.length))
+      return undefined;
+    if (!entries.every(([id, value]) => addEntry(state, id, value))) return undefined;
+    if (end === fields.length) return state;
+    start = end! + 1;
+    yield;
   }
-  return { players, leftOut };
+}
+
+/**
+ * Returns the end of the slice that begins at `start`: the end of `fields` or the last comma between
+ * two fields. Returns `undefined` if the first field is too long.
+ */
+function sliceEnd(fields: string, start: number): number | undefined {
+  if (fields.length - start <= SLICE_LENGTH) return fields.length;
+  let [depth, isInString] = [0, false];
+  let end: number | undefined;
+  for (let at = start; at <= start + SLICE_LENGTH; at++) {
+    const character = fields[at];
+    if (character === '"') isInString = !isInString;
+    else if (isInString) at += Number(character === "\\");
+    else if (character === "{" || character === "[") depth += 1;
+    else if (character === "}" || character === "]") depth -= 1;
+    else if (character === "," && depth === 0) end = at;
+  }
+  return end;
+}
+
+/** Adds one field of a state object to `state`. Returns false if it is malformed. */
+function addEntry({ players, leftOut }: ParsedState, id: string, value: unknown): boolean {
+  if (!isObject(value)) return false;
+  const { score, timestamp } = value;
+  if (!isInteger(score) || !isInteger(timestamp) || timestamp < 0) return false;
+  if (isPlayerId(id) && Number.isSafeInteger(score) && timestamp <= TIMESTAMP_MAX)
+    players.push([id, { score: score as number, ...timeOf(String(timestamp)) }]);
+  else leftOut.push(id);
+  return true;
 }
 
 function entriesOf(text: string): [string, unknown][] | undefined {

@@ -11,7 +11,10 @@ import {
   type Time,
   timeAfter,
 } from "./player.ts";
+import { FUTURE_MS_MAX } from "../../../lib/hybrid_logical_clock.ts";
 import { Ranking } from "../../../lib/ranking.ts";
+import { SortedKeys } from "../../../lib/sorted_keys.ts";
+import type { MeshSet } from "../../../mesh/mod.ts";
 import type { SharedScores } from "./shared_scores.ts";
 
 /** Maximum number of tombstones; the oldest is evicted first. */
@@ -31,10 +34,12 @@ export class Scoreboard {
    * would otherwise resurrect deleted players.
    */
   readonly #tombstones = new Map<string, Time>();
-  /** Cached sorted ids, invalidated when a player is added or removed. */
-  #ids: readonly string[] | undefined;
+  readonly #ids = new SortedKeys();
+  readonly #protocols: MeshSet<"json">;
 
-  constructor(scores: SharedScores, nowMs: () => number) {
+  /** @param protocols The replicated set of the other protocols that any node has used. */
+  constructor(scores: SharedScores, protocols: MeshSet<"json">, nowMs: () => number) {
+    this.#protocols = protocols;
     this.#scores = scores;
     this.#nowMs = nowMs;
     for (const entry of scores.entries()) this.#index(...entry);
@@ -70,8 +75,7 @@ export class Scoreboard {
 
   /** Iterates over players in ascending id order. */
   *byId(): Generator<Player> {
-    this.#ids ??= [...this.#players.keys()].sort();
-    for (const id of this.#ids) {
+    for (const id of this.#ids.from("")) {
       const player = this.#players.get(id);
       // Players can be deleted while the iterator is suspended.
       if (player !== undefined) yield player;
@@ -92,7 +96,7 @@ export class Scoreboard {
       throw new RangeError(
         "cannot add score: the player's total would be outside the safe integer range",
       );
-    this.#scores.write(id, score, timeAfter(before, this.#nowMs()));
+    this.#scores.write(id, score, this.#timeAfter(before));
   }
 
   /**
@@ -116,7 +120,14 @@ export class Scoreboard {
       known === undefined
         ? deleted === undefined || compareTimes(timedScore, deleted) > 0
         : this.#scores.supersedes(timedScore, known);
-    if (isNewer) this.#scores.write(id, timedScore.score, timedScore);
+    if (!isNewer) return;
+    this.markJsonPeer();
+    this.#scores.write(id, timedScore.score, timedScore);
+  }
+
+  /** Records, for all nodes, that the cluster exchanges scores with a JSON peer. */
+  markJsonPeer(): void {
+    if (!this.#protocols.has("json")) this.#protocols.add("json");
   }
 
   /** Deletes a player and returns whether the player existed. */
@@ -135,7 +146,7 @@ export class Scoreboard {
     this.#tombstones.delete(id);
     if (timedScore === undefined) {
       this.#players.delete(id);
-      this.#tombstones.set(id, timeAfter(before, this.#nowMs()));
+      this.#tombstones.set(id, this.#timeAfter(before));
       const [oldest] = this.#tombstones.keys();
       if (this.#tombstones.size > TOMBSTONES_MAX) this.#tombstones.delete(oldest!);
     } else {
@@ -144,7 +155,19 @@ export class Scoreboard {
       this.#players.set(id, player);
       this.#ranking.add(player);
     }
-    if ((before === undefined) !== (timedScore === undefined)) this.#ids = undefined;
+    if (before === undefined && timedScore !== undefined) this.#ids.add(id);
+    if (before !== undefined && timedScore === undefined) this.#ids.delete(id);
+  }
+
+  /**
+   * Returns the timestamp of a change that replaces `before`. A timestamp far in the future comes
+   * from a wrong clock, and is not carried over unless the cluster has JSON peers. Those compare
+   * only timestamps, so they would ignore the change and send the old score back.
+   */
+  #timeAfter(before: Time | undefined): Time {
+    const nowMs = this.#nowMs();
+    const isWrong = before !== undefined && before.atMs > nowMs + FUTURE_MS_MAX;
+    return timeAfter(isWrong && !this.#protocols.has("json") ? undefined : before, nowMs);
   }
 }
 

@@ -209,6 +209,8 @@ test("keeps the highest score with --merge max and the total with --merge sum", 
     status: 400,
     text: expect.stringContaining("safe integer range") as string,
   });
+  // With sums, a node refuses to set a total until it has joined.
+  await eventually(async () => (await send(other!, "GET /health")).status === 200);
   await send(other!, "PUT /players/eve", { body: '{"score":20}' });
   await eventually(async () => (await scoreOfEve(sums!)) === 20);
 });

@@ -1,7 +1,9 @@
 /** Tests interoperability with peers that only gossip their full state as JSON. */
 import { once } from "node:events";
 import { readFileSync } from "node:fs";
+import { createServer as createHttpServer } from "node:http";
 import { type AddressInfo, createServer } from "node:net";
+import { text as readText } from "node:stream/consumers";
 import { setTimeout as sleep } from "node:timers/promises";
 import { expect, onTestFinished, test } from "vitest";
 
@@ -49,6 +51,36 @@ test("a deleted player stays deleted when a plain JSON peer resends the old scor
   // A score written after the deletion recreates the player.
   jsonPeer.state["eve"] = { score: 4, timestamp: (Date.now() + 3_600_000) * 1_000_000 };
   await eventually(async () => (await send(other, "GET /players/eve")).status === 200);
+});
+
+test("nodes with different cluster names exchange no scores as JSON", async () => {
+  // A server that answers like a scores node of another cluster.
+  const bodies: string[] = [];
+  const foreign = createHttpServer(async (request, response) => {
+    const body = await readText(request);
+    if (request.headers["content-type"] === "application/json") bodies.push(body);
+    response.writeHead(403, { "hearsay-address": "http://127.0.0.1:1/gossip" }).end();
+  });
+  onTestFinished(() => void foreign.close());
+  await once(foreign.listen(0, "127.0.0.1"), "listening");
+  const unnamed = await openScores();
+  const named = await openScores({
+    id: "node2",
+    cluster: "staging",
+    peers: [new URL(unnamed.url).host],
+  });
+  await send(named, "POST /update?playerId=tester&score=1");
+  // This node starts last, so the other one would have sent its scores by the time this one does.
+  const peers = [`127.0.0.1:${(foreign.address() as AddressInfo).port}`];
+  await send(await openScores({ id: "node3", peers }), "POST /update?playerId=eve&score=1");
+  await eventually(() => bodies.length > 0);
+  expect(bodies).toEqual(["{}\n"]);
+  expect((await send(unnamed, "GET /state")).text).toBe("{}\n");
+  const body = '{"bob":{"score":1,"timestamp":1}}';
+  expect(await send(named, "POST /gossip", { body })).toMatchObject({
+    status: 403,
+    text: '{"error":"JSON gossip is not supported with --cluster"}',
+  });
 });
 
 test("never sends scores in plaintext when HTTPS is enabled", async (context) => {

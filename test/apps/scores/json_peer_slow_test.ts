@@ -14,7 +14,7 @@ test("hangs up on a JSON peer that responds with 128 MiB", async () => {
   const sent = new Promise((resolve) => {
     seed.on("request", ({ headers }, response) => {
       if (headers["content-type"] !== "application/json") response.writeHead(404).end();
-      else resolve(pipeline(chunks, response));
+      else resolve(pipeline(chunks, response).catch((error: unknown) => error));
     });
   });
   await once(seed.listen(0, "127.0.0.1"), "listening");
@@ -22,5 +22,5 @@ test("hangs up on a JSON peer that responds with 128 MiB", async () => {
   const peers = [`127.0.0.1:${(seed.address() as AddressInfo).port}`];
   const node = await ScoresServer.open({ host: "127.0.0.1", port: 0, intervalMs: 500, peers });
   onTestFinished(() => node.close());
-  await expect(sent).rejects.toBeInstanceOf(Error);
+  expect(await sent).toBeInstanceOf(Error);
 });

@@ -34,6 +34,18 @@ test("prefers the later nanosecond timestamp to the later write, and leaves the 
     expect(mesh.nowMs() - startMs).toBeLessThan(2 * SETTLE_MS);
   }));
 
+test("a JSON peer cannot undo a later write on another node by resending a future score", () =>
+  simulateMesh(async (sim) => {
+    const [a, b] = (await sim.openAll(["a", "b"])).map((mesh) => serve(mesh));
+    const futureNs = 8n * 10n ** 18n;
+    await a!.gossip("eve", 1, futureNs);
+    await sim.sleep(1000);
+    await b!.submit("eve", 2);
+    await sim.sleep(1000);
+    await a!.gossip("eve", 1, futureNs);
+    expect((await a!.leaderboard()).players).toMatchObject([{ score: 2 }]);
+  }));
+
 test.each(SCORE_RULES)("with --merge %s, a deletion spares only the concurrent score", (merge) =>
   simulateMesh(async (sim) => {
     const a = serve(await sim.open("a"), { merge });
