@@ -36,6 +36,7 @@ test("emptied and unused collections leave no memory behind, on the writer or it
   await use(0, NAME_COUNT);
   // Finalizers run some time after a collection.
   await eventually(() => heapBytes() - beforeBytes < 100 * NAME_COUNT);
+  expect([...b.valueSet("room/0").values()]).toEqual([]);
 });
 
 test("a collection that has listeners, entries or a reference survives garbage collection", async () => {

@@ -1,7 +1,7 @@
 /** Tests that a write made with a wrong clock does not affect what other nodes write afterward. */
 import { describe, expect, test } from "vitest";
 
-import { SCORE_RULES } from "../../apps/scores/core/shared_scores.ts";
+import { SCORE_RULES, type ScoreRule } from "../../apps/scores/core/shared_scores.ts";
 import { ScoresService } from "../../apps/scores/service.ts";
 import { ScoresClient } from "../../apps/scores/simulation/scores_client.ts";
 import type { Mesh } from "../../mesh/mod.ts";
@@ -23,6 +23,14 @@ async function visit(
   await mesh.drain();
   await sim.sleep(2000);
   await mesh.close();
+}
+
+function add(mesh: Mesh, ttlMs: number): void {
+  mesh.map("hits", { merge: "sum" }).add("k", 1, { ttlMs });
+}
+
+function serve(mesh: Mesh, merge: ScoreRule): ScoresClient {
+  return new ScoresClient(new ScoresService(mesh, mesh.status().address, { peers: [], merge }));
 }
 
 describe.each(cases([YEAR_MS], [-YEAR_MS]))("after a node that was off by %i ms", (skewMs) => {
@@ -67,15 +75,14 @@ describe.each(cases([YEAR_MS], [-YEAR_MS]))("after a node that was off by %i ms"
       wrong.set("k", "wrong", { ephemeral: true });
       await sim.until(() => a.get("k") === "wrong");
       a.set("k", "a", { ephemeral: true });
-      await sim.until(() => wrong.get("k") === "a");
+      await sim.sleep(2000);
+      expect([a.get("k"), wrong.get("k")]).toEqual(["a", "a"]);
     }));
 
   test("that node can return with a corrected clock, and deadlines and sums are right", () =>
     simulateMesh(async (sim) => {
       const [a, b] = await sim.openAll(["a", "b"]);
       await sim.sleep(5000);
-      const add = (mesh: Mesh, ttlMs: number): void =>
-        mesh.map("hits", { merge: "sum" }).add("k", 1, { ttlMs });
       await visit(sim, skewMs, (mesh) => add(mesh, 1000));
       sim.host("wrong").clockSkewMs = 0;
       const corrected = await sim.open("wrong", { seeds: ["a"] });
@@ -89,12 +96,10 @@ describe.each(cases([YEAR_MS], [-YEAR_MS]))("after a node that was off by %i ms"
 
   test.each(SCORE_RULES)("the next score has the right timestamp with --merge %s", (merge) =>
     simulateMesh(async (sim) => {
-      const serve = (mesh: Mesh): ScoresClient =>
-        new ScoresClient(new ScoresService(mesh, mesh.status().address, { peers: [], merge }));
       const [a] = await sim.openAll(["a", "b"]);
-      const client = serve(a);
+      const client = serve(a, merge);
       await sim.sleep(5000);
-      await visit(sim, skewMs, (mesh) => serve(mesh).submit("eve", 1));
+      await visit(sim, skewMs, (mesh) => serve(mesh, merge).submit("eve", 1));
       const timestamp = BigInt(Math.trunc(a.nowMs())) * 1_000_000n;
       await client.submit("eve", 2);
       expect((await client.leaderboard()).players).toMatchObject([{ timestamp }]);

@@ -72,3 +72,22 @@ it("resolves flush only once a peer has the message", () =>
     await alice.flush();
     expect(messagesOf(bob)).toEqual(["hello"]);
   }));
+
+it("keeps a newcomer's fast clock out of the timestamps of all events", () =>
+  simulateChat(async (chat) => {
+    const ann = await chat.join("ann");
+    await chat.sleep(5000);
+    chat.host("bob").clockSkewMs = 365 * 86_400_000;
+    const bob = await chat.join("bob", ["ann"]);
+    for (const node of [bob, ann]) {
+      await node.execute({ kind: "say", text: "hello" });
+      await chat.sleep(1000);
+    }
+    const trueMs = chat.host("reference").spawn().platform.wallMs();
+    expect(ann.chat.conversation.events.map(({ orderMs }) => orderMs < trueMs)).toEqual([
+      true,
+      true,
+      true,
+      true,
+    ]);
+  }));
