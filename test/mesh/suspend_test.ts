@@ -102,3 +102,14 @@ test("a suspension is logged once", () =>
       { jumpMs: expect.closeTo(MINUTE_MS, -1) as number },
     ]);
   }));
+
+test("two nodes that resume together do not outvote the clock of the third", () =>
+  simulateMesh(async (sim) => {
+    const nodes = await openWithKey(sim, 3);
+    for (const id of ["a", "b"]) sim.process(id).suspend();
+    await sim.sleep(2000);
+    // Both can report to c, but cannot learn the time from any peer.
+    sim.drop(({ to }) => to !== "c");
+    for (const id of ["a", "b"]) sim.process(id).resume();
+    await expectSteady(sim, nodes, true);
+  }));

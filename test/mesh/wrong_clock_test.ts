@@ -114,9 +114,11 @@ test("a wall clock that is set back on an isolated node does not move its only p
     sim.partition(["a"]);
     await sim.until(() => b.status().alive === 0);
     sim.host("b").clockSkewMs = -YEAR_MS;
+    expect(b.nowMs()).toBeCloseTo(a.nowMs() - YEAR_MS, -2);
     await sim.sleep(5000);
     sim.heal();
     await sim.sleep(20_000);
     const trueMs = sim.process("a").platform.wallMs();
+    expect(a.status().alive).toBe(1);
     for (const mesh of [a, b]) expect(mesh.nowMs()).toBeCloseTo(trueMs, -2);
   }));
