@@ -141,6 +141,7 @@ export class MeshCore {
       send: (to, frame, unreliable) => this.#send(to, REPLICATION, frame, unreliable),
       onMerged: (origin) => this.store.publish(origin),
       onJoined: () => effects.onJoined(),
+      onRefused: (message) => this.diagnostics.onRefused(message),
       onDiskError: (error) => effects.onDiskError(error),
     });
     this.handoff = new Handoff({
@@ -222,7 +223,10 @@ export class MeshCore {
         address: () => this.#transport.address ?? "",
         dataTag: () => this.replicator.initialSync.dataTag,
         overflowed: (member) => this.diagnostics.onMemberListFull(member, this.membership.size),
-        leaving: () => this.handoff.update(),
+        flagsChanged: () => {
+          this.handoff.update();
+          this.replicator.initialSync.onMemberChange();
+        },
         superseded: (newer) => this.#onSuperseded(newer),
         reaped: ({ id }) => {
           this.#transport.removePeer?.(id as RobotId);

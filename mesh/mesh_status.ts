@@ -39,6 +39,11 @@ export interface MeshStatus {
   readonly keyCount: number;
   /** Number of other members whose status is `alive` or `suspect`. */
   readonly alive: number;
+  /**
+   * Why `joined()` is waiting, if a seed has refused this node or one of its peers. The wording may
+   * change between releases.
+   */
+  readonly joinError?: string;
   /** Whether `drain()` has been called on this node. */
   readonly isLeaving: boolean;
   /** State and last error of each seed. */

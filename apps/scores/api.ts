@@ -174,7 +174,8 @@ function addPlayerRoutes(app: Hono, api: Api): void {
     const id = idInPath(c);
     const update = parsePlayerUpdate(await readText(c, METADATA_BODY_BYTES_MAX));
     guard.checkOpen();
-    if (update.score !== undefined && board.isAdditive && api.state.status === "joining")
+    const isSyncing = ["joining", "refused"].includes(api.state.status);
+    if (update.score !== undefined && board.isAdditive && isSyncing)
       throw new HttpError(503, "initial sync is incomplete; retry later");
     if (update.score === undefined) requirePlayer(api, id);
     else board.set(admit(api, id), update.score);

@@ -55,8 +55,11 @@ export class NodeState {
   }
 
   /** Load balancers should route clients only to nodes whose status is `ok`. */
-  get status(): "joining" | "ok" | "failing" | "leaving" {
+  get status(): "joining" | "refused" | "ok" | "failing" | "leaving" {
     if (this.#isLeaving) return "leaving";
+    // A node that started while its seeds were down is ready without having joined the mesh.
+    const mayLackScores = !this.#hasJoined || this.#board.size === 0;
+    if (mayLackScores && this.#mesh.status().joinError !== undefined) return "refused";
     if (!this.#hasJoined) return "joining";
     return this.#isFailing ? "failing" : "ok";
   }
@@ -86,7 +89,9 @@ export class NodeState {
     const seeds = this.#mesh.status().seeds.map(({ address, state, lastError }) => {
       return { address, state, lastError: lastError?.message ?? null };
     });
-    return { status: this.status, id: this.#mesh.id, players: this.#board.size, peers, seeds };
+    const { status } = this;
+    const error = status === "refused" && { error: this.#mesh.status().joinError! };
+    return { status, ...error, id: this.#mesh.id, players: this.#board.size, peers, seeds };
   }
 
   metrics(): string {

@@ -19,8 +19,7 @@ import { connectHostOf, urlOf } from "../../mesh/transport/http/gossip_url.ts";
 const CONNECT_TIMEOUT_MS = 1000;
 
 /**
- * How long to wait for a reachable peer to join the mesh. Some peers never join, for example
- * because they only gossip JSON or use a different cluster key.
+ * How long to wait for a reachable peer to join the mesh. Peers that only gossip JSON never do.
  */
 const JOIN_TIMEOUT_MS = 15_000;
 
@@ -35,7 +34,10 @@ export async function waitUntilReady(mesh: Mesh, seeds: readonly string[]): Prom
   const joining = mesh.joined().then(() => true);
   for (;;) {
     const hasJoined = await Promise.race([joining, sleep(JOIN_TIMEOUT_MS, false, { ref: false })]);
-    if (hasJoined || mesh.status().alive === 0) return;
+    if (hasJoined) return;
+    // A seed that refuses this node, or a peer that is cut off, may hold scores that it lacks.
+    const awaitsPeer = mesh.peers.some(({ status }) => status !== "left");
+    if (!awaitsPeer && mesh.status().joinError === undefined) return;
   }
 }
 

@@ -137,8 +137,11 @@ async function join(mesh: Mesh): Promise<void> {
     const signal = AbortSignal.timeout(PEER_TIMEOUT_MS);
     await mesh.joined({ signal }).catch(() => {});
     if (!signal.aborted) return;
-  } while (mesh.status().alive > 0);
-  if (!mesh.status().seeds.some(({ state }) => state === "self"))
+  } while (mesh.status().alive > 0 && mesh.status().joinError === undefined);
+  const { seeds, joinError } = mesh.status();
+  if (joinError !== undefined)
+    reportError("cannot sync: a seed refused the connection; continuing with local data");
+  else if (!seeds.some(({ state }) => state === "self"))
     reportError("cannot sync: no seed is connected; continuing with local data");
 }
 

@@ -126,6 +126,13 @@ export class Diagnostics {
     this.#log("warn", "clock_jumped", { jumpMs }, message);
   }
 
+  /** Reports that the node cannot join because of a refusal. */
+  onRefused(message: string): void {
+    if (!this.#isDue("join_refused")) return;
+    this.#log("error", "join_refused", {}, message);
+    this.#warnOnce(message);
+  }
+
   /** Reports a `flush()` that is waiting for an unreachable peer. Many calls may wait at once. */
   onFlushStalled(): void {
     if (!this.#isDue("flush_stalled")) return;

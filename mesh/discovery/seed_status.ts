@@ -38,8 +38,15 @@ const REJECTION_CAUSES: Readonly<Record<RejectionReason, string>> = {
   cluster: "the cluster names differ; check `cluster` and `peers`",
   version: "the wire protocol versions differ; run compatible releases of hearsay",
   identity: "the address belongs to a different node than expected",
+  access: "the peer refused the HTTP request",
+  tls: "the TLS connection failed",
   http: "the HTTP request failed",
 };
+
+/** Returns whether a failure shows that a node runs at the address and does not admit this one. */
+export function isRefusal(reason: RejectionReason): boolean {
+  return reason !== "identity" && reason !== "http";
+}
 
 export function rejectionError({ address, reason, detail }: Rejection): SeedError {
   const suffix = detail === undefined ? "" : ` (${detail})`;

@@ -9,7 +9,7 @@ import type { Rejection } from "../transport/datagrams/rejection.ts";
 import type { Diagnostics } from "./diagnostics.ts";
 import { Seed } from "./seed.ts";
 import type { SeedContext, SeedRecord } from "./seed_record.ts";
-import { rejectionError, type SeedStatus } from "./seed_status.ts";
+import { isRefusal, rejectionError, type SeedStatus } from "./seed_status.ts";
 
 export const SEED_TIMEOUT_MS_DEFAULT = 5000;
 
@@ -29,11 +29,16 @@ const REJOIN_INTERVAL_MS = 30_000;
 /** Number of seeds kept from earlier `add` calls, so that a changing list cannot pile up. */
 const ADDED_SEEDS_MAX = 64;
 
+/** Limit on remembered refusals, because the addresses behind a name can change without end. */
+const REFUSALS_MAX = 256;
+
 export class Seeds {
   readonly #configured: ReadonlySet<string>;
   readonly #context: SeedContext;
   readonly #diagnostics: Diagnostics;
   readonly #seeds = new Map<string, Seed>();
+  /** Why each address has refused this node, until it accepts the node. */
+  readonly #refusals = new Map<string, string>();
   #contactedAtMs = 0;
   #isInGracePeriod = true;
   #hasTimedOut = false;
@@ -62,6 +67,16 @@ export class Seeds {
   /** Whether a seed that may be running has neither become a live member nor timed out. */
   get isPending(): boolean {
     return this.#seeds.values().some(({ isPending }) => isPending);
+  }
+
+  /**
+   * Why a seed has refused this node, if one has. The refusal still counts after the seed has gone
+   * silent, because the seed may only be restarting.
+   */
+  get refusal(): string | undefined {
+    for (const { address, isReached } of this.#records)
+      if (isReached) this.#refusals.delete(address);
+    return this.#refusals.values().next().value;
   }
 
   /** IDs of the seeds that are live members, excluding this node. */
@@ -151,7 +166,12 @@ export class Seeds {
     // An `identity` rejection comes from an attempt to reach a specific former member at this
     // address. It is not a problem with the seed, where any node may respond.
     if (records.length === 0 || rejection.reason === "identity")
-      this.#diagnostics.onRejected(rejection);
-    else for (const record of records) record.onRejected(rejectionError(rejection));
+      return this.#diagnostics.onRejected(rejection);
+    const error = rejectionError(rejection);
+    for (const record of records) record.onRejected(error);
+    if (!isRefusal(rejection.reason) || this.#refusals.size >= REFUSALS_MAX) return;
+    const isNew = !this.#refusals.has(rejection.address);
+    this.#refusals.set(rejection.address, error.message);
+    if (isNew) this.#context.onChange();
   }
 }

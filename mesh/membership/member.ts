@@ -4,7 +4,7 @@
  *
  * ```text
  * member   id, generation, incarnation, state, address, data tag, [accuser, if it is suspected]
- * state    index of the status, plus 4 if the member is leaving
+ * state    index of the status, plus 4 if the member is leaving, plus 8 if it was refused
  * ```
  *
  * @module
@@ -50,6 +50,8 @@ export interface Member {
   readonly status: MemberStatus;
   /** Whether the member has begun to drain, so that its copy of the data is about to disappear. */
   readonly isLeaving?: boolean;
+  /** Whether a seed has refused the member, and the member has not joined in another way. */
+  readonly isRefused?: boolean;
   /** Transport address, or an empty string if the transport routes by node ID. */
   readonly address: string;
   /**
@@ -64,6 +66,7 @@ export interface Member {
 }
 
 const LEAVING_FLAG = 4;
+const REFUSED_FLAG = 8;
 
 /** Longer than any address of the UDP and HTTP transports. */
 const ADDRESS_LENGTH_MAX = 512;
@@ -92,7 +95,8 @@ function rankOf({ status }: Member): number {
 
 export function writeMember(writer: ByteWriter, member: Member): void {
   const { id, generation, incarnation, address, accuser = "" } = member;
-  const state = rankOf(member) + (member.isLeaving ? LEAVING_FLAG : 0);
+  const flags = (member.isLeaving ? LEAVING_FLAG : 0) | (member.isRefused ? REFUSED_FLAG : 0);
+  const state = rankOf(member) | flags;
   writer.text(id).number(generation).number(incarnation).number(state).text(address);
   writer.number(member.dataTag ?? NO_DATA);
   if (member.status === "suspect") writer.text(accuser);
@@ -107,8 +111,8 @@ export function readMember(reader: ByteReader): Member {
   const generation = reader.number();
   const incarnation = reader.number();
   const state = reader.number();
-  const isLeaving = state >= LEAVING_FLAG;
-  const status = MEMBER_STATUSES[isLeaving ? state - LEAVING_FLAG : state];
+  const flags = state & (LEAVING_FLAG | REFUSED_FLAG);
+  const status = MEMBER_STATUSES[state - flags];
   const address = reader.text();
   const dataTag = reader.number();
   const accuser = status === "suspect" ? reader.text() : "";
@@ -121,7 +125,8 @@ export function readMember(reader: ByteReader): Member {
     status: status ?? "dead",
     address,
     dataTag,
-    ...(isLeaving && { isLeaving }),
+    ...((flags & LEAVING_FLAG) > 0 && { isLeaving: true }),
+    ...((flags & REFUSED_FLAG) > 0 && { isRefused: true }),
   };
   return status === "suspect" ? { ...member, accuser } : member;
 }

@@ -84,8 +84,8 @@ export interface MembershipEffects {
   changed(kind: MemberEventKind, member: Member): void;
   /** Called when a live member has announced a new address. */
   moved(member: Member): void;
-  /** Called when a live member begins to drain. */
-  leaving(member: Member): void;
+  /** Called when a member's `isLeaving` or `isRefused` has changed. */
+  flagsChanged(): void;
   /** Returns the local node's current address. */
   address(): string;
   /** Returns the local node's current {@linkcode Member.dataTag}. */
@@ -292,8 +292,14 @@ export class Membership {
   startLeaving(): void {
     if (this.self.isLeaving) return;
     this.#table.self = { ...this.self, incarnation: this.#nextIncarnation, isLeaving: true };
-    this.#disseminator.broadcast(this.self);
+    this.#disseminator.broadcast(this.#sender);
     for (const { id } of this.sample(LEAVING_FANOUT, isStaying)) this.announceTo(id);
+  }
+
+  /** Announces a change of {@linkcode Member.isRefused}. */
+  setRefused(isRefused: boolean): void {
+    if (isRefused !== (this.self.isRefused ?? false))
+      this.#announce({ ...this.self, incarnation: this.#nextIncarnation, isRefused });
   }
 
   /** Sends this node's own record to a member, and retransmits it if necessary. */
@@ -423,7 +429,8 @@ export class Membership {
     if (kind === "joined" && this.size === 2) this.#repeatFirstSync(id);
     if (kind !== undefined) this.#effects.changed(kind, update);
     else if (isLive(update) && update.address !== current?.address) this.#effects.moved(update);
-    if (update.isLeaving && !current?.isLeaving) this.#effects.leaving(update);
+    if (update.isLeaving !== current?.isLeaving || update.isRefused !== current?.isRefused)
+      this.#effects.flagsChanged();
   }
 
   /**

@@ -11,13 +11,18 @@
  * as it has already received. It cannot tell whether those are still waiting for a seed of their
  * own, so it waits for the seed timeout instead.
  *
+ * A seed that refuses the node, for example because of a different key, probably holds the data.
+ * The node then joins only through a peer that has itself joined, and so does every node that meets
+ * it. Otherwise misconfigured nodes would form an empty mesh, and would appear ready to replace the
+ * nodes that have the data.
+ *
  * Each peer must also report its clock, because reads and writes with a TTL are wrong until the
  * node has adopted mesh time.
  *
  * @module
  */
 import type { Environment } from "../../lib/environment.ts";
-import { JOINED_WITH_DATA, NO_DATA } from "../membership/member.ts";
+import { isLive, JOINED_WITH_DATA, NO_DATA } from "../membership/member.ts";
 import type { Membership } from "../membership/membership.ts";
 import type { Seeds } from "../discovery/seeds.ts";
 import type { JoinStatus } from "./frame.ts";
@@ -49,6 +54,8 @@ export interface InitialSyncOptions {
   /** Returns whether this node has yet to merge the data of an interrupted download. */
   readonly lacksData: () => boolean;
   readonly onJoined: () => void;
+  /** Called repeatedly while only {@linkcode InitialSync.refusal} prevents a new mesh. */
+  readonly onRefused: (message: string) => void;
 }
 
 interface PeerProgress {
@@ -70,6 +77,7 @@ export class InitialSync {
   /** Whether this node has synced with a peer that has joined and has data. */
   #hasSource = false;
   #hasJoined = false;
+  #refusal: string | undefined;
   #dataTag = NO_DATA;
   #isUpdateScheduled = false;
 
@@ -80,6 +88,11 @@ export class InitialSync {
   get phase(): JoinStatus["phase"] {
     if (this.#hasJoined) return "joined";
     return this.#options.seeds.isPending ? "discovering" : "syncing";
+  }
+
+  /** Describes the refusal that keeps this node from joining, if there is one. */
+  get refusal(): string | undefined {
+    return this.#refusal;
   }
 
   /** The tag for this node's member record. */
@@ -115,6 +128,7 @@ export class InitialSync {
   /** Completes the join or schedules the next pull. Call it whenever the seeds change. */
   update(): void {
     if (this.#hasJoined) return;
+    this.#updateRefusal();
     const [next] = this.#remainingPeers();
     // Wait for a transfer that is in progress, even if its sender is no longer a live member.
     const isReceiving = !this.#hasSource && this.#options.isReceiving();
@@ -155,6 +169,22 @@ export class InitialSync {
     const progress = this.#progressOf(peer);
     progress.hasReportedClock = true;
     if (progress.syncedPhase !== undefined) this.update();
+  }
+
+  #updateRefusal(): void {
+    const { membership, seeds, onRefused } = this.#options;
+    const hasJoinedPeer = this.#progress.values().some((each) => each.syncedPhase === "joined");
+    const own = hasJoinedPeer ? undefined : seeds.refusal;
+    membership.setRefused(own !== undefined);
+    const other = membership.members.find((member) => member.isRefused && isLive(member));
+    const cause = own ?? (other && `a seed has refused member ${other.id}`);
+    this.#refusal =
+      hasJoinedPeer || cause === undefined
+        ? undefined
+        : `not starting a new mesh, because a seed may hold the data: ${cause}`;
+    // The seed's own error is reported anyway, and explains the wait of a node that is not a seed.
+    const couldStart = seeds.canStartAlone || (seeds.hasTimedOut && membership.size > 1);
+    if (this.#refusal !== undefined && couldStart) onRefused(this.#refusal);
   }
 
   #startPull(): string | undefined {
@@ -201,10 +231,12 @@ export class InitialSync {
   /** Returns a peer's `syncedPhase`, provided that it has also reported its clock. */
   #completedPhaseOf(peer: string): JoinStatus["phase"] | undefined {
     const { syncedPhase, hasReportedClock } = this.#progressOf(peer);
-    return hasReportedClock ? syncedPhase : undefined;
+    // After a refusal, keep pulling from the peers to find out when one of them has joined.
+    return hasReportedClock && this.#refusal === undefined ? syncedPhase : undefined;
   }
 
   #isComplete(): boolean {
+    if (this.#refusal !== undefined) return false;
     const { seeds } = this.#options;
     const isReachable = (id: string): boolean => this.#progressOf(id).unanswered <= UNANSWERED_MAX;
     const awaitsSeeds = seeds.isPending && (!this.#hasSource || seeds.isInGracePeriod);

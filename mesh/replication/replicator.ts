@@ -70,6 +70,7 @@ export interface ReplicatorOptions {
   /** Called after entries from `origin` have been added or removed. */
   readonly onMerged: (origin: string) => void;
   readonly onJoined: () => void;
+  readonly onRefused: (message: string) => void;
   readonly onDiskError: (error: Error) => void;
 }
 

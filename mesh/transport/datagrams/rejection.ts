@@ -12,11 +12,21 @@
  * - `cluster`: the cluster names differ.
  * - `version`: the wire protocol versions differ.
  * - `identity`: another node responds at a member's address.
- * - `http`: the HTTP request failed.
+ * - `access`: an HTTP peer does not accept the request's host name or source address.
+ * - `tls`: the TLS handshake failed, or the peer's certificate is not trusted.
+ * - `http`: the HTTP request failed for another reason.
  */
-export type RejectionReason = "key" | "encryption" | "cluster" | "version" | "identity" | "http";
+export type RejectionReason =
+  | "key"
+  | "encryption"
+  | "cluster"
+  | "version"
+  | "identity"
+  | "access"
+  | "tls"
+  | "http";
 
-/** A failed handshake. It is not authenticated, so use it only for diagnostics. */
+/** A failed handshake. It is not authenticated, so it must never affect an established mesh. */
 export interface Rejection {
   /** The address that this node dialed, or the source address of the refused handshake. */
   readonly address: string;

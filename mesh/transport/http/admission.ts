@@ -18,14 +18,14 @@ export type Refusal = "key" | "encryption" | "host" | "browser" | "remote" | "so
 const REJECTIONS: Readonly<Record<Refusal, Omit<Rejection, "address">>> = {
   key: { reason: "key" },
   encryption: { reason: "encryption" },
-  host: { reason: "http", detail: HOST_NOT_ALLOWED },
-  browser: { reason: "http", detail: "requests from browsers are not allowed" },
+  host: { reason: "access", detail: HOST_NOT_ALLOWED },
+  browser: { reason: "access", detail: "requests from browsers are not allowed" },
   remote: {
-    reason: "http",
+    reason: "access",
     detail: "a node without a cluster key accepts only direct requests between loopback addresses",
   },
   source: {
-    reason: "http",
+    reason: "access",
     detail: "a node without a cluster key must pass the caller's address to handle()",
   },
 };

@@ -38,6 +38,9 @@ const CAUSES: Readonly<Record<string, string>> = {
   EPROTO: "TLS handshake failed; the peer may not use HTTPS",
 };
 
+/** Matches the error codes of Node's TLS layer and of OpenSSL's certificate checks. */
+const TLS_ERROR_CODE = /^EPROTO$|^ERR_(?:SSL|TLS)_|CERT|^UNABLE_TO_|^INVALID_(?:CA|PURPOSE)$/;
+
 export interface GossipClientOptions {
   /** Advertised URL of this node. */
   readonly address: string;
@@ -165,7 +168,8 @@ function socketLookup(platform: Platform, signal: AbortSignal): LookupFunction {
 }
 
 function connectionFailure({ code = "", message }: NodeJS.ErrnoException): PostResult {
-  return { kind: "failed", cause: { reason: "http", detail: CAUSES[code] ?? (message || code) } };
+  const reason = TLS_ERROR_CODE.test(code) ? "tls" : "http";
+  return { kind: "failed", cause: { reason, detail: CAUSES[code] ?? (message || code) } };
 }
 
 function responseFailure({ statusCode = 0, headers }: IncomingMessage): PostResult {

@@ -5,6 +5,7 @@ import { connect } from "node:net";
 import { connect as connectTls } from "node:tls";
 import { expect, test } from "vitest";
 
+import type { ScoresOptions } from "../../../apps/scores/server.ts";
 import { FaultyTransport } from "../../../lib/faults/faulty_transport.ts";
 import { UserError } from "../../../lib/platform/user_error.ts";
 import type { Transport } from "../../../lib/transport/transport.ts";
@@ -127,4 +128,42 @@ test("requires the cluster key to join or gossip", async () => {
   await send(outsider, "POST /update?playerId=eve&score=1");
   expect(outsider.mesh.peers).toEqual([]);
   expect((await send(a!, "GET /state")).text).toBe("{}\n");
+});
+
+test.each<[string, Partial<ScoresOptions>]>([
+  ["the encryption keys differ", { token: "the token after rotation" }],
+  ["only one side has an encryption key", {}],
+  ["the cluster names differ", { token: "the token before rotation", cluster: "other" }],
+])("a replica is not healthy, and says why, if %s", async (cause, options) => {
+  const old = await openScores({ token: "the token before rotation" });
+  const [port] = await freePorts(1);
+  // A service name resolves to every replica, including the new one.
+  const peers = [new URL(old.url).host, `127.0.0.1:${port}`];
+  const replica = await openScores({ id: "new", port: port!, peers, ...options });
+  await eventually(() => replica.mesh.status().joinError !== undefined);
+  const { status, text } = await send(replica, "GET /health");
+  expect([status, JSON.parse(text)]).toMatchObject([
+    503,
+    { status: "refused", error: expect.stringContaining(cause) },
+  ]);
+});
+
+test("a replica that does not trust its seed's certificate is not healthy", async (context) => {
+  const [before, after] = [1, 2].map(() => {
+    const files = createSelfSignedCertificate(context);
+    return { cert: readFileSync(files.cert, "utf8"), key: readFileSync(files.key, "utf8") };
+  });
+  const old = await openScores({ tls: before! });
+  const replica = await openScores({ id: "new", tls: after!, peers: [new URL(old.url).host] });
+  await eventually(() => replica.mesh.status().joinError !== undefined);
+  const response = await replica.handle(new Request(new URL("health", replica.url)));
+  expect(await response.json()).toMatchObject({ status: "refused" });
+});
+
+test("the last replica without a directory warns that its scores are lost", async () => {
+  const lines: string[] = [];
+  const node = await openScores({ warn: (line) => void lines.push(line) });
+  await send(node, "POST /update?playerId=ann&score=1");
+  await node.close();
+  expect(lines).toEqual(["no peer took the scores, and without --dir this node keeps none"]);
 });

@@ -340,7 +340,7 @@ test.each([
   const port = await listen(createServer((_, response) => response.writeHead(404).end()));
   const { transport } = await open("a", "127.0.0.1:9");
   expect(await rejectionAt(transport, address.replace("PORT", `${port}`))).toMatchObject({
-    reason: "http",
+    reason: address.startsWith("https") ? "tls" : "http",
     detail: expect.stringContaining(detail),
   });
 });
