@@ -21,7 +21,15 @@ import { MeshClock } from "./mesh_clock.ts";
 import type { ResolvedMeshOptions } from "./mesh_options.ts";
 import { MeshStore } from "./mesh_store.ts";
 import { type MeshPeerInfo, type MeshTransport, tryAdvertisedAddress } from "./mesh_transport.ts";
-import { MEMBERSHIP, OBSERVE, REPLICATION, REPORT, senderOf, withType } from "./message.ts";
+import {
+  decodeOtherVersion,
+  MEMBERSHIP,
+  OBSERVE,
+  REPLICATION,
+  REPORT,
+  senderOf,
+  withType,
+} from "./message.ts";
 import { countByStatus, type MeshMetrics } from "./monitoring/metrics.ts";
 import { losesNameConflict, NameConflictDetector } from "./membership/name_conflicts.ts";
 import { Observers } from "./monitoring/observers.ts";
@@ -31,6 +39,7 @@ import { MeshReplica } from "./replication/mesh_replica.ts";
 import { Replicator } from "./replication/replicator.ts";
 import { SendBacklog } from "./send_backlog.ts";
 import { TimerGroup } from "./timer_group.ts";
+import { describeVersions } from "./transport/datagrams/control.ts";
 
 /**
  * Number of random bytes in a writer name. A collision among a million names has a probability of
@@ -312,6 +321,16 @@ export class MeshCore {
     if (type === MEMBERSHIP) this.store.events.hold(() => this.membership.receive(body));
     else if (type === REPLICATION) this.replicator.receive(body);
     else if (type === OBSERVE) this.observers.receive(body);
+    else if (this.#transport.onRejected === undefined) this.#refuseOtherVersion(message);
+  }
+
+  /** Compares protocol versions in place of a transport that has no handshake. */
+  #refuseOtherVersion(message: Uint8Array): void {
+    const other = decodeOtherVersion(message);
+    if (other === undefined) return;
+    const { version, from, expectsReply } = other;
+    this.seeds.onRejected({ address: from, reason: "version", detail: describeVersions(version) });
+    if (expectsReply) this.membership.announceTo(from);
   }
 
   #onHandshake({ id, generation }: MeshPeerInfo): void {

@@ -1,21 +1,45 @@
 /**
- * Mesh message framing. The first byte identifies the message type.
+ * Mesh message framing. The first byte holds the protocol version and the message type. The version
+ * is needed on transports without a handshake, such as Redis Streams.
  *
  * @module
  */
-import { decodeMembership } from "./membership/membership_message.ts";
+import { ByteReader } from "../lib/bytes.ts";
+import { isRobotId } from "../lib/ids.ts";
+import { decodeMembership, SYNC } from "./membership/membership_message.ts";
 import { decodeFrame } from "./replication/frame.ts";
+import { PROTOCOL_VERSION } from "./transport/datagrams/control.ts";
 
-export const MEMBERSHIP = 1;
+/** Number of type bytes per protocol version. */
+const TYPE_COUNT = 8;
+
+const FIRST_TYPE = PROTOCOL_VERSION * TYPE_COUNT;
+
+export const MEMBERSHIP: number = FIRST_TYPE + 1;
 /** Subscription request from an observer. */
-export const OBSERVE = 3;
+export const OBSERVE: number = FIRST_TYPE + 3;
 /** Report from a member to a subscribed observer. */
-export const REPORT = 4;
-/**
- * Frame of the replication protocol. Do not reuse type 2, which belonged to an earlier,
- * incompatible protocol.
- */
-export const REPLICATION = 5;
+export const REPORT: number = FIRST_TYPE + 4;
+/** Frame of the replication protocol. */
+export const REPLICATION: number = FIRST_TYPE + 5;
+
+/** The start of a membership message, which every protocol version must encode in the same way. */
+export interface OtherVersionMessage {
+  readonly version: number;
+  readonly from: string;
+  /** Whether the sender is trying to join, and should be told about the mismatch. */
+  readonly expectsReply: boolean;
+}
+
+/** Recognizes a membership message of another protocol version. */
+export function decodeOtherVersion(message: Uint8Array): OtherVersionMessage | undefined {
+  const reader = new ByteReader(message);
+  const [type, kind, from] = [reader.fixed(1), reader.number(), reader.text()];
+  if (type === MEMBERSHIP || type % TYPE_COUNT !== MEMBERSHIP % TYPE_COUNT) return undefined;
+  if (!reader.ok || !isRobotId(from)) return undefined;
+  // Messages had no version before version 3.
+  return { version: Math.floor(type / TYPE_COUNT) || 2, from, expectsReply: kind === SYNC };
+}
 
 /** Prepends the type byte to a message body. */
 export function withType(type: number, body: Uint8Array): Uint8Array {

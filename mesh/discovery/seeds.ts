@@ -98,7 +98,7 @@ export class Seeds {
   start(): void {
     const { transport, environment, timeoutMs } = this.#context;
     for (const address of this.#configured) transport.checkAddress?.(address);
-    transport.onRejected?.((rejection) => this.#onRejected(rejection));
+    transport.onRejected?.((rejection) => this.onRejected(rejection));
     environment.after(timeoutMs * GRACE_FRACTION, () => {
       this.#isInGracePeriod = false;
       this.#context.onChange();
@@ -161,7 +161,8 @@ export class Seeds {
     if (reached.length > 0) reached[randomBelow(random, reached.length)]!.connect();
   }
 
-  #onRejected(rejection: Rejection): void {
+  /** Records a handshake that either side has refused. */
+  onRejected(rejection: Rejection): void {
     const records = this.#records.filter(({ address }) => address === rejection.address);
     // An `identity` rejection comes from an attempt to reach a specific former member at this
     // address. It is not a problem with the seed, where any node may respond.

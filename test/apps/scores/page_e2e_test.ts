@@ -29,6 +29,7 @@ async function waitForText(page: Page, selector: string, text: string): Promise<
 
 test("shows a score submitted on another node", async () => {
   const [a, b] = await openCluster(2);
+  await eventually(async () => (await send(b!, "GET /health")).status === 200);
   const first = await openWatched(browser);
   const second = await openWatched(browser);
   await first.page.goto(a!.url);
