@@ -82,8 +82,9 @@ export class RoundTripEstimator {
     const measuredMs = this.#smoothedMs + Math.max(1, 4 * this.#variationMs) + ACK_DELAY_MS;
     const baseMs = this.#smoothedMs === 0 ? firstTimeoutMs : Math.max(timeoutMsMin, measuredMs);
     const backoff = Math.floor(this.#ambiguousAcks / AMBIGUOUS_ACKS_PER_BACKOFF);
-    const delayMs = Math.max(baseMs, this.#handshakeMs) * 2 ** Math.max(tries, backoff);
-    return Math.min(timeoutMsMax, delayMs);
+    const delayMs = baseMs * 2 ** Math.max(tries, backoff);
+    // A slow handshake may be due to loss rather than delay, so its timeout backs off more gently.
+    return Math.min(timeoutMsMax, Math.max(delayMs, this.#handshakeMs * (1 + tries / 2)));
   }
 
   /** Discards the earlier, lower samples, because the latest one includes no queueing delay. */
