@@ -217,6 +217,13 @@ const BROKEN_GUARANTEES: readonly Mutant[] = [
 /** Bugs that appear only while a mesh is being operated. */
 const OPERATION_BUGS: readonly Mutant[] = [
   {
+    name: "refused-node-joins",
+    file: "mesh/discovery/seeds.ts",
+    find: "!isRefusal(rejection.reason)",
+    replace: "true",
+    description: "a node that its seeds refuse starts an empty mesh and becomes ready",
+  },
+  {
     name: "leaving-peer-confirms",
     file: "mesh/membership/membership.ts",
     find: "startLeaving(): void {",
