@@ -41,7 +41,7 @@ export class Operator<App> {
   /** The nodes that serve clients. */
   members: readonly DeployedNode<App>[];
   /** The settings that all members share. */
-  settings: Pick<NodeConfig, "keys" | "insecure">;
+  settings: Pick<NodeConfig, "keys" | "insecure" | "cluster">;
   #random: Random;
   #procedure = "";
   readonly #hooks: ProcedureHooks<App>;

@@ -25,6 +25,7 @@ export const PROCEDURES: Readonly<
   "scale-in": (operator) => scaleIn(operator, 0),
   "scale-in-while-joining": (operator) => scaleIn(operator, operator.pick([1, 2, 3])),
   "restart-all": restartAll,
+  "upgrade-through-directory": upgradeThroughDirectory,
   "rotate-key-by-keyring": rotateByKeyring,
   "rotate-key-by-restarts": rotateByRestarts,
   "restore-into-mesh": restoreIntoMesh,
@@ -149,6 +150,20 @@ async function restartAll<App>(operator: Operator<App>): Promise<void> {
   await operator.join(members);
 }
 
+/** Moves the data through a temporary node's directory to new nodes with another cluster name. */
+async function upgradeThroughDirectory<App>(operator: Operator<App>): Promise<void> {
+  const { members } = operator;
+  const carrier = operator.create({ dir: DATA_DIRECTORY });
+  await operator.startReady([carrier]);
+  await operator.stop(carrier);
+  await Promise.all(members.map((node) => operator.leave(node, [])));
+  operator.settings = { ...operator.settings, cluster: "upgraded" };
+  reconfigure(operator, carrier);
+  await operator.join([carrier]);
+  await operator.join(members.map(() => operator.create()));
+  await handOff(operator, carrier);
+}
+
 async function rotateByKeyring<App>(operator: Operator<App>): Promise<void> {
   const [oldKey, newKey] = keysOfRotation(operator);
   await operator.grow(2);
@@ -160,7 +175,7 @@ async function rotateByKeyring<App>(operator: Operator<App>): Promise<void> {
     }
     await operator.settle();
   }
-  operator.settings = { keys: [newKey], insecure: false };
+  operator.settings = { ...operator.settings, keys: [newKey] };
   await operator.join([operator.create()]);
 }
 
@@ -168,7 +183,7 @@ async function rotateByRestarts<App>(operator: Operator<App>): Promise<void> {
   const [oldKey, newKey] = keysOfRotation(operator);
   await operator.grow(2);
   for (const keys of [[oldKey, newKey], [newKey, oldKey], [newKey]]) {
-    operator.settings = { keys, insecure: false };
+    operator.settings = { ...operator.settings, keys };
     for (const node of operator.members) {
       await operator.write(node);
       await handOff(operator, node);
@@ -338,7 +353,7 @@ async function backUp<App>(
   return { restored, saved };
 }
 
-/** Gives a stopped node the current keys, and a seed that outlives the nodes it started with. */
+/** Gives a stopped node the current settings, and a seed that outlives the nodes it started with. */
 function reconfigure<App>({ settings }: Operator<App>, node: DeployedNode<App>): void {
   node.config = { ...node.config, ...settings, peers: SERVICE_PEERS };
 }

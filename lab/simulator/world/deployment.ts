@@ -42,6 +42,7 @@ export const PROCEDURE_NAMES = [
   "scale-in",
   "scale-in-while-joining",
   "restart-all",
+  "upgrade-through-directory",
   "rotate-key-by-keyring",
   "rotate-key-by-restarts",
   "restore-into-mesh",
