@@ -34,6 +34,9 @@ const REFERENCE_BYTES = 8;
 /** A partial message that has not grown for this long is no longer considered in flight. */
 const IN_FLIGHT_MS = 2000;
 
+/** How long to wait for late pages of an interrupted download. */
+const INTERRUPTED_MS_MAX = 60_000;
+
 const NO_PAGE = new Uint8Array();
 
 /** A complete received message. */
@@ -67,6 +70,11 @@ interface Upload {
   encodedCount: number;
 }
 
+interface AcceptedOffer {
+  readonly offer: Origin;
+  readonly download: Download;
+}
+
 /** A message that is arriving without having been offered. */
 interface Incoming {
   readonly from: string;
@@ -81,7 +89,12 @@ export class Channel {
   readonly #uploads: TransferTable<Upload>;
   readonly #incoming: TransferTable<Incoming>;
   /** Only one offer is accepted at a time, because concurrent offers mostly hold the same data. */
-  #active: { readonly offer: Origin; readonly download: Download } | undefined;
+  #active: AcceptedOffer | undefined;
+  /**
+   * The latest download, if it was interrupted. The transport often delivers the requested pages
+   * once the link is back, and the download then continues instead of fetching them again.
+   */
+  #interrupted: AcceptedOffer | undefined;
   #lastSeq = 0;
 
   constructor(id: string, environment: Environment, effects: ChannelEffects) {
@@ -153,10 +166,13 @@ export class Channel {
   expire(): void {
     this.#uploads.expire();
     this.#incoming.expire();
+    if ((this.#interrupted?.download.silentMs ?? 0) > INTERRUPTED_MS_MAX)
+      this.#interrupted = undefined;
   }
 
   #acceptOffer(offer: Frame): void {
     if (this.#active !== undefined) return;
+    this.#interrupted = undefined;
     const download = new Download(this.#environment, {
       fetch: (index) => {
         const frame = encodeFrame({ ...offer, type: "fetch", from: this.#self.from, index });
@@ -167,7 +183,7 @@ export class Channel {
         if (received) this.#effects.onMessage({ ...offer, ...received, isDownload: true });
       },
       onInterrupted: (prefix) => {
-        this.#active = undefined;
+        [this.#interrupted, this.#active] = [this.#active, undefined];
         this.#effects.onInterrupted(offer.from, prefix);
       },
     });
@@ -195,6 +211,8 @@ export class Channel {
   #receivePage(frame: Frame): void {
     const id = messageId(frame);
     const page = { bytes: frame.page, isLast: frame.type === "lastPage" };
+    if (this.#interrupted !== undefined && messageId(this.#interrupted.offer) === id)
+      [this.#active, this.#interrupted] = [this.#interrupted, undefined];
     if (this.#active !== undefined && messageId(this.#active.offer) === id)
       return this.#active.download.receive(frame.index, page);
     const { from, generation, seq, header, index } = frame;

@@ -105,12 +105,18 @@ export class Download {
     this.#fillWindow();
   }
 
+  /** Time since the last page arrived. */
+  get silentMs(): number {
+    return this.#environment.nowMs() - this.#receivedAtMs;
+  }
+
+  /** Adds a page. A download that was interrupted continues. */
   receive(index: number, page: Page): void {
     const nowMs = this.#environment.nowMs();
-    this.#intervalMs += (nowMs - this.#receivedAtMs - this.#intervalMs) / 4;
+    this.#intervalMs += (this.silentMs - this.#intervalMs) / 4;
     this.#receivedAtMs = nowMs;
-    if (index >= this.#requestedCount) return;
     this.#cancelRetry();
+    if (index >= this.#requestedCount) return this.#scheduleRetry(0);
     this.#highestIndex = Math.max(this.#highestIndex, index);
     this.#arrivalsMs = [...this.#arrivalsMs, nowMs]
       .filter((atMs) => nowMs - atMs < WINDOW_MS)
@@ -140,8 +146,7 @@ export class Download {
     // On a slow link, an early retry would only queue a second copy behind the first.
     const delayMs = Math.min(RETRY_MS + 2 * this.#intervalMs + stalledMs / 4, RETRY_MS_MAX);
     this.#cancelRetry = this.#environment.after(delayMs, () => {
-      const isSilent = this.#environment.nowMs() - this.#receivedAtMs >= this.#timeoutMs;
-      if (isSilent) return this.#effects.onInterrupted(this.#pages.prefix);
+      if (this.silentMs >= this.#timeoutMs) return this.#effects.onInterrupted(this.#pages.prefix);
       const first = this.#pages.nextIndex;
       // Request the first missing page and any gaps up to the highest page received. Later pages
       // may not be lost, but only queued behind the missing one.

@@ -147,6 +147,17 @@ describe.each(seeds(1, 5))("a join over a link that is down 8 s in every 30 (see
     ),
   );
 
+  test("does not fetch large pages again that were only delayed", () =>
+    simulateMesh(
+      async (sim) => {
+        fill(await sim.open("source"), 50, PAYLOAD_BYTES / 50);
+        const sentBytes = countBytes(sim, "new");
+        await (await startJoin(sim, ["source"])).joined();
+        expect(sentBytes()).toBeLessThan(1.2 * PAYLOAD_BYTES);
+      },
+      { seed, latencyMs: 25 },
+    ));
+
   test("stores and journals the latest state if keys change during the transfer", () =>
     simulateMesh(
       async (sim) => {
