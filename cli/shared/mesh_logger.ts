@@ -13,13 +13,14 @@ const FLAG_NAMES: FlagNames = {
   advertise: "--advertise",
   bind: "--bind",
   cluster: "--cluster",
+  dir: "--dir",
   keys: "--key-file",
   peers: "--peers",
 };
 
 /**
  * Returns a logger that prints warnings, such as the reason why a seed cannot be joined. It omits
- * errors and membership changes, which the commands receive as events.
+ * `Error` objects and membership changes, which the commands receive as events.
  *
  * @param overrides Flags that this command names differently.
  */
@@ -29,7 +30,9 @@ export function commandLogger(print: (line: string) => void, overrides?: FlagNam
     warn({ event }: { readonly event?: string }, message) {
       if (event !== "member_changed") print(withFlagNames(message, overrides));
     },
-    error() {},
+    error({ err }: { readonly err?: Error }, message) {
+      if (err === undefined) print(withFlagNames(message, overrides));
+    },
   };
 }
 
