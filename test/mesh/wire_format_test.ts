@@ -11,6 +11,11 @@ import { createMemoryNetwork, openWithTransport } from "./membership/membership_
 import { isPendingAfter } from "./scenarios.ts";
 import { encodeSamples, FIXTURE_PATH } from "./wire_samples.ts";
 
+/** Marks a message as one of the next protocol version. */
+function raise(bytes: Uint8Array): Uint8Array {
+  return bytes.with(0, bytes[0]! + 8);
+}
+
 test("every kind of message is encoded as the fixtures of this protocol version show", async () => {
   const hint =
     "raise PROTOCOL_VERSION and run `node test/mesh/wire_samples.ts`; never edit fixtures";
@@ -22,8 +27,6 @@ test("nodes of different versions refuse each other on a transport without a han
     const network = createMemoryNetwork(sim);
     const old = await openWithTransport(sim, { id: "old", transport: network.transport("old") });
     old.set("x", 1);
-    // Each side sees the other's messages as those of the next version.
-    const raise = (bytes: Uint8Array): Uint8Array => bytes.with(0, bytes[0]! + 8);
     const inner = network.transport("new");
     const transport: MeshTransport = {
       self: inner.self,

@@ -36,6 +36,7 @@ export const FIXTURE_PATH = join(
   `golden/wire_v${control.PROTOCOL_VERSION}.json`,
 );
 
+const CODES = { ...messages, ...membership, ...control, ...segment };
 const BODY = Uint8Array.of(1, 2, 3);
 const KEY = new Uint8Array(32).fill(7);
 const ORIGIN = { from: robotId("a"), generation: 300, seq: 301 };
@@ -84,7 +85,7 @@ const ENTRY: Required<Entry> = {
 
 export async function encodeSamples(): Promise<Samples> {
   return {
-    ...numbersOf(messages, membership, control, segment),
+    ...Object.fromEntries(Object.entries(CODES).filter(([, value]) => typeof value === "number")),
     ...replicationSamples(),
     ...membershipSamples(),
     ...transportSamples(),
@@ -92,12 +93,6 @@ export async function encodeSamples(): Promise<Samples> {
     ...(await simulateMesh(sessionSamples)),
     ...(await simulateMesh(collectionSamples)),
   };
-}
-
-/** Returns the codes and size limits that the modules export. */
-function numbersOf(...modules: readonly object[]): Samples {
-  const entries = modules.flatMap((each) => Object.entries(each));
-  return Object.fromEntries(entries.filter(([, value]) => typeof value === "number").sort());
 }
 
 function replicationSamples(): Samples {
@@ -144,7 +139,7 @@ function membershipSamples(): Samples {
   const sample = { id: "a", digest: 313, versions: new Map([["w", 314]]), metrics };
   return {
     ...samplesOf("membership", kinds, (name) =>
-      hex(membership.encodeMembership({ ...head, kind: membership[name] }, updates)),
+      hex(membership.encodeMembership({ ...head, kind: CODES[name] }, updates)),
     ),
     ...samplesOf("member", MEMBER_STATUSES, (status) =>
       hex(membership.encodeMember({ ...MEMBER, status })),
@@ -161,18 +156,13 @@ function transportSamples(): Samples {
   const key = new ClusterKey(KEY);
   return {
     ...samplesOf("control", ["REJECT", "RESET"], (name) =>
-      hex(control.encodeControl(control[name], 317, BODY)),
+      hex(control.encodeControl(CODES[name], 317, BODY)),
     ),
     "control RETRY": hex(control.encodeControl(control.RETRY, 317, BODY, key)),
     "reject reasons": control.REJECT_REASONS,
     ...samplesOf("segment", ["PACKED", "PART", "ZSTD"], (name) => {
       const writer = new ByteWriter();
-      segment.writeSegment(
-        writer,
-        { kind: segment[name], index: 1, count: 2, content: BODY },
-        9,
-        4,
-      );
+      segment.writeSegment(writer, { kind: CODES[name], index: 1, count: 2, content: BODY }, 9, 4);
       return hex(writer.finish());
     }),
     slice: hex(sliceBody(new Uint8Array(475))[1]!),
@@ -186,29 +176,31 @@ function transportSamples(): Samples {
  * unchanged, but older nodes cannot read it.
  */
 function acceptedCodes(): Samples {
-  const accepted = (isValid: (item: readonly number[]) => boolean): number[] =>
-    Array.from({ length: 64 }, (_, code) => code).filter((code) =>
-      // Try the code with each plausible number of fields. A 1 is valid in almost every field.
-      Array.from({ length: 16 }, (_, count) => [code, ...Array<number>(count).fill(1)]).some(
-        isValid,
-      ),
-    );
-  const sealed = (bytes: readonly number[]): Uint8Array => {
-    const writer = new ByteWriter().raw(Uint8Array.from(bytes));
-    return writer.fixed(checksumOf(writer.view(0), writer.length)).finish();
-  };
   const sender = [1, 97, 0, 0, 0, 0, 0, 0];
   return {
     "accepted delta items": accepted((item) =>
       new DeltaDecoder().add(Uint8Array.of(1, 119, 0, 1, ...item, 0)),
     ),
     "accepted frame types": accepted(
-      ([type]) => decodeFrame(sealed([type!, ...sender, 1, 0, 0])) !== undefined,
+      ([type]) => decodeFrame(withChecksum([type!, ...sender, 1, 0, 0])) !== undefined,
     ),
     "accepted headers": accepted(
-      (item) => decodeFrame(sealed([1, ...sender, ...item, 0])) !== undefined,
+      (item) => decodeFrame(withChecksum([1, ...sender, ...item, 0])) !== undefined,
     ),
   };
+}
+
+/** Tries each code with each plausible number of fields. A 1 is valid in almost every field. */
+function accepted(isValid: (item: readonly number[]) => boolean): number[] {
+  const tails = Array.from({ length: 16 }, (_, count) => Array<number>(count).fill(1));
+  return Array.from({ length: 64 }, (_, code) => code).filter((code) =>
+    tails.some((tail) => isValid([code, ...tail])),
+  );
+}
+
+function withChecksum(bytes: readonly number[]): Uint8Array {
+  const writer = new ByteWriter().raw(Uint8Array.from(bytes));
+  return writer.fixed(checksumOf(writer.view(0), writer.length)).finish();
 }
 
 /** Captures the handshake, the first message and its acknowledgment, with and without a key. */
@@ -250,8 +242,11 @@ async function collectionSamples(sim: MeshSimulation): Promise<Samples> {
   const hello = { kind: membership.SYNC, sender: MEMBER, seq: 0, target: "", payload: BODY };
   const transport: MeshTransport = {
     self: robotId("a"),
-    start: async ({ message }) =>
-      message(messages.withType(messages.MEMBERSHIP, membership.encodeMembership(hello, [])), "b"),
+    start: async (handlers) =>
+      handlers.message(
+        messages.withType(messages.MEMBERSHIP, membership.encodeMembership(hello, [])),
+        "b",
+      ),
     async send(_, bytes) {
       const frame = bytes[0] === messages.REPLICATION ? decodeFrame(bytes.subarray(1)) : undefined;
       if (frame?.header.kind === "push") decoder.add(frame.page);

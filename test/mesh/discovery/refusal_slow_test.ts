@@ -92,5 +92,6 @@ test("a mesh that has joined admits a newcomer although a stale seed refuses bot
     const first = await sim.open("first", { seeds: ["stale", "first"] });
     await first.joined();
     await sim.open("stale", { cluster: "other" });
-    await (await sim.open("second", { seeds: ["stale", "first"] })).joined();
+    const second = await sim.open("second", { seeds: ["stale", "first"] });
+    expect(await durationMs(sim, second.joined())).toBeLessThan(6000);
   }));

@@ -200,5 +200,6 @@ test("a suspicion that began during a brief overload ends soon after the overloa
     const status = (): MemberStatus => a.peers.find(({ id }) => id === "victim")!.status;
     await sim.until(() => status() === "suspect", 120_000);
     sim.heal();
-    await sim.until(() => status() === "dead", 30_000);
+    await sim.sleep(30_000);
+    expect(status()).toBe("dead");
   }));
