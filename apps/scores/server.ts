@@ -15,7 +15,8 @@ import { InvalidValueError } from "../../lib/errors.ts";
 import { Mesh } from "../../mesh/mesh.ts";
 import type { MeshLogger } from "../../mesh/mod.ts";
 import { HOST_NOT_ALLOWED, HostCheck, isLoopback } from "../../lib/platform/host_check.ts";
-import { reachableHost } from "../../lib/platform/reachable_host.ts";
+import { monotonicNowMs } from "../../lib/platform/clock.ts";
+import { followReachableHost } from "../../lib/platform/reachable_host.ts";
 import { UserError } from "../../lib/platform/user_error.ts";
 import { connectHostOf, urlOf } from "../../mesh/transport/http/gossip_url.ts";
 import { CONTENT_TYPE } from "../../mesh/transport/http/http_transport.ts";
@@ -63,8 +64,11 @@ const NAME_CHARACTERS_MAX = 55;
  */
 const DRAIN_TIMEOUT_MS = 7000;
 
+/** How long the advertised URL is cached. Listing the machine's addresses is a slow system call. */
+const URL_CACHE_MS = 1000;
+
 export class ScoresServer {
-  readonly url: string;
+  readonly #currentUrl: () => string;
   readonly #options: ScoresOptions;
   readonly #server: Server;
   /** Open connections. `closeAllConnections()` would miss those in a TLS handshake. */
@@ -74,8 +78,13 @@ export class ScoresServer {
   /** Resolves when the node has started, or has restarted after a name conflict. */
   #started: Promise<void>;
 
-  private constructor(url: string, id: string, server: Server, options: ScoresOptions) {
-    this.url = url;
+  private constructor(
+    currentUrl: () => string,
+    id: string,
+    server: Server,
+    options: ScoresOptions,
+  ) {
+    this.#currentUrl = currentUrl;
     this.#options = options;
     this.#server = server;
     server.on("connection", (socket) => {
@@ -97,11 +106,13 @@ export class ScoresServer {
     const { host, tls } = options;
     const server = tls === undefined ? createServer() : secureServer(tls);
     const port = await listen(server, host, options.port);
-    const publicHost = reachableHost(host || "0.0.0.0");
-    const address =
-      options.advertise ?? `${isIPv6(publicHost) ? `[${publicHost}]` : publicHost}:${port}`;
-    const url = `http${tls === undefined ? "" : "s"}://${address}/`;
-    const node = new ScoresServer(url, options.id ?? defaultName(url), server, options);
+    const currentUrl = followAdvertisedUrl(port, options);
+    const node = new ScoresServer(
+      currentUrl,
+      options.id ?? defaultName(currentUrl()),
+      server,
+      options,
+    );
     try {
       await node.#started;
     } catch (error) {
@@ -109,6 +120,11 @@ export class ScoresServer {
       throw error instanceof InvalidValueError ? new UserError(error.message, 2) : error;
     }
     return node;
+  }
+
+  /** The advertised URL. With a wildcard host, it follows the machine's addresses. */
+  get url(): string {
+    return this.#currentUrl();
   }
 
   get mesh(): Mesh {
@@ -122,7 +138,7 @@ export class ScoresServer {
    */
   async #start(id: string, previous?: Mesh): Promise<void> {
     const { host, peers, intervalMs, fanout, dir, logger, warn } = this.#options;
-    const transport = createTransport(id, this.url, this.#options);
+    const transport = createTransport(id, this.#currentUrl, this.#options);
     const mesh = await Mesh.open(
       {
         id,
@@ -198,12 +214,31 @@ export class ScoresServer {
   }
 }
 
-function createTransport(id: string, url: string, options: ScoresOptions): ProbingHttpTransport {
+function followAdvertisedUrl(port: number, { host, advertise, tls }: ScoresOptions): () => string {
+  const currentHost = followReachableHost(host || "0.0.0.0");
+  let cached = { url: "", untilMs: -Infinity };
+  return () => {
+    if (monotonicNowMs() >= cached.untilMs) {
+      const ip = currentHost();
+      const address = advertise ?? `${isIPv6(ip) ? `[${ip}]` : ip}:${port}`;
+      const url = `http${tls === undefined ? "" : "s"}://${address}/`;
+      cached = { url, untilMs: monotonicNowMs() + URL_CACHE_MS };
+    }
+    return cached.url;
+  };
+}
+
+function createTransport(
+  id: string,
+  currentUrl: () => string,
+  options: ScoresOptions,
+): ProbingHttpTransport {
+  const url = currentUrl();
   const { host, cluster, tls, through } = options;
   const keys = clusterKeysOf(options);
   return new ProbingHttpTransport({
     self: id,
-    address: url,
+    address: currentUrl,
     keys,
     // Without a token or key, every client of an exposed node can already write through the API.
     insecure: !isLoopback(host) || !isLoopback(connectHostOf(url)),

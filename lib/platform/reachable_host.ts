@@ -9,7 +9,7 @@ import { type NetworkInterfaceInfo, networkInterfaces } from "node:os";
 /**
  * Replaces `0.0.0.0` or `::` with an external address of this machine. Other hosts are unchanged.
  */
-export function reachableHost(host: string): string {
+function reachableHost(host: string): string {
   if (!isWildcard(host)) return host;
   const family = isIPv6(host) ? "IPv6" : "IPv4";
   const external = interfaceAddresses().filter((each) => !each.internal && !each.scopeid);

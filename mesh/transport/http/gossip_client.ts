@@ -58,15 +58,12 @@ type PostResult =
   | { readonly kind: "failed" | "foreign"; readonly cause: Omit<Rejection, "address"> };
 
 export class GossipClient {
-  /** Advertised URL of this node. */
-  readonly address: string;
   readonly #options: GossipClientOptions;
   readonly #agents: { readonly http: HttpAgent; readonly https: HttpsAgent };
   readonly #serviceNames = new Set<string>();
   readonly #slowAddresses = new Set<string>();
 
   constructor(options: GossipClientOptions) {
-    this.address = options.address;
     this.#options = options;
     this.#agents = {
       http: new HttpAgent({ keepAlive: true }),
@@ -76,6 +73,11 @@ export class GossipClient {
         checkServerIdentity: (host, certificate) => this.#checkIdentity(host, certificate),
       }),
     };
+  }
+
+  /** Advertised URL of this node. */
+  get address(): string {
+    return this.#options.address;
   }
 
   /**

@@ -49,8 +49,10 @@ export interface HttpTransportOptions extends DatagramTransportOptions {
   /**
    * Advertised address of this server, as `host:port` or a URL. The path defaults to `/gossip`.
    * Peer addresses that omit the scheme or path inherit them from this address.
+   *
+   * Pass a function if the address can change. It is called for every request.
    */
-  readonly address: string;
+  readonly address: string | (() => string);
   /** CA certificates (PEM) for verifying peers. @default Node's trusted CAs */
   readonly ca?: string;
   /**
@@ -121,9 +123,12 @@ export class HttpTransport extends DatagramTransport {
    *   set.
    */
   constructor(options: HttpTransportOptions) {
-    const { self, ca, platform, retry, allowedHosts, insecure = false } = options;
+    const { self, address, ca, platform, retry, allowedHosts, insecure = false } = options;
+    const currentUrl = followUrl(address);
     const client = new GossipClient({
-      address: urlOf(options.address),
+      get address() {
+        return currentUrl();
+      },
       ca,
       platform,
       keys: () => this.keyring.all,
@@ -230,6 +235,12 @@ export class HttpTransport extends DatagramTransport {
     const headers = { [REFUSAL_HEADER]: refusal, "content-length": "0" };
     return { status: 403, headers, body: new Uint8Array() };
   }
+}
+
+function followUrl(address: HttpTransportOptions["address"]): () => string {
+  if (typeof address === "function") return () => urlOf(address());
+  const url = urlOf(address);
+  return () => url;
 }
 
 function errorResponse(

@@ -37,8 +37,6 @@ const SENT = Promise.resolve();
 
 export class PostMedium implements DatagramMedium {
   readonly self: RobotId;
-  readonly address: string;
-  readonly isLocal: boolean;
   readonly #client: GossipClient;
   readonly #routes = new Routes();
   readonly #outboxes = new Map<string, Outbox>();
@@ -47,6 +45,7 @@ export class PostMedium implements DatagramMedium {
   /** The response currently being built, and the requester's address. */
   #reply: { readonly address: string; readonly datagrams: Uint8Array[] } | undefined;
   #handlers: TransportHandlers | undefined;
+  #onSendError: (error: Error) => void = () => {};
   #isClosed = false;
 
   /**
@@ -60,9 +59,19 @@ export class PostMedium implements DatagramMedium {
         `cannot advertise ${client.address}: peers cannot connect to a wildcard address`,
       );
     this.self = self;
-    this.address = client.address;
-    this.isLocal = isLoopback(host);
     this.#client = client;
+  }
+
+  get address(): string {
+    return this.#client.address;
+  }
+
+  get isLocal(): boolean {
+    return isLoopback(connectHostOf(this.address));
+  }
+
+  onSendError(listener: (error: Error) => void): void {
+    this.#onSendError = listener;
   }
 
   /** Whether the medium has been started and not yet closed. */
@@ -177,8 +186,12 @@ export class PostMedium implements DatagramMedium {
     const result = await this.#client.post(address, datagrams);
     if (result.kind === "reply") {
       this.#backoffs.delete(address);
-      this.#deliver(result.datagrams, result.from);
-    } else if (result.kind === "foreign") {
+      return this.#deliver(result.datagrams, result.from);
+    }
+    const { reason, detail } = result.cause;
+    if (reason === "http" && this.isOpen)
+      this.#onSendError(new Error(`POST ${address}: ${detail}`));
+    if (result.kind === "foreign") {
       this.#backoffs.set(address, {
         pauseMs: Math.min(BACKOFF_MS_MAX, 2 * pauseMs),
         endMs: monotonicNowMs() + pauseMs,
