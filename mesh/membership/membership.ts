@@ -116,6 +116,8 @@ export interface MembershipEffects {
 const INDIRECT_PROBE_COUNT = 3;
 /** Base interval between exchanges of the full member list. */
 const SYNC_INTERVAL_MS = 30_000;
+/** Number of probe intervals between exchanges of differing member lists while gossip is busy. */
+const BUSY_SYNC_INTERVALS = 5;
 /** Mesh size above which full member lists are exchanged less often. */
 const SYNC_SCALING_THRESHOLD = 32;
 /** Number of members that receive the member list when a node leaves or changes its generation. */
@@ -151,6 +153,7 @@ export class Membership {
   readonly #budget: TokenBucket;
   /** Elapsed fraction of the time between two probes. */
   #probeProgress = 0;
+  #syncedAtMs = -Infinity;
   #isStopped = false;
 
   constructor(
@@ -248,11 +251,13 @@ export class Membership {
   }
 
   /**
-   * Exchanges member lists with a peer whose list differs. Skips the exchange while gossip is still
-   * spreading changes, because all lists differ while many nodes join.
+   * Exchanges member lists with a peer whose list differs. Does so only rarely while gossip is
+   * still spreading changes, because all lists differ while many nodes join.
    */
   onRosterMismatch(id: string): void {
-    if (this.#disseminator.isIdle) this.#trySync(id);
+    const elapsedMs = this.#environment.nowMs() - this.#syncedAtMs;
+    const isDue = elapsedMs >= BUSY_SYNC_INTERVALS * this.#probeIntervalMs * this.#slowdown;
+    if (this.#disseminator.isIdle || isDue) this.#trySync(id);
   }
 
   /** Pings a node outside the probe schedule. If it is not a live member but is running, it rejoins. */
@@ -368,7 +373,7 @@ export class Membership {
 
   #onAck(seq: number): void {
     const slowdown = this.#slowdown;
-    this.#probes.onAck(seq);
+    this.#suspicions.onDelay(this.#probes.onAck(seq));
     if (this.#slowdown !== slowdown) this.#suspicions.reschedule();
   }
 
@@ -424,7 +429,9 @@ export class Membership {
     this.#reconnector.remove(id);
     this.#disseminator.broadcast(update);
     // The newer record supersedes any pending suspicion.
-    this.#suspicions.clear(id);
+    if (update.status === "alive" && update.generation === current?.generation)
+      this.#suspicions.onRefuted(id);
+    else this.#suspicions.clear(id);
     const kind = eventOf(current, update);
     if (kind === "joined" && this.size === 2) this.#repeatFirstSync(id);
     if (kind !== undefined) this.#effects.changed(kind, update);
@@ -505,7 +512,11 @@ export class Membership {
    * not measured during an outage and must not delay reconnecting afterward.
    */
   #tick(): void {
-    this.#schedule(this.#probeIntervalMs, () => this.#tick());
+    const dueAtMs = this.#environment.nowMs() + this.#probeIntervalMs;
+    this.#schedule(this.#probeIntervalMs, () => {
+      this.#suspicions.onDelay(this.#environment.nowMs() - dueAtMs);
+      this.#tick();
+    });
     this.#followAddress();
     this.#probeProgress += 1 / this.#slowdown;
     if (this.#probeProgress >= 1) this.#probe();
@@ -596,6 +607,7 @@ export class Membership {
 
   #send(to: string, kind: number, seq: number, target = "", first?: Member): void {
     const isSync = kind === SYNC || kind === SYNC_REPLY;
+    if (isSync) this.#syncedAtMs = this.#environment.nowMs();
     const payload = kind === PING || kind === ACK ? this.#effects.probePayload() : new Uint8Array();
     const updates = isSync
       ? this.#table.peers.map(encodeMember)

@@ -109,11 +109,13 @@ export class Probes {
     });
   }
 
-  onAck(seq: number): void {
-    this.roundTrips.onAck(seq, this.#environment.nowMs());
+  /** Returns the round trip of the probe, or 0 if it was not timed. */
+  onAck(seq: number): number {
+    const roundTripMs = this.roundTrips.onAck(seq, this.#environment.nowMs());
     const probe = this.#pending.get(seq);
     this.#pending.delete(seq);
     probe?.onAck();
+    return roundTripMs;
   }
 
   /** Handles a nack, which means that another member's indirect probe did not reach the target. */

@@ -42,10 +42,12 @@ export class RoundTrips {
     if (this.#sentAtMs.size > UNANSWERED_MAX) this.#sentAtMs.delete(oldest!);
   }
 
-  onAck(seq: number, nowMs: number): void {
+  /** Returns the round trip, or 0 if the probe is unknown. */
+  onAck(seq: number, nowMs: number): number {
     const sentAtMs = this.#sentAtMs.get(seq);
-    if (sentAtMs === undefined) return;
+    if (sentAtMs === undefined) return 0;
     this.#sentAtMs.delete(seq);
     this.#samplesMs = [...this.#samplesMs, nowMs - sentAtMs].slice(-SAMPLE_COUNT);
+    return nowMs - sentAtMs;
   }
 }

@@ -16,6 +16,12 @@ const MAX_TIMEOUT_MULTIPLIER = 6;
 /** Fraction of the minimum timeout within which gossip normally delivers a refutation. */
 const GOSSIP_FRACTION = 0.25;
 
+/** Ratio of the shortest suspicion timeout to the longest delay that was recently observed. */
+const DELAY_MULTIPLIER = 6;
+
+/** How long an observed delay extends the timeouts. */
+const DELAY_MEMORY_MS = 30_000;
+
 interface Suspicion {
   readonly id: string;
   readonly sinceMs: number;
@@ -35,6 +41,7 @@ export class Suspicions {
   readonly #suspicions = new Map<string, Suspicion>();
   /** Number of members able to confirm a suspicion, capped at `CONFIRMATIONS`. */
   #confirmerCount = CONFIRMATIONS;
+  #recentDelay = { delayMs: 0, atMs: -Infinity };
 
   /**
    * @param minTimeoutMs Returns the minimum timeout for the current cluster size.
@@ -100,6 +107,28 @@ export class Suspicions {
     return true;
   }
 
+  /**
+   * Records how late an ack, a refutation or a timer was. On an overloaded machine, most messages
+   * are prompt and a few take seconds. Confirmations then prove little, so they may not shorten a
+   * timeout below a multiple of the longest recent delay.
+   */
+  onDelay(delayMs: number): void {
+    if (delayMs >= this.#recentDelayMs)
+      this.#recentDelay = { delayMs, atMs: this.#environment.nowMs() };
+  }
+
+  /** Cancels a suspicion that the member has refuted. */
+  onRefuted(id: string): void {
+    const suspicion = this.#suspicions.get(id);
+    if (suspicion !== undefined) this.onDelay(this.#environment.nowMs() - suspicion.sinceMs);
+    this.clear(id);
+  }
+
+  get #recentDelayMs(): number {
+    const { delayMs, atMs } = this.#recentDelay;
+    return this.#environment.nowMs() - atMs < DELAY_MEMORY_MS ? delayMs : 0;
+  }
+
   /** Reduces a suspect's timeout to the minimum, because a peer has declared it dead. */
   onReportedDead(id: string): void {
     const suspicion = this.#suspicions.get(id);
@@ -129,6 +158,12 @@ export class Suspicions {
       suspicion.graceEndMs,
     );
     suspicion.cancel = after(Math.max(0, suspicion.endMs - nowMs()), () => {
+      const timeoutMsMax = MAX_TIMEOUT_MULTIPLIER * this.#minTimeoutMs();
+      const neededMs = Math.min(timeoutMsMax, DELAY_MULTIPLIER * this.#recentDelayMs);
+      if (suspicion.sinceMs + neededMs > suspicion.endMs) {
+        suspicion.graceEndMs = suspicion.sinceMs + neededMs;
+        return this.#scheduleExpiry(suspicion);
+      }
       this.#suspicions.delete(suspicion.id);
       this.#expired(suspicion.id);
     });

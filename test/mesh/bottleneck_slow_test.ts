@@ -2,6 +2,7 @@
 import { expect, test } from "vitest";
 
 import type { Mesh } from "../../mesh/mod.ts";
+import { HELLO } from "../../mesh/transport/datagrams/control.ts";
 import { type MeshSimulation, simulateMesh } from "../support/simulated_mesh.ts";
 import { cases, IS_LONG } from "../support/runs.ts";
 
@@ -90,3 +91,24 @@ test.runIf(IS_LONG)("no member fails when a bottleneck appears later and stalls 
     expect(events).toEqual([]);
   }),
 );
+
+test("a node whose handshake budget is used up still tells every member that it closes", () =>
+  simulateMesh(async (sim) => {
+    const nodes = await openInTurn(sim, 24);
+    await sim.sleep(2000);
+    let helloCount = 0;
+    const heal = sim.drop(({ from, to, bytes }) => {
+      const isDropped = [from, to].includes("late") && ![from, to].includes("n0");
+      if (isDropped && from === "late" && bytes[0] === HELLO) helloCount += 1;
+      return isDropped;
+    });
+    const late = await sim.open("late", { seeds: ["n0"] });
+    await sim.sleep(2000);
+    // The budget is a burst of 16, and then 2 per second.
+    expect(helloCount).toBeLessThanOrEqual(20);
+    heal();
+    void late.close();
+    await sim.sleep(20);
+    const statuses = nodes.map(({ peers }) => peers.find(({ id }) => id === "late")?.status);
+    expect(new Set(statuses)).toEqual(new Set(["left"]));
+  }));

@@ -89,5 +89,7 @@ test("a flood of forged members neither stops replication nor grows the member l
     });
     expect(nodes[1]!.peers.length).toBeGreaterThan(1000);
     expect(nodes[1]!.peers.length).toBeLessThan(5000);
+    expect(nodes[1]!.status().ignoredMembers).toBeGreaterThan(0);
+    expect(nodes[1]!.metrics()).toMatch(/^hearsay_mesh_ignored_members_total [1-9]/m);
     expect(await replicates(sim, nodes)).toBe(true);
   }));

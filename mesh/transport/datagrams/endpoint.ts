@@ -175,7 +175,7 @@ export class Endpoint {
   /** Stops delivering incoming messages, but keeps retransmitting outgoing ones. */
   stopReceiving(): void {
     this.#isClosing = true;
-    this.#initiator.budget.lift();
+    this.#initiator.expedite();
   }
 
   /** Cancels all timers. */

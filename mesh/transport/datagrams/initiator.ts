@@ -181,6 +181,13 @@ export class Initiator {
     for (const listener of handshake.listeners) listener(self);
   }
 
+  /** Sends every HELLO to a known peer now, because the node closes before a retry would be due. */
+  expedite(): void {
+    for (const handshake of this.#pending.values())
+      if (handshake.to !== undefined && !handshake.isLingering) this.#sendHello(handshake, 1);
+    this.budget.lift();
+  }
+
   /** Stops retrying the handshakes with a peer, but still accepts their replies. */
   stopRetrying(id: RobotId): void {
     for (const handshake of this.#pending.values())

@@ -9,6 +9,7 @@ import { expect, test } from "vitest";
 
 import { Mesh, type MeshOptions } from "../../../mesh/mod.ts";
 import { missingNamespaceSupport, NetworkNamespace } from "../../support/network_namespaces.ts";
+import { IS_LONG } from "../../support/runs.ts";
 
 const WAIT = { timeout: 60_000 };
 const TEST_MS = 150_000;
@@ -90,6 +91,28 @@ test(
     await once(seed.child, "exit");
     a.child.stdin.write("later\n");
     await expect.poll(() => b.keys.has("later"), WAIT).toBe(true);
+  },
+  TEST_MS,
+);
+
+test.runIf(IS_LONG)(
+  "nodes that start before their machines have an address keep replicating after their seed leaves",
+  async ({ skip }) => {
+    const missing = missingNamespaceSupport();
+    skip(missing !== undefined, missing);
+    const router = new NetworkNamespace();
+    shell(router, "echo 1 > /proc/sys/net/ipv4/ip_forward; ip address add 10.1.0.1/32 dev lo");
+    const machines = [new NetworkNamespace(), new NetworkNamespace()];
+    const [a, b] = machines.map((machine) => startNode(machine, { peers: ["10.1.0.1:7946"] }));
+    await expect.poll(() => [a!.keys.size, b!.keys.size], WAIT).toEqual([1, 1]);
+    for (const machine of machines)
+      shell(machine, `ip route add default via ${router.link(machine)}`);
+    const seed = startNode(router, { bind: "10.1.0.1:7946" });
+    await expect.poll(() => [a!.keys.size, b!.keys.size], WAIT).toEqual([3, 3]);
+    seed.child.stdin.end();
+    await once(seed.child, "exit");
+    a!.child.stdin.write("later\n");
+    await expect.poll(() => b!.keys.has("later"), WAIT).toBe(true);
   },
   TEST_MS,
 );
