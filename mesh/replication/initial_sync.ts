@@ -246,7 +246,7 @@ export class InitialSync {
     if (isColdStart && (this.#isLargeMesh ? !seeds.hasTimedOut : seeds.isInGracePeriod))
       return false;
     const lacksData = !this.#hasSource && this.#options.lacksData();
-    if (lacksData && this.#progress.keys().some((id) => this.#mayResume(id))) return false;
+    if (lacksData && this.#isCutOffFromData()) return false;
     // If there are live peers, require a completed sync with at least one of them. Otherwise a node
     // that receives no replies would conclude that the mesh is empty.
     const isAlone = this.#options.membership.size === 1;
@@ -256,14 +256,21 @@ export class InitialSync {
   }
 
   /**
-   * Returns whether a peer had begun to send data, and may only be behind a link that is down. The
-   * node must not conclude in the meantime that the mesh is empty.
+   * Returns whether the mesh is known to have data, and a member that may hold it could only be
+   * behind a link that is down. The node must not conclude in the meantime that the mesh is empty.
    */
-  #mayResume(peer: string): boolean {
-    const { interruptedGeneration, syncedPhase } = this.#progressOf(peer);
-    const member = this.#options.membership.memberOf(peer);
-    if (member === undefined || member.status === "left" || syncedPhase !== undefined) return false;
-    return member.generation === interruptedGeneration;
+  #isCutOffFromData(): boolean {
+    const { members, size } = this.#options.membership;
+    const wasInterrupted = this.#progress
+      .values()
+      .some((each) => each.interruptedGeneration !== undefined);
+    return members.some(({ id, generation, status, dataTag = NO_DATA }) => {
+      const { interruptedGeneration, syncedPhase } = this.#progressOf(id);
+      if (status === "left" || syncedPhase !== undefined) return false;
+      if (generation === interruptedGeneration) return true;
+      // The source of an interrupted download may have handed its data to any member and left.
+      return status === "dead" && (wasInterrupted || (size === 1 && dataTag !== NO_DATA));
+    });
   }
 
   #progressOf(peer: string): PeerProgress {

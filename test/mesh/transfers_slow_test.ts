@@ -183,6 +183,39 @@ describe.each(seeds(1, 5))("a join over a link that is down 8 s in every 30 (see
     ));
 });
 
+describe("a node that is its own seed and is cut off during its join", () => {
+  test("does not start an empty mesh if the transfer has not begun", () =>
+    simulateMesh(
+      async (sim) => {
+        const source = await sim.open("source");
+        source.set("x", 1);
+        await source.joined();
+        const newcomer = await sim.open("new", { seeds: ["source", "new"] });
+        await new Promise((resolve) => void newcomer.on("peer", resolve));
+        sim.cluster.after(30_000, sim.partition(["new"]));
+        await newcomer.joined();
+        expect(newcomer.get("x")).toBe(1);
+      },
+      { latencyMs: 25 },
+    ));
+
+  test("waits for the other members if its source leaves", () =>
+    simulateMesh(async (sim) => {
+      const [source] = await sim.openAll(["source", "other"]);
+      fill(source, 200, 5000);
+      await source.flush();
+      limitBandwidth(sim, "new", 100_000);
+      const newcomer = await sim.open("new", { seeds: ["source", "new"] });
+      await sim.sleep(2000);
+      await source.drain();
+      await sim.sleep(1000);
+      await source.close();
+      sim.cluster.after(60_000, sim.partition(["new"]));
+      await newcomer.joined();
+      expect(newcomer.status().keyCount).toBe(200);
+    }));
+});
+
 test("a commit that is too large to push still reaches every node", () =>
   simulateMesh(async (sim) => {
     const meshes = await sim.openAll(["a", "b", "c"], { fanout: 1 });
