@@ -28,7 +28,7 @@ import { onSignals } from "../shared/signals.ts";
 import { formatAddress, rate } from "../shared/values.ts";
 
 /**
- * How long to wait for a peer when joining the cluster or flushing writes. A running peer responds
+ * How long to wait for a peer when joining or leaving the cluster. A running peer responds
  * within milliseconds.
  */
 const PEER_TIMEOUT_MS = 5000;
@@ -117,8 +117,14 @@ async function runNode(words: readonly string[], flags: Flags): Promise<void> {
   await prompt.ended;
   const { hasWritten } = prompt;
   prompt = undefined;
-  if (!hasNameConflict && hasWritten && (joined !== undefined || mesh.status().alive > 0))
-    await flushWrites(mesh);
+  const expectsPeer = joined !== undefined || mesh.status().alive > 0;
+  if (!hasNameConflict && expectsPeer) {
+    // Drain even without writes of its own, because a node that has left may rely on this one.
+    const signal = AbortSignal.timeout(PEER_TIMEOUT_MS);
+    const result = await mesh.drain({ signal }).catch(() => undefined);
+    if (!result?.isHandedOff && hasWritten && flags.dir === undefined)
+      reportError("recent writes may be lost: no peer that is staying acknowledged them");
+  }
   await mesh.close().catch(({ message }: Error) => {
     throw new UserError(`cannot persist pending writes: ${message}`);
   });
@@ -143,15 +149,6 @@ async function join(mesh: Mesh): Promise<void> {
     reportError("cannot sync: a seed refused the connection; continuing with local data");
   else if (!seeds.some(({ state }) => state === "self"))
     reportError("cannot sync: no seed is connected; continuing with local data");
-}
-
-/** Waits until pending writes are on disk or on a peer, so that they outlive the process. */
-async function flushWrites(mesh: Mesh): Promise<void> {
-  const signal = AbortSignal.timeout(PEER_TIMEOUT_MS);
-  await mesh.flush({ signal }).catch(({ message }: Error) => {
-    const cause = signal.aborted ? "no peer acknowledged them" : message;
-    reportError(`recent writes may be lost: ${cause}`);
-  });
 }
 
 function printWarning(line: string): void {

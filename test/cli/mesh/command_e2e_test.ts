@@ -1,6 +1,7 @@
 /** Tests the `hearsay mesh` command and its shell. */
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
 import { expect, onTestFinished, test } from "vitest";
 
 import { Mesh } from "../../../mesh/mod.ts";
@@ -67,6 +68,27 @@ test("syncs with the cluster before and after running piped commands", async () 
   const { code, stdout, stderr } = await finished;
   expect({ code, stdout, stderr }).toEqual({ code: 0, stdout: "hello\nok\n", stderr: "" });
   expect(await first.list()).toEqual({ message: "hello", x: 1 });
+});
+
+test("passes on the data that it took from a node that has left", async () => {
+  const [leaves, stays] = await Promise.all([Mesh.open(), Mesh.open({ logger: SILENT })]);
+  onTestFinished(() => stays.close());
+  const { process, finished } = startHearsay(["mesh", "--peers", leaves.status().address], {
+    hasInput: true,
+  });
+  leaves.set("x", 1);
+  await waitFor(async () => expect(leaves.peers).toHaveLength(1));
+  const { address } = leaves.peers[0]!;
+  await leaves.drain();
+  await leaves.close();
+  // The newcomer would pull the data by itself, so let the shell exit as soon as they have met.
+  await stays.join([address]);
+  stays.partition("all");
+  process.stdin!.end();
+  await Promise.race([finished, sleep(500)]);
+  stays.partition([]);
+  await finished;
+  expect(stays.get("x")).toBe(1);
 });
 
 test("exits with code 1 when a command is invalid or the seed peer does not respond", async () => {
