@@ -7,7 +7,7 @@ import { once } from "node:events";
 import { Agent as HttpAgent, type IncomingMessage, request as requestHttp } from "node:http";
 import { Agent as HttpsAgent, request as requestHttps } from "node:https";
 import { isIP, type LookupFunction } from "node:net";
-import { checkServerIdentity, type PeerCertificate } from "node:tls";
+import { checkServerIdentity, connect as connectTls, type PeerCertificate } from "node:tls";
 import { callbackify } from "node:util";
 import { monotonicNowMs } from "../../../lib/platform/clock.ts";
 import { NODE_PLATFORM, type Platform } from "../../../lib/platform/platform.ts";
@@ -34,7 +34,7 @@ const SLOW_ADDRESSES_MAX = 1024;
 const CAUSES: Readonly<Record<string, string>> = {
   ABORT_ERR: "no response; the peer may be down, overloaded or behind a firewall",
   ECONNREFUSED: "connection refused",
-  ECONNRESET: "connection reset; the peer may have stopped or may require HTTPS",
+  ECONNRESET: "connection reset; the peer may have stopped",
   EPROTO: "TLS handshake failed; the peer may not use HTTPS",
 };
 
@@ -52,7 +52,7 @@ export interface GossipClientOptions {
   readonly onRejected: (rejection: Rejection) => void;
 }
 
-/** Outcome of a request. `foreign` means that the server is not a hearsay peer. */
+/** Outcome of a request. `foreign` means that the server does not speak this node's protocol. */
 type PostResult =
   | { readonly kind: "reply"; readonly from: string; readonly datagrams: readonly Uint8Array[] }
   | { readonly kind: "failed" | "foreign"; readonly cause: Omit<Rejection, "address"> };
@@ -62,6 +62,7 @@ export class GossipClient {
   readonly #agents: { readonly http: HttpAgent; readonly https: HttpsAgent };
   readonly #serviceNames = new Set<string>();
   readonly #slowAddresses = new Set<string>();
+  #isClosed = false;
 
   constructor(options: GossipClientOptions) {
     this.#options = options;
@@ -93,7 +94,7 @@ export class GossipClient {
     const startMs = monotonicNowMs();
     const result = await this.#request(address, pack(datagrams))
       .then((response) => this.#read(response))
-      .catch(connectionFailure);
+      .catch((error: NodeJS.ErrnoException) => this.#explain(address, error));
     this.#recordDuration(address, monotonicNowMs() - startMs);
     if (result.kind !== "reply") this.#options.onRejected({ address, ...result.cause });
     return result;
@@ -101,8 +102,38 @@ export class GossipClient {
 
   /** Aborts all requests. */
   close(): void {
+    this.#isClosed = true;
     this.#agents.http.destroy();
     this.#agents.https.destroy();
+  }
+
+  /**
+   * Finds the cause of a failed request. An HTTPS server resets a plain request just like a peer that
+   * is stopping, but it has refused this node, which must then not start an empty mesh.
+   */
+  async #explain(address: string, error: NodeJS.ErrnoException): Promise<PostResult> {
+    const mayNeedTls = error.code === "ECONNRESET" && address.startsWith("http:");
+    if (!mayNeedTls || !(await this.#acceptsTls(address))) return connectionFailure(error);
+    return { kind: "foreign", cause: { reason: "tls", detail: "the peer requires HTTPS" } };
+  }
+
+  async #acceptsTls(address: string): Promise<boolean> {
+    if (this.#isClosed) return false;
+    const signal = AbortSignal.timeout(REQUEST_TIMEOUT_MS);
+    const socket = connectTls({
+      host: connectHostOf(address),
+      port: Number(new URL(address).port) || 80,
+      lookup: socketLookup(this.#options.platform ?? NODE_PLATFORM, signal),
+      // No data is exchanged, so the certificate does not matter.
+      rejectUnauthorized: false,
+    });
+    socket.on("error", () => {});
+    const isAccepted = await once(socket, "secureConnect", { signal }).then(
+      () => true,
+      () => false,
+    );
+    socket.destroy();
+    return isAccepted;
   }
 
   #recordDuration(address: string, durationMs: number): void {
@@ -180,6 +211,9 @@ function responseFailure({ statusCode = 0, headers }: IncomingMessage): PostResu
   const status = `status ${statusCode}`;
   // A 5xx status may only mean that the peer is still starting.
   if (statusCode >= 500) return { kind: "failed", cause: { reason: "http", detail: status } };
+  // A proxy or middleware denies access, so a node with data may run behind it.
+  if (statusCode === 401 || statusCode === 403)
+    return { kind: "foreign", cause: { reason: "access", detail: status } };
   const detail = `${status}; the server is not a mesh node, or the path is wrong`;
   return { kind: "foreign", cause: { reason: "http", detail } };
 }

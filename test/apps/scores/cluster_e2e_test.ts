@@ -1,9 +1,10 @@
 /** Tests cluster formation: HTTPS, cluster keys, name conflicts and configuration mismatches. */
 import { once } from "node:events";
 import { readFileSync } from "node:fs";
-import { connect } from "node:net";
+import { createServer } from "node:http";
+import { type AddressInfo, connect } from "node:net";
 import { connect as connectTls } from "node:tls";
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test } from "vitest";
 
 import type { ScoresOptions } from "../../../apps/scores/server.ts";
 import { FaultyTransport } from "../../../lib/faults/faulty_transport.ts";
@@ -158,6 +159,27 @@ test("a replica that does not trust its seed's certificate is not healthy", asyn
   await eventually(() => replica.mesh.status().joinError !== undefined);
   const response = await replica.handle(new Request(new URL("health", replica.url)));
   expect(await response.json()).toMatchObject({ status: "refused" });
+});
+
+test("a replica without HTTPS is not healthy if its seed requires it", async (context) => {
+  const files = createSelfSignedCertificate(context);
+  const tls = { cert: readFileSync(files.cert, "utf8"), key: readFileSync(files.key, "utf8") };
+  const old = await openScores({ tls });
+  const replica = await openScores({ id: "new", peers: [new URL(old.url).host] });
+  await eventually(() => replica.mesh.status().joinError !== undefined);
+  const { status, text } = await send(replica, "GET /health");
+  expect([status, text]).toEqual([503, expect.stringContaining("the peer requires HTTPS")]);
+});
+
+test.each([401, 403])("a replica is not healthy if its seed's proxy answers %i", async (code) => {
+  const proxy = createServer((_, response) => void response.writeHead(code).end());
+  onTestFinished(() => void proxy.close());
+  await once(proxy.listen(0, "127.0.0.1"), "listening");
+  const peers = [`127.0.0.1:${(proxy.address() as AddressInfo).port}`];
+  const replica = await openScores({ peers });
+  await eventually(() => replica.mesh.status().joinError !== undefined);
+  const { status, text } = await send(replica, "GET /health");
+  expect([status, text]).toEqual([503, expect.stringContaining(`status ${code}`)]);
 });
 
 test("the last replica without a directory warns that its scores are lost", async () => {
