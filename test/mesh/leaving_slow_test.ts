@@ -128,3 +128,18 @@ describe("flush() without a directory", () => {
       await flushed;
     }));
 });
+
+test("a node that closes after a short outage is seen as left", () =>
+  simulateMesh(async (sim) => {
+    const [a, b] = await sim.openAll(["a", "b"], { seeds: ["a"] });
+    await sim.sleep(5000);
+    // During the outage, a new handshake times out. Afterward, the old session works again.
+    const heal = sim.cluster.network.partition(["a"]);
+    for (const mesh of [a, b]) mesh.set(mesh.id, 1);
+    await sim.sleep(3000);
+    heal();
+    await sim.until(() => a.get("b") === 1 && b.get("a") === 1);
+    await a.close();
+    await sim.sleep(100);
+    expect(b.peers).toMatchObject([{ id: "a", status: "left" }]);
+  }));

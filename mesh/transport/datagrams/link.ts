@@ -144,6 +144,8 @@ export class Link {
    */
   receive(content: Uint8Array, isClosing: boolean): void {
     const nowMs = this.#options.environment.nowMs();
+    // An existing session can outlast the outage that made a new handshake fail.
+    this.#isUnreachable = false;
     this.outgoing.onPeerActivity(nowMs);
     const body = this.#path.receive(content);
     if (body !== undefined) {
@@ -169,7 +171,7 @@ export class Link {
     return !this.outgoing.isEmpty && !this.#isUnresponsive;
   }
 
-  /** Whether handshakes have failed since the link was last opened. */
+  /** Whether handshakes have failed since the peer was last heard from. */
   get isUnreachable(): boolean {
     return this.#isUnreachable;
   }
