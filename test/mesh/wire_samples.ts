@@ -11,15 +11,20 @@ import { ByteWriter } from "../../lib/bytes.ts";
 import { checksumOf } from "../../lib/checksum.ts";
 import { robotId } from "../../lib/ids.ts";
 import type { Platform } from "../../lib/platform/platform.ts";
+import { CausalContext } from "../../mesh/dots/causal_context.ts";
 import { DeltaDecoder, encodeDelta, type Entry } from "../../mesh/dots/delta.ts";
 import { type Member, MEMBER_STATUSES } from "../../mesh/membership/member.ts";
+import { MemberTable } from "../../mesh/membership/member_table.ts";
 import * as membership from "../../mesh/membership/membership_message.ts";
 import { encodeProbePayload } from "../../mesh/membership/probe_payload.ts";
 import * as messages from "../../mesh/message.ts";
 import { Mesh, type MeshTransport } from "../../mesh/mod.ts";
+import { MeshObserver } from "../../mesh/monitoring/mesh_observer.ts";
 import { encodeReport } from "../../mesh/monitoring/report.ts";
 import { decodeFrame, encodeFrame, type Frame, type Header } from "../../mesh/replication/frame.ts";
 import * as control from "../../mesh/transport/datagrams/control.ts";
+import { PathMtu } from "../../mesh/transport/datagrams/path_mtu.ts";
+import { ReplayWindow } from "../../mesh/transport/datagrams/replay_window.ts";
 import { ClusterKey } from "../../mesh/transport/datagrams/seal.ts";
 import * as segment from "../../mesh/transport/datagrams/segment.ts";
 import { sliceBody } from "../../mesh/transport/datagrams/slices.ts";
@@ -89,7 +94,10 @@ export async function encodeSamples(): Promise<Samples> {
     ...replicationSamples(),
     ...membershipSamples(),
     ...transportSamples(),
+    ...linkSamples(),
+    ...hashSamples(),
     ...acceptedCodes(),
+    ...(await simulateMesh(observerSamples)),
     ...(await simulateMesh(sessionSamples)),
     ...(await simulateMesh(collectionSamples)),
   };
@@ -136,6 +144,7 @@ function membershipSamples(): Samples {
     sendErrors: 16,
     ignoredMembers: 17,
   };
+  const event = { kind: "merged" as const, robot: "a", atMs: 900, count: 2, keys: ["key"] };
   const sample = { id: "a", digest: 313, versions: new Map([["w", 314]]), metrics };
   return {
     ...samplesOf("membership", kinds, (name) =>
@@ -148,7 +157,7 @@ function membershipSamples(): Samples {
       hex(membership.encodeMember({ ...MEMBER, [flag]: true })),
     ),
     "probe payload": hex(encodeProbePayload({ time, digest: 315, roster: 316, attachment: BODY })),
-    report: hex(encodeReport({ nowMs: 1000, members: [MEMBER], events: [], sample })),
+    report: hex(encodeReport({ nowMs: 1000, members: [MEMBER], events: [event], sample })),
   };
 }
 
@@ -169,6 +178,43 @@ function transportSamples(): Samples {
     "HTTP body": hex(pack([BODY, BODY])),
     "HTTP headers": gossipHeaders([key], "http://a/gossip", BODY),
   };
+}
+
+function linkSamples(): Samples {
+  const window = new ReplayWindow();
+  for (const seq of [1, 2, 9]) window.add(seq);
+  const bodies: Uint8Array[] = [];
+  const path = new PathMtu((body) => void bodies.push(body));
+  path.send(new Uint8Array(segment.CONTENT_BYTES_MAX), true, 0);
+  for (const probe of bodies.slice(1)) path.receive(probe);
+  return {
+    "ack bitmap": hex(window.bits()),
+    "MTU probes and acks": bodies.slice(1).map((body) => hex(body.subarray(0, 4))),
+  };
+}
+
+/** Nodes compare these hashes, so they would never agree if they computed them differently. */
+function hashSamples(): Samples {
+  const context = new CausalContext();
+  for (const writer of ["v", "w"]) context.advance(writer, 318);
+  const table = new MemberTable(MEMBER, () => 0);
+  table.set({ ...MEMBER, id: "c" });
+  return { digest: context.digest, roster: table.liveHash };
+}
+
+/** Captures the subscription request of an observer. */
+async function observerSamples(sim: MeshSimulation): Promise<Samples> {
+  const requests: string[] = [];
+  const transport: MeshTransport = {
+    self: robotId("a"),
+    async start() {},
+    send: async (_, bytes) => void requests.push(hex(bytes)),
+    async discard() {},
+    async close() {},
+  };
+  await MeshObserver.open({ transport, peers: ["b"], platform: withFixedInputs(sim, "a", 1) });
+  await sim.until(() => requests.length > 0);
+  return { "observe request": requests[0] };
 }
 
 /**
@@ -203,7 +249,7 @@ function withChecksum(bytes: readonly number[]): Uint8Array {
   return writer.fixed(checksumOf(writer.view(0), writer.length)).finish();
 }
 
-/** Captures the handshake, the first message and its acknowledgment, with and without a key. */
+/** Captures a handshake, a message, its ack and an unreliable message, with and without a key. */
 async function sessionSamples(sim: MeshSimulation): Promise<Samples> {
   const samples: Samples = {};
   for (const keys of [[], [KEY]]) {
@@ -229,7 +275,9 @@ async function sessionSamples(sim: MeshSimulation): Promise<Samples> {
     a.setAddress(b.self, b.address);
     await a.send(b.self, BODY);
     await sim.sleep(1000);
-    samples[keys.length > 0 ? "encrypted session" : "plain session"] = datagrams.slice(0, 4);
+    await a.send(b.self, BODY, { unreliable: true });
+    await sim.sleep(1000);
+    samples[keys.length > 0 ? "encrypted session" : "plain session"] = datagrams;
     stop();
     await Promise.all([a.close(), b.close()]);
   }
