@@ -187,8 +187,12 @@ export class Membership {
     const minTimeoutMs = (): number =>
       Math.max(1, Math.log10(this.size)) * peerTimeoutMs * this.#slowdown;
     const aliveCount = (): number => this.members.filter(({ status }) => status === "alive").length;
-    this.#suspicions = new Suspicions(environment, minTimeoutMs, aliveCount, (id) =>
-      this.#declareDead(id),
+    this.#suspicions = new Suspicions(
+      environment,
+      minTimeoutMs,
+      aliveCount,
+      (id) => this.#declareDead(id),
+      probeIntervalMs,
     );
     const timing = { probeIntervalMs, probeTimeoutMs };
     this.#probes = new Probes(environment, timing, {

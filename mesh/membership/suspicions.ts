@@ -16,11 +16,8 @@ const MAX_TIMEOUT_MULTIPLIER = 6;
 /** Fraction of the minimum timeout within which gossip normally delivers a refutation. */
 const GOSSIP_FRACTION = 0.25;
 
-/** Ratio of the shortest suspicion timeout to the longest delay that was recently observed. */
-const DELAY_MULTIPLIER = 6;
-
-/** How long an observed delay extends the timeouts. */
-const DELAY_MEMORY_MS = 30_000;
+/** How long confirmations are disregarded after a sign of overload. */
+const OVERLOAD_MEMORY_MS = 30_000;
 
 interface Suspicion {
   readonly id: string;
@@ -36,24 +33,28 @@ interface Suspicion {
 export class Suspicions {
   readonly #environment: Environment;
   readonly #minTimeoutMs: () => number;
+  readonly #delayMsMax: number;
   readonly #aliveCount: () => number;
   readonly #expired: (id: string) => void;
   readonly #suspicions = new Map<string, Suspicion>();
   /** Number of members able to confirm a suspicion, capped at `CONFIRMATIONS`. */
   #confirmerCount = CONFIRMATIONS;
-  #recentDelay = { delayMs: 0, atMs: -Infinity };
+  #overloadedUntilMs = -Infinity;
 
   /**
    * @param minTimeoutMs Returns the minimum timeout for the current cluster size.
    * @param aliveCount Returns the number of members that are alive and not suspected.
    * @param expired Called when a member fails to refute a suspicion in time.
+   * @param delayMsMax The longest delay that is not a sign of overload.
    */
   constructor(
     environment: Environment,
     minTimeoutMs: () => number,
     aliveCount: () => number,
     expired: (id: string) => void,
+    delayMsMax: number,
   ) {
+    this.#delayMsMax = delayMsMax;
     this.#environment = environment;
     this.#minTimeoutMs = minTimeoutMs;
     this.#aliveCount = aliveCount;
@@ -109,12 +110,12 @@ export class Suspicions {
 
   /**
    * Records how late an ack, a refutation or a timer was. On an overloaded machine, most messages
-   * are prompt and a few take seconds. Confirmations then prove little, so they may not shorten a
-   * timeout below a multiple of the longest recent delay.
+   * are prompt and a few take seconds. Confirmations then prove little, so suspicions run for the
+   * maximum timeout.
    */
   onDelay(delayMs: number): void {
-    if (delayMs >= this.#recentDelayMs)
-      this.#recentDelay = { delayMs, atMs: this.#environment.nowMs() };
+    if (delayMs > this.#delayMsMax)
+      this.#overloadedUntilMs = this.#environment.nowMs() + OVERLOAD_MEMORY_MS;
   }
 
   /** Cancels a suspicion that the member has refuted. */
@@ -122,11 +123,6 @@ export class Suspicions {
     const suspicion = this.#suspicions.get(id);
     if (suspicion !== undefined) this.onDelay(this.#environment.nowMs() - suspicion.sinceMs);
     this.clear(id);
-  }
-
-  get #recentDelayMs(): number {
-    const { delayMs, atMs } = this.#recentDelay;
-    return this.#environment.nowMs() - atMs < DELAY_MEMORY_MS ? delayMs : 0;
   }
 
   /** Reduces a suspect's timeout to the minimum, because a peer has declared it dead. */
@@ -158,10 +154,10 @@ export class Suspicions {
       suspicion.graceEndMs,
     );
     suspicion.cancel = after(Math.max(0, suspicion.endMs - nowMs()), () => {
-      const timeoutMsMax = MAX_TIMEOUT_MULTIPLIER * this.#minTimeoutMs();
-      const neededMs = Math.min(timeoutMsMax, DELAY_MULTIPLIER * this.#recentDelayMs);
-      if (suspicion.sinceMs + neededMs > suspicion.endMs) {
-        suspicion.graceEndMs = suspicion.sinceMs + neededMs;
+      const latestMs = suspicion.sinceMs + MAX_TIMEOUT_MULTIPLIER * this.#minTimeoutMs();
+      const extendedMs = Math.min(latestMs, this.#overloadedUntilMs);
+      if (extendedMs > Math.max(suspicion.endMs, nowMs())) {
+        suspicion.graceEndMs = extendedMs;
         return this.#scheduleExpiry(suspicion);
       }
       this.#suspicions.delete(suspicion.id);
