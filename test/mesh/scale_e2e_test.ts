@@ -1,0 +1,54 @@
+/** Tests the supported cluster size with one real process per node. */
+import { fork } from "node:child_process";
+import { once } from "node:events";
+import { join } from "node:path";
+import { expect, onTestFinished, test } from "vitest";
+
+import { eventually } from "../support/eventually.ts";
+import { runs } from "../support/runs.ts";
+import type { ScaleReport } from "./scale_program.ts";
+
+const NODE_COUNT = runs(5, 100);
+const SURVIVOR_COUNT = runs(2, 5);
+
+/** Loading the code in all processes at once would starve the seed on a machine with few cores. */
+const START_BATCH_SIZE = 10;
+
+const TEST_MS = 600_000;
+
+async function startNode(seeds: readonly string[]) {
+  const child = fork(join(import.meta.dirname, "scale_program.ts"), seeds, {
+    execArgv: ["--no-warnings"],
+  });
+  onTestFinished(() => void child.kill("SIGKILL"));
+  const exited = once(child, "exit") as Promise<[number | null]>;
+  const [first] = (await once(child, "message")) as [string];
+  const node = { child, exited, report: JSON.parse(first) as ScaleReport };
+  child.on("message", (text: string) => (node.report = JSON.parse(text) as ScaleReport));
+  return node;
+}
+
+test(
+  `${NODE_COUNT} processes form a mesh, replicate a write from each, and scale in to ${SURVIVOR_COUNT}`,
+  async () => {
+    const seed = await startNode([]);
+    const nodes = [seed];
+    while (nodes.length < NODE_COUNT) {
+      const length = Math.min(START_BATCH_SIZE, NODE_COUNT - nodes.length);
+      const batch = Array.from({ length }, () => startNode([seed.report.address]));
+      nodes.push(...(await Promise.all(batch)));
+    }
+    await eventually(() => nodes.every(({ report }) => report.alive === NODE_COUNT - 1));
+    for (const { child } of nodes) child.send("write");
+    await eventually(() => nodes.every(({ report }) => report.keyCount === NODE_COUNT));
+    // The seed is among the nodes that leave. Each of them writes one more key first.
+    const [leaving, survivors] = [nodes.slice(0, -SURVIVOR_COUNT), nodes.slice(-SURVIVOR_COUNT)];
+    for (const { child } of leaving) child.send("leave");
+    for (const { exited } of leaving) expect((await exited)[0]).toBe(0);
+    await eventually(() => survivors.every(({ report }) => report.alive === SURVIVOR_COUNT - 1));
+    const keyCount = NODE_COUNT + leaving.length;
+    await eventually(() => survivors.every(({ report }) => report.keyCount === keyCount));
+    expect(nodes.flatMap(({ report }) => report.failed)).toEqual([]);
+  },
+  TEST_MS,
+);
