@@ -11,11 +11,14 @@ const IDS = Array.from({ length: runs(24, 200) }, (_, index) => `n${index}`);
 /** The default seed timeout, and time for a last pull. */
 const JOIN_MS_MAX = 5500;
 
+async function keyCountOnJoin(node: Mesh): Promise<number> {
+  await node.joined();
+  return node.status().keyCount;
+}
+
 /** Opens all nodes at once, and returns the distinct key counts that they have when they join. */
 async function start(sim: MeshSimulation, seedsOf: (id: string) => string[]): Promise<number[]> {
   const nodes = await Promise.all(IDS.map((id) => sim.open(id, { seeds: seedsOf(id), dir: DIR })));
-  const keyCountOnJoin = (node: Mesh): Promise<number> =>
-    node.joined().then(() => node.status().keyCount);
   const counts = Promise.all(nodes.map(keyCountOnJoin));
   expect(await durationMs(sim, counts)).toBeLessThan(JOIN_MS_MAX);
   return [...new Set(await counts)];

@@ -68,6 +68,6 @@ test.each(
       a.set("key", 1);
       await sim.sleep(1000 * outageSeconds);
       sim.heal();
-      await sim.until(() => b.get("key") === 1, 10_000);
+      expect(await sim.cluster.until(() => b.get("key") === 1, 10_000)).toBe(true);
     }),
 );
