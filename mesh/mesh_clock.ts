@@ -90,6 +90,21 @@ export class MeshClock {
     return this.#localMs() + this.#offsetMs + jumpMs;
   }
 
+  /**
+   * Returns the time from which the TTL of a new write counts. This is mesh time, unless this node's
+   * wall clock is ahead of it and no majority says which of the two is right. A deadline that is too
+   * early would lose the write once mesh time is corrected, whereas one that is too late is limited
+   * by the entry's retention time.
+   */
+  ttlStartMs(): number {
+    const nowMs = this.nowMs();
+    const isUndecided =
+      this.#ownSkewMs >= SKEW_THRESHOLD_MS &&
+      !this.#isOutvoted &&
+      this.#majoritySkewMs() === undefined;
+    return isUndecided ? Math.max(nowMs, this.#wallMs()) : nowMs;
+  }
+
   /** The report for peers. Its `nowMs` does not include a jump. */
   get time(): MeshTime {
     const hasJumped = this.#checkWallClock() > 0;

@@ -167,6 +167,7 @@ export class MeshCore {
     }
     this.store = new MeshStore(id, this.replica, environment, {
       nowMs: () => this.clock.nowMs(),
+      ttlStartMs: () => this.clock.ttlStartMs(),
       onEvict: (removals) => this.replicator.journal?.appendEviction(removals),
       checkpoint: () => this.replicator.journal?.appendCheckpoint(),
       onWrite: () => this.replicator.commitSoon(),

@@ -47,6 +47,8 @@ export type Watcher = (changes: readonly StoredChange[]) => void;
 export interface MeshStoreEffects {
   /** Returns the mesh time in milliseconds. */
   nowMs(): number;
+  /** Returns the time from which the TTL of a new write counts. */
+  ttlStartMs(): number;
   /** Called with the removals of expired entries, which must be persisted but not replicated. */
   onEvict(removals: Delta): void;
   /** Persists the time that has passed, so that a restart does not begin the countdowns again. */
@@ -125,7 +127,7 @@ export class MeshStore {
    * @throws InvalidValueError if `ttlMs` is out of range.
    */
   expiryAfter(ttlMs: number | undefined): Expiry | undefined {
-    return ttlMs === undefined ? undefined : expiryAfter(ttlMs, this.#effects.nowMs());
+    return ttlMs === undefined ? undefined : expiryAfter(ttlMs, this.#effects.ttlStartMs());
   }
 
   /** Returns the value of the newest write to `key`. */

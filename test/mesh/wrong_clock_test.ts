@@ -122,3 +122,26 @@ test("a wall clock that is set back on an isolated node does not move its only p
     expect(a.status().alive).toBe(1);
     for (const mesh of [a, b]) expect(mesh.nowMs()).toBeCloseTo(trueMs, -2);
   }));
+
+test.each([-YEAR_MS, YEAR_MS])(
+  "a TTL is right if the writer's only peer is older and has a clock that is off by %i ms",
+  (skewMs) =>
+    simulateMesh(async (sim) => {
+      sim.host("wrong").clockSkewMs = skewMs;
+      const wrong = await sim.open("wrong");
+      await sim.sleep(10_000);
+      const a = await sim.open("a", { seeds: ["wrong"] });
+      await a.joined();
+      a.set("short", 1, { ttlMs: 5000 });
+      a.set("long", 1, { ttlMs: 60_000 });
+      const keys = (): unknown =>
+        [a, wrong].map((mesh) => Array.from(mesh.entries(), ([key]) => key));
+      await sim.sleep(6100);
+      expect(keys()).toEqual([["long"], ["long"]]);
+      sim.host("wrong").clockSkewMs = 0;
+      await sim.sleep(50_000);
+      expect(keys()).toEqual([["long"], ["long"]]);
+      await sim.sleep(5000);
+      expect(keys()).toEqual([[], []]);
+    }),
+);

@@ -29,6 +29,9 @@ const POLL_INTERVAL_MS = 250;
 /** The documented time within which events and sums follow a step of mesh time. */
 const CLOCK_STEP_LAG_MS = 1000;
 
+/** The documented offset from which a wall clock counts as skewed. */
+const SKEW_MS_MIN = 1000;
+
 /** Time allowed between a deadline and its change event. */
 const EVENT_LAG_MS = 10;
 
@@ -74,7 +77,9 @@ export class ExpiryClient {
   /** Writes or deletes a random key, unless the model could not predict the effect. */
   update(random: Random): void {
     const client = this.#client;
-    if (client.isMerging()) return;
+    // Until a majority decides, a node whose wall clock is ahead counts a TTL from that clock.
+    const { clockSkewMs, skewedNodes } = client.mesh.status();
+    if (client.isMerging() || (clockSkewMs >= SKEW_MS_MIN && skewedNodes.length === 0)) return;
     const view = this.#view();
     const model = pick(this.#predictableKeys(view), random);
     if (random() < 0.15) this.#delete(model, view);
