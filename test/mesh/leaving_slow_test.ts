@@ -81,6 +81,19 @@ describe.each(seeds(1, 10))("seed %s", (seed) => {
   );
 });
 
+test("survivors see nodes as having left if a handshake takes 400 ms", () =>
+  simulateMesh(
+    async (sim) => {
+      const names = Array.from({ length: 40 }, (_, index) => `n${index}`);
+      const nodes = await sim.openAll(names, { seeds: ["n0"] });
+      const logs = nodes.slice(-2).map(recordEvents);
+      await Promise.all(nodes.slice(0, -2).map((mesh) => mesh.close()));
+      await sim.sleep(1000);
+      expect(logs.flat().filter((event) => event.endsWith("left"))).toHaveLength(2 * 38);
+    },
+    { latencyMs: 200 },
+  ));
+
 test("a leaving node is reported as having left even if its last message is lost", () =>
   simulateMesh(async (sim) => {
     const [a, b] = await sim.openAll(["a", "b"]);

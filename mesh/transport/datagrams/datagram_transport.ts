@@ -84,8 +84,12 @@ export interface DatagramTransportOptions {
   readonly platform?: Platform;
 }
 
-/** How long `close()` keeps retransmitting unacknowledged messages. */
-const LINGER_MS = 250;
+/** Bounds on how long `close()` keeps retransmitting unacknowledged messages. */
+const LINGER_MS_MIN = 250;
+const LINGER_MS_MAX = 2000;
+
+/** Round trips for a last message to arrive, including a handshake and a retransmission. */
+const LINGER_ROUND_TRIPS = 4;
 
 const POLL_INTERVAL_MS = 2;
 
@@ -301,7 +305,10 @@ export class DatagramTransport implements Transport {
     return { ...this.#traffic, ...this.#endpoint.counters };
   }
 
-  /** Closes the transport after waiting up to 250 ms for pending acknowledgments. Idempotent. */
+  /**
+   * Closes the transport after waiting for pending acknowledgments, for up to 250 ms, or up to 2 s on
+   * slow links. Idempotent.
+   */
   close(): Promise<void> {
     return (this.#closing ??= this.#close());
   }
@@ -328,7 +335,8 @@ export class DatagramTransport implements Transport {
     this.#lookups.abort();
     this.#endpoint.stopReceiving();
     const { nowMs, after } = this.#platform;
-    const endMs = nowMs() + LINGER_MS;
+    const lingerMs = Math.min(LINGER_ROUND_TRIPS * this.#endpoint.roundTripMs, LINGER_MS_MAX);
+    const endMs = nowMs() + Math.max(LINGER_MS_MIN, lingerMs);
     while (this.#endpoint.isBusy && nowMs() < endMs)
       await new Promise<void>((resolve) => void after(POLL_INTERVAL_MS, resolve));
     this.#endpoint.close();

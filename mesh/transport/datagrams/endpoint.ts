@@ -172,6 +172,14 @@ export class Endpoint {
     return [...this.#peers.values()].some(({ link }) => link.isBusy);
   }
 
+  /** The round-trip time to the most distant peer in milliseconds, or 0 if none is known. */
+  get roundTripMs(): number {
+    return Math.max(
+      0,
+      ...Array.from(this.#peers.values(), ({ link }) => link.outgoing.roundTripMs),
+    );
+  }
+
   /** Stops delivering incoming messages, but keeps retransmitting outgoing ones. */
   stopReceiving(): void {
     this.#isClosing = true;

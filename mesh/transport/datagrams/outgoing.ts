@@ -102,6 +102,11 @@ export class Outgoing {
     return this.#unacknowledged.size === 0 && this.#queue.isEmpty;
   }
 
+  /** The lowest recent round-trip time in milliseconds, or 0 if it is unknown. */
+  get roundTripMs(): number {
+    return this.#roundTrip.minimumMs;
+  }
+
   /** Returns a segment that may be sent now: probes first, then lost segments, then new ones. */
   take(nowMs: number): SentSegment | undefined {
     if (nowMs >= this.#lossAtMs) this.#detectLosses(nowMs);
