@@ -11,9 +11,6 @@ import type { ScaleReport } from "./scale_program.ts";
 const NODE_COUNT = runs(5, 100);
 const SURVIVOR_COUNT = runs(2, 5);
 
-/** Loading the code in all processes at once would starve the seed on a machine with few cores. */
-const START_BATCH_SIZE = 10;
-
 const TEST_MS = 600_000;
 
 async function startNode(seeds: readonly string[]) {
@@ -32,12 +29,8 @@ test(
   `${NODE_COUNT} processes form a mesh, replicate a write from each, and scale in to ${SURVIVOR_COUNT}`,
   async () => {
     const seed = await startNode([]);
-    const nodes = [seed];
-    while (nodes.length < NODE_COUNT) {
-      const length = Math.min(START_BATCH_SIZE, NODE_COUNT - nodes.length);
-      const batch = Array.from({ length }, () => startNode([seed.report.address]));
-      nodes.push(...(await Promise.all(batch)));
-    }
+    const others = Array.from({ length: NODE_COUNT - 1 }, () => startNode([seed.report.address]));
+    const nodes = [seed, ...(await Promise.all(others))];
     await eventually(() => nodes.every(({ report }) => report.alive === NODE_COUNT - 1));
     for (const { child } of nodes) child.send("write");
     await eventually(() => nodes.every(({ report }) => report.keyCount === NODE_COUNT));
