@@ -128,9 +128,9 @@ const SUSPICION_FANOUT = 64;
 const LEAVING_FANOUT = 64;
 
 /**
- * The budget for all messages other than direct probes, their replies and the periodic exchange of
- * member lists. Overload causes suspicions, so without a budget their traffic would sustain it. The
- * burst lets a few simultaneous changes spread at full speed.
+ * The budget for gossip, indirect probes and repairs of the member list. Overload causes suspicions,
+ * so without a budget their traffic would sustain it. The burst lets a few simultaneous changes
+ * spread at full speed.
  */
 const BUDGET_BURST_MAX = 32;
 const BUDGET_PER_PROBE_INTERVAL = 3;
@@ -497,7 +497,10 @@ export class Membership {
     for (const member of [sender, ...accused]) {
       const known = this.memberOf(member.id);
       if (known === undefined || compareMembers(member, known) >= 0) continue;
-      if (this.#budget.take()) this.#sendRecord(sender.id, known);
+      // Always answer a member that asks only about this node. Members that cannot hear this node
+      // would otherwise use up the budget, and those that can would declare it dead.
+      const isAsked = known === this.self && updates.length === 1;
+      if (isAsked || this.#budget.take()) this.#sendRecord(sender.id, known);
       return;
     }
   }
@@ -541,8 +544,11 @@ export class Membership {
     // One exchange of member lists fetches many refutations at once.
     if (overdue.length > EXCHANGE_COST)
       for (const { id } of this.sample(1, ({ status }) => status === "alive")) this.#trySync(id);
-    // A suspect that receives its own record refutes it.
-    for (const id of overdue) if (this.#budget.take()) this.#sendRecord(id, this.#table.get(id)!);
+    // A suspect that receives its own record refutes it. Each is asked at least once, so that a lack
+    // of budget never gets a reachable member declared dead.
+    for (const id of overdue)
+      if (this.#suspicions.takeLastChance(id) || this.#budget.take())
+        this.#sendRecord(id, this.#table.get(id)!);
   }
 
   #trySync(id: string): void {

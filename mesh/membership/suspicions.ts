@@ -16,6 +16,9 @@ const MAX_TIMEOUT_MULTIPLIER = 6;
 /** Fraction of the minimum timeout within which gossip normally delivers a refutation. */
 const GOSSIP_FRACTION = 0.25;
 
+/** Fraction of the minimum timeout after which a suspect gets its last chance to refute. */
+const LAST_CHANCE_FRACTION = 0.5;
+
 /** How long confirmations are disregarded after a sign of overload. */
 const OVERLOAD_MEMORY_MS = 30_000;
 
@@ -24,6 +27,7 @@ interface Suspicion {
   readonly sinceMs: number;
   readonly accusers: Set<string>;
   isReportedDead: boolean;
+  hadLastChance: boolean;
   endMs: number;
   /** End of the time that the member is given to refute after the timeout has been shortened. */
   graceEndMs: number;
@@ -80,6 +84,14 @@ export class Suspicions {
     return [...this.#suspicions.values()].filter(isOverdue).map(({ id }) => id);
   }
 
+  /** Returns true once per suspicion, when the suspect must be contacted whatever it costs. */
+  takeLastChance(id: string): boolean {
+    const suspicion = this.#suspicions.get(id);
+    if (suspicion === undefined || suspicion.hadLastChance) return false;
+    const ageMs = this.#environment.nowMs() - suspicion.sinceMs;
+    return (suspicion.hadLastChance = ageMs >= LAST_CHANCE_FRACTION * this.#minTimeoutMs());
+  }
+
   /**
    * Records that `accuser` suspects member `id` of having failed. Returns true if this is new
    * information that should be gossiped.
@@ -93,6 +105,7 @@ export class Suspicions {
       sinceMs: this.#environment.nowMs(),
       accusers: new Set(),
       isReportedDead: false,
+      hadLastChance: false,
       endMs: 0,
       graceEndMs: 0,
       cancel: () => {},

@@ -121,3 +121,21 @@ test.each(cases([0, 20_000], [2000, 120_000, 700_000]))(
       expect([shop.get("database"), events, blog.peers]).toEqual(["shop", ["b failed"], []]);
     }),
 );
+
+test.each(seeds(1, 6))(
+  "suspicions by many members that cannot hear a minority cause no false death in it (seed %s)",
+  (seed) =>
+    simulateMesh(
+      async (sim) => {
+        const ids = Array.from({ length: 36 }, (_, index) => `n${index}`);
+        const nodes = await sim.openAll(ids, { seeds: ["n0"] });
+        await sim.sleep(10_000);
+        const minority = ids.slice(0, 16);
+        const logs = nodes.slice(0, 16).map(recordEvents);
+        ISOLATIONS["outbound loss"]!(sim, minority);
+        await sim.sleep(25_000);
+        expect(logs.flat().filter((event) => minority.includes(event.split(" ")[0]!))).toEqual([]);
+      },
+      { seed },
+    ),
+);
