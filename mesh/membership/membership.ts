@@ -120,6 +120,8 @@ const SYNC_INTERVAL_MS = 30_000;
 const BUSY_SYNC_INTERVALS = 5;
 /** Mesh size above which full member lists are exchanged less often. */
 const SYNC_SCALING_THRESHOLD = 32;
+/** Mesh size at which a node that has just found the mesh expects its seed to be busy. */
+const BUSY_SEED_SIZE = 6;
 /** Number of members that receive the member list when a node leaves or changes its generation. */
 const ANNOUNCE_FANOUT = 6;
 /** Number of members notified directly of a new suspicion. Limits the burst in a large mesh. */
@@ -154,6 +156,8 @@ export class Membership {
   /** Elapsed fraction of the time between two probes. */
   #probeProgress = 0;
   #syncedAtMs = -Infinity;
+  /** The peer through which this node found the mesh, until the mesh has `BUSY_SEED_SIZE` members. */
+  #firstPeer: string | undefined;
   #isStopped = false;
 
   constructor(
@@ -437,11 +441,24 @@ export class Membership {
       this.#suspicions.onRefuted(id);
     else this.#suspicions.clear(id);
     const kind = eventOf(current, update);
-    if (kind === "joined" && this.size === 2) this.#repeatFirstSync(id);
+    if (kind === "joined") this.#onJoined(id);
     if (kind !== undefined) this.#effects.changed(kind, update);
     else if (isLive(update) && update.address !== current?.address) this.#effects.moved(update);
     if (update.isLeaving !== current?.isLeaving || update.isRefused !== current?.isRefused)
       this.#effects.flagsChanged();
+  }
+
+  #onJoined(id: string): void {
+    if (this.size === 2) {
+      this.#firstPeer = id;
+      this.#repeatFirstSync(id);
+    }
+    // If many nodes are starting, they all contact the same seed. It can then fall silent for
+    // seconds before this node has seen any other sign of overload.
+    if (this.size === BUSY_SEED_SIZE && this.#firstPeer !== undefined) {
+      this.#suspicions.expectDelays(this.#firstPeer);
+      this.#firstPeer = undefined;
+    }
   }
 
   /**

@@ -44,6 +44,7 @@ export class Suspicions {
   /** Number of members able to confirm a suspicion, capped at `CONFIRMATIONS`. */
   #confirmerCount = CONFIRMATIONS;
   #overloadedUntilMs = -Infinity;
+  #busyMember = { id: "", untilMs: -Infinity };
 
   /**
    * @param minTimeoutMs Returns the minimum timeout for the current cluster size.
@@ -131,6 +132,11 @@ export class Suspicions {
       this.#overloadedUntilMs = this.#environment.nowMs() + OVERLOAD_MEMORY_MS;
   }
 
+  /** Treats one member as overloaded, so that a suspicion of it runs for the maximum timeout. */
+  expectDelays(id: string): void {
+    this.#busyMember = { id, untilMs: this.#environment.nowMs() + OVERLOAD_MEMORY_MS };
+  }
+
   /** Cancels a suspicion that the member has refuted. */
   onRefuted(id: string): void {
     const suspicion = this.#suspicions.get(id);
@@ -168,7 +174,9 @@ export class Suspicions {
     );
     suspicion.cancel = after(Math.max(0, suspicion.endMs - nowMs()), () => {
       const latestMs = suspicion.sinceMs + MAX_TIMEOUT_MULTIPLIER * this.#minTimeoutMs();
-      const extendedMs = Math.min(latestMs, this.#overloadedUntilMs);
+      const { id, untilMs } = this.#busyMember;
+      const busyUntilMs = id === suspicion.id ? untilMs : -Infinity;
+      const extendedMs = Math.min(latestMs, Math.max(this.#overloadedUntilMs, busyUntilMs));
       if (extendedMs > Math.max(suspicion.endMs, nowMs())) {
         suspicion.graceEndMs = extendedMs;
         return this.#scheduleExpiry(suspicion);

@@ -203,3 +203,13 @@ test("a suspicion that began during a brief overload ends soon after the overloa
     await sim.sleep(30_000);
     expect(status()).toBe("dead");
   }));
+
+test("a seed that falls silent for 15 s while many nodes start is not declared dead", () =>
+  simulateMesh(async (sim) => {
+    const logs = (await startMesh(sim, 10)).slice(1).map(recordEvents);
+    sim.partition(["n0"]);
+    await sim.sleep(15_000);
+    expect(logs.flat()).toEqual([]);
+    await sim.sleep(15_000);
+    expect(logs.flat()).toEqual(logs.map(() => "n0 failed"));
+  }));
