@@ -4,6 +4,7 @@ import { expect, test } from "vitest";
 import type { Mesh } from "../../mesh/mod.ts";
 import { HELLO } from "../../mesh/transport/datagrams/control.ts";
 import { type MeshSimulation, simulateMesh } from "../support/simulated_mesh.ts";
+import { openCluster } from "./traffic_helpers.ts";
 import { cases, IS_LONG } from "../support/runs.ts";
 
 /** An idle node sends a probe and an ack per second, and occasionally its member list. */
@@ -111,4 +112,18 @@ test("a node whose handshake budget is used up still tells every member that it 
     await sim.sleep(20);
     const statuses = nodes.map(({ peers }) => peers.find(({ id }) => id === "late")?.status);
     expect(new Set(statuses)).toEqual(new Set(["left"]));
+  }));
+
+test("a node does not keep retransmitting to 30 peers that are all slow at once", () =>
+  simulateMesh(async (sim) => {
+    const [writer, ...peers] = await openCluster(sim, 31);
+    writer!.set("measures the round trips", 1);
+    await sim.sleep(6000);
+    const retransmissions = (): number =>
+      Number(/^hearsay_\w*retransmissions\w* (\d+)/m.exec(writer!.metrics())![1]);
+    const before = retransmissions();
+    for (const { id } of peers) sim.process(id).pause();
+    writer!.set("x", 1);
+    await sim.sleep(600);
+    expect(retransmissions() - before).toBeLessThan(3 * peers.length);
   }));

@@ -12,6 +12,7 @@ import type { Initiator } from "./initiator.ts";
 import { Link } from "./link.ts";
 import { PeerRoute } from "./peer_route.ts";
 import { DATAGRAM_BYTES_MAX } from "./segment.ts";
+import { StalledLinks } from "./round_trip.ts";
 import type { Session } from "./session.ts";
 import { SessionLayer } from "./session_layer.ts";
 
@@ -68,6 +69,7 @@ export class Endpoint {
   readonly #options: EndpointOptions;
   readonly #layer: SessionLayer;
   readonly #initiator: Initiator;
+  readonly #stalled = new StalledLinks();
   readonly #compressor = new Compressor();
   readonly #peers = new Map<RobotId, Peer>();
   /**
@@ -298,6 +300,7 @@ export class Endpoint {
       environment,
       retry,
       compressor: this.#compressor,
+      stalled: this.#stalled,
       first: this.#initialSeq,
       transmit: (content) => {
         const [session] = peer.sessions;

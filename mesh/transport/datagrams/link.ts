@@ -10,7 +10,7 @@ import type { Compressor } from "./compressor.ts";
 import { Incoming } from "./incoming.ts";
 import { Outgoing } from "./outgoing.ts";
 import { PathMtu } from "./path_mtu.ts";
-import { ACK_DELAY_MS, type RetryOptions } from "./round_trip.ts";
+import { ACK_DELAY_MS, type RetryOptions, type StalledLinks } from "./round_trip.ts";
 import {
   CONTENT_BYTES_MAX,
   DATAGRAM_BODY_BYTES_MAX,
@@ -45,6 +45,8 @@ export interface LinkOptions {
   readonly environment: Environment;
   readonly retry: Required<RetryOptions>;
   readonly compressor: Compressor;
+  /** Shared by all links of the node. */
+  readonly stalled: StalledLinks;
   /** Initial sequence number. */
   readonly first: number;
   /** Sends `content` to the peer in one datagram. The buffer is reused after the call. */
@@ -75,7 +77,7 @@ export class Link {
     this.#options = options;
     this.#path = new PathMtu(options.transmit);
     this.#queue = new SendQueue(options.compressor);
-    this.outgoing = new Outgoing(this.#queue, options.retry, options.first);
+    this.outgoing = new Outgoing(this.#queue, options.retry, options.first, options.stalled);
     this.#incoming = new Incoming(options.deliver);
   }
 

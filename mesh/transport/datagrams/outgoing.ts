@@ -9,7 +9,7 @@
  */
 import { CongestionControl, type Transmission } from "./congestion.ts";
 import { REPLAY_WINDOW_SIZE } from "./replay_window.ts";
-import { type RetryOptions, RoundTripEstimator } from "./round_trip.ts";
+import { type RetryOptions, RoundTripEstimator, type StalledLinks } from "./round_trip.ts";
 import type { QueuedSegment, SendQueue } from "./send_queue.ts";
 
 /**
@@ -44,6 +44,7 @@ export class Outgoing {
   readonly #queue: SendQueue;
   readonly #roundTrip: RoundTripEstimator;
   readonly #congestion: CongestionControl;
+  readonly #stalled: StalledLinks;
   /** Keyed and ordered by sequence number. Each segment is also in `#inFlight` or `#lost`. */
   readonly #unacknowledged = new Map<number, SentSegment>();
   /** Ordered by time of transmission. */
@@ -62,8 +63,14 @@ export class Outgoing {
   #hasPeerResponded = false;
 
   /** @param first Initial sequence number. */
-  constructor(queue: SendQueue, retry: Required<RetryOptions>, first: number) {
+  constructor(
+    queue: SendQueue,
+    retry: Required<RetryOptions>,
+    first: number,
+    stalled: StalledLinks,
+  ) {
     this.#queue = queue;
+    this.#stalled = stalled;
     this.#roundTrip = new RoundTripEstimator(retry);
     this.#congestion = new CongestionControl(this.#roundTrip);
     this.#first = first;
@@ -139,6 +146,7 @@ export class Outgoing {
     while (this.#first < this.#next && !this.#unacknowledged.has(this.#first)) this.#first += 1;
     if (latest !== undefined) this.#measure(latest, nowMs);
     this.#probes = [];
+    if (this.#timeoutsSinceAck > 0) this.#stalled.delete(this);
     this.#timeoutsSinceAck = 0;
     this.#restartTimeout(nowMs);
     this.#detectLosses(nowMs);
@@ -241,6 +249,8 @@ export class Outgoing {
   }
 
   #onTimeout(nowMs: number): void {
+    // A link that keeps timing out probably leads to a stopped peer, which says nothing about load.
+    if (this.#timeoutsSinceAck < OUTAGE_AFTER_ATTEMPTS) this.#stalled.add(this, nowMs);
     this.#timeoutsSinceAck += 1;
     if (!this.#hasPeerResponded) this.#failedAttempts += 1;
     this.#probes = [...this.#inFlight].slice(-Math.min(this.#timeoutsSinceAck, PROBES_MAX));
@@ -253,7 +263,8 @@ export class Outgoing {
     // other retransmitting at the highest rate.
     const timeoutsDespiteActivity = this.#timeoutsSinceAck - this.#failedAttempts;
     const backoff = this.#failedAttempts + Math.floor(timeoutsDespiteActivity / 2);
-    this.#timeoutAtMs = nowMs + this.#roundTrip.timeoutMs(backoff);
+    const timeoutMs = this.#roundTrip.timeoutMs(backoff);
+    this.#timeoutAtMs = nowMs + Math.max(timeoutMs, this.#stalled.timeoutMsMin(nowMs));
     this.#hasPeerResponded = false;
   }
 }

@@ -128,3 +128,42 @@ export class RoundTripEstimator {
     this.#smoothedMs += (tripMs - this.#smoothedMs) / 8;
   }
 }
+
+/** Number of links that may time out together without suggesting a common cause. */
+const STALLED_LINKS_NORMAL_MAX = 8;
+
+/** Amount by which each further stalled link raises the minimum timeout, and the limit of that. */
+const STALL_DELAY_MS = 40;
+const STALL_DELAY_MS_MAX = 3000;
+
+/** How long a link counts as stalled after a timeout, unless an acknowledgment arrives first. */
+const STALL_MEMORY_MS = 5000;
+
+/**
+ * The links of one node that have recently timed out. Each link estimates its own round trip, so
+ * when an overload delays all of them, each would retransmit several times while it backs off.
+ * Together, these retransmissions would sustain the overload.
+ */
+export class StalledLinks {
+  /** Time of each link's latest timeout, oldest first. */
+  readonly #sinceMs = new Map<object, number>();
+
+  add(link: object, nowMs: number): void {
+    this.#sinceMs.delete(link);
+    this.#sinceMs.set(link, nowMs);
+  }
+
+  delete(link: object): void {
+    this.#sinceMs.delete(link);
+  }
+
+  /** Returns the minimum retransmission timeout for every link of the node. */
+  timeoutMsMin(nowMs: number): number {
+    for (const [link, sinceMs] of this.#sinceMs) {
+      if (nowMs - sinceMs < STALL_MEMORY_MS) break;
+      this.#sinceMs.delete(link);
+    }
+    const excess = this.#sinceMs.size - STALLED_LINKS_NORMAL_MAX;
+    return Math.min(STALL_DELAY_MS * excess, STALL_DELAY_MS_MAX);
+  }
+}
