@@ -71,8 +71,9 @@ test("rejects keys that are too long and values that JSON cannot represent", asy
     expect(() => mesh.set("x", value as never)).toThrow(/^value must be JSON/);
   }
   expect(() => mesh.set("x".repeat(8001), 1)).toThrow("at most 8000 characters");
-  mesh.set("x", { maybe: undefined, at: new Date(0) });
-  expect(mesh.get("x")).toEqual({ at: "1970-01-01T00:00:00.000Z" });
+  expect(() => mesh.set("x", { at: new Date(0) })).toThrow("got a Date");
+  mesh.set("x", { maybe: undefined });
+  expect(mesh.get("x")).toStrictEqual({});
 });
 
 test("closing the mesh makes pending flushes and later writes fail", async () => {
