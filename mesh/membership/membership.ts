@@ -120,8 +120,9 @@ const SYNC_INTERVAL_MS = 30_000;
 const BUSY_SYNC_INTERVALS = 5;
 /** Mesh size above which full member lists are exchanged less often. */
 const SYNC_SCALING_THRESHOLD = 32;
-/** Mesh size at which a node that has just found the mesh expects its seed to be busy. */
+/** A node expects its seed to be busy if finding this many members takes longer than this time. */
 const BUSY_SEED_SIZE = 6;
+const PROMPT_START_MS = 250;
 /** Number of members that receive the member list when a node leaves or changes its generation. */
 const ANNOUNCE_FANOUT = 6;
 /** Number of members notified directly of a new suspicion. Limits the burst in a large mesh. */
@@ -158,6 +159,7 @@ export class Membership {
   #syncedAtMs = -Infinity;
   /** The peer through which this node found the mesh, until the mesh has `BUSY_SEED_SIZE` members. */
   #firstPeer: string | undefined;
+  readonly #startedAtMs: number;
   #isStopped = false;
 
   constructor(
@@ -168,6 +170,7 @@ export class Membership {
   ) {
     this.#environment = environment;
     this.#effects = effects;
+    this.#startedAtMs = environment.nowMs();
     const { probeIntervalMs = 1000, rumorIntervalMs = 200, reapTimeoutMs = 600_000 } = options;
     const { probeTimeoutMs = probeIntervalMs / 2, peerTimeoutMs = 4 * probeIntervalMs } = options;
     this.#probeIntervalMs = probeIntervalMs;
@@ -453,12 +456,12 @@ export class Membership {
       this.#firstPeer = id;
       this.#repeatFirstSync(id);
     }
-    // If many nodes are starting, they all contact the same seed. It can then fall silent for
-    // seconds before this node has seen any other sign of overload.
-    if (this.size === BUSY_SEED_SIZE && this.#firstPeer !== undefined) {
+    if (this.size !== BUSY_SEED_SIZE || this.#firstPeer === undefined) return;
+    // If the mesh forms slowly, many nodes may be contacting the same seed. It can then fall silent
+    // for seconds before this node has seen any other sign of overload.
+    if (this.#environment.nowMs() - this.#startedAtMs > PROMPT_START_MS)
       this.#suspicions.expectDelays(this.#firstPeer);
-      this.#firstPeer = undefined;
-    }
+    this.#firstPeer = undefined;
   }
 
   /**

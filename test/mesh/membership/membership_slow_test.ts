@@ -204,12 +204,15 @@ test("a suspicion that began during a brief overload ends soon after the overloa
     expect(status()).toBe("dead");
   }));
 
-test("a seed that falls silent for 15 s while many nodes start is not declared dead", () =>
-  simulateMesh(async (sim) => {
-    const logs = (await startMesh(sim, 10)).slice(1).map(recordEvents);
-    sim.partition(["n0"]);
-    await sim.sleep(15_000);
-    expect(logs.flat()).toEqual([]);
-    await sim.sleep(15_000);
-    expect(logs.flat()).toEqual(logs.map(() => "n0 failed"));
-  }));
+test("a seed that falls silent for 15 s while the mesh forms slowly is not declared dead", () =>
+  simulateMesh(
+    async (sim) => {
+      const logs = (await startMesh(sim, 10)).slice(1).map(recordEvents);
+      sim.partition(["n0"]);
+      await sim.sleep(15_000);
+      expect(logs.flat()).toEqual([]);
+      await sim.sleep(20_000);
+      expect(logs.flat()).toEqual(logs.map(() => "n0 failed"));
+    },
+    { latencyMs: 100 },
+  ));
