@@ -42,8 +42,8 @@ export interface ApiDependencies {
   readonly flush?: (() => Promise<void>) | undefined;
   readonly state: NodeState;
   readonly page: () => Promise<string>;
-  /** Advertised mesh address of this node. */
-  readonly address: string;
+  /** Returns the advertised mesh address of this node. */
+  readonly address: () => string;
 }
 
 export interface ApiOptions {
@@ -142,7 +142,7 @@ function addGossipRoutes(app: Hono, api: Api): void {
   app.post("/gossip", async (c) => {
     // This header tells the sender that this node is a mesh member. The sender then stops pushing
     // JSON to it and relies on mesh replication.
-    c.header(ADDRESS_HEADER, api.address);
+    c.header(ADDRESS_HEADER, api.address());
     if (gossipDisabledReason !== undefined) throw new HttpError(403, gossipDisabledReason);
     guard.check(c);
     const state = await runInSteps(parseState(await readText(c, STATE_BYTES_MAX)));

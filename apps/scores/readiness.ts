@@ -9,6 +9,7 @@ import { connect, isIP } from "node:net";
 import { setImmediate, setTimeout as sleep } from "node:timers/promises";
 import type { Mesh } from "../../mesh/mesh.ts";
 import { NODE_PLATFORM } from "../../lib/platform/platform.ts";
+import { isLoopbackIp, isOwnIp } from "../../lib/platform/reachable_host.ts";
 import { HttpTransport } from "../../mesh/transport/http/http_transport.ts";
 import { connectHostOf, urlOf } from "../../mesh/transport/http/gossip_url.ts";
 
@@ -23,12 +24,18 @@ const CONNECT_TIMEOUT_MS = 1000;
  */
 const JOIN_TIMEOUT_MS = 15_000;
 
+/** Interval between checks for a network address. */
+const ADDRESS_POLL_MS = 500;
+
 /**
  * Resolves when the node is ready, and rejects if the mesh closes first.
  *
  * @param seeds URLs of the seed peers.
  */
 export async function waitUntilReady(mesh: Mesh, seeds: readonly string[]): Promise<void> {
+  // Remote seeds appear to be down until the machine has an address, but they may hold scores.
+  const hasRemoteSeed = seeds.map(connectHostOf).some((host) => isIP(host) > 0 && !isOwnIp(host));
+  if (hasRemoteSeed) await waitForAddress(mesh);
   const reachable = await Promise.all(seeds.map(isListening));
   if (!reachable.includes(true)) return;
   const joining = mesh.joined().then(() => true);
@@ -39,6 +46,15 @@ export async function waitUntilReady(mesh: Mesh, seeds: readonly string[]): Prom
     const awaitsPeer = mesh.peers.some(({ status }) => status !== "left");
     if (!awaitsPeer && mesh.status().joinError === undefined) return;
   }
+}
+
+/** Waits while the node advertises a loopback address and has not joined the mesh. */
+async function waitForAddress(mesh: Mesh): Promise<void> {
+  let isWaiting = true;
+  const stop = (): void => void (isWaiting = false);
+  mesh.joined().then(stop, stop);
+  const lacksAddress = (): boolean => isLoopbackIp(connectHostOf(urlOf(mesh.status().address)));
+  while (isWaiting && lacksAddress()) await sleep(ADDRESS_POLL_MS, undefined, { ref: false });
 }
 
 /** An HTTP transport that detects stopped seeds, so that the mesh does not wait for them. */

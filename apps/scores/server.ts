@@ -16,7 +16,7 @@ import { Mesh } from "../../mesh/mesh.ts";
 import type { MeshLogger } from "../../mesh/mod.ts";
 import { HOST_NOT_ALLOWED, HostCheck, isLoopback } from "../../lib/platform/host_check.ts";
 import { monotonicNowMs } from "../../lib/platform/clock.ts";
-import { followReachableHost } from "../../lib/platform/reachable_host.ts";
+import { followReachableHost, isWildcard } from "../../lib/platform/reachable_host.ts";
 import { UserError } from "../../lib/platform/user_error.ts";
 import { connectHostOf, urlOf } from "../../mesh/transport/http/gossip_url.ts";
 import { CONTENT_TYPE } from "../../mesh/transport/http/http_transport.ts";
@@ -234,11 +234,12 @@ function createTransport(
   options: ScoresOptions,
 ): ProbingHttpTransport {
   const url = currentUrl();
-  const { host, cluster, tls, through } = options;
+  const { host, advertise, cluster, tls, through } = options;
+  const followsMachine = advertise === undefined && (host === "" || isWildcard(host));
   const keys = clusterKeysOf(options);
   return new ProbingHttpTransport({
     self: id,
-    address: currentUrl,
+    address: followsMachine ? currentUrl : url,
     keys,
     // Without a token or key, every client of an exposed node can already write through the API.
     insecure: !isLoopback(host) || !isLoopback(connectHostOf(url)),

@@ -44,7 +44,7 @@ export class ScoresService {
   readonly #state: NodeState;
   readonly #guard: WriteGuard;
 
-  /** @param address Advertised mesh address of this node. */
+  /** @param address Advertised mesh address of this node, from which peers inherit a scheme and path. */
   constructor(mesh: Mesh, address: string, options: ScoresServiceOptions) {
     const { dir, merge = "last", peers } = options;
     const metadata = mesh.map<Json>("metadata");
@@ -81,7 +81,7 @@ export class ScoresService {
       flush: dir === undefined ? undefined : () => state.flush(),
       state,
       page: () => scoresPage(mesh.id, merge),
-      address,
+      address: () => mesh.status().address,
     };
     const gossipDisabledReason = gossipDisabledReasonOf(options);
     this.fetch = scoresApi(dependencies, { ...options, gossipDisabledReason }).fetch;

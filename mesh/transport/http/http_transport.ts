@@ -136,7 +136,7 @@ export class HttpTransport extends DatagramTransport {
         if (this.#medium.isOpen) this.reportRejection(rejection);
       },
     });
-    const medium = new PostMedium(robotId(self), client);
+    const medium = new PostMedium(robotId(self), client, typeof address === "string");
     super(medium, { ...options, retry: { timeoutMsMin: TIMEOUT_MS_MIN, ...retry } });
     this.#medium = medium;
     const names = allowedHosts ?? (this.keyring.first.isEncrypted ? ["*"] : []);

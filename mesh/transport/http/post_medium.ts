@@ -38,6 +38,7 @@ const SENT = Promise.resolve();
 export class PostMedium implements DatagramMedium {
   readonly self: RobotId;
   readonly #client: GossipClient;
+  readonly #isAddressFixed: boolean;
   readonly #routes = new Routes();
   readonly #outboxes = new Map<string, Outbox>();
   /** Per-address backoff state for HTTP servers that turned out not to be hearsay peers. */
@@ -50,9 +51,11 @@ export class PostMedium implements DatagramMedium {
 
   /**
    * @param client Closed with this medium.
+   * @param isAddressFixed If false, a loopback address may only mean that the machine has no network
+   *   yet, so it does not rule out remote peers.
    * @throws InvalidValueError if the client advertises a wildcard address.
    */
-  constructor(self: RobotId, client: GossipClient) {
+  constructor(self: RobotId, client: GossipClient, isAddressFixed = true) {
     const host = connectHostOf(client.address);
     if (isWildcard(host))
       throw new InvalidValueError(
@@ -60,6 +63,7 @@ export class PostMedium implements DatagramMedium {
       );
     this.self = self;
     this.#client = client;
+    this.#isAddressFixed = isAddressFixed;
   }
 
   get address(): string {
@@ -105,7 +109,7 @@ export class PostMedium implements DatagramMedium {
       return withIp(url, ip) === this.address ? this.address : new URL(`#${ip}`, url).href;
     };
     const unreachableReason = (ip: string): string | undefined =>
-      this.isLocal && !isOwnIp(ip)
+      this.#isAddressFixed && this.isLocal && !isOwnIp(ip)
         ? `this node advertises the loopback address ${this.address}; listen on and advertise an address that other machines can reach`
         : undefined;
     return { host, addressAt, unreachableReason };

@@ -1,9 +1,11 @@
 /** Tests cluster formation: HTTPS, cluster keys, name conflicts and configuration mismatches. */
+import { execFile } from "node:child_process";
 import { once } from "node:events";
 import { readFileSync } from "node:fs";
 import { createServer } from "node:http";
 import { type AddressInfo, connect } from "node:net";
 import { connect as connectTls } from "node:tls";
+import { promisify } from "node:util";
 import { expect, onTestFinished, test } from "vitest";
 
 import type { ScoresOptions } from "../../../apps/scores/server.ts";
@@ -13,7 +15,9 @@ import type { Transport } from "../../../lib/transport/transport.ts";
 import { createSelfSignedCertificate } from "../../support/certificate.ts";
 import { eventually } from "../../support/eventually.ts";
 import { freePorts } from "../../support/free_ports.ts";
-import { tempDirectory } from "../../support/hearsay.ts";
+import { startHearsay, tempDirectory } from "../../support/hearsay.ts";
+import { missingNamespaceSupport, NetworkNamespace } from "../../support/network_namespaces.ts";
+import { IS_LONG } from "../../support/runs.ts";
 import { send, nextMillisecond, openCluster, openScores } from "../../support/scores_cluster.ts";
 
 test("replicates over HTTPS with a shared self-signed certificate", async (context) => {
@@ -189,3 +193,28 @@ test("the last replica without a directory warns that its scores are lost", asyn
   await node.close();
   expect(lines).toEqual(["no peer took the scores, and without --dir this node keeps none"]);
 });
+
+test.runIf(IS_LONG)(
+  "a node that starts before its machine has an address becomes ready only afterward",
+  { timeout: 150_000 },
+  async ({ skip }) => {
+    const missing = missingNamespaceSupport();
+    skip(missing !== undefined, missing);
+    const [seed, late] = [new NetworkNamespace(), new NetworkNamespace()];
+    const fetchIn = async ({ name }: NetworkNamespace, path: string): Promise<string> => {
+      const script = `fetch("http://127.0.0.1:8081${path}").then((r) => r.text()).then(console.log, () => {})`;
+      const args = ["netns", "exec", name, process.execPath, "-e", script];
+      return (await promisify(execFile)("ip", args)).stdout;
+    };
+    const wait = { timeout: 60_000, interval: 500 };
+    const command = ["scores", "--addr", "0.0.0.0:8081"];
+    startHearsay(command, { launcher: seed.launcher });
+    startHearsay([...command, "--peers", "10.0.0.1:8081"], { launcher: late.launcher });
+    await expect.poll(() => fetchIn(seed, "/health"), wait).toContain('"status":"ok"');
+    await expect.poll(() => fetchIn(late, "/health"), wait).toContain('"state":"failed"');
+    expect(await fetchIn(late, "/health")).toContain('"status":"joining"');
+    seed.link(late);
+    await expect.poll(() => fetchIn(late, "/health"), wait).toContain('"status":"ok"');
+    await expect.poll(() => fetchIn(seed, "/health"), wait).toContain("http://10.0.0.2:8081/");
+  },
+);

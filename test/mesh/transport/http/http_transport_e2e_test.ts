@@ -255,6 +255,11 @@ test("rejects an advertised address that peers cannot reach", async () => {
   expect(() => transport.checkAddress("203.0.113.9:8081")).toThrow("advertises the loopback");
 });
 
+test("accepts a remote seed while an address that can change is loopback", () => {
+  const transport = new HttpTransport({ self: "a", address: () => "127.0.0.1:8081", keys: [KEY] });
+  expect(() => transport.checkAddress("203.0.113.9:8081")).not.toThrow();
+});
+
 test("resolves its own record of a service name to the advertised address", async () => {
   const platform = { ...NODE_PLATFORM, lookup: async () => ["fd00::1", "fd00::2"] };
   const { transport } = await open("a", "[fd00::1]:8081", { keys: [KEY], platform });
