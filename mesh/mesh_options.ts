@@ -9,7 +9,7 @@ import { checkTransportRules } from "../lib/faults/transport_rules.ts";
 import { quote } from "../lib/format.ts";
 import { isRobotId } from "../lib/ids.ts";
 import { NODE_PLATFORM } from "../lib/platform/platform.ts";
-import type { MembershipOptions } from "./membership/membership.ts";
+import type { MembershipOptions } from "./membership/membership_options.ts";
 import type { MeshTransport, UdpOptions } from "./mesh_transport.ts";
 import { checkArray, checkOptionTypes, checkString, describeType } from "./values.ts";
 
