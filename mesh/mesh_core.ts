@@ -307,9 +307,13 @@ export class MeshCore {
     const message = withType(type, body);
     for (const to of recipients) {
       if (this.blocked.has(to) || this.#backlog.isCongested(to)) continue;
-      const sent = this.#transport.send(to as RobotId, message, { unreliable });
       // Treat a send error as packet loss, which every protocol tolerates.
-      this.#backlog.track(to, message.length, sent, this.diagnostics.onSendError);
+      try {
+        const sent = this.#transport.send(to as RobotId, message, { unreliable });
+        this.#backlog.track(to, message.length, sent, this.diagnostics.onSendError);
+      } catch (error) {
+        this.diagnostics.onSendError(error);
+      }
     }
   }
 

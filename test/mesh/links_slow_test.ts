@@ -4,6 +4,7 @@ import { expect, test } from "vitest";
 import { seededRandom } from "../../lib/random.ts";
 import { cases } from "../support/runs.ts";
 import { type MeshSimulation, simulateMesh } from "../support/simulated_mesh.ts";
+import { createMemoryNetwork, openWithTransport } from "./membership/membership_helpers.ts";
 import { noise } from "./traffic_helpers.ts";
 
 function setLink(sim: MeshSimulation, roundTripMs: number, lossRate = 0): void {
@@ -71,3 +72,25 @@ test.each(
       expect(await sim.cluster.until(() => b.get("key") === 1, 10_000)).toBe(true);
     }),
 );
+
+test("members reconnect after an outage in which their transport's send() throws", () =>
+  simulateMesh(async (sim) => {
+    const network = createMemoryNetwork(sim);
+    const transport = network.transport("a");
+    const send = transport.send.bind(transport);
+    const a = await openWithTransport(sim, { id: "a", transport });
+    const b = await openWithTransport(sim, {
+      id: "b",
+      peers: ["a"],
+      transport: network.transport("b"),
+    });
+    await sim.until(() => a.status().alive === 1);
+    transport.send = () => {
+      throw new Error("socket is closed");
+    };
+    a.set("key", 1);
+    await sim.sleep(60_000);
+    expect(a.status().sendErrors.lastMessage).toBe("socket is closed");
+    transport.send = send;
+    await sim.until(() => b.get("key") === 1, 10_000);
+  }));
