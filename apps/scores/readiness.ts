@@ -50,11 +50,11 @@ export async function waitUntilReady(mesh: Mesh, seeds: readonly string[]): Prom
 
 /** Waits while the node advertises a loopback address and has not joined the mesh. */
 async function waitForAddress(mesh: Mesh): Promise<void> {
-  let isWaiting = true;
-  const stop = (): void => void (isWaiting = false);
-  mesh.joined().then(stop, stop);
-  const lacksAddress = (): boolean => isLoopbackIp(connectHostOf(urlOf(mesh.status().address)));
-  while (isWaiting && lacksAddress()) await sleep(ADDRESS_POLL_MS, undefined, { ref: false });
+  const joining = mesh.joined().then(() => true);
+  // Avoid an unhandled rejection if the node already has an address.
+  joining.catch(() => {});
+  while (isLoopbackIp(connectHostOf(urlOf(mesh.status().address))))
+    if (await Promise.race([joining, sleep(ADDRESS_POLL_MS, false, { ref: false })])) return;
 }
 
 /** An HTTP transport that detects stopped seeds, so that the mesh does not wait for them. */

@@ -194,6 +194,13 @@ test("the last replica without a directory warns that its scores are lost", asyn
   expect(lines).toEqual(["no peer took the scores, and without --dir this node keeps none"]);
 });
 
+/** Returns the response of the node in a namespace, or nothing if it is not listening yet. */
+async function fetchIn({ name }: NetworkNamespace, path: string): Promise<string> {
+  const script = `fetch("http://127.0.0.1:8081${path}").then((r) => r.text()).then(console.log, () => {})`;
+  const args = ["netns", "exec", name, process.execPath, "-e", script];
+  return (await promisify(execFile)("ip", args)).stdout;
+}
+
 test.runIf(IS_LONG)(
   "a node that starts before its machine has an address becomes ready only afterward",
   { timeout: 150_000 },
@@ -201,11 +208,6 @@ test.runIf(IS_LONG)(
     const missing = missingNamespaceSupport();
     skip(missing !== undefined, missing);
     const [seed, late] = [new NetworkNamespace(), new NetworkNamespace()];
-    const fetchIn = async ({ name }: NetworkNamespace, path: string): Promise<string> => {
-      const script = `fetch("http://127.0.0.1:8081${path}").then((r) => r.text()).then(console.log, () => {})`;
-      const args = ["netns", "exec", name, process.execPath, "-e", script];
-      return (await promisify(execFile)("ip", args)).stdout;
-    };
     const wait = { timeout: 60_000, interval: 500 };
     const command = ["scores", "--addr", "0.0.0.0:8081"];
     startHearsay(command, { launcher: seed.launcher });
