@@ -7,16 +7,16 @@ import { Command, InvalidArgumentError, Option } from "commander";
 import { HISTORY_MODELS } from "../../lab/workbench/history/options.ts";
 import { type Json, parseJson } from "../../lib/json.ts";
 import { jsonOption } from "../shared/shared_options.ts";
+import { numberInRange } from "../shared/values.ts";
 import type { CheckFlags } from "./run.ts";
 
 export function checkCommand(): Command {
   return new Command("check")
     .description("Check recorded histories for consistency errors.")
-    .argument("<files...>", "Jepsen histories in EDN, JSON or JSONL")
-    .addOption(
-      new Option("-m, --model <name>", "data type that the clients operated on")
-        .choices(Object.keys(HISTORY_MODELS))
-        .makeOptionMandatory(),
+    .argument("<files...>", "Jepsen histories, or - for standard input")
+    .requiredOption(
+      "-m, --model <name>",
+      `data type that the clients operated on: ${Object.keys(HISTORY_MODELS).join(", ")}, a workload of hearsay test, or a file that exports your own model`,
     )
     .option(
       "--initial-value <json>",
@@ -28,7 +28,18 @@ export function checkCommand(): Command {
       "comma-separated consistency models for list-append and rw-register (default: strict-serializable)",
       appendNames,
     )
-    .option("--strict", "also reject errors that Jepsen accepts, such as a stale read of null")
+    .option("--compat", "give the original checker's verdict, which accepts some violations")
+    .addOption(new Option("--strict", "the default").hideHelp())
+    .option(
+      "--ignore-fields <names>",
+      "comma-separated event fields that do not affect the verdict",
+      appendNames,
+    )
+    .option(
+      "--timeout <seconds>",
+      "give up on a file after this time, with an unknown verdict",
+      numberInRange(0.001, 2_000_000),
+    )
     .addOption(jsonOption())
     .option("--report <file>", "write an HTML page with the explanations and timelines")
     .addHelpText(
@@ -36,9 +47,12 @@ export function checkCommand(): Command {
       `
 Examples:
   hearsay check history.edn --model cas-register --initial-value 0
-  hearsay check *.jsonl --model list-append --consistency-models serializable --report check.html
+  hearsay check *.jsonl --model list-append -c serializable --report check.html
+  hearsay check store/latest/history.jsonl --model broadcast
+  cat jepsen.log | hearsay check - --model ./my_model.ts --timeout 60
 
-Exit codes: 0 (all valid), 1 (any invalid), 2 (unknown result, malformed input or usage error).`,
+Formats: EDN, JSON, JSONL, history.txt and jepsen.log, optionally with gzip.
+Exit codes: 0 all valid, 1 any invalid, 2 unusable input, 3 inconclusive.`,
     )
     .action(async (files: string[], flags: CheckFlags) => {
       const { checkFiles } = await import("./run.ts");

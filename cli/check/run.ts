@@ -4,17 +4,19 @@
  * @module
  */
 import { resolve } from "node:path";
+import { getHeapStatistics } from "node:v8";
 import { writeReplay } from "../../lab/simulator/experiment/replay_file.ts";
 import { printable } from "../../ui/terminal/printable.ts";
 import type { Html } from "../../ui/web/html.ts";
 import { InvalidHistoryError, type Verdict, worst } from "../../lab/checkers/history.ts";
-import { checkHistory } from "../../lab/workbench/history/check_history.ts";
-import { type HistoryFile, parseHistory } from "../../lab/workbench/history/history_file.ts";
+import { type Model, validateModel } from "../../lab/checkers/linearizability/user_model.ts";
+import { checkHistory, TIMED_OUT } from "../../lab/workbench/history/check_history.ts";
 import {
-  type CheckOptions,
-  type ModelName,
-  resolveOptions,
-} from "../../lab/workbench/history/options.ts";
+  type HistoryFile,
+  HistorySyntaxError,
+  parseHistory,
+} from "../../lab/workbench/history/history_file.ts";
+import { type CheckOptions, resolveOptions } from "../../lab/workbench/history/options.ts";
 import {
   type CheckedFile,
   formatFile,
@@ -22,19 +24,23 @@ import {
   renderFile,
   renderReport,
 } from "../../lab/workbench/history/report.ts";
-import { HistorySyntaxError } from "../../lab/workbench/history/scanner.ts";
 import { formatVerdict } from "../../lab/workbench/report/anomaly_text.ts";
 import { type Json, stringifyJson } from "../../lib/json.ts";
-import { InvalidValueError } from "../../lib/errors.ts";
+import { InvalidTypeError, InvalidValueError } from "../../lib/errors.ts";
+import { importDefault } from "../../lib/platform/import_default.ts";
 import { UserError } from "../../lib/platform/user_error.ts";
 import { exitCodeOf } from "../shared/exit_code.ts";
-import { readInput } from "../shared/read_input.ts";
+import { streamInput } from "../shared/read_input.ts";
 
 export interface CheckFlags {
-  readonly model: ModelName;
+  readonly model: string;
   readonly initialValue?: { readonly value: Json };
   readonly consistencyModels?: readonly string[];
+  readonly compat?: boolean;
   readonly strict?: boolean;
+  readonly ignoreFields?: readonly string[];
+  /** Time limit per file, in seconds. */
+  readonly timeout?: number;
   readonly json?: boolean;
   readonly report?: string;
 }
@@ -51,13 +57,15 @@ export async function checkFiles(
   files: readonly string[],
   { json = false, report, ...flags }: CheckFlags,
 ): Promise<number> {
-  const options = toOptions(flags);
+  const options = await toOptions(flags);
+  if (files.indexOf("-") !== files.lastIndexOf("-"))
+    throw new UserError("standard input can be read only once", 2);
   if (report !== undefined && files.some((file) => resolve(file) === resolve(report)))
     throw new UserError(`--report would overwrite the history ${report}`, 2);
   const summaries: FileSummary[] = [];
   const sections: Html[] = [];
   for (const file of files) {
-    const result = checkFile(file, options);
+    const result = await checkFile(file, options);
     if ("error" in result) process.stderr.write(`hearsay: ${printable(result.error)}\n`);
     else if (!json) process.stdout.write(formatFile(result));
     summaries.push(summarize(result));
@@ -65,11 +73,12 @@ export async function checkFiles(
   }
   const valid = worst(summaries.map((summary) => summary.valid));
   const totals = formatTotals(flags, summaries);
-  process.stdout.write(
-    `${json ? stringifyJson({ valid, ...options, files: summaries }) : totals}\n`,
-  );
+  const { model, compat = false } = flags;
+  const output = { valid, ...options, model, compat, files: summaries };
+  process.stdout.write(`${json ? stringifyJson(output) : totals}\n`);
   if (report !== undefined) await writeReport(report, renderReport(totals, sections));
-  return exitCodeOf(valid);
+  const isUnusable = valid !== false && summaries.some(({ error }) => error !== undefined);
+  return isUnusable ? 2 : exitCodeOf(valid);
 }
 
 async function writeReport(path: string, page: string): Promise<void> {
@@ -81,8 +90,18 @@ async function writeReport(path: string, page: string): Promise<void> {
   }
 }
 
-function toOptions({ initialValue, ...flags }: CheckFlags): CheckOptions {
-  const options = { ...flags, ...(initialValue && { initialValue: initialValue.value }) };
+async function toOptions({
+  model,
+  initialValue,
+  timeout,
+  ...flags
+}: CheckFlags): Promise<CheckOptions> {
+  const options = {
+    ...flags,
+    model: /[./\\]/.test(model) ? await loadModel(model) : model,
+    ...(initialValue && { initialValue: initialValue.value }),
+    ...(timeout !== undefined && { timeoutMs: timeout * 1000 }),
+  } as CheckOptions;
   try {
     resolveOptions(options, (name) => `--${name.replaceAll(/[A-Z]/g, "-$&").toLowerCase()}`);
     return options;
@@ -91,16 +110,65 @@ function toOptions({ initialValue, ...flags }: CheckFlags): CheckOptions {
   }
 }
 
-function checkFile(file: string, options: CheckOptions): CheckedFile | RejectedFile {
+async function loadModel(path: string): Promise<Model> {
+  const imported = await importDefault(path);
+  try {
+    if (!imported.ok) throw new InvalidValueError(imported.problem);
+    if (typeof imported.value !== "object" || imported.value === null)
+      throw new InvalidTypeError("the default export must be an object with init and step");
+    validateModel(imported.value as Model);
+    return imported.value as Model;
+  } catch (error) {
+    throw new UserError(`cannot load the model ${path}: ${(error as Error).message}`, 2);
+  }
+}
+
+/** Reads and checks one file. The timeout applies to both steps together. */
+async function checkFile(file: string, options: CheckOptions): Promise<CheckedFile | RejectedFile> {
+  const { timeoutMs } = options;
+  const startedMs = performance.now();
+  const signal =
+    timeoutMs === undefined
+      ? new AbortController().signal
+      : AbortSignal.timeout(Math.ceil(timeoutMs));
   let parsed: HistoryFile | undefined;
   try {
-    parsed = parseHistory(readInput(file, "history").toString("utf8"));
-    return { file, ...parsed, verdict: checkHistory(parsed.history, options) };
+    parsed = await parseHistory(whileMemoryLasts(file, streamInput(file, "history", signal)));
+    const remaining = timeoutMs !== undefined && {
+      timeoutMs: Math.max(1, timeoutMs - (performance.now() - startedMs)),
+    };
+    return { file, ...parsed, verdict: checkHistory(parsed.history, { ...options, ...remaining }) };
   } catch (error) {
+    if (error instanceof UserError && signal.aborted) {
+      const { valid, problems: anomalies } = TIMED_OUT;
+      const verdict = { valid, operationCount: 0, anomalies, explanation: "", warnings: [] };
+      return { file, history: [], lines: [], verdict };
+    }
     if (error instanceof UserError) return { file, error: error.message };
     if (error instanceof HistorySyntaxError) return { file, error: `${file}, ${error.message}` };
-    if (!(error instanceof InvalidHistoryError)) throw error;
-    return { file, error: `${file}, line ${parsed!.lines[error.event]}: ${error.reason}` };
+    if (error instanceof InvalidHistoryError)
+      return { file, error: `${file}, line ${parsed!.lines[error.event]}: ${error.reason}` };
+    // A user's model may throw anything. Exit code 1 is reserved for invalid histories.
+    return { file, error: `cannot check ${file}: ${String(error)}` };
+  }
+}
+
+/** Share of the heap that a parsed history may take. Checking it needs the rest. */
+const HEAP_SHARE_MAX = 0.5;
+
+/** Stops reading with an error before V8 would abort the process for lack of memory. */
+async function* whileMemoryLasts(
+  file: string,
+  chunks: AsyncIterable<string>,
+): AsyncGenerator<string> {
+  const { used_heap_size: usedBytes, heap_size_limit: limitBytes } = getHeapStatistics();
+  const usedBytesMax = usedBytes + HEAP_SHARE_MAX * (limitBytes - usedBytes);
+  for await (const chunk of chunks) {
+    if (getHeapStatistics().used_heap_size > usedBytesMax) {
+      const option = `--max-old-space-size=${Math.ceil((4 * limitBytes) / 2 ** 20)}`;
+      throw new UserError(`${file} does not fit in memory; set NODE_OPTIONS=${option}`, 2);
+    }
+    yield chunk;
   }
 }
 
@@ -117,12 +185,13 @@ function summarize(result: CheckedFile | RejectedFile): FileSummary {
 
 /** Formats the last line of the output, such as `mutex: 2 valid, 1 invalid`. */
 function formatTotals(
-  { model, consistencyModels }: CheckFlags,
+  { model, consistencyModels, compat }: CheckFlags,
   summaries: readonly FileSummary[],
 ): string {
   const groups = Map.groupBy(summaries, ({ valid, error }) =>
     error === undefined ? formatVerdict(valid).toLowerCase() : "not checked",
   );
   const counts = [...groups].map(([status, { length }]) => `${length} ${status}`);
-  return `${[model, ...(consistencyModels ?? [])].join(", ")}: ${counts.join(", ")}`;
+  const checked = [model, ...(consistencyModels ?? []), ...(compat === true ? ["compat"] : [])];
+  return `${checked.join(", ")}: ${counts.join(", ")}`;
 }

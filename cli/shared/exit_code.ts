@@ -6,6 +6,6 @@
 import type { Verdict } from "../../lab/checkers/history.ts";
 
 export function exitCodeOf(verdict: Verdict): number {
-  if (verdict === "unknown") return 2;
+  if (verdict === "unknown") return 3;
   return verdict ? 0 : 1;
 }

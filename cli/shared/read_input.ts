@@ -3,13 +3,18 @@
  *
  * @module
  */
-import { readFileSync } from "node:fs";
+import { createReadStream, readFileSync } from "node:fs";
+import { addAbortSignal, pipeline } from "node:stream";
+import { createGunzip } from "node:zlib";
 import { UserError } from "../../lib/platform/user_error.ts";
 
 const REASONS: Record<string, string> = {
   ENOENT: "no such file",
   EACCES: "permission denied",
   EISDIR: "is a directory",
+  ERR_ENCODING_INVALID_ENCODED_DATA: "it is not UTF-8 text",
+  Z_BUF_ERROR: "the gzip data is truncated",
+  Z_DATA_ERROR: "the gzip data is damaged",
 };
 
 /**
@@ -19,20 +24,63 @@ const REASONS: Record<string, string> = {
  * @throws UserError (exit code 2) if the file cannot be read.
  */
 export function readInput(path: string, description: string): Buffer {
-  if (path === "") {
-    throw new UserError(`cannot read the ${description}: the file name is empty`, 2);
-  }
   try {
     return readFileSync(path);
   } catch (error) {
-    const { code, message } = error as NodeJS.ErrnoException;
-    const isMounted = code === "EACCES" && process.env["HEARSAY_COMPOSE_PROJECT"] !== undefined;
-    const hint = isMounted
-      ? `; the container runs as user ${process.getuid?.()}, so run 'chmod a+r' on the file on the host (a directory with mode 700 keeps it private)`
-      : "";
-    throw new UserError(
-      `cannot read the ${description} ${path}: ${REASONS[code ?? ""] ?? message}${hint}`,
-      2,
-    );
+    throw readError(path, description, error);
   }
+}
+
+/**
+ * Reads a text file in chunks and decompresses it if it starts with the gzip signature.
+ *
+ * @param path A file, or `-` for standard input.
+ * @throws UserError (exit code 2) if the file cannot be read or `signal` is aborted.
+ */
+export async function* streamInput(
+  path: string,
+  description: string,
+  signal: AbortSignal,
+): AsyncGenerator<string> {
+  const decoder = new TextDecoder("utf8", { fatal: true });
+  try {
+    const source = addAbortSignal(signal, path === "-" ? process.stdin : createReadStream(path));
+    for await (const bytes of decompress(source)) yield decoder.decode(bytes, { stream: true });
+    yield decoder.decode();
+  } catch (error) {
+    throw readError(path, description, error);
+  }
+}
+
+/** The first byte of a gzip file, which is a control character and so never starts a text. */
+const GZIP_FIRST_BYTE = 0x1f;
+
+async function* decompress(source: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
+  const chunks = source[Symbol.asyncIterator]();
+  const first = await chunks.next();
+  if (first.done === true) return;
+  async function* all(): AsyncGenerator<Buffer> {
+    yield first.value as Buffer;
+    yield* { [Symbol.asyncIterator]: () => chunks };
+  }
+  try {
+    // The pipeline's errors surface while its last stream is being read.
+    yield* first.value[0] === GZIP_FIRST_BYTE ? pipeline(all, createGunzip(), () => {}) : all();
+  } finally {
+    await chunks.return?.();
+  }
+}
+
+function readError(path: string, description: string, error: unknown): UserError {
+  if (path === "")
+    return new UserError(`cannot read the ${description}: the file name is empty`, 2);
+  const { code, message } = error as NodeJS.ErrnoException;
+  const isMounted = code === "EACCES" && process.env["HEARSAY_COMPOSE_PROJECT"] !== undefined;
+  const hint = isMounted
+    ? `; the container runs as user ${process.getuid?.()}, so run 'chmod a+r' on the file on the host (a directory with mode 700 keeps it private)`
+    : "";
+  return new UserError(
+    `cannot read the ${description} ${path}: ${REASONS[code ?? ""] ?? message}${hint}`,
+    2,
+  );
 }

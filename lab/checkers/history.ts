@@ -13,17 +13,22 @@ export type { Json };
 /** An operation's outcome: it took effect (`ok`), did not (`fail`) or is indeterminate (`info`). */
 export type CompletionType = "ok" | "fail" | "info";
 
+/** Identifies a client. The workbench uses integers, and recorded histories may also use names. */
+export type ProcessId = number | string;
+
 export interface HistoryEvent {
   /**
    * ID of the client process. A process runs one operation at a time, and its ID is not reused
    * after an operation with an unknown outcome (`info`).
    */
-  readonly process: number;
+  readonly process: ProcessId;
   readonly type: "invoke" | CompletionType;
   /** The operation name, such as `read`, `broadcast` or `txn`. */
   readonly f: string;
   /** The operation's argument (in an `invoke` event) or its result (in an `ok` event). */
   readonly value: Json;
+  /** The object that the operation accesses, in a history of independent objects. */
+  readonly key?: Json;
   /** Nanoseconds since the run started. Defaults to the event's index. */
   readonly timeNs?: number;
   /** Whether this is a final read, issued after all faults have healed. */
@@ -50,7 +55,7 @@ export class InvalidHistoryError extends RangeError {
 
 /** An invocation and its completion. */
 export interface Operation {
-  readonly process: number;
+  readonly process: ProcessId;
   readonly f: string;
   /** Index of the invocation in the history. */
   readonly invokedAt: number;
@@ -64,6 +69,7 @@ export interface Operation {
   readonly invokedNs: number;
   readonly completedNs: number;
   readonly final: boolean;
+  readonly key?: Json;
 }
 
 /**
@@ -107,7 +113,7 @@ export function worst(verdicts: Iterable<Verdict>): Verdict {
  * ```
  */
 export function operationsOf(history: readonly HistoryEvent[]): Operation[] {
-  const pending = new Map<number, number>();
+  const pending = new Map<ProcessId, number>();
   const operations: Operation[] = [];
   for (const [at, event] of history.entries()) {
     const { process: client, type, f, value, timeNs = at, final = false } = event;
@@ -127,6 +133,7 @@ export function operationsOf(history: readonly HistoryEvent[]): Operation[] {
         invokedNs: timeNs,
         completedNs: Infinity,
         final,
+        ...(event.key !== undefined && { key: event.key }),
       });
       continue;
     }

@@ -7,7 +7,7 @@
  *
  * @module
  */
-import type { Json, Operation } from "./history.ts";
+import type { Json, Operation, ProcessId } from "./history.ts";
 import type { DuplicatedElement, SetElement, SetRead } from "./set_full_elements.ts";
 import { identityOf } from "./json_values.ts";
 
@@ -76,7 +76,7 @@ export function findSetViolations({
    * Keep only each process's most recent read. Elements that disappeared earlier have already been
    * reported.
    */
-  const previousReads = new Map<number, readonly Json[]>();
+  const previousReads = new Map<ProcessId, readonly Json[]>();
   for (const { operation, values } of reads) {
     const { process: client, invokedAt, completedAt, final } = operation;
     const present = new Set<number | string>();

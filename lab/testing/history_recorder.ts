@@ -3,7 +3,7 @@
  *
  * @module
  */
-import type { HistoryEvent, Json } from "../checkers/history.ts";
+import type { HistoryEvent, Json, ProcessId } from "../checkers/history.ts";
 import { fingerprint, toJson } from "../checkers/linearizability/plain_data.ts";
 
 /** Options of a {@linkcode HistoryRecorder}. */
@@ -19,7 +19,7 @@ export interface HistoryRecorderOptions {
 export class HistoryRecorder {
   readonly #options: HistoryRecorderOptions;
   readonly #events: HistoryEvent[] = [];
-  readonly #idleProcesses: number[] = [];
+  readonly #idleProcesses: ProcessId[] = [];
   readonly #startedNs = process.hrtime.bigint();
   #processCount = 0;
   /** Retained because clients under faults usually ignore the errors of `record`. */

@@ -4,7 +4,7 @@
  * @module
  */
 import { isNumber, type JsonNumber } from "../../../lib/json.ts";
-import { InvalidHistoryError, operationsOf } from "../history.ts";
+import { InvalidHistoryError, operationsOf, type ProcessId } from "../history.ts";
 import type { CompletionType, HistoryEvent, Json } from "../history.ts";
 import { identityOf, isList, isRecord } from "../json_values.ts";
 
@@ -18,7 +18,7 @@ export interface KafkaRecord {
 
 /** A parsed Kafka operation and its outcome. */
 export interface LogOperation {
-  readonly process: number;
+  readonly process: ProcessId;
   readonly type: CompletionType;
   /** Index of the invocation in the history. */
   readonly invokedAt: number;

@@ -5,7 +5,7 @@
  *
  * @module
  */
-import type { CheckMode } from "../history.ts";
+import type { CheckMode, ProcessId } from "../history.ts";
 import { LOG_FINDINGS_SHOWN_MAX } from "./findings.ts";
 import type { LogFinding, LogFindings } from "./findings.ts";
 import type { Log } from "./log.ts";
@@ -34,8 +34,8 @@ export function checkOrder(
   findings: LogFindings,
 ): void {
   const strict = mode === "strict";
-  const polledBy = new Map<number, Positions>();
-  const sentBy = new Map<number, Positions>();
+  const polledBy = new Map<ProcessId, Positions>();
+  const sentBy = new Map<ProcessId, Positions>();
   for (const operation of operations) {
     const { process: client, type, at, sent, polled, assigned } = operation;
     const polls: Positions = polledBy.get(client) ?? new Map();

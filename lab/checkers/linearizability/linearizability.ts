@@ -107,8 +107,8 @@ export function checkUserModel(
   model: Model,
 ): LinearizabilityResult {
   validateModel(model);
-  const partitions = Map.groupBy(possibleOperations(history), ({ f, argument }) =>
-    partitionKey(model, f, argument),
+  const partitions = Map.groupBy(possibleOperations(history), ({ f, argument, key }) =>
+    key === undefined ? partitionKey(model, f, argument) : canonical(key),
   );
   return combine(
     [...partitions].map(([key, operations]) => checkUserPartition({ key, operations }, model)),

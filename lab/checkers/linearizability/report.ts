@@ -5,7 +5,7 @@
  * @module
  */
 import { stringifyJson } from "../../../lib/json.ts";
-import type { Json, Operation } from "../history.ts";
+import type { Json, Operation, ProcessId } from "../history.ts";
 import { enablingActions } from "./feasibility.ts";
 import { IMPOSSIBLE, type Machine } from "./machine.ts";
 import { RegisterMachine } from "./model.ts";
@@ -14,7 +14,7 @@ import type { TimedAction } from "./window.ts";
 
 /** An operation as shown in a report, including its zero-based position in the history. */
 export interface ReportedOperation {
-  readonly process: number;
+  readonly process: ProcessId;
   readonly f: string;
   /** The operation's result, or its argument if the outcome is unknown. */
   readonly value: Json;

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import type { Json, CheckMode, Verdict } from "../history.ts";
+import type { Json, CheckMode, Verdict, ProcessId } from "../history.ts";
 import { INCONCLUSIVE } from "./anomalies.ts";
 import { boundary, forbiddenBy, ruledOutBy } from "./models.ts";
 import type { ConsistencyModel } from "./models.ts";
@@ -30,7 +30,7 @@ export interface InvolvedTransaction {
    * as T0, T1 and so on.
    */
   readonly transaction: number;
-  readonly process: number;
+  readonly process: ProcessId;
   readonly type: "ok" | "fail" | "info";
   /** Index of the invocation in the history. */
   readonly invokedAt: number;

@@ -3,6 +3,7 @@
  *
  * @module
  */
+import type { ProcessId } from "../history.ts";
 import { PROCESS, REALTIME } from "./graph.ts";
 import type { Edges } from "./graph.ts";
 import { OK } from "./transactions.ts";
@@ -10,7 +11,7 @@ import type { Transactions } from "./transactions.ts";
 
 /** Adds an edge from each successful transaction to the next one in the same process. */
 export function addProcessOrder({ count, outcome, operations }: Transactions, edges: Edges): void {
-  const last = new Map<number, number>();
+  const last = new Map<ProcessId, number>();
   for (let t = 0; t < count; t++) {
     if (outcome[t] !== OK) continue;
     const client = operations[t]!.process;

@@ -3,14 +3,27 @@
  *
  * @module
  */
-import { type HistoryEvent, operationsOf, type Verdict } from "../../checkers/history.ts";
+import { runInNewContext } from "node:vm";
+import {
+  type HistoryEvent,
+  InvalidHistoryError,
+  operationsOf,
+  type Verdict,
+} from "../../checkers/history.ts";
 import type { Anomaly } from "../workload.ts";
 import { explainAnomalies } from "./explanation.ts";
+import { withKeyFields } from "./independent_keys.ts";
 import type { HistoryModel, ModelResult, ModelSettings } from "./model.ts";
 import { type CheckOptions, resolveOptions } from "./options.ts";
-import { requireJsonValues, validateHistory } from "./validate.ts";
+import {
+  normalizeEvent,
+  requireJsonValues,
+  requireUnambiguousEvents,
+  validateHistory,
+  withoutFields,
+} from "./validate.ts";
 
-export { InvalidHistoryError } from "../../checkers/history.ts";
+export { InvalidHistoryError };
 export type { Anomaly, HistoryEvent, Verdict };
 
 /** The result of {@linkcode checkHistory}. */
@@ -23,18 +36,19 @@ export interface HistoryVerdict {
   readonly anomalies: readonly Anomaly[];
   /** A plain-text description of the anomalies. Empty if the history is valid. */
   readonly explanation: string;
-  /** Reasons why a valid history would not pass with the `strict` option. */
+  /** With the `compat` option: reasons why a valid history would not pass without it. */
   readonly warnings: readonly string[];
 }
 
 /**
  * Checks a history whose events are in real-time order. An invocation without a completion may or
- * may not have taken effect. An empty history is `unknown`. So is a history without a successful
- * operation, unless the model has a `strict` option and it is off.
+ * may not have taken effect. The verdict is `true` only if the model's property was established for
+ * every operation. It is `unknown` if no operation succeeded or a search reached its limit.
  *
  * @throws InvalidValueError if an option is invalid or does not apply to the model.
  * @throws InvalidTypeError if a user-defined model has a malformed hook or state.
- * @throws InvalidHistoryError if the history is malformed or belongs to another model.
+ * @throws InvalidHistoryError if the history is malformed, contradicts itself or contains anything
+ *   that the model does not understand.
  *
  * @example
  * ```ts
@@ -54,48 +68,84 @@ export function checkHistory<State>(
   options: CheckOptions<State>,
 ): HistoryVerdict {
   const { model, settings } = resolveOptions(options);
-  validateHistory(history, model.operations);
-  if (typeof options.model === "string") requireJsonValues(history);
-  const operations = operationsOf(history);
-  const { valid, problems } = runModel(history, model, settings);
+  const deadlineMs = performance.now() + (options.timeoutMs ?? Infinity);
+  const events = prepareHistory(history, model, options);
+  const { valid, problems } = runUntil(deadlineMs, () => runModel(events, model, settings));
+  const isLenient = valid === true && settings.mode === "compat";
   return {
     valid,
-    operationCount: operations.length,
+    operationCount: history.reduce((count, { type }) => count + Number(type === "invoke"), 0),
     anomalies: problems,
-    explanation: explainAnomalies(problems, operations).join("\n"),
-    warnings: valid === true ? strictWarnings(history, model, settings) : [],
+    explanation: valid === true ? "" : explainAnomalies(problems, operationsOf(events)).join("\n"),
+    warnings: isLenient ? strictWarnings(events, model, settings, deadlineMs) : [],
   };
 }
 
-const NO_EVIDENCE: ModelResult = {
-  valid: "unknown",
-  problems: [{ anomaly: "never-ok", what: "the history has no successful operation", events: [] }],
-};
+/** Validates a history and returns its events in the form that models expect. */
+function prepareHistory(
+  history: readonly HistoryEvent[],
+  model: HistoryModel,
+  { model: given, ignoreFields = [] }: CheckOptions,
+): readonly HistoryEvent[] {
+  const events = withoutFields(history.map(normalizeEvent), ignoreFields);
+  validateHistory(events, model.operations);
+  const isBuiltIn = typeof given === "string";
+  if (isBuiltIn) requireJsonValues(events);
+  if (model.hasKeys === true) return withKeyFields(events, isBuiltIn);
+  const at = events.findIndex(({ key }) => key !== undefined);
+  if (at !== -1) throw new InvalidHistoryError(at, "this model does not use the key field");
+  return events;
+}
 
 function runModel(
   history: readonly HistoryEvent[],
   model: HistoryModel,
   settings: ModelSettings,
 ): ModelResult {
+  if (settings.mode === "compat") return model.check(history, settings);
+  requireUnambiguousEvents(history, model.fields);
   const result = model.check(history, settings);
-  // Knossos accepts a history in which every operation failed.
-  const hasEvidence = followsJepsen(model, settings)
-    ? history.length > 0
-    : history.some(({ type }) => type === "ok");
-  return hasEvidence ? result : NO_EVIDENCE;
+  if (result.valid === false || history.some(({ type }) => type === "ok")) return result;
+  return inconclusive("never-ok", "the history has no successful operation");
 }
 
-/** Returns whether the model has a strict mode that is turned off. */
-function followsJepsen({ options }: HistoryModel, { mode }: ModelSettings): boolean {
-  return mode === "compat" && options.includes("strict");
+/** The result of a check that ran out of time. */
+export const TIMED_OUT: ModelResult = inconclusive(
+  "timeout",
+  "the check did not finish in time, so nothing was established",
+);
+
+function inconclusive(anomaly: string, what: string): ModelResult {
+  return { valid: "unknown", problems: [{ anomaly, what, events: [] }] };
+}
+
+/**
+ * Runs a check and interrupts it at the deadline. `node:vm` can stop any synchronous code, even a
+ * user's model that never returns, so the checkers need no clock.
+ */
+function runUntil(deadlineMs: number, check: () => ModelResult): ModelResult {
+  if (deadlineMs === Infinity) return check();
+  const timeout = Math.max(1, Math.ceil(deadlineMs - performance.now()));
+  try {
+    return runInNewContext("check()", { check }, { timeout }) as ModelResult;
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException)?.code === "ERR_SCRIPT_EXECUTION_TIMEOUT") return TIMED_OUT;
+    throw error;
+  }
 }
 
 function strictWarnings(
   history: readonly HistoryEvent[],
   model: HistoryModel,
   settings: ModelSettings,
+  deadlineMs: number,
 ): string[] {
-  if (!followsJepsen(model, settings)) return [];
-  const { problems } = runModel(history, model, { ...settings, mode: "strict" });
-  return problems.slice(0, 1).map(({ anomaly, what }) => `strict mode reports ${anomaly}: ${what}`);
+  try {
+    const strict = { ...settings, mode: "strict" } as const;
+    const [first] = runUntil(deadlineMs, () => runModel(history, model, strict)).problems;
+    return first === undefined ? [] : [`strict mode reports ${first.anomaly}: ${first.what}`];
+  } catch (error) {
+    if (!(error instanceof InvalidHistoryError)) throw error;
+    return [`strict mode refuses event ${error.event}: ${error.reason}`];
+  }
 }

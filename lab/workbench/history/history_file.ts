@@ -1,12 +1,21 @@
 /**
- * Parses Jepsen histories in EDN, JSON or JSONL.
+ * Parses Jepsen histories from a stream: EDN, JSON, JSONL, history.txt and jepsen.log.
  *
  * @module
  */
-import { isNumber, parseJson } from "../../../lib/json.ts";
+import { quote } from "../../../lib/format.ts";
 import type { HistoryEvent, Json } from "../../checkers/history.ts";
-import { parseEdn } from "./edn.ts";
-import { HistorySyntaxError, RecordScanner, type SourceRecord } from "./scanner.ts";
+import { normalizeEvent } from "./validate.ts";
+import { TruncatedValueError, ValueReader } from "./value_reader.ts";
+
+/** A history file is malformed. The message starts with the line number. */
+export class HistorySyntaxError extends SyntaxError {
+  override readonly name = "HistorySyntaxError";
+
+  constructor(line: number, reason: string) {
+    super(`line ${line}: ${reason}`);
+  }
+}
 
 export interface HistoryFile {
   /** Client events in file order. `checkHistory` validates their fields. */
@@ -15,49 +24,197 @@ export interface HistoryFile {
   readonly lines: readonly number[];
 }
 
-type Fields = Readonly<Record<string, Json>>;
+type Fields = Record<string, Json>;
 
-/** JSON records start with a quoted key, whereas EDN records start with a keyword. */
-const JSON_START = /^[\s[]*\{\s*"/;
+/** Maximum length of one event in characters, which is well below V8's limit for a string. */
+const EVENT_LENGTH_MAX = 2 ** 27;
+
+/** Number of characters from which the format is detected. */
+const DETECTION_LENGTH = 4096;
+
+/** JSON records start with a quoted key and a colon, whereas EDN records start with a keyword. */
+const JSON_START = /^[\s[]*\{\s*"[^"]*"\s*:(?![a-z])/;
+const EDN_START = /^\s*([{;#]|[[(]\s*[{;#\])]|[[(]?\s*$)/;
+
+/** A line of history.txt: the process, the type, and then `f`, the value and an optional error. */
+const EVENT_LINE = /^\s*\S+\s+:(invoke|ok|fail|info)\b|^\s*\d+\s+:/;
+
+/** The end of the prefix with which Jepsen logs an event, on the console or in jepsen.log. */
+const LOG_PREFIX = /\bjepsen\.(?:util|print)(?: -|:)\s/;
 
 /**
- * Parses a history in any supported format and drops its nemesis operations.
+ * Parses a history in any supported format and drops its nemesis events. The text is never held in
+ * memory as a whole.
  *
- * @throws HistorySyntaxError if the source is malformed.
+ * @throws HistorySyntaxError if the text is malformed.
  */
-export function parseHistory(source: string): HistoryFile {
-  const format = JSON_START.test(source) ? "json" : "edn";
-  const history: HistoryEvent[] = [];
-  const lines: number[] = [];
-  for (const record of new RecordScanner(source, format).records()) {
-    const fields = parseRecord(record, format);
-    if (fields["process"] === "nemesis") continue;
-    history.push(toEvent(fields));
-    lines.push(record.line);
-  }
-  return { history, lines };
+export async function parseHistory(
+  chunks: AsyncIterable<string> | Iterable<string>,
+): Promise<HistoryFile> {
+  const parser = new HistoryParser();
+  for await (const chunk of chunks) parser.push(chunk);
+  return parser.end();
 }
 
-function parseRecord({ line, text, tokens }: SourceRecord, format: "edn" | "json"): Fields {
+class HistoryParser {
+  readonly #history: HistoryEvent[] = [];
+  readonly #lines: number[] = [];
+  #format: "edn" | "json" | "txt" | "log" | undefined;
+  /** The text that has not been parsed yet, and the number of the line on which it starts. */
+  #rest = "";
+  #line = 1;
+  /** Parsing waits for this much text, so that a long event is not parsed again for each chunk. */
+  #wantedLength = DETECTION_LENGTH;
+  /** The position relative to the vector, list or array that may enclose the records. */
+  #enclosure: "unknown" | "none" | "]" | ")" | "closed" = "unknown";
+  #hasProcesses: boolean | undefined;
+  #hasEvents = false;
+  /** Whether the last event had an error, whose text may continue on the following lines. */
+  #isInError = false;
+
+  push(chunk: string): void {
+    this.#rest += chunk;
+    if (this.#rest.length < this.#wantedLength) return;
+    this.#parse(false);
+    if (this.#rest.length > EVENT_LENGTH_MAX)
+      throw new HistorySyntaxError(this.#line, "the event does not end within 128 MiB");
+    this.#wantedLength = 2 * this.#rest.length;
+  }
+
+  end(): HistoryFile {
+    this.#parse(true);
+    if (this.#format === "log" && !this.#hasEvents)
+      throw new HistorySyntaxError(1, "expected EDN, JSON, JSONL, history.txt or jepsen.log");
+    return { history: this.#history, lines: this.#lines };
+  }
+
+  #parse(isLast: boolean): void {
+    const format = (this.#format ??= detectFormat(this.#rest));
+    try {
+      if (format === "edn" || format === "json") this.#parseRecords(format, isLast);
+      else this.#parseLines(isLast);
+    } catch (error) {
+      if (!(error instanceof SyntaxError)) throw error;
+      if (
+        error instanceof TruncatedValueError &&
+        !isLast &&
+        (format === "edn" || format === "json")
+      )
+        return;
+      throw new HistorySyntaxError(this.#line, error.message);
+    }
+  }
+
+  /** Parses maps that follow one another, or that are enclosed in one collection. */
+  #parseRecords(syntax: "edn" | "json", isLast: boolean): void {
+    const text = this.#rest;
+    const reader = new ValueReader(text, syntax);
+    let consumed = 0;
+    let newline = text.indexOf("\n");
+    const consumeTo = (end: number): void => {
+      for (; newline !== -1 && newline < end; newline = text.indexOf("\n", newline + 1))
+        this.#line += 1;
+      consumed = end;
+    };
+    try {
+      for (let next = reader.peek(); next !== ""; next = reader.peek()) {
+        // A lone "#" may be the start of a tag.
+        if (next === "#" && reader.at === text.length - 1 && !isLast) return;
+        consumeTo(reader.at);
+        this.#parseRecord(reader, next);
+        consumeTo(reader.at);
+      }
+      if (isLast && (this.#enclosure === "]" || this.#enclosure === ")"))
+        throw reader.unexpected(`"${this.#enclosure}"`);
+    } finally {
+      this.#rest = text.slice(consumed);
+    }
+    // Only comments and whitespace remain. Drop their text, but keep the comment open.
+    const blank = /^(?:\s|;[^\n]*)*/.exec(this.#rest)![0];
+    if (blank.length < this.#rest.length) return;
+    consumeTo(text.length);
+    this.#rest = blank.lastIndexOf(";") > blank.lastIndexOf("\n") ? ";" : "";
+  }
+
+  /** Reads one record, or one bracket of the enclosing collection. */
+  #parseRecord(reader: ValueReader, next: string): void {
+    if (this.#enclosure === "closed") throw reader.unexpected("the end of the file");
+    if (next === "{") {
+      if (this.#enclosure === "unknown") this.#enclosure = "none";
+      this.#add(reader.read() as Fields);
+      return;
+    }
+    if (next === this.#enclosure) this.#enclosure = "closed";
+    else if (this.#enclosure === "unknown" && next === "[") this.#enclosure = "]";
+    else if (this.#enclosure === "unknown" && next === "(") this.#enclosure = ")";
+    else throw reader.unexpected("an event in braces");
+    reader.at += 1;
+  }
+
+  #parseLines(isLast: boolean): void {
+    const lines = this.#rest.split("\n");
+    this.#rest = isLast ? "" : lines.pop()!;
+    for (const line of lines) {
+      this.#parseLine(line);
+      this.#line += 1;
+    }
+  }
+
+  #parseLine(line: string): void {
+    const isLog = this.#format === "log";
+    const prefix = isLog ? LOG_PREFIX.exec(line) : null;
+    const text = prefix === null ? line : line.slice(prefix.index + prefix[0].length);
+    if (!EVENT_LINE.test(text)) {
+      if (isLog || this.#isInError || text.trim() === "") return;
+      throw new SyntaxError(`expected a process, a type, f and a value, got ${quote(text)}`);
+    }
+    const reader = new ValueReader(text, "edn");
+    const [process, type, f] = [reader.read(), reader.read(), reader.read()];
+    // Nemeses log arbitrary objects, which need not be readable.
+    const value = process === "nemesis" ? null : reader.read();
+    const error = text.slice(reader.at).trim();
+    this.#isInError = error !== "";
+    this.#add({ process, type, f, value, ...(error !== "" && { error: parseError(error) }) });
+  }
+
+  #add(fields: Fields): void {
+    this.#hasEvents = true;
+    if (fields["process"] === "nemesis") {
+      if (fields["type"] === "info" || !CLIENT_OPERATIONS.test(String(fields["f"] as string)))
+        return;
+      throw new SyntaxError(
+        `the nemesis cannot perform the client operation ${quote(fields["f"])}`,
+      );
+    }
+    // Hand-written histories may omit the process, Elle's may omit `f`, and Knossos's the value.
+    const hasProcess = fields["process"] !== undefined;
+    if (hasProcess !== (this.#hasProcesses ??= hasProcess))
+      throw new SyntaxError("either every event must have a process or none");
+    if (!hasProcess) fields["process"] = 0;
+    if (fields["f"] === undefined) fields["f"] = "txn";
+    fields["value"] ??= null;
+    this.#history.push(normalizeEvent(fields as unknown as HistoryEvent));
+    this.#lines.push(this.#line);
+  }
+}
+
+/** Operations that no nemesis performs. Skipping one would hide its result from the checker. */
+const CLIENT_OPERATIONS = /^(read|write|cas|add|txn|get|put|append|enqueue|dequeue|transfer)$/;
+
+function detectFormat(text: string): "edn" | "json" | "txt" | "log" {
+  const start = text.trimStart().slice(0, DETECTION_LENGTH);
+  if (JSON_START.test(start)) return "json";
+  if (EDN_START.test(start)) return "edn";
+  return EVENT_LINE.test(start) ? "txt" : "log";
+}
+
+/** Jepsen prints an error for people to read, so it is not always EDN. */
+function parseError(text: string): Json {
+  const reader = new ValueReader(text, "edn");
   try {
-    return (format === "json" ? parseJson(text) : parseEdn(tokens)) as Fields;
-  } catch (error) {
-    // The position in V8's message is relative to the record, not the file.
-    throw new HistorySyntaxError(line, (error as Error).message.replace(/ at position .*/, ""));
+    const error = reader.read();
+    return reader.peek() === "" ? error : text;
+  } catch {
+    return text;
   }
-}
-
-function toEvent(fields: Fields): HistoryEvent {
-  // Elle's histories may omit `f`, and Knossos's may omit `value`.
-  const { process, type, f = "txn", value = null, error } = fields;
-  const time = fields["time"] ?? fields["timeNs"];
-  return {
-    process,
-    type,
-    f,
-    value,
-    ...(isNumber(time) && { timeNs: Number(time) }),
-    ...((fields["final?"] ?? fields["final"]) === true && { final: true }),
-    ...(error !== undefined && { error }),
-  } as HistoryEvent;
 }

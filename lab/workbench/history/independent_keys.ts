@@ -1,6 +1,6 @@
 /**
- * Supports histories of several independent objects, in which every value is a `[key, value]`
- * tuple, as written by `jepsen.independent` and the `lin-kv` workload.
+ * Supports histories of several independent objects. An event names its object in a `key` field, as
+ * in Porcupine's files, or has a `[key, value]` tuple as its value, as in `jepsen.independent`.
  *
  * @module
  */
@@ -12,7 +12,9 @@ import {
   worst,
 } from "../../checkers/history.ts";
 import { canonical, isList, same } from "../../checkers/json_values.ts";
+import { clipJson } from "../format.ts";
 import type { ModelResult } from "./model.ts";
+import { isStatus, QUERIES } from "./validate.ts";
 
 export function isPair(value: Json): value is readonly [Json, Json] {
   return isList(value) && value.length === 2;
@@ -23,34 +25,54 @@ export function isPair(value: Json): value is readonly [Json, Json] {
  * requires an invocation that only makes sense with a key: `[key, null]` for an operation without
  * an argument, or `[key, [from, to]]` for `cas`.
  */
-export function hasIndependentKeys(history: readonly HistoryEvent[]): boolean {
-  if (!history.every(({ value }) => isPair(value))) return false;
+function hasTuples(history: readonly HistoryEvent[]): boolean {
+  if (!history.every(({ type, value }) => type !== "invoke" || isPair(value))) return false;
   return history.some(({ type, f, value }) => {
     if (type !== "invoke" || !isPair(value)) return false;
     if (f === "cas") return isPair(value[1]) && value[0] !== null && !isList(value[0]);
-    return f !== "write" && f !== "add" && value[1] === null;
+    return (QUERIES.has(f) || f === "acquire" || f === "release") && value[1] === null;
   });
 }
 
-/** @throws InvalidHistoryError if an operation is invoked on one key and completes on another. */
-export function requireMatchingKeys(history: readonly HistoryEvent[]): void {
-  if (!hasIndependentKeys(history)) return;
-  for (const { type, invokedAt, completedAt } of operationsOf(history)) {
-    if (type !== "ok") continue;
-    const [invoked] = tupleOf(history[invokedAt]!);
-    const [completed] = tupleOf(history[completedAt]!);
-    if (same(invoked, completed)) continue;
-    throw new InvalidHistoryError(
-      completedAt,
-      `expected the key ${canonical(invoked)} of the invocation, got ${canonical(completed)}`,
-    );
+/**
+ * Returns the history with a `key` field in every event, or unchanged if it has no keys.
+ *
+ * @param allowsTuples Whether to take keys from `[key, value]` tuples if there are no `key` fields.
+ * @throws InvalidHistoryError if an invocation lacks a key or a completion has another key.
+ */
+export function withKeyFields(
+  history: readonly HistoryEvent[],
+  allowsTuples: boolean,
+): readonly HistoryEvent[] {
+  const hasFields = history.some(({ key }) => key !== undefined);
+  if (!hasFields && !(allowsTuples && hasTuples(history))) return history;
+  const events = [...history];
+  for (const operation of operationsOf(history)) {
+    const { f, type, value, invokedAt, completedAt } = operation;
+    if (!hasFields) events[invokedAt] = splitTuple(history[invokedAt]!);
+    const { key } = events[invokedAt]!;
+    if (key === undefined)
+      throw new InvalidHistoryError(invokedAt, "either every operation must have a key or none");
+    if (completedAt === Infinity) continue;
+    const hasResult = type === "ok" && QUERIES.has(f);
+    if (!hasFields && isPair(value)) events[completedAt] = splitTuple(history[completedAt]!);
+    else if (!hasFields && (hasResult || !isStatus(operation))) {
+      const reason = `the value of ${f} must be a [key, value] tuple, got ${clipJson(value)}`;
+      throw new InvalidHistoryError(completedAt, reason);
+    }
+    const completion = events[completedAt]!;
+    if (completion.key === undefined) events[completedAt] = { ...completion, key };
+    else if (!same(key, completion.key)) {
+      const reason = `expected the key ${canonical(key)} of the invocation, got ${canonical(completion.key)}`;
+      throw new InvalidHistoryError(completedAt, reason);
+    }
   }
+  return events;
 }
 
-/** Removes the key from every value, if the history has keys. */
-export function withoutKeys(history: readonly HistoryEvent[]): readonly HistoryEvent[] {
-  if (!hasIndependentKeys(history)) return history;
-  return history.map((event) => ({ ...event, value: tupleOf(event)[1] }));
+function splitTuple(event: HistoryEvent): HistoryEvent {
+  const [key, value] = event.value as readonly [Json, Json];
+  return { ...event, key, value };
 }
 
 /** Runs `check` on the events of each key, or once if the history has no keys. */
@@ -58,27 +80,21 @@ export function checkEachKey(
   history: readonly HistoryEvent[],
   check: (events: readonly HistoryEvent[]) => ModelResult,
 ): ModelResult {
-  if (!hasIndependentKeys(history)) return check(history);
-  const events = withoutKeys(history);
-  const groups = Map.groupBy(history.keys(), (at) => canonical(tupleOf(history[at]!)[0]));
+  if (history[0]?.key === undefined) return check(history);
+  const groups = Map.groupBy(history.keys(), (at) => canonical(history[at]!.key!));
   const results = [...groups].map(([key, indexes]) => ({
     key,
     indexes,
-    ...check(indexes.map((at) => events[at]!)),
+    ...check(indexes.map((at) => history[at]!)),
   }));
   return {
     valid: worst(results.map(({ valid }) => valid)),
     problems: results.flatMap(({ key, indexes, problems }) =>
-      problems.map(({ anomaly, what, events: local, count }) => ({
-        anomaly,
-        what: `key ${key}: ${what}`,
-        events: local.map((at) => indexes[at]!),
-        ...(count !== undefined && { count }),
+      problems.map((problem) => ({
+        ...problem,
+        what: `key ${key}: ${problem.what}`,
+        events: problem.events.map((at) => indexes[at]!),
       })),
     ),
   };
-}
-
-function tupleOf({ value }: HistoryEvent): readonly [Json, Json] {
-  return value as readonly [Json, Json];
 }

@@ -10,6 +10,8 @@ import type { WorkloadResult } from "../workload.ts";
 /** Validated options, with defaults applied. */
 export interface ModelSettings {
   readonly mode: CheckMode;
+  /** Whether the caller limits the time, so that a search need not limit its steps. */
+  readonly hasTimeout: boolean;
   readonly initialValue: Json;
   readonly consistencyModels: readonly ConsistencyModel[];
 }
@@ -20,7 +22,14 @@ export interface HistoryModel {
   /** Supported values of `f`. If omitted, any name is allowed. */
   readonly operations?: readonly string[];
   /** Options that affect this model. All others are rejected. */
-  readonly options: readonly ("strict" | "initialValue" | "consistencyModels")[];
+  readonly options: readonly ("initialValue" | "consistencyModels")[];
+  /**
+   * Whether a history may consist of independent objects. If it does, every event that `check`
+   * receives has a `key` field, and `[key, value]` tuples have been taken apart.
+   */
+  readonly hasKeys?: boolean;
+  /** Event fields that the model accepts in addition to the standard ones. */
+  readonly fields?: readonly string[];
   /** Checks a history. @throws InvalidHistoryError if a value has the wrong shape. */
   check(history: readonly HistoryEvent[], settings: ModelSettings): ModelResult;
 }

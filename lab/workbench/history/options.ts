@@ -12,8 +12,9 @@ import {
   isCheckable,
   modelNamed,
 } from "../../checkers/transactions/models.ts";
+import { CAS_REGISTER, MUTEX, userDefined } from "./linearizable_models.ts";
 import type { HistoryModel, ModelSettings } from "./model.ts";
-import { CAS_REGISTER, COUNTER, MUTEX, SET_FULL, userDefined } from "./object_models.ts";
+import { COUNTER, SET_FULL } from "./object_models.ts";
 import { KAFKA, LIST_APPEND, RW_REGISTER } from "./transaction_models.ts";
 
 /** The name of a built-in model. All except `kafka` are named as in elle-cli. */
@@ -29,13 +30,24 @@ export type ModelName =
 /** Options of `checkHistory`. An option that does not apply to the model is an error. */
 export interface CheckOptions<State = unknown> {
   /** The data type that the clients operated on: a built-in name or a user-defined model. */
-  readonly model: ModelName | Model<State>;
+  readonly model: ModelName | keyof typeof WORKLOAD_MODELS | Model<State>;
   /** The value of a `cas-register` before the first write. @default null */
   readonly initialValue?: Json;
   /** Elle's consistency models, for `list-append` and `rw-register`. @default ["strict-serializable"] */
   readonly consistencyModels?: readonly string[];
-  /** Whether to reject errors that Jepsen accepts, such as a stale read of null. @default false */
+  /**
+   * Whether to return the verdict of the original checker (Knossos, Elle, Jepsen or Maelstrom),
+   * which accepts some violations. What strict mode finds is then only a warning.
+   *
+   * @default false
+   */
+  readonly compat?: boolean;
+  /** The opposite of `compat`, as in `testNode`. @default true */
   readonly strict?: boolean;
+  /** Event fields that do not affect the verdict. An unknown field is otherwise an error. */
+  readonly ignoreFields?: readonly string[];
+  /** Milliseconds after which the check stops with the verdict `"unknown"`. @default no limit */
+  readonly timeoutMs?: number;
 }
 
 export const HISTORY_MODELS: Readonly<Record<ModelName, HistoryModel>> = {
@@ -48,6 +60,16 @@ export const HISTORY_MODELS: Readonly<Record<ModelName, HistoryModel>> = {
   kafka: KAFKA,
 };
 
+/** The model of each workload of `hearsay test` whose name differs from that of its model. */
+export const WORKLOAD_MODELS = {
+  "lin-kv": "cas-register",
+  "txn-list-append": "list-append",
+  "txn-rw-register": "rw-register",
+} as const satisfies Record<string, ModelName>;
+
+/** The longest delay that Node's timers support. */
+const TIMEOUT_MS_MAX = 2 ** 31 - 1;
+
 /**
  * Validates options and applies their defaults.
  *
@@ -55,7 +77,7 @@ export const HISTORY_MODELS: Readonly<Record<ModelName, HistoryModel>> = {
  * @throws InvalidValueError if a name is unknown or an option does not apply to the model.
  */
 export function resolveOptions(
-  { model: given, ...options }: CheckOptions,
+  { model: given, compat, strict, ignoreFields = [], timeoutMs, ...options }: CheckOptions,
   label: (option: string) => string = String,
 ): { model: HistoryModel; settings: ModelSettings } {
   const model = resolveModel(given);
@@ -64,23 +86,34 @@ export function resolveOptions(
     if (value !== undefined && !model.options.some((each) => each === option))
       throw new InvalidValueError(`${label(option)} does not apply to the ${name} model`);
   }
-  const {
-    strict = false,
-    initialValue = null,
-    consistencyModels = ["strict-serializable"],
-  } = options;
+  const { initialValue = null, consistencyModels = ["strict-serializable"] } = options;
   if (consistencyModels.length === 0)
     throw new InvalidValueError("consistencyModels must not be empty");
-  const mode = strict ? "strict" : "compat";
+  if ([compat, strict].some((flag) => flag !== undefined && typeof flag !== "boolean"))
+    throw new InvalidValueError("compat and strict must be true or false");
+  if (compat !== undefined && compat === strict)
+    throw new InvalidValueError(`${label("compat")} contradicts ${label("strict")}`);
+  if (!Array.isArray(ignoreFields))
+    throw new InvalidValueError(`ignoreFields must be an array, got ${quote(ignoreFields)}`);
+  if (timeoutMs !== undefined && !(timeoutMs > 0 && timeoutMs <= TIMEOUT_MS_MAX))
+    throw new InvalidValueError("the timeout must be positive and less than 24 days");
+  const mode = compat === true || strict === false ? "compat" : "strict";
   return {
     model,
-    settings: { mode, initialValue, consistencyModels: consistencyModels.map(checkableModel) },
+    settings: {
+      mode,
+      hasTimeout: timeoutMs !== undefined,
+      initialValue,
+      consistencyModels: consistencyModels.map(checkableModel),
+    },
   };
 }
 
-function resolveModel(model: ModelName | Model): HistoryModel {
-  if (typeof model === "object") return userDefined(model);
-  if (Object.hasOwn(HISTORY_MODELS, model)) return HISTORY_MODELS[model];
+function resolveModel(model: CheckOptions["model"]): HistoryModel {
+  if (typeof model === "object" && model !== null) return userDefined(model);
+  if (Object.hasOwn(HISTORY_MODELS, model)) return HISTORY_MODELS[model as ModelName];
+  if (Object.hasOwn(WORKLOAD_MODELS, model))
+    return HISTORY_MODELS[WORKLOAD_MODELS[model as keyof typeof WORKLOAD_MODELS]];
   const names = Object.keys(HISTORY_MODELS).join(", ");
   throw new InvalidValueError(`model must be one of ${names}, got ${quote(model)}`);
 }

@@ -38,8 +38,9 @@ const CONTEXT_OPERATIONS = 40;
 
 /** Returns a file's verdict and explanation as newline-terminated lines. */
 export function formatFile({ file, verdict, history, lines }: CheckedFile): string {
+  const caveat = verdict.warnings.length > 0 ? " (only with --compat)" : "";
   return [
-    `${formatVerdict(verdict.valid)}  ${file}: ${pluralize(verdict.operationCount, "operation")}`,
+    `${formatVerdict(verdict.valid)}${caveat}  ${file}: ${pluralize(verdict.operationCount, "operation")}`,
     ...explainAnomalies(verdict.anomalies, operationsOf(history), lines),
     ...verdict.warnings.map((warning) => `  warning: ${warning}`),
   ]

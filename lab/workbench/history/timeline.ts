@@ -5,6 +5,7 @@
  */
 import { type Html, html } from "../../../ui/web/html.ts";
 import type { Operation } from "../../checkers/history.ts";
+import { compareJson } from "../../checkers/json_values.ts";
 import { diagramEntry } from "../report/anomaly_text.ts";
 import { barsOf } from "../report/failure_picture.ts";
 
@@ -24,7 +25,7 @@ export function renderTimeline(
   highlighted: readonly Operation[],
   operations: readonly Operation[],
 ): Html {
-  const processes = [...new Set(shown.map(({ process }) => process))].toSorted((a, b) => a - b);
+  const processes = [...new Set(shown.map(({ process }) => process))].toSorted(compareJson);
   const margin = `p${processes.at(-1)} `.length;
   const entries = shown.map((operation) => diagramEntry(operation, operations));
   const bars = barsOf(entries, Infinity);

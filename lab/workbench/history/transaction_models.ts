@@ -29,14 +29,15 @@ export const KAFKA: HistoryModel = {
     "crash",
     "debug-topic-partitions",
   ],
-  options: ["strict"],
+  options: [],
+  fields: ["seek-to-beginning?"],
   check: (history, { mode }) => checkLog(history.map(withStringKeys), mode),
 };
 
 function transactionModel(check: typeof checkListAppend): HistoryModel {
   return {
     operations: ["txn"],
-    options: ["strict", "consistencyModels"],
+    options: ["consistencyModels"],
     check(history, { mode, consistencyModels: models }) {
       const { valid, problems } = toWorkloadResult(check(history, { mode, models }));
       // Maelstrom turns Elle's `unknown` into a failure, although no anomaly was found.

@@ -1,17 +1,68 @@
 /**
- * Validates the structure of a history that was recorded outside the workbench.
+ * Validates the events of a history that was recorded outside the workbench.
  *
  * @module
  */
 import { quote } from "../../../lib/format.ts";
-import { isObject } from "../../../lib/json.ts";
-import { type HistoryEvent, InvalidHistoryError } from "../../checkers/history.ts";
+import { isNumber, isObject } from "../../../lib/json.ts";
+import {
+  type HistoryEvent,
+  InvalidHistoryError,
+  type Json,
+  type Operation,
+  operationsOf,
+  type ProcessId,
+} from "../../checkers/history.ts";
+import { same } from "../../checkers/json_values.ts";
 import { typeName } from "../../checkers/linearizability/plain_data.ts";
+import { clipJson } from "../format.ts";
 
-const TYPES: readonly unknown[] = ["invoke", "ok", "fail", "info"];
+const TYPES: ReadonlySet<unknown> = new Set(["invoke", "ok", "fail", "info"]);
+
+/** Fields that the checkers use, followed by those that only say where and how an event arose. */
+const KNOWN_FIELDS: ReadonlySet<string> = new Set([
+  "process",
+  "type",
+  "f",
+  "value",
+  "key",
+  "timeNs",
+  "final",
+  "error",
+  "index",
+  "op-index",
+  "node",
+  "exception",
+]);
+
+/** Renames Jepsen's `time` and `final?` fields. An event that has both names is left as it is. */
+export function normalizeEvent(event: HistoryEvent): HistoryEvent {
+  if (!isObject(event) || !("time" in event || "final?" in event)) return event;
+  const renamed: Record<string, unknown> = {};
+  for (const [name, value] of Object.entries(event)) {
+    const newName = name === "time" ? "timeNs" : name === "final?" ? "final" : name;
+    if (newName !== name && newName in event) return event;
+    renamed[newName] = newName === "timeNs" && typeof value === "bigint" ? Number(value) : value;
+  }
+  return renamed as unknown as HistoryEvent;
+}
+
+/** Removes fields from every event. Jepsen's names `time` and `final?` are understood. */
+export function withoutFields(
+  history: readonly HistoryEvent[],
+  names: readonly string[],
+): readonly HistoryEvent[] {
+  if (names.length === 0) return history;
+  const removed = normalizeEvent(Object.fromEntries(names.map((name) => [name, true])) as never);
+  return history.map((event) => {
+    if (!isObject(event)) return event;
+    const kept = Object.entries(event).filter(([name]) => !Object.hasOwn(removed, name));
+    return Object.fromEntries(kept) as unknown as HistoryEvent;
+  });
+}
 
 /**
- * Checks the fields of each event, and that each completion has the same `f` as its invocation.
+ * Checks the types of each event's fields, and that each completion has the `f` of its invocation.
  *
  * @param operations Supported values of `f`. If omitted, any string is allowed.
  * @throws InvalidHistoryError for the first malformed event.
@@ -20,46 +71,175 @@ export function validateHistory(
   history: readonly HistoryEvent[],
   operations?: readonly string[],
 ): void {
-  const invoked = new Map<number, string>();
-  for (const [at, event] of history.entries()) {
-    const problem = findProblem(event, operations);
+  const invoked = new Map<ProcessId, string>();
+  for (let at = 0; at < history.length; at++) {
+    const problem = findProblem(history[at], operations);
     if (problem !== undefined) throw new InvalidHistoryError(at, problem);
-    const { process, type, f } = event;
-    const expected = invoked.get(process) ?? f;
+    const { process, type, f } = history[at]!;
     if (type === "invoke") invoked.set(process, f);
-    else if (f === expected) invoked.delete(process);
-    else
+    else if ((invoked.get(process) ?? f) !== f)
       throw new InvalidHistoryError(
         at,
-        `process ${process} invoked ${expected} but completed ${f}`,
+        `process ${process} invoked ${invoked.get(process)} but completed ${f}`,
       );
   }
 }
 
 /**
- * Rejects objects such as Sets and Dates, which are all equal when compared as JSON.
+ * Rejects what Jepsen's checkers ignore although it could change the verdict: unknown fields, an
+ * error on a successful operation, and indexes or times that contradict the order of the events.
  *
- * @throws InvalidHistoryError for the first event whose value contains one.
+ * @param modelFields Additional fields that the model understands.
+ * @throws InvalidHistoryError for the first such event.
+ */
+export function requireUnambiguousEvents(
+  history: readonly HistoryEvent[],
+  modelFields: readonly string[] = [],
+): void {
+  const isUnknown = (name: string) => !KNOWN_FIELDS.has(name) && !modelFields.includes(name);
+  let lastIndex = -Infinity;
+  let lastInvokedNs = -Infinity;
+  for (let at = 0; at < history.length; at++) {
+    const event: HistoryEvent & { readonly index?: unknown } = history[at]!;
+    const { type, index, timeNs, error = null } = event;
+    for (const name in event) {
+      if (!isUnknown(name)) continue;
+      const all = [...new Set(history.flatMap((each) => Object.keys(each).filter(isUnknown)))];
+      throw fieldError(at, all.join(), `the checker does not understand the field ${quote(name)}`);
+    }
+    if (type === "ok" && error !== null)
+      throw fieldError(at, "error", `the operation is ok but has the error ${clipJson(error)}`);
+    if (index !== undefined) {
+      if (typeof index !== "number" || !(index > lastIndex))
+        throw fieldError(at, "index", `index must be an increasing number, got ${quote(index)}`);
+      lastIndex = index;
+    }
+    if (timeNs === undefined || timeNs === null) continue;
+    if (!isNumber(timeNs))
+      throw fieldError(at, "time", `time must be a number, got ${quote(timeNs)}`);
+    // Jepsen takes an invocation's time a moment before it records the event, so only a completion
+    // that is out of order is a contradiction.
+    if (type === "invoke") lastInvokedNs = Math.max(lastInvokedNs, timeNs);
+    else if (timeNs < lastInvokedNs) {
+      const order = `this completion at time ${timeNs} follows an invocation at time ${lastInvokedNs}`;
+      throw fieldError(at, "time", `events must be in real-time order, but ${order}`);
+    }
+  }
+}
+
+function fieldError(at: number, field: string, problem: string): InvalidHistoryError {
+  const option = `--ignore-fields ${field} (ignoreFields in checkHistory)`;
+  return new InvalidHistoryError(at, `${problem}; if that is harmless, pass ${option}`);
+}
+
+/**
+ * Rejects values such as Sets, Dates and NaN, which are equal to others when compared as JSON.
+ *
+ * @throws InvalidHistoryError for the first event whose value or key contains one.
  */
 export function requireJsonValues(history: readonly HistoryEvent[]): void {
-  const visit = (value: unknown, at: number): void => {
-    if (typeof value !== "object" || value === null) return;
-    const isArray = Array.isArray(value);
-    if (!isArray && Reflect.getPrototypeOf(value) !== null && typeName(value) !== "Object")
-      throw new InvalidHistoryError(at, `value must contain only JSON, got ${typeName(value)}`);
-    for (const item of isArray ? value : Object.values(value)) visit(item, at);
-  };
-  for (const [at, { value }] of history.entries()) visit(value, at);
+  for (let at = 0; at < history.length; at++) {
+    const { value, key = null } = history[at]!;
+    const found = findNonJson(value) ?? findNonJson(key);
+    if (found !== undefined)
+      throw new InvalidHistoryError(at, `value must contain only JSON, got ${found}`);
+  }
+}
+
+function findNonJson(value: unknown): string | undefined {
+  if (typeof value === "number") return Number.isFinite(value) ? undefined : String(value);
+  if (value === null || typeof value === "string") return undefined;
+  if (typeof value === "boolean" || typeof value === "bigint") return undefined;
+  if (typeof value !== "object") return typeof value;
+  const isArray = Array.isArray(value);
+  if (!isArray && Reflect.getPrototypeOf(value) !== null && typeName(value) !== "Object")
+    return typeName(value);
+  for (const item of isArray ? value : Object.values(value)) {
+    const found = findNonJson(item);
+    if (found !== undefined) return found;
+  }
+  return undefined;
 }
 
 function findProblem(event: unknown, operations?: readonly string[]): string | undefined {
   if (!isObject(event)) return `an event must be an object, got ${quote(event)}`;
-  const missing = ["process", "type", "f", "value"].find((field) => event[field] === undefined);
-  if (missing !== undefined) return `the event has no ${missing} field`;
-  const { process, type, f } = event;
-  if (!Number.isSafeInteger(process)) return `process must be an integer, got ${quote(process)}`;
-  if (!TYPES.includes(type)) return `type must be invoke, ok, fail or info, got ${quote(type)}`;
+  const { process, type, f, value, final = false } = event;
+  if (process === undefined || type === undefined || f === undefined || value === undefined) {
+    const missing = ["process", "type", "f", "value"].find((field) => event[field] === undefined);
+    return `the event has no ${missing} field`;
+  }
+  if (!Number.isSafeInteger(process) && typeof process !== "string")
+    return `process must be an integer or a string, got ${quote(process)}`;
+  if (!TYPES.has(type)) return `type must be invoke, ok, fail or info, got ${quote(type)}`;
   if (typeof f !== "string") return `f must be a string, got ${quote(f)}`;
+  if (typeof final !== "boolean" && final !== null)
+    return `final? must be true or false, got ${quote(final)}`;
   if (operations === undefined || operations.includes(f)) return undefined;
   return `the model does not support the operation ${quote(f)} (expected ${operations.join(", ")})`;
+}
+
+/** Operations that take no argument and return a result. */
+export const QUERIES: ReadonlySet<string> = new Set(["read", "get", "dequeue"]);
+
+/**
+ * Copies each update's argument to its completion, where clients often record a status such as
+ * `"OK"` or `:timed-out` instead. {@linkcode QUERIES} keep their results.
+ *
+ * @throws InvalidHistoryError if a completion contradicts its invocation.
+ */
+export function restoreArguments(history: readonly HistoryEvent[]): HistoryEvent[] {
+  const events = [...history];
+  for (const operation of operationsOf(history)) {
+    requireAgreement(operation);
+    const { f, type, argument, value, completedAt } = operation;
+    if (value !== argument && !(type === "ok" && QUERIES.has(f)))
+      events[completedAt] = { ...events[completedAt]!, value: argument };
+  }
+  return events;
+}
+
+/** @throws InvalidHistoryError if the operation's completion contradicts its invocation. */
+export function requireAgreement(operation: Operation): void {
+  const { f, type, argument, value, invokedAt, completedAt } = operation;
+  if (same(argument, value)) return;
+  if (QUERIES.has(f)) {
+    if (argument === null) return;
+    throw new InvalidHistoryError(invokedAt, `${f} takes no argument, got ${clipJson(argument)}`);
+  }
+  if (type === "ok" && value === false)
+    throw new InvalidHistoryError(completedAt, `${f} returned false, so its type must be fail`);
+  if (isStatus(operation)) return;
+  throw new InvalidHistoryError(
+    completedAt,
+    `${f} was invoked with ${clipJson(argument)} but completed with ${clipJson(value)}`,
+  );
+}
+
+/** Returns whether a completion's value describes the outcome and cannot be mistaken for data. */
+export function isStatus({
+  type,
+  argument,
+  value,
+}: Pick<Operation, "type" | "argument" | "value">): boolean {
+  if (value === null) return true;
+  if (type === "ok") return value === true || value === "OK" || value === "ok";
+  if (typeof value !== "string") return value === false;
+  return typeof argument !== "string" || /^timed?-?out$/.test(value);
+}
+
+/** @throws InvalidHistoryError if `accepts` rejects the value of an event of this type and `f`. */
+export function requireValues(
+  history: readonly HistoryEvent[],
+  type: "invoke" | "ok",
+  f: string,
+  expected: string,
+  accepts: (value: Json) => boolean,
+): void {
+  for (const [at, event] of history.entries()) {
+    if (event.type !== type || event.f !== f || accepts(event.value)) continue;
+    throw new InvalidHistoryError(
+      at,
+      `the value of ${f} must be ${expected}, got ${clipJson(event.value)}`,
+    );
+  }
 }

@@ -5,7 +5,7 @@
  * @module
  */
 import { stringifyJson } from "../../../lib/json.ts";
-import type { HistoryEvent, Json, Operation } from "../../checkers/history.ts";
+import type { HistoryEvent, Json, Operation, ProcessId } from "../../checkers/history.ts";
 import type { FaultSpan } from "../record/fault_spans.ts";
 import type { MessageEvent } from "../record/record.ts";
 import { pack } from "../../../ui/web/report_page.ts";
@@ -63,7 +63,7 @@ export function conditionBlock(nodes: readonly string[], faults: readonly FaultS
 export function* operationBlocks(
   operations: readonly Operation[],
   history: readonly HistoryEvent[],
-  nodeOf: ReadonlyMap<number, string>,
+  nodeOf: ReadonlyMap<ProcessId, string>,
 ): Generator<string> {
   for (let from = 0; from < operations.length; from += OPERATIONS_PER_BLOCK) {
     yield pack(
@@ -71,7 +71,7 @@ export function* operationBlocks(
         const { process: client, f, type, invokedNs, completedNs, argument, value } = operation;
         const error = history[operation.completedAt]?.error;
         return [
-          client,
+          Number(client),
           nodeOf.get(client) ?? "",
           f,
           type,

@@ -5,7 +5,7 @@
  * @module
  */
 import type { AvailabilityResult } from "../../checkers/availability.ts";
-import type { HistoryEvent, Json, Verdict } from "../../checkers/history.ts";
+import type { HistoryEvent, Json, Verdict, ProcessId } from "../../checkers/history.ts";
 import type { Latencies } from "../../checkers/latency.ts";
 import type { Stats } from "../../checkers/stats.ts";
 import type { Rule } from "../../../lib/faults/plan.ts";
@@ -53,7 +53,7 @@ export interface RunRecord {
   readonly plan: TestPlan;
   readonly history: readonly HistoryEvent[];
   /** The node that each client process was connected to. */
-  readonly nodeOf: ReadonlyMap<number, string>;
+  readonly nodeOf: ReadonlyMap<ProcessId, string>;
   readonly faultEvents: readonly FaultEvent[];
   /** Fault plan rules that never fired. */
   readonly idleRules: readonly Rule[];

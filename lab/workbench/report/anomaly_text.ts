@@ -74,7 +74,8 @@ export function formatResult(value: Json, traced?: Json): string {
  */
 export function diagramEntry(operation: Operation, operations: readonly Operation[]): DiagramEntry {
   const name = operation.f === "txn" ? `T${operations.indexOf(operation)}` : operation.f;
-  return { operation, text: `${name} ${valueOf(operation)}${outcomeSuffix(operation)}` };
+  const key = operation.key === undefined ? "" : `(${clipJson(operation.key).replaceAll('"', "")})`;
+  return { operation, text: `${name}${key} ${valueOf(operation)}${outcomeSuffix(operation)}` };
 }
 
 /** Formats an operation's value without JSON quotes to save space. */

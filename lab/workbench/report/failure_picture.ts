@@ -10,7 +10,8 @@
  *
  * @module
  */
-import type { Operation } from "../../checkers/history.ts";
+import type { Operation, ProcessId } from "../../checkers/history.ts";
+import { compareJson } from "../../checkers/json_values.ts";
 
 /** Default width, which fits most terminals. */
 export const DIAGRAM_COLUMNS = 100;
@@ -30,7 +31,7 @@ export interface DiagramEntry {
 /** Renders operations as a timeline. @param nodeOf The node that each process is connected to. */
 export function drawDiagram(
   entries: readonly DiagramEntry[],
-  nodeOf: ReadonlyMap<number, string>,
+  nodeOf: ReadonlyMap<ProcessId, string>,
   columns: number = DIAGRAM_COLUMNS,
 ): string[] {
   const visible = entries
@@ -38,9 +39,11 @@ export function drawDiagram(
     .toSorted((a, b) => a.operation.invokedAt - b.operation.invokedAt);
   if (visible.length === 0) return [];
   const processes = [...new Set(visible.map(({ operation }) => operation.process))].toSorted(
-    (a, b) => a - b,
+    compareJson,
   );
-  const names = processes.map((each) => `p${each} ${nodeOf.get(each) ?? ""}`.trimEnd());
+  const names = processes.map((each) =>
+    `${processLabel(each)} ${nodeOf.get(each) ?? ""}`.trimEnd(),
+  );
   const margin = Math.max(...names.map((name) => name.length)) + 2;
   const bars = fitBars(visible, columns - margin);
   return processes.map((each, row) => {
@@ -49,6 +52,11 @@ export function drawDiagram(
       if (operation.process === each) line = line.padEnd(margin + from) + text;
     return line;
   });
+}
+
+/** Returns the name of a timeline row: `p3` for a numeric ID, otherwise the ID itself. */
+export function processLabel(id: ProcessId): string {
+  return typeof id === "number" ? `p${id}` : id;
 }
 
 /** An operation drawn as `text`, starting at column `from`. */

@@ -4,7 +4,7 @@
  * @module
  */
 import { formatList } from "../../../lib/format.ts";
-import type { HistoryEvent } from "../../checkers/history.ts";
+import type { HistoryEvent, ProcessId } from "../../checkers/history.ts";
 import { formatTimestamp } from "../../clock/clock.ts";
 
 /** Maximum number of processes listed. The rest are only counted. */
@@ -22,6 +22,6 @@ export function formatProcessAt(history: readonly HistoryEvent[], at: number): s
 }
 
 /** Formats a possibly truncated list of processes, such as `processes 0, 2, 4`. */
-export function formatProcesses(ids: readonly number[]): string {
+export function formatProcesses(ids: readonly ProcessId[]): string {
   return `${ids.length === 1 ? "process" : "processes"} ${formatList(ids, NAMES_MAX)}`;
 }

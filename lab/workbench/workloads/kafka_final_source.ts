@@ -7,7 +7,7 @@
  */
 import type { Random } from "../../../lib/random.ts";
 import type { JsonNumber } from "../../../lib/json.ts";
-import type { HistoryEvent, CheckMode } from "../../checkers/history.ts";
+import type { HistoryEvent, CheckMode, ProcessId } from "../../checkers/history.ts";
 import { NS_PER_MS } from "../../clock/clock.ts";
 import type { Next, OperationGenerator, WorkerContext } from "../workload.ts";
 import { FROM_THE_BEGINNING } from "./kafka_client.ts";
@@ -35,7 +35,7 @@ export class FinalPolls implements OperationGenerator {
   readonly #strict: boolean;
   readonly #target: ClientOffsets;
   readonly #threads = new Map<number, Progress>();
-  readonly #byProcess = new Map<number, Progress>();
+  readonly #byProcess = new Map<ProcessId, Progress>();
 
   /** @param target Per-key offsets that every client thread must reach. */
   constructor(target: ClientOffsets, checkMode: CheckMode) {

@@ -5,12 +5,12 @@
  * @module
  */
 import type { JsonNumber } from "../../../lib/json.ts";
-import type { HistoryEvent, Json } from "../../checkers/history.ts";
+import type { HistoryEvent, Json, ProcessId } from "../../checkers/history.ts";
 import { isList } from "../../checkers/json_values.ts";
 import { mergeOffsets, observedOffsets } from "./kafka_offsets.ts";
 
 export interface Lag {
-  readonly process: number;
+  readonly process: ProcessId;
   readonly key: string;
   /** Invocation time of the poll. */
   readonly timeNs: number;
@@ -26,8 +26,8 @@ interface Watermark {
 /** Returns the largest consumer lag in the history. Ties go to the earliest poll. */
 export function worstLag(history: readonly HistoryEvent[]): Lag | undefined {
   const watermarks = watermarksOf(history);
-  const assignments = new Map<number, Map<string, JsonNumber>>();
-  const invocationTimes = new Map<number, number>();
+  const assignments = new Map<ProcessId, Map<string, JsonNumber>>();
+  const invocationTimes = new Map<ProcessId, number>();
   let worst: Lag | undefined;
   for (const event of history) {
     const { process: client, type, f, value, timeNs = 0 } = event;

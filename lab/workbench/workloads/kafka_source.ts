@@ -7,7 +7,7 @@
 import { randomBelow } from "../../../lib/random.ts";
 import type { Random } from "../../../lib/random.ts";
 import type { JsonNumber } from "../../../lib/json.ts";
-import type { HistoryEvent } from "../../checkers/history.ts";
+import type { HistoryEvent, ProcessId } from "../../checkers/history.ts";
 import { NS_PER_S } from "../../clock/clock.ts";
 import type { TestPlan } from "../plan.ts";
 import type { Invocation, OperationGenerator, WorkerContext } from "../workload.ts";
@@ -53,7 +53,7 @@ export class LogSource implements OperationGenerator {
   /** Highest offset read per key. Includes only keys with unread messages. */
   readonly #polled = new Map<string, JsonNumber>();
   readonly #pendingWork = new Map<number, PendingWork>();
-  readonly #threadOf = new Map<number, number>();
+  readonly #threadOf = new Map<ProcessId, number>();
 
   /** @param known Highest offset seen per key, maintained by the clients. */
   constructor(

@@ -8,7 +8,7 @@ import { randomBelow } from "../../../lib/random.ts";
 import type { Random } from "../../../lib/random.ts";
 import { stringifyJson } from "../../../lib/json.ts";
 import { errorName, ERROR_CODES } from "../../node/message.ts";
-import type { HistoryEvent, Json } from "../../checkers/history.ts";
+import type { HistoryEvent, Json, ProcessId } from "../../checkers/history.ts";
 import { isList } from "../../checkers/json_values.ts";
 import { checkLinearizability } from "../../checkers/linearizability/linearizability.ts";
 import type { KeyResult } from "../../checkers/linearizability/linearizability.ts";
@@ -157,7 +157,7 @@ function check(history: readonly HistoryEvent[], { checkMode }: TestPlan): Workl
 export function missingKeysAsNullReads(history: readonly HistoryEvent[]): readonly HistoryEvent[] {
   const absent = errorName(ERROR_CODES["key-does-not-exist"]);
   const events = [...history];
-  const open = new Map<number, number>();
+  const open = new Map<ProcessId, number>();
   for (const [at, event] of history.entries()) {
     const { process: client, type, error } = event;
     if (type === "invoke") open.set(client, at);

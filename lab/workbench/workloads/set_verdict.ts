@@ -10,7 +10,7 @@ import {
   type Operation,
   operationsOf,
 } from "../../checkers/history.ts";
-import { isList, same } from "../../checkers/json_values.ts";
+import { compareJson, isList, same } from "../../checkers/json_values.ts";
 import { type ElementTimeline, setFull, type SetFullResult } from "../../checkers/set_full.ts";
 import type { SetViolation, SetViolationKind } from "../../checkers/set_full_strict.ts";
 import type { Anomaly, WorkloadResult } from "../workload.ts";
@@ -121,7 +121,7 @@ function describeFinalReads(element: Json, finals: readonly Operation[]): string
   );
   if (missing.length === 0) return "";
   if (missing.length === finals.length) return `; missing from all final reads`;
-  const readers = formatProcesses(missing.map((read) => read.process).toSorted((a, b) => a - b));
+  const readers = formatProcesses(missing.map((read) => read.process).toSorted(compareJson));
   return `; missing from ${missing.length} of ${finals.length} final reads: ${readers}`;
 }
 

@@ -32,7 +32,7 @@ describe("verdicts", () => {
         expect((await check(model, source)).code, name).toBe(name === model ? 0 : 2);
       const { code, stdout } = await check(model, "", "[]", NEMESIS);
       expect(stdout).toContain("3 unknown");
-      expect(code).toBe(2);
+      expect(code).toBe(3);
     },
   );
 
@@ -121,10 +121,12 @@ describe("verdicts", () => {
 
   it.each([
     ["a stale read of nil", WRITE + read("nil"), 1],
-    ["only failures", op("write", "1", "1", "fail"), 2],
-  ])("warns about %s, and does not pass with --strict", async (_, source, code) => {
-    expect((await check("cas-register", source)).stdout).toMatch(/^VALID.*\n {2}warning/);
-    expect((await check("cas-register --strict", source)).code).toBe(code);
+    ["only failures", op("write", "1", "1", "fail"), 3],
+  ])("warns about %s, which passes only with --compat", async (_, source, code) => {
+    expect((await check("cas-register --compat", source)).stdout).toMatch(
+      /^VALID \(only with.*\n {2}warning/,
+    );
+    expect((await check("cas-register", source)).code).toBe(code);
   });
 
   it("checks every consistency model that is given", async () => {
@@ -154,7 +156,7 @@ describe("errors", () => {
     `${WRITE}{:process 0 :type :invoke :f :read :value}`,
     `${WRITE}{:process 0 :type :invoke :f :read :value [1)}`,
     `${WRITE}{:process 0 :type :invoke :f :read :f :write}`,
-    `${WRITE}{:process "a" :type :invoke :f :read}`,
+    `${WRITE}{:process 1.5 :type :invoke :f :read}`,
     `${WRITE}{:process 0 :type :ok :f :read}`,
     `${WRITE}{:value "a}`,
     `${WRITE}{:value ${"[".repeat(300)}`,
@@ -176,7 +178,7 @@ describe("errors", () => {
     ["counter --initial-value 0", "--initial-value does not apply"],
     ["cas-register -c serializable", "--consistency-models does not apply"],
     ["mutex --report .", "cannot write the report"],
-    ["mutex --strict", "--strict does not apply"],
+    ["mutex --strict --compat", "--compat contradicts --strict"],
     ["list-append -c causal", "cannot check the consistency model"],
   ])("rejects the options %s", async (args, message) => {
     const { code, stderr } = await check(args, "");

@@ -32,7 +32,7 @@ it.each([
     event: unknown,
   ) => string)[]) {
     const sources = cases.map(({ history }) => history.map((event) => format(event)).join("\n"));
-    const { stdout, stderr } = await check(`${args} --json`, ...sources);
+    const { stdout, stderr } = await check(`${args} --compat --json`, ...sources);
     expect(stderr).toBe("");
     expect(JSON.parse(stdout)).toMatchObject({
       files: cases.map((each) => ({ valid: verdictOf(each) })),

@@ -5,7 +5,7 @@
  */
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
-import type { HistoryEvent, Json, Verdict } from "../../../lab/checkers/history.ts";
+import type { HistoryEvent, Json, Verdict, ProcessId } from "../../../lab/checkers/history.ts";
 import { setFull } from "../../../lab/checkers/set_full.ts";
 import { loadCases, done, tally } from "./oracle.ts";
 
@@ -250,7 +250,7 @@ function concurrentHistory(
 }
 
 function referenceResult(history: readonly HistoryEvent[]): { stable: Json[]; lost: Json[] } {
-  const invocations = new Map<number, number>();
+  const invocations = new Map<ProcessId, number>();
   const reads: { from: number; to: number; values: Json[] }[] = [];
   const known = new Map<Json, number>();
   const addedAt = new Map<Json, number>();

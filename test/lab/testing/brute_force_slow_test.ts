@@ -115,5 +115,5 @@ function historyOf(calls: readonly Call[]): HistoryEvent[] {
     { at: start, process, f, type: "invoke" as const, value: input },
     ...(type === "pending" ? [] : [{ at: end, process, f, type, value: output }]),
   ]);
-  return events.toSorted((a, b) => a.at - b.at);
+  return events.toSorted((a, b) => a.at - b.at).map(({ at: _, ...event }) => event);
 }

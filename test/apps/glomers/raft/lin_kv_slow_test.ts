@@ -2,6 +2,7 @@
  * Tests that Raft registers are linearizable under faults, stay available while a majority is
  * reachable, and report an operation as definitely failed only if it had no effect.
  */
+import type { ProcessId } from "../../../../lab/checkers/history.ts";
 import { describe, expect, it } from "vitest";
 
 import linKvRaft, { Registers } from "../../../../apps/glomers/raft/lin_kv.ts";
@@ -172,7 +173,7 @@ describe("lin-kv on Raft", () => {
   it("completes operations without waiting for a heartbeat", async () => {
     const args = ["--heartbeat-ms", "1000", "--election-ms", "2000"];
     const tested = await runTrial(linKvRaft, { args, timeLimitMs: 10_000 });
-    const startedNs = new Map<number, number>();
+    const startedNs = new Map<ProcessId, number>();
     const latenciesMs: number[] = [];
     for (const { process: id, type, timeNs = 0 } of tested.outcome.record.history) {
       if (type === "invoke") startedNs.set(id, timeNs);

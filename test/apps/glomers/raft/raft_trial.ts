@@ -3,6 +3,7 @@
  *
  * @module
  */
+import type { ProcessId } from "../../../../lab/checkers/history.ts";
 import { isList } from "../../../../lab/checkers/json_values.ts";
 import { NS_PER_MS } from "../../../../lab/clock/clock.ts";
 import type { Script } from "../../../../lab/workbench/run/execute.ts";
@@ -75,7 +76,7 @@ export function availabilityIn(
   fromMs: number,
   toMs: number,
 ): { readonly share: number; readonly count: number } {
-  const startedMs = new Map<number, number>();
+  const startedMs = new Map<ProcessId, number>();
   let [count, served] = [0, 0];
   for (const { process: id, type, timeNs = 0, error } of outcome.record.history) {
     if (type === "invoke") {

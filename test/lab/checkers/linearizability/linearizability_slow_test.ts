@@ -70,7 +70,7 @@ const withKey = (
 ): HistoryEvent[] =>
   history.map((event) => ({
     ...event,
-    process: event.process + processOffset,
+    process: Number(event.process) + processOffset,
     value: [key, event.value],
   }));
 

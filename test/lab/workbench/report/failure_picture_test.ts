@@ -108,7 +108,7 @@ function barsOf(operations: readonly Operation[]): { from: number; to: number }[
       }),
     ]),
   );
-  return operations.map((operation) => rows.get(operation.process)!.shift()!);
+  return operations.map((operation) => rows.get(Number(operation.process))!.shift()!);
 }
 
 function endOf({ type, completedAt }: Operation): number {

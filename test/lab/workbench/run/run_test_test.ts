@@ -89,7 +89,7 @@ describe("clients", () => {
       .filter(({ type }) => type === "invoke")
       .map(({ process: id }) => id);
     expect(new Set(processes).size).toBe(processes.length);
-    expect(Math.max(...processes)).toBeGreaterThan(8);
+    expect(Math.max(...[...processes].map(Number))).toBeGreaterThan(8);
   });
 
   it("does not match a late response to a newer request", async () => {

@@ -1,0 +1,175 @@
+/**
+ * Reads EDN (https://github.com/edn-format/edn) or JSON values from text that may end in the middle
+ * of a value. The EDN parsers on npm need the whole text and accept truncated input.
+ *
+ * Keywords, symbols and characters become strings, lists become arrays, sets become sorted arrays,
+ * tags are ignored and integers stay exact.
+ *
+ * @module
+ */
+import { quote } from "../../../lib/format.ts";
+import type { Json } from "../../../lib/json.ts";
+import { canonical, compareJson } from "../../checkers/json_values.ts";
+
+/** The text ended before the value did. */
+export class TruncatedValueError extends SyntaxError {}
+
+/** Maximum nesting of collections, which keeps recursion within the stack. */
+const DEPTH_MAX = 256;
+
+/** Character classes, indexed by ASCII code. Every other character can be part of an atom. */
+const SPACE = 1;
+const DELIMITER = 2;
+const CLASSES = new Uint8Array(128);
+for (const space of " \t\r\n,") CLASSES[space.charCodeAt(0)] = SPACE;
+for (const delimiter of '()[]{}";') CLASSES[delimiter.charCodeAt(0)] = DELIMITER;
+
+const STRING = /"[^"\\]*(?:\\[^][^"\\]*)*"/y;
+const INTEGER = /^[-+]?\d+N?$/;
+const DECIMAL = /^[-+]?\d+(\.\d*)?([eE][-+]?\d+)?M?$/;
+
+/** A cursor over text. Its methods throw a `SyntaxError` if the text is malformed. */
+export class ValueReader {
+  /** Offset of the next character to read. */
+  at = 0;
+  readonly #text: string;
+  readonly #isJson: boolean;
+
+  constructor(text: string, syntax: "edn" | "json") {
+    this.#text = text;
+    this.#isJson = syntax === "json";
+  }
+
+  /**
+   * Skips whitespace, comments, tags and discarded forms. Returns the next character, or the empty
+   * string at the end of the text.
+   */
+  peek(depth = 0): string {
+    const text = this.#text;
+    if (depth > DEPTH_MAX) throw new SyntaxError("values are nested too deeply");
+    for (;;) {
+      while (CLASSES[text.charCodeAt(this.at)] === SPACE) this.at += 1;
+      const next = text.charAt(this.at);
+      if (this.#isJson || (next !== ";" && next !== "#")) return next;
+      if (next === ";") {
+        this.at = text.indexOf("\n", this.at) + 1 || text.length;
+      } else if (text[this.at + 1] === "_") {
+        this.at += 2;
+        this.read(depth + 1);
+      } else if (/[a-z:]/i.test(text.charAt(this.at + 1))) {
+        this.#token();
+      } else {
+        return next;
+      }
+    }
+  }
+
+  /** Reads the next value. */
+  read(depth = 0): Json {
+    const next = this.peek(depth);
+    if (next === '"') return this.#string();
+    if (next === "{") return this.#map(depth + 1);
+    if (next === "[") return this.#items("]", depth + 1);
+    if (next === "" || next === "]" || next === "}" || next === ")")
+      throw this.unexpected("a value");
+    if (this.#isJson) return this.#atom();
+    if (next === ":") return this.#token().slice(1);
+    if (next === "(") return this.#items(")", depth + 1);
+    if (next === "\\") return this.#character();
+    if (next !== "#") return this.#atom();
+    this.at += 1;
+    if (this.#text[this.at] === "{") return this.#items("}", depth + 1).sort(compareJson);
+    // Clojure prints regular expressions, vars and infinities as #"a", #'a and ##Inf.
+    return `#${this.#text[this.at] === '"' ? this.#literal() : this.#token()}`;
+  }
+
+  /** Returns the error for finding something other than `expected` at the cursor. */
+  unexpected(expected: string): SyntaxError {
+    if (this.at >= this.#text.length)
+      return new TruncatedValueError(`expected ${expected}, got the end of the input`);
+    const [found] = this.#text.slice(this.at, this.at + 20).split("\n");
+    return new SyntaxError(`expected ${expected}, got ${quote(found)}`);
+  }
+
+  #items(closer: string, depth: number): Json[] {
+    const items: Json[] = [];
+    for (this.at += 1; this.peek(depth) !== closer;) items.push(this.read(depth));
+    this.at += 1;
+    return items;
+  }
+
+  #map(depth: number): Json {
+    const fields: Record<string, Json> = {};
+    for (this.at += 1; this.peek(depth) !== "}";) {
+      const key = this.read(depth);
+      if (this.#isJson) {
+        if (this.peek(depth) !== ":") throw this.unexpected('":"');
+        this.at += 1;
+      }
+      const name = typeof key === "string" ? key : canonical(key);
+      if (Object.hasOwn(fields, name)) throw new SyntaxError(`duplicate map key ${quote(name)}`);
+      const value = this.read(depth);
+      // Assigning to `__proto__` would replace the prototype instead of adding a field.
+      if (name === "__proto__") Object.defineProperty(fields, name, { value, enumerable: true });
+      else fields[name] = value;
+    }
+    this.at += 1;
+    return fields;
+  }
+
+  #string(): string {
+    const literal = this.#literal();
+    if (this.#isJson && literal.includes("\n")) throw new SyntaxError("unterminated string");
+    if (!literal.includes("\\")) return literal.slice(1, -1);
+    try {
+      // EDN has the escape sequences of JSON, but also allows control characters in a string.
+      return JSON.parse(literal.replaceAll(/[^ -\uFFFF]/g, escapeControl)) as string;
+    } catch {
+      throw new SyntaxError(`invalid escape sequence in the string ${quote(literal.slice(1, -1))}`);
+    }
+  }
+
+  /** Reads a string literal, including its quotes. */
+  #literal(): string {
+    const start = (STRING.lastIndex = this.at);
+    if (!STRING.test(this.#text)) throw new TruncatedValueError("unterminated string");
+    this.at = STRING.lastIndex;
+    return this.#text.slice(start, this.at);
+  }
+
+  /** Reads a character such as `\a`, `\newline` or `\(`. */
+  #character(): string {
+    this.at += 2;
+    return this.#text.charAt(this.at - 1) + this.#token();
+  }
+
+  #atom(): Json {
+    const start = this.at;
+    const token = this.#token();
+    if (INTEGER.test(token)) {
+      const digits = token.endsWith("N") ? token.slice(0, -1) : token;
+      const number = Number(digits);
+      return Number.isSafeInteger(number) ? number : BigInt(digits);
+    }
+    if (token === (this.#isJson ? "null" : "nil")) return null;
+    if (token === "true" || token === "false") return token === "true";
+    if (DECIMAL.test(token)) return Number.parseFloat(token);
+    // Clojure prints an ellipsis in place of the elements beyond `*print-length*`.
+    if (!this.#isJson && token !== "...") return token;
+    if (this.at < this.#text.length) this.at = start;
+    throw this.unexpected("a value");
+  }
+
+  #token(): string {
+    const text = this.#text;
+    const start = this.at;
+    let end = start;
+    while (end < text.length && !CLASSES[text.charCodeAt(end)]) end += 1;
+    this.at = end;
+    return text.slice(start, end);
+  }
+}
+
+function escapeControl(character: string): string {
+  return JSON.stringify(character).slice(1, -1);
+}
