@@ -12,7 +12,9 @@ import { createProgressView, type ProgressView } from "../../ui/terminal/progres
 import { hasColor } from "../../ui/terminal/terminal.ts";
 import { exitCodeOf } from "../shared/exit_code.ts";
 import type { Verdict } from "../../lab/checkers/history.ts";
+import { LEVELS, unsupportedModelMessage } from "../../lab/checkers/transactions/levels.ts";
 import { isCheckable } from "../../lab/checkers/transactions/models.ts";
+import { UserError } from "../../lib/platform/user_error.ts";
 import { createMessageLookup, MessageLog } from "../../lab/workbench/record/message_log.ts";
 import { commandOf } from "../../lab/workbench/page/plan_flags.ts";
 import type { TestPlan } from "../../lab/workbench/plan.ts";
@@ -76,7 +78,7 @@ class TestCommand {
     const seed = flags.seed ?? String(randomSeed());
     const plan = await withFaultFile(planOf(flags, this.#args, seed), flags);
     const target = await resolveTarget(flags);
-    warnAboutUncheckableModels(plan);
+    requireCheckableModels(plan);
     return flags.runs === 1 ? this.#runSingle(target, plan) : this.#sweep(target, plan);
   }
 
@@ -231,12 +233,18 @@ function seedForRun(seed: string, run: number): string {
   return /^\d{1,15}$/.test(seed) ? String(Number(seed) + run) : `${seed}-${run}`;
 }
 
-/** Warns instead of failing, because Maelstrom accepts these models. */
-function warnAboutUncheckableModels({ consistencyModels }: TestPlan): void {
-  for (const model of consistencyModels.filter((each) => !isCheckable(each)))
-    process.stderr.write(
-      `hearsay: warning: --consistency-models ${model} checks almost nothing; for transactions, use an isolation level such as strict-serializable\n`,
-    );
+/** Refuses models without a complete check. Compat mode only warns, because Maelstrom accepts them. */
+function requireCheckableModels({ consistencyModels, checkMode }: TestPlan): void {
+  for (const model of consistencyModels) {
+    if (checkMode === "strict" && !LEVELS.has(model))
+      throw new UserError(unsupportedModelMessage(model), 2);
+    if (checkMode === "strict" || (LEVELS.has(model) && isCheckable(model))) continue;
+    const extent = isCheckable(model) ? "is checked only in part" : "checks almost nothing";
+    const advice = LEVELS.has(model)
+      ? "use --strict for a complete check"
+      : "for transactions, use an isolation level such as strict-serializable";
+    process.stderr.write(`hearsay: warning: --consistency-models ${model} ${extent}; ${advice}\n`);
+  }
 }
 
 function logLine(node: string, line: string): void {

@@ -8,7 +8,7 @@ import { InvalidValueError } from "../../lib/errors.ts";
 import { tryParsePlan } from "../../lib/faults/parse_plan.ts";
 import { NO_FAULTS } from "../../lib/faults/plan.ts";
 import { locateIssue } from "../simulator/experiment/replay_file.ts";
-import { isCheckable, MODELS } from "../checkers/transactions/models.ts";
+import { LEVELS } from "../checkers/transactions/levels.ts";
 import { findFaultPlanProblem } from "../workbench/network/fault_plan_problem.ts";
 import { DEFAULT_PLAN, FAULT_KINDS, type TestPlan, WORKLOADS } from "../workbench/plan.ts";
 import type { TestNodeOptions } from "./node_options.ts";
@@ -26,7 +26,7 @@ const OPTIONS = z.strictObject({
   nemesisIntervalMs: z.number().min(1).default(DEFAULT_PLAN.nemesis.intervalMs),
   faults: z.unknown().default(NO_FAULTS),
   consistencyModels: z
-    .array(z.enum(MODELS).refine(isCheckable, "expected an isolation level such as serializable"))
+    .array(z.enum([...LEVELS.keys()]))
     .min(1)
     .default([...DEFAULT_PLAN.consistencyModels]),
   strict: z.boolean().default(false),

@@ -50,12 +50,14 @@ const IMPLIES: Readonly<Record<string, readonly string[]>> = {
 };
 
 /**
- * Anomalies that indicate a problem with the test rather than with the system under test. Either no
- * transaction depends on another, or a value was written twice and its writer cannot be identified.
+ * Findings that prevent a verdict without proving the system wrong: no transaction depends on
+ * another, a value was written twice, or the check is incomplete.
  */
 export const INCONCLUSIVE: ReadonlySet<string> = new Set([
   "empty-transaction-graph",
   "duplicate-writes",
+  "undecided",
+  "unsupported-model",
 ]);
 
 /** Returns `names` and all anomalies that they imply. */

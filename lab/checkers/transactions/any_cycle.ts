@@ -5,7 +5,7 @@
  * @module
  */
 import { Workspace, components } from "./components.ts";
-import { HUB, antiRelations, relationsBetween } from "./graph.ts";
+import { HUB, RW, relationsBetween } from "./graph.ts";
 import type { Graph } from "./graph.ts";
 
 /**
@@ -42,7 +42,7 @@ export function anyNonadjacentCycle(
   free: number,
   workspace: Workspace = new Workspace(),
 ): Cycle | undefined {
-  const cycle = anyCycle(splitVertices(graph, free), free | antiRelations(free), workspace);
+  const cycle = anyCycle(splitVertices(graph, free), free | RW, workspace);
   return cycle && { ...cycle, vertices: cycle.vertices.map((vertex) => vertex >> 1) };
 }
 
@@ -52,13 +52,12 @@ export function anyNonadjacentCycle(
  * anti-dependencies.
  */
 function splitVertices(graph: Graph, allowed: number): Graph {
-  const anti = antiRelations(allowed);
-  const free = allowed & ~anti;
+  const free = allowed & ~RW;
   const vertices = graph.vertices * 2;
   let edges = 0;
   for (const all of graph.relations) {
     edges +=
-      ((all & free) === 0 ? 0 : 2) + ((all & anti) === 0 ? 0 : 1) + ((all & HUB) === 0 ? 0 : 2);
+      ((all & free) === 0 ? 0 : 2) + ((all & RW) === 0 ? 0 : 1) + ((all & HUB) === 0 ? 0 : 2);
   }
   const start = new Int32Array(vertices + 1);
   const to = new Int32Array(edges);
@@ -77,7 +76,7 @@ function splitVertices(graph: Graph, allowed: number): Graph {
       // type when it passes through a hub.
       const hub = graph.relations[e]! & HUB;
       add(target, (graph.relations[e]! & free) | (isOdd ? 0 : hub));
-      add(target + 1, isOdd ? hub : graph.relations[e]! & anti);
+      add(target + 1, isOdd ? hub : graph.relations[e]! & RW);
     }
     start[vertex + 1] = edges;
   }

@@ -6,7 +6,7 @@
  *
  * @module
  */
-import { PROCESS, REALTIME, RW, RW_REALTIME, WR, WW } from "./graph.ts";
+import { PROCESS, REALTIME, RW, WR, WW } from "./graph.ts";
 import type { ConsistencyModel } from "./models.ts";
 
 /** Number of anti-dependencies in a cycle. "apart" means two or more, none of them adjacent. */
@@ -61,20 +61,14 @@ export const KINDS: readonly CycleKind[] = BASE.flatMap((kind) => [
   withOrder(kind, REALTIME, "realtime"),
 ]).toSorted((a, b) => DEPTHS[a.name]! - DEPTHS[b.name]!);
 
-/**
- * Returns the `-process` or `-realtime` variant of a cycle kind. If the kind allows
- * anti-dependencies, its `-realtime` variant also allows anti-dependencies inferred from real-time
- * order.
- */
+/** Returns the `-process` or `-realtime` variant of a cycle kind. */
 function withOrder(kind: CycleKind, relation: number, suffix: string): CycleKind {
-  const { name, free, required, antiDependencies } = kind;
-  const order =
-    relation === REALTIME && antiDependencies !== "none" ? REALTIME | RW_REALTIME : relation;
+  const { name, free, required } = kind;
   return {
     ...kind,
     name: `${name}-${suffix}`,
-    free: free | order,
-    required: [...required, order],
+    free: free | relation,
+    required: [...required, relation],
   };
 }
 
@@ -105,13 +99,8 @@ export const ACYCLIC: readonly Acyclic[] = [
   acyclic("strong-session-serializable", "strong-session-serializable", WW | WR | RW | PROCESS),
   acyclic("strong-read-uncommitted", "strong-PL-1", WW | REALTIME),
   acyclic("strong-read-committed", "strong-PL-2", WW | WR | REALTIME),
-  acyclic(
-    "strong-snapshot-isolation",
-    "strong-snapshot-isolation",
-    WW | WR | REALTIME | RW_REALTIME,
-    true,
-  ),
-  acyclic("strict-serializable", "PL-SS", WW | WR | RW | REALTIME | RW_REALTIME),
+  acyclic("strong-snapshot-isolation", "strong-snapshot-isolation", WW | WR | REALTIME, true),
+  acyclic("strict-serializable", "PL-SS", WW | WR | RW | REALTIME),
 ];
 
 function acyclic(
@@ -129,13 +118,16 @@ export function cycleName(relations: readonly number[]): string {
   const hasAdjacent = relations.some(
     (relation, at) => isAnti(relation) && isAnti(relations.at(at - 1)),
   );
-  const hasRealtime = relations.includes(REALTIME) || relations.includes(RW_REALTIME);
-  const order = hasRealtime ? "-realtime" : relations.includes(PROCESS) ? "-process" : "";
+  const order = relations.includes(REALTIME)
+    ? "-realtime"
+    : relations.includes(PROCESS)
+      ? "-process"
+      : "";
   if (antiDependencies === 1) return `G-single-item${order}`;
   if (antiDependencies > 1) return `${hasAdjacent ? "G2-item" : "G-nonadjacent-item"}${order}`;
   return `${relations.includes(WR) ? "G1c" : "G0"}${order}`;
 }
 
 function isAnti(relation: number | undefined): boolean {
-  return relation === RW || relation === RW_REALTIME;
+  return relation === RW;
 }

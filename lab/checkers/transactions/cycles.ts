@@ -12,7 +12,7 @@ import { Workspace, components } from "./components.ts";
 import { searchCycle } from "./cycle_search.ts";
 import { ACYCLIC, KINDS, cycleName } from "./cycle_kinds.ts";
 import type { CycleKind } from "./cycle_kinds.ts";
-import { HUB, PROCESS, REALTIME, RW_REALTIME, antiRelations, inducedSubgraph } from "./graph.ts";
+import { HUB, PROCESS, REALTIME, RW, inducedSubgraph } from "./graph.ts";
 import type { Graph } from "./graph.ts";
 import { forbiddenBy, withStronger } from "./models.ts";
 import type { ConsistencyModel } from "./models.ts";
@@ -84,19 +84,13 @@ class Searches {
 
   /**
    * Finds a cycle of the given kind and returns its vertices. If `hashes` is provided, Elle's path
-   * search runs first. That search ignores anti-dependencies inferred from real-time order.
+   * search runs first.
    */
-  find(
-    graph: Graph,
-    kind: CycleKind,
-    hashes: readonly number[] | undefined,
-    present: number,
-  ): number[] | undefined {
+  find(graph: Graph, kind: CycleKind, hashes: readonly number[] | undefined): number[] | undefined {
     const { paths, states } = this.#budgets.get(kind)!;
     if (hashes !== undefined && paths.steps > 0) {
       const cycle = searchCycle(graph, hashes, kind, paths);
-      const isExhaustive = paths.steps > 0 && (present & kind.free & RW_REALTIME) === 0;
-      if (cycle !== undefined || isExhaustive) return cycle;
+      if (cycle !== undefined || paths.steps > 0) return cycle;
     }
     return this.#states.find(graph, kind, states);
   }
@@ -141,18 +135,11 @@ function cyclesOf(
   for (const kind of KINDS) {
     if (skipped.has(kind.name)) continue;
     if (kind.required.some((mask) => (mask & present) === 0)) continue;
-    if (kind.antiDependencies !== "none" && (present & antiRelations(kind.free)) === 0) continue;
-    const vertices = searches.find(graph, kind, hashes, present);
+    if (kind.antiDependencies !== "none" && (present & RW) === 0) continue;
+    const vertices = searches.find(graph, kind, hashes);
     if (vertices === undefined) continue;
-    const unlabeled = cycleThrough(graph, vertices);
-    let cycle = labelEdges(unlabeled, precedence);
-    let name = nameOf(cycle);
-    // If an edge is both an anti-dependency and a real-time edge, Elle labels it as an
-    // anti-dependency and may then discard the cycle. Relabel the edge so that the cycle is kept.
-    if (name !== kind.name && (present & kind.free & RW_REALTIME) !== 0) {
-      cycle = labelEdges(unlabeled, antiDependenciesLast(precedence));
-      name = nameOf(cycle);
-    }
+    const cycle = labelEdges(cycleThrough(graph, vertices), precedence);
+    const name = nameOf(cycle);
     if (kind.antiDependencies !== "none" && name !== kind.name) continue;
     found.push({ name, ...cycle });
     for (const implied of allImplied([kind.name])) skipped.add(implied);
@@ -162,11 +149,6 @@ function cyclesOf(
 
 function nameOf({ relations }: Cycle): string {
   return cycleName(relations.filter((relation) => relation !== HUB));
-}
-
-function antiDependenciesLast(precedence: readonly number[]): number[] {
-  const anti = precedence.filter((relations) => (relations & antiRelations(RW_REALTIME)) !== 0);
-  return [...precedence.filter((relations) => !anti.includes(relations)), ...anti];
 }
 
 function labelEdges(cycle: Cycle, precedence: readonly number[]): Cycle {

@@ -4,7 +4,7 @@
  *
  * @module
  */
-import type { Json } from "../history.ts";
+import { type CheckMode, InvalidHistoryError, type Json } from "../history.ts";
 import type { AnomalyFindings } from "./findings.ts";
 import { formatValue } from "./format.ts";
 import { FAIL, NO_INDEX } from "./transactions.ts";
@@ -71,14 +71,21 @@ export function reportUnwritten(
 
 /**
  * Reports values that were written twice (`duplicate-writes`) and returns whether there were any.
+ *
+ * @throws InvalidHistoryError instead in strict mode.
  */
 export function findDuplicateWrites(
   transactions: Transactions,
+  mode: CheckMode,
   findings: AnomalyFindings,
 ): boolean {
-  const { writtenTwice, keys, versions } = transactions;
+  const { writtenTwice, keys, versions, operations } = transactions;
   for (const [version, first, second] of writtenTwice) {
     const [key, value] = [keys[versions.keyOf[version]!]!, versions.values[version]!];
+    if (mode === "strict") {
+      const reason = `${formatValue(value)} was already written to key ${formatValue(key)} at event ${operations[first]!.invokedAt}; each write of a key needs a unique value`;
+      throw new InvalidHistoryError(operations[second]!.invokedAt, reason);
+    }
     findings.add("duplicate-writes", () => ({
       sentence:
         `T${first} and T${second} both wrote ${formatValue(value)} to key ${formatValue(key)}: the test must never ` +

@@ -6,7 +6,7 @@
 import type { Json } from "../history.ts";
 import type { Cycle } from "./any_cycle.ts";
 import type { AnomalyDraft, CycleStep } from "./findings.ts";
-import { PROCESS, REALTIME, RW, RW_REALTIME, WR, WW } from "./graph.ts";
+import { PROCESS, REALTIME, RW, WR, WW } from "./graph.ts";
 import { formatValue } from "./format.ts";
 import type { Transactions } from "./transactions.ts";
 
@@ -21,10 +21,6 @@ export interface Reason {
    */
   readonly value: Json;
   readonly next?: Json;
-  /** True if the edge's source transaction wrote `value` rather than read it. */
-  readonly wrote?: boolean;
-  /** Evidence that `value` precedes `next`. Omitted if the order is obvious. */
-  readonly shownBy?: string;
 }
 
 /** Finds the evidence for a dependency edge between two transactions. */
@@ -84,14 +80,8 @@ function explainStep(
   const relation = RELATIONS.get(relationBit)!;
   const reason = find(from, to, relationBit);
   if (reason === undefined) return { from, to, relation, sentence: `T${to} depends on T${from}` };
-  const { key, value, next, shownBy } = reason;
-  const sentence = describeDependency(
-    from,
-    to,
-    reason.wrote === true ? WW : relationBit,
-    reason,
-    wrote,
-  );
+  const { key, value, next } = reason;
+  const sentence = describeDependency(from, to, relationBit, reason, wrote);
   return {
     from,
     to,
@@ -99,7 +89,7 @@ function explainStep(
     key,
     value,
     ...(next === undefined ? {} : { next }),
-    sentence: shownBy === undefined ? sentence : `${sentence} (${shownBy})`,
+    sentence,
   };
 }
 
@@ -107,7 +97,6 @@ const RELATIONS: ReadonlyMap<number, CycleStep["relation"]> = new Map([
   [WW, "ww"],
   [WR, "wr"],
   [RW, "rw"],
-  [RW_REALTIME, "rw"],
 ] as const);
 
 function describeDependency(

@@ -17,7 +17,7 @@ export interface TransactionCheckOptions {
   /** Consistency models to check. @default ["strict-serializable"] */
   readonly models?: readonly ConsistencyModel[];
   /**
-   * Whether to match Maelstrom (`compat`) or run additional checks (`strict`).
+   * Whether to match Maelstrom (`compat`) or decide the models exactly (`strict`).
    *
    * @default "compat"
    */
@@ -83,9 +83,13 @@ export class AnomalyFindings {
   readonly #transactions: Transactions;
   readonly #cases = new Map<string, AnomalyCase[]>();
   readonly #counts = new Map<string, number>();
+  readonly #violated = new Set<ConsistencyModel>();
+  /** The anomalies that make the history invalid. */
+  readonly forbidden: Set<string>;
 
-  constructor(transactions: Transactions) {
+  constructor(transactions: Transactions, models: readonly ConsistencyModel[]) {
     this.#transactions = transactions;
+    this.forbidden = forbiddenBy(models);
   }
 
   /**
@@ -101,14 +105,26 @@ export class AnomalyFindings {
     cases.push({ ...rest, transactions: transactions.map((t) => this.#involved(t)) });
   }
 
-  result(models: readonly ConsistencyModel[]): TransactionsResult {
-    const forbidden = forbiddenBy(models);
+  /** Adds an anomaly that violates `model`, whether or not Elle forbids it there. */
+  addViolation(
+    anomaly: string,
+    draft: () => AnomalyDraft,
+    model: ConsistencyModel = "read-uncommitted",
+  ): void {
+    this.forbidden.add(anomaly);
+    this.#violated.add(model);
+    this.add(anomaly, draft);
+  }
+
+  result(): TransactionsResult {
+    const { forbidden } = this;
     const found = [...this.#cases.keys()];
     const reported = dropRedundant(
       found.filter((name) => forbidden.has(name) || INCONCLUSIVE.has(name)).toSorted(),
     );
     const bad = found.some((name) => forbidden.has(name));
-    const { not, alsoNot } = reported.length === 0 ? { not: [], alsoNot: [] } : boundary(found);
+    const { not, alsoNot } =
+      reported.length === 0 ? { not: [], alsoNot: [] } : boundary(found, this.#violated);
     return {
       valid: bad ? false : reported.length > 0 ? "unknown" : true,
       anomalies: Object.fromEntries(reported.map((name) => [name, this.#cases.get(name)!])),

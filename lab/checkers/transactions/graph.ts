@@ -15,16 +15,6 @@ export const REALTIME = 16;
  * passes through a hub.
  */
 export const HUB = 32;
-/** An anti-dependency inferred from the real-time order of a key's writes. */
-export const RW_REALTIME = 64;
-
-/**
- * Returns the bitmask of anti-dependency edges that a cycle search may follow: `RW`, plus
- * `RW_REALTIME` if that bit is set in `free`.
- */
-export function antiRelations(free: number): number {
-  return RW | (free & RW_REALTIME);
-}
 
 /**
  * Capacity of the first chunk of edges. The graph grows by adding chunks, so existing edges are
@@ -42,7 +32,7 @@ const INSERTION_SORT_MAX = 32;
  * Exclusive upper bound on an edge's relation bitmask. Used to pack the edge's target vertex and
  * bitmask into one number.
  */
-const RELATIONS_END = 128;
+const RELATIONS_END = 64;
 
 /**
  * Maximum number of direct edges between two groups of transactions. Larger groups are connected

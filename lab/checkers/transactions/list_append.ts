@@ -6,6 +6,9 @@
  */
 import type { HistoryEvent } from "../history.ts";
 import { findDuplicateWrites } from "./dirty_reads.ts";
+import { decideModels } from "./decide.ts";
+import { withImpliedModels } from "./levels.ts";
+import { requireWellFormed } from "./well_formed.ts";
 import { explainCycle } from "./explain.ts";
 import type { Reason } from "./explain.ts";
 import { AnomalyFindings } from "./findings.ts";
@@ -25,7 +28,7 @@ import type { Transactions } from "./transactions.ts";
  * Checks a history of transactions such as `[["append", key, element], ["r", key, list]]` against
  * the given consistency models.
  *
- * @throws RangeError if a transaction is malformed.
+ * @throws InvalidHistoryError if a transaction is malformed.
  *
  * @example
  * ```ts
@@ -47,25 +50,28 @@ export function checkListAppend(
   history: readonly HistoryEvent[],
   { models = ["strict-serializable"], mode = "compat" }: TransactionCheckOptions = {},
 ): TransactionsResult {
+  const isStrict = mode === "strict";
+  if (isStrict) requireWellFormed(history, "append");
   const transactions = transactionsOf(history, "append");
-  const findings = new AnomalyFindings(transactions);
-  if (findDuplicateWrites(transactions, findings)) return findings.result(models);
+  const findings = new AnomalyFindings(transactions, isStrict ? withImpliedModels(models) : models);
+  if (findDuplicateWrites(transactions, mode, findings)) return findings.result();
   const orders = listOrders(transactions);
   findListReads(transactions, orders, mode, findings);
   findDirtyUpdates(transactions, orders, findings);
   checkListInternal(transactions, mode, findings);
-  const { stateOf, states } = readStates(transactions, orders, mode === "strict");
+  const { stateOf, states } = readStates(transactions, orders, isStrict);
   findLostUpdates(transactions, stateOf, states, findings);
   const edges = new Edges(transactions.count);
   const lookup = createStateLookup(transactions, orders);
   addEdges(transactions, lookup, edges);
-  findCycles(transactions, edges, PRECEDENCE, models, findings, (cycle) =>
+  findCycles(transactions, edges, PRECEDENCE, mode, findings, (cycle) =>
     explainCycle(transactions, cycle, {
       wrote: "appended",
       find: createReasonFinder(transactions, lookup),
     }),
   );
-  return findings.result(models);
+  if (isStrict) decideModels(transactions, true, models, findings);
+  return findings.result();
 }
 
 /**

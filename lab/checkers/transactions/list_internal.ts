@@ -88,9 +88,8 @@ const AFTER_NULL: Expected = { isExact: true, elements: [] };
 
 function matches(list: readonly Json[] | null, state: Expected, mode: CheckMode): boolean {
   if (state === AFTER_NULL) return mode === "compat" || (list ?? []).length === 0;
-  // Reject null even if an empty list is expected. Elle rejects it too, and strict mode must never
-  // accept more than Elle does.
-  if (list === null && state.isExact) return false;
+  // Elle rejects null even if an empty list is expected.
+  if (list === null && state.isExact && mode === "compat") return false;
   const read = list ?? [];
   const { isExact, elements } = state;
   if (isExact) return read.length === elements.length && isPrefix(read, elements);

@@ -190,9 +190,14 @@ export interface Boundary {
 /**
  * Returns the consistency models that `anomalies` violate. The weakest ones are listed in `not` and
  * all others in `alsoNot`.
+ *
+ * @param violated Further models that the history is known to violate.
  */
-export function boundary(anomalies: Iterable<string>): Boundary {
-  const out = ruledOutBy(anomalies);
+export function boundary(
+  anomalies: Iterable<string>,
+  violated: Iterable<ConsistencyModel> = [],
+): Boundary {
+  const out = withStronger([...ruledOutBy(anomalies), ...violated]);
   const weakest = (model: ConsistencyModel): boolean =>
     [...closure([model], implied)].every(
       (other) => other === model || !isModel(other) || !out.has(other),

@@ -5,7 +5,6 @@
  *
  * @module
  */
-import type { CheckMode } from "../history.ts";
 import { components } from "./components.ts";
 import type { AnomalyFindings } from "./findings.ts";
 import { Edges, WW } from "./graph.ts";
@@ -65,14 +64,9 @@ export interface VersionOrder {
 
 /**
  * Infers the order in which each key's values were written. If the order contains a cycle, reports
- * `cyclic-versions`. Strict mode then discards the order of the affected keys, whereas compat mode
- * follows Elle and discards the order of all keys.
+ * `cyclic-versions`. Like Elle, it then discards the order of all keys.
  */
-export function versionOrder(
-  transactions: Transactions,
-  mode: CheckMode,
-  findings: AnomalyFindings,
-): VersionOrder {
+export function versionOrder(transactions: Transactions, findings: AnomalyFindings): VersionOrder {
   const { count, outcome, versions, keys, writer } = transactions;
   const before: number[] = [];
   const after: number[] = [];
@@ -89,10 +83,8 @@ export function versionOrder(
   }
   const cycles = components(edges.graph(), WW);
   if (cycles.length === 0) return { before, after };
-  const cyclicKeys = new Set<number>();
   for (const cycle of cycles) {
     const at = versions.keyOf[cycle[0]!]!;
-    cyclicKeys.add(at);
     const values = cycle.map((version) => versions.values[version]!);
     const writers = cycle.map((version) => writer[version]!).filter((by) => by !== NO_INDEX);
     findings.add("cyclic-versions", () => ({
@@ -102,7 +94,5 @@ export function versionOrder(
       values,
     }));
   }
-  if (mode === "compat") return { before: [], after: [] };
-  const kept = (version: number): boolean => !cyclicKeys.has(versions.keyOf[version]!);
-  return { before: before.filter(kept), after: after.filter(kept) };
+  return { before: [], after: [] };
 }

@@ -1,7 +1,7 @@
 /**
  * Checker for read-write register transactions. Values are unique, so every read has a known
- * writer. The version order is only partially known (see `register_versions.ts`), so some cycles go
- * undetected.
+ * writer. The version order is only partially known (see `register_versions.ts`), so Elle's inference
+ * misses some violations. Strict mode then searches for a commit order (see `decide.ts`).
  *
  * @module
  */
@@ -12,28 +12,29 @@ import {
   findDuplicateWrites,
   reportUnwritten,
 } from "./dirty_reads.ts";
+import { decideModels } from "./decide.ts";
+import { withImpliedModels } from "./levels.ts";
+import { requireWellFormed } from "./well_formed.ts";
 import { explainCycle } from "./explain.ts";
 import type { Reason } from "./explain.ts";
-import { findCycles, requiredOrder } from "./find_cycles.ts";
+import { findCycles } from "./find_cycles.ts";
 import { AnomalyFindings } from "./findings.ts";
 import type { TransactionCheckOptions, TransactionsResult } from "./findings.ts";
-import { Edges, PROCESS, REALTIME, RW, RW_REALTIME, WR, WW } from "./graph.ts";
+import { Edges, PROCESS, REALTIME, RW, WR, WW } from "./graph.ts";
 import { Groups } from "./groups.ts";
 import { findLostUpdates } from "./lost_update.ts";
-import { addRealtimeVersions, realtimeEvidence } from "./realtime_versions.ts";
 import { checkRegisterInternal } from "./register_internal.ts";
 import { externalAccesses, versionOrder } from "./register_versions.ts";
 import type { VersionOrder } from "./register_versions.ts";
-import { formatValue } from "./format.ts";
-import { FAIL, NO_INDEX, OK, transactionsOf } from "./transactions.ts";
+import { NO_INDEX, OK, transactionsOf } from "./transactions.ts";
 import type { Transactions } from "./transactions.ts";
 
 /**
  * Checks a history of transactions such as `[["w", key, value], ["r", key, value]]` against the
  * given consistency models. A history without dependencies is invalid in compat mode, as in
- * Maelstrom, and `unknown` in strict mode.
+ * Maelstrom.
  *
- * @throws RangeError if a transaction is malformed.
+ * @throws InvalidHistoryError if a transaction is malformed.
  *
  * @example
  * ```ts
@@ -50,34 +51,34 @@ export function checkRwRegister(
   history: readonly HistoryEvent[],
   { models = ["strict-serializable"], mode = "compat" }: TransactionCheckOptions = {},
 ): TransactionsResult {
+  const isStrict = mode === "strict";
+  if (isStrict) requireWellFormed(history, "w");
   const transactions = transactionsOf(history, "w");
-  const findings = new AnomalyFindings(transactions);
-  if (findDuplicateWrites(transactions, findings)) return findings.result(models);
-  const strict = mode === "strict";
-  checkReads(transactions, strict, findings);
+  const findings = new AnomalyFindings(transactions, isStrict ? withImpliedModels(models) : models);
+  if (findDuplicateWrites(transactions, mode, findings)) return findings.result();
+  checkReads(transactions, isStrict, findings);
   checkRegisterInternal(transactions, mode, findings);
   const { version, versions } = transactions;
   findLostUpdates(transactions, (micro) => version[micro]!, versions.count, findings);
-  const order = versionOrder(transactions, mode, findings);
+  const order = versionOrder(transactions, findings);
   const edges = new Edges(transactions.count);
-  const index = indexAccesses(transactions, strict);
+  const index = indexAccesses(transactions);
   const precedes = addEdges(transactions, index, order, edges);
-  if (strict && requiredOrder(models) === REALTIME)
-    addRealtimeVersions(transactions, index.readers, index.writers, edges);
-  findCycles(transactions, edges, PRECEDENCE, models, findings, (cycle) =>
+  findCycles(transactions, edges, PRECEDENCE, mode, findings, (cycle) =>
     explainCycle(transactions, cycle, {
       wrote: "wrote",
-      find: createReasonFinder(transactions, index, precedes),
+      find: createReasonFinder(transactions, precedes),
     }),
   );
-  const result = findings.result(models);
-  return !strict && result.valid === "unknown" ? { ...result, valid: false } : result;
+  if (isStrict) decideModels(transactions, false, models, findings);
+  const result = findings.result();
+  return !isStrict && result.valid === "unknown" ? { ...result, valid: false } : result;
 }
 
 /**
  * If an edge has several relations, it is labeled with the first match in this list, as in Elle.
  */
-const PRECEDENCE = [WR, WW, RW, RW_REALTIME, REALTIME, PROCESS] as const;
+const PRECEDENCE = [WR, WW, RW, REALTIME, PROCESS] as const;
 
 function checkReads(transactions: Transactions, strict: boolean, findings: AnomalyFindings): void {
   const { count, outcome, start, writes, version, versions, writer, keys } = transactions;
@@ -107,18 +108,15 @@ interface AccessIndex {
   readonly keyWriters: Groups;
 }
 
-/**
- * Builds the access index. Elle ignores writes of indeterminate transactions; strict mode includes
- * them, because a write that was read must have committed.
- */
-function indexAccesses(transactions: Transactions, strict: boolean): AccessIndex {
+/** Builds the access index. Like Elle, it ignores the writes of indeterminate transactions. */
+function indexAccesses(transactions: Transactions): AccessIndex {
   const { count, outcome, versions, keys } = transactions;
   const readers = new Groups(versions.count);
   const writers = new Groups(versions.count);
   const initialReaders = new Groups(keys.length);
   const keyWriters = new Groups(keys.length);
   for (let t = 0; t < count; t++) {
-    if (outcome[t] === FAIL || (outcome[t] !== OK && !strict)) continue;
+    if (outcome[t] !== OK) continue;
     for (const { key, read, written } of externalAccesses(transactions, t)) {
       if (read !== NO_INDEX) {
         if (versions.values[read] === null) initialReaders.add(key, t);
@@ -162,35 +160,13 @@ function addEdges(
 
 function createReasonFinder(
   transactions: Transactions,
-  { readers, writers }: AccessIndex,
   precedes: (before: number, after: number) => boolean,
 ): (from: number, to: number, relation: number) => Reason | undefined {
-  const { keys, versions, writer } = transactions;
-  /**
-   * Explains how the real-time order of two transactions shows that version `source` precedes
-   * version `target`.
-   */
-  const explainRealtime = (source: number, target: number, wrote: boolean): Reason | undefined => {
-    const known = realtimeEvidence(transactions, readers, writers, source, target);
-    if (known === undefined) return undefined;
-    const [value, next] = [versions.values[source]!, versions.values[target]!];
-    const describeAccess = (t: number, version: number): string =>
-      `T${t}, which ${writer[version] === t ? "wrote" : "read"} ${formatValue(versions.values[version]!)}`;
-    const shownBy = `${describeAccess(known.earlier, source)}, completed before ${describeAccess(known.later, target)}, was invoked`;
-    return { key: keys[versions.keyOf[source]!]!, value, next, wrote, shownBy };
-  };
+  const { keys, versions } = transactions;
   return (from, to, relation) => {
     const targetAccesses = externalAccesses(transactions, to);
     for (const { key, read, written } of externalAccesses(transactions, from)) {
       const other = targetAccesses.find((access) => access.key === key);
-      if (relation === RW_REALTIME) {
-        if (other === undefined || other.written === NO_INDEX) continue;
-        const reason =
-          (read === NO_INDEX ? undefined : explainRealtime(read, other.written, false)) ??
-          (written === NO_INDEX ? undefined : explainRealtime(written, other.written, true));
-        if (reason === undefined) continue;
-        return reason;
-      }
       const source = relation === RW ? read : written;
       const target = relation === WR ? other?.read : other?.written;
       if (source === NO_INDEX || target === undefined || target === NO_INDEX) continue;

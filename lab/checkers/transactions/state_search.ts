@@ -8,7 +8,7 @@
  */
 import type { Budget } from "./cycle_search.ts";
 import type { CycleKind } from "./cycle_kinds.ts";
-import { HUB, RW, antiRelations } from "./graph.ts";
+import { HUB, RW } from "./graph.ts";
 import type { Graph } from "./graph.ts";
 
 /**
@@ -121,13 +121,9 @@ function statesAfter(
     kind.antiDependencies === "several" ||
     (kind.antiDependencies === "one" && count === 0) ||
     (kind.antiDependencies === "apart" && (taken & 1) === 0);
-  const anti = antiRelations(kind.free);
-  if ((relations & anti) !== 0 && mayTake) {
-    // Prefer a direct read-write dependency to one inferred from real-time order.
-    const nowMet = (relations & RW) === 0 ? metAfter(met, relations & anti, kind) : met;
-    after.push(nowMet * ANTI_DEPENDENCY_STATES + ((Math.min(2, count + 1) << 1) | 1));
-  }
-  const free = relations & kind.free & ~anti;
+  if ((relations & RW) !== 0 && mayTake)
+    after.push(met * ANTI_DEPENDENCY_STATES + ((Math.min(2, count + 1) << 1) | 1));
+  const free = relations & kind.free & ~RW;
   if (free === 0 || mustBeAnti) return after;
   after.push(metAfter(met, free, kind) * ANTI_DEPENDENCY_STATES + (count << 1));
   return after;

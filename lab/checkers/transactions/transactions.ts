@@ -7,6 +7,7 @@
 import { type JsonNumber, stringifyJson } from "../../../lib/json.ts";
 import { InvalidHistoryError, operationsOf } from "../history.ts";
 import type { HistoryEvent, Json, Operation } from "../history.ts";
+import { canonical, isList } from "../json_values.ts";
 
 /** Sentinel for a missing index. */
 export const NO_INDEX = -1;
@@ -81,11 +82,10 @@ export class VersionTable {
 }
 
 /**
- * Returns a Map key for a value. Two values get the same key if and only if they serialize to the
- * same JSON.
+ * Returns a Map key for a value. Two values get the same key if and only if they are deeply equal.
  */
 export function identity(value: Json): null | boolean | JsonNumber | string {
-  if (typeof value === "object" && value !== null) return `\0${stringifyJson(value)}`;
+  if (typeof value === "object" && value !== null) return `\0${canonical(value)}`;
   return typeof value === "string" && value.startsWith("\0") ? `\0${stringifyJson(value)}` : value;
 }
 
@@ -184,10 +184,6 @@ function writersOf(
     }
   }
   return { writer, overwritten, writtenTwice };
-}
-
-function isList(value: Json): value is readonly Json[] {
-  return Array.isArray(value);
 }
 
 /**

@@ -5,8 +5,9 @@
  */
 import { quote } from "../../../lib/format.ts";
 import { InvalidValueError } from "../../../lib/errors.ts";
-import type { Json } from "../../checkers/history.ts";
+import type { CheckMode, Json } from "../../checkers/history.ts";
 import type { Model } from "../../checkers/linearizability/user_model.ts";
+import { LEVELS, unsupportedModelMessage } from "../../checkers/transactions/levels.ts";
 import {
   type ConsistencyModel,
   isCheckable,
@@ -104,7 +105,7 @@ export function resolveOptions(
       mode,
       hasTimeout: timeoutMs !== undefined,
       initialValue,
-      consistencyModels: consistencyModels.map(checkableModel),
+      consistencyModels: consistencyModels.map((each) => checkableModel(each, mode)),
     },
   };
 }
@@ -118,10 +119,10 @@ function resolveModel(model: CheckOptions["model"]): HistoryModel {
   throw new InvalidValueError(`model must be one of ${names}, got ${quote(model)}`);
 }
 
-function checkableModel(name: string): ConsistencyModel {
+/** Compat mode also accepts the models that Elle checks in part, and then warns about them. */
+function checkableModel(name: string, mode: CheckMode): ConsistencyModel {
   const model = modelNamed(name);
-  if (model !== undefined && isCheckable(model)) return model;
-  throw new InvalidValueError(
-    `cannot check the consistency model ${quote(name)}: expected an isolation level such as read-committed, snapshot-isolation, serializable or strict-serializable`,
-  );
+  if (model !== undefined && (LEVELS.has(model) || (mode === "compat" && isCheckable(model))))
+    return model;
+  throw new InvalidValueError(unsupportedModelMessage(name));
 }

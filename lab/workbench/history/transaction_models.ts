@@ -36,7 +36,6 @@ export const KAFKA: HistoryModel = {
 
 function transactionModel(check: typeof checkListAppend): HistoryModel {
   return {
-    operations: ["txn"],
     options: ["consistencyModels"],
     check(history, { mode, consistencyModels: models }) {
       const { valid, problems } = toWorkloadResult(check(history, { mode, models }));

@@ -10,7 +10,11 @@ import { stringifyJson } from "../../../lib/json.ts";
 import { operationsOf } from "../../checkers/history.ts";
 import type { HistoryEvent, Json, CheckMode } from "../../checkers/history.ts";
 import { isList, same } from "../../checkers/json_values.ts";
-import type { AnomalyCase, TransactionsResult } from "../../checkers/transactions/findings.ts";
+import type {
+  AnomalyCase,
+  TransactionCheckOptions,
+  TransactionsResult,
+} from "../../checkers/transactions/findings.ts";
 import { ruledOutBy } from "../../checkers/transactions/models.ts";
 import type { ConsistencyModel } from "../../checkers/transactions/models.ts";
 import type { TestPlan } from "../plan.ts";
@@ -25,7 +29,7 @@ import type {
 } from "../workload.ts";
 import { validateResponse, list } from "./response_schema.ts";
 import type { SchemaViolation, ResponseSchema } from "./response_schema.ts";
-import { limitProblems } from "./verdicts.ts";
+import { limitProblems, runChecker } from "./verdicts.ts";
 import { quote } from "../../../lib/format.ts";
 
 /** Name of the write step in the workload's transactions. */
@@ -160,15 +164,29 @@ function stepSchema(write: WriteName, read: ReadSchema): ResponseSchema {
 }
 
 /**
- * Adds a note to a failed or inconclusive result if a response's transaction steps differ from the
- * request's. Compatibility mode accepts such responses, but they often prevent a verdict.
+ * Runs a transaction checker on a workload's history. A response whose steps differ from the
+ * request's is a violation in strict mode. Compat mode accepts it, but notes it if the verdict is
+ * not valid, because such responses often prevent a verdict.
  */
-export function withStepMismatch(
-  result: WorkloadResult,
+export function checkTransactions(
+  check: (history: readonly HistoryEvent[], options: TransactionCheckOptions) => TransactionsResult,
   history: readonly HistoryEvent[],
   read: ReadSchema,
+  { consistencyModels: models, checkMode: mode }: TestPlan,
 ): WorkloadResult {
-  if (result.valid === true) return result;
+  return runChecker(() => {
+    const mismatch = findStepMismatch(history, read);
+    if (mismatch !== undefined && mode === "strict")
+      return { valid: false, results: { "valid?": false }, problems: [mismatch] };
+    const result = toWorkloadResult(check(history, { models, mode }));
+    const { valid, problems } = result;
+    if (mismatch === undefined || valid === true) return result;
+    const all = valid === "unknown" ? [mismatch, ...problems] : [...problems, mismatch];
+    return { ...result, problems: all };
+  });
+}
+
+function findStepMismatch(history: readonly HistoryEvent[], read: ReadSchema): Anomaly | undefined {
   for (const { type, argument, value, completedAt } of operationsOf(history)) {
     if (type !== "ok" || !isList(argument)) continue;
     const violation = completedSchema(argument, read).validate(value);
@@ -177,12 +195,9 @@ export function withStepMismatch(
     const what =
       "a response's steps differ from the request (allowed by Maelstrom, rejected by --strict): " +
       `txn${path} must be ${required}, got ${quote(given)}`;
-    const other: Anomaly = { anomaly: "other-steps", what, events: [completedAt] };
-    const { problems } = result;
-    const all = result.valid === "unknown" ? [other, ...problems] : [...problems, other];
-    return { ...result, problems: all };
+    return { anomaly: "other-steps", what, events: [completedAt] };
   }
-  return result;
+  return undefined;
 }
 
 function validateRead(value: unknown, read: ReadSchema): SchemaViolation | undefined {

@@ -6,14 +6,8 @@
 import { checkListAppend } from "../../checkers/transactions/list_append.ts";
 import type { TestPlan } from "../plan.ts";
 import type { Workload } from "../workload.ts";
-import {
-  toWorkloadResult,
-  TransactionClient,
-  TransactionSource,
-  withStepMismatch,
-} from "./transactions.ts";
+import { checkTransactions, TransactionClient, TransactionSource } from "./transactions.ts";
 import type { ReadSchema } from "./transactions.ts";
-import { runChecker } from "./verdicts.ts";
 
 /** Schema of a read result, which is a list, or null if the key does not exist. */
 const READ_SCHEMA: ReadSchema = {
@@ -23,16 +17,11 @@ const READ_SCHEMA: ReadSchema = {
 
 /** Creates the `txn-list-append` workload. */
 export function txnListAppend(plan: TestPlan): Workload {
-  const { consistencyModels: models, checkMode: mode } = plan;
   return {
     name: "txn-list-append",
-    newClient: () => new TransactionClient("append", READ_SCHEMA, mode),
+    newClient: () => new TransactionClient("append", READ_SCHEMA, plan.checkMode),
     source: () => new TransactionSource("append", plan),
     idempotent: [],
-    check: (history) =>
-      runChecker(() => {
-        const result = toWorkloadResult(checkListAppend(history, { models, mode }));
-        return withStepMismatch(result, history, READ_SCHEMA);
-      }),
+    check: (history) => checkTransactions(checkListAppend, history, READ_SCHEMA, plan),
   };
 }

@@ -6,29 +6,18 @@
 import { checkRwRegister } from "../../checkers/transactions/rw_register.ts";
 import type { TestPlan } from "../plan.ts";
 import type { Workload } from "../workload.ts";
-import {
-  toWorkloadResult,
-  TransactionClient,
-  TransactionSource,
-  withStepMismatch,
-} from "./transactions.ts";
+import { checkTransactions, TransactionClient, TransactionSource } from "./transactions.ts";
 import type { ReadSchema } from "./transactions.ts";
-import { runChecker } from "./verdicts.ts";
 
 const READ_SCHEMA: ReadSchema = { required: "a value", accepts: (value) => value !== undefined };
 
 /** Creates the `txn-rw-register` workload. */
 export function txnRwRegister(plan: TestPlan): Workload {
-  const { consistencyModels: models, checkMode: mode } = plan;
   return {
     name: "txn-rw-register",
-    newClient: () => new TransactionClient("w", READ_SCHEMA, mode),
+    newClient: () => new TransactionClient("w", READ_SCHEMA, plan.checkMode),
     source: () => new TransactionSource("w", plan),
     idempotent: [],
-    check: (history) =>
-      runChecker(() => {
-        const result = toWorkloadResult(checkRwRegister(history, { models, mode }));
-        return withStepMismatch(result, history, READ_SCHEMA);
-      }),
+    check: (history) => checkTransactions(checkRwRegister, history, READ_SCHEMA, plan),
   };
 }

@@ -179,7 +179,7 @@ describe("errors", () => {
     ["cas-register -c serializable", "--consistency-models does not apply"],
     ["mutex --report .", "cannot write the report"],
     ["mutex --strict --compat", "--compat contradicts --strict"],
-    ["list-append -c causal", "cannot check the consistency model"],
+    ["list-append -c prefix", "cannot check the consistency model"],
   ])("rejects the options %s", async (args, message) => {
     const { code, stderr } = await check(args, "");
     expect(stderr).toContain(message);

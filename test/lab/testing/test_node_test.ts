@@ -40,7 +40,7 @@ test.each<[object, string]>([
   [{ nemesis: ["kil"] }, "nemesis[0]"],
   [{ workload: undefined }, "workload"],
   [{ rate: 0 }, "rate"],
-  [{ consistencyModels: ["causal"] }, "expected an isolation level"],
+  [{ consistencyModels: ["prefix"] }, "consistencyModels[0]"],
   [{ faults: { rules: [{ kind: "loss", rate: 1, to: ["n9"] }] } }, "unknown node n9"],
 ])("rejects the options %j", async (options, message) => {
   await expect(testNode(echo, { ...ECHO, ...options })).rejects.toThrow(message);

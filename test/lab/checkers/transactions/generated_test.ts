@@ -1,14 +1,14 @@
 import { describe, expect, test } from "vitest";
 import { checkListAppend } from "../../../../lab/checkers/transactions/list_append.ts";
 import { checkRwRegister } from "../../../../lab/checkers/transactions/rw_register.ts";
-import { MODELS } from "../../../../lab/checkers/transactions/models.ts";
+import { LEVELS } from "../../../../lab/checkers/transactions/levels.ts";
 import type { ConsistencyModel } from "../../../../lab/checkers/transactions/models.ts";
 import { seededRandom } from "../../../../lib/random.ts";
 import { generateHistory } from "./histories.ts";
 import type { Isolation } from "./histories.ts";
 
 const GUARANTEES: readonly [Isolation, readonly ConsistencyModel[], ConsistencyModel][] = [
-  ["serializable", MODELS, "strict-serializable"],
+  ["serializable", [...LEVELS.keys()], "strict-serializable"],
   [
     "snapshot",
     [

@@ -58,11 +58,11 @@ const SMALLEST: readonly AnomalyCase[] = [
 describe("rw-register", () => {
   testAnomalies(checkRwRegister, SMALLEST);
 
-  test("an empty dependency graph is invalid in compat mode and inconclusive in strict mode", () => {
+  test("an empty dependency graph is invalid in compat mode and valid in strict mode", () => {
     const history = serially([["w", "x", 1]]);
     const models: ConsistencyModel[] = ["read-uncommitted"];
     expect(checkRwRegister(history, { models }).valid).toBe(false);
-    expect(checkRwRegister(history, { models, mode: "strict" }).valid).toBe("unknown");
+    expect(checkRwRegister(history, { models, mode: "strict" }).valid).toBe(true);
   });
 
   test("strict mode rejects impossible read results even under read-uncommitted isolation", () => {
@@ -95,7 +95,7 @@ describe("rw-register", () => {
       ]);
     expect(checkRwRegister(history).valid).toBe(true);
     expect(checkRwRegister(history, { mode: "strict" }).anomalies).toHaveProperty(
-      "G-single-item-realtime",
+      "no-serial-order",
     );
   });
 });

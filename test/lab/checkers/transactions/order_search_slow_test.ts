@@ -1,6 +1,6 @@
 /**
- * Tests how strict mode uses real time to order a register's values. The verdicts are compared with
- * those of the linearizability checker and a brute-force search.
+ * Tests the search for a commit order on histories that are too long to try every order. The verdicts
+ * are compared with those of the linearizability checker and of a search over database states.
  */
 import { describe, expect, it } from "vitest";
 
@@ -77,11 +77,11 @@ describe("single-operation transactions on one register", () => {
   });
 });
 
-it("strict mode agrees with a brute-force search on all but two recorded histories", () => {
+it("strict mode agrees with a brute-force search on all recorded histories", () => {
   const wrong: number[] = [];
   for (const { id, history } of loadCases("txn_rw_register")) {
     const { valid } = checkRwRegister(history, { mode: "strict" });
     if (valid !== hasSerialOrder(history)) wrong.push(id);
   }
-  expect(wrong).toEqual([118, 460]);
+  expect(wrong).toEqual([]);
 });

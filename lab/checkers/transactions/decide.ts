@@ -1,0 +1,194 @@
+/**
+ * The final phase of strict mode. Elle's inference finds most violations and names them, but it
+ * misses some. If it finds none, this module decides whether a commit order exists, and otherwise
+ * reports a minimal set of transactions that has none.
+ *
+ * @module
+ */
+import type { Verdict } from "../history.ts";
+import { addTo, type CommittedHistory, committedHistory, restrict } from "./committed.ts";
+import type { Budget } from "./cycle_search.ts";
+import type { AnomalyFindings } from "./findings.ts";
+import { formatValue } from "./format.ts";
+import { type IsolationLevel, LEVELS } from "./levels.ts";
+import type { ConsistencyModel } from "./models.ts";
+import { searchCommitOrder } from "./order_search.ts";
+import type { Transactions } from "./transactions.ts";
+import { hasCommitOrder } from "./weak_levels.ts";
+
+/** Search steps for a group of transactions of any size. They take a few seconds. */
+const BASE_STEPS = 20_000_000;
+/** Additional search steps per transaction. Correct histories typically need fewer than 100. */
+const STEPS_PER_TRANSACTION = 2000;
+/** The cost of preparing one transaction for a check, in search steps. */
+const SETUP_STEPS = 50;
+
+/** Decides each model, unless `findings` already has a violation, and records the outcome there. */
+export function decideModels(
+  table: Transactions,
+  isList: boolean,
+  models: readonly ConsistencyModel[],
+  findings: AnomalyFindings,
+): void {
+  const isInvalid = (): boolean => findings.result().valid === false;
+  if (isInvalid()) return;
+  const history = committedHistory(table, isList, findings);
+  for (const model of new Set(models)) {
+    if (isInvalid()) return;
+    const level = LEVELS.get(model);
+    if (level !== undefined) decideModel(table, history, model, level, findings);
+    else {
+      findings.add("unsupported-model", () => ({
+        sentence: `There is no complete check for ${model}. Only the anomalies that Elle forbids for it were ruled out.`,
+        transactions: [],
+      }));
+    }
+  }
+}
+
+function decideModel(
+  table: Transactions,
+  history: CommittedHistory,
+  model: ConsistencyModel,
+  level: IsolationLevel,
+  findings: AnomalyFindings,
+): void {
+  const undecided: CommittedHistory[] = [];
+  for (const members of independentGroups(history, level)) {
+    const group = restrict(history, members);
+    const verdict = decide(group, level, budgetFor(group));
+    if (verdict === "unknown") undecided.push(group);
+    if (verdict !== false) continue;
+    const core = shrink(group, level);
+    const [anomaly, rule] = VIOLATIONS[level.reads];
+    const draft = {
+      sentence: `${describe(table, core, level)}. These transactions have no order in which ${rule}, as ${model} requires.`,
+      transactions: core.transactions.map(({ id }) => id),
+    };
+    findings.addViolation(anomaly, () => draft, model);
+    return;
+  }
+  for (const { transactions } of undecided) {
+    findings.add("undecided", () => ({
+      sentence:
+        `No anomaly was found, but ${model} was not established: the search for a commit order of ${transactions.length} ` +
+        `transactions, starting with T${transactions[0]!.id}, reached its step limit. Fewer concurrent writes per key make the search easier.`,
+      transactions: [],
+    }));
+  }
+}
+
+/** The anomaly that is reported at each level, and the rule that its transactions break. */
+const VIOLATIONS: Readonly<Record<IsolationLevel["reads"], readonly [string, string]>> = {
+  uncommitted: ["no-commit-order", "each one follows the writes that it replaced"],
+  committed: ["no-commit-order", "each one follows the writes that it read or replaced"],
+  monotonic: ["fractured-read", "a reader that has seen one write of a transaction sees the rest"],
+  atomic: ["fractured-read", "each reader sees all writes of a transaction or none"],
+  causal: ["causality-violation", "each reader sees every write that it causally depends on"],
+  snapshot: [
+    "no-snapshot-order",
+    "each one reads from a snapshot and no two concurrent ones write the same key",
+  ],
+  serial: ["no-serial-order", "each one reads the latest write of every key"],
+};
+
+function budgetFor({ transactions }: CommittedHistory): Budget {
+  return { steps: BASE_STEPS + STEPS_PER_TRANSACTION * transactions.length };
+}
+
+function decide(history: CommittedHistory, level: IsolationLevel, budget: Budget): Verdict {
+  if (level.reads !== "snapshot" && level.reads !== "serial") return hasCommitOrder(history, level);
+  return searchCommitOrder(history, level, budget);
+}
+
+/**
+ * Splits a history into groups that share no key, and no process if session order matters. Real
+ * time does not connect groups, for the same reason that linearizability is a local property.
+ */
+function independentGroups({ transactions }: CommittedHistory, level: IsolationLevel): number[][] {
+  const parent = [...transactions.keys()];
+  const rootOf = (t: number): number => {
+    let at = t;
+    while (parent[at] !== at) at = parent[at] = parent[parent[at]!]!;
+    return at;
+  };
+  const firstUser = new Map<number | string, number>();
+  for (const [t, { process, reads, writes }] of transactions.entries()) {
+    const session = level.order === "session" ? [`${typeof process} ${process}`] : [];
+    for (const shared of [...session, ...reads.map(({ key }) => key), ...writes.keys()]) {
+      if (firstUser.has(shared)) parent[rootOf(t)] = rootOf(firstUser.get(shared)!);
+      else firstUser.set(shared, t);
+    }
+  }
+  const groups = new Map<number, number[]>();
+  for (const t of transactions.keys()) addTo(groups, rootOf(t), t);
+  return [...groups.values()];
+}
+
+/**
+ * Removes ever smaller ranges of transactions while the violation persists. Unless the budget runs
+ * out, the violation needs every transaction of the result.
+ */
+function shrink(history: CommittedHistory, level: IsolationLevel): CommittedHistory {
+  const budget = budgetFor(history);
+  let core = history;
+  for (let size = core.transactions.length; size > 1;) {
+    size = Math.ceil(Math.min(size, core.transactions.length) / 2);
+    for (let end = core.transactions.length; end > 0 && budget.steps > 0; end -= size) {
+      const kept = [...core.transactions.keys()].filter((t) => t < end - size || t >= end);
+      const candidate = restrict(core, kept);
+      // One difficult candidate must not use up the steps of all the others.
+      const steps = budget.steps / 8;
+      const share = { steps };
+      if (decide(candidate, level, share) === false) core = candidate;
+      budget.steps -= steps - share.steps + SETUP_STEPS * kept.length;
+    }
+  }
+  return core;
+}
+
+/** Maximum number of transactions that an explanation describes. */
+const DESCRIBED_MAX = 12;
+
+/** Lists what each transaction did to the keys that it shares with the others, and their order. */
+function describe(
+  { keys, versions }: Transactions,
+  { isList, transactions }: CommittedHistory,
+  { order }: IsolationLevel,
+): string {
+  const described = transactions.slice(0, DESCRIBED_MAX);
+  const facts = described.map((transaction) => {
+    const { id, reads, writes } = transaction;
+    const others = transactions.filter((other) => other !== transaction);
+    const isWritten = (key: number): boolean => others.some((other) => other.writes.has(key));
+    const isRead = (key: number): boolean =>
+      others.some((other) => other.reads.some((read) => read.key === key));
+    const steps = reads
+      .filter(({ key }) => isWritten(key))
+      .map(({ key, value }) => `read ${formatValue(value)} from key ${formatValue(keys[key]!)}`);
+    for (const [key, written] of writes) {
+      if (!isWritten(key) && !isRead(key)) continue;
+      const values = written.map((version) => formatValue(versions.values[version]!));
+      const verb = isList ? "appended" : "wrote";
+      steps.push(`${verb} ${values.join(", ")} to key ${formatValue(keys[key]!)}`);
+    }
+    return `T${id} ${steps.join(" and ")}`;
+  });
+  const precedes = (a: (typeof described)[number], b: typeof a): boolean =>
+    order !== "none" &&
+    a.completedAt < b.invokedAt &&
+    (order === "realtime" || a.process === b.process);
+  for (const a of described) {
+    for (const b of described) {
+      if (!precedes(a, b) || described.some((c) => precedes(a, c) && precedes(c, b))) continue;
+      facts.push(
+        order === "session"
+          ? `process ${a.process} executed T${a.id} before T${b.id}`
+          : `T${a.id} completed before T${b.id} was invoked`,
+      );
+    }
+  }
+  const omitted = transactions.length - described.length;
+  if (omitted > 0) facts.push(`${omitted} more transactions are involved`);
+  return facts.join("; ");
+}

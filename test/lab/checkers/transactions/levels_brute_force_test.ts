@@ -1,0 +1,43 @@
+/**
+ * Compares every consistency model of list-append and rw-register with a brute-force search.
+ */
+import { describe, expect, test } from "vitest";
+import { LEVELS } from "../../../../lab/checkers/transactions/levels.ts";
+import { checkHistory } from "../../../../lab/workbench/history/check_history.ts";
+import { randomBelow, seededRandom } from "../../../../lib/random.ts";
+import { runs } from "../../../support/runs.ts";
+import { DEFINITIONS, satisfies } from "./definitions.ts";
+import { randomTransactions, transactionEvents } from "./small_histories.ts";
+
+const HISTORY_COUNT = runs(60, 5000);
+
+test("the brute-force search covers every supported consistency model", () => {
+  expect(Object.keys(DEFINITIONS)).toEqual([...LEVELS.keys()]);
+});
+
+describe.each([
+  ["list-append", "append"],
+  ["rw-register", "w"],
+] as const)("%s", (model, write) => {
+  test.each(Object.keys(DEFINITIONS))("agrees with a brute-force search on %s", (level) => {
+    const random = seededRandom(`${model} ${level}`);
+    const outcomes = new Set<string>();
+    let invalidCount = 0;
+    for (let checked = 0; checked < HISTORY_COUNT;) {
+      const transactions = randomTransactions(random, write, 3 + randomBelow(random, 3));
+      const isValid = satisfies(transactions, level, write === "append");
+      // Skip valid histories while fewer than a third are invalid.
+      if (isValid && invalidCount <= checked / 3) continue;
+      checked++;
+      invalidCount += Number(!isValid);
+      for (const { outcome } of transactions) outcomes.add(outcome);
+      const history = transactionEvents(transactions);
+      const { valid } = checkHistory(history, { model, consistencyModels: [level] });
+      const expected = history.some(({ type }) => type === "ok") ? isValid : "unknown";
+      if (valid !== expected) expect(valid, JSON.stringify(history)).toBe(expected);
+    }
+    expect(invalidCount / HISTORY_COUNT).toBeGreaterThan(0.25);
+    expect(invalidCount / HISTORY_COUNT).toBeLessThan(0.75);
+    expect(outcomes.size).toBe(3);
+  });
+});
