@@ -95,8 +95,8 @@ Examples:
 
 Extra faults are added to every challenge that tolerates them. Performance targets, such as
 messages per operation, are not checked when extra faults are added.
-Exit codes: 0 all challenges passed, 1 a challenge failed or its program is missing, 2 unknown verdict
-or usage error, 130 interrupted.`,
+Exit codes: 0 all challenges passed, 1 a challenge failed or its program is missing, 2 unusable
+arguments, 3 inconclusive, 130 interrupted.`,
     )
     .action(async (flags: GlomersFlags) => {
       const { runGlomers } = await import("./run.ts");

@@ -7,7 +7,7 @@ import { Console } from "node:console";
 import { join } from "node:path";
 import { PACKAGE_ROOT } from "../../lib/platform/paths.ts";
 import type { NamedProgram } from "../../apps/glomers/programs.ts";
-import { faultsOf } from "../../lab/workbench/challenges/fault_scenario.ts";
+import { faultsOf, skippedFaults } from "../../lab/workbench/challenges/fault_scenario.ts";
 import type { Challenge } from "../../lab/workbench/challenges/challenge.ts";
 import {
   seedResult,
@@ -71,7 +71,8 @@ export class Matrix {
   async #runRow(row: Challenge, plan: TestPlan): Promise<ChallengeResult> {
     const done: SeedResult[] = [];
     const { seed: first, seeds } = this.#flags;
-    const result = { row, faults: faultsOf(plan), missing: undefined, seeds, done };
+    const skipped = skippedFaults(plan, this.#flags);
+    const result = { row, faults: faultsOf(plan), skipped, missing: undefined, seeds, done };
     if (!this.#has(row)) return { ...result, missing: `${row.program} ${NOT_REGISTERED}` };
     if (this.#signal.aborted) return result;
     let target: Target;
@@ -121,7 +122,10 @@ export class Matrix {
       // Save results only if the test fails. Virtual-time tests are deterministic, so a failed test
       // can simply be rerun with saving enabled.
       const run = await runWithoutSaving(options);
-      return run.tested.outcome.valid === true || signal.aborted ? run : runWithStore();
+      const { valid, strictViolations } = run.tested.outcome;
+      return (valid === true && strictViolations.length === 0) || signal.aborted
+        ? run
+        : runWithStore();
     });
   }
 

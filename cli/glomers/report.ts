@@ -6,12 +6,13 @@
 import {
   type SeedResult,
   type ChallengeResult,
+  challengeWarnings,
   verdictOf,
   verdictOfAll,
   worstFigures,
 } from "../../lab/workbench/challenges/challenge_result.ts";
 import type { Challenge } from "../../lab/workbench/challenges/challenge.ts";
-import { pluralize, percent } from "../../lib/format.ts";
+import { formatList, pluralize, percent } from "../../lib/format.ts";
 import { clip, formatMetric, formatLatency } from "../../lab/workbench/format.ts";
 import type { RowRequest } from "./plan.ts";
 import { type Cell, type Column, styled, type TableStyle, table } from "../../ui/terminal/table.ts";
@@ -82,6 +83,9 @@ export function reportGlomers(
     ...tableOf(results, flags, stream),
     "",
     ...results.flatMap((result) => failureLines(result, flags)),
+    ...results.flatMap((result) =>
+      challengeWarnings(result).map((text) => `${result.row.id}: warning: ${text}`),
+    ),
     summaryOf(results, stream),
   ];
   stream.write(`${lines.join("\n")}\n`);
@@ -94,7 +98,10 @@ function formatHeading(
   const time = virtual === true ? "virtual" : "real";
   const seedText = seeds === 1 ? `seed ${seed}` : `seeds ${seed} to ${seed + seeds - 1}`;
   const mode = strict === true ? "strict" : "compat";
-  return `${pluralize(results.length, "test")} in ${time} time, ${seedText}, ${mode} checks`;
+  const warned = results.filter((result) => challengeWarnings(result).length > 0);
+  const note =
+    warned.length === 0 ? "" : `; warnings for ${formatList(warned.map(({ row }) => row.id))}`;
+  return `${pluralize(results.length, "test")} in ${time} time, ${seedText}, ${mode} checks${note}`;
 }
 
 function tableOf(
@@ -139,6 +146,7 @@ function formatOptional(value: number | undefined, format: (value: number) => st
 
 const VERDICT_STYLES: readonly (readonly [what: string, style: TableStyle])[] = [
   ["valid", "green"],
+  ["warning", "yellow"],
   ["invalid", "red"],
   ["missing", "red"],
   ["not run", "yellow"],
@@ -155,7 +163,8 @@ function verdictWord(result: ChallengeResult): string {
   if (result.missing !== undefined) return "missing";
   const verdict = verdictOf(result);
   if (verdict === "unknown") return result.done.length === 0 ? "not run" : "unknown";
-  return verdict ? "valid" : "invalid";
+  if (!verdict) return "invalid";
+  return challengeWarnings(result).length > 0 ? "warning" : "valid";
 }
 
 /**
@@ -186,8 +195,11 @@ function firstFailure(done: readonly SeedResult[]): SeedResult | undefined {
 
 function summaryOf(results: readonly ChallengeResult[], stream: NodeJS.WritableStream): string {
   const passed = results.filter((result) => verdictOf(result) === true).length;
+  const warned = results.filter((result) => challengeWarnings(result).length > 0).length;
   const text = `${passed} of ${pluralize(results.length, "test")} passed`;
-  return styled(passed === results.length ? "green" : "red", text, stream);
+  if (warned === 0) return styled(passed === results.length ? "green" : "red", text, stream);
+  const style = passed === results.length ? "yellow" : "red";
+  return styled(style, `${text}, ${warned} of them with warnings`, stream);
 }
 
 function countPassed(done: readonly SeedResult[]): number {
@@ -211,6 +223,7 @@ function asJson(results: readonly ChallengeResult[], flags: SeededFlags): object
         title: row.title,
         program: row.program,
         "valid?": verdictOf(result),
+        warnings: challengeWarnings(result),
         missing: missing ?? null,
         done: done.length,
         passed: countPassed(done),

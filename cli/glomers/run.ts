@@ -10,6 +10,7 @@ import { verdictOfAll } from "../../lab/workbench/challenges/challenge_result.ts
 import { createProgressView } from "../../ui/terminal/progress.ts";
 import { hasColor } from "../../ui/terminal/terminal.ts";
 import { failureReport } from "../../lab/workbench/report/failure_report.ts";
+import type { TestOutcome } from "../../lab/workbench/record/record.ts";
 import { Matrix } from "./matrix.ts";
 import { type GlomersFlags, resumeCommand, reportGlomers } from "./report.ts";
 import { Interruption } from "../shared/signals.ts";
@@ -38,7 +39,7 @@ export async function runGlomers(flags: GlomersFlags): Promise<number> {
     if (rest !== undefined) process.stderr.write(`hearsay: interrupted; resume with: ${rest}\n`);
     const { last } = matrix;
     const isSingleTest = rows.length === 1 && flags.seeds === 1 && flags.json !== true;
-    if (isSingleTest && last !== undefined && last.tested.outcome.valid !== true) {
+    if (isSingleTest && last !== undefined && hasFindings(last.tested.outcome)) {
       const color = hasColor(process.stdout, process.env);
       process.stdout.write(`\n${failureReport(last.tested.outcome, { ...last, color })}`);
     }
@@ -48,4 +49,8 @@ export async function runGlomers(flags: GlomersFlags): Promise<number> {
     progress.close();
     interruption.dispose();
   }
+}
+
+function hasFindings({ valid, strictViolations }: TestOutcome): boolean {
+  return valid !== true || strictViolations.length > 0;
 }

@@ -156,3 +156,16 @@ export function commandLine(
   }
   return words.join(" ");
 }
+
+/**
+ * Returns the name of the first user-supplied option that satisfies `matches`, such as `--words`.
+ */
+export function findExplicitOption(
+  command: Command,
+  matches: (name: string) => boolean,
+): string | undefined {
+  return command.options.find((option) => {
+    const name = option.attributeName();
+    return matches(name) && command.getOptionValueSource(name) === "cli";
+  })?.long;
+}

@@ -20,19 +20,14 @@ import { UserError } from "../../lib/platform/user_error.ts";
 import { VERSION } from "../../lib/platform/version.ts";
 import { exitOnClosedPipe } from "../shared/signals.ts";
 import { readReplay } from "../shared/read_replay.ts";
+import { findExplicitOption } from "../shared/shared_options.ts";
 import { describeSize } from "./failure.ts";
 import { whyRunIsInconclusive } from "./inconclusive.ts";
 import { resolveSystem } from "./system.ts";
 import { shellQuote } from "../../ui/terminal/printable.ts";
 import { writeSimulationPage } from "./page.ts";
 import { violationText } from "./report.ts";
-import {
-  checkScenario,
-  findExplicitOption,
-  type SimFlags,
-  type SimEnvironment,
-  type Simulation,
-} from "./request.ts";
+import { checkScenario, type SimFlags, type SimEnvironment, type Simulation } from "./request.ts";
 
 /** Options that can be combined with `--replay`. All other settings come from the replay file. */
 const OPTIONS_ALLOWED_WITH_REPLAY = new Set(["replay", "json", "report"]);

@@ -18,6 +18,7 @@ import { type Adjustable, roundsAllowed } from "../../lab/simulator/world/swarm.
 import { UserError } from "../../lib/platform/user_error.ts";
 import { checkOutput } from "../../coordinator/run_directory.ts";
 import { type FaultFlags, givenFlags, plannedFaults, rulesOf } from "../shared/fault_flags.ts";
+import { findExplicitOption } from "../shared/shared_options.ts";
 import { checkNetworkRules, deploymentOptions } from "./deployment_flags.ts";
 import { isDeployedSystem, SECRET } from "./system.ts";
 
@@ -170,19 +171,6 @@ function checkSystemFlags(command: Command, { system }: SimFlags): void {
   throw usageError(
     `cannot use ${conflicting} with --system ${system}: the option applies only to --system secret`,
   );
-}
-
-/**
- * Returns the name of the first user-supplied option that satisfies `matches`, such as `--words`.
- */
-export function findExplicitOption(
-  command: Command,
-  matches: (name: string) => boolean,
-): string | undefined {
-  return command.options.find((option) => {
-    const name = option.attributeName();
-    return matches(name) && command.getOptionValueSource(name) === "cli";
-  })?.long;
 }
 
 /** @throws UserError (exit code 2) if `path` is not writable. */

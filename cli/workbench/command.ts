@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { Command, InvalidArgumentError, Option } from "commander";
+import { type Command, InvalidArgumentError, Option } from "commander";
 import {
   DEFAULT_PLAN,
   DELIVERIES,
@@ -15,7 +15,9 @@ import {
   TOPOLOGIES,
   WORKLOADS,
 } from "../../lab/workbench/plan.ts";
-import { choiceOption, jsonOption } from "../shared/shared_options.ts";
+import { UserError } from "../../lib/platform/user_error.ts";
+import { choiceOption, findExplicitOption, jsonOption } from "../shared/shared_options.ts";
+import { NodeTestCommand } from "./arguments.ts";
 import { NODES_MAX, type TestFlags } from "./request.ts";
 import { numberInRange, rate, integerInRange } from "../shared/values.ts";
 
@@ -25,7 +27,7 @@ const count = integerInRange(1, 1_000_000);
 
 export function testCommand(): Command {
   const { latency, nemesis, ...plan } = DEFAULT_PLAN;
-  const command = new Command("test")
+  const command = new NodeTestCommand("test")
     .description("Test nodes that implement the Maelstrom protocol.")
     .argument("[args...]", "arguments to pass to each node; put them after '--'")
     .addOption(choiceOption("-w, --workload <name>", "workload to run", WORKLOADS, plan.workload))
@@ -163,9 +165,10 @@ Examples:
 
 --bin runs the nodes as processes in real time: a seed gives the same operations and faults, but not
 the same timing. --module runs a TypeScript module in virtual time: a seed gives the same run.
-Exit codes: 0 (test passed), 1 (test failed), 2 (inconclusive result or usage error), 130 (interrupted).`,
+Exit codes: 0 valid, 1 invalid, 2 unusable arguments or input, 3 inconclusive, 130 interrupted.`,
     )
     .action(async (args: string[], flags: TestFlags) => {
+      if (flags.replay !== undefined) checkReplayFlags(command, args);
       for (const line of ignoredOptionWarnings(command)) process.stderr.write(`${line}\n`);
       const { performTest } = await import("./run.ts");
       process.exitCode = await performTest({ ...flags, runs: flags.testCount ?? flags.runs }, args);
@@ -187,14 +190,29 @@ export const deliveryOption = (defaultMode: DeliveryMode): Option =>
     defaultMode,
   );
 
-export function parseFaultList(text: string): NemesisKind[] {
-  return text.split(",").map((each) => {
+/** Parses `--nemesis`. If the flag is repeated, the faults add up. */
+export function parseFaultList(text: string, earlier: readonly NemesisKind[] = []): NemesisKind[] {
+  const faults = text.split(",").map((each) => {
     const fault = FAULT_KINDS.find((kind) => kind === each.trim());
     if (fault !== undefined) return fault;
     throw new InvalidArgumentError(
       `Expected a comma-separated list of faults. Valid faults are: ${FAULT_KINDS.join(", ")}.`,
     );
   });
+  return [...new Set([...earlier, ...faults])];
+}
+
+/** Options that can be combined with `--replay`. All other settings come from the replay file. */
+const ALLOWED_WITH_REPLAY = /^(replay|module|store|shrink|json|log[A-Z].*)$/;
+
+/** @throws UserError (exit code 2) if an option or argument would be ignored in a replay. */
+function checkReplayFlags(command: Command, args: readonly string[]): void {
+  const ignored = findExplicitOption(command, (name) => !ALLOWED_WITH_REPLAY.test(name)) ?? args[0];
+  if (ignored !== undefined)
+    throw new UserError(
+      `cannot use ${ignored} with --replay: all settings come from the replay file`,
+      2,
+    );
 }
 
 /**

@@ -4,11 +4,11 @@
  *
  * @module
  */
+import { formatList } from "../../lib/format.ts";
 import { stringifyJson } from "../../lib/json.ts";
 import { type Verdict, worst } from "../../lab/checkers/history.ts";
 import { messagesPerOperation } from "../../lab/workbench/record/net_tally.ts";
 import type { TestOutcome } from "../../lab/workbench/record/record.ts";
-import { neverFired } from "../../lab/workbench/report/coverage.ts";
 import type { SingleRunResult } from "./single_run.ts";
 import { table } from "../../ui/terminal/table.ts";
 
@@ -22,8 +22,10 @@ export interface SweepRow {
   /** Description of the first anomaly found. */
   readonly what: string | undefined;
   readonly directory: string | undefined;
-  /** Descriptions of the requested faults that never fired. */
-  readonly neverFired: readonly string[];
+  /** The reason why the verdict is not a plain pass, if there is one. */
+  readonly warning: string | undefined;
+  /** Whether the warning includes violations that strict mode finds. */
+  readonly hasViolations: boolean;
   /** Metric values, keyed by name. A value is `undefined` if the run did not measure it. */
   readonly figures: Readonly<Record<string, number | undefined>>;
 }
@@ -37,7 +39,8 @@ export function sweepRow({ tested: { outcome }, directory }: SingleRunResult): S
     anomaly: first?.anomaly,
     what: first?.what,
     directory,
-    neverFired: neverFired(outcome.record),
+    warning: outcome.warning,
+    hasViolations: outcome.strictViolations.length > 0,
     figures: sweepMetrics(outcome),
   };
 }
@@ -65,19 +68,28 @@ export function reportSweep(
   const verdict = rows.length === 0 ? "unknown" : worst(rows.map(({ valid }) => valid));
   const passed = rows.filter(({ valid }) => valid === true).length;
   const spreads = spreadsOf(rows);
-  for (const fault of rows[0]?.neverFired ?? []) {
-    if (rows.every((row) => row.neverFired.includes(fault)))
-      process.stderr.write(`hearsay: note: this fault never fired: ${fault}\n`);
-  }
+  const warned = rows.filter(({ valid, warning }) => valid === true && warning !== undefined);
   if (json) {
     const failed = rows.filter(({ valid }) => valid !== true);
-    const result = { "valid?": verdict, runs, done: rows.length, passed, figures: spreads, failed };
+    const warnings = warned.map(({ seed, warning }) => ({ seed, warning }));
+    const result = {
+      "valid?": verdict,
+      runs,
+      done: rows.length,
+      passed,
+      warnings,
+      figures: spreads,
+      failed,
+    };
     process.stdout.write(`${stringifyJson(result)}\n`);
     return verdict;
   }
   const lines = [`${passed} of ${rows.length} seeds passed`];
+  if (warned.length > 0) lines[0] += `, ${warned.length} of them with warnings`;
   if (rows.length < runs) lines[0] += `, ${runs - rows.length} were not run`;
-  lines.push(...failures(rows), ...metricLines(spreads));
+  const worstWarning = (warned.find(({ hasViolations }) => hasViolations) ?? warned[0])?.warning;
+  if (worstWarning !== undefined) lines[0] += `: ${worstWarning}`;
+  lines.push(...failures(rows), ...warningLines(warned), ...metricLines(spreads));
   process.stdout.write(`${lines.join("\n")}\n`);
   return verdict;
 }
@@ -92,6 +104,14 @@ function failures(rows: readonly SweepRow[]): string[] {
     });
   const more = failed.length - LISTED_FAILURES_MAX;
   return more > 0 ? [...lines, `  and ${more} more`] : lines;
+}
+
+/** Returns one line for each distinct warning, with the seeds that have it. */
+function warningLines(warned: readonly SweepRow[]): string[] {
+  return [...Map.groupBy(warned, ({ warning }) => warning)].map(([warning, rows]) => {
+    const seeds = formatList(rows.map(({ seed }) => seed));
+    return `  ${rows.length === 1 ? "seed" : "seeds"} ${seeds}: ${warning}`;
+  });
 }
 
 interface Spread {

@@ -22,6 +22,9 @@ const LINE_END = 0x0a;
 /** Number of leading bytes to report for an overlong line. */
 const PREVIEW_BYTES = 1024;
 
+/** Maximum size of the partial line that is decoded, enough for hundreds of messages. */
+const UNFINISHED_BYTES_MAX = 64 * 1024;
+
 /** Initial size of the partial-line buffer, which doubles when full. */
 const INITIAL_BUFFER_BYTES = 1024;
 
@@ -59,9 +62,13 @@ export class LineReader {
     if (end < chunk.length) this.#append(chunk.subarray(end));
   }
 
-  /** The partial line buffered since the last newline. */
+  get hasUnfinished(): boolean {
+    return this.#partialBytes > 0;
+  }
+
+  /** The partial line buffered since the last newline. A very long one is truncated. */
   get unfinished(): string {
-    return this.#partial.subarray(0, Math.min(this.#partialBytes, PREVIEW_BYTES)).toString();
+    return this.#partial.subarray(0, Math.min(this.#partialBytes, UNFINISHED_BYTES_MAX)).toString();
   }
 
   /** Ends the stream, emitting any buffered bytes as a final line. */

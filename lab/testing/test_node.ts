@@ -18,6 +18,13 @@ export interface TestNodeResult {
   readonly valid: Verdict;
   /** Crashes and consistency violations, most severe first. */
   readonly anomalies: readonly Anomaly[];
+  /**
+   * Set if a run that is not invalid is still no plain pass, because strict mode would reject it or
+   * a requested fault was not exercised. Pass `strict: true` to make `valid` reflect both.
+   */
+  readonly warning: string | undefined;
+  /** Violations that only strict mode rejects. Empty in strict mode, which lists them as anomalies. */
+  readonly strictViolations: readonly Anomaly[];
   /** The text report, suitable as an assertion message. */
   readonly explanation: string;
   /** The clients' operations. */
@@ -61,6 +68,8 @@ export async function testNode(
   return {
     valid: outcome.valid,
     anomalies: outcome.problems,
+    warning: outcome.warning,
+    strictViolations: outcome.strictViolations,
     explanation: failureReport(outcome),
     history: outcome.record.history,
   };

@@ -45,6 +45,8 @@ export interface RunSummary {
   readonly workload: string;
   /** The run's verdict, or `unfinished` if results.json is missing or unreadable. */
   readonly verdict: Verdict | "unfinished";
+  /** The reason why the verdict is not a plain pass, if there is one. */
+  readonly warning: string | undefined;
   readonly plan: Partial<TestPlan>;
   readonly msgsPerOp: number | undefined;
 }
@@ -121,6 +123,7 @@ async function summaryOf(
     name,
     workload,
     verdict: valid === true || valid === false || valid === "unknown" ? valid : "unfinished",
+    warning: typeof results["warning"] === "string" ? results["warning"] : undefined,
     plan,
     msgsPerOp: typeof msgsPerOp === "number" ? msgsPerOp : undefined,
   };

@@ -24,6 +24,8 @@ export interface Challenge {
   readonly flags: string;
   /** Performance targets in `hearsay test --expect` syntax. Maelstrom does not check them. */
   readonly target?: string;
+  /** Whether the nodes send each other messages, as opposed to using only services. @default true */
+  readonly hasPeerTraffic?: boolean;
   /** Faults under which the program stays correct. @default all */
   readonly survives?: readonly SurvivedFault[];
 }

@@ -27,6 +27,8 @@ export interface SeedResult {
   readonly valid: Verdict;
   /** Name and description of the first problem found. */
   readonly problem: { readonly anomaly: string; readonly what: string } | undefined;
+  /** The reason why the verdict is not a plain pass, if there is one. */
+  readonly warning: string | undefined;
   readonly figures: Figures;
   /** Results directory, or `undefined` if nothing was stored. */
   readonly directory: string | undefined;
@@ -36,6 +38,8 @@ export interface ChallengeResult {
   readonly row: Challenge;
   /** Description of the injected faults; empty if there are none. */
   readonly faults: string;
+  /** Requested faults that were left out because they do not apply to the challenge. */
+  readonly skipped: readonly string[];
   /** Reason the program could not be loaded, if any. */
   readonly missing: string | undefined;
   /** Number of runs requested, each with a different seed. */
@@ -50,6 +54,7 @@ export function seedResult(outcome: TestOutcome, directory: string | undefined):
     seed: outcome.record.plan.seed,
     valid: outcome.valid,
     problem: first === undefined ? undefined : { anomaly: first.anomaly, what: first.what },
+    warning: outcome.warning,
     figures: figuresOf(outcome),
     directory,
   };
@@ -80,6 +85,16 @@ export function verdictOf({ missing, seeds, done }: ChallengeResult): Verdict {
   if (missing !== undefined) return false;
   const verdicts = done.map(({ valid }) => valid);
   return worst(done.length < seeds ? [...verdicts, "unknown"] : verdicts);
+}
+
+/** Returns the distinct reasons why a challenge that passed is not a plain pass. */
+export function challengeWarnings(result: ChallengeResult): string[] {
+  const { skipped, done } = result;
+  if (verdictOf(result) !== true) return [];
+  const warnings = new Set(done.flatMap(({ warning }) => warning ?? []));
+  if (skipped.length > 0)
+    warnings.add(`faults that do not apply were skipped (${skipped.join(", ")})`);
+  return [...warnings];
 }
 
 export function verdictOfAll(results: readonly ChallengeResult[]): Verdict {

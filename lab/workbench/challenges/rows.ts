@@ -34,6 +34,7 @@ export const ROWS: readonly Challenge[] = [
     program: "unique-ids",
     flags:
       "-w unique-ids --time-limit 30 --rate 1000 --node-count 3 --availability total --nemesis partition",
+    hasPeerTraffic: false,
   },
   {
     id: "3a",
@@ -75,6 +76,7 @@ export const ROWS: readonly Challenge[] = [
     id: "4",
     title: "counter on seq-kv",
     program: "g-counter-seq-kv",
+    hasPeerTraffic: false,
     flags: "-w g-counter --node-count 3 --rate 100 --time-limit 20 --nemesis partition",
   },
   {
@@ -94,6 +96,7 @@ export const ROWS: readonly Challenge[] = [
     id: "5b",
     title: "log on lin-kv",
     program: "kafka-lin-kv",
+    hasPeerTraffic: false,
     flags: `${KAFKA} --node-count 2`,
   },
   {

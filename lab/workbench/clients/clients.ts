@@ -5,6 +5,7 @@
  *
  * @module
  */
+import { isDeepStrictEqual } from "node:util";
 import { stringifyJson } from "../../../lib/json.ts";
 import { type Body, errorName, isDefinite } from "../../node/message.ts";
 import type { Content } from "../../node/node.ts";
@@ -14,6 +15,7 @@ import type { Envelope } from "../network/envelope.ts";
 import {
   type UnmatchedResponse,
   type UnmatchedResponses,
+  formatBody,
   formatUnmatched,
 } from "./unmatched_responses.ts";
 import type { Network } from "../network/network.ts";
@@ -30,6 +32,17 @@ import type { WorkerContext, Workload } from "../workload.ts";
 /** Timeout for client requests. Maelstrom uses the same value. */
 export const CLIENT_TIMEOUT_MS = 5000;
 
+/** The `error` of an operation whose request timed out, as in Maelstrom. */
+const TIMED_OUT = "net-timeout";
+
+/** The `error` of an operation that was still waiting when its node restarted. */
+const CONNECTION_RESET = "connection-reset";
+
+/** Returns whether an event completes an operation to which a node responded. */
+export function isAnswered({ type, error }: HistoryEvent): boolean {
+  return type !== "invoke" && error !== TIMED_OUT && error !== CONNECTION_RESET;
+}
+
 export interface ClientsOptions {
   readonly clock: Clock;
   readonly network: Network;
@@ -41,7 +54,8 @@ export interface ClientsOptions {
   readonly clientName: () => string;
   readonly write: (event: HistoryEvent) => void;
   readonly onOpen: (process: number, node: string) => void;
-  readonly onBadResponse: (bad: BadResponse) => void;
+  /** If `isConfirmed` is given, the report counts only if it returns `true` after the run. */
+  readonly onBadResponse: (bad: BadResponse, isConfirmed?: () => boolean) => void;
   /** Called when a thread becomes idle. */
   readonly onIdle: (thread: number) => void;
 }
@@ -49,8 +63,19 @@ export interface ClientsOptions {
 /** A request that is awaiting its response. */
 interface PendingRequest {
   readonly messageId: number;
+  readonly content: Content;
+  readonly sentNs: number;
   readonly onResponse: (body: Body) => void;
   readonly cancel: Cancel;
+}
+
+/** A request of an operation, and the first response to it. */
+interface Answer {
+  readonly operation: Pick<PendingOperation, "invocation" | "invokedAt">;
+  readonly request: Content;
+  readonly response: Body;
+  /** The endpoint that wrote the response. */
+  readonly writer: string;
 }
 
 /** An operation that has been invoked but has not completed. */
@@ -81,6 +106,8 @@ interface Thread {
   pending: PendingRequest | undefined;
   /** The operation in progress. */
   operation: PendingOperation | undefined;
+  /** The answered requests by message ID, kept to detect a second response. */
+  readonly answers: Map<unknown, Answer>;
 }
 
 /** Pool of client threads for one run. */
@@ -143,6 +170,23 @@ export class Clients {
     this.#step(thread);
   }
 
+  /**
+   * Ends the operations that wait for a node that has just restarted, as a TCP reset would. Their
+   * clients would otherwise send the node nothing until they time out.
+   */
+  resetConnections(node: string): void {
+    const waiting = this.#threads.filter(
+      (each) => each.node === node && each.pending !== undefined,
+    );
+    for (const thread of waiting) {
+      const { cancel, messageId } = thread.pending!;
+      cancel();
+      thread.pending = undefined;
+      thread.lastTimedOutId = messageId;
+      this.#fail(thread, false, CONNECTION_RESET);
+    }
+  }
+
   /** Cancels pending requests and detaches all clients from the network. */
   close(): void {
     for (const thread of this.#threads) {
@@ -181,23 +225,36 @@ export class Clients {
     this.#request(thread, content, (body, unmatched) => {
       if (unmatched !== undefined) {
         const reason = `invalid response: ${unmatched.reason}`;
-        this.#reportBadResponse(thread, content as Json, unmatched.response, reason);
+        this.#reportBadResponse(
+          thread,
+          content as Json,
+          unmatched.response,
+          reason,
+          unmatched.isConfirmed,
+        );
       }
-      if (body === undefined) this.#fail(thread, false, "net-timeout");
+      if (body === undefined) this.#fail(thread, false, TIMED_OUT);
       else if (body.type === "error") this.#failWithError(thread, content as Json, body);
       else this.#step(thread, content as Json, body);
     });
   }
 
-  #reportBadResponse(thread: Thread, request: Json, response: Json, reason: string): void {
-    this.#options.onBadResponse({
+  #reportBadResponse(
+    thread: Thread,
+    request: Json,
+    response: Json,
+    reason: string,
+    isConfirmed?: () => boolean,
+  ): void {
+    const bad = {
       node: thread.node,
       atNs: this.#options.clock.nowNs(),
       event: thread.operation!.invokedAt,
       request: { ...(request as object), msg_id: thread.lastMessageId },
       response,
       reason,
-    });
+    };
+    this.#options.onBadResponse(bad, isConfirmed);
   }
 
   /** Completes the operation with the error in the response body. */
@@ -249,28 +306,86 @@ export class Clients {
       lastTimedOutId: 0,
       pending: undefined,
       operation: undefined,
+      answers: new Map(),
     };
     network.attach(thread.name, {
       kind: "client",
-      deliver: (envelope) => {
-        const { pending } = thread;
-        const { body } = envelope;
-        if (pending === undefined || body.in_reply_to !== pending.messageId) {
-          this.#recordUnmatched(thread, envelope);
-          return;
-        }
-        thread.pending = undefined;
-        pending.cancel();
-        pending.onResponse(body);
-      },
+      deliver: (envelope) => this.#receive(thread, envelope),
     });
     onOpen(id, node);
     return thread;
   }
 
+  #receive(thread: Thread, envelope: Envelope): void {
+    const { pending, operation, answers } = thread;
+    const { src, writer = src, body } = envelope;
+    if (pending === undefined || body.in_reply_to !== pending.messageId) {
+      const first = answers.get(body.in_reply_to);
+      if (first !== undefined) this.#checkSecondResponse(thread, first, envelope);
+      this.#recordUnmatched(thread, envelope);
+      return;
+    }
+    const { content, messageId, sentNs } = pending;
+    if (operation !== undefined) {
+      const { invocation, invokedAt } = operation;
+      answers.set(messageId, {
+        operation: { invocation, invokedAt },
+        request: content,
+        response: body,
+        writer,
+      });
+      const reason = this.#findWrongSender(thread.node, envelope, sentNs);
+      if (reason !== undefined)
+        this.#reportBadResponse(thread, content as Json, body as Json, reason);
+    }
+    thread.pending = undefined;
+    pending.cancel();
+    pending.onResponse(body);
+  }
+
   /**
-   * Records a message that matches no pending request. Late and duplicate responses are ignored.
+   * Explains why a response cannot come from its sender, if so. A node may forward a request, so
+   * another node or a service may respond, in its own name or in that of the first node.
    */
+  #findWrongSender(
+    node: string,
+    { src, writer = src }: Envelope,
+    sentNs: number,
+  ): string | undefined {
+    if (src !== writer && src !== node)
+      return `invalid response: src must be ${writer}, got ${stringifyJson(src)}`;
+    if (writer === node || this.#options.network.hasHeardFromServer(writer, sentNs))
+      return undefined;
+    return `invalid response: it came from ${writer}, which never received the request`;
+  }
+
+  /** Reports a second response to a request, unless a correct node could have sent it. */
+  #checkSecondResponse(
+    { node }: Thread,
+    first: Answer,
+    { src, writer = src, body }: Envelope,
+  ): void {
+    const { operation, request, response } = first;
+    // An indefinite error makes no claim, so it contradicts nothing.
+    if (isIndefiniteError(response) || isIndefiniteError(body)) return;
+    const isSame = isDeepStrictEqual(claimOf(response), claimOf(body));
+    // The network may duplicate a forwarded request, in which case a read may run twice.
+    const wasForwarded = writer !== node || first.writer !== node;
+    const isRead = this.#options.workload.idempotent.includes(operation.invocation.f);
+    if (wasForwarded && (isSame || isRead)) return;
+    this.#options.onBadResponse({
+      node,
+      atNs: this.#options.clock.nowNs(),
+      event: operation.invokedAt,
+      request: { ...request, msg_id: body.in_reply_to } as Json,
+      response: body as Json,
+      reason: isSame
+        ? "duplicate response: the request was already answered"
+        : `contradictory response: the first was ${formatBody(claimOf(response))}`,
+    });
+  }
+
+  /** Records a message that matches no pending request. Late responses are ignored. */
   #recordUnmatched(thread: Thread, envelope: Envelope): void {
     const { src, writer = src, body } = envelope;
     const { node, pending, lastMessageId, lastTimedOutId } = thread;
@@ -302,7 +417,7 @@ export class Clients {
         unmatched.find({ client: thread.name, node: thread.node, messageId, sentNs }),
       );
     });
-    thread.pending = { messageId, onResponse, cancel };
+    thread.pending = { messageId, content, sentNs, onResponse, cancel };
     network.send({ src: thread.name, dest: thread.node, body: { ...content, msg_id: messageId } });
   }
 
@@ -327,6 +442,15 @@ export class Clients {
 }
 
 const INVALID_ERROR_CODE = "invalid response: error code must be a number";
+
+function isIndefiniteError(body: Body): boolean {
+  return body.type === "error" && !isDefinite(body["code"] as number);
+}
+
+/** Returns a response without its message IDs. */
+function claimOf({ msg_id: _id, in_reply_to: _requestId, ...claim }: Body): Json {
+  return claim as Json;
+}
 
 function describeResponse(body: Body | undefined, unmatched?: UnmatchedResponse): string {
   if (unmatched !== undefined) return formatUnmatched(unmatched);

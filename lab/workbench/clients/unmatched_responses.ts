@@ -8,6 +8,8 @@ import { stringifyJson } from "../../../lib/json.ts";
 import type { Message } from "../../node/message.ts";
 import type { Json } from "../../checkers/history.ts";
 import { clip, clipJson } from "../format.ts";
+import type { PartialLine } from "../nodes/node_host.ts";
+import { messagesIn } from "../nodes/node_output.ts";
 
 /**
  * Maximum number of unmatched responses to keep per node. The limit is needed because a faulty node
@@ -17,6 +19,8 @@ const RETAINED_MAX = 32;
 
 /** Maximum display width of a response quoted in a report. */
 const RESPONSE_COLUMNS = 160;
+
+export const MISSING_NEWLINE = "the line must end with a newline";
 
 /** A request that timed out. */
 export interface TimedOutRequest {
@@ -33,6 +37,8 @@ export interface UnmatchedResponse {
    * Description of the mismatch, such as `in_reply_to must be 1 (the request's msg_id), got "1"`.
    */
   readonly reason: string;
+  /** If present, the mismatch counts only if this returns `true` after the nodes have stopped. */
+  readonly isConfirmed?: () => boolean;
 }
 
 interface Entry {
@@ -43,10 +49,10 @@ interface Entry {
 
 export class UnmatchedResponses {
   readonly #byNode = new Map<string, Entry[]>();
-  readonly #partialLine: (node: string) => string;
+  readonly #partialLine: (node: string) => PartialLine | undefined;
 
   /** @param partialLine Returns the output that a node has written since its last newline. */
-  constructor(partialLine: (node: string) => string = () => "") {
+  constructor(partialLine: (node: string) => PartialLine | undefined = () => undefined) {
     this.#partialLine = partialLine;
   }
 
@@ -66,7 +72,7 @@ export class UnmatchedResponses {
    * candidates, in order of preference, are:
    * - any message to the client
    * - a response with the right ID but the wrong receiver
-   * - an output line that lacks a newline
+   * - a complete response to this request that lacks only its newline
    */
   find(request: TimedOutRequest): UnmatchedResponse | undefined {
     const { client, node, messageId, sentNs } = request;
@@ -81,8 +87,17 @@ export class UnmatchedResponses {
     )?.message;
     if (candidate !== undefined)
       return { response: candidate.body as Json, reason: mismatchReason(candidate, request) };
-    const response = this.#partialLine(node);
-    return response === "" ? undefined : { response, reason: "the line must end with a newline" };
+    const partial = this.#partialLine(node);
+    if (partial === undefined) return undefined;
+    const unsent = messagesIn(partial.text).find(
+      ({ dest, body }) => dest === client && body.in_reply_to === messageId,
+    );
+    if (unsent === undefined) return undefined;
+    return {
+      response: unsent.body as Json,
+      reason: MISSING_NEWLINE,
+      isConfirmed: partial.isAbandoned,
+    };
   }
 }
 

@@ -19,6 +19,8 @@ export interface FaultEvent {
    * Blocked links, as [sender, receiver] pairs. Each partition event replaces the previous list.
    */
   readonly cuts?: readonly BlockedLink[];
+  /** Whether a `cut` event was requested as `--nemesis one-way`. */
+  readonly isOneWay?: true;
   /** Target nodes of `kill`, `restart`, `pause` and `resume`. */
   readonly nodes?: readonly string[];
   /** Whether a `kill` event also wipes the nodes' disks. */
@@ -49,53 +51,98 @@ type ScheduleOptions = Pick<TestPlan, "nodes" | "nemesis" | "seed" | "timeLimitM
  * events is random, up to twice the `--nemesis-interval`.
  *
  * The first partition starts immediately, as in Maelstrom. The first kill or pause is delayed so
- * that the nodes have time to build up state. If that delay would reach the time limit, the fault
- * occurs halfway through the test, so that no test passes without it.
+ * that the nodes have time to build up state. However short the test is, the first fault of each
+ * requested kind lasts long enough to matter and ends in time for the nodes to serve more requests.
  *
  * Each fault type has its own schedule. Two-way and one-way partitions count as one type, because
  * only one partition can be active at a time.
+ *
+ * @param hasFinalReads Whether the workload reads after the time limit. Those reads test the
+ *   recovery from a partition, which may therefore last until the limit, as in Maelstrom.
  */
-export function nemesisSchedule(plan: ScheduleOptions): FaultEvent[] {
+export function nemesisSchedule(plan: ScheduleOptions, hasFinalReads = false): FaultEvent[] {
   const { faults } = plan.nemesis;
-  const partitionKinds = faults.filter((fault) => fault === "partition" || fault === "one-way");
+  const kinds = [...new Set(faults)].filter((kind) => kind === "partition" || kind === "one-way");
+  const { nodes, timeLimitMs } = plan;
   const events: FaultEvent[] = [];
-  if (partitionKinds.length > 0)
-    events.push(...alternateFaults(plan, "cut", partitionPairs(plan.nodes, partitionKinds)));
-  if (faults.includes("kill"))
-    events.push(...alternateFaults(plan, "kill", nodePairs(plan.nodes, "kill", "restart")));
-  if (faults.includes("pause"))
-    events.push(...alternateFaults(plan, "pause", nodePairs(plan.nodes, "pause", "resume")));
-  return events.sort((a, b) => a.atNs - b.atNs);
+  if (kinds.length > 0) {
+    const layout = {
+      required: kinds.length,
+      shareMs: timeLimitMs / kinds.length,
+      mayLastToLimit: hasFinalReads && kinds.length === 1,
+    };
+    events.push(...alternateFaults(plan, "cut", partitionPairs(nodes, kinds), layout));
+  }
+  // A node that is down cannot be paused, so the first kill waits until the first pause has ended.
+  const hasKills = faults.includes("kill");
+  const pauses = faults.includes("pause")
+    ? alternateFaults(plan, "pause", nodePairs(nodes, "pause", "resume"), {
+        shareMs: hasKills ? timeLimitMs / 2 : timeLimitMs,
+      })
+    : [];
+  if (hasKills) {
+    const fromMs = (pauses[1]?.atNs ?? 0) / NS_PER_MS;
+    const layout = { fromMs, shareMs: timeLimitMs - fromMs };
+    events.push(...alternateFaults(plan, "kill", nodePairs(nodes, "kill", "restart"), layout));
+  }
+  return [...events, ...pauses].sort((a, b) => a.atNs - b.atNs);
+}
+
+/** Placement of the first faults of a schedule, which must fit into the test. */
+interface RequiredFaults {
+  /** Number of such faults. @default 1 */
+  readonly required?: number;
+  /** Start of the schedule. @default 0 */
+  readonly fromMs?: number;
+  /**
+   * Time allotted to each fault. It starts in the first half of that time, and leaves the last
+   * quarter for recovery.
+   */
+  readonly shareMs: number;
+  /** Whether the fault may last beyond its share instead. @default false */
+  readonly mayLastToLimit?: boolean;
 }
 
 /** Generates a fault and its recovery step. */
 type FaultGenerator = (random: Random) => readonly [Step, Step];
 
+/** Alternates between a fault and its recovery until the time limit. */
 function alternateFaults(
   { seed, nemesis, timeLimitMs }: ScheduleOptions,
   stream: "cut" | "kill" | "pause",
   pair: FaultGenerator,
+  { required = 1, fromMs = 0, shareMs, mayLastToLimit = false }: RequiredFaults,
 ): FaultEvent[] {
   const random = seededRandom(`${seed}:nemesis:${stream}`);
-  const pauseMs = (): number => 2 * nemesis.intervalMs * random();
+  const drawMs = (): number => 2 * nemesis.intervalMs * random();
+  const stageMsMin = Math.min(nemesis.intervalMs / 2, shareMs / 4);
   const faultEvents: FaultEvent[] = [];
-  const drawnMs = stream === "cut" ? 0 : pauseMs();
-  const firstMs = drawnMs < timeLimitMs ? drawnMs : timeLimitMs / 2;
-  for (let atMs = firstMs; atMs < timeLimitMs; atMs += pauseMs()) {
+  for (let round = 0, atMs = fromMs; ; round++) {
+    const isRequired = round < required;
+    // A restarted node needs time to serve requests before it can be killed again.
+    if (stream !== "cut") atMs += Math.max(drawMs(), round <= required ? stageMsMin : 0);
+    else if (round > 0) atMs += drawMs();
+    if (isRequired) atMs = Math.min(atMs, fromMs + (round + 0.5) * shareMs);
+    if (atMs >= timeLimitMs) return faultEvents;
     const [fault, end] = pair(random);
     faultEvents.push({ ...fault, atNs: Math.round(atMs * NS_PER_MS) });
-    atMs += pauseMs();
-    if (atMs >= timeLimitMs) break;
+    atMs += Math.max(drawMs(), isRequired ? stageMsMin : 0);
+    if (isRequired && !mayLastToLimit) atMs = Math.min(atMs, fromMs + (round + 0.75) * shareMs);
+    if (atMs >= timeLimitMs) return faultEvents;
     faultEvents.push({ ...end, atNs: Math.round(atMs * NS_PER_MS) });
   }
-  return faultEvents;
 }
 
+/** Creates a generator of partitions that uses every kind once before it repeats one. */
 function partitionPairs(nodes: readonly string[], kinds: readonly NemesisKind[]): FaultGenerator {
+  let unused = kinds;
   return (random) => {
-    const kind = kinds[randomBelow(random, kinds.length)]!;
-    const { cuts, what } = randomPartition(nodes, kind === "one-way", random);
-    return [{ f: "cut", what, cuts }, HEALED];
+    const choices = unused.length > 0 ? unused : kinds;
+    const kind = choices[randomBelow(random, choices.length)]!;
+    unused = unused.filter((other) => other !== kind);
+    const isOneWay = kind === "one-way";
+    const { cuts, what } = randomPartition(nodes, isOneWay, random);
+    return [{ f: "cut", what, cuts, ...(isOneWay && { isOneWay }) }, HEALED];
   };
 }
 

@@ -18,6 +18,7 @@ import { DeliveryScheduler } from "./delivery_order.ts";
 import { type Clock, NS_PER_MS } from "../../clock/clock.ts";
 import type { Recipient, Envelope, NetworkJournal, EnvelopeKind } from "./envelope.ts";
 import { faultsOf } from "./node_rules.ts";
+import type { BlockedLink } from "./partitions.ts";
 import type { TestPlan } from "../plan.ts";
 
 export interface NetworkOptions {
@@ -35,6 +36,8 @@ export interface NetworkOptions {
  */
 export class Network {
   readonly faults: WorldFaults;
+  /** The lists of links passed to {@linkcode partition} that have dropped a message. */
+  readonly effectiveCuts = new Set<readonly BlockedLink[]>();
   readonly #clock: Clock;
   readonly #plan: NetworkOptions["plan"];
   readonly #journal: NetworkJournal;
@@ -44,7 +47,11 @@ export class Network {
   readonly #links = new Map<string, Link>();
   /** For each receiver, the senders whose messages are blocked by the current partition. */
   #blocked = new Map<string, Set<string>>();
+  #cuts: readonly BlockedLink[] = [];
   readonly #down = new Set<string>();
+  /** For each endpoint, the time at which it last received a message from a node or service. */
+  readonly #heardFromServerNs = new Map<string, number>();
+  #hasPeerTraffic = false;
   #nextId = 0;
   #faultsFromNs = Infinity;
 
@@ -72,6 +79,16 @@ export class Network {
     return Math.max(0, this.#clock.nowNs() - this.#faultsFromNs) / 1000;
   }
 
+  /** Whether a node has sent a message to another node. Only such messages are subject to faults. */
+  get hasPeerTraffic(): boolean {
+    return this.#hasPeerTraffic;
+  }
+
+  /** Returns whether `name` has received a message from a node or service since `sinceNs`. */
+  hasHeardFromServer(name: string, sinceNs: number): boolean {
+    return (this.#heardFromServerNs.get(name) ?? -Infinity) >= sinceNs;
+  }
+
   attach(name: string, endpoint: Recipient): void {
     this.#endpoints.set(name, endpoint);
   }
@@ -92,7 +109,8 @@ export class Network {
   }
 
   /** Replaces the set of blocked links. */
-  partition(cuts: readonly (readonly [from: string, to: string])[]): void {
+  partition(cuts: readonly BlockedLink[]): void {
+    this.#cuts = cuts;
     this.#blocked = new Map();
     for (const [from, to] of cuts) {
       const senders = this.#blocked.get(to);
@@ -137,12 +155,13 @@ export class Network {
     link.sent += 1;
     this.#random.select(link.key, link.sent);
     const dueNs = nowNs + this.#latencyNs();
-    const outcome =
-      from === "node" && to === "node"
-        ? this.faults.injector.decide(writer, envelope.dest, this.faultsUs / 1000, () =>
-            bytesOf(envelope),
-          )
-        : PASS;
+    const isBetweenNodes = from === "node" && to === "node";
+    if (isBetweenNodes && writer !== envelope.dest) this.#hasPeerTraffic = true;
+    const outcome = isBetweenNodes
+      ? this.faults.injector.decide(writer, envelope.dest, this.faultsUs / 1000, () =>
+          bytesOf(envelope),
+        )
+      : PASS;
     if (outcome.kind === "pass") {
       this.#arriveAt(envelope, dueNs);
       return;
@@ -181,6 +200,7 @@ export class Network {
       return;
     }
     if (this.#blocked.get(dest)?.has(writerOf(envelope)) === true) {
+      this.effectiveCuts.add(this.#cuts);
       this.#journal.lost(envelope, nowNs, "cut");
       return;
     }
@@ -188,6 +208,8 @@ export class Network {
       this.#journal.lost(envelope, nowNs, "down");
       return;
     }
+    const from = this.#endpoints.get(writerOf(envelope))?.kind ?? "client";
+    if (from !== "client" && to.kind !== "client") this.#heardFromServerNs.set(dest, nowNs);
     this.#journal.received(envelope, nowNs);
     to.deliver(envelope);
   }

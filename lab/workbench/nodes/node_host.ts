@@ -30,6 +30,17 @@ export interface BadOutput {
   readonly reason: string;
 }
 
+/** A line of output that does not end with a newline yet. */
+export interface PartialLine {
+  /** The line so far, possibly truncated. */
+  readonly text: string;
+  /**
+   * Returns whether the node had ample time to finish the line, but never did. A correct node may
+   * write a line in pieces, so the answer is final only after the node has stopped.
+   */
+  readonly isAbandoned: () => boolean;
+}
+
 /** Callbacks through which a host reports node activity and reads the time. */
 export interface HostEvents {
   /**
@@ -55,8 +66,8 @@ export interface NodeHost {
   kill(node: string): Promise<void>;
   /** Gives the node an empty disk on its next start. */
   wipeDisk(node: string): void;
-  /** Returns the output that a node has written since its last newline, possibly truncated. */
-  partialLine?(node: string): string;
+  /** Returns the output that a node has written since its last newline, if any. */
+  partialLine?(node: string): PartialLine | undefined;
   pause(node: string): void;
   resume(node: string): void;
   /** Stops all nodes and their child processes. */

@@ -20,6 +20,7 @@ export function readMessage(line: string): Message | string {
     value = parseJson(line);
   } catch (error) {
     if (line.trim() === "") return "must be a JSON object, got an empty line";
+    if (messagesIn(line).length > 1) return "each message must end with a newline";
     return `must be JSON: ${printablePrefix((error as Error).message, TEXT_CHARACTERS_MAX)}`;
   }
   if (!isObject(value)) return `must be a JSON object, got ${formatValue(value)}`;
@@ -35,10 +36,28 @@ export function readMessage(line: string): Message | string {
   return value as unknown as Message;
 }
 
+/** Returns the valid messages in output that lacks the newlines between them. */
+export function messagesIn(output: string): Message[] {
+  return output.split(/(?<=\})\s*(?=\{)/).flatMap((part) => {
+    // Skip text that cannot be a message, which would make `readMessage` call this function again.
+    const message = isJson(part) ? readMessage(part) : "";
+    return typeof message === "string" ? [] : [message];
+  });
+}
+
 /** Truncates node output and escapes non-printable characters. */
 export function printablePrefix(text: string, charactersMax: number = TEXT_CHARACTERS_MAX): string {
   if (text.length <= charactersMax) return printable(text);
   return `${printable(text.slice(0, charactersMax))}…`;
+}
+
+function isJson(text: string): boolean {
+  try {
+    parseJson(text);
+    return true;
+  } catch {
+    return false;
+  }
 }
 
 function formatValue(value: unknown): string {

@@ -12,6 +12,7 @@ import { stringifyJson } from "../../../lib/json.ts";
 import type { Message } from "../../node/message.ts";
 import type { Envelope } from "../network/envelope.ts";
 import { LineReader } from "../../node/line_reader.ts";
+import type { PartialLine } from "./node_host.ts";
 import type { NodeLog } from "./node_log.ts";
 import { printablePrefix, readMessage } from "./node_output.ts";
 import { MARK_VARIABLE, signalGroup } from "./process_group.ts";
@@ -45,6 +46,12 @@ const EXIT_TIMEOUT_MS = 5000;
 
 /** How long to stop reading a node's output when applying backpressure. */
 const BACKPRESSURE_MS = 5;
+
+/**
+ * How long a running node may leave a line unfinished before it counts as abandoned. A node that
+ * writes a line in pieces needs far less, even on a busy machine.
+ */
+const PARTIAL_LINE_GRACE_MS = 2000;
 
 export interface NodeProcessOptions {
   readonly node: string;
@@ -91,6 +98,12 @@ export class NodeProcess {
   #isFlushing = false;
   /** Lines not yet written to stdin. */
   #unwritten = "";
+  /** Number of lines that the node has finished. */
+  #lineCount = 0;
+  /** Time of the node's last newline, resumption or first byte after a newline. */
+  #lineStartedMs = 0;
+  /** Time at which the node was paused or stopped, unless it is running. */
+  #stoppedMs: number | undefined;
 
   constructor(options: NodeProcessOptions) {
     this.#options = options;
@@ -126,9 +139,15 @@ export class NodeProcess {
     return this.#options.mark;
   }
 
-  /** Output written since the last newline. */
-  get partialLine(): string {
-    return this.#reader.unfinished;
+  /** Output written since the last newline, if any. */
+  get partialLine(): PartialLine | undefined {
+    const text = this.#reader.unfinished;
+    if (text === "" || this.#isClosed) return undefined;
+    const lineCount = this.#lineCount;
+    const isAbandoned = (): boolean =>
+      this.#lineCount === lineCount &&
+      (this.#stoppedMs ?? performance.now()) - this.#lineStartedMs >= PARTIAL_LINE_GRACE_MS;
+    return { text, isAbandoned };
   }
 
   /**
@@ -161,16 +180,21 @@ export class NodeProcess {
 
   pause(): void {
     this.#isPaused = true;
+    this.#stoppedMs ??= performance.now();
     if (this.pid !== undefined && !this.#hasExited) signalGroup(this.pid, "SIGSTOP");
   }
 
   resume(): void {
     this.#isPaused = false;
+    this.#stoppedMs = undefined;
+    this.#lineStartedMs = performance.now();
     if (this.pid !== undefined && !this.#hasExited) signalGroup(this.pid, "SIGCONT");
   }
 
   #read(chunk: Buffer): void {
     if (this.#isClosed) return;
+    if (!this.#reader.hasUnfinished || chunk.includes("\n"))
+      this.#lineStartedMs = performance.now();
     this.#reader.push(chunk);
     if (!this.#options.isFull()) return;
     // Apply backpressure: the node blocks once its stdout pipe is full.
@@ -180,6 +204,7 @@ export class NodeProcess {
 
   #handleLine(line: string, number: number): void {
     if (this.#isClosed) return;
+    this.#lineCount = number;
     const message = readMessage(line);
     const reason = typeof message === "string" ? message : this.#options.events.send(message, line);
     if (reason !== undefined) this.#report(line, number, reason);
@@ -257,6 +282,7 @@ export class NodeProcess {
 
   #end(): void {
     this.#isClosed = true;
+    this.#stoppedMs ??= performance.now();
     this.#unwritten = "";
     for (const timer of this.#timers) clearTimeout(timer);
     this.#stdin?.destroy();

@@ -6,13 +6,14 @@
  */
 import { stringifyJson } from "../../../lib/json.ts";
 import type { Body } from "../../node/message.ts";
-import { type Clock, NS_PER_MS } from "../../clock/clock.ts";
+import { type Cancel, type Clock, NS_PER_MS } from "../../clock/clock.ts";
 import type { Envelope } from "../network/envelope.ts";
 import { type FaultEvent, HEALED, nodeStep } from "../network/fault_schedule.ts";
 import type { BadOutput, Crash, NodeHost, HostFactory } from "./node_host.ts";
 import {
   UnmatchedResponses,
   formatUnmatched,
+  MISSING_NEWLINE,
   type TimedOutRequest,
 } from "../clients/unmatched_responses.ts";
 import type { Network } from "../network/network.ts";
@@ -44,7 +45,7 @@ export class NodeSupervisor {
   readonly #options: NodeSupervisorOptions;
   readonly #host: NodeHost;
   /** Responses that matched no request. */
-  readonly unmatched = new UnmatchedResponses((node) => this.#host.partialLine?.(node) ?? "");
+  readonly unmatched = new UnmatchedResponses((node) => this.#host.partialLine?.(node));
   /** Nodes that have been killed and not yet restarted. */
   readonly #killed = new Set<string>();
   readonly #paused = new Set<string>();
@@ -60,7 +61,10 @@ export class NodeSupervisor {
    */
   readonly #startupBuffers = new Map<string, Envelope[]>();
   #isPartitioned = false;
-  #hasPaused = false;
+  /** Whether any node has been paused or killed. */
+  #hasStalled = false;
+  /** Number of times that each node has been paused. */
+  readonly #pauseCounts = new Map<string, number>();
   #isStopped = false;
 
   constructor(options: NodeSupervisorOptions) {
@@ -109,6 +113,10 @@ export class NodeSupervisor {
   /** Number of nodes that have not crashed. */
   get running(): number {
     return this.#options.plan.nodes.length - this.#crashed.size;
+  }
+
+  isKilled(node: string): boolean {
+    return this.#killed.has(node);
   }
 
   /**
@@ -197,12 +205,12 @@ export class NodeSupervisor {
   }
 
   /**
-   * Reports a response sent to a closed client. Does nothing once any node has been paused: the
-   * delay may not be the program's fault, and Maelstrom never pauses nodes.
+   * Reports a response sent to a closed client. Does nothing once any node has been paused or
+   * killed: the delay may not be the program's fault, and Maelstrom does neither.
    */
   #reportLateResponse(node: string, client: string): void {
     const { clock, onLateResponse } = this.#options;
-    if (this.#isStopped || this.#lateResponders.has(node) || this.#hasPaused) return;
+    if (this.#isStopped || this.#lateResponders.has(node) || this.#hasStalled) return;
     this.#lateResponders.add(node);
     onLateResponse({ node, client, atNs: clock.nowNs() });
   }
@@ -215,6 +223,7 @@ export class NodeSupervisor {
 
   #kill(node: string, forgets = false): void {
     if (this.#killed.has(node) || this.#crashed.has(node)) return;
+    this.#hasStalled = true;
     this.#killed.add(node);
     this.#paused.delete(node);
     this.#options.network.setDown(node, true);
@@ -240,7 +249,8 @@ export class NodeSupervisor {
 
   #pause(node: string): void {
     if (this.#killed.has(node) || this.#crashed.has(node)) return;
-    this.#hasPaused = true;
+    this.#hasStalled = true;
+    this.#pauseCounts.set(node, (this.#pauseCounts.get(node) ?? 0) + 1);
     this.#paused.add(node);
     this.#host.pause(node);
   }
@@ -262,11 +272,19 @@ export class NodeSupervisor {
         resolve(problem);
       };
       this.#pendingInits.set(node, end);
-      const cancel = clock.at(request.sentNs + INIT_TIMEOUT_MS * NS_PER_MS, () =>
-        end(
-          `${node} must respond to init within ${INIT_TIMEOUT_MS / 1000} s: ${this.#explainTimeout(request)}`,
-        ),
-      );
+      const startTimeout = (): Cancel => {
+        const wasPaused = this.#paused.has(node);
+        const pauseCount = this.#pauseCounts.get(node);
+        return clock.at(clock.nowNs() + INIT_TIMEOUT_MS * NS_PER_MS, () => {
+          // A restarted node may be paused before it can respond. It then gets the full time again.
+          if (wasPaused || pauseCount !== this.#pauseCounts.get(node)) cancel = startTimeout();
+          else
+            end(
+              `${node} must respond to init within ${INIT_TIMEOUT_MS / 1000} s: ${this.#explainTimeout(request)}`,
+            );
+        });
+      };
+      let cancel = startTimeout();
       network.attach(name, {
         kind: "client",
         deliver: (envelope) => {
@@ -283,8 +301,10 @@ export class NodeSupervisor {
 
   #explainTimeout(request: TimedOutRequest): string {
     const unmatched = this.unmatched.find(request);
-    if (unmatched === undefined) return "no response received (is stdout flushed after each line?)";
-    return formatUnmatched(unmatched);
+    if (unmatched !== undefined) return formatUnmatched(unmatched);
+    const response = this.#host.partialLine?.(request.node)?.text;
+    if (response !== undefined) return formatUnmatched({ response, reason: MISSING_NEWLINE });
+    return "no response received (is stdout flushed after each line?)";
   }
 }
 

@@ -11,7 +11,7 @@ import { join } from "node:path";
 import { makeDirectories } from "../../../lib/platform/make_directories.ts";
 import type { Envelope } from "../network/envelope.ts";
 import { resolveExecutable } from "./executable.ts";
-import type { BadOutput, NodeHost, HostEvents, HostFactory } from "./node_host.ts";
+import type { BadOutput, NodeHost, HostEvents, HostFactory, PartialLine } from "./node_host.ts";
 import { NodeLog } from "./node_log.ts";
 import { NodeProcess } from "./node_process.ts";
 import { killMarked } from "./process_group.ts";
@@ -131,8 +131,8 @@ class ProcessHost implements NodeHost {
     this.#diskWipes.set(node, (this.#diskWipes.get(node) ?? 0) + 1);
   }
 
-  partialLine(node: string): string {
-    return this.#processes.get(node)?.partialLine ?? "";
+  partialLine(node: string): PartialLine | undefined {
+    return this.#processes.get(node)?.partialLine;
   }
 
   pause(node: string): void {

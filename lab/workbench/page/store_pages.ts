@@ -16,7 +16,13 @@ import { STYLE as SHARED_STYLE } from "../../../ui/web/page.ts";
  */
 const ROWS_MAX = 1000;
 
-export const VERDICTS = ["valid", "invalid", "unknown", "unfinished"] as const;
+export const VERDICTS = [
+  "valid",
+  "valid with warnings",
+  "invalid",
+  "unknown",
+  "unfinished",
+] as const;
 
 export interface Filter {
   readonly workload: string | undefined;
@@ -30,8 +36,8 @@ export interface Filter {
 export const STYLE: string =
   SHARED_STYLE + readFileSync(join(import.meta.dirname, "style.css"), "utf8");
 
-export function verdictName({ verdict }: RunSummary): (typeof VERDICTS)[number] {
-  if (verdict === true) return "valid";
+export function verdictName({ verdict, warning }: RunSummary): (typeof VERDICTS)[number] {
+  if (verdict === true) return warning === undefined ? "valid" : "valid with warnings";
   return verdict === false ? "invalid" : verdict;
 }
 
@@ -87,7 +93,13 @@ export function errorPage(message: string): string {
   return page(message, html`<p><a href="/">All runs</a></p>`);
 }
 
-const CLASSES = { valid: "pass", invalid: "failed", unknown: "open", unfinished: "open" } as const;
+const CLASSES = {
+  valid: "pass",
+  "valid with warnings": "open",
+  invalid: "failed",
+  unknown: "open",
+  unfinished: "open",
+} as const;
 
 function rowOf(run: RunSummary): Html {
   const { name, workload, plan, msgsPerOp } = run;
@@ -104,7 +116,7 @@ function rowOf(run: RunSummary): Html {
     msgsPerOp?.toFixed(2),
   ].map((cell) => html`<td>${cell}</td>`);
   return html`<tr>
-    <td class="${CLASSES[verdict]}">${link("results.html", verdict)}</td>
+    <td class="${CLASSES[verdict]}">${link("results.html", verdict)}${run.warning}</td>
     ${cells}
     <td>
       ${link("results.json", "results")}${link("history.jsonl", "history")}${link("messages.jsonl", "messages")}${link("plan.json", "plan")}${link("node-logs/", "logs")}${link("", "all")}

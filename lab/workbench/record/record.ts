@@ -27,7 +27,10 @@ export interface MessageEvent {
   readonly body: Json;
 }
 
-/** A response that violates the workload's schema or cannot be matched to its request. */
+/**
+ * A response that violates the workload's schema, cannot be matched to its request, repeats an
+ * earlier response or comes from the wrong node.
+ */
 export interface BadResponse {
   readonly node: string;
   readonly atNs: number;
@@ -57,6 +60,10 @@ export interface RunRecord {
   readonly faultEvents: readonly FaultEvent[];
   /** Fault plan rules that never fired. */
   readonly idleRules: readonly Rule[];
+  /** Partitions from `--nemesis` that dropped no message. */
+  readonly idlePartitions: readonly FaultEvent[];
+  /** Whether any node sent a message to another node. */
+  readonly hasPeerTraffic: boolean;
   readonly crashes: readonly Crash[];
   readonly badOutput: readonly BadOutput[];
   readonly badResponses: readonly BadResponse[];
@@ -88,6 +95,19 @@ export interface NetStats {
   readonly servers: NetCounts;
 }
 
+/** A requested fault that the run did not test. */
+export interface UnexercisedFault {
+  /** A `--nemesis` kind, such as `kill`, or the description of a fault plan rule. */
+  readonly fault: string;
+  /** The reason, such as `no restarted node served a request`. */
+  readonly reason: string;
+  /**
+   * Whether the verdict stands in strict mode too, instead of becoming `unknown`. This applies to a
+   * partition that was in place, if the nodes never use the network or another partition hit them.
+   */
+  readonly isWarningOnly: boolean;
+}
+
 /** A checked run and its verdict. */
 export interface TestOutcome {
   readonly valid: Verdict;
@@ -100,6 +120,16 @@ export interface TestOutcome {
   readonly expectations: readonly ExpectationResult[];
   /** All problems, most severe first: crashes, workload anomalies, unmet expectations. */
   readonly problems: readonly Anomaly[];
+  /** Violations that only strict mode rejects. Empty in strict mode, and if the run is invalid. */
+  readonly strictViolations: readonly Anomaly[];
+  /** Empty if the run was aborted. */
+  readonly unexercisedFaults: readonly UnexercisedFault[];
+  /**
+   * One-line summary of `strictViolations` and `unexercisedFaults`, such as `strict mode finds
+   * violations (duplicated)`. Every display of the verdict must include it. It is `undefined` if
+   * there is nothing to warn about or the run is invalid.
+   */
+  readonly warning: string | undefined;
   /** Contents of results.json. */
   readonly results: Json;
 }

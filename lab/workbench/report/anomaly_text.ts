@@ -9,8 +9,9 @@ import { clip, clipJson } from "../format.ts";
 import type { Anomaly } from "../workload.ts";
 import { DIAGRAM_COLUMNS, type DiagramEntry } from "./failure_picture.ts";
 
-/** Returns the word that starts a report. */
-export function formatVerdict(valid: Verdict): string {
+/** Returns the words that start a report. */
+export function formatVerdict(valid: Verdict, hasWarnings = false): string {
+  if (valid === true && hasWarnings) return "VALID WITH WARNINGS";
   return valid === true ? "VALID" : valid === false ? "INVALID" : "UNKNOWN";
 }
 

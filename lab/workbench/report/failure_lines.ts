@@ -5,7 +5,7 @@
  *
  * @module
  */
-import type { Json, Operation, Verdict } from "../../checkers/history.ts";
+import type { Json, Operation } from "../../checkers/history.ts";
 import { operationsOf } from "../../checkers/history.ts";
 import type { MessageEvent, RunRecord, TestOutcome } from "../record/record.ts";
 import {
@@ -17,6 +17,7 @@ import {
   operationsAt,
   summarizeRemaining,
 } from "./anomaly_text.ts";
+import { formatUnexercised, UNTESTED } from "./coverage.ts";
 import { counterLines } from "./failure_counter.ts";
 import { pathOf } from "./failure_path.ts";
 import { pathLines } from "./failure_path_lines.ts";
@@ -58,11 +59,12 @@ const LAST_LINES_SHOWN = 12;
 
 /** Builds the report lines for a test outcome. */
 export function reportLines(outcome: TestOutcome, options: ReportOptions = {}): ReportLine[] {
-  const { problems, record } = outcome;
+  const { record } = outcome;
+  const problems = [...outcome.problems, ...warningsOf(outcome)];
   const lines = [verdictLine(outcome)];
-  const tone = toneOf(outcome.valid);
+  const tone = toneOf(outcome);
   const operations = operationsOf(record.history);
-  const shown = firstOfEach(omitSecondaryProblems(outcome)).slice(0, PROBLEMS_SHOWN);
+  const shown = firstOfEach(omitSecondaryProblems(problems, record)).slice(0, PROBLEMS_SHOWN);
   for (const problem of shown) {
     lines.push(...descriptionLines(problem).map((text) => ({ text, tone })));
     const details = detailsOf(problem, { ...outcome, operations }, options.messages);
@@ -78,10 +80,28 @@ export function reportLines(outcome: TestOutcome, options: ReportOptions = {}): 
   return lines;
 }
 
+/** Returns the details of the warning in the headline, except those that are listed as problems. */
+function warningsOf({
+  warning,
+  problems,
+  strictViolations,
+  unexercisedFaults,
+}: TestOutcome): Anomaly[] {
+  if (warning === undefined) return [];
+  const untested = unexercisedFaults.map((fault) => ({
+    anomaly: UNTESTED,
+    what: formatUnexercised(fault),
+    events: [],
+  }));
+  return [...strictViolations, ...untested].filter(
+    ({ what }) => !problems.some((listed) => listed.what === what),
+  );
+}
+
 /**
  * Omits problems caused by a malformed response, because the response itself is already reported.
  */
-function omitSecondaryProblems({ problems, record }: TestOutcome): Anomaly[] {
+function omitSecondaryProblems(problems: readonly Anomaly[], record: RunRecord): Anomaly[] {
   const reported = new Set(record.badResponses.map(({ event }) => event));
   return problems.filter(({ quotes, events: [first] }) => {
     return quotes !== undefined || first === undefined || !reported.has(first);
@@ -90,19 +110,27 @@ function omitSecondaryProblems({ problems, record }: TestOutcome): Anomaly[] {
 
 const asDetail = (text: string): ReportLine => ({ text, tone: "detail" });
 
-function verdictLine({ valid, record: { plan, abortReason } }: TestOutcome): ReportLine {
+function verdictLine(outcome: TestOutcome): ReportLine {
+  const { valid, warning, record } = outcome;
+  const { plan, abortReason } = record;
   const nodes = plan.nodes.length === 1 ? "1 node" : `${plan.nodes.length} nodes`;
   const what = `${plan.workload} on ${nodes}, seed ${clip(plan.seed)}, ${plan.checkMode} mode`;
-  const verdict = formatVerdict(valid);
+  const verdict = formatVerdict(valid, warning !== undefined);
+  const isUndecided = valid === "unknown" && abortReason === undefined;
   const reason =
-    valid === "unknown" && abortReason === undefined
-      ? ": no violations found, but too little evidence to confirm correctness"
-      : "";
-  return { text: `${verdict}  ${what}${reason}`, tone: toneOf(valid) };
+    warning ??
+    (isUndecided
+      ? "no violations found, but too little evidence to confirm correctness"
+      : undefined);
+  return {
+    text: `${verdict}  ${what}${reason === undefined ? "" : `: ${reason}`}`,
+    tone: toneOf(outcome),
+  };
 }
 
-function toneOf(valid: Verdict): Tone {
-  return valid === true ? "good" : valid === false ? "bad" : "unsure";
+function toneOf({ valid, warning }: TestOutcome): Tone {
+  if (valid === false) return "bad";
+  return valid === true && warning === undefined ? "good" : "unsure";
 }
 
 type ReportContext = TestOutcome & { readonly operations: readonly Operation[] };

@@ -8,7 +8,6 @@ import { describeRule } from "../../../lib/faults/describe.ts";
 import { formatExpectation } from "../expectation.ts";
 import { messagesPerOperation } from "../record/net_tally.ts";
 import type { TestOutcome } from "../record/record.ts";
-import { idleNemeses } from "./coverage.ts";
 import { clip, formatMetric, formatLatency, formatLateResponse } from "../format.ts";
 import { formatThousands, percent } from "../../../lib/format.ts";
 
@@ -100,18 +99,17 @@ function messages({ net, record }: TestOutcome): string {
   return `${each}${between}${arrived}; ${formatThousands(clients.sendCount)} with clients`;
 }
 
-function faults({ record }: TestOutcome): string | undefined {
-  const { plan, faultEvents, idleRules } = record;
+function faults({ record, unexercisedFaults }: TestOutcome): string | undefined {
+  const { plan, faultEvents } = record;
   const counts = new Map<string, number>();
   for (const { f } of faultEvents.filter(({ cuts }) => cuts?.length !== 0))
     if (f === "cut" || f === "kill" || f === "pause") counts.set(f, (counts.get(f) ?? 0) + 1);
   const parts = [...counts].map(
     ([f, count]) => `${count} ${f === "cut" ? "partition" : f}${count === 1 ? "" : "s"}`,
   );
-  const idle = new Set(idleRules.map(describeRule));
-  for (const rule of plan.faults.rules.map(describeRule))
-    parts.push(`${rule}${idle.has(rule) ? " (never fired)" : ""}`);
-  for (const kind of idleNemeses(record)) parts.push(`${kind} (never fired)`);
+  const unexercised = unexercisedFaults.map(({ fault }) => fault);
+  parts.push(...plan.faults.rules.map(describeRule).filter((rule) => !unexercised.includes(rule)));
+  parts.push(...unexercised.map((fault) => `${fault} (not exercised)`));
   return parts.length === 0 ? undefined : parts.join(", ");
 }
 
@@ -130,9 +128,12 @@ function expected({ expectations }: TestOutcome): string | undefined {
 function badResponses({
   record: { badResponses: all },
   problems,
+  strictViolations,
 }: TestOutcome): string | undefined {
   const [first] = all;
-  const isReported = problems.some(({ anomaly }) => anomaly === "malformed-answer");
+  const isReported = [...problems, ...strictViolations].some(
+    ({ anomaly }) => anomaly === "malformed-answer",
+  );
   if (first === undefined || isReported) return undefined;
   return `${formatThousands(all.length)}; the first from ${first.node}: ${clip(first.reason)}`;
 }

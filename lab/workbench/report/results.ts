@@ -12,7 +12,6 @@ import type { ExpectationResult } from "../expectation.ts";
 import { messagesPerOperation } from "../record/net_tally.ts";
 import type { NetCounts, NetStats, RunRecord, TestOutcome } from "../record/record.ts";
 import type { Anomaly } from "../workload.ts";
-import { neverFired } from "./coverage.ts";
 
 /** Maximum number of entries per list in results.json. The full lists remain in the run record. */
 const LISTED_MAX = 64;
@@ -29,6 +28,7 @@ export function resultsOf(outcome: Omit<TestOutcome, "results">, version: string
   const invocations = history.filter(({ type }) => type === "invoke").length;
   return {
     "valid?": valid,
+    ...(outcome.warning === undefined ? {} : { warning: outcome.warning }),
     workload: { ...(isRecord(workload.results) ? workload.results : {}), "valid?": workload.valid },
     availability: {
       "ok-fraction": asFloat32(availability.okFraction),
@@ -47,7 +47,9 @@ export function resultsOf(outcome: Omit<TestOutcome, "results">, version: string
     expectations: expectations.map(expectationOf),
     latencies: latencies.map(latenciesOf),
     faults: faultEvents.map(({ atNs, f, what }) => ({ time: atNs, f, value: what })),
-    "never-fired": neverFired(record),
+    "never-fired": outcome.unexercisedFaults.map(({ fault }) => fault),
+    "unexercised-faults": outcome.unexercisedFaults.map(({ fault, reason }) => ({ fault, reason })),
+    "strict-violations": outcome.strictViolations.slice(0, LISTED_MAX).map(problemOf),
     crashes: crashes.slice(0, LISTED_MAX).map(({ node, atNs, how, lastLines }) => ({
       node,
       time: atNs,

@@ -4,6 +4,7 @@
  *
  * @module
  */
+import { formatList } from "../../../lib/format.ts";
 import { availability } from "../../checkers/availability.ts";
 import type { AvailabilityResult } from "../../checkers/availability.ts";
 import type { HistoryEvent, Json, Verdict } from "../../checkers/history.ts";
@@ -14,11 +15,11 @@ import type { Stats } from "../../checkers/stats.ts";
 import { evaluate, formatExpectation } from "../expectation.ts";
 import type { ExpectationResult } from "../expectation.ts";
 import { isRecord } from "../../checkers/json_values.ts";
-import { coverageProblems } from "./coverage.ts";
+import { coverageProblems, unexercisedFaults } from "./coverage.ts";
 import { metricsOf } from "./metrics.ts";
 import { formatBody } from "../clients/unmatched_responses.ts";
 import { INTERRUPTED } from "../record/record.ts";
-import type { NetStats, RunRecord, TestOutcome } from "../record/record.ts";
+import type { NetStats, RunRecord, TestOutcome, UnexercisedFault } from "../record/record.ts";
 import { resultsOf } from "./results.ts";
 import { clip, formatOperationError, formatMetric, formatLateResponse } from "../format.ts";
 import { formatTimestamp } from "../../clock/clock.ts";
@@ -39,12 +40,15 @@ const EVENTS_MAX = 4;
  * Maelstrom, they only make the operation indeterminate. A run that tested nothing is `unknown`.
  *
  * @param version The hearsay version to record in results.json.
+ * @param strictWorkload The same workload in strict mode. In compat mode, its findings do not change
+ *   the verdict, but are reported as a warning.
  */
 export function checkRun(
   record: RunRecord,
   net: NetStats,
   workload: Workload,
   version: string,
+  strictWorkload?: Workload,
 ): TestOutcome {
   const { plan, history, abortReason } = record;
   const unchecked = workload.unchecked ?? [];
@@ -86,13 +90,16 @@ export function checkRun(
       ...expectationProblems(expectations),
     );
   }
-  const untested = worst(verdicts) === true ? coverageProblems(record, unchecked) : [];
+  const unexercised = isComplete ? unexercisedFaults(record) : [];
+  const untested = worst(verdicts) === true ? coverageProblems(record, unchecked, unexercised) : [];
   problems.push(...untested);
   const valid = untested.length > 0 ? "unknown" : worst(verdicts);
   // List late and malformed responses near the top, because they usually cause the other problems
   // that clients see.
   if (valid !== true)
     problems.splice(nodeProblemCount, 0, ...lateResponseProblems(record), ...badResponses(record));
+  const isCompatPass = plan.checkMode === "compat" && isComplete && valid !== false;
+  const strictViolations = isCompatPass ? findStrictViolations(record, strictWorkload) : [];
   const outcome = {
     valid,
     record,
@@ -103,8 +110,29 @@ export function checkRun(
     latencies: latencies(history),
     expectations,
     problems,
+    strictViolations,
+    unexercisedFaults: unexercised,
+    warning: valid === false ? undefined : warningOf(strictViolations, unexercised),
   };
   return { ...outcome, results: resultsOf(outcome, version) };
+}
+
+function findStrictViolations(record: RunRecord, workload: Workload | undefined): Anomaly[] {
+  const checked = workload?.check(record.history);
+  return [...badResponses(record), ...(checked?.valid === false ? checked.problems : [])];
+}
+
+function warningOf(
+  violations: readonly Anomaly[],
+  unexercised: readonly UnexercisedFault[],
+): string | undefined {
+  const names = [...new Set(violations.map(({ anomaly }) => anomaly))];
+  const faults = unexercised.map(({ fault }) => fault);
+  const parts = [
+    ...(names.length > 0 ? [`strict mode finds violations (${formatList(names)})`] : []),
+    ...(faults.length > 0 ? [`faults not exercised (${formatList(faults)})`] : []),
+  ];
+  return parts.length > 0 ? parts.join("; ") : undefined;
 }
 
 /**

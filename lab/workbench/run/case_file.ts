@@ -84,6 +84,7 @@ const script: z.ZodType<Script> = z.strictObject({
       f: z.enum(["cut", "heal", "kill", "restart", "pause", "resume"]),
       what: z.string(),
       cuts: z.array(z.tuple([z.string(), z.string()])).exactOptional(),
+      isOneWay: z.literal(true).exactOptional(),
       nodes: z.array(z.string()).exactOptional(),
     }),
   ),

@@ -100,7 +100,7 @@ class TestRun {
   readonly #invocations: ScriptedInvocation[] = [];
   readonly #crashes: Crash[] = [];
   readonly #badOutput: BadOutput[] = [];
-  readonly #badResponses: BadResponse[] = [];
+  readonly #badResponses: { bad: BadResponse; isConfirmed: () => boolean }[] = [];
   readonly #lateResponses: LateResponse[] = [];
   /** Names of all current and former clients. */
   readonly #clientNames = new Set<string>();
@@ -161,9 +161,13 @@ class TestRun {
       nodeOf: this.#nodeOf,
       faultEvents: this.#faultEvents,
       idleRules: plan.faults.rules.filter((_, rule) => injector.fired[rule] === 0),
+      idlePartitions: this.#faultEvents.filter(
+        ({ cuts }) => cuts !== undefined && !this.#network.effectiveCuts.has(cuts),
+      ),
+      hasPeerTraffic: this.#network.hasPeerTraffic,
       crashes: this.#crashes,
       badOutput: this.#badOutput,
-      badResponses: this.#badResponses,
+      badResponses: this.#badResponses.filter((each) => each.isConfirmed()).map(({ bad }) => bad),
       lateResponses: this.#lateResponses,
       endedNs: this.#options.clock.nowNs(),
       ...(this.#abortReason === undefined ? {} : { abortReason: this.#abortReason }),
@@ -205,7 +209,8 @@ class TestRun {
         watch?.event?.(event);
       },
       onOpen: (id, node) => this.#nodeOf.set(id, node),
-      onBadResponse: (bad) => pushBounded(this.#badResponses, bad),
+      onBadResponse: (bad, isConfirmed = () => true) =>
+        pushBounded(this.#badResponses, { bad, isConfirmed }),
       onIdle: (thread) => this.#phase?.onIdle(thread),
     });
     const setupRequest = workload.setupRequest?.();
@@ -215,12 +220,12 @@ class TestRun {
   }
 
   async #main(): Promise<void> {
-    const { plan, clock, script } = this.#options;
+    const { plan, clock, script, workload } = this.#options;
     const startNs = clock.nowNs();
     this.#network.beginFaults();
     const scheduled = [
       ...plannedEvents(plan, this.#network.faults),
-      ...(script === undefined ? nemesisSchedule(plan) : []),
+      ...(script === undefined ? nemesisSchedule(plan, workload.finalSource !== undefined) : []),
     ];
     // Generated fault times are relative to the start of the main phase, whereas replayed times are
     // already absolute.
@@ -295,9 +300,12 @@ class TestRun {
 
   #inject(event: FaultEvent): void {
     // Ignore faults that fire after the nodes have been stopped.
+    const restarted =
+      event.f === "restart" ? event.nodes?.filter((node) => this.#nodes.isKilled(node)) : [];
     if (!this.#nodes.inject(event)) return;
     this.#faultEvents.push(event);
     this.#options.watch?.fault?.(event);
+    for (const node of restarted ?? []) this.#clients?.resetConnections(node);
   }
 
   #clientName(): string {

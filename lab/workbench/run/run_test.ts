@@ -103,8 +103,9 @@ export async function runTest(
     ...(watch === undefined ? {} : { watch }),
   });
   watch?.phase?.("checking");
+  const strictWorkload = workloadOf({ ...plan, checkMode: "strict" });
   return {
-    outcome: checkRun(record, net.stats(), workload, VERSION),
+    outcome: checkRun(record, net.stats(), workload, VERSION, strictWorkload),
     script: recorded,
     trace: trace.text,
   };

@@ -28,6 +28,7 @@ const good = (seed: string, figures = FIGURES): SeedResult => ({
   seed,
   valid: true,
   problem: undefined,
+  warning: undefined,
   figures,
   directory: undefined,
 });
@@ -40,7 +41,7 @@ const bad = (seed: string): SeedResult => ({
 
 function result(id: string, seeds: number, ...done: SeedResult[]): ChallengeResult {
   const [row] = rowsNamed([id]);
-  return { row: row!, faults: "", missing: undefined, seeds, done };
+  return { row: row!, faults: "", missing: undefined, skipped: [], seeds, done };
 }
 
 function report(
@@ -82,6 +83,15 @@ describe("results table", () => {
         "",
       ].join("\n"),
     );
+  });
+
+  it("never shows a pass with a warning or a skipped fault as plainly valid", () => {
+    const warned = result("1", 1, { ...good("7"), warning: "strict mode finds violations (lost)" });
+    const text = report([warned, { ...result("2", 1, good("7")), skipped: ["loss"] }]);
+    expect(text).toMatch(/^2 tests .*; warnings for 1, 2\n/);
+    expect(text).toContain("1: warning: strict mode finds violations (lost)");
+    expect(text).toContain("2 of 2 tests passed, 2 of them with warnings");
+    expect(text).not.toContain("valid");
   });
 
   it("shows how many seeds passed when a challenge is run with several seeds", () => {

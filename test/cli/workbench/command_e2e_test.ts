@@ -3,6 +3,8 @@ import { existsSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
 
+import { runsPage } from "../../../lab/workbench/page/store_pages.ts";
+import { listRuns } from "../../../lab/workbench/store.ts";
 import { eventually } from "../../support/eventually.ts";
 import { type Finished, tempDirectory, hearsay, startHearsay } from "../../support/hearsay.ts";
 import { hearsayInProcess } from "../in_process.ts";
@@ -25,6 +27,38 @@ async function runTest(...args: string[]): Promise<Finished & { readonly cwd: st
 }
 
 const correctNode = (name: string): string => join(NODES, "correct", `${name}.ts`);
+
+describe("a violation that only strict mode rejects", () => {
+  const args = [
+    "--module",
+    join(NODES, "broken/g_set_invents.ts"),
+    "-w",
+    "g-set",
+    "--time-limit",
+    "5",
+    "--seed",
+    "1",
+  ];
+  const warning = /strict mode finds violations \(\w+/;
+
+  it("appears in the headline, results.json and the index of the store", async () => {
+    const { code, stdout, cwd } = await runTest(...args);
+    expect(code).toBe(0);
+    expect(stdout.split("\n")[0]).toMatch(/^VALID WITH WARNINGS {2}g-set .* strict mode finds/);
+    const results = JSON.parse(readFileSync(join(cwd, "store/latest/results.json"), "utf8"));
+    expect(results).toMatchObject({ "valid?": true, warning: expect.stringMatching(warning) });
+    expect(results["strict-violations"]).not.toEqual([]);
+    const filter = { workload: undefined, verdict: "valid with warnings" };
+    expect(runsPage(await listRuns(join(cwd, "store")), filter)).toMatch(warning);
+  });
+
+  it("appears in the first line and the JSON of a sweep", async () => {
+    const text = await runTest(...args, "--runs", "2");
+    expect(text.stdout).toMatch(/^2 of 2 seeds passed, 2 of them with warnings: strict mode finds/);
+    const json = await runTest(...args, "--runs", "2", "--json");
+    expect(JSON.parse(json.stdout).warnings).toHaveLength(2);
+  });
+});
 
 describe("hearsay test --module", () => {
   it("prints VALID, saves all results and exits with code 0 for a correct node", async () => {
@@ -340,6 +374,26 @@ describe("usage", () => {
       ["--consistency-models", "strong", "--bin", "x"],
       /unknown consistency model "strong".*serializable/,
     ],
+    ...[
+      "\u2013-nemesis",
+      "\u2014nemesis",
+      "\u2212\u2212nemesis",
+      "-nemesis",
+      "nemesis",
+      "nemsis",
+    ].map((flag): [string[], RegExp] => [
+      ["--bin", "x", flag, "partition"],
+      /did you mean --nemesis\?/,
+    ]),
+    [["--bin", "x", "-nemesis=partition"], /did you mean --nemesis\?/],
+    [["--bin", "x", "--nemesis partition"], /--nemesis/],
+    [["--bin", "x", "strict"], /did you mean --strict\?/],
+    [["--bin", "x", "partition"], /unexpected argument "partition"/],
+    [["--nemesis", "partition", "kill", "--bin", "x"], /unexpected argument "kill"/],
+    [["--module", "x", "fast"], /"fast": arguments for the nodes go after --/],
+    [["--bin", "x", "--seed", "--strict"], /--seed needs a value, got the flag "--strict"/],
+    [["--bin", "x", "--faults", "a", "--faults", "b"], /cannot use --faults more than once/],
+    [["--replay", "case.json", "--strict"], /cannot use --strict with --replay/],
     [["--expect", "p50!400", "--bin", "x"], /each entry must be a metric/],
     [["--nodes", "a,c7", "--bin", "x"], /must be unique.*got "c7"/],
     [["--nodes-file", "nothing.txt", "--bin", "x"], /--nodes-file nothing\.txt: ENOENT/],
@@ -364,6 +418,17 @@ describe("usage", () => {
       expect(code).toBe(2);
     },
   );
+
+  it("passes the words after --bin FILE to the nodes, as Maelstrom does", async () => {
+    const { stderr } = await runTest("--bin", "./nothing", "main.py", "broadcast", "--", "--rate");
+    expect(stderr).toMatch(/passing "main\.py" to the nodes\n.*"broadcast".*\n.*no such file/);
+  });
+
+  it("adds up the faults of a repeated --nemesis", async () => {
+    const faults = ["--nemesis", "kill", "--nemesis", "pause"];
+    const { stdout } = await runTest(...ECHO, "--module", correctNode("echo"), ...faults);
+    expect(stdout).toMatch(/faults +1 pause, 1 kill/);
+  });
 
   it("includes examples in --help", async () => {
     const { code, stdout } = await runTest("--help");

@@ -1,8 +1,9 @@
 import { readdirSync } from "node:fs";
-import { expect, test } from "vitest";
-import { testNode } from "../../../lab/testing/mod.ts";
+import { describe, expect, test } from "vitest";
+import { testNode, type TestNodeOptions } from "../../../lab/testing/mod.ts";
 import { eventually } from "../../support/eventually.ts";
 import { tempDirectory } from "../../support/hearsay.ts";
+import { IS_LONG } from "../../support/runs.ts";
 
 /** An echo node that creates a file named after its PID. A shell starts quickly even under load. */
 const SCRIPT = String.raw`: > "$0/$$"
@@ -45,4 +46,52 @@ test("stops the processes and rejects when the signal is aborted", async () => {
   abort.abort(new Error("timed out"));
   await expect(result).rejects.toThrow("timed out");
   expectExited(directory);
+});
+
+/** An echo node. `respond` is the source of a function that writes each response to `echo`. */
+function testEcho(respond: string, options: Partial<TestNodeOptions> = {}) {
+  const source = `
+    const write = (text) => process.stdout.write(text);
+    let count = 0;
+    require("node:readline").createInterface({ input: process.stdin }).on("line", (line) => {
+      const { src, dest, body: { type, echo, msg_id } } = JSON.parse(line);
+      const text = JSON.stringify({ src: dest, dest: src, body: { type: type + "_ok", echo, in_reply_to: msg_id } });
+      if (type === "init" || ++count === 1) write(text + "\\n");
+      else (${respond})(text, count);
+    });`;
+  const plan = {
+    workload: "echo",
+    nodeCount: 1,
+    rate: 50,
+    timeLimitMs: 3000,
+    strict: true,
+  } as const;
+  return testNode(process.execPath, { ...plan, args: ["-e", source], ...options });
+}
+
+// Each of these waits for a client's timeout of 5 seconds.
+describe.concurrent("a request that times out during a partial line", () => {
+  test.for([
+    ["is half written", `(text) => write(text.slice(0, 10))`],
+    ["belongs to another request", `(text) => write(text.replace(/to":\\d+/, 'to":999'))`],
+  ])("is only a timeout if the line %s", async ([, respond]) => {
+    const { explanation } = await testEcho(respond!);
+    expect(explanation).toMatch(/1 indeterminate|1 failed/);
+    expect(explanation).not.toContain("newline");
+  });
+
+  test.runIf(IS_LONG)("is only a timeout if the node finishes the line later", async () => {
+    const slow = `(text, n) => n > 2 ? write("\\n" + text + "\\n") : write(text)`;
+    const { explanation } = await testEcho(
+      `(text, n) => n > 3 ? write(text + "\\n") : (${slow})(text, n)`,
+      { timeLimitMs: 8000 },
+    );
+    expect(explanation).not.toContain("newline");
+  });
+
+  test("is explained if the response lacks only its newline", async () => {
+    const { valid, explanation } = await testEcho("(text) => write(text)");
+    expect(explanation).toContain("the line must end with a newline");
+    expect(valid).toBe(false);
+  });
 });

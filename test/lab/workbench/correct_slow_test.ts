@@ -4,6 +4,7 @@
  */
 import { describe, expect, it } from "vitest";
 import { BAD_LINKS, KILLS_AND_PAUSES, nodes, PARTITIONS, type Plan, trial } from "./parts/trial.ts";
+import { NO_FAULTS } from "../../../lib/faults/plan.ts";
 import { seeds } from "../../support/runs.ts";
 
 const SEEDS = seeds(1, 20);
@@ -14,10 +15,13 @@ const MIXED_FAULTS: Partial<Plan> = {
   nemesis: { faults: ["partition", "one-way", "pause"], intervalMs: 500 },
 };
 
+/** The same without message faults, for nodes that send each other no messages. */
+const MIXED_NEMESES: Partial<Plan> = { ...MIXED_FAULTS, faults: NO_FAULTS };
+
 /** The nodes in correct/, each paired with the test settings under which it must pass. */
 const CASES: readonly (readonly [file: string, what: string, plan: Plan])[] = [
   ["echo", "on a single node", { workload: "echo", nodes: nodes(1), availability: "total" }],
-  ["echo", "under mixed faults", { workload: "echo", ...MIXED_FAULTS }],
+  ["echo", "under mixed faults", { workload: "echo", ...MIXED_NEMESES }],
   [
     "unique_ids",
     "at a high rate under partitions",
@@ -38,18 +42,18 @@ const CASES: readonly (readonly [file: string, what: string, plan: Plan])[] = [
     "on a single node",
     { workload: "kafka", nodes: nodes(1), rate: 1000, concurrency: 2, timeLimitMs: 500 },
   ],
-  ["kafka", "under mixed faults", { workload: "kafka", nodes: nodes(2), ...MIXED_FAULTS }],
+  ["kafka", "under mixed faults", { workload: "kafka", nodes: nodes(2), ...MIXED_NEMESES }],
   ["kafka", "under kills and pauses", { workload: "kafka", ...KILLS_AND_PAUSES }],
   ["lin_kv", "on a single node", { workload: "lin-kv", nodes: nodes(1), concurrency: 4 }],
-  ["lin_kv_proxy", "under mixed faults", { workload: "lin-kv", ...MIXED_FAULTS }],
+  ["lin_kv_proxy", "under mixed faults", { workload: "lin-kv", ...MIXED_NEMESES }],
   ["lin_kv_proxy", "under kills and pauses", { workload: "lin-kv", ...KILLS_AND_PAUSES }],
-  ["txn_list_append", "under mixed faults", { workload: "txn-list-append", ...MIXED_FAULTS }],
+  ["txn_list_append", "under mixed faults", { workload: "txn-list-append", ...MIXED_NEMESES }],
   [
     "txn_list_append",
     "under kills and pauses",
     { workload: "txn-list-append", ...KILLS_AND_PAUSES },
   ],
-  ["txn_rw_register", "under mixed faults", { workload: "txn-rw-register", ...MIXED_FAULTS }],
+  ["txn_rw_register", "under mixed faults", { workload: "txn-rw-register", ...MIXED_NEMESES }],
   [
     "txn_rw_register_available",
     "at a high rate with read uncommitted",

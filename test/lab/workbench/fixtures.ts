@@ -25,6 +25,8 @@ export function recordOf({
     ]),
     faultEvents: [],
     idleRules: [],
+    idlePartitions: [],
+    hasPeerTraffic: true,
     crashes: [],
     badOutput: [],
     badResponses: [],

@@ -12,11 +12,18 @@ import { ROWS } from "../../../../lab/workbench/challenges/rows.ts";
 
 function seed(valid: SeedResult["valid"], msgsPerOp?: number, availability = 1): SeedResult {
   const figures = { msgsPerOp, medianMs: msgsPerOp, maxMs: undefined, availability };
-  return { seed: "1", valid, problem: undefined, figures, directory: undefined };
+  return {
+    seed: "1",
+    valid,
+    problem: undefined,
+    warning: undefined,
+    figures,
+    directory: undefined,
+  };
 }
 
 function result(seeds: number, ...done: SeedResult[]): ChallengeResult {
-  return { row: ROWS[0]!, faults: "", missing: undefined, seeds, done };
+  return { row: ROWS[0]!, faults: "", skipped: [], missing: undefined, seeds, done };
 }
 
 describe("challenge verdicts", () => {

@@ -66,6 +66,26 @@ describe("nemesisSchedule", () => {
     }
   });
 
+  it.each([1, 1000, 10_000])(
+    "starts and ends every requested fault within %i ms",
+    (timeLimitMs) => {
+      const nemesis = { faults: FAULT_KINDS, intervalMs: 10_000 };
+      for (let seed = 0; seed < 100; seed++) {
+        const events = nemesisSchedule({
+          ...DEFAULT_PLAN,
+          nemesis,
+          seed: String(seed),
+          timeLimitMs,
+        });
+        const early = events.filter(({ atNs }) => atNs <= 0.875e6 * timeLimitMs);
+        const names = early.map(({ f, isOneWay }) => (isOneWay ? "one-way" : f));
+        expect(new Set(names).size).toBe(7);
+        expect(names.filter((f) => f === "heal").length).toBeGreaterThanOrEqual(2);
+        expect(names.indexOf("resume")).toBeLessThan(names.indexOf("kill"));
+      }
+    },
+  );
+
   it("schedules a kill even if the cluster has only one node", () => {
     const nemesis = { faults: ["kill" as const], intervalMs: 1000 };
     const [first] = nemesisSchedule({ ...DEFAULT_PLAN, nodes: ["n0"], nemesis });

@@ -44,7 +44,10 @@ class Pair {
           deliver: (node, envelope) => void this.received[node]!.push(envelope),
           kill: () => Promise.resolve(),
           wipeDisk: () => {},
-          partialLine: () => this.partialLine,
+          partialLine: () =>
+            this.partialLine === ""
+              ? undefined
+              : { text: this.partialLine, isAbandoned: () => true },
           pause: () => {},
           resume: () => {},
           stop: () => Promise.resolve(),

@@ -18,6 +18,8 @@ export function outcomeOf(history: readonly HistoryEvent[]): TestOutcome {
       history,
       nodeOf: new Map([[0, "n0"]]),
       idleRules: [],
+      idlePartitions: [],
+      hasPeerTraffic: true,
       faultEvents: [
         { atNs: SECOND, f: "cut", what: "n0 | n1", cuts: [["n0", "n1"]] },
         { atNs: 2 * SECOND, f: "heal", what: "healed" },
@@ -39,6 +41,9 @@ export function outcomeOf(history: readonly HistoryEvent[]): TestOutcome {
     ],
     net: { all: counts, clients: counts, servers: counts },
     problems: [{ anomaly: "lost", what: "17 was never read", events: [0, 1], value: 17 }],
+    strictViolations: [],
+    unexercisedFaults: [],
+    warning: undefined,
     results: { "valid?": false },
   };
 }

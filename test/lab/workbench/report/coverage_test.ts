@@ -1,9 +1,8 @@
 /** Tests that the workbench never passes a run that tested nothing. */
 import { describe, expect, test } from "vitest";
 
-import { badLinks, DEFAULT_PLAN, WORKLOADS } from "../../../../lab/workbench/plan.ts";
+import { DEFAULT_PLAN, WORKLOADS } from "../../../../lab/workbench/plan.ts";
 import { coverageProblems } from "../../../../lab/workbench/report/coverage.ts";
-import { summaryLines } from "../../../../lab/workbench/report/failure_summary.ts";
 import { testInVirtualTime } from "../../../../lab/workbench/run/run_test.ts";
 import { trial } from "../parts/trial.ts";
 import { recordOf } from "../fixtures.ts";
@@ -41,17 +40,6 @@ test.each(["kill", "pause"] as const)("%s fires in a test shorter than its inter
   const nemesis = { faults: [f], intervalMs: 1e9 };
   const { outcome } = await trial("correct/echo", { ...ECHO, nemesis });
   expect(outcome.record.faultEvents[0]).toMatchObject({ f });
-});
-
-test("reports faults that had nothing to act on", async () => {
-  const { outcome } = await trial("correct/echo", {
-    ...ECHO,
-    nodes: ["n0"],
-    nemesis: { faults: ["partition"], intervalMs: 500 },
-    faults: badLinks(0.5),
-  });
-  expect(outcome.results).toMatchObject({ "never-fired": ["partition", "drop 50% of messages"] });
-  expect(summaryLines(outcome).at(-1)).toMatch(/faults +drop .*, partition \(never fired\)$/);
 });
 
 test("no run recorded by Maelstrom counts as untested", () => {

@@ -22,9 +22,7 @@ test("omits availability when there were no operations", () => {
 test("marks nemesis faults that never fired", () => {
   const nemesis = { faults: ["pause", "kill"] as const, intervalMs: 1e9 };
   const short = recordOf({ plan: { nemesis, timeLimitMs: 1000 } });
-  expect(row("faults", short)).toBe("pause (never fired), kill (never fired)");
-  const pause = { atNs: 1, f: "pause" as const, what: "x" };
-  expect(row("faults", { ...short, faultEvents: [pause] })).toBe("1 pause, kill (never fired)");
+  expect(row("faults", short)).toBe("pause (not exercised), kill (not exercised)");
 });
 
 test("marks fault rules that were never triggered", () => {
@@ -32,5 +30,5 @@ test("marks fault rules that were never triggered", () => {
   const all = "drop 5% of messages, deliver 10% of messages 2 times";
   expect(row("faults", recordOf({ plan: { faults } }))).toBe(all);
   const idle = recordOf({ plan: { faults }, idleRules: faults.rules.slice(1) });
-  expect(row("faults", idle)).toBe(`${all} (never fired)`);
+  expect(row("faults", idle)).toBe(`${all} (not exercised)`);
 });

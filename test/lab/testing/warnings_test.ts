@@ -1,0 +1,156 @@
+/** Tests that a run is no plain pass if it hid a violation or did not exercise a fault. */
+import { describe, expect, test } from "vitest";
+import type { NodeProgram } from "../../../lab/node/node.ts";
+import { testNode, type TestNodeOptions } from "../../../lab/testing/mod.ts";
+import type { Rule } from "../../../lib/faults/plan.ts";
+import { seeds } from "../../support/runs.ts";
+
+type Options = Partial<TestNodeOptions>;
+
+const ECHO = { workload: "echo", nodeCount: 3, rate: 20, timeLimitMs: 2000 } as const;
+
+const echo: NodeProgram = (node) =>
+  node.on("echo", ({ body }) => ({ type: "echo_ok", echo: body["echo"] }));
+
+/** An echo node that also sends its peers one message, before any fault begins to matter. */
+const chatty: NodeProgram = async (node) => {
+  await echo(node);
+  node.on("hello", () => {});
+  node.send(node.peers[0]!, { type: "hello" });
+};
+
+const rule = (each: Rule): Options => ({ faults: { rules: [each] } });
+
+describe("a fault that is not exercised", () => {
+  test.each<[reason: string, NodeProgram, Options]>([
+    ["a single node cannot be partitioned", echo, { nodeCount: 1, nemesis: ["partition"] }],
+    ["a single node cannot be partitioned", echo, { nodeCount: 1, ...rule({ kind: "halves" }) }],
+    ["it dropped no message", chatty, { nemesis: ["one-way"] }],
+    ["it dropped no message", chatty, rule({ kind: "mute", robots: ["n0"], afterMs: 500 })],
+    ["the nodes sent each other no messages", echo, rule({ kind: "loss", rate: 1 })],
+    [
+      "it affected no message",
+      chatty,
+      rule({ kind: "duplicate", rate: 1, copies: 1, afterMs: 500 }),
+    ],
+    ["no node read its clock", echo, rule({ kind: "clock-jump", everyMs: 600_000, jumpMs: 5 })],
+    ["did not occur", echo, rule({ kind: "crash", everyMs: 600_000, downMs: 1 })],
+    [
+      "no restarted node served a request",
+      (node) => node.on("generate", () => ({ type: "generate_ok", id: node.random() })),
+      {
+        workload: "unique-ids",
+        ...rule({ kind: "crash", everyMs: 500, downMs: 60_000, robots: ["n0"] }),
+      },
+    ],
+    [
+      "no resumed node served a request",
+      echo,
+      { concurrency: 1, ...rule({ kind: "pause", everyMs: 500, forMs: 10, robots: ["n1"] }) },
+    ],
+  ])("is a warning, and unknown in strict mode: %s (%#)", async (reason, node, options) => {
+    const compat = await testNode(node, { ...ECHO, ...options });
+    expect(compat.valid).toBe(true);
+    expect(compat.explanation).toMatch(/^VALID WITH WARNINGS .*: faults not exercised/);
+    expect(compat.explanation).toContain(reason);
+    const strict = await testNode(node, { ...ECHO, ...options, strict: true });
+    expect(strict).toMatchObject({ valid: "unknown", anomalies: [{ anomaly: "untested" }] });
+  });
+
+  test("stays a warning in strict mode if partitioned nodes exchange no messages", async () => {
+    const result = await testNode(echo, { ...ECHO, nemesis: ["partition"], strict: true });
+    expect(result).toMatchObject({ valid: true, warning: "faults not exercised (partition)" });
+  });
+});
+
+describe.each([2000, 10_000])("in a test of %i ms", (timeLimitMs) => {
+  const options = { workload: "unique-ids", nodeCount: 3, rate: 50, timeLimitMs } as const;
+
+  test("kill exposes an in-memory counter", async () => {
+    const counter: NodeProgram = (node) => {
+      let next = 0;
+      node.on("generate", () => ({ type: "generate_ok", id: `${node.id}-${next++}` }));
+    };
+    for (const seed of seeds(8, 200)) {
+      const { valid } = await testNode(counter, { ...options, nemesis: ["kill"], seed });
+      expect({ seed, valid }).toEqual({ seed, valid: false });
+    }
+  });
+
+  test("all nemesis faults together are exercised", async () => {
+    const gossiping: NodeProgram = (node) => {
+      node.on("generate", () => ({ type: "generate_ok", id: node.random() }));
+      node.on("ping", () => {});
+      node.every(100, () => node.peers.forEach((peer) => node.send(peer, { type: "ping" })));
+    };
+    const nemesis = ["partition", "one-way", "kill", "pause"] as const;
+    for (const seed of seeds(3, 100)) {
+      const { valid, warning } = await testNode(gossiping, {
+        ...options,
+        nodeCount: 5,
+        nemesis,
+        seed,
+      });
+      expect({ seed, valid, warning }).toEqual({ seed, valid: true, warning: undefined });
+    }
+  });
+});
+
+describe("responses", () => {
+  const twice =
+    (second: (echoed: unknown) => { type: string }): NodeProgram =>
+    (node) =>
+      node.on("echo", (request) => {
+        node.reply(request, { type: "echo_ok", echo: request.body["echo"] });
+        node.reply(request, second(request.body["echo"]));
+      });
+
+  /** Answers the requests of n1 from n0, which can only guess when they are sent. */
+  const guessing: NodeProgram = (node) => {
+    let client = "";
+    node.on("generate", ({ src }) => {
+      if (node.id === "n0") return { type: "generate_ok", id: node.random() };
+      if (client === "") node.send("n0", { type: "client", client: (client = src) });
+      return undefined;
+    });
+    node.on<{ client: string }>("client", ({ body }) => {
+      let id = 0;
+      node.every(500, () =>
+        node.send(body.client, { type: "generate_ok", id: node.random(), in_reply_to: ++id }),
+      );
+    });
+  };
+
+  test.each<[reason: string, NodeProgram, Options]>([
+    ["duplicate response", twice((echoed) => ({ type: "echo_ok", echo: echoed })), {}],
+    ["contradictory response", twice(() => ({ type: "echo_ok", echo: "other" })), {}],
+    ["contradictory response", twice(() => ({ type: "error", code: 14 })), {}],
+    ["never received the request", guessing, { workload: "unique-ids", nodeCount: 2 }],
+  ])(
+    "a wrong one is a warning, and invalid in strict mode: %s (%#)",
+    async (reason, node, options) => {
+      const compat = await testNode(node, { ...ECHO, ...options });
+      expect(compat).toMatchObject({ valid: true, warning: expect.stringMatching(/^strict mode/) });
+      expect(compat.strictViolations[0]?.what).toContain(reason);
+      expect((await testNode(node, { ...ECHO, ...options, strict: true })).valid).toBe(false);
+    },
+  );
+
+  test("another node may answer a forwarded request, even twice", async () => {
+    const forwarding: NodeProgram = (node) => {
+      node.on("echo", (request) => node.send(node.peers[0]!, { type: "forward", request }));
+      node.on<{ request: Parameters<typeof node.reply>[0] & { body: { echo: string } } }>(
+        "forward",
+        ({ body: { request } }) =>
+          node.send(request.src, {
+            type: "echo_ok",
+            echo: request.body.echo,
+            in_reply_to: request.body.msg_id,
+          }),
+      );
+    };
+    const duplicate = rule({ kind: "duplicate", rate: 0.5, copies: 1 });
+    const result = await testNode(forwarding, { ...ECHO, ...duplicate, strict: true });
+    expect(result).toMatchObject({ valid: true, warning: undefined });
+  });
+});
