@@ -3,11 +3,14 @@
  *
  * @module
  */
+import { readFileSync } from "node:fs";
 import type { HistoryEvent, Verdict } from "../lab/checkers/history.ts";
 import { checkLinearizability } from "../lab/checkers/linearizability/linearizability.ts";
 import { casRegister } from "../lab/checkers/register_model.ts";
 import { checkListAppend } from "../lab/checkers/transactions/list_append.ts";
 import { checkRwRegister } from "../lab/checkers/transactions/rw_register.ts";
+import { checkHistory, type Model } from "../lab/testing/mod.ts";
+import { parseHistory } from "../lab/workbench/history/history_file.ts";
 import {
   databaseHistory,
   type DatabaseShape,
@@ -34,7 +37,44 @@ export interface CheckerReply {
  */
 const LINES_PER_BATCH = 10_000;
 
-serve((request: CheckerRequest): CheckerReply => {
+export interface FilesRequest {
+  readonly files: readonly string[];
+  readonly model: "cas-register" | "kv" | "user-defined kv";
+  readonly passes: number;
+}
+
+export interface TimedVerdicts {
+  readonly verdicts: readonly Verdict[];
+  /** CPU time of each pass over all files, on all threads. */
+  readonly timesMs: readonly number[];
+}
+
+const USER_KV: Model<string, string> = {
+  init: () => "",
+  step(text, { f, input, output }) {
+    if (f === "get") return [output === undefined || output === text, text];
+    return [true, f === "put" ? input : text + input];
+  },
+};
+
+serve((request: CheckerRequest | FilesRequest) =>
+  "files" in request ? checkFiles(request) : checkGenerated(request),
+);
+
+async function checkFiles({ files, model, passes }: FilesRequest): Promise<TimedVerdicts> {
+  const parsed = await Promise.all(files.map((file) => parseHistory([readFileSync(file, "utf8")])));
+  const options = { model: model === "user-defined kv" ? USER_KV : model };
+  let verdicts: Verdict[] = [];
+  const timesMs = Array.from({ length: passes }, () => {
+    const started = process.cpuUsage();
+    verdicts = parsed.map(({ history }) => checkHistory(history, options).valid);
+    const { user, system } = process.cpuUsage(started);
+    return (user + system) / 1000;
+  });
+  return { verdicts, timesMs };
+}
+
+function checkGenerated(request: CheckerRequest): CheckerReply {
   const seed = String(request.seed);
   const history =
     "register" in request
@@ -44,7 +84,7 @@ serve((request: CheckerRequest): CheckerReply => {
   const { valid } = check(request, history);
   const checkMs = performance.now() - startedMs;
   return { valid, checkMs, parsedMs: measureParseMs(history) };
-});
+}
 
 function check(
   request: CheckerRequest,

@@ -7,6 +7,7 @@ import { parseArgs } from "node:util";
 import { UserError } from "../lib/platform/user_error.ts";
 import type { Benchmark } from "./benchmark.ts";
 import { checkRegisters, checkTransactions } from "./checkers.ts";
+import { checkPublicHistories } from "./checkers_public.ts";
 import { failureDetection } from "./failure_detection.ts";
 import { hop } from "./hop.ts";
 import { importTime } from "./mesh/import_time.ts";
@@ -46,6 +47,7 @@ export const BENCHMARKS: readonly Benchmark[] = [
   workbench,
   checkRegisters,
   checkTransactions,
+  checkPublicHistories,
 ];
 
 export const HELP = `Usage: npm run bench [-- [OPTION...] [NAME...]]

@@ -20,7 +20,7 @@ export function checkCommand(): Command {
     )
     .option(
       "--initial-value <json>",
-      "value of a cas-register before the first write (default: null)",
+      "value of a register before the first write (default: null)",
       parseInitialValue,
     )
     .option(

@@ -69,7 +69,9 @@ export interface Operation {
   readonly invokedNs: number;
   readonly completedNs: number;
   readonly final: boolean;
-  readonly key?: Json;
+  readonly key?: Json | undefined;
+  /** The `error` of the completion. */
+  readonly error?: Json | undefined;
 }
 
 /**
@@ -113,16 +115,25 @@ export function worst(verdicts: Iterable<Verdict>): Verdict {
  * ```
  */
 export function operationsOf(history: readonly HistoryEvent[]): Operation[] {
-  const pending = new Map<ProcessId, number>();
+  type Pending = { -readonly [Field in keyof Operation]: Operation[Field] };
+  const pending = new Map<ProcessId, Pending | undefined>();
   const operations: Operation[] = [];
-  for (const [at, event] of history.entries()) {
-    const { process: client, type, f, value, timeNs = at, final = false } = event;
-    const pendingIndex = pending.get(client);
+  for (let at = 0; at < history.length; at++) {
+    const {
+      process: client,
+      type,
+      f,
+      value,
+      key,
+      timeNs = at,
+      final = false,
+      error,
+    } = history[at]!;
+    const invocation = pending.get(client);
     if (type === "invoke") {
-      if (pendingIndex !== undefined)
+      if (invocation !== undefined)
         throw new InvalidHistoryError(at, `process ${client} already has a pending operation`);
-      pending.set(client, operations.length);
-      operations.push({
+      const operation: Pending = {
         process: client,
         f,
         invokedAt: at,
@@ -133,22 +144,31 @@ export function operationsOf(history: readonly HistoryEvent[]): Operation[] {
         invokedNs: timeNs,
         completedNs: Infinity,
         final,
-        ...(event.key !== undefined && { key: event.key }),
-      });
+        key,
+        error: undefined,
+      };
+      pending.set(client, operation);
+      operations.push(operation);
       continue;
     }
-    if (pendingIndex === undefined)
+    if (invocation === undefined)
       throw new InvalidHistoryError(at, `process ${client} has no pending operation to complete`);
-    pending.delete(client);
-    const invocation = operations[pendingIndex]!;
-    operations[pendingIndex] = {
-      ...invocation,
-      completedAt: at,
-      type,
-      value,
-      completedNs: timeNs,
-      final: invocation.final || final,
-    };
+    pending.set(client, undefined);
+    invocation.completedAt = at;
+    invocation.type = type;
+    invocation.value = value;
+    invocation.completedNs = timeNs;
+    invocation.final ||= final;
+    invocation.error = error;
   }
   return operations;
+}
+
+/**
+ * Returns the name of an error that is recorded as `name`, as `[name, ...details]` or, by
+ * `HistoryRecorder`, as `Error: name`.
+ */
+export function errorNameOf(error: Json | undefined): string | undefined {
+  const name: unknown = Array.isArray(error) ? error[0] : error;
+  return typeof name === "string" ? name.replace(/^\w*Error: /, "") : undefined;
 }

@@ -72,5 +72,7 @@ function kindOf(value: Json): number {
 export function same(a: Json, b: Json): boolean {
   if (a === b) return true;
   if (typeof a !== "object" || typeof b !== "object") return false;
+  if (isList(a) && isList(b))
+    return a.length === b.length && a.every((item, at) => same(item, b[at]!));
   return canonical(a) === canonical(b);
 }

@@ -7,6 +7,7 @@
 import type { Body } from "../node/message.ts";
 import type { Content } from "../node/node.ts";
 import type { HistoryEvent, Json, Verdict } from "../checkers/history.ts";
+import type { ValidPrefix } from "../checkers/linearizability/report.ts";
 import type { Random } from "../../lib/random.ts";
 import type { TestPlan, WorkloadName } from "./plan.ts";
 
@@ -91,6 +92,8 @@ export interface Anomaly {
   readonly quotes?: readonly string[];
   /** A value to trace through the message log, such as a lost element. */
   readonly value?: Json;
+  /** For a linearizability violation: the longest valid prefix and the states along it. */
+  readonly prefix?: ValidPrefix;
   /** Number of occurrences that this entry summarizes. @default 1 */
   readonly count?: number;
 }

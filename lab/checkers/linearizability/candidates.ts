@@ -6,8 +6,8 @@
  * @module
  */
 import { listAt } from "./feasibility.ts";
-import type { RegisterMachine } from "./model.ts";
-import type { IndeterminateOperations } from "./indeterminate.ts";
+import { ANY, type RegisterMachine } from "./model.ts";
+import { type IndeterminateOperations, NONE_USED } from "./indeterminate.ts";
 
 /** Finds indeterminate operations that could produce the state required by a pending operation. */
 export class Candidates {
@@ -30,6 +30,9 @@ export class Candidates {
    * sorted.
    */
   of(waiting: readonly number[], frontAt: number): number[] {
+    // Any change of state can make an action legal that only excludes the current one.
+    if (waiting.some((action) => this.#machine.excludedState(action) !== ANY))
+      return this.#indeterminate.availableKinds(NONE_USED, frontAt);
     const needed = new Set(waiting.map((action) => this.#machine.requiredState(action)));
     const kinds: number[] = [];
     // The loop also visits the states that it adds to `needed`, so it computes the transitive

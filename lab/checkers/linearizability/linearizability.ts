@@ -6,16 +6,21 @@
  * @module
  */
 import { stringifyJson } from "../../../lib/json.ts";
-import { type HistoryEvent, type Json, operationsOf, type Verdict, worst } from "../history.ts";
-import type { Operation } from "../history.ts";
-import { canonical, isList } from "../json_values.ts";
-import type { Machine } from "./machine.ts";
-import { toJson } from "./plain_data.ts";
+import {
+  errorNameOf,
+  type HistoryEvent,
+  type Json,
+  type Operation,
+  operationsOf,
+  type Verdict,
+  worst,
+} from "../history.ts";
+import { identityOf, isList } from "../json_values.ts";
+import { type Machine } from "./machine.ts";
 import { RegisterMachine, type SequentialModel } from "./model.ts";
 import { formatOperation, type Nonlinearizable, reportOperation, buildReport } from "./report.ts";
-import { type SearchResult, search, type SearchLimits } from "./search.ts";
-import { UserMachine } from "./user_machine.ts";
-import { type Model, partitionKey, validateModel } from "./user_model.ts";
+import { ENDS_MAX, Search, type SearchLimits, type SearchResult } from "./search.ts";
+import { StateMachine, type StateModel } from "./state_machine.ts";
 import type { TimedAction } from "./window.ts";
 
 /**
@@ -29,14 +34,19 @@ const STEPS_MAX = 200_000_000;
 
 const DEFAULT_LIMITS: SearchLimits = { configurationsMax: CONFIGURATIONS_MAX, stepsMax: STEPS_MAX };
 
+/** Steps in the first turn of a search: a constant, plus an allowance that grows with its size. */
+const TURN_STEPS = 1000;
+const TURN_STEPS_PER_OPERATION = 32;
+
 export interface LinearizabilityOptions {
-  readonly model: SequentialModel;
+  readonly model: SequentialModel | StateModel;
+  /** Returns the key that an operation accesses. @default the operation's `key` field, if any */
+  readonly keyOf?: (operation: Operation) => Json | undefined;
   /**
-   * Whether operation values are `[key, value]` pairs. If so, each key is checked independently.
-   *
-   * @default false
+   * Whether a violation ends the check only after every key has had its turn. That gives most keys
+   * a verdict at a cost that is linear in the history. @default false
    */
-  readonly keyed?: boolean;
+  readonly finishesRound?: boolean;
   /** Per-key search limits. @default {@linkcode CONFIGURATIONS_MAX} and {@linkcode STEPS_MAX} */
   readonly limits?: Partial<SearchLimits>;
 }
@@ -46,7 +56,7 @@ export interface KeyResult {
   /** The key that was checked, or null if the history has no keys. */
   readonly key: Json;
   readonly valid: Verdict;
-  /** Number of successful and indeterminate operations. Failed operations are excluded. */
+  /** Number of operations that were searched. Most failed operations are excluded. */
   readonly operations: number;
   readonly configurations: number;
   readonly steps: number;
@@ -58,16 +68,20 @@ export interface KeyResult {
 export interface LinearizabilityResult {
   readonly valid: Verdict;
   readonly failures: readonly Json[];
-  /** Per-key results, in order of first appearance in the history. */
+  /**
+   * Per-key results, in order of first appearance in the history. After a violation, the keys whose
+   * search had not ended are missing.
+   */
   readonly results: readonly KeyResult[];
 }
 
 /**
- * Checks whether a history is linearizable. Failed operations are ignored. An indeterminate
- * operation (`info` or incomplete) may take effect at any time after its invocation, or never.
+ * Checks whether a history is linearizable. An indeterminate operation (`info` or incomplete) may
+ * take effect at any time after its invocation, or never. A failed operation has no effect, but the
+ * model may check that its error is true.
  *
  * @throws RangeError if the history is malformed, the model does not support an operation, or
- *   `keyed` is set and a value has no key.
+ *   `keyed` is set and a value is not a `[key, value]` pair.
  *
  * @example
  * ```ts
@@ -87,40 +101,43 @@ export interface LinearizabilityResult {
  */
 export function checkLinearizability(
   history: readonly HistoryEvent[],
-  { model, keyed = false, limits = {} }: LinearizabilityOptions,
+  { keyed = false, ...options }: LinearizabilityOptions & { readonly keyed?: boolean },
 ): LinearizabilityResult {
-  const partitions = [...partitionByKey(possibleOperations(history), keyed)];
-  return combine(
-    partitions.map((partition) =>
-      checkRegister(partition, model, { ...DEFAULT_LIMITS, ...limits }),
-    ),
-  );
+  const operations = operationsOf(history);
+  return checkOperations(keyed ? operations.map(withKeyFromPair) : operations, options);
 }
 
 /**
- * Checks whether a history is linearizable with respect to a user-defined model.
- *
- * @throws InvalidTypeError or InvalidValueError if the model breaks the contract of {@linkcode Model}.
+ * Like {@linkcode checkLinearizability}, for operations that are already paired. The keys are
+ * searched in turns, so that a hard key cannot delay the discovery of a violation in another.
  */
-export function checkUserModel(
-  history: readonly HistoryEvent[],
-  model: Model,
+export function checkOperations(
+  operations: readonly Operation[],
+  { model, keyOf = ({ key }) => key, finishesRound = false, limits }: LinearizabilityOptions,
 ): LinearizabilityResult {
-  validateModel(model);
-  const partitions = Map.groupBy(possibleOperations(history), ({ f, argument, key }) =>
-    key === undefined ? partitionKey(model, f, argument) : canonical(key),
-  );
-  return combine(
-    [...partitions].map(([key, operations]) => checkUserPartition({ key, operations }, model)),
-  );
-}
-
-/** Returns the operations that may have taken effect. */
-function possibleOperations(history: readonly HistoryEvent[]): Operation[] {
-  return operationsOf(history).filter(({ type }) => type !== "fail");
-}
-
-function combine(results: readonly KeyResult[]): LinearizabilityResult {
+  const allLimits = { ...DEFAULT_LIMITS, ...limits };
+  let waiting = partitionsOf(operations, keyOf);
+  const partitions = waiting;
+  let isViolated = false;
+  let load = 0;
+  for (let factor = 1; waiting.length > 0 && !isViolated; factor *= 2) {
+    for (const partition of waiting) {
+      if (isViolated && !finishesRound) break;
+      const turnSteps = TURN_STEPS + TURN_STEPS_PER_OPERATION * partition.operations.length;
+      load -= partition.check?.load ?? 0;
+      partition.check ??= new KeyCheck(partition, model, allLimits);
+      // Together, the paused searches may use as much memory as one. Beyond that, a search runs to
+      // its end, which frees its memory.
+      partition.result = partition.check.run(
+        load < 1 || isViolated ? factor * turnSteps : Infinity,
+      );
+      if (partition.result === undefined) load += partition.check.load;
+      else partition.check = undefined;
+      isViolated ||= partition.result?.valid === false;
+    }
+    waiting = waiting.filter(({ result }) => result === undefined);
+  }
+  const results = partitions.flatMap(({ result }) => result ?? []);
   return {
     valid: worst(results.map(({ valid }) => valid)),
     failures: results.filter(({ valid }) => valid === false).map(({ key }) => key),
@@ -128,84 +145,150 @@ function combine(results: readonly KeyResult[]): LinearizabilityResult {
   };
 }
 
-/** The operations on one key. */
+/** The operations on one key, and the state of their check. */
 interface Partition {
   readonly key: Json;
   readonly operations: Operation[];
+  check?: KeyCheck | undefined;
+  result?: KeyResult | undefined;
 }
 
-/** Groups operations by key, and strips the key from their values. */
-function partitionByKey(operations: Operation[], keyed: boolean): Iterable<Partition> {
-  if (!keyed) return [{ key: null, operations }];
-  const parts = new Map<string, Partition>();
+/** Operations that matter to a model, translated for its machine. */
+interface Translation {
+  readonly machine: Machine;
+  readonly operations: readonly Operation[];
+  readonly actions: readonly TimedAction[];
+}
+
+function partitionsOf(
+  operations: readonly Operation[],
+  keyOf: (operation: Operation) => Json | undefined,
+): Partition[] {
+  const partitions = new Map<number | string | undefined, Partition>();
   for (const operation of operations) {
-    const [key, argument] = keyAndValue(operation, operation.argument);
-    const [, value] = keyAndValue(operation, operation.value);
-    const name = canonical(key);
-    let part = parts.get(name);
-    if (part === undefined) parts.set(name, (part = { key, operations: [] }));
-    part.operations.push({ ...operation, argument, value });
+    const key = keyOf(operation);
+    const identity = key === undefined ? key : identityOf(key);
+    const partition = partitions.get(identity);
+    if (partition !== undefined) partition.operations.push(operation);
+    else partitions.set(identity, { key: key ?? null, operations: [operation] });
   }
-  return parts.values();
+  return [...partitions.values()];
 }
 
-function keyAndValue({ invokedAt }: Operation, pair: Json): readonly [Json, Json] {
-  if (!isList(pair) || pair.length !== 2) {
+function withKeyFromPair(operation: Operation): Operation {
+  const split = (pair: Json): readonly Json[] => {
+    if (isList(pair) && pair.length === 2) return pair;
     throw new RangeError(
-      `invalid history at event ${invokedAt}: the operation's value must be a [key, value] pair, got ${stringifyJson(pair)}`,
+      `invalid history at event ${operation.invokedAt}: the operation's value must be a [key, value] pair, got ${stringifyJson(pair)}`,
     );
+  };
+  const [key, argument] = split(operation.argument);
+  const value = operation.type === "ok" ? split(operation.value)[1]! : argument!;
+  return { ...operation, key, argument: argument!, value };
+}
+
+/** The check of one key. */
+class KeyCheck {
+  readonly #partition: Partition;
+  readonly #model: SequentialModel | StateModel;
+  readonly #limits: SearchLimits;
+  readonly #translation: Translation;
+  #search: Search | undefined;
+
+  constructor(partition: Partition, model: SequentialModel | StateModel, limits: SearchLimits) {
+    this.#partition = partition;
+    this.#model = model;
+    this.#limits = limits;
+    const lookahead = "withLookahead" in model && model.withLookahead(partition.operations);
+    this.#translation = translate(partition.operations, lookahead || model);
   }
-  return [pair[0]!, pair[1]!];
-}
 
-function checkRegister(
-  { key, operations }: Partition,
-  model: SequentialModel,
-  limits: SearchLimits,
-): KeyResult {
-  const machine = new RegisterMachine(model);
-  const actions = operations.map(({ f, type, argument, value, invokedAt, completedAt }) => {
-    const known = type === "ok";
-    const action = machine.actionOf({ f, value: known ? value : argument, known });
-    return { action, invokedAt, completedAt: known ? completedAt : Infinity };
-  });
-  return checkKey({ key, operations }, machine, actions, limits);
-}
+  get load(): number {
+    return this.#search?.load ?? 0;
+  }
 
-function checkUserPartition({ key, operations }: Partition, model: Model): KeyResult {
-  const machine = new UserMachine(model);
-  const actions = operations.map(({ f, type, argument, value, invokedAt, completedAt }) => {
-    const known = type === "ok";
-    const action = machine.actionOf({ f, input: argument, output: known ? value : undefined });
-    return { action, invokedAt, completedAt: known ? completedAt : Infinity };
-  });
-  // Reports show one value per operation, but here the output does not imply the input.
-  const reported = operations.map((operation) => {
-    const input = toJson(operation.argument);
-    return { ...operation, argument: { input }, value: { input, output: toJson(operation.value) } };
-  });
-  return checkKey({ key, operations: reported }, machine, actions, DEFAULT_LIMITS);
-}
-
-function checkKey(
-  { key, operations }: Partition,
-  machine: Machine,
-  actions: readonly TimedAction[],
-  limits: SearchLimits,
-): KeyResult {
-  const found = search(machine, actions, limits);
-  const { kind, configurations, steps } = found;
-  const counts = { operations: operations.length, configurations, steps };
-  if (kind === "linearized") return { key, valid: true, ...counts };
-  if (kind === "stuck") {
+  /** Continues for about `steps` steps, and returns the result if the check has ended. */
+  run(steps: number): KeyResult | undefined {
+    const { machine, operations, actions } = this.#translation;
+    const counts = { key: this.#partition.key, operations: operations.length };
+    if (this.#search === undefined && "solve" in this.#model) {
+      const solution = this.#model.solve(operations);
+      if (solution !== undefined) {
+        const { order, offending } = solution;
+        const failure = offending && this.#report(offending, [order], false);
+        return {
+          ...counts,
+          configurations: 0,
+          steps: 0,
+          valid: !failure,
+          ...(failure && { failure }),
+        };
+      }
+    }
+    const found = (this.#search ??= new Search(machine, actions, this.#limits)).run(steps);
+    if (found === undefined) return undefined;
+    const { kind, front, longest, ends, isExhausted } = found;
+    const result = { ...counts, configurations: found.configurations, steps: found.steps };
+    if (kind === "linearized") return { ...result, valid: true };
+    if (kind !== "stuck")
+      return { ...result, valid: "unknown", reason: reasonOf(found, operations) };
+    const orders = [longest, ...ends.filter(({ state }) => state !== longest.state)].map(
+      ({ order }) => order.map((index) => operations[index]!),
+    );
+    const isExhaustive = isExhausted && ends.length < ENDS_MAX && !("withLookahead" in this.#model);
     return {
-      key,
+      ...result,
       valid: false,
-      ...counts,
-      failure: buildReport(machine, operations, actions, found),
+      failure: this.#report(operations[front!]!, orders, isExhaustive),
     };
   }
-  return { key, valid: "unknown", ...counts, reason: reasonOf(found, operations) };
+
+  /** Reports a violation with the model's true states, which a model with lookahead merges. */
+  #report(
+    offending: Operation,
+    prefixes: readonly (readonly Operation[])[],
+    isExhaustive: boolean,
+  ): Nonlinearizable {
+    const { machine, operations, actions } =
+      "withLookahead" in this.#model
+        ? translate(this.#partition.operations, this.#model)
+        : this.#translation;
+    const indexes = new Map(operations.map((operation, index) => [operation, index]));
+    const orders = prefixes.map((order) => order.map((operation) => indexes.get(operation)!));
+    return buildReport(machine, operations, actions, {
+      front: indexes.get(offending)!,
+      orders,
+      isExhaustive,
+    });
+  }
+}
+
+function translate(all: readonly Operation[], model: SequentialModel | StateModel): Translation {
+  const machine = "transition" in model ? new RegisterMachine(model) : new StateMachine(model);
+  const operations: Operation[] = [];
+  const actions: TimedAction[] = [];
+  for (const operation of all) {
+    const action =
+      machine instanceof StateMachine
+        ? machine.actionOf(operation)
+        : registerAction(machine, operation);
+    if (action === undefined) continue;
+    const { type, invokedAt, completedAt } = operation;
+    operations.push(operation);
+    actions.push({ action, invokedAt, completedAt: type === "info" ? Infinity : completedAt });
+  }
+  return { machine, operations, actions };
+}
+
+/** Returns an operation's action, or `undefined` for a failure that says nothing about the state. */
+function registerAction(machine: RegisterMachine, operation: Operation): number | undefined {
+  const { f, type, argument, value } = operation;
+  const known = type === "ok";
+  if (type !== "fail") return machine.actionOf({ f, value: known ? value : argument, known });
+  const error = errorNameOf(operation.error);
+  if (error === undefined) return undefined;
+  const action = machine.actionOf({ f, value: argument, known, error });
+  return machine.isUnconditional(action) ? undefined : action;
 }
 
 function reasonOf(

@@ -14,9 +14,10 @@ export const IMPOSSIBLE = -1;
 
 /** A state machine whose interned operations are called "actions". State 0 is the initial state. */
 export interface Machine {
-  /** Whether the machine has reached its memory limit, so that the search must stop. */
-  readonly isFull: boolean;
-  stateAt(state: number): Json;
+  /** The fraction of its memory limit that the machine uses. At 1, the search must stop. */
+  readonly load: number;
+  /** Applies legal actions to the initial state, and returns the last `count` of all the states. */
+  replay(actions: readonly number[], count: number): Json[];
   effectOf(action: number): Effect;
   /** Returns the state after `action`, or {@linkcode IMPOSSIBLE}. */
   step(state: number, action: number): number;

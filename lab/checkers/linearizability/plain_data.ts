@@ -38,6 +38,31 @@ export function fingerprint(root: unknown, subject: string): string {
   return encode(root);
 }
 
+/**
+ * Copies a value that {@linkcode fingerprint} accepts, preserving shared references. It is many
+ * times faster than `structuredClone` for the small values of a model.
+ */
+export function copyOf<Value>(value: Value, seen?: Map<unknown, unknown>): Value {
+  if (typeof value !== "object" || value === null) return value;
+  const copies = seen ?? new Map<unknown, unknown>();
+  if (copies.has(value)) return copies.get(value) as Value;
+  const type = Array.isArray(value) ? "Array" : typeName(value);
+  const copy: object =
+    type === "Array" ? [] : type === "Map" ? new Map() : type === "Set" ? new Set() : { ...value };
+  copies.set(value, copy);
+  if (Array.isArray(copy)) for (const item of value as unknown[]) copy.push(copyOf(item, copies));
+  else if (copy instanceof Set)
+    for (const item of value as unknown as Set<unknown>) copy.add(copyOf(item, copies));
+  else if (copy instanceof Map) {
+    for (const [key, item] of value as unknown as Map<unknown, unknown>)
+      copy.set(copyOf(key, copies), copyOf(item, copies));
+  } else {
+    const fields = copy as Record<string, unknown>;
+    for (const key of Object.keys(fields)) fields[key] = copyOf(fields[key], copies);
+  }
+  return copy as Value;
+}
+
 /** Converts a value to JSON. Maps and Sets become arrays. */
 export function toJson(value: unknown, ancestors: readonly unknown[] = []): Json {
   if (typeof value !== "object" || value === null) return (value ?? null) as Json;

@@ -5,11 +5,12 @@
  * @module
  */
 import { stringifyJson } from "../../../lib/json.ts";
-import type { Json, Operation, ProcessId } from "../history.ts";
+import { errorNameOf, type Json, type Operation, type ProcessId } from "../history.ts";
+import { canonical } from "../json_values.ts";
 import { enablingActions } from "./feasibility.ts";
 import { IMPOSSIBLE, type Machine } from "./machine.ts";
-import { RegisterMachine } from "./model.ts";
-import { ENDS_MAX, type SearchResult } from "./search.ts";
+import { ANY, RegisterMachine } from "./model.ts";
+import { toJson } from "./plain_data.ts";
 import type { TimedAction } from "./window.ts";
 
 /** An operation as shown in a report, including its zero-based position in the history. */
@@ -18,6 +19,8 @@ export interface ReportedOperation {
   readonly f: string;
   /** The operation's result, or its argument if the outcome is unknown. */
   readonly value: Json;
+  /** The operation with its argument and outcome, such as `read 5`. */
+  readonly text: string;
   readonly invokedAt: number;
   /** History index of the completion, or null if the operation's outcome is unknown. */
   readonly completedAt: number | null;
@@ -27,6 +30,23 @@ export interface PossibleState {
   readonly state: Json;
   /** An operation that led to this state during the search, or null for the initial state. */
   readonly leftBy: ReportedOperation | null;
+}
+
+/**
+ * The end of the longest valid linearization of one key. Operations are identified by the history
+ * index of their invocation.
+ */
+export interface ValidPrefix {
+  /** The operation that cannot follow the prefix. */
+  readonly offending: number;
+  /** Number of linearized operations that precede `steps`. */
+  readonly omittedCount: number;
+  /** The state before the first of `steps`. */
+  readonly initialState: Json;
+  /** Up to 100 operations in linearization order, each with the state after it. */
+  readonly steps: readonly { readonly event: number; readonly state: Json }[];
+  /** Operations outside the prefix that were invoked before the offending one completed. */
+  readonly pending: readonly number[];
 }
 
 export interface Nonlinearizable {
@@ -49,38 +69,44 @@ export interface Nonlinearizable {
    * had completed. If set, a value was probably read before it was written.
    */
   readonly fitsAfterLater: ReportedOperation | null;
-  /** Concurrent operations that are not in the longest partial linearization. */
-  readonly open: readonly ReportedOperation[];
-  /** Number of operations in the longest partial linearization. */
-  readonly placed: number;
-  /** The last few operations of the longest partial linearization. */
-  readonly lastPlaced: readonly ReportedOperation[];
+  readonly prefix: ValidPrefix;
   readonly explanation: string;
 }
 
-/** Maximum length of each list of operations in a report. */
-const LISTED_MAX = 16;
+/** Maximum length of each list of operations in a {@linkcode ValidPrefix}. */
+const LISTED_MAX = 100;
 
-/** Builds a failure report from the result of an unsuccessful search. */
+/** Maximum length of a value or state in an explanation. */
+const QUOTED_LENGTH_MAX = 80;
+
+/** Where a history stops being linearizable. Operations are identified by their index. */
+export interface Violation {
+  /** The operation that cannot be linearized. */
+  readonly front: number;
+  /** Valid prefixes that end in different states, the longest first. */
+  readonly orders: readonly (readonly number[])[];
+  /** Whether no other state is possible. */
+  readonly isExhaustive: boolean;
+}
+
+/** Builds the report of a violation. */
 export function buildReport(
   machine: Machine,
   operations: readonly Operation[],
   actions: readonly TimedAction[],
-  { front = 0, longest, ends, isExhausted }: SearchResult,
+  { front, orders, isExhaustive }: Violation,
 ): Nonlinearizable {
   const reportAt = (index: number) => reportOperation(operations[index]!);
   const { completedAt } = actions[front]!;
-  const states = ends.map(({ state, order }) => {
+  const states = orders.map((order) => {
     const writer = order.findLast((index) => machine.effectOf(actions[index]!.action) !== "none");
     return {
-      state: machine.stateAt(state),
+      state: machine.replay(
+        order.map((index) => actions[index]!.action),
+        1,
+      )[0]!,
       leftBy: writer === undefined ? null : reportAt(writer),
     };
-  });
-  const linearized = new Set(longest.order);
-  const open = [...operations.keys()].filter((index) => {
-    const isOpen = actions[index]!.invokedAt < completedAt && index !== front;
-    return isOpen && actions[index]!.completedAt > completedAt && !linearized.has(index);
   });
   const enabling =
     machine instanceof RegisterMachine
@@ -101,33 +127,87 @@ export function buildReport(
     states,
     fitsAfter: before === undefined ? null : reportAt(before),
     fitsAfterLater: after === undefined ? null : reportAt(after),
-    open: open.slice(-LISTED_MAX).map(reportAt),
-    placed: longest.order.length,
-    lastPlaced: longest.order.slice(-LISTED_MAX).map(reportAt),
+    prefix: validPrefix(machine, actions, orders[0]!, front),
   };
-  if (!(machine instanceof RegisterMachine)) {
-    const isComplete = isExhausted && ends.length < ENDS_MAX;
-    return { ...details, explanation: summarize(details, isComplete, "after") };
-  }
-  const isLegalInitially = machine.step(0, actions[front]!.action) !== IMPOSSIBLE;
-  return { ...details, explanation: explain(details, isExhausted, isLegalInitially) };
+  if (!(machine instanceof RegisterMachine))
+    return { ...details, explanation: summarize(details, isExhaustive, "after") };
+  const summary = summarize(details, isExhaustive, "written by");
+  return {
+    ...details,
+    explanation: summary + explainOrigin(machine, actions[front]!.action, details),
+  };
+}
+
+/** Replays a linearization to recover the state after each of its last operations. */
+function validPrefix(
+  machine: Machine,
+  actions: readonly TimedAction[],
+  order: readonly number[],
+  front: number,
+): ValidPrefix {
+  const states = machine.replay(
+    order.map((index) => actions[index]!.action),
+    LISTED_MAX + 1,
+  );
+  const omittedCount = Math.max(0, order.length - LISTED_MAX);
+  const linearized = new Set([...order, front]);
+  const { invokedAt: offending, completedAt: endAt } = actions[front]!;
+  const pending = actions.filter(
+    ({ action, invokedAt, completedAt }, index) =>
+      invokedAt < endAt &&
+      !linearized.has(index) &&
+      (completedAt !== Infinity || machine.effectOf(action) !== "none"),
+  );
+  return {
+    offending,
+    omittedCount,
+    initialState: states[0]!,
+    steps: order.slice(omittedCount).map((index, position) => ({
+      event: actions[index]!.invokedAt,
+      state: states[position + 1]!,
+    })),
+    pending: pending.slice(-LISTED_MAX).map(({ invokedAt }) => invokedAt),
+  };
 }
 
 export function reportOperation(operation: Operation): ReportedOperation {
-  const { f, type, invokedAt } = operation;
-  const invocation = { process: operation.process, f, value: operation.argument, invokedAt };
-  if (type !== "ok") return { ...invocation, completedAt: null };
-  return { ...invocation, value: operation.value, completedAt: operation.completedAt };
+  const { process, f, type, invokedAt } = operation;
+  const value = type === "ok" ? operation.value : operation.argument;
+  const completedAt = type === "info" ? null : operation.completedAt;
+  return { process, f, value, text: describeOperation(operation), invokedAt, completedAt };
+}
+
+/** Describes an operation as `write 1`, `read 1`, `add 1 -> 3` or `cas [1,2] -> timeout`. */
+export function describeOperation(
+  { f, type, argument, value, error }: Operation,
+  format: (value: Json) => string = formatValue,
+): string {
+  const [input, output] = [toJson(argument), toJson(value)];
+  const call = input === null ? f : `${f} ${format(input)}`;
+  if (type === "fail") return `${call} -> ${errorNameOf(error) ?? "failed"}`;
+  if (type === "info") return call;
+  if (input === null || f === "txn" || f === "read") return `${f} ${format(output)}`;
+  return output === null || canonical(input) === canonical(output)
+    ? call
+    : `${call} -> ${format(output)}`;
+}
+
+/** Formats a value as JSON. A long one keeps both ends, because states often differ in their last part. */
+export function formatValue(value: Json, lengthMax: number = QUOTED_LENGTH_MAX): string {
+  const text = stringifyJson(value);
+  if (text.length <= lengthMax) return text;
+  const headLength = Math.floor(lengthMax / 3);
+  return `${text.slice(0, headLength)}…${text.slice(headLength + 1 - lengthMax)}`;
 }
 
 /** Formats an operation, such as `process 3's read 5 (events 40 to 42)`. */
 export function formatOperation(operation: ReportedOperation): string {
-  const { f, value, invokedAt, completedAt } = operation;
+  const { text, invokedAt, completedAt } = operation;
   const events =
     completedAt === null
       ? `event ${invokedAt}, outcome unknown`
       : `events ${invokedAt} to ${completedAt}`;
-  return `process ${operation.process}'s ${f} ${stringifyJson(value)} (${events})`;
+  return `process ${operation.process}'s ${text} (${events})`;
 }
 
 type FailureDetails = Omit<Nonlinearizable, "explanation">;
@@ -139,22 +219,24 @@ function summarize(
   relation: "after" | "written by",
 ): string {
   const possibleStates = states.map(({ state, leftBy }) => {
-    return `${stringifyJson(state)} (${leftBy === null ? "initial state" : `${relation} ${formatOperation(leftBy)}`})`;
+    return `${formatValue(state)} (${leftBy === null ? "initial state" : `${relation} ${formatOperation(leftBy)}`})`;
   });
   const lead = isComplete ? "the state must be" : "the state could be";
   return `${formatOperation(operation)} cannot be linearized: ${lead} ${possibleStates.join(" or ")}.`;
 }
 
-/** Explains a register's failure, including the origin of the state that the operation requires. */
-function explain(details: FailureDetails, isExhausted: boolean, isLegalInitially: boolean): string {
-  const { fitsAfter, fitsAfterLater } = details;
-  const summary = summarize(details, isExhausted, "written by");
-  if (fitsAfter !== null) {
-    return `${summary} The last operation that could produce the required state is ${formatOperation(fitsAfter)}.`;
-  }
-  if (isLegalInitially) return `${summary} It is legal only in the initial state.`;
-  if (fitsAfterLater !== null) {
-    return `${summary} The required state comes from ${formatOperation(fitsAfterLater)}, which was invoked later.`;
-  }
-  return `${summary} No operation in the history produces the required state.`;
+/** Says where the value that a register's failing operation needs could have come from. */
+function explainOrigin(
+  machine: RegisterMachine,
+  action: number,
+  { fitsAfter, fitsAfterLater }: FailureDetails,
+): string {
+  if (machine.requiredState(action) === ANY) return " The error is false in that state.";
+  const needed = formatValue(machine.stateAt(machine.requiredState(action)));
+  if (fitsAfter !== null)
+    return ` The last operation that could produce ${needed} is ${formatOperation(fitsAfter)}.`;
+  if (machine.step(0, action) !== IMPOSSIBLE) return ` ${needed} is only the initial state.`;
+  if (fitsAfterLater !== null)
+    return ` ${needed} comes from ${formatOperation(fitsAfterLater)}, which was invoked later.`;
+  return ` No operation in the history produces ${needed}.`;
 }

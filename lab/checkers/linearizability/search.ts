@@ -13,7 +13,7 @@
  *   operations.
  * - An indeterminate operation is linearized only where a completed operation can observe it.
  *
- * The first and last rules apply only to register-like models, whose effects are known in advance.
+ * The first rule needs a model that declares its read-only operations, and the last a register.
  * The size of a configuration depends on the concurrency, not on the length of the history.
  *
  * @module
@@ -21,7 +21,11 @@
 import { isInfeasible } from "./feasibility.ts";
 import { IMPOSSIBLE, type Machine } from "./machine.ts";
 import { RegisterMachine } from "./model.ts";
-import { NONE_USED, IndeterminateOperations } from "./indeterminate.ts";
+import {
+  NONE_USED,
+  type IndeterminateOperation,
+  IndeterminateOperations,
+} from "./indeterminate.ts";
 import { Candidates } from "./candidates.ts";
 import { Rows } from "./rows.ts";
 import { PrefixTree } from "./prefix_tree.ts";
@@ -92,16 +96,8 @@ const MASK_OFFSET = 2;
 
 const NONE = -1;
 
-/** Searches for a linearization of `actions` within `limits`. */
-export function search(
-  machine: Machine,
-  actions: readonly TimedAction[],
-  limits: SearchLimits,
-): SearchResult {
-  return new Search(machine, actions, limits).run();
-}
-
-class Search {
+/** A search for a linearization, which can be run in turns with other searches. */
+export class Search {
   readonly #machine: Machine;
   readonly #limits: SearchLimits;
   readonly #actions: readonly TimedAction[];
@@ -110,9 +106,10 @@ class Search {
   /**
    * The `Machine` action number of each operation. Operations are indexed in order of completion.
    */
-  readonly #actionOf: Int32Array;
+  readonly #actionOf: readonly number[];
   /** Read-only flag for each operation, in completion order. */
-  readonly #isReadOnly: Uint8Array;
+  readonly #isReadOnly: readonly boolean[];
+  readonly #hasReads: boolean;
   readonly #candidates: Candidates | undefined;
 
   /**
@@ -121,7 +118,7 @@ class Search {
    */
   readonly #row: Int32Array;
   #usage = NONE_USED;
-  readonly #linearized: number[] = [];
+  #linearized: number[] = [];
 
   /** The search positions visited so far, each encoded in the same way as `#row`. */
   readonly #rows: Rows;
@@ -171,10 +168,9 @@ class Search {
     this.#stepsMax = limits.stepsMax;
     this.#window = new OperationWindow(actions);
     const { ranks, slots } = this.#window;
-    this.#actionOf = Int32Array.from(ranks, (index) => actions[index]!.action);
-    this.#isReadOnly = Uint8Array.from(this.#actionOf, (action) =>
-      machine.effectOf(action) === "none" ? 1 : 0,
-    );
+    this.#actionOf = ranks.map((index) => actions[index]!.action);
+    this.#isReadOnly = this.#actionOf.map((action) => machine.effectOf(action) === "none");
+    this.#hasReads = this.#isReadOnly.includes(true);
     this.#indeterminate = new IndeterminateOperations(indeterminateWrites(machine, actions));
     this.#candidates =
       machine instanceof RegisterMachine ? new Candidates(machine, this.#indeterminate) : undefined;
@@ -186,9 +182,19 @@ class Search {
     this.#triedIndeterminate = new Int32Array(ranks.length).fill(NONE);
   }
 
-  run(): SearchResult {
-    this.#enter(NONE);
+  /** The fraction of its memory limits that the search uses. */
+  get load(): number {
+    const configurations = this.#rowOf.length / this.#limits.configurationsMax;
+    const words = (this.#rows.count * this.#row.length) / WORDS_MAX;
+    return Math.max(configurations, words, this.#machine.load);
+  }
+
+  /** Continues for about `steps` steps, and returns the result if the search has ended. */
+  run(steps: number): SearchResult | undefined {
+    const pauseAt = this.#steps + steps;
+    if (this.#rowOf.length === 0) this.#enter(NONE);
     while (this.#kind === undefined) {
+      if (this.#steps >= pauseAt) return undefined;
       if (this.#steps >= this.#stepsMax) {
         this.#kind = "steps";
         break;
@@ -243,15 +249,17 @@ class Search {
    * that completes first, because `#enter` has already tried it.
    */
   #tryPending(from: number): void {
-    for (let slot = 0; slot < this.#window.slots && this.#kind === undefined; slot++) {
-      this.#load(from);
-      const rank = this.#window.open[slot]!;
+    this.#load(from);
+    const { open, slots } = this.#window;
+    for (let slot = 0; slot < slots && this.#kind === undefined; slot++) {
+      const rank = open[slot]!;
       if (rank === NO_OPERATION || rank === this.#row[0] || this.#isLinearized(slot)) continue;
-      if (this.#isReadOnly[rank] === 1) continue;
+      if (this.#isReadOnly[rank]!) continue;
       const state = this.#step(this.#row[1]!, this.#actionOf[rank]!);
       if (state === IMPOSSIBLE) continue;
       this.#linearize(rank, state);
       this.#enter(this.#prefixOf[from]!);
+      if (this.#kind === undefined) this.#load(from);
     }
   }
 
@@ -260,6 +268,7 @@ class Search {
    * operations are tried only once.
    */
   #tryIndeterminate(from: number): void {
+    if (this.#indeterminate.actions.length === 0) return;
     this.#load(from);
     const frontAt = this.#frontAt();
     const usage = this.#usageOf[from]!;
@@ -297,7 +306,7 @@ class Search {
     const row = this.#rowOf[configuration]!;
     for (let i = 0; i < this.#row.length; i++) this.#row[i] = this.#rows.at(row, i);
     this.#usage = this.#usageOf[configuration]!;
-    this.#linearized.length = 0;
+    this.#linearized = [];
     this.#window.moveTo(this.#row[0]!);
   }
 
@@ -317,9 +326,9 @@ class Search {
       const configuration = this.#memoize(prefix);
       if (configuration === NONE) return;
       prefix = this.#prefixOf[configuration]!;
-      this.#linearized.length = 0;
+      this.#linearized = [];
       const front = this.#row[0]!;
-      if (this.#isReadOnly[front] === 1) return;
+      if (this.#isReadOnly[front]!) return;
       const state = this.#step(this.#row[1]!, this.#actionOf[front]!);
       if (state === IMPOSSIBLE) return;
       this.#linearize(front, state);
@@ -331,13 +340,13 @@ class Search {
    * linearized.
    */
   #linearizeReads(): void {
-    const { open, slots, ranks } = this.#window;
+    const { open, ranks } = this.#window;
+    const slots = this.#hasReads ? this.#window.slots : 0;
     for (;;) {
       this.#steps += slots;
       for (let slot = 0; slot < slots; slot++) {
         const rank = open[slot]!;
-        if (rank === NO_OPERATION || this.#isReadOnly[rank] === 0 || this.#isLinearized(slot))
-          continue;
+        if (rank === NO_OPERATION || !this.#isReadOnly[rank]! || this.#isLinearized(slot)) continue;
         const state = this.#step(this.#row[1]!, this.#actionOf[rank]!);
         if (state !== IMPOSSIBLE) this.#linearize(rank, state);
       }
@@ -379,7 +388,7 @@ class Search {
     if (configuration + 1 >= this.#limits.configurationsMax) this.#kind = "configurations";
     else if (this.#steps >= this.#stepsMax) this.#kind = "steps";
     else if ((row + 1) * this.#row.length >= WORDS_MAX) this.#kind = "memory";
-    else if (this.#machine.isFull) this.#kind = "states";
+    else if (this.#machine.load >= 1) this.#kind = "states";
     return this.#kind === undefined ? configuration : NONE;
   }
 
@@ -437,9 +446,10 @@ class Search {
 
 /** Returns the indeterminate operations that would change the state, in invocation order. */
 function indeterminateWrites(machine: Machine, actions: readonly TimedAction[]) {
-  return actions
-    .map(({ action, invokedAt, completedAt }, index) => ({ action, invokedAt, completedAt, index }))
-    .filter(({ completedAt }) => completedAt === Infinity)
-    .filter(({ action }) => machine.effectOf(action) !== "none")
-    .toSorted((a, b) => a.invokedAt - b.invokedAt);
+  const writes: IndeterminateOperation[] = [];
+  actions.forEach(({ action, invokedAt, completedAt }, index) => {
+    if (completedAt === Infinity && machine.effectOf(action) !== "none")
+      writes.push({ action, invokedAt, index });
+  });
+  return writes.sort((a, b) => a.invokedAt - b.invokedAt);
 }

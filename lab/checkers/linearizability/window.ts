@@ -45,18 +45,22 @@ export class OperationWindow {
   #front = 0;
 
   constructor(spans: readonly OperationSpan[]) {
-    const indexes = [...spans.keys()].filter((index) => spans[index]!.completedAt !== Infinity);
-    this.ranks = indexes.toSorted((a, b) => spans[a]!.completedAt - spans[b]!.completedAt);
+    const indexes: number[] = [];
+    for (let index = 0; index < spans.length; index++)
+      if (spans[index]!.completedAt !== Infinity) indexes.push(index);
+    this.ranks = indexes.sort((a, b) => spans[a]!.completedAt - spans[b]!.completedAt);
     const invokedAt = this.ranks.map((index) => spans[index]!.invokedAt);
-    const invocationOrder = [...invokedAt.keys()].sort((a, b) => invokedAt[a]! - invokedAt[b]!);
-    this.#invocationOrder = Int32Array.from(invocationOrder);
+    const invocationOrder = invokedAt
+      .map((_, rank) => rank)
+      .sort((a, b) => invokedAt[a]! - invokedAt[b]!);
+    this.#invocationOrder = new Int32Array(invocationOrder);
     this.#invokedCounts = new Int32Array(invocationOrder.length);
     this.#slotOf = new Int32Array(invocationOrder.length);
     const free: number[] = [];
     let slots = 0;
     let invokedCount = 0;
-    for (const [rank, index] of this.ranks.entries()) {
-      const { completedAt } = spans[index]!;
+    for (let rank = 0; rank < indexes.length; rank++) {
+      const { completedAt } = spans[indexes[rank]!]!;
       while (
         invokedCount < invocationOrder.length &&
         invokedAt[invocationOrder[invokedCount]!]! < completedAt

@@ -180,8 +180,7 @@ class HistoryParser {
   #add(fields: Fields): void {
     this.#hasEvents = true;
     if (fields["process"] === "nemesis") {
-      if (fields["type"] === "info" || !CLIENT_OPERATIONS.test(String(fields["f"] as string)))
-        return;
+      if (fields["type"] === "info" || !CLIENT_OPERATIONS.test(fields["f"] as string)) return;
       throw new SyntaxError(
         `the nemesis cannot perform the client operation ${quote(fields["f"])}`,
       );

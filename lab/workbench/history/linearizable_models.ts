@@ -3,45 +3,107 @@
  *
  * @module
  */
-import type { HistoryEvent } from "../../checkers/history.ts";
+import { formatList } from "../../../lib/format.ts";
 import {
-  checkLinearizability,
-  checkUserModel,
+  type HistoryEvent,
+  InvalidHistoryError,
+  type Json,
+  type Operation,
+  operationsOf,
+} from "../../checkers/history.ts";
+import { isList, same } from "../../checkers/json_values.ts";
+import {
+  checkOperations,
+  type LinearizabilityOptions,
 } from "../../checkers/linearizability/linearizability.ts";
-import type { SequentialModel } from "../../checkers/linearizability/model.ts";
-import type { Model } from "../../checkers/linearizability/user_model.ts";
+import { fifoQueue } from "../../checkers/linearizability/queue.ts";
+import {
+  isWrite,
+  keyValueEntry,
+  multiRegister,
+  registerName,
+  type RegisterStep,
+} from "../../checkers/linearizability/state_models.ts";
+import {
+  type Model,
+  partitionKey,
+  stateModelOf,
+  validateModel,
+} from "../../checkers/linearizability/user_model.ts";
 import { casRegister } from "../../checkers/register_model.ts";
-import { missingKeysAsNullReads } from "../workloads/lin_kv.ts";
+import { clipJson } from "../format.ts";
 import { linearizabilityProblems } from "../workloads/linearizability_verdict.ts";
 import { isPair } from "./independent_keys.ts";
-import type { HistoryModel, ModelResult } from "./model.ts";
-import { requireValues, restoreArguments } from "./validate.ts";
+import type { HistoryModel, ModelResult, ModelSettings } from "./model.ts";
+import { isStatus, QUERIES, requireAgreement, requireValues } from "./validate.ts";
 
 export const CAS_REGISTER: HistoryModel = {
   operations: ["read", "write", "cas"],
   options: ["initialValue"],
   hasKeys: true,
-  check(recorded, { mode, initialValue }) {
-    const history = restoreArguments(recorded);
+  check(history, settings) {
     requireValues(history, "invoke", "cas", "a [from, to] pair", isPair);
-    const checksMissingKeys = mode === "strict" && history[0]?.key !== undefined;
-    const model = { ...casRegister(mode), init: initialValue };
-    return checkLinearizable(history, model, checksMissingKeys);
+    const model = { ...casRegister(settings.mode), init: settings.initialValue };
+    return checkLinearizable(agreeingOperations(history), { model }, settings);
   },
 };
+
+export const REGISTER: HistoryModel = { ...CAS_REGISTER, operations: ["read", "write"] };
 
 export const MUTEX: HistoryModel = {
   operations: ["acquire", "release"],
   options: [],
   hasKeys: true,
-  check: (recorded) =>
-    checkLinearizable(restoreArguments(recorded), {
-      init: "unlocked",
-      transition: ({ f }) =>
-        f === "acquire"
-          ? { needs: "unlocked", leaves: "locked" }
-          : { needs: "locked", leaves: "unlocked" },
-    }),
+  check(history, settings) {
+    const expected = "null (name a lock in a key field or a [key, null] tuple)";
+    for (const f of ["acquire", "release"])
+      requireValues(history, "invoke", f, expected, (value) => value === null);
+    return checkLinearizable(agreeingOperations(history), { model: LOCK }, settings);
+  },
+};
+
+const LOCK: LinearizabilityOptions["model"] = {
+  init: "unlocked",
+  transition({ f, error }) {
+    if (error !== undefined) return {};
+    return f === "acquire"
+      ? { needs: "unlocked", leaves: "locked" }
+      : { needs: "locked", leaves: "unlocked" };
+  },
+};
+
+export const KEY_VALUE: HistoryModel = {
+  operations: ["get", "put", "append"],
+  options: [],
+  hasKeys: true,
+  check(history, settings) {
+    for (const f of ["put", "append"]) requireValues(history, "invoke", f, "a string", isString);
+    requireValues(history, "ok", "get", "a string or null", (text) => isString(text ?? ""));
+    const model = keyValueEntry(settings.mode);
+    return checkLinearizable(agreeingOperations(history), { model }, settings);
+  },
+};
+
+export const QUEUE: HistoryModel = {
+  operations: ["enqueue", "dequeue"],
+  options: [],
+  hasKeys: true,
+  check(history, settings) {
+    const expected = "an item other than null, which means empty";
+    requireValues(history, "invoke", "enqueue", expected, (item) => item !== null);
+    const model = fifoQueue(settings.mode);
+    return checkLinearizable(agreeingOperations(history), { model }, settings);
+  },
+};
+
+export const MULTI_REGISTER: HistoryModel = {
+  options: ["initialValue"],
+  check(history, settings) {
+    const operations = operationsOf(history);
+    for (const operation of operations) requireRegisterSteps(operation);
+    const model = multiRegister(settings.initialValue, settings.mode);
+    return checkLinearizable(operations, { model, keyOf: groupByKeys(operations) }, settings);
+  },
 };
 
 /** Wraps a user-defined model. */
@@ -49,16 +111,87 @@ export function userDefined(model: Model): HistoryModel {
   return {
     options: [],
     hasKeys: true,
-    check(history) {
-      const { valid, results } = checkUserModel(history, model);
-      return { valid, problems: linearizabilityProblems(results) };
+    check(history, settings) {
+      validateModel(model);
+      const operations = operationsOf(history).filter(({ type }) => type !== "fail");
+      const keyOf = (operation: Operation) => partitionKey(model, operation);
+      return checkLinearizable(operations, { model: stateModelOf(model), keyOf }, settings);
     },
   };
 }
 
-function checkLinearizable(history: readonly HistoryEvent[], model: SequentialModel, checksMissingKeys = false): ModelResult {
-  const keyed = history[0]?.key !== undefined;
-  const events = keyed ? history.map((event) => ({ ...event, value: [event.key!, event.value] })) : history;
-  const { valid, results } = checkLinearizability(checksMissingKeys ? missingKeysAsNullReads(events) : events, { model, keyed });
+function checkLinearizable(
+  operations: readonly Operation[],
+  options: LinearizabilityOptions,
+  { hasTimeout }: ModelSettings,
+): ModelResult {
+  const limits = hasTimeout ? { stepsMax: Infinity } : {};
+  const { valid, results } = checkOperations(operations, { ...options, limits });
   return { valid, problems: linearizabilityProblems(results) };
+}
+
+/** Pairs events, and replaces a status such as `"OK"` with the argument that it confirms. */
+function agreeingOperations(history: readonly HistoryEvent[]): Operation[] {
+  const operations = operationsOf(history);
+  operations.forEach((operation, at) => {
+    const { f, argument, value } = operation;
+    if (argument === null ? QUERIES.has(f) : same(argument, value)) return;
+    requireAgreement(operation);
+    operations[at] = { ...operation, value: argument };
+  });
+  return operations;
+}
+
+const STEP_NAMES: readonly Json[] = ["read", "write", "r", "w"];
+
+/** @throws InvalidHistoryError unless the completion repeats the invocation's steps. */
+function requireRegisterSteps(operation: Operation): void {
+  const { type, argument, value, invokedAt, completedAt } = operation;
+  if (!isList(argument) || !argument.every(isStep)) {
+    const reason = `a transaction must be an array of [read|write, key, value], got ${clipJson(argument)}`;
+    throw new InvalidHistoryError(invokedAt, reason);
+  }
+  if (type !== "ok" && isStatus(operation)) return;
+  const agrees = (step: Json, at: number) => {
+    const [f, key, given] = argument[at] as RegisterStep;
+    const isResult = !isWrite(f) && given === null && isList(step);
+    return same(step, [f, key, isResult ? (step[2] ?? null) : given]);
+  };
+  if (isList(value) && value.length === argument.length && value.every(agrees)) return;
+  const reason = `the transaction was invoked with ${clipJson(argument)} but completed with ${clipJson(value)}`;
+  throw new InvalidHistoryError(completedAt, reason);
+}
+
+/**
+ * Returns a function that gives transactions the same key if a chain of shared registers connects
+ * them. Transactions with different keys are independent.
+ */
+function groupByKeys(operations: readonly Operation[]): (operation: Operation) => Json {
+  const parents = new Map<string, string>();
+  const rootOf = (name: string): string => {
+    let root = name;
+    while (parents.has(root)) root = parents.get(root)!;
+    if (root !== name) parents.set(name, root);
+    return root;
+  };
+  for (const [first, ...others] of operations.map(namesOf)) {
+    for (const other of others) {
+      if (rootOf(other) !== rootOf(first!)) parents.set(rootOf(other), rootOf(first!));
+    }
+  }
+  const groups = Map.groupBy(new Set(operations.flatMap(namesOf)), rootOf);
+  const labels = new Map([...groups].map(([root, names]) => [root, formatList(names.sort())]));
+  return (operation) => labels.get(rootOf(namesOf(operation)[0] ?? "")) ?? null;
+}
+
+function namesOf({ argument }: Operation): string[] {
+  return (argument as readonly RegisterStep[]).map(([, key]) => registerName(key));
+}
+
+function isStep(step: Json): boolean {
+  return isList(step) && step.length === 3 && STEP_NAMES.includes(step[0]!);
+}
+
+function isString(value: Json): boolean {
+  return typeof value === "string";
 }

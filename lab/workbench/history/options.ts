@@ -13,14 +13,26 @@ import {
   isCheckable,
   modelNamed,
 } from "../../checkers/transactions/models.ts";
-import { CAS_REGISTER, MUTEX, userDefined } from "./linearizable_models.ts";
+import {
+  CAS_REGISTER,
+  KEY_VALUE,
+  MULTI_REGISTER,
+  MUTEX,
+  QUEUE,
+  REGISTER,
+  userDefined,
+} from "./linearizable_models.ts";
 import type { HistoryModel, ModelSettings } from "./model.ts";
 import { COUNTER, SET_FULL } from "./object_models.ts";
 import { KAFKA, LIST_APPEND, RW_REGISTER } from "./transaction_models.ts";
 
-/** The name of a built-in model. All except `kafka` are named as in elle-cli. */
+/** The name of a built-in model. The names follow elle-cli, Knossos and Maelstrom. */
 export type ModelName =
+  | "register"
   | "cas-register"
+  | "multi-register"
+  | "kv"
+  | "queue"
   | "mutex"
   | "list-append"
   | "rw-register"
@@ -32,7 +44,7 @@ export type ModelName =
 export interface CheckOptions<State = unknown> {
   /** The data type that the clients operated on: a built-in name or a user-defined model. */
   readonly model: ModelName | keyof typeof WORKLOAD_MODELS | Model<State>;
-  /** The value of a `cas-register` before the first write. @default null */
+  /** The value of a register before the first write. For `multi-register`, an object gives the value of each key. @default null */
   readonly initialValue?: Json;
   /** Elle's consistency models, for `list-append` and `rw-register`. @default ["strict-serializable"] */
   readonly consistencyModels?: readonly string[];
@@ -52,7 +64,11 @@ export interface CheckOptions<State = unknown> {
 }
 
 export const HISTORY_MODELS: Readonly<Record<ModelName, HistoryModel>> = {
+  register: REGISTER,
   "cas-register": CAS_REGISTER,
+  "multi-register": MULTI_REGISTER,
+  kv: KEY_VALUE,
+  queue: QUEUE,
   mutex: MUTEX,
   "list-append": LIST_APPEND,
   "rw-register": RW_REGISTER,

@@ -235,11 +235,10 @@ export function requireValues(
   expected: string,
   accepts: (value: Json) => boolean,
 ): void {
-  for (const [at, event] of history.entries()) {
-    if (event.type !== type || event.f !== f || accepts(event.value)) continue;
-    throw new InvalidHistoryError(
-      at,
-      `the value of ${f} must be ${expected}, got ${clipJson(event.value)}`,
-    );
-  }
+  const at = history.findIndex(
+    (each) => each.f === f && each.type === type && !accepts(each.value),
+  );
+  if (at === -1) return;
+  const reason = `the value of ${f} must be ${expected}, got ${clipJson(history[at]!.value)}`;
+  throw new InvalidHistoryError(at, reason);
 }

@@ -7,8 +7,7 @@
 import { randomBelow } from "../../../lib/random.ts";
 import type { Random } from "../../../lib/random.ts";
 import { stringifyJson } from "../../../lib/json.ts";
-import { errorName, ERROR_CODES } from "../../node/message.ts";
-import type { HistoryEvent, Json, ProcessId } from "../../checkers/history.ts";
+import type { HistoryEvent, Json } from "../../checkers/history.ts";
 import { isList } from "../../checkers/json_values.ts";
 import { checkLinearizability } from "../../checkers/linearizability/linearizability.ts";
 import type { KeyResult } from "../../checkers/linearizability/linearizability.ts";
@@ -138,37 +137,17 @@ class RegisterClient implements Client {
 }
 
 function check(history: readonly HistoryEvent[], { checkMode }: TestPlan): WorkloadResult {
-  const { valid, failures, results } = checkLinearizability(
-    checkMode === "strict" ? missingKeysAsNullReads(history) : history,
-    { model: casRegister(checkMode), keyed: true },
-  );
+  const { valid, failures, results } = checkLinearizability(history, {
+    model: casRegister(checkMode),
+    keyed: true,
+    finishesRound: true,
+  });
   const byKey = results.map((result) => [keyOf(result.key), resultOf(result, history)] as const);
   return {
     valid,
     results: { "valid?": valid, failures, results: Object.fromEntries(byKey) },
     problems: linearizabilityProblems(results),
   };
-}
-
-/**
- * Rewrites key-does-not-exist errors as successful reads of null so that strict mode checks them.
- * Compat mode ignores failed operations.
- */
-export function missingKeysAsNullReads(history: readonly HistoryEvent[]): readonly HistoryEvent[] {
-  const absent = errorName(ERROR_CODES["key-does-not-exist"]);
-  const events = [...history];
-  const open = new Map<ProcessId, number>();
-  for (const [at, event] of history.entries()) {
-    const { process: client, type, error } = event;
-    if (type === "invoke") open.set(client, at);
-    if (type !== "fail" || !isList(error) || error[0] !== absent) continue;
-    const invokedAt = open.get(client);
-    const key = isList(event.value) ? event.value[0] : undefined;
-    if (invokedAt === undefined || key === undefined) continue;
-    events[invokedAt] = { ...events[invokedAt]!, f: "read", value: [key, null] };
-    events[at] = { ...event, type: "ok", f: "read", value: [key, null] };
-  }
-  return events;
 }
 
 function resultOf(result: KeyResult, history: readonly HistoryEvent[]): Json {

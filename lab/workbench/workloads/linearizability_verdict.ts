@@ -18,10 +18,10 @@ function nonlinearizable(results: readonly KeyResult[]): Anomaly[] {
   const anomaly = "nonlinearizable";
   const all = results.flatMap(({ key, failure }): Anomaly[] => {
     if (failure === undefined) return [];
-    const { operation, states, fitsAfter, fitsAfterLater, explanation } = failure;
+    const { operation, states, fitsAfter, fitsAfterLater, prefix, explanation } = failure;
     const notes = [operation, fitsAfter, fitsAfterLater, ...states.map(({ leftBy }) => leftBy)];
     const events = notes.flatMap((note) => (note === null ? [] : [positionOf(note)]));
-    return [{ anomaly, what: withKey(key, explanation), events: inOrder(events) }];
+    return [{ anomaly, what: withKey(key, explanation), events: inOrder(events), prefix }];
   });
   return limitProblems(anomaly, all.length, all);
 }

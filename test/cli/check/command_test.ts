@@ -1,5 +1,4 @@
 import { describe, expect, it } from "vitest";
-import { HISTORY_MODELS } from "../../../lab/workbench/history/options.ts";
 // Load the implementation up front, so that the first test's timeout does not include it.
 import "../../../cli/check/run.ts";
 import { check, op } from "./fixture.ts";
@@ -13,6 +12,8 @@ const STALE_TXN =
   op("txn", "[[:append :x 1]]") + op("txn", "[[:r :x nil]]") + op("txn", "[[:r :x [1]]]");
 const VALID = {
   "cas-register": WRITE + read("1"),
+  kv: op("put", '"a"') + op("get", "nil", '"a"'),
+  queue: op("enqueue", "1") + op("dequeue", "nil", "1"),
   mutex: op("acquire") + op("release"),
   "list-append": op("txn", "[[:append :x 1]]") + op("txn", "[[:r :x [1]]]"),
   "rw-register": op("txn", "[[:w :x 1]]") + op("txn", "[[:r :x 1]]"),
@@ -25,7 +26,7 @@ const VALID = {
 };
 
 describe("verdicts", () => {
-  it.each(Object.keys(HISTORY_MODELS))(
+  it.each(Object.keys(VALID))(
     "%s accepts neither another model's history nor an empty one",
     async (model) => {
       for (const [name, source] of Object.entries(VALID))

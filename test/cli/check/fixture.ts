@@ -10,7 +10,7 @@ import { tempDirectory } from "../../support/hearsay.ts";
 import { type CommandResult, runInProcess } from "../in_process.ts";
 
 /** Writes each source to a file and checks them all. `args` starts with the model's name. */
-export function check(args: string, ...sources: string[]): Promise<CommandResult> {
+export function check(args: string, ...sources: (string | Buffer)[]): Promise<CommandResult> {
   const directory = tempDirectory();
   const files = sources.map((source, index) => {
     const file = join(directory, `history${index}`);

@@ -115,5 +115,7 @@ function historyOf(calls: readonly Call[]): HistoryEvent[] {
     { at: start, process, f, type: "invoke" as const, value: input },
     ...(type === "pending" ? [] : [{ at: end, process, f, type, value: output }]),
   ]);
-  return events.toSorted((a, b) => a.at - b.at).map(({ at: _, ...event }) => event);
+  return events
+    .toSorted((a, b) => a.at - b.at)
+    .map(({ process, f, type, value }) => ({ process, f, type, value }));
 }

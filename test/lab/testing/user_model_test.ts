@@ -62,7 +62,7 @@ test.each<[string, Model]>([
 
 test("explains a failure with the operation and the possible states", () => {
   const { what } = checkHistory(historyReading("a"), { model: orderedSet }).anomalies[0]!;
-  expect(what).toContain('read {"input":null,"output":"a"} (events 4 to 5) cannot be linearized');
+  expect(what).toContain('read "a" (events 4 to 5) cannot be linearized');
   expect(what).toMatch(/must be \["a","b"\] \(after .* or \["b","a"\] \(after /);
 });
 
@@ -110,4 +110,45 @@ test("returns unknown when the states exceed the memory limit", () => {
   const { valid, anomalies } = checkHistory(history, { model });
   expect(valid).toBe("unknown");
   expect(anomalies[0]?.what).toContain("memory limit");
+});
+
+const read = (key: number, value: string): HistoryEvent[] => [
+  { process: 0, type: "invoke", f: "read", key, value: null },
+  { process: 0, type: "ok", f: "read", key, value },
+];
+
+test.each([0, 20])("stops at a violation that follows %i hard partitions", (hardCount) => {
+  let steps = 0;
+  const model: Model<string, string> = {
+    init: () => "",
+    step(text, { f, input, output }) {
+      steps += 1;
+      return f === "add" ? [true, text + input] : [output === text, text];
+    },
+  };
+  const letters = "abcdefghi".split("");
+  // Nine concurrent additions that took effect in reverse order need about a million steps.
+  const hard = (key: number): HistoryEvent[] => [
+    ...(["invoke", "ok"] as const).flatMap((type) =>
+      letters.map((value, process) => ({ process, type, f: "add", key, value })),
+    ),
+    ...read(key, letters.toReversed().join("")),
+  ];
+  const before = Array.from({ length: hardCount }, (_, key) => hard(key)).flat();
+  const { valid } = checkHistory([...before, ...read(-1, "never added"), ...hard(-2)], { model });
+  expect(valid).toBe(false);
+  expect(steps).toBeLessThan(10 + 2000 * hardCount);
+});
+
+test("interrupts a model that never returns at the timeout", () => {
+  const model: Model = {
+    init: () => 0,
+    step() {
+      for (;;);
+    },
+  };
+  expect(checkHistory(historyReading("ab"), { model, timeoutMs: 20 })).toMatchObject({
+    valid: "unknown",
+    anomalies: [{ anomaly: "timeout" }],
+  });
 });

@@ -211,7 +211,7 @@ const BROKEN: Readonly<Record<WorkloadName, readonly FaultyCase[]>> = {
     {
       file: "lin_kv_false_not_found",
       anomaly: "nonlinearizable",
-      what: /read null/,
+      what: /-> key-does-not-exist/,
       compat: UNDETECTED,
     },
   ],

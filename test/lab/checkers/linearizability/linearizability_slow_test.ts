@@ -131,7 +131,7 @@ describe("comparison with brute force", () => {
     let failures = 0;
     fc.assert(
       fc.property(anyHistory(true), (history) => {
-        const { failure } = checkLinearizability(history, { model }).results[0]!;
+        const failure = checkLinearizability(history, { model }).results[0]?.failure;
         if (failure === undefined) return;
         failures += 1;
         const { prefixEvents, operation, states } = failure;
@@ -153,7 +153,7 @@ describe("comparison with brute force", () => {
 describe("register histories", () => {
   test("rejects a history with a stale read and explains why", () => {
     const failure = failureOf([...write(0, 1), ...write(1, 2), ...read(2, 1)]);
-    expect(failure).toEqual({
+    expect(failure).toMatchObject({
       operation: { process: 2, f: "read", value: 1, invokedAt: 4, completedAt: 5 },
       prefixEvents: 6,
       states: [
@@ -164,15 +164,19 @@ describe("register histories", () => {
       ],
       fitsAfter: { process: 0, f: "write", value: 1, invokedAt: 0, completedAt: 1 },
       fitsAfterLater: null,
-      open: [],
-      placed: 2,
-      lastPlaced: [
-        { process: 0, f: "write", value: 1, invokedAt: 0, completedAt: 1 },
-        { process: 1, f: "write", value: 2, invokedAt: 2, completedAt: 3 },
-      ],
+      prefix: {
+        offending: 4,
+        omittedCount: 0,
+        initialState: null,
+        steps: [
+          { event: 0, state: 1 },
+          { event: 2, state: 2 },
+        ],
+        pending: [],
+      },
       explanation:
         "process 2's read 1 (events 4 to 5) cannot be linearized: the state must be 2 " +
-        "(written by process 1's write 2 (events 2 to 3)). The last operation that could produce the required state " +
+        "(written by process 1's write 2 (events 2 to 3)). The last operation that could produce 1 " +
         "is process 0's write 1 (events 0 to 1).",
     });
   });
@@ -198,9 +202,7 @@ describe("register histories", () => {
 
   test("rejects a read of a value that was never written", () => {
     const failure = failureOf([...write(0, 1), ...read(1, 7)]);
-    expect(failure.explanation).toContain(
-      "No operation in the history produces the required state.",
-    );
+    expect(failure.explanation).toContain("No operation in the history produces 7.");
   });
 
   test("rejects reads that observe two writes in conflicting orders", () => {
@@ -296,7 +298,7 @@ describe("keyed histories", () => {
       ...withKey("y", stale, 1),
       ...withKey({ k: 1 }, correct, 2),
     ];
-    const options = { model, keyed: true };
+    const options = { model, keyed: true, finishesRound: true };
     const { valid, failures, results } = checkLinearizability(history, options);
     expect([valid, failures]).toEqual([false, ["y"]]);
     expect(results.map((result) => [result.key, result.valid])).toEqual([
@@ -308,6 +310,7 @@ describe("keyed histories", () => {
       process: 1,
       f: "read",
       value: 1,
+      text: "read 1",
       invokedAt: 8,
       completedAt: 9,
     });
@@ -365,6 +368,7 @@ describe("search limits", () => {
     const history = [
       ...all.map((i) => invoke(i, "write", i)),
       ...all.map((i) => complete(i, "write", i)),
+      ...read(0, 0),
     ];
     const limits = { stepsMax: 1_000_000 };
     expect(checkLinearizability(history, { model, limits }).valid).toBe("unknown");

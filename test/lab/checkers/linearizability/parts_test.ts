@@ -19,7 +19,7 @@ import {
 import { IMPOSSIBLE } from "../../../../lab/checkers/linearizability/machine.ts";
 import { Candidates } from "../../../../lab/checkers/linearizability/candidates.ts";
 import { Rows } from "../../../../lab/checkers/linearizability/rows.ts";
-import { search } from "../../../../lab/checkers/linearizability/search.ts";
+import { Search } from "../../../../lab/checkers/linearizability/search.ts";
 import { NO_OPERATION, OperationWindow } from "../../../../lab/checkers/linearizability/window.ts";
 import { casRegister } from "../../../../lab/checkers/register_model.ts";
 import { anyHistory, prefixOf, isLinearizable, step } from "./brute_force.ts";
@@ -120,7 +120,7 @@ test("search returns a legal linearization that respects real-time order", () =>
     { action: write, invokedAt: 0, completedAt: 7 },
   ];
   const limits = { configurationsMax: 100, stepsMax: 1000 };
-  const { kind, longest } = search(machine, actions, limits);
+  const { kind, longest } = new Search(machine, actions, limits).run(Infinity)!;
   expect([kind, longest.order]).toEqual(["linearized", [2, 1, 0]]);
   expect(machine.stateAt(longest.state)).toBe(2);
 });

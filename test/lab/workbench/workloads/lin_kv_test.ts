@@ -130,7 +130,9 @@ describe("key-does-not-exist errors", () => {
   test("strict mode rejects a key-does-not-exist error for a key that was written", () => {
     const { valid, problems } = checkMissingKey("strict", "read", [3, null]);
     expect(valid).toBe(false);
-    expect(problems[0]!.what).toContain("key 3: process 1's read null (events 2 to 3)");
+    expect(problems[0]!.what).toContain(
+      "key 3: process 1's read -> key-does-not-exist (events 2 to 3)",
+    );
     expect(problems[0]!.events).toContain(3);
     expect(checkMissingKey("strict", "cas", [3, [1, 2]]).valid).toBe(false);
   });
