@@ -1,39 +1,34 @@
 /**
- * Checker for G-counters and PN-counters. A final read must equal the sum of all acknowledged adds
- * plus any subset of the indeterminate ones. Possible sums are represented as ranges.
+ * Checker for eventually consistent G-counters and PN-counters. A final read must equal the sum of
+ * all acknowledged adds plus any subset of the indeterminate ones.
+ *
+ * Other reads may miss any add, even one that the same client saw earlier. A correct node that
+ * restarts without a disk serves such reads until it hears from its peers, and a history does not
+ * show restarts.
  *
  * @module
  */
 import { stringifyJson } from "../../lib/json.ts";
+import { greatestCommonDivisor, type Range, SubsetSums } from "./counter_sums.ts";
+import { type FinalReadGap, findFinalReadGap, settledFinalReads } from "./final_reads.ts";
 import { operationsOf } from "./history.ts";
 import type { HistoryEvent, Json, CheckMode, Operation, Verdict } from "./history.ts";
 import { isList } from "./json_values.ts";
 
-/**
- * Maximum number of ranges used to represent the possible counter values. With widely spaced
- * deltas, each increment can double the number of ranges. If the limit is exceeded, the ranges are
- * merged into one, and a read within that range gets the verdict `unknown`.
- */
-const RANGES_MAX = 4096;
-
 /** Maximum number of errors listed in the result. Further errors are only counted. */
 const COUNTER_ERRORS_SHOWN_MAX = 32;
-
-/** An inclusive integer range. */
-export type Range = readonly [number, number];
 
 /**
  * Kinds of counter errors:
  * - `final-read`: a final read is not a possible sum of acknowledged and indeterminate adds.
  * - `impossible-read` (strict): a non-final read is not a sum of adds invoked before it completed.
  * - `diverged` (strict): final reads differ although all adds completed before them.
- * - `no-final-read` (strict): final reads were attempted, but none succeeded.
  */
-export type CounterErrorKind = "final-read" | "impossible-read" | "diverged" | "no-final-read";
+export type CounterErrorKind = "final-read" | "impossible-read" | "diverged";
 
 export interface CounterError {
   readonly kind: CounterErrorKind;
-  /** History index of the read's completion, or of its invocation if it never completed. */
+  /** History index of the read's completion. */
   readonly operation: number;
   readonly value: Json;
   /** The nearest valid counter values below and above the value that was read. */
@@ -45,8 +40,8 @@ export interface CounterResult {
   readonly finalReads: readonly Json[];
   /** Ranges of values that a final read may validly return. */
   readonly acceptable: readonly Range[];
-  /** False if `acceptable` is approximate and may include impossible values. @see RANGES_MAX */
-  readonly exact: boolean;
+  /** In strict mode, the reason why the final reads do not establish convergence. */
+  readonly gap: FinalReadGap | undefined;
   readonly errorCount: number;
   readonly errors: readonly CounterError[];
 }
@@ -55,7 +50,8 @@ export interface CounterResult {
  * Checks a history of `add` and `read` operations. Only adds that definitely failed are excluded.
  *
  * Strict mode also checks non-final reads. They may be stale, but must not include adds that had
- * not been invoked. Without a final read, strict mode returns `unknown`.
+ * not been invoked. Strict mode returns `unknown` unless every final read succeeds and one of them
+ * begins after the last add was acknowledged.
  *
  * @throws RangeError if the history is malformed or a delta is not an integer.
  *
@@ -81,23 +77,20 @@ export function counter(history: readonly HistoryEvent[], mode: CheckMode): Coun
   const adds = operations.filter(({ f, type }) => f === "add" && type !== "fail");
   const finals = operations.filter(({ final, type }) => final && type === "ok");
   const sums = acceptableSums(adds);
-  const errors: CounterError[] = [];
-  for (const read of finals)
-    if (!sums.has(read.value)) errors.push(errorOf("final-read", read, sums));
-  let isConclusive = sums.exact || finals.length === 0;
-  if (mode === "strict") {
-    isConclusive = checkIntermediateReads(history, operations, errors) && isConclusive;
-    if (errors.length === 0) checkConvergence(adds, finals, errors);
-    const unanswered = operations.find(({ final }) => final);
-    if (finals.length > 0) isConclusive &&= true;
-    else if (unanswered === undefined) isConclusive = false;
-    else errors.push(errorOf("no-final-read", unanswered, sums));
-  }
+  const { errors, exact } =
+    mode === "strict"
+      ? checkEveryRead(operations, adds)
+      : {
+          errors: finals.filter(({ value }) => !sums.has(value)).map((read) => errorOf(read, sums)),
+          exact: sums.exact || finals.length === 0,
+        };
+  if (mode === "strict" && errors.length === 0) checkConvergence(operations, errors);
+  const gap = mode === "strict" ? findFinalReadGap(operations) : undefined;
   return {
-    valid: errors.length > 0 ? false : isConclusive ? true : "unknown",
+    valid: errors.length > 0 ? false : exact && gap === undefined ? true : "unknown",
     finalReads: finals.toSorted((a, b) => a.completedAt - b.completedAt).map(({ value }) => value),
     acceptable: sums.ranges,
-    exact: sums.exact,
+    gap,
     errorCount: errors.length,
     errors: errors.slice(0, COUNTER_ERRORS_SHOWN_MAX),
   };
@@ -108,7 +101,7 @@ export function counter(history: readonly HistoryEvent[], mode: CheckMode): Coun
  * increments with an unknown outcome may or may not be. For speed, equal increments are added in
  * batches of 1, 2, 4 and so on.
  */
-function acceptableSums(adds: readonly Operation[]): Sums {
+function acceptableSums(adds: readonly Operation[]): SubsetSums {
   let acknowledged = 0;
   const indeterminate = new Map<number, number>();
   for (const { type, value } of adds) {
@@ -116,46 +109,70 @@ function acceptableSums(adds: readonly Operation[]): Sums {
     if (type === "ok") acknowledged += delta;
     else indeterminate.set(delta, (indeterminate.get(delta) ?? 0) + 1);
   }
-  const sums = new Sums(acknowledged);
+  let sums = new SubsetSums().plus(acknowledged);
   for (const [delta, times] of indeterminate) {
     let left = times;
     for (let part = 1; left > 0; part *= 2) {
       const taken = Math.min(part, left);
-      sums.add(delta * taken);
+      sums = sums.plusOptional(delta * taken);
       left -= taken;
     }
   }
   return sums;
 }
 
-function checkIntermediateReads(
-  history: readonly HistoryEvent[],
+/**
+ * Compares each read with the adds that were invoked before it completed. A final read must also
+ * include those that were acknowledged before it began. Errors of final reads are listed first.
+ */
+function checkEveryRead(
   operations: readonly Operation[],
-  errors: CounterError[],
-): boolean {
-  const invocations = new Map(operations.map((operation) => [operation.invokedAt, operation]));
-  const completions = new Map(operations.map((operation) => [operation.completedAt, operation]));
-  const sums = new Sums(0);
+  adds: readonly Operation[],
+): { errors: CounterError[]; exact: boolean } {
+  const unit = adds.map(({ argument }) => deltaOf(argument)).reduce(greatestCommonDivisor, 0) || 1;
+  const reads = operations
+    .filter(({ f, type }) => f === "read" && type === "ok")
+    .toSorted((a, b) => a.completedAt - b.completedAt);
+  // For each add, the latest acknowledgment among it and the adds invoked earlier.
+  const lastAcknowledgedAt: number[] = [];
+  let anySubset = new SubsetSums(unit);
+  let acknowledgedAndAnyOthers = anySubset;
+  const errors: CounterError[] = [];
   let exact = true;
-  for (const at of history.keys()) {
-    const invoked = invocations.get(at);
-    if (invoked?.f === "add" && invoked.type !== "fail") sums.add(deltaOf(invoked.argument));
-    const completed = completions.get(at);
-    if (completed?.f !== "read" || completed.type !== "ok" || completed.final) continue;
+  let invoked = 0;
+  for (const read of reads) {
+    for (; (adds[invoked]?.invokedAt ?? Infinity) < read.completedAt; invoked++) {
+      const { type, argument, completedAt } = adds[invoked]!;
+      const delta = deltaOf(argument);
+      anySubset = anySubset.plusOptional(delta);
+      acknowledgedAndAnyOthers =
+        type === "ok"
+          ? acknowledgedAndAnyOthers.plus(delta)
+          : acknowledgedAndAnyOthers.plusOptional(delta);
+      lastAcknowledgedAt.push(
+        Math.max(lastAcknowledgedAt.at(-1) ?? -1, type === "ok" ? completedAt : -1),
+      );
+    }
+    let sums = read.final ? acknowledgedAndAnyOthers : anySubset;
+    // A final read may omit the acknowledged adds that overlap it.
+    for (
+      let at = invoked - 1;
+      read.final && (lastAcknowledgedAt[at] ?? -1) > read.invokedAt;
+      at--
+    ) {
+      const { type, argument, completedAt } = adds[at]!;
+      if (type === "ok" && completedAt > read.invokedAt)
+        sums = sums.plusOptional(-deltaOf(argument));
+    }
     exact &&= sums.exact;
-    if (!sums.has(completed.value)) errors.push(errorOf("impossible-read", completed, sums));
+    if (!sums.has(read.value)) errors.push(errorOf(read, sums));
   }
-  return exact;
+  const rank = ({ kind }: CounterError): number => (kind === "final-read" ? 0 : 1);
+  return { errors: errors.toSorted((a, b) => rank(a) - rank(b)), exact };
 }
 
-function checkConvergence(
-  adds: readonly Operation[],
-  finals: readonly Operation[],
-  errors: CounterError[],
-): void {
-  let quietSince = -1;
-  for (const { completedAt } of adds) quietSince = Math.max(quietSince, completedAt);
-  const [first, ...others] = finals.filter(({ invokedAt }) => invokedAt > quietSince);
+function checkConvergence(operations: readonly Operation[], errors: CounterError[]): void {
+  const [first, ...others] = settledFinalReads(operations);
   for (const { value, completedAt } of others)
     if (value !== first!.value)
       errors.push({
@@ -166,71 +183,17 @@ function checkConvergence(
       });
 }
 
-function errorOf(kind: CounterErrorKind, read: Operation, sums: Sums): CounterError {
-  const { value, invokedAt, completedAt } = read;
-  const operation = completedAt === Infinity ? invokedAt : completedAt;
-  return { kind, operation, value, nearest: typeof value === "number" ? sums.around(value) : [] };
+function errorOf({ value, completedAt, final }: Operation, sums: SubsetSums): CounterError {
+  return {
+    kind: final ? "final-read" : "impossible-read",
+    operation: completedAt,
+    value,
+    nearest: typeof value === "number" ? sums.around(value) : [],
+  };
 }
 
 function deltaOf(value: Json): number {
   if (typeof value === "number" && Number.isSafeInteger(value)) return value;
   const given = isList(value) ? "an array" : stringifyJson(value);
   throw new RangeError(`counter deltas must be safe integers, got ${given}`);
-}
-
-/** The set of values that can be reached by adding any subset of the deltas to a base value. */
-class Sums {
-  /** Sorted, non-adjacent ranges. */
-  ranges: Range[];
-  exact = true;
-
-  constructor(base: number) {
-    this.ranges = [[base, base]];
-  }
-
-  /** Adds `sum + delta` to the set for every existing sum. */
-  add(delta: number): void {
-    if (delta === 0) return;
-    const moved = this.ranges.map(([low, high]): Range => [low + delta, high + delta]);
-    const all = mergeRanges(this.ranges, moved);
-    this.exact &&= all.length <= RANGES_MAX;
-    this.ranges = this.exact ? all : [[all[0]![0], all.at(-1)![1]]];
-  }
-
-  has(value: Json): boolean {
-    if (typeof value !== "number" || !Number.isInteger(value)) return false;
-    const at = this.#firstNotBelow(value);
-    return at < this.ranges.length && this.ranges[at]![0] <= value;
-  }
-
-  /** Given an impossible counter value, returns the nearest possible values below and above it. */
-  around(value: number): number[] {
-    const at = this.#firstNotBelow(value);
-    const [below, above] = [this.ranges[at - 1]?.[1], this.ranges[at]?.[0]];
-    return [below, above].filter((sum) => sum !== undefined);
-  }
-
-  #firstNotBelow(value: number): number {
-    let [low, high] = [0, this.ranges.length];
-    while (low < high) {
-      const middle = (low + high) >>> 1;
-      if (this.ranges[middle]![1] < value) low = middle + 1;
-      else high = middle;
-    }
-    return low;
-  }
-}
-
-/** Merges two sorted range lists, coalescing overlapping and adjacent ranges. */
-function mergeRanges(left: readonly Range[], right: readonly Range[]): Range[] {
-  const all: [number, number][] = [];
-  let [l, r] = [0, 0];
-  while (l < left.length || r < right.length) {
-    const fromLeft = r >= right.length || (l < left.length && left[l]![0] <= right[r]![0]);
-    const [low, high] = fromLeft ? left[l++]! : right[r++]!;
-    const last = all.at(-1);
-    if (last !== undefined && low <= last[1] + 1) last[1] = Math.max(last[1], high);
-    else all.push([low, high]);
-  }
-  return all;
 }

@@ -31,7 +31,8 @@ export interface EchoResult {
 
 /**
  * Checks a history of `echo` operations. As in Maelstrom, the value of a successful operation is
- * the response body, and only its `echo` field is compared. An empty history is valid in compat
+ * the response body, and only its `echo` field is compared. Strict mode also rejects a body
+ * whose `type` is not `echo_ok`. An empty history is valid in compat
  * mode and `unknown` in strict mode.
  *
  * @throws RangeError if the history is malformed.
@@ -41,7 +42,14 @@ export function echo(history: readonly HistoryEvent[], mode: CheckMode): EchoRes
   const errors: EchoError[] = [];
   for (const { type, argument, value, invokedAt } of operations) {
     const echoed = isRecord(value) ? value["echo"] : undefined;
-    if (type === "ok" && echoed !== undefined && identityOf(echoed) === identityOf(argument))
+    const isOtherType =
+      mode === "strict" && isRecord(value) && (value["type"] ?? "echo_ok") !== "echo_ok";
+    if (
+      type === "ok" &&
+      !isOtherType &&
+      echoed !== undefined &&
+      identityOf(echoed) === identityOf(argument)
+    )
       continue;
     errors.push({ operation: invokedAt, expected: argument, received: value, type });
   }

@@ -17,8 +17,9 @@ import type { Json } from "./history.ts";
  * ```
  */
 export function identityOf(value: Json): number | string {
-  // Fast path: use numbers directly as keys. A bigint becomes a string of digits, which cannot
+  // Fast path: use numbers directly as keys. A large bigint becomes a string of digits, which cannot
   // collide with any other key.
+  if (typeof value === "bigint" && Number.isSafeInteger(Number(value))) return Number(value);
   return typeof value === "number" ? value : canonical(value);
 }
 

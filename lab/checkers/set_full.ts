@@ -8,6 +8,7 @@
  *
  * @module
  */
+import { type FinalReadGap, findFinalReadGap } from "./final_reads.ts";
 import { operationsOf } from "./history.ts";
 import type { HistoryEvent, Json, CheckMode, Verdict } from "./history.ts";
 import { NANOSECONDS_PER_MS, quantiles } from "./latency.ts";
@@ -16,7 +17,7 @@ import { elementsOf, scanReads, parseRead } from "./set_full_elements.ts";
 import type { SetElement, SetRead } from "./set_full_elements.ts";
 import { findSetViolations } from "./set_full_strict.ts";
 import type { SetViolation } from "./set_full_strict.ts";
-import { compareJson } from "./json_values.ts";
+import { compareJson, identityOf } from "./json_values.ts";
 
 /** Maximum number of element timelines in the report. The highest-latency elements are shown. */
 const ELEMENTS_SHOWN_MAX = 8;
@@ -58,11 +59,18 @@ export interface SetFullResult {
   readonly duplicated: readonly { readonly element: Json; readonly count: number }[];
   /** Violations found in strict mode. Always empty in compat mode. */
   readonly breaches: readonly SetViolation[];
+  /**
+   * In strict mode, the elements that the last read omits and that were acknowledged or first read
+   * after it began. The history does not show whether they were kept.
+   */
+  readonly unconfirmed: readonly ElementTimeline[];
+  /** In strict mode, the reason why the reads marked as final do not establish convergence. */
+  readonly gap: FinalReadGap | undefined;
 }
 
 /**
  * Checks a history of `broadcast` or `add` operations and reads. Returns `unknown` if there are no
- * errors but also no stable elements.
+ * errors but also no stable elements or, in strict mode, if the last reads prove too little.
  *
  * @throws RangeError if the history is malformed or a successful read does not return an array.
  *
@@ -85,7 +93,7 @@ export function setFull(history: readonly HistoryEvent[], mode: CheckMode): SetF
   const operations = operationsOf(history);
   const adds = operations.filter(({ f }) => f === "broadcast" || f === "add");
   const reads = operations.filter(({ f, type }) => f === "read" && type === "ok").map(parseRead);
-  const elements = elementsOf(adds);
+  const elements = elementsOf(adds, mode);
   const duplicated = scanReads(elements, reads);
   const sorted = [...elements.values()].toSorted((a, b) => compareJson(a.value, b.value));
   const stable: ElementTimeline[] = [];
@@ -100,8 +108,12 @@ export function setFull(history: readonly HistoryEvent[], mode: CheckMode): SetF
   const stale = stable.filter(({ latencyMs }) => latencyMs > 0);
   const breaches =
     mode === "strict" ? findSetViolations({ adds, reads, elements, duplicated }) : [];
+  const unconfirmed = mode === "strict" ? findUnconfirmed(sorted, reads.at(-1)) : [];
+  const hasFinalReads = operations.some(({ final }) => final);
+  const gap = mode === "strict" && hasFinalReads ? findFinalReadGap(operations) : undefined;
+  const isConclusive = stable.length > 0 && unconfirmed.length === 0 && gap === undefined;
   return {
-    valid: lost.length > 0 || breaches.length > 0 ? false : stable.length === 0 ? "unknown" : true,
+    valid: lost.length > 0 || breaches.length > 0 ? false : isConclusive ? true : "unknown",
     attemptCount: elements.size,
     stableCount: stable.length,
     lostCount: lost.length,
@@ -117,7 +129,21 @@ export function setFull(history: readonly HistoryEvent[], mode: CheckMode): SetF
     duplicatedCount: duplicated.length,
     duplicated: duplicated.map(({ element, count }) => ({ element, count })),
     breaches,
+    unconfirmed,
+    gap,
   };
+}
+
+function findUnconfirmed(
+  elements: readonly SetElement[],
+  last: SetRead | undefined,
+): ElementTimeline[] {
+  const present = new Set(last?.values.map(identityOf));
+  const lastReadAt = last?.operation.invokedAt ?? -1;
+  return elements
+    .filter(({ knownAt }) => knownAt > lastReadAt && knownAt < Infinity)
+    .filter(({ value }) => !present.has(identityOf(value)))
+    .map((element) => timelineOf(element, undefined));
 }
 
 function classify({ knownAt, lastPresent, lastAbsent }: SetElement): "stable" | "lost" | "never" {

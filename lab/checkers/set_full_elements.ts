@@ -3,7 +3,7 @@
  *
  * @module
  */
-import type { Json, Operation } from "./history.ts";
+import type { CheckMode, Json, Operation } from "./history.ts";
 import { compareJson, identityOf, isList } from "./json_values.ts";
 
 /** Mutable per-element state, updated while scanning reads. */
@@ -44,13 +44,17 @@ export function parseRead(operation: Operation): SetRead {
 }
 
 /**
- * Creates the tracking state for each added element, in invocation order. As in Jepsen, adding an
- * element a second time resets its state.
+ * Creates the tracking state for each added element, in invocation order. In compat mode, as in
+ * Jepsen, adding an element a second time resets its state, which hides an earlier loss.
  */
-export function elementsOf(adds: readonly Operation[]): Map<number | string, SetElement> {
+export function elementsOf(
+  adds: readonly Operation[],
+  mode: CheckMode,
+): Map<number | string, SetElement> {
   const elements = new Map<number | string, SetElement>();
   for (const { argument, invokedAt } of adds) {
     const identity = identityOf(argument);
+    if (mode === "strict" && elements.has(identity)) continue;
     elements.delete(identity);
     elements.set(identity, {
       value: argument,

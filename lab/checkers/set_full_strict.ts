@@ -1,12 +1,13 @@
 /**
  * Detects errors that set-full misses: duplicates within a read, elements that were never added,
- * nonmonotonic reads and incomplete final reads.
+ * nonmonotonic reads, and final reads that are incomplete or disagree.
  *
  * Assumes that each process uses a single node, as in Maelstrom. A node may return an element late,
  * but must not omit it afterward.
  *
  * @module
  */
+import { settledFinalReads } from "./final_reads.ts";
 import type { Json, Operation, ProcessId } from "./history.ts";
 import type { DuplicatedElement, SetElement, SetRead } from "./set_full_elements.ts";
 import { identityOf } from "./json_values.ts";
@@ -18,16 +19,18 @@ const VIOLATIONS_SHOWN_MAX = 32;
  * Kinds of set violation:
  * - `duplicated`: an element occurs more than once in one read.
  * - `phantom`: a read contains an element before the first attempt to add it.
- * - `failed-yet-read`: a read contains an element although every attempt to add it failed.
+ * - `failed-yet-read`: a read contains an element although every attempt to add it so far failed.
  * - `forgotten`: a process reads an element that is missing from one of its later reads.
  * - `missing-at-the-end`: a final read omits an element that was already acknowledged or read.
+ * - `diverged`: a final read omits an element of another one, although all adds had ended.
  */
 export type SetViolationKind =
   | "duplicated"
   | "phantom"
   | "failed-yet-read"
   | "forgotten"
-  | "missing-at-the-end";
+  | "missing-at-the-end"
+  | "diverged";
 
 export interface SetViolation {
   readonly kind: SetViolationKind;
@@ -61,45 +64,56 @@ export function findSetViolations({
   };
   for (const { element, read } of duplicated) add("duplicated", element, read);
 
-  /**
-   * For each element, record when a client first tried to add it and whether all attempts failed.
-   */
-  const attempts = new Map<number | string, { readonly invokedAt: number; failed: boolean }>();
-  for (const { argument, invokedAt, type } of adds) {
-    const identity = identityOf(argument);
-    const attempt = attempts.get(identity) ?? { invokedAt, failed: true };
-    attempt.failed &&= type === "fail";
-    attempts.set(identity, attempt);
-  }
+  /** For each element, the invocation of the first add that did not fail. */
+  const possibleSince = new Map<number | string, number>();
+  for (const { argument, invokedAt, type } of adds.toReversed())
+    if (type !== "fail") possibleSince.set(identityOf(argument), invokedAt);
   const known = [...elements].toSorted(([, a], [, b]) => a.knownAt - b.knownAt);
+  let knownCount = 0;
+  /** Elements that final reads must contain. Reported ones are removed to keep the scan linear. */
+  const required = new Map<number | string, Json>();
   /**
    * Keep only each process's most recent read. Elements that disappeared earlier have already been
    * reported.
    */
   const previousReads = new Map<ProcessId, readonly Json[]>();
+  const settled = new Set(settledFinalReads([...adds, ...reads.map((read) => read.operation)]));
+  const agreed = new Map(
+    reads
+      .filter(({ operation }) => settled.has(operation))
+      .flatMap(({ values }) => values.map((value) => [identityOf(value), value] as const))
+      .filter(([identity]) => possibleSince.has(identity)),
+  );
   for (const { operation, values } of reads) {
     const { process: client, invokedAt, completedAt, final } = operation;
     const present = new Set<number | string>();
     for (const value of values) {
       const identity = identityOf(value);
       present.add(identity);
-      const attempt = attempts.get(identity);
-      if (attempt === undefined || attempt.invokedAt > completedAt)
-        add("phantom", value, invokedAt);
-      else if (attempt.failed) add("failed-yet-read", value, invokedAt);
+      if ((possibleSince.get(identity) ?? Infinity) < completedAt) continue;
+      const wasAttempted = (elements.get(identity)?.addedAt ?? Infinity) < completedAt;
+      add(wasAttempted ? "failed-yet-read" : "phantom", value, invokedAt);
     }
     for (const value of previousReads.get(client) ?? []) {
       const identity = identityOf(value);
       // Report an element that has disappeared since the previous read. Skip elements that were
       // never added or whose `add` failed, because reading them was already reported.
-      if (!present.has(identity) && attempts.get(identity)?.failed === false)
-        add("forgotten", value, invokedAt);
+      if (!present.has(identity) && possibleSince.has(identity)) add("forgotten", value, invokedAt);
     }
     previousReads.set(client, values);
     if (!final) continue;
-    for (const [identity, { value, knownAt }] of known) {
-      if (knownAt > invokedAt) break;
-      if (!present.has(identity)) add("missing-at-the-end", value, invokedAt);
+    for (; (known[knownCount]?.[1].knownAt ?? Infinity) < invokedAt; knownCount++)
+      required.set(known[knownCount]![0], known[knownCount]![1].value);
+    for (const [identity, value] of required) {
+      if (present.has(identity)) continue;
+      add("missing-at-the-end", value, invokedAt);
+      required.delete(identity);
+      agreed.delete(identity);
+    }
+    for (const [identity, value] of settled.has(operation) ? agreed : []) {
+      if (present.has(identity)) continue;
+      add("diverged", value, invokedAt);
+      agreed.delete(identity);
     }
   }
   return [...found].map(([kind, group]) => ({

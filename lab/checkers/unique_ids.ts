@@ -26,13 +26,15 @@ export interface UniqueIdsResult {
   readonly acknowledgedCount: number;
   readonly duplicatedCount: number;
   readonly duplicated: readonly DuplicatedId[];
+  /** History index of the first successful operation that returned null. */
+  readonly missingAt: number | undefined;
   /** The smallest and largest ID, or `undefined` if there are none. */
   readonly range: readonly [Json, Json] | undefined;
 }
 
 /**
- * Checks a history of `generate` operations. If no ID was generated, the history is valid in compat
- * mode and `unknown` in strict mode.
+ * Checks a history of `generate` operations. If no ID was generated or one is null, a history
+ * without duplicates is valid in compat mode and `unknown` in strict mode.
  *
  * @throws RangeError if the history is malformed.
  */
@@ -59,13 +61,16 @@ export function uniqueIds(history: readonly HistoryEvent[], mode: CheckMode): Un
       operations: entry.operations.toSorted((a, b) => a - b),
     }))
     .toSorted((a, b) => b.count - a.count);
-  const isInconclusive = mode === "strict" && acknowledged.length === 0;
+  const missingAt = acknowledged.find(({ value }) => value === null)?.completedAt;
+  const isInconclusive =
+    mode === "strict" && (acknowledged.length === 0 || missingAt !== undefined);
   return {
     valid: duplicated.length > 0 ? false : isInconclusive ? "unknown" : true,
     attemptedCount: operations.length,
     acknowledgedCount: acknowledged.length,
     duplicatedCount: duplicated.length,
     duplicated: duplicated.slice(0, DUPLICATED_SHOWN_MAX),
+    missingAt,
     range,
   };
 }

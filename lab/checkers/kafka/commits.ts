@@ -5,140 +5,105 @@
  *
  * @module
  */
-import { greater, type JsonNumber } from "../../../lib/json.ts";
+import type { JsonNumber } from "../../../lib/json.ts";
+import type { ProcessId } from "../history.ts";
 import type { LogFindings } from "./findings.ts";
-import { isTransaction } from "./operations.ts";
 import type { LogOperation } from "./operations.ts";
 
-interface Commit {
+const NOTHING_COMMITTED = -1;
+
+/** An offset that later listings must not fall below, unless a lower commit has replaced it. */
+interface Floor {
   readonly offset: JsonNumber;
-  readonly invokedAt: number;
-  /**
-   * History index at which the commit completed. It is Infinity if the outcome is unknown, because
-   * such a commit may take effect at any later time.
-   */
-  readonly doneAt: number;
+  /** History index of the commit or listing that established the offset. */
   readonly at: number;
+  /** A commit that completed before this history index cannot be the latest. */
+  readonly since: number;
+}
+
+/** The state of one key at a point in the history. */
+interface KeyCommits {
+  /**
+   * For each offset, the first invocation and the last completion of its commits. An indeterminate
+   * commit may take effect at any later time, so it never completes.
+   */
+  readonly spans: Map<JsonNumber, { readonly invokedAt: number; readonly doneAt: number }>;
+  acknowledged: Floor | undefined;
+  readonly lastListed: Map<ProcessId, Floor>;
 }
 
 /**
  * Reports these anomalies:
- * - `committed-backwards`: `list_committed_offsets` returned a lower offset than one already
- *   committed. A server may keep either the highest or the latest offset, so the lower offset is
- *   accepted if it could be the latest commit.
- * - `committed-unsent`: `list_committed_offsets` returned a higher offset than any client observed
- *   or tried to commit. The offset is accepted if a send and a poll both have unknown outcomes,
- *   because the log may then be longer than observed.
+ * - `committed-backwards`: a listing shows a lower offset than one that was acknowledged, or than
+ *   the same process listed last. A server may keep either the highest or the latest offset, so the
+ *   lower offset is accepted if it could be the latest commit.
+ * - `committed-unsent`: a listing shows an offset that no commit carried, or only failed ones.
+ *   Many servers list 0 for a key without commits, so 0 needs none.
  */
 export function checkCommits(operations: readonly LogOperation[], findings: LogFindings): void {
-  const listings = operations.filter(({ listed }) => listed !== undefined);
-  if (listings.length === 0) return;
-  const commits = commitsOf(operations);
-  const { observed, uncertain } = highestObservedOffsets(operations);
-  for (const { listed, listedKeys, invokedAt, completedAt, at } of listings)
-    for (const key of new Set([...listedKeys, ...listed!.keys()])) {
-      const offset = listed!.get(key) ?? NOTHING_COMMITTED;
-      const keyCommits = commits.get(key);
-      const before = keyCommits?.before(invokedAt);
-      if (before !== undefined && offset < before.greatest.offset) {
-        // A lower offset is valid if its commit could be the most recent. That is impossible if
-        // another commit ran entirely between that commit and this request.
-        const explained = keyCommits!
-          .of(offset)
-          .some(
-            (commit) => commit.invokedAt < completedAt && commit.doneAt >= before.lastInvokedAt,
-          );
-        if (!explained)
-          findings.add("committed-backwards", () => ({
-            key,
-            operations: [before.greatest.at, at],
-            offsets: [before.greatest.offset, offset],
-          }));
-      }
-      const known = greater(keyCommits?.highestAttempted ?? 0, observed.get(key) ?? 0);
-      if (offset > known && !uncertain.has(key))
-        findings.add("committed-unsent", () => ({
+  const keys = new Map<string, KeyCommits>();
+  const stateOf = (key: string): KeyCommits => {
+    if (!keys.has(key))
+      keys.set(key, { spans: new Map(), acknowledged: undefined, lastListed: new Map() });
+    return keys.get(key)!;
+  };
+  const floorsAtInvocation = new Map<LogOperation, Map<string, Floor | undefined>>();
+  const events = operations
+    .filter(({ type, committed, listed }) => type !== "fail" && (committed ?? listed) !== undefined)
+    .flatMap((operation) => [
+      { operation, at: operation.invokedAt },
+      ...(operation.type === "ok" ? [{ operation, at: operation.completedAt }] : []),
+    ])
+    .toSorted((a, b) => a.at - b.at);
+  for (const { operation, at } of events) {
+    const { committed = [], listed, listedKeys, invokedAt } = operation;
+    for (const [key, offset] of committed) recordCommit(stateOf(key), operation, offset, at);
+    if (listed === undefined) continue;
+    if (at === invokedAt) {
+      const all = [...listedKeys, ...listed.keys()];
+      floorsAtInvocation.set(
+        operation,
+        new Map(all.map((key) => [key, stateOf(key).acknowledged])),
+      );
+      continue;
+    }
+    for (const [key, acknowledged] of floorsAtInvocation.get(operation)!) {
+      const { spans, lastListed } = stateOf(key);
+      const offset = listed.get(key) ?? NOTHING_COMMITTED;
+      const span = spans.get(offset);
+      const floor = [acknowledged, lastListed.get(operation.process)].find(
+        (each) => each !== undefined && offset < each.offset && (span?.doneAt ?? -1) < each.since,
+      );
+      if (floor !== undefined)
+        findings.add("committed-backwards", () => ({
           key,
-          operations: [at],
-          offsets: [offset, known],
+          operations: [floor.at, at],
+          offsets: [floor.offset, offset],
         }));
+      else if (span === undefined && offset !== 0 && offset !== NOTHING_COMMITTED)
+        findings.add("committed-unsent", () => ({ key, operations: [at], offsets: [offset] }));
+      if (span === undefined || offset <= 0) lastListed.delete(operation.process);
+      else lastListed.set(operation.process, { offset, at, since: span.invokedAt });
     }
+  }
 }
 
-const NOTHING_COMMITTED = -1;
-
-class Commits {
-  readonly #acknowledged: Commit[] = [];
-  readonly #byOffset = new Map<JsonNumber, Commit[]>();
-  /** Prefix maximums of `#acknowledged`: the highest commit and the latest invocation so far. */
-  readonly #runningMax: { greatest: Commit; lastInvokedAt: number }[] = [];
-  highestAttempted: JsonNumber = 0;
-
-  /** Records a commit. Commits must be added in the order in which they completed. */
-  add(commit: Commit): void {
-    const { offset, invokedAt, doneAt } = commit;
-    this.highestAttempted = greater(this.highestAttempted, offset);
-    this.#byOffset.set(offset, [...(this.#byOffset.get(offset) ?? []), commit]);
-    if (doneAt === Infinity) return;
-    const { greatest = commit, lastInvokedAt = invokedAt } = this.#runningMax.at(-1) ?? {};
-    this.#acknowledged.push(commit);
-    this.#runningMax.push({
-      greatest: greatest.offset >= offset ? greatest : commit,
-      lastInvokedAt: Math.max(lastInvokedAt, invokedAt),
+/** Applies the invocation or the acknowledgment of a commit, whichever is at history index `at`. */
+function recordCommit(
+  state: KeyCommits,
+  { type, invokedAt, completedAt }: LogOperation,
+  offset: JsonNumber,
+  at: number,
+): void {
+  if (at === invokedAt) {
+    const span = state.spans.get(offset);
+    state.spans.set(offset, {
+      invokedAt: span?.invokedAt ?? invokedAt,
+      doneAt: Math.max(span?.doneAt ?? -1, type === "ok" ? completedAt : Infinity),
     });
+    return;
   }
-
-  of(offset: JsonNumber): readonly Commit[] {
-    return this.#byOffset.get(offset) ?? [];
-  }
-
-  /**
-   * Summarizes the commits acknowledged before the given history index. Returns the commit with the
-   * highest offset and the index of the latest invocation.
-   */
-  before(at: number): { greatest: Commit; lastInvokedAt: number } | undefined {
-    let [low, high] = [0, this.#acknowledged.length];
-    while (low < high) {
-      const middle = (low + high) >>> 1;
-      if (this.#acknowledged[middle]!.doneAt < at) low = middle + 1;
-      else high = middle;
-    }
-    return this.#runningMax[low - 1];
-  }
-}
-
-function commitsOf(operations: readonly LogOperation[]): Map<string, Commits> {
-  const commits = new Map<string, Commits>();
-  for (const { committed, type, invokedAt, completedAt, at } of operations) {
-    if (type === "fail") continue;
-    for (const [key, offset] of committed ?? []) {
-      const keyCommits = commits.get(key) ?? new Commits();
-      keyCommits.add({ offset, invokedAt, doneAt: type === "ok" ? completedAt : Infinity, at });
-      commits.set(key, keyCommits);
-    }
-  }
-  return commits;
-}
-
-/**
- * Returns the highest offset that clients observed for each key. Also returns the keys whose logs
- * may extend past that offset.
- */
-function highestObservedOffsets(operations: readonly LogOperation[]): {
-  observed: ReadonlyMap<string, JsonNumber>;
-  uncertain: ReadonlySet<string>;
-} {
-  const observed = new Map<string, JsonNumber>();
-  const indeterminateKeys = new Set<string>();
-  let hasIndeterminatePoll = false;
-  for (const operation of operations) {
-    const { type, sent, polled } = operation;
-    for (const [key, messages] of [...sent, ...polled])
-      for (const { offset = 0 } of messages)
-        observed.set(key, greater(observed.get(key) ?? 0, offset));
-    if (type !== "info") continue;
-    for (const key of sent.keys()) indeterminateKeys.add(key);
-    hasIndeterminatePoll ||= isTransaction(operation) && sent.size === 0;
-  }
-  return { observed, uncertain: hasIndeterminatePoll ? indeterminateKeys : new Set() };
+  const before = state.acknowledged;
+  const highest = before !== undefined && before.offset >= offset ? before : { offset, at };
+  state.acknowledged = { ...highest, since: Math.max(before?.since ?? -1, invokedAt) };
 }

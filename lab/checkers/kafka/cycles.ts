@@ -4,6 +4,7 @@
  *
  * @module
  */
+import type { CheckMode } from "../history.ts";
 import type { LogFindings } from "./findings.ts";
 import type { Writers } from "./delivery.ts";
 import { isTransaction } from "./operations.ts";
@@ -13,20 +14,18 @@ import type { LogOperation } from "./operations.ts";
  * Reports `G1c` and `G1c-realtime` cycles, along with Elle's names for the isolation levels they
  * violate.
  *
- * Every real-time cycle contains a poll that returned a message before it was sent, so these cycles
- * are found without a graph search. A history without dependencies is reported as
+ * Every real-time cycle contains a poll that returned a message before it was sent or, in strict
+ * mode, before a message on which its transaction depends was sent. A history without dependencies is reported as
  * `empty-transaction-graph`, which Jepsen treats as a failure.
  */
 export function checkCycles(
   operations: readonly LogOperation[],
   writers: Writers,
+  mode: CheckMode,
   findings: LogFindings,
 ): void {
   const transactions = operations.filter(isTransaction);
-  /**
-   * Maps each operation to the operations that read its messages. Only operations that both send
-   * and poll are included.
-   */
+  /** Maps each operation to the operations that read its messages. */
   const readers = new Map<LogOperation, LogOperation[]>();
   let hasDependency = hasRealtimeEdge(transactions);
   for (const reader of transactions)
@@ -35,22 +34,43 @@ export function checkCycles(
         const writer = writers.get(key)?.get(identity);
         if (writer === undefined || writer === reader) continue;
         hasDependency = true;
-        if (reader.type === "ok" && reader.completedAt < writer.invokedAt)
+        if ((reader.type === "ok" || mode === "strict") && reader.completedAt < writer.invokedAt)
           for (const name of ["G1c-realtime", "strong-PL-2-cycle-exists"])
             findings.add(name, () => ({
               key,
               operations: [reader.at, writer.at],
               values: [value],
             }));
-        if (isMixed(reader) && isMixed(writer))
-          readers.set(writer, [...(readers.get(writer) ?? []), reader]);
+        if (!readers.has(writer)) readers.set(writer, []);
+        readers.get(writer)!.push(reader);
       }
-  const cycle = findCycle(readers);
+  if (mode === "strict") checkIndirectReads(readers, findings);
+  const cycle = findCycle(new Map([...readers].filter(([writer]) => isMixed(writer))));
   if (cycle !== undefined)
     for (const name of ["G1c", "PL-2-cycle-exists"])
       findings.add(name, () => ({ operations: cycle.map(({ at }) => at) }));
   if (!hasDependency && operations.length > 0)
     findings.add("empty-transaction-graph", () => ({ operations: [] }));
+}
+
+/** Finds polls that completed before a send on which they depend through other transactions. */
+function checkIndirectReads(
+  readers: ReadonlyMap<LogOperation, readonly LogOperation[]>,
+  findings: LogFindings,
+): void {
+  // Starting from the latest send, each operation is first reached from its latest dependency.
+  const reached = new Set<LogOperation>();
+  for (const origin of [...readers.keys()].toSorted((a, b) => b.invokedAt - a.invokedAt)) {
+    const queue = [origin];
+    for (const writer of queue)
+      for (const reader of readers.get(writer) ?? []) {
+        if (reached.has(reader)) continue;
+        reached.add(reader);
+        queue.push(reader);
+        if (writer !== origin && reader.completedAt < origin.invokedAt)
+          findings.add("G1c-realtime", () => ({ operations: [origin.at, writer.at, reader.at] }));
+      }
+  }
 }
 
 function isMixed({ sent, polled }: LogOperation): boolean {

@@ -4,6 +4,7 @@
  *
  * @module
  */
+import type { CheckMode } from "../history.ts";
 import type { LogFindings } from "./findings.ts";
 import { mustHaveCommitted } from "./log.ts";
 import type { Log, MessageSets } from "./log.ts";
@@ -30,7 +31,10 @@ export function writersOf(operations: readonly LogOperation[]): Writers {
  * Reports these anomalies:
  * - `lost-write`: a message was never polled, although a later message in the log was.
  * - `unseen`: acknowledged messages that no successful poll returned. Reported once per key.
- * - `G1a` (aborted read): a successful poll returned a message whose send failed.
+ *   In strict mode, this includes the rest of an indeterminate transaction that was partly polled.
+ * - `unpolled` (strict): like `unseen`, but no successful poll began after the acknowledgment.
+ * - `G1a` (aborted read): a poll returned a message whose send failed. Compat mode considers
+ *   only successful polls.
  * - `precommitted-read`: an operation polled a message that it sent itself.
  * - `phantom`: a poll returned a message that was never sent. Jepsen throws in this case.
  */
@@ -38,11 +42,26 @@ export function checkDelivery(
   logs: ReadonlyMap<string, Log>,
   operations: readonly LogOperation[],
   read: MessageSets,
+  mode: CheckMode,
   findings: LogFindings,
 ): void {
   const writers = writersOf(operations);
   checkLostWrites(logs, operations, read, writers, findings);
-  checkUnseen(operations, read, findings);
+  const acknowledged = operations.filter(({ type }) => type === "ok");
+  if (mode === "compat") reportUnread("unseen", acknowledged, read, findings);
+  else {
+    const lastPollAt = acknowledged.reduce(
+      (last, { hasPoll, invokedAt }) => (hasPoll ? Math.max(last, invokedAt) : last),
+      -1,
+    );
+    const { unseen = [], unpolled = [] } = Object.groupBy(
+      operations.filter((operation) => mustHaveCommitted(operation, read)),
+      ({ type, at, invokedAt }) =>
+        (type === "ok" ? at : invokedAt) < lastPollAt ? "unseen" : "unpolled",
+    );
+    reportUnread("unseen", unseen, read, findings);
+    reportUnread("unpolled", unpolled, read, findings);
+  }
   const failed = new Map<string, Map<Identity, number>>();
   for (const { type, sent, at } of operations)
     if (type === "fail")
@@ -52,7 +71,8 @@ export function checkDelivery(
   for (const { type, at, sent, polled } of operations) {
     for (const [key, messages] of polled) {
       for (const { identity, value } of messages) {
-        const failedAt = type === "ok" ? failed.get(key)?.get(identity) : undefined;
+        const failedAt =
+          type === "ok" || mode === "strict" ? failed.get(key)?.get(identity) : undefined;
         if (failedAt !== undefined)
           findings.add("G1a", () => ({ key, operations: [failedAt, at], values: [value] }));
         if (writers.get(key)?.has(identity) !== true)
@@ -104,14 +124,14 @@ function checkLostWrites(
   }
 }
 
-function checkUnseen(
+function reportUnread(
+  anomaly: string,
   operations: readonly LogOperation[],
   read: MessageSets,
   findings: LogFindings,
 ): void {
   const missing = new Map<string, Map<Identity, { message: KafkaRecord; at: number }>>();
-  for (const { type, sent, at } of operations) {
-    if (type !== "ok") continue;
+  for (const { sent, at } of operations) {
     for (const [key, messages] of sent)
       for (const message of messages) {
         if (read.get(key)?.has(message.identity) === true) continue;
@@ -121,7 +141,7 @@ function checkUnseen(
       }
   }
   for (const [key, messages] of missing)
-    findings.add("unseen", () => {
+    findings.add(anomaly, () => {
       const examples = [...messages.values()].slice(0, UNSEEN_SHOWN_MAX);
       return {
         key,

@@ -15,6 +15,8 @@ import { checkLogs, logsOf, polledMessages } from "./log.ts";
 import type { Log, MessageSets } from "./log.ts";
 import { logOperationsOf } from "./operations.ts";
 import { checkOrder } from "./order.ts";
+import { checkPositions } from "./positions.ts";
+import { validateLogHistory } from "./validate.ts";
 
 export interface KafkaResult {
   readonly valid: Verdict;
@@ -23,7 +25,9 @@ export interface KafkaResult {
   /** Names of the anomalies that make the history invalid. */
   readonly badErrorTypes: readonly string[];
   readonly anomalies: Readonly<Record<string, LogAnomaly>>;
-  /** Notes on why the verdict differs from Jepsen's or is unknown. */
+  /** In strict mode, the reason why the polls prove too little. */
+  readonly gap: string | undefined;
+  /** Notes on why the verdict differs from Jepsen's. */
   readonly remarks: readonly string[];
 }
 
@@ -61,30 +65,39 @@ const ALLOWED_ANOMALIES: ReadonlySet<string> = new Set(["int-send-skip"]);
 export function kafka(history: readonly HistoryEvent[], mode: CheckMode): KafkaResult {
   const strict = mode === "strict";
   const operations = logOperationsOf(history);
+  if (strict) validateLogHistory(history);
   const read = polledMessages(operations);
-  const logs = logsOf(operations, read);
+  const logs = logsOf(operations, read, mode);
   const findings = new LogFindings();
   checkLogs(logs, operations, findings);
   checkOrder(logs, operations, mode, findings);
-  checkDelivery(logs, operations, read, findings);
-  checkCycles(operations, writersOf(operations), findings);
+  checkDelivery(logs, operations, read, mode, findings);
+  checkCycles(operations, writersOf(operations), mode, findings);
   if (strict) checkCommits(operations, findings);
-  const anomalies = findings.all;
+  if (strict) checkPositions(logs, operations, findings);
+  const { unpolled, ...anomalies } = findings.all;
   // An empty dependency graph only means that the history is too short, so strict mode does not
   // treat it as an anomaly.
   if (strict) delete anomalies["empty-transaction-graph"];
   const errorTypes = Object.keys(anomalies);
   const badErrorTypes = errorTypes.filter((name) => !ALLOWED_ANOMALIES.has(name));
   const remarks = remarksOn(logs, read, anomalies);
-  const idle = strict && ![...read.values()].some(({ size }) => size > 0);
-  if (idle) remarks.push("no poll returned any messages");
+  const gap = strict ? gapOf(read, unpolled) : undefined;
   return {
-    valid: badErrorTypes.length > 0 ? false : idle ? "unknown" : true,
+    valid: badErrorTypes.length > 0 ? false : gap === undefined ? true : "unknown",
+    gap,
     errorTypes,
     badErrorTypes,
     anomalies,
     remarks,
   };
+}
+
+function gapOf(read: MessageSets, unpolled: LogAnomaly | undefined): string | undefined {
+  if (![...read.values()].some(({ size }) => size > 0)) return "no poll returned any messages";
+  if (unpolled === undefined) return undefined;
+  const { key, values } = unpolled.shown[0]!;
+  return `key ${stringifyJson(key)}: message ${stringifyJson(values![0])} was sent, but no successful poll began after that, so it may have been lost`;
 }
 
 function remarksOn(

@@ -6,7 +6,7 @@
  * @module
  */
 import type { JsonNumber } from "../../../lib/json.ts";
-import type { Json } from "../history.ts";
+import type { CheckMode, Json } from "../history.ts";
 import type { LogFindings } from "./findings.ts";
 import { LOG_FINDINGS_SHOWN_MAX } from "./findings.ts";
 import type { LogOperation, KafkaRecord } from "./operations.ts";
@@ -64,11 +64,15 @@ export function mustHaveCommitted({ type, sent }: LogOperation, read: MessageSet
   return false;
 }
 
-export function logsOf(operations: readonly LogOperation[], read: MessageSets): Map<string, Log> {
+export function logsOf(
+  operations: readonly LogOperation[],
+  read: MessageSets,
+  mode: CheckMode,
+): Map<string, Log> {
   const observed = new Map<string, Map<JsonNumber, Map<Identity, Json>>>();
   const record = (key: string, { offset, identity, value }: KafkaRecord) => {
-    // Ignore negative offsets, as Jepsen does.
-    if (offset === undefined || offset < 0) return;
+    // Jepsen ignores negative offsets.
+    if (offset === undefined || (mode === "compat" && offset < 0)) return;
     const offsets = observed.get(key) ?? new Map<JsonNumber, Map<Identity, Json>>();
     const values = offsets.get(offset) ?? new Map<Identity, Json>();
     observed.set(key, offsets.set(offset, values.set(identity, value)));

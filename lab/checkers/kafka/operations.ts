@@ -19,7 +19,10 @@ export interface KafkaRecord {
 /** A parsed Kafka operation and its outcome. */
 export interface LogOperation {
   readonly process: ProcessId;
+  readonly f: string;
   readonly type: CompletionType;
+  /** Whether the operation ran after all faults had healed. */
+  readonly final: boolean;
   /** Index of the invocation in the history. */
   readonly invokedAt: number;
   /** Index of the completion in the history, or Infinity if the operation never completed. */
@@ -33,8 +36,14 @@ export interface LogOperation {
   readonly sent: ReadonlyMap<string, readonly KafkaRecord[]>;
   /** The messages polled from each key, in order. A list may be empty. */
   readonly polled: ReadonlyMap<string, readonly KafkaRecord[]>;
+  /** Whether the operation includes a poll, even one that returned no keys. */
+  readonly hasPoll: boolean;
   /** The client's new set of keys, for `assign` and `subscribe`. */
   readonly assigned: readonly string[] | undefined;
+  /** The offset at which polling starts for each assigned key, if the history records it. */
+  readonly starts: ReadonlyMap<string, JsonNumber> | undefined;
+  /** Whether the client's keys are unknown afterward, as after a crash. */
+  readonly losesAssignment: boolean;
   /** The offset committed for each key by a `commit_offsets` operation. */
   readonly committed: ReadonlyMap<string, JsonNumber> | undefined;
   /** The offset returned for each key by a `list_committed_offsets` operation. */
@@ -52,14 +61,15 @@ export function isTransaction({ sent, polled }: LogOperation): boolean {
  *
  * @throws RangeError if the history is malformed or a value is not in Maelstrom's format:
  *   `[["send", key, [offset, message]]]`, `[["poll", {key: [[offset, message]]}]]`, `[key]` for
- *   assign and subscribe, `{key: offset}` for commit_offsets and list_committed_offsets.
+ *   assign and subscribe, `{key: offset}` for commit_offsets and list_committed_offsets. An assign
+ *   may also complete with `{key: offset}`, the offsets at which polling starts.
  */
 export function logOperationsOf(history: readonly HistoryEvent[]): LogOperation[] {
   return operationsOf(history)
     .toSorted((a, b) => (a.completedAt === b.completedAt ? 0 : a.completedAt - b.completedAt))
-    .map(({ process: client, f, type, invokedAt, completedAt, argument, value }) => {
+    .map(({ process: client, f, type, invokedAt, completedAt, argument, value, final }) => {
       const at = completedAt === Infinity ? invokedAt : completedAt;
-      const base = { process: client, type, invokedAt, completedAt, at, ...DEFAULTS };
+      const base = { process: client, f, type, final, invokedAt, completedAt, at, ...DEFAULTS };
       switch (f) {
         case "send":
         case "poll":
@@ -67,7 +77,14 @@ export function logOperationsOf(history: readonly HistoryEvent[]): LogOperation[
           return { ...base, ...parseMicroOps(f, value, at) };
         case "assign":
         case "subscribe":
-          return { ...base, assigned: parseKeys(value, at) };
+          return {
+            ...base,
+            assigned: isRecord(value) ? Object.keys(value) : parseKeys(value, at),
+            starts: isRecord(value) ? parseOffsets(value, at) : undefined,
+            losesAssignment: type === "info",
+          };
+        case "crash":
+          return { ...base, losesAssignment: type !== "fail" };
         case "commit_offsets":
           return { ...base, committed: parseOffsets(argument, at) };
         case "list_committed_offsets":
@@ -87,13 +104,16 @@ const NO_MESSAGES: ReadonlyMap<string, readonly KafkaRecord[]> = new Map();
 const DEFAULTS = {
   sent: NO_MESSAGES,
   polled: NO_MESSAGES,
+  hasPoll: false,
   assigned: undefined,
+  starts: undefined,
+  losesAssignment: false,
   committed: undefined,
   listed: undefined,
   listedKeys: [],
 };
 
-type Parts = Pick<LogOperation, "sent" | "polled">;
+type Parts = Pick<LogOperation, "sent" | "polled" | "hasPoll">;
 
 function parseMicroOps(f: string, value: Json, at: number): Parts {
   if (!isList(value)) throw invalidHistory(at, "an array of micro-operations");
@@ -119,7 +139,12 @@ function parseMicroOps(f: string, value: Json, at: number): Parts {
       throw invalidHistory(at, "send or poll micro-operations");
     }
   }
-  return { sent: f === "poll" ? NO_MESSAGES : sent, polled: f === "send" ? NO_MESSAGES : polled };
+  const hasPoll = value.some((step) => isList(step) && step[0] === "poll");
+  return {
+    hasPoll,
+    sent: f === "poll" ? NO_MESSAGES : sent,
+    polled: f === "send" ? NO_MESSAGES : polled,
+  };
 }
 
 function put(

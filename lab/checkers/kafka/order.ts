@@ -25,7 +25,8 @@ type Positions = Map<string, Observation>;
  * process's operations.
  *
  * Compat mode resets a process's poll position after an empty poll, and its send position when the
- * key is unassigned. Strict mode keeps both.
+ * key is unassigned. Strict mode keeps both. It forgets poll positions when the client crashes or
+ * seeks, and it lets an indeterminate send take effect after later ones.
  */
 export function checkOrder(
   logs: ReadonlyMap<string, Log>,
@@ -46,6 +47,7 @@ export function checkOrder(
       retainKeys(polls, assigned);
       if (!strict) retainKeys(sends, assigned);
     }
+    if (strict && (operation.losesAssignment || operation.starts !== undefined)) polls.clear();
     for (const [key, messages] of polled) {
       const log = logs.get(key);
       checkInternalOrder(log, key, messages, at, "poll", findings);
@@ -63,7 +65,7 @@ export function checkOrder(
       // Other clients may write to the log between two sends, so a gap in the offsets is not an
       // anomaly.
       compare(log, key, sends.get(key), next, [undefined, "nonmonotonic-send"], findings);
-      sends.set(key, { message: messages.at(-1), at });
+      if (type === "ok" || !strict) sends.set(key, { message: messages.at(-1), at });
     }
   }
 }

@@ -27,6 +27,8 @@ export function isPair(value: Json): value is readonly [Json, Json] {
  */
 function hasTuples(history: readonly HistoryEvent[]): boolean {
   if (!history.every(({ type, value }) => type !== "invoke" || isPair(value))) return false;
+  // As in Jepsen, the pairs are the elements of one set if a read returns a plain list.
+  if (history.some(({ f }) => f === "add") && history.some(isPlainRead)) return false;
   return history.some(({ type, f, value }) => {
     if (type !== "invoke" || !isPair(value)) return false;
     if (f === "cas") return isPair(value[1]) && value[0] !== null && !isList(value[0]);
@@ -104,4 +106,8 @@ export function checkEachKey(
       })),
     ),
   };
+}
+
+function isPlainRead({ type, f, value }: HistoryEvent): boolean {
+  return type === "ok" && f === "read" && isList(value) && !isPair(value);
 }

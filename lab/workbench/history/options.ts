@@ -23,8 +23,18 @@ import {
   userDefined,
 } from "./linearizable_models.ts";
 import type { HistoryModel, ModelSettings } from "./model.ts";
-import { COUNTER, SET_FULL } from "./object_models.ts";
-import { KAFKA, LIST_APPEND, RW_REGISTER } from "./transaction_models.ts";
+import {
+  COUNTER,
+  ECHO,
+  G_COUNTER,
+  G_SET,
+  KAFKA,
+  PN_COUNTER,
+  SET,
+  SET_FULL,
+  UNIQUE_IDS,
+} from "./object_models.ts";
+import { LIST_APPEND, RW_REGISTER } from "./transaction_models.ts";
 
 /** The name of a built-in model. The names follow elle-cli, Knossos and Maelstrom. */
 export type ModelName =
@@ -36,8 +46,14 @@ export type ModelName =
   | "mutex"
   | "list-append"
   | "rw-register"
+  | "set"
   | "set-full"
+  | "g-set"
   | "counter"
+  | "g-counter"
+  | "pn-counter"
+  | "unique-ids"
+  | "echo"
   | "kafka";
 
 /** Options of `checkHistory`. An option that does not apply to the model is an error. */
@@ -72,13 +88,20 @@ export const HISTORY_MODELS: Readonly<Record<ModelName, HistoryModel>> = {
   mutex: MUTEX,
   "list-append": LIST_APPEND,
   "rw-register": RW_REGISTER,
+  set: SET,
   "set-full": SET_FULL,
+  "g-set": G_SET,
   counter: COUNTER,
+  "g-counter": G_COUNTER,
+  "pn-counter": PN_COUNTER,
+  "unique-ids": UNIQUE_IDS,
+  echo: ECHO,
   kafka: KAFKA,
 };
 
 /** The model of each workload of `hearsay test` whose name differs from that of its model. */
 export const WORKLOAD_MODELS = {
+  broadcast: "g-set",
   "lin-kv": "cas-register",
   "txn-list-append": "list-append",
   "txn-rw-register": "rw-register",

@@ -5,18 +5,14 @@
  * @module
  */
 import { randomBelow } from "../../../lib/random.ts";
-import {
-  counter,
-  type CounterError,
-  type CounterErrorKind,
-  type Range,
-} from "../../checkers/counter.ts";
+import { counter, type CounterError, type CounterErrorKind } from "../../checkers/counter.ts";
+import type { Range } from "../../checkers/counter_sums.ts";
 import type { HistoryEvent, Json, CheckMode } from "../../checkers/history.ts";
 import type { TestPlan } from "../plan.ts";
 import type { Client, Anomaly, OperationGenerator, Workload, WorkloadResult } from "../workload.ts";
 import { validateResponse, integer } from "./response_schema.ts";
 import { type InvocationFactory, FINAL_READ, mixOf, oncePerThread, read } from "./sources.ts";
-import { PROBLEMS_MAX, eventOf, eventsOf, runChecker } from "./verdicts.ts";
+import { PROBLEMS_MAX, eventOf, eventsOf, gapProblem, runChecker } from "./verdicts.ts";
 import { formatProcessAt } from "./format.ts";
 import { quote } from "../../../lib/format.ts";
 
@@ -68,19 +64,14 @@ const CLIENT: Client = {
 };
 
 /** Error kinds, most severe first. */
-const KINDS: readonly CounterErrorKind[] = [
-  "final-read",
-  "impossible-read",
-  "diverged",
-  "no-final-read",
-];
+const KINDS: readonly CounterErrorKind[] = ["final-read", "impossible-read", "diverged"];
 
 /** Checks a history of `add` and `read` operations on an eventually consistent counter. */
 export function checkCounter(
   history: readonly HistoryEvent[],
   checkMode: CheckMode,
 ): WorkloadResult {
-  const { valid, finalReads, acceptable, exact, errorCount, errors } = counter(history, checkMode);
+  const { valid, finalReads, acceptable, gap, errorCount, errors } = counter(history, checkMode);
   const problems = KINDS.flatMap((kind) =>
     errors
       .filter((error) => error.kind === kind)
@@ -92,7 +83,8 @@ export function checkCounter(
     const what = `${more} more incorrect reads (${errorCount} total)`;
     problems.push({ anomaly: problems.at(-1)!.anomaly, what, events: [], count: more });
   }
-  if (valid === "unknown") problems.push(exact ? NO_FINAL_READ : TOO_MANY_SUMS);
+  if (valid === "unknown")
+    problems.push(gap === undefined ? TOO_MANY_SUMS : gapProblem(history, gap));
   return {
     valid,
     results: {
@@ -105,15 +97,9 @@ export function checkCounter(
   };
 }
 
-const NO_FINAL_READ: Anomaly = {
-  anomaly: "no-final-read",
-  what: "the counter was not read after the last addition",
-  events: [],
-};
-
 const TOO_MANY_SUMS: Anomaly = {
-  anomaly: "too-many-sums",
-  what: "too many indeterminate additions to enumerate the possible sums",
+  anomaly: "undecided",
+  what: "the additions have too many possible sums to enumerate, so some reads were only checked against the lowest and the highest sum",
   events: [],
 };
 
@@ -126,17 +112,21 @@ function problemOf(
   const near = nearest.length === 0 ? "" : ` (nearest: ${nearest.join(" or ")})`;
   const result = `read by ${reader} returned ${quote(value)}`;
   const descriptions: Readonly<Record<CounterErrorKind, string>> = {
-    "final-read": `the final ${result}, ${formatExpected(value, acceptable, near)}`,
+    "final-read": `the final ${result}, ${formatExpected(value, acceptable, nearest, near)}`,
     "impossible-read": `the ${result}, which is not a possible sum of the additions invoked so far${near}`,
     diverged: `the final ${result}, but another process read ${nearest.join()}`,
-    "no-final-read": `no final read succeeded, including the read by ${reader}`,
   };
   return { anomaly: kind, what: descriptions[kind], events: eventsOf(history, operation) };
 }
 
-function formatExpected(value: Json, acceptable: readonly Range[], near: string): string {
+function formatExpected(
+  value: Json,
+  acceptable: readonly Range[],
+  nearest: readonly number[],
+  near: string,
+): string {
   const [low, high] = acceptable[0]!;
-  if (acceptable.length > 1 || low !== high)
+  if (acceptable.length > 1 || low !== high || nearest.some((sum) => sum !== low))
     return `which is not a possible sum of the additions${near}`;
   const expectation = `expected ${low}`;
   if (typeof value !== "number") return expectation;

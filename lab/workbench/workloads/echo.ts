@@ -4,7 +4,7 @@
  * @module
  */
 import { randomBelow } from "../../../lib/random.ts";
-import { echo as checkEcho, type EchoError } from "../../checkers/echo.ts";
+import { echo as findEchoErrors, type EchoError } from "../../checkers/echo.ts";
 import type { HistoryEvent, CheckMode } from "../../checkers/history.ts";
 import type { TestPlan } from "../plan.ts";
 import { CLIENT_TIMEOUT_MS } from "../clients/clients.ts";
@@ -29,7 +29,7 @@ export function echo({ checkMode }: TestPlan): Workload {
       }),
     }),
     idempotent: [],
-    check: (history) => runChecker(() => checkHistory(history, checkMode)),
+    check: (history) => runChecker(() => checkEcho(history, checkMode)),
   };
 }
 
@@ -41,8 +41,9 @@ const CLIENT: Client = {
   },
 };
 
-function checkHistory(history: readonly HistoryEvent[], checkMode: CheckMode): WorkloadResult {
-  const { valid, errorCount, errors } = checkEcho(history, checkMode);
+/** Checks a history of `echo` operations. */
+export function checkEcho(history: readonly HistoryEvent[], checkMode: CheckMode): WorkloadResult {
+  const { valid, errorCount, errors } = findEchoErrors(history, checkMode);
   const all = errors.map((error) => problemOf(history, error));
   const problems = limitProblems("wrong-echo", errorCount, all);
   if (valid === "unknown")
@@ -79,7 +80,7 @@ function problemOf(
 /** Describes the error or timeout that ended an echo operation. */
 function describeFailure(end: HistoryEvent | undefined): string {
   const error = end?.error;
-  if (error === undefined) return "none";
+  if (error === undefined) return end?.type === "fail" ? "an error" : "no response";
   if (error === "net-timeout") return `no response within ${CLIENT_TIMEOUT_MS / 1000} s`;
   return formatOperationError(error);
 }

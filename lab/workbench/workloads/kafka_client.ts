@@ -20,7 +20,8 @@ export const FROM_THE_BEGINNING = "from the beginning";
  * Sends and polls messages for one client process. In compat mode, it behaves like Maelstrom's
  * client: `assign` fetches the committed offsets but ignores them, and each poll commits what it
  * read. In strict mode, committing and listing offsets are separate operations that appear in the
- * history, and `assign` resumes from the committed offsets that were last fetched.
+ * history, and `assign` resumes from the committed offsets that were last fetched. It
+ * completes with those offsets, so that the checker knows where polling started.
  */
 export class LogClient implements Client {
   readonly #strict: boolean;
@@ -68,7 +69,7 @@ export class LogClient implements Client {
       return this.#next.get(key) ?? greater(0, successor(committed));
     };
     this.#next = new Map(keys.map((key) => [key, start(key)]));
-    return { type: "ok", value: keys };
+    return { type: "ok", value: this.#strict ? Object.fromEntries(this.#next) : keys };
   }
 
   *#poll(): ClientProtocol {

@@ -68,7 +68,8 @@ export class FinalPolls implements OperationGenerator {
     if (isCaughtUp) return "done";
     if (nowNs < progress.pollDueNs) return "later";
     progress.pollDueNs = nowNs + random() * 2 * POLL_INTERVAL_NS;
-    return { f: "poll", value: [["poll"]] };
+    // Maelstrom does not mark these polls, but strict mode checks that each one makes progress.
+    return { f: "poll", value: [["poll"]], ...(this.#strict && { final: true }) };
   }
 
   onEvent(event: HistoryEvent): void {

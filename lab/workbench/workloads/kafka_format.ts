@@ -38,9 +38,14 @@ export function formatFinding(
     phantom: () => `${message} was polled (${actor(0)}) but never sent`,
     "precommitted-read": () => `${message} was polled by the operation that sent it (${actor(0)})`,
     "committed-backwards": () =>
-      `offset ${first} was committed and acknowledged (${actor(0)}), then the listing showed ${formatOffset(second)} (${actor(1)})`,
+      `offset ${first} was ${history[operations[0]!]!.f === "commit_offsets" ? "committed and acknowledged" : "listed as committed"} (${actor(0)}), then the listing showed ${formatOffset(second)} (${actor(1)})`,
     "committed-unsent": () =>
-      `offset ${first} was listed as committed (${actor(0)}), but the highest observed or committed offset is ${second}`,
+      `offset ${first} was listed as committed (${actor(0)}), but no commit of it had been sent, or every such commit failed`,
+    "unassigned-poll": () => `${message} was polled (${actor(0)}), but the key was not assigned`,
+    "misplaced-poll": () =>
+      `a poll from offset ${first} began with ${message} at offset ${second}${skipped.length > 0 ? ` and skipped ${formatValues(skipped)}` : ""} (${actor(1)})`,
+    "stalled-poll": () =>
+      `the last final poll, from offset ${first}, was empty (${actor(1)}), although ${message} had been acknowledged (${actor(0)})`,
   };
   const formatter = formatters[anomaly];
   if (formatter !== undefined) return prefix + formatter();

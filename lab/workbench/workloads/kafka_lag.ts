@@ -49,7 +49,9 @@ export function worstLag(history: readonly HistoryEvent[]): Lag | undefined {
 }
 
 function reassign(value: Json, before: ReadonlyMap<string, JsonNumber>): Map<string, JsonNumber> {
-  const keys = isList(value) ? value.filter((key) => typeof key === "string") : [];
+  const keys = isList(value)
+    ? value.filter((key) => typeof key === "string")
+    : Object.keys(value ?? {});
   return new Map(keys.map((key) => [key, before.get(key) ?? -1]));
 }
 

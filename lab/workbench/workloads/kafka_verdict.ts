@@ -14,7 +14,10 @@ import { formatFinding } from "./kafka_format.ts";
 import { eventOf, limitProblems } from "./verdicts.ts";
 
 export function checkLog(history: readonly HistoryEvent[], checkMode: CheckMode): WorkloadResult {
-  const { valid, errorTypes, badErrorTypes, anomalies, remarks } = checkKafka(history, checkMode);
+  const { valid, errorTypes, badErrorTypes, anomalies, remarks, gap } = checkKafka(
+    history,
+    checkMode,
+  );
   const lag = worstLag(history);
   const entries = errorTypes.map(
     (name) => [name, anomalyToJson(name, anomalies[name]!, history)] as const,
@@ -44,9 +47,7 @@ export function checkLog(history: readonly HistoryEvent[], checkMode: CheckMode)
           cases.map((finding) => problemOf(name, finding, history)),
         );
       }),
-      ...(valid === "unknown"
-        ? remarks.map((what) => ({ anomaly: "nothing-read", what, events: [] }))
-        : []),
+      ...(valid === "unknown" ? [{ anomaly: "never-read", what: gap!, events: [] }] : []),
     ],
   };
 }
@@ -64,10 +65,12 @@ const WORST_FIRST = [
   "committed-backwards",
   "committed-unsent",
   "precommitted-read",
+  "unassigned-poll",
   "poll-skip",
   "int-poll-skip",
   "nonmonotonic-poll",
   "int-nonmonotonic-poll",
+  "misplaced-poll",
   "nonmonotonic-send",
   "int-nonmonotonic-send",
   "G1c",

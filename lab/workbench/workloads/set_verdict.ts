@@ -10,11 +10,19 @@ import {
   type Operation,
   operationsOf,
 } from "../../checkers/history.ts";
-import { compareJson, isList, same } from "../../checkers/json_values.ts";
+import { compareJson, identityOf, isList, same } from "../../checkers/json_values.ts";
 import { type ElementTimeline, setFull, type SetFullResult } from "../../checkers/set_full.ts";
 import type { SetViolation, SetViolationKind } from "../../checkers/set_full_strict.ts";
 import type { Anomaly, WorkloadResult } from "../workload.ts";
-import { PROBLEMS_MAX, eventOf, eventsOf, runChecker, keyOf, limitProblems } from "./verdicts.ts";
+import {
+  PROBLEMS_MAX,
+  eventOf,
+  eventsOf,
+  gapProblem,
+  runChecker,
+  keyOf,
+  limitProblems,
+} from "./verdicts.ts";
 import { formatProcesses, formatProcessAt } from "./format.ts";
 import { quote } from "../../../lib/format.ts";
 
@@ -28,10 +36,42 @@ export function checkSet(history: readonly HistoryEvent[], checkMode: CheckMode)
       problems: [
         ...lostOf(history, result),
         ...result.breaches.flatMap((violation) => violationProblems(history, violation)),
-        ...(result.valid === "unknown" ? [nothingStable(history)] : []),
+        ...(result.valid === "unknown" ? reasonsForUnknown(history, result) : []),
       ],
     };
   });
+}
+
+/**
+ * Checks a history as Jepsen's `set` checker does: the read that completes last must contain every
+ * acknowledged element, and only elements that some client tried to add.
+ */
+export function checkLastRead(
+  history: readonly HistoryEvent[],
+): Pick<WorkloadResult, "valid" | "problems"> {
+  const at = history.findLastIndex(({ f, type }) => f === "read" && type === "ok");
+  if (at === -1) return { valid: "unknown", problems: [nothingStable(history)] };
+  const added = (outcome: string) =>
+    byIdentity(
+      history.filter(({ f, type }) => f === "add" && type === outcome).map(({ value }) => value),
+    );
+  const read = byIdentity(history[at]!.value as readonly Json[]);
+  const problems = (
+    [
+      ["lost", added("ok"), read, "lacks it, although it was acknowledged"],
+      ["phantom", read, added("invoke"), DESCRIPTIONS.phantom],
+    ] as const
+  ).flatMap(([anomaly, elements, allowed, description]) => {
+    const wrong = [...elements].filter(([identity]) => !allowed.has(identity));
+    const shown = wrong.slice(0, PROBLEMS_MAX).map(([, value]) => ({
+      anomaly,
+      what: `${quote(value)}: the last read, by ${formatProcessAt(history, at)}, ${description}`,
+      events: eventsOf(history, at),
+      value,
+    }));
+    return limitProblems(anomaly, wrong.length, shown);
+  });
+  return { valid: problems.length === 0, problems };
 }
 
 function resultsOf(
@@ -133,6 +173,7 @@ const DESCRIPTIONS: Readonly<Record<SetViolationKind, string>> = {
   forgotten: "lacks it, although the same process read it earlier",
   "missing-at-the-end":
     "is a final read and lacks it, although it was already acknowledged or read",
+  diverged: "is a final read and lacks it, although another final read contains it",
 };
 
 function violationProblems(history: readonly HistoryEvent[], violation: SetViolation): Anomaly[] {
@@ -163,6 +204,21 @@ function lastReadBefore(history: readonly HistoryEvent[], at: number): number {
   );
 }
 
+function reasonsForUnknown(
+  history: readonly HistoryEvent[],
+  { stableCount, gap, unconfirmed }: SetFullResult,
+): Anomaly[] {
+  if (stableCount === 0) return [nothingStable(history)];
+  if (gap !== undefined) return [gapProblem(history, gap)];
+  const all = unconfirmed.slice(0, PROBLEMS_MAX).map(({ element, knownAt }) => ({
+    anomaly: "never-read",
+    what: `${quote(element)} was confirmed to ${formatProcessAt(history, knownAt!)}, but no successful read began after that, so it may have been lost`,
+    events: eventsOf(history, knownAt!),
+    value: element,
+  }));
+  return limitProblems("never-read", unconfirmed.length, all);
+}
+
 function nothingStable(history: readonly HistoryEvent[]): Anomaly {
   const count = (predicate: (event: HistoryEvent) => boolean) => history.filter(predicate).length;
   const invoked = count(({ type, f }) => type === "invoke" && f !== "read");
@@ -173,4 +229,8 @@ function nothingStable(history: readonly HistoryEvent[]): Anomaly {
     what: `no stable elements: ${invoked} adds invoked, ${acknowledged} acknowledged, ${reads} successful reads`,
     events: [],
   };
+}
+
+function byIdentity(values: readonly Json[]): Map<number | string, Json> {
+  return new Map(values.map((value) => [identityOf(value), value]));
 }

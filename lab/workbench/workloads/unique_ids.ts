@@ -5,7 +5,7 @@
  * @module
  */
 import type { HistoryEvent, CheckMode } from "../../checkers/history.ts";
-import { type DuplicatedId, uniqueIds as checkUniqueIds } from "../../checkers/unique_ids.ts";
+import { type DuplicatedId, uniqueIds as findDuplicates } from "../../checkers/unique_ids.ts";
 import type { TestPlan } from "../plan.ts";
 import type { Client, Anomaly, Workload, WorkloadResult } from "../workload.ts";
 import { anything, validateResponse } from "./response_schema.ts";
@@ -19,7 +19,7 @@ export function uniqueIds({ checkMode }: TestPlan): Workload {
     newClient: () => CLIENT,
     source: () => ({ next: () => ({ f: "generate", value: null }) }),
     idempotent: [],
-    check: (history) => runChecker(() => checkHistory(history, checkMode)),
+    check: (history) => runChecker(() => checkUniqueIds(history, checkMode)),
   };
 }
 
@@ -30,11 +30,18 @@ const CLIENT: Client = {
   },
 };
 
-function checkHistory(history: readonly HistoryEvent[], checkMode: CheckMode): WorkloadResult {
-  const result = checkUniqueIds(history, checkMode);
+/** Checks a history of `generate` operations. */
+export function checkUniqueIds(
+  history: readonly HistoryEvent[],
+  checkMode: CheckMode,
+): WorkloadResult {
+  const result = findDuplicates(history, checkMode);
   const all = result.duplicated.map((duplicate) => problemOf(history, duplicate));
   const problems = limitProblems("duplicated", result.duplicatedCount, all);
-  if (result.valid === "unknown") {
+  if (result.valid === "unknown" && result.missingAt !== undefined) {
+    const what = `${formatProcessAt(history, result.missingAt)} got null instead of an id, so its uniqueness was not checked`;
+    problems.push({ anomaly: "missing-id", what, events: [result.missingAt] });
+  } else if (result.valid === "unknown") {
     const what = `none of ${result.attemptedCount} requests returned an id`;
     problems.push({ anomaly: "nothing-generated", what, events: [] });
   }

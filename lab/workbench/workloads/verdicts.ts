@@ -5,9 +5,11 @@
  * @module
  */
 import { stringifyJson } from "../../../lib/json.ts";
+import type { FinalReadGap } from "../../checkers/final_reads.ts";
 import type { HistoryEvent, Json } from "../../checkers/history.ts";
 import { isList, isRecord } from "../../checkers/json_values.ts";
 import type { Anomaly, WorkloadResult } from "../workload.ts";
+import { formatProcessAt } from "./format.ts";
 
 /** Maximum number of problems listed per anomaly type. The rest are only counted. */
 export const PROBLEMS_MAX = 10;
@@ -36,6 +38,21 @@ export function limitProblems(anomaly: string, total: number, all: readonly Anom
   if (count > 0)
     listed.push({ anomaly, what: `${count} more (${total} total)`, events: [], count });
   return listed;
+}
+
+/** Explains why the final reads do not establish that the replicas converged. */
+export function gapProblem(history: readonly HistoryEvent[], gap: FinalReadGap): Anomaly {
+  const unchecked = "so convergence was not checked";
+  if (gap.kind === "no-final-read") {
+    const what = `no final read began after the last acknowledged add and succeeded, ${unchecked}`;
+    return { anomaly: gap.kind, what, events: [] };
+  }
+  const reader = formatProcessAt(history, gap.read.invokedAt);
+  return {
+    anomaly: gap.kind,
+    what: `the final read by ${reader} did not succeed, ${unchecked} on its node`,
+    events: eventsOf(history, gap.read.invokedAt),
+  };
 }
 
 /** Converts a history event to its results.json format. */

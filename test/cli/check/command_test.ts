@@ -19,6 +19,8 @@ const VALID = {
   "rw-register": op("txn", "[[:w :x 1]]") + op("txn", "[[:r :x 1]]"),
   "set-full": op("add", "1") + read("#{1}"),
   counter: op("add", "1") + read("1"),
+  "unique-ids": op("generate", "nil", "1"),
+  echo: op("echo", "1"),
   kafka:
     op("assign", "[7]") +
     op("send", "[[:send 7 1]]", "[[:send 7 [0 1]]]") +

@@ -126,7 +126,8 @@ test("strict mode requires a successful final read", () => {
   const failed = done(1, "read", null, null, "fail", { final: true });
   const tried = [...add(2), ...read(2), ...failed];
   expect(counter(tried, "compat").valid).toBe(true);
-  expect(checkStrict(tried)).toEqual([false, ["no-final-read null"]]);
+  expect(checkStrict(tried)).toEqual(["unknown", []]);
+  expect(checkStrict(tried, finalRead(2, 2))).toEqual(["unknown", []]);
   expect(checkStrict(tried, finalRead(2))).toEqual([true, []]);
   expect(checkStrict(add(2), read(2))).toEqual(["unknown", []]);
 });
@@ -139,15 +140,15 @@ test("throws on a non-integer delta", () => {
 
 test("computes the exact range of possible totals for 20,000 indeterminate increments", () => {
   const history = Array.from({ length: 20_000 }, (_, at) => add((at % 10) - 5, "info")).flat();
-  const { acceptable, exact } = counter([...history, ...finalRead(-3)], "strict");
+  const { acceptable, valid } = counter([...history, ...finalRead(-3)], "strict");
   expect(acceptable).toEqual([[-30_000, 20_000]]);
-  expect(exact).toBe(true);
+  expect(valid).toBe(true);
 });
 
 test("returns 'unknown' when a read has too many possible values", () => {
   const apart = Array.from({ length: 40 }, (_, at) => add(3 * 2 ** at, "info")).flat();
   const check = (value: number) => counter([...apart, ...finalRead(value)], "compat");
-  expect(check(4)).toMatchObject({ valid: "unknown", exact: false });
+  expect(check(4)).toMatchObject({ valid: "unknown" });
   expect(check(-1).valid).toBe(false);
   expect(check(2 ** 42).valid).toBe(false);
 });

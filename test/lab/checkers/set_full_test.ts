@@ -63,7 +63,7 @@ test("strict mode disagrees with Jepsen only when a strict-only check fails", ()
     const strict = setFull(history, "strict");
     for (const { kind } of strict.breaches) rules.push(kind);
     if (strict.valid === results["valid?"]) continue;
-    expect(strict.breaches).not.toEqual([]);
+    expect([...strict.breaches, ...strict.unconfirmed, strict.gap ?? []].flat()).not.toEqual([]);
     changed.push(`${source}: ${results["valid?"]} to ${strict.valid}`);
   }
   expect(tally(rules)).toEqual(EXPECTED_VIOLATIONS);
@@ -283,6 +283,7 @@ function referenceResult(history: readonly HistoryEvent[]): { stable: Json[]; lo
 
 /** Number of recorded histories in which strict mode finds each kind of violation. */
 const EXPECTED_VIOLATIONS = {
+  diverged: 1,
   duplicated: 12,
   "failed-yet-read": 17,
   forgotten: 12,
@@ -291,7 +292,7 @@ const EXPECTED_VIOLATIONS = {
 };
 
 /**
- * Number of histories that pass in compat mode but fail in strict mode, grouped by the bug that
+ * Number of histories that pass in compat mode but not in strict mode, grouped by the bug that
  * produced them.
  */
 const CHANGED_VERDICTS = {
@@ -299,6 +300,8 @@ const CHANGED_VERDICTS = {
   "flaky: true to false": 7,
   "forget: true to false": 1,
   "infos: true to false": 4,
+  "infos: true to unknown": 2,
+  "ok: true to unknown": 9,
   "phantom: true to false": 20,
   "slow: true to false": 4,
 };

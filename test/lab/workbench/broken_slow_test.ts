@@ -162,7 +162,6 @@ const BROKEN: Readonly<Record<WorkloadName, readonly FaultyCase[]>> = {
     { file: "pn_counter_never_negative", anomaly: "final-read", what: /returned 0, expected -\d+/ },
     { file: "pn_counter_drops", anomaly: "final-read" },
     { file: "pn_counter_diverges", anomaly: "diverged", compat: UNDETECTED },
-    { file: "pn_counter_no_final_reads", anomaly: "no-final-read", compat: UNDETECTED },
   ],
   kafka: [
     {

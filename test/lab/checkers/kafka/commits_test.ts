@@ -1,10 +1,10 @@
 /**
- * Tests the detection of committed offsets that move backward or point past the end of the log.
+ * Tests the detection of committed offsets that move backward or were never committed.
  *
  * @module
  */
 import { expect, test } from "vitest";
-import type { HistoryEvent, Json } from "../../../../lab/checkers/history.ts";
+import type { HistoryEvent } from "../../../../lab/checkers/history.ts";
 import { kafka } from "../../../../lab/checkers/kafka/kafka.ts";
 import { done } from "../oracle.ts";
 
@@ -56,10 +56,10 @@ test("after a lower offset is committed, the listed offset may be either the lat
   expect(strictErrors(committed(5), failed, listed(3))).toEqual(["committed-backwards"]);
 });
 
-test("reports 'committed-unsent' for a committed offset past the end of the log", () => {
+test("reports 'committed-unsent' for an offset that nobody committed", () => {
   const history = [...SENT, ...READ, ...committed(5), ...listed(9)];
   expect(kafka(history, "strict").anomalies["committed-unsent"]?.shown).toEqual([
-    { key: "k", operations: [21], offsets: [9, 7] },
+    { key: "k", operations: [21], offsets: [9] },
   ]);
   expect(strictErrors(listed(8))).toEqual(["committed-unsent"]);
   // An offset past the end of the log is valid if a client explicitly committed it.
@@ -69,11 +69,7 @@ test("reports 'committed-unsent' for a committed offset past the end of the log"
   expect(strictErrors(elsewhere)).toEqual([]);
 });
 
-test("allows a never-observed committed offset only if both a send and a poll were indeterminate", () => {
-  const send: Json = [["send", "k", "x"]];
-  const infoSend = done(3, "send", send, send, "info");
-  const infoPoll = done(4, "poll", [["poll"]], [["poll"]], "info");
-  expect(strictErrors(infoSend, infoPoll, listed(9))).toEqual([]);
-  expect(strictErrors(infoSend, listed(9))).toEqual(["committed-unsent"]);
-  expect(strictErrors(infoPoll, listed(9))).toEqual(["committed-unsent"]);
+test("reports 'committed-unsent' for an offset in the log whose only commit failed", () => {
+  const failed = done(1, "commit_offsets", { k: 3 }, { k: 3 }, "fail");
+  expect(strictErrors(failed, listed(3))).toEqual(["committed-unsent"]);
 });

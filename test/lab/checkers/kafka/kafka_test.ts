@@ -80,7 +80,7 @@ test("handles histories that crash Jepsen's checker", () => {
   });
 });
 
-test("strict mode finds more skipped messages than compat mode but reaches the same verdicts", () => {
+test("strict mode finds more skipped and unseen messages than compat mode, and passes no more histories", () => {
   const more: string[] = [];
   for (const { source, history } of loadCases<ReferenceResult>("kafka")) {
     const compat = kafka(history, "compat");
@@ -89,7 +89,14 @@ test("strict mode finds more skipped messages than compat mode but reaches the s
       if (count !== compat.anomalies[name]?.count) more.push(`${source} ${name}`);
     if (strict.valid !== compat.valid) more.push(`${source} ${strict.valid}`);
   }
-  expect(tally(more)).toEqual({ "dup poll-skip": 1, "lose poll-skip": 1, "rndmut poll-skip": 1 });
+  expect(tally(more)).toEqual({
+    "dup poll-skip": 1,
+    "lose poll-skip": 1,
+    "overwrite unseen": 1,
+    "rndmut poll-skip": 1,
+    "sendback unseen": 1,
+    "skip unknown": 1,
+  });
 });
 
 test("reports a lost write when polls skip a message", () => {
@@ -317,7 +324,7 @@ test("an empty dependency graph is 'invalid' in compat mode and 'unknown' in str
   expect(errors("compat", history)).toEqual(["empty-transaction-graph"]);
   expect(kafka(history, "strict")).toMatchObject({
     valid: "unknown",
-    remarks: ["no poll returned any messages"],
+    gap: "no poll returned any messages",
   });
   expect(kafka([], "compat").valid).toBe(true);
 });

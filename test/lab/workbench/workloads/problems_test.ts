@@ -141,7 +141,7 @@ test("reports incorrect and missing echo responses", () => {
       events: [0, 1],
       value: "a",
     },
-    { what: 'process 1 at event 2 sent "c" and got none', events: [2, 3] },
+    { what: 'process 1 at event 2 sent "c" and got no response', events: [2, 3] },
   ]);
 });
 
